@@ -3,10 +3,17 @@
 import { formatDuration } from '../../common/protocol/duration.ts';
 import type { HistoryEvent, ServerState } from '../../common/protocol/history.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
-import { lastCommandOf, type Operation, type Operations, operationsOf } from '../../common/run-model/operations.ts';
-import { changesOf, commandOf, lastStates } from '../../common/run-model/row-changes.ts';
-import { blame, blameCommands } from '../../engine/checkers/core/blame.ts';
-import { type CheckResult, inconclusive, passed } from '../../engine/checkers/core/check-result.ts';
+import { lastCommandOf, type Operation, succeeded } from '../../common/run-model/operations.ts';
+import { changesOf, lastStates } from '../../common/run-model/row-changes.ts';
+import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
+import { blame, blameOperation, blameWrites } from '../../engine/checkers/core/blame.ts';
+import {
+  type CheckResult,
+  inconclusive,
+  type Proof,
+  passed,
+  violated,
+} from '../../engine/checkers/core/check-result.ts';
 import { allOf } from '../../engine/checkers/core/combine-checks.ts';
 import { formatList } from '../../engine/checkers/core/message-formatting.ts';
 import { findFalseSuccess } from './false-success-checker.ts';
@@ -16,8 +23,9 @@ import { checkShipments } from './shipment-checker.ts';
 import { orderIn, paymentIn, statusLabel } from './tables.ts';
 
 export function checkNotifications(events: readonly HistoryEvent[]): CheckResult {
-  const result = findFalseSuccess(events) ?? allOf(checkAgreement(events), checkShipments(events));
-  return result.outcome === 'violated' ? result : (findUnpaidUpdate(events) ?? result);
+  const run = runModelOf(events);
+  const result = findFalseSuccess(events) ?? allOf(checkAgreement(run), checkShipments(events));
+  return result.outcome === 'violated' ? result : (findUnpaidUpdate(run) ?? result);
 }
 
 /** Runs `checkNotifications`, and also checks that retries are bounded and back off. */
@@ -28,36 +36,32 @@ export function checkWithRetries(events: readonly HistoryEvent[]): CheckResult {
 /** Checks a run of the fault search. */
 export function checkUnderFaults(events: readonly HistoryEvent[]): CheckResult {
   const result = checkNotifications(events);
-  return result.outcome === 'violated' ? result : (findFailedReconcile(events) ?? findEndlessRetries(events) ?? result);
+  return result.outcome === 'violated'
+    ? result
+    : (findFailedReconcile(runModelOf(events)) ?? findEndlessRetries(events) ?? result);
 }
 
 /**
  * Detects a `reconcile` operation that throws even though no fault was injected. The error prevents the remaining
  * orders from being reconciled.
  */
-function findFailedReconcile(events: readonly HistoryEvent[]): CheckResult | undefined {
-  if (events.some(({ type }) => type === 'fault')) return undefined;
-  const operations = operationsOf(events);
-  const query = [...operations.values()].findLast(({ invoke }) => invoke.operation === 'reconcile');
+function findFailedReconcile(run: RunModel): CheckResult | undefined {
+  if (run.faults.length > 0) return undefined;
+  const query = run.named('reconcile').at(-1);
   if (!query?.completion || query.completion.type === 'ok') return undefined;
-  const { op } = query.invoke;
+  const { op } = query;
   // On a busy machine, a call can time out even without a fault.
-  if (operations.get(lastCommandOf(operations, op))?.completion?.type === 'info') return undefined;
-  return {
-    outcome: 'violated',
-    name: 'never-succeeded',
-    sentence: text(
-      `${receiver}'s reconcile operation keeps throwing even though no fault was injected, so it never reaches the remaining orders.`,
-      `没有任何故障，${receiver} 的 reconcile 却一再抛异常：排在这笔订单后面的，永远查不到。`,
-    ),
-    operations: [op],
-    ...blame(operations, lastCommandOf(operations, op)),
-  };
+  if (run.operations.get(lastCommandOf(run.operations, op))?.completion?.type === 'info') return undefined;
+  const sentence = text(
+    `${receiver}'s reconcile operation keeps throwing even though no fault was injected, so it never reaches the remaining orders.`,
+    `没有任何故障，${receiver} 的 reconcile 却一再抛异常：排在这笔订单后面的，永远查不到。`,
+  );
+  return violated('never-succeeded', sentence, blameOperation(run, op));
 }
 
 /** Checks that the final status of each order matches the final state of its payment. */
-function checkAgreement(events: readonly HistoryEvent[]): CheckResult {
-  const last = lastStates(events);
+function checkAgreement(run: RunModel): CheckResult {
+  const last = lastStates(run.received);
   const payments = last.flatMap((state) => paymentIn(state) ?? []);
   if (payments.length === 0) return inconclusive('nothing-paid', text('No payment was made.', '没有发生任何付款。'));
   const orders = Map.groupBy(last, (state) => orderIn(state)?.id);
@@ -65,9 +69,9 @@ function checkAgreement(events: readonly HistoryEvent[]): CheckResult {
     const orderState = orders.get(id)?.[0];
     if (!orderState) {
       const sentence = text(`${id} is missing from the orders database.`, `orders 里已经没有 ${id} 了。`);
-      return { outcome: 'violated', name: 'order-forgotten', sentence, operations: [] };
+      return violated('order-forgotten', sentence);
     }
-    if (orderIn(orderState)?.status !== status) return explain(events, { id, status }, orderState);
+    if (orderIn(orderState)?.status !== status) return explain(run, { id, status }, orderState);
   }
   const all = [...Map.groupBy(payments, ({ status }) => status)].map(([status, group]) => {
     const ids = formatList(group.map(({ id }) => id));
@@ -79,19 +83,18 @@ function checkAgreement(events: readonly HistoryEvent[]): CheckResult {
 }
 
 /** Finds an order whose status changed although it has no payment. */
-function findUnpaidUpdate(events: readonly HistoryEvent[]): CheckResult | undefined {
-  const last = lastStates(events);
+function findUnpaidUpdate(run: RunModel): CheckResult | undefined {
+  const last = lastStates(run.received);
   const paid = new Set(last.map((state) => paymentIn(state)?.id));
   for (const state of last) {
     const order = orderIn(state);
     if (!order || order.status === 'placed' || paid.has(order.id)) continue;
-    const [operations, status] = [operationsOf(events), statusLabel(order.status)];
+    const status = statusLabel(order.status);
     const sentence = text(
       `${order.id} has no payment, but its status is '${status.en}' in the orders database.`,
       `${order.id} 没有付款记录，在 orders 里却是${status['zh-cn']}。`,
     );
-    const proof = blameCommands(operations, commandOf(operations, state));
-    return { outcome: 'violated', name: 'services-disagree', sentence, ...proof };
+    return violated('services-disagree', sentence, blameWrites(run, state));
   }
   return undefined;
 }
@@ -102,20 +105,18 @@ type Paid = NonNullable<ReturnType<typeof paymentIn>>;
  * Explains why an order and its payment disagree.
  * @param orderState the final state of the order's row
  */
-function explain(events: readonly HistoryEvent[], { id, status }: Paid, orderState: ServerState): CheckResult {
-  const operations = operationsOf(events);
+function explain(run: RunModel, { id, status }: Paid, orderState: ServerState): CheckResult {
   const [actual, recorded] = [statusLabel(status), statusLabel(orderIn(orderState)?.status ?? 'placed')];
   const sentence = text(
     `${id}'s status is '${actual.en}' in the accounts database but '${recorded.en}' in the orders database.`,
     `${id} 在 accounts 里${actual['zh-cn']}，在 orders 里却是${recorded['zh-cn']}。`,
   );
-  const wrong = { outcome: 'violated', name: 'services-disagree', sentence } as const;
+  const wrong = violated('services-disagree', sentence);
 
-  const correctChange = changesOf(events).find(
+  const correctChange = changesOf(run.received).find(
     ({ state }) => orderIn(state)?.id === id && orderIn(state)?.status === status,
   );
   if (correctChange) {
-    const undone = commandOf(operations, orderState);
     const [since, at] = [correctChange.state.time, orderState.time].map(formatDuration);
     return {
       ...wrong,
@@ -123,26 +124,23 @@ function explain(events: readonly HistoryEvent[], { id, status }: Paid, orderSta
         `${receiver} applied an outdated '${recorded.en}' notification at ${at}. It had already marked the order as ${actual.en} at ${since}.`,
         `${receiver} 在 ${since} 已经知道它${actual['zh-cn']}，${at} 又照着更早的“${recorded['zh-cn']}”通知改了回去。`,
       ),
-      ...blameCommands(operations, undone),
+      ...blameWrites(run, orderState),
       interval: { from: correctChange.state.time, to: orderState.time },
     };
   }
 
-  const attempts = attemptsOf(operations.values(), id, status);
-  const paid = lastStates(events).find((state) => paymentIn(state)?.id === id);
-  const latest = attempts.at(-1) ?? (paid && commandOf(operations, paid));
+  const attempts = attemptsOf(run.operations.values(), id, status);
+  const paid = lastStates(run.received).find((state) => paymentIn(state)?.id === id);
+  const latest = attempts.at(-1) ?? (paid && run.writeOf(paid));
   const from = latest?.invoke.time ?? orderState.time;
-  const idle = attempts.length > 1 ? idleReconcile(operations, id, paid?.time ?? 0) : undefined;
-  if (idle) return { ...wrong, ...idle, interval: { from, to: Math.max(from, events.at(-1)?.time ?? from) } };
-  const acknowledged = attempts.find(({ completion }) => completion?.type === 'ok');
-  const guilty = acknowledged ? answeredBy(operations, acknowledged) : latest?.invoke.op;
-  return {
-    ...wrong,
-    cause: acknowledged ? describeEmptyAcknowledgment(acknowledged) : givenUp(events, attempts),
-    operations: latest?.invoke.parent === undefined ? [] : [latest.invoke.parent],
-    ...(guilty === undefined ? {} : blame(operations, guilty)),
-    interval: { from, to: Math.max(from, events.at(-1)?.time ?? from) },
-  };
+  const idle = attempts.length > 1 ? idleReconcile(run, id, paid?.time ?? 0) : undefined;
+  const interval = { from, to: run.end };
+  if (idle) return { ...wrong, ...idle, interval };
+  const acknowledged = attempts.find(succeeded);
+  const blamed = acknowledged ? answeredBy(run, acknowledged) : latest?.invoke.op;
+  const cause = acknowledged ? describeEmptyAcknowledgment(acknowledged) : givenUp(run, attempts);
+  const senders = latest?.invoke.parent === undefined ? [] : [latest.invoke.parent];
+  return { ...wrong, cause, operations: senders, ...blame(run.operations, blamed), interval };
 }
 
 /**
@@ -150,13 +148,9 @@ function explain(events: readonly HistoryEvent[], { id, status }: Paid, orderSta
  * responsible for finding missed updates.
  * @param since the time of the payment's last change
  */
-function idleReconcile(
-  operations: Operations,
-  id: string,
-  since: number,
-): Pick<CheckResult, 'cause' | 'operations'> | undefined {
-  const all = [...operations.values()].filter(({ invoke }) => invoke.time >= since);
-  const reconcile = all.findLast(({ invoke }) => invoke.process === receiver && invoke.operation === 'reconcile');
+function idleReconcile(run: RunModel, id: string, since: number): Proof | undefined {
+  const all = [...run.operations.values()].filter(({ from }) => from >= since);
+  const reconcile = all.findLast((one) => one.process === receiver && one.name === 'reconcile');
   const isQuery = ({ invoke: { process, service, value } }: Operation): boolean =>
     process === receiver && service === sender && JSON.stringify(value).includes(`"${id}"`);
   if (!reconcile || all.some(isQuery)) return undefined;
@@ -164,14 +158,13 @@ function idleReconcile(
     `${receiver}'s reconcile operation never queried ${id}. It must look for missed updates, because ${sender} may give up after a few attempts.`,
     `${receiver} 的 reconcile 没有查询过 ${id}。${sender} 重试几次后可以放弃，所以接收方必须主动查询。`,
   );
-  return { cause, operations: [reconcile.invoke.op] };
+  return { cause, operations: [reconcile.op] };
 }
 
 /** Returns the last command sent by the call's handler, or the call itself if the handler sent no commands. */
-function answeredBy(operations: Operations, { invoke: { op } }: Operation): number {
-  const answer = [...operations.values()].find(({ invoke }) => invoke.parent === op)?.invoke.op;
-  const last = answer === undefined ? op : lastCommandOf(operations, answer);
-  return last === answer ? op : last;
+function answeredBy(run: RunModel, call: Operation): number {
+  const [handler] = run.childrenOf(call);
+  return (run.childrenOf(handler).at(-1) ?? call).invoke.op;
 }
 
 function describeEmptyAcknowledgment({ invoke, completion }: Operation): Text {
@@ -182,7 +175,7 @@ function describeEmptyAcknowledgment({ invoke, completion }: Operation): Text {
   );
 }
 
-function givenUp(events: readonly HistoryEvent[], attempts: readonly Operation[]): Text {
+function givenUp(run: RunModel, attempts: readonly Operation[]): Text {
   const last = attempts.at(-1);
   if (!last) return text(`${receiver} was never notified.`, `从未向 ${receiver} 发送过通知。`);
   const { time } = last.invoke;
@@ -198,9 +191,7 @@ function givenUp(events: readonly HistoryEvent[], attempts: readonly Operation[]
     last.completion?.type === 'fail'
       ? text('received an error', '对方返回了错误')
       : text('received no response', '没收到响应');
-  const crashed = events.some(
-    (event) => event.type === 'life' && event.of === sender && event.phase === 'exit' && event.time > time,
-  );
+  const crashed = run.exits.some((exit) => exit.of === sender && exit.time > time);
   if (!last.completion && !crashed) {
     return text(
       `${sender}'s notification was still in flight when the run ended. Store it as a pending row until it is acknowledged.`,

@@ -5,30 +5,28 @@
 
 import type { HistoryEvent } from '../../common/protocol/history.ts';
 import { text } from '../../common/protocol/text.ts';
-import { operationsOf } from '../../common/run-model/operations.ts';
 import { lastStates } from '../../common/run-model/row-changes.ts';
-import { blame } from '../../engine/checkers/core/blame.ts';
-import type { CheckResult } from '../../engine/checkers/core/check-result.ts';
+import { runModelOf } from '../../common/run-model/run-model.ts';
+import { blameOperation } from '../../engine/checkers/core/blame.ts';
+import { type CheckResult, violated } from '../../engine/checkers/core/check-result.ts';
 import { sender } from './harness.ts';
 import { paymentIn, statusLabel } from './tables.ts';
 
 /** Returns a violation for the first payment whose stored state differs from the confirmed state, if there is one. */
 export function findFalseSuccess(events: readonly HistoryEvent[]): CheckResult | undefined {
-  const operations = operationsOf(events);
   const payments = new Map(
-    lastStates(events).flatMap((state) => {
-      const payment = paymentIn(state);
-      return payment ? [[payment.id, payment.status] as const] : [];
-    }),
+    lastStates(events)
+      .map(paymentIn)
+      .map((payment) => [payment?.id, payment?.status]),
   );
   const confirmed = new Map<string, { readonly status: 'paid' | 'refunded'; readonly op: number }>();
-  for (const { invoke, completion } of operations.values()) {
-    const { process, operation, parent, op, value } = invoke;
-    if (process !== sender || parent !== undefined || (operation !== 'pay' && operation !== 'refund')) continue;
-    const { order } = value as { order: string };
+  const run = runModelOf(events);
+  for (const { process, name, op, args, outcome } of run.requests) {
+    if (process !== sender || (name !== 'pay' && name !== 'refund')) continue;
+    const { order } = args as { order: string };
     // A request can take effect without being confirmed. In that case, the order's state is unknown, so discard any
     // earlier confirmation.
-    if (completion?.type === 'ok') confirmed.set(order, { status: operation === 'pay' ? 'paid' : 'refunded', op });
+    if (outcome === 'ok') confirmed.set(order, { status: name === 'pay' ? 'paid' : 'refunded', op });
     else confirmed.delete(order);
   }
   for (const [id, { status, op }] of confirmed) {
@@ -37,7 +35,7 @@ export function findFalseSuccess(events: readonly HistoryEvent[]): CheckResult |
     const en = `${sender} reported ${id} as ${status}, but the accounts database ${stored ? `shows it as ${stored}` : 'has no such payment'}.`;
     const zh = `${sender} 确认 ${id} ${statusLabel(status)['zh-cn']}，accounts ${stored ? `里却是${statusLabel(stored)['zh-cn']}` : '里却没有这笔付款'}。`;
     const sentence = text(en, zh);
-    return { outcome: 'violated', name: 'false-success', sentence, operations: [op], ...blame(operations, op) };
+    return violated('false-success', sentence, blameOperation(run, op, op));
   }
   return undefined;
 }

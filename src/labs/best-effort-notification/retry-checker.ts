@@ -1,13 +1,14 @@
 /** Checks the sender's retry policy. */
 
 import { formatDuration } from '../../common/protocol/duration.ts';
-import type { HistoryEvent } from '../../common/protocol/history.ts';
+import type { HistoryEvent, Invoke } from '../../common/protocol/history.ts';
 import { text } from '../../common/protocol/text.ts';
-import { type Operation, operationsOf } from '../../common/run-model/operations.ts';
+import type { Operation } from '../../common/run-model/operations.ts';
 import { lastStates } from '../../common/run-model/row-changes.ts';
+import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
 import { rowOf } from '../../course/workloads/services/table-rows.ts';
 import { blameCommands } from '../../engine/checkers/core/blame.ts';
-import { type CheckResult, passed } from '../../engine/checkers/core/check-result.ts';
+import { type CheckResult, passed, violated } from '../../engine/checkers/core/check-result.ts';
 import { formatList } from '../../engine/checkers/core/message-formatting.ts';
 import { link, notifyCall, receiver, sender } from './harness.ts';
 import type { Notice } from './naive.ts';
@@ -24,16 +25,14 @@ const minAttempts = 5;
  */
 const growth = 1.25;
 
+const isAttempt = ({ process, operation }: Invoke): boolean => process === sender && operation === notifyCall;
+
 /** Returns the calls that tried to notify the receiver of the given order and payment state. */
 export function attemptsOf(operations: Iterable<Operation>, id: string, state: string): Operation[] {
   return [...operations].filter(({ invoke }) => {
     const request = JSON.stringify(invoke.value) ?? '';
     return isAttempt(invoke) && request.includes(`"${id}"`) && request.includes(`"${state}"`);
   });
-}
-
-function isAttempt({ process, operation }: Operation['invoke']): boolean {
-  return process === sender && operation === notifyCall;
 }
 
 /**
@@ -58,14 +57,14 @@ export function abandonedOrders(events: readonly HistoryEvent[]): ReadonlySet<st
     const json = JSON.stringify(value) ?? '';
     return [...new Set(ordersIn(json))].filter((id) => !isOutdated(id, json));
   };
-  const failed = [...operationsOf(events).values()].flatMap(({ invoke, completion }) =>
+  const run = runModelOf(events);
+  const failed = [...run.operations.values()].flatMap(({ invoke, completion }) =>
     isAttempt(invoke) && completion && completion.type !== 'ok' ? currentIn(invoke.value) : [],
   );
   const exhausted = [...Map.groupBy(failed, (id) => id)].flatMap(([id, { length }]) =>
     length >= minAttempts ? id : [],
   );
-  const givenUp = (mayMiscount(events) ? events : []).flatMap((event) => {
-    if (event.type !== 'state') return [];
+  const givenUp = (mayMiscount(run) ? run.states : []).flatMap((event) => {
     const row = rowOf<{ state: string }>('notification', event);
     return row?.state === 'given up' ? currentIn([event.key, row]) : [];
   });
@@ -74,40 +73,37 @@ export function abandonedOrders(events: readonly HistoryEvent[]): ReadonlySet<st
 
 /** Finds a notification with too many attempts. Backoff is not checked, because time skips distort the intervals. */
 export function findEndlessRetries(events: readonly HistoryEvent[]): CheckResult | undefined {
-  const result = mayMiscount(events) ? undefined : checkRetries(events);
+  const result = mayMiscount(runModelOf(events)) ? undefined : checkRetries(events);
   return result?.name === 'never-gives-up' ? result : undefined;
 }
 
 /** Returns whether a fault may have made the sender count an attempt that it never made, or forget one that it made. */
-function mayMiscount(events: readonly HistoryEvent[]): boolean {
-  return events.some(
-    (event) =>
-      event.type === 'fault' && event.fault !== 'stop' && event.target.startsWith(sender) && event.target !== link,
-  );
+function mayMiscount(run: RunModel): boolean {
+  return run.faults.some(({ kind, target }) => kind !== 'stop' && target.startsWith(sender) && target !== link);
 }
 
 /** Checks that the most-retried notification has a bounded number of attempts, at increasing intervals. */
 export function checkRetries(events: readonly HistoryEvent[]): CheckResult {
-  const operations = operationsOf(events);
-  const tries = [...operations.values()].filter(({ invoke }) => isAttempt(invoke));
+  const run = runModelOf(events);
+  const tries = [...run.operations.values()].filter(({ invoke }) => isAttempt(invoke));
   const byNotice = Map.groupBy(tries, noticeOf);
   const [longest = []] = [...byNotice.values()].toSorted((a, b) => b.length - a.length);
-  const times = longest.map(({ invoke }) => invoke.time);
+  const times = longest.map(({ from }) => from);
   const [from = 0, to = 0] = [times[0], times.at(-1)];
   const [count, length] = [longest.length, formatDuration(to - from)];
   const last = longest.at(-1)?.invoke;
   const { key = '?', body = 'paid' } = (last?.value ?? {}) as Partial<Notice>;
   const what = text(`that ${key} was ${body}`, `“${key} ${statusLabel(body)['zh-cn']}”`);
-  const proof = { ...blameCommands(operations, longest.at(-1)), interval: { from, to } };
+  const proof = { ...blameCommands(run, longest.at(-1)), interval: { from, to } };
   if (count > maxAttempts) {
     const sentence = text(
       `${sender} tried ${count} times in ${length} to notify ${receiver} ${what.en}, and never gave up.`,
       `${sender} 在 ${length} 里把${what['zh-cn']}通知了 ${receiver} ${count} 次，还不肯停。`,
     );
-    return { outcome: 'violated', name: 'never-gives-up', sentence, ...proof };
+    return violated('never-gives-up', sentence, proof);
   }
   // Measure from the end of each attempt, because the sender does not control how long an attempt takes.
-  const ends = longest.map(({ invoke, completion }) => completion?.time ?? invoke.time);
+  const ends = longest.map((one) => one.to ?? one.from);
   const pauses = times.slice(1).map((time, i) => Math.max(0, time - (ends[i] ?? time)));
   const half = Math.floor(pauses.length / 2);
   const [early, late] = [pauses.slice(0, half), pauses.slice(-half)].map((some) => some.reduce((a, b) => a + b, 0));
@@ -117,7 +113,7 @@ export function checkRetries(events: readonly HistoryEvent[]): CheckResult {
       `${sender} tried ${count} times to notify ${receiver} ${what.en}, but did not back off. The retry intervals were ${intervals.en}.`,
       `${sender} 把${what['zh-cn']}通知了 ${receiver} ${count} 次，间隔却没有越来越长：${intervals['zh-cn']}。`,
     );
-    return { outcome: 'violated', name: 'no-backoff', sentence, ...proof };
+    return violated('no-backoff', sentence, proof);
   }
   const sentence =
     count === 1

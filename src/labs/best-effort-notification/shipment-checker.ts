@@ -5,12 +5,11 @@
 import { formatDuration } from '../../common/protocol/duration.ts';
 import type { HistoryEvent } from '../../common/protocol/history.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
-import { operationsOf } from '../../common/run-model/operations.ts';
-import { changesOf, commandOf, lastStates, operationOf } from '../../common/run-model/row-changes.ts';
-import { blameCommands } from '../../engine/checkers/core/blame.ts';
-import { type CheckResult, passed } from '../../engine/checkers/core/check-result.ts';
+import { changesOf, lastStates, operationOf } from '../../common/run-model/row-changes.ts';
+import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
+import { type CheckResult, passed, violated } from '../../engine/checkers/core/check-result.ts';
 import { findMiscount } from '../../engine/checkers/messaging/exactly-once.ts';
-import { effectsOf, type ObservedEffect } from '../../engine/checkers/messaging/message-effects.ts';
+import { blameEffects, effectsOf, type ObservedEffect } from '../../engine/checkers/messaging/message-effects.ts';
 import { receiver } from './harness.ts';
 import { orderIn, paymentIn, shipmentIn } from './tables.ts';
 
@@ -24,13 +23,14 @@ export function checkShipments(events: readonly HistoryEvent[]): CheckResult {
     return { id: payment.id, certain: payment.status === 'paid', time: state.time, by: state.service, proof: state };
   });
   const late = shippedLate(events);
+  const run = runModelOf(events);
   if (late) {
     const [at, since] = [late.found.state.time, late.since].map(formatDuration);
     const sentence = text(
       `A book was shipped for ${late.found.id} at ${at}, although ${receiver} had already recorded the refund at ${since}.`,
       `${receiver} 在 ${since} 就知道 ${late.found.id} 已退款，${at} 却还是发了货。`,
     );
-    return violated(events, 'shipped-after-refund', sentence, [late.found]);
+    return violated('shipped-after-refund', sentence, blameEffects(run, late.found));
   }
   const miscount = findMiscount(shipped, wanted);
   switch (miscount?.kind) {
@@ -41,7 +41,10 @@ export function checkShipments(events: readonly HistoryEvent[]): CheckResult {
         `Two books were shipped for ${first.id}: at ${a} and at ${b}.`,
         `${first.id} 发了两次货：${a} 一次，${b} 又一次。`,
       );
-      return { ...violated(events, 'duplicate-effect', sentence, [first, second]), cause: causeOf(events, second) };
+      return {
+        ...violated('duplicate-effect', sentence, blameEffects(run, first, second)),
+        cause: causeOf(run, second),
+      };
     }
     case 'unwanted': {
       const { found } = miscount;
@@ -49,12 +52,12 @@ export function checkShipments(events: readonly HistoryEvent[]): CheckResult {
         `A book was shipped for ${found.id}, but that order was never paid.`,
         `${found.id} 没有人付款，却发了货。`,
       );
-      return violated(events, 'unconfirmed-effect', sentence, [found]);
+      return violated('unconfirmed-effect', sentence, blameEffects(run, found));
     }
     case 'never': {
       const { id } = miscount.wanted;
       const sentence = text(`${id} was paid, but no book was shipped for it.`, `${id} 已付款，却没有发货。`);
-      return violated(events, 'missing-effect', sentence, []);
+      return violated('missing-effect', sentence);
     }
     default: {
       const sentence =
@@ -69,8 +72,8 @@ export function checkShipments(events: readonly HistoryEvent[]): CheckResult {
   }
 }
 
-function causeOf(events: readonly HistoryEvent[], { state }: ObservedEffect): Text {
-  const isReconcile = operationOf(operationsOf(events), state)?.invoke.operation === 'reconcile';
+function causeOf(run: RunModel, { state }: ObservedEffect): Text {
+  const isReconcile = operationOf(run.operations, state)?.invoke.operation === 'reconcile';
   return isReconcile
     ? text(
         `During reconciliation, ${receiver} reapplied a payment that it had already processed.`,
@@ -96,24 +99,4 @@ function shippedLate(
     if (shipment && since !== undefined) return { found: { ...shipment, state }, since };
   }
   return undefined;
-}
-
-/** Builds a violation and attributes it to the last shipment in `found`. */
-function violated(
-  events: readonly HistoryEvent[],
-  name: string,
-  sentence: Text,
-  found: readonly ObservedEffect[],
-): CheckResult {
-  const operations = operationsOf(events);
-  const commands = found.map(({ state }) => commandOf(operations, state));
-  const times = found.map(({ state }) => state.time);
-  const [from, to] = [times[0], times.at(-1)];
-  return {
-    outcome: 'violated',
-    name,
-    sentence,
-    ...blameCommands(operations, ...commands),
-    ...(from !== undefined && to !== undefined ? { interval: { from, to } } : {}),
-  };
 }

@@ -3,15 +3,16 @@
 import type { HistoryEvent } from '../../common/protocol/history.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
 import { cachedByHistory } from '../../common/run-model/history-indexes.ts';
-import { type Completed, childrenOf, lastCommandOf, operationsOf } from '../../common/run-model/operations.ts';
+import type { Completed } from '../../common/run-model/operations.ts';
+import { runModelOf } from '../../common/run-model/run-model.ts';
 import { type Lookup, lookupsOf } from '../../course/workloads/registry/lookup-history.ts';
 import { hasAddress } from '../../course/workloads/registry/registry.ts';
-import { blame } from '../../engine/checkers/core/blame.ts';
-import { type CheckResult, inconclusive, passed } from '../../engine/checkers/core/check-result.ts';
-import { formatList } from '../../engine/checkers/core/message-formatting.ts';
+import { blameLastCommand } from '../../engine/checkers/core/blame.ts';
+import { type CheckResult, inconclusive, passed, violated } from '../../engine/checkers/core/check-result.ts';
+import { formatList, joinSentences } from '../../engine/checkers/core/message-formatting.ts';
 import { systems as all, eureka, type System } from './registries.ts';
 
-const cachedOperations = cachedByHistory(operationsOf);
+const cachedModel = cachedByHistory(runModelOf);
 
 /** Returns the lookups of one registry's client. */
 export function lookupsOn(events: readonly HistoryEvent[], system: System): Lookup[] {
@@ -20,7 +21,6 @@ export function lookupsOn(events: readonly HistoryEvent[], system: System): Look
 }
 
 export function checkRegistries(events: readonly HistoryEvent[], systems: readonly System[] = all): CheckResult {
-  const operations = operationsOf(events);
   const results = systems.flatMap((system) => {
     const lookups = lookupsOn(events, system);
     const decisive = lookups.find(({ outdated }) => outdated !== undefined) ?? lookups.at(-1);
@@ -30,11 +30,12 @@ export function checkRegistries(events: readonly HistoryEvent[], systems: readon
     const names = formatList(group.map(({ name }) => name));
     return text(`On ${names.en}, the client ${outcome.en}.`, `${names['zh-cn']} 的客户端${outcome['zh-cn']}。`);
   });
-  const sentence = text(summaries.map(({ en }) => en).join(' '), summaries.map((one) => one['zh-cn']).join(''));
+  const sentence = joinSentences(summaries);
+  const run = runModelOf(events);
   const broken = (name: string, { op, from, outdated }: Lookup, cause: Text): CheckResult => ({
-    ...{ outcome: 'violated', name, sentence, cause, operations: results.map(({ decisive }) => decisive.op) },
+    ...violated(name, sentence, { cause, operations: results.map(({ decisive }) => decisive.op) }),
     interval: { from: outdated ?? from, to: Math.max(...results.map(({ decisive }) => decisive.to)) },
-    ...blame(operations, lastCommandOf(operations, op)),
+    ...blameLastCommand(run, op),
   });
   const stale = results.find(({ decisive }) => decisive.outdated !== undefined);
   if (stale) {
@@ -62,7 +63,7 @@ export function checkEurekaReads(events: readonly HistoryEvent[]): CheckResult {
 }
 
 /** How long a client must wait for a server before it may give up, in nanoseconds. */
-const patience = 300e6;
+const minTimeout = 300e6;
 
 /** Returns whether a lookup returned an address, or undefined if a slow server excuses it. */
 export function isLookupServed(
@@ -71,8 +72,8 @@ export function isLookupServed(
 ): boolean | undefined {
   if (invoke.operation !== 'lookup') return undefined;
   if (hasAddress(completion.value)) return true;
-  const commands = childrenOf(cachedOperations(events), invoke.op);
-  return commands.some((one) => (one.completion ?? completion).time - one.invoke.time > patience) ? undefined : false;
+  const commands = cachedModel(events).childrenOf(invoke.op);
+  return commands.some((one) => (one.completion ?? completion).time - one.from > minTimeout) ? undefined : false;
 }
 
 const none = text("returned 'unknown'", '返回了“未知”');

@@ -7,29 +7,25 @@ import type { HistoryEvent, ServerState } from '../../common/protocol/history.ts
 import { type Text, text } from '../../common/protocol/text.ts';
 import { activeFaults, statesByService } from '../../common/run-model/history-indexes.ts';
 import { memoized } from '../../common/run-model/interval-index.ts';
-import {
-  childrenOf,
-  type Operation,
-  type Operations,
-  operationsOf,
-  succeeded,
-} from '../../common/run-model/operations.ts';
-import { blame } from '../../engine/checkers/core/blame.ts';
-import { type CheckResult, inconclusive, passed } from '../../engine/checkers/core/check-result.ts';
+import type { Operation, RunOperation } from '../../common/run-model/model-types.ts';
+import { endOf, succeeded } from '../../common/run-model/operations.ts';
+import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
+import { blameOperation } from '../../engine/checkers/core/blame.ts';
+import { type CheckResult, inconclusive, passed, violated } from '../../engine/checkers/core/check-result.ts';
 
 export const isCall = ({ invoke }: Operation): boolean => invoke.operation === 'call charge';
 
 /** Returns the attempts to make each payment. */
-function attemptsOf(operations: Operations): Operation[][] {
-  const all = childrenOf(operations, undefined).filter(({ invoke }) => invoke.operation === 'pay');
-  return [...Map.groupBy(all, ({ invoke }) => JSON.stringify(invoke.value)).values()];
+function attemptsOf(run: RunModel): RunOperation[][] {
+  const all = run.requests.filter(({ name }) => name === 'pay');
+  return [...Map.groupBy(all, ({ args }) => JSON.stringify(args)).values()];
 }
 
 /** Returns the payments for which no instance has confirmed a charge. */
 export function unpaidIn(events: readonly HistoryEvent[]): unknown[] {
-  const operations = operationsOf(events);
-  const isPaid = ({ invoke }: Operation): boolean => childrenOf(operations, invoke.op).filter(isCall).some(succeeded);
-  return attemptsOf(operations).flatMap((attempts) => (attempts.some(isPaid) ? [] : [attempts[0]?.invoke.value]));
+  const run = runModelOf(events);
+  const isPaid = ({ invoke }: Operation): boolean => run.childrenOf(invoke.op).filter(isCall).some(succeeded);
+  return attemptsOf(run).flatMap((attempts) => (attempts.some(isPaid) ? [] : [attempts[0]?.args]));
 }
 
 /**
@@ -38,42 +34,36 @@ export function unpaidIn(events: readonly HistoryEvent[]): unknown[] {
  */
 export function checkRetriedPayments(events: readonly HistoryEvent[]): CheckResult {
   const faults = events.filter((event) => event.type === 'fault').filter(({ fault }) => fault !== 'stop');
-  const isDisturbed = ({ invoke, completion }: Operation): boolean =>
+  const isDisturbed = (attempt: RunOperation): boolean =>
     faults.some(
-      ({ target, time }) =>
-        time <= (completion?.time ?? time) && (target.startsWith('checkout') || time >= invoke.time),
+      ({ target, time }) => time <= endOf(attempt) && (target.startsWith('checkout') || time >= attempt.from),
     );
-  const excused = attemptsOf(operationsOf(events)).flatMap((attempts) => attempts.slice(0, -1).filter(isDisturbed));
-  return checkAttempts(events, new Set(excused.map(({ invoke }) => invoke.op)));
+  const run = runModelOf(events);
+  const excused = attemptsOf(run).flatMap((attempts) => attempts.slice(0, -1).filter(isDisturbed));
+  return checkAttempts(run, new Set(excused.map(({ op }) => op)));
 }
 
 export function checkPayments(events: readonly HistoryEvent[]): CheckResult {
-  return checkAttempts(events, new Set());
+  return checkAttempts(runModelOf(events), new Set());
 }
 
 /** @param excused The attempts that may end without a charge. */
-function checkAttempts(events: readonly HistoryEvent[], excused: ReadonlySet<number>): CheckResult {
-  const operations = operationsOf(events);
-  const own = [...operations.values()].filter(({ invoke }) => invoke.process === 'checkout');
+function checkAttempts(run: RunModel, excused: ReadonlySet<number>): CheckResult {
+  const own = [...run.operations.values()].filter(({ process }) => process === 'checkout');
   const listedAt = firstListings(own);
   const wasListed = ({ invoke }: Operation): boolean =>
     (listedAt.get(invoke.service) ?? Number.POSITIVE_INFINITY) <= invoke.time;
-  const explainFailure = failureExplainer(events);
+  const explainFailure = failureExplainer(run.received);
   const checked = own.flatMap(({ invoke: pay, completion }): CheckResult[] => {
     if (pay.operation !== 'pay' || !completion) return [];
     const { id } = pay.value as { id: string };
-    const commands = childrenOf(operations, pay.op).filter(({ invoke }) => invoke.process === pay.process);
-    const broken = (name: string, sentence: Text, culprit?: Operation): CheckResult => ({
-      outcome: 'violated',
-      name,
-      sentence,
-      operations: [pay.op],
-      interval: { from: pay.time, to: completion.time },
-      ...blame(operations, culprit?.invoke.op ?? pay.op),
-    });
+    const commands = run.childrenOf(pay.op).filter(({ process }) => process === pay.process);
+    const interval = { from: pay.time, to: completion.time };
+    const broken = (name: string, sentence: Text, culprit?: Operation): CheckResult =>
+      violated(name, sentence, { ...blameOperation(run, pay.op, culprit?.invoke.op ?? pay.op), interval });
     const guess = commands.find((call) => isCall(call) && !wasListed(call));
     if (guess) {
-      const { service } = guess.invoke;
+      const { service } = guess;
       const sentence = text(
         `The checkout service called ${service}, although no Eureka server had returned that instance.`,
         `checkout 调用了 ${service}，可没有哪台 Eureka 返回过这个实例。`,
@@ -82,7 +72,7 @@ function checkAttempts(events: readonly HistoryEvent[], excused: ReadonlySet<num
     }
     const [charged, again] = commands.filter(isCall).filter(succeeded);
     if (again) return [broken('duplicate-effect', text(`${id} was charged twice.`, `${id} 扣了两次款。`), again)];
-    const renamed = underAnotherId(operations, commands.filter(isCall));
+    const renamed = underAnotherId(run, commands.filter(isCall));
     if (renamed) {
       const sentence = text(
         `${id} was charged twice because the checkout service retried it with a different ID.`,
@@ -100,7 +90,7 @@ function checkAttempts(events: readonly HistoryEvent[], excused: ReadonlySet<num
       );
       return [{ ...broken('needless-refusal', sentence, failed), ...(cause && { cause }) }];
     }
-    const { service } = charged.invoke;
+    const { service } = charged;
     const sentence = cause
       ? text(
           `${cause.en} Even so, the payment for ${id} reached ${service}.`,
@@ -122,9 +112,9 @@ function checkAttempts(events: readonly HistoryEvent[], excused: ReadonlySet<num
  * Finds a retry that was charged under a different payment ID. A call can succeed even if its response is lost, so a
  * retry must reuse the ID. Otherwise, the service cannot detect the duplicate.
  */
-function underAnotherId(operations: Operations, calls: readonly Operation[]): Operation | undefined {
+function underAnotherId(run: RunModel, calls: readonly Operation[]): Operation | undefined {
   const charges = calls.flatMap((call) => {
-    const charge = childrenOf(operations, call.invoke.op).find(succeeded);
+    const charge = run.childrenOf(call).find(succeeded);
     const charged = charge?.completion?.value as { id?: unknown } | undefined;
     return charged ? [{ call, id: charged.id }] : [];
   });

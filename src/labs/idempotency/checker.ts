@@ -5,11 +5,16 @@ import type { HistoryEvent } from '../../common/protocol/history.ts';
 import { formatMoney } from '../../common/protocol/money.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
 import { memoized } from '../../common/run-model/interval-index.ts';
-import { lastCommandOf, type Operations, operationsOf } from '../../common/run-model/operations.ts';
-import { commandOf } from '../../common/run-model/row-changes.ts';
+import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
 import { shop } from '../../course/workloads/orders/shop-databases.ts';
-import { blame, blameCommands } from '../../engine/checkers/core/blame.ts';
-import { type CheckResult, inconclusive, passed } from '../../engine/checkers/core/check-result.ts';
+import { blame, blameWrites } from '../../engine/checkers/core/blame.ts';
+import {
+  type CheckResult,
+  inconclusive,
+  type Proof,
+  passed,
+  violated,
+} from '../../engine/checkers/core/check-result.ts';
 import { allOf } from '../../engine/checkers/core/combine-checks.ts';
 import { formatList } from '../../engine/checkers/core/message-formatting.ts';
 import { findWrongBalance } from '../../engine/checkers/transactions/final-balances.ts';
@@ -26,65 +31,56 @@ import {
 import { explainAbandonedKey, explainDoubleCharge } from './violation-causes.ts';
 
 export function checkIdempotency(events: readonly HistoryEvent[]): CheckResult {
-  const result = allOf(checkPayments(events), checkMoneyConserved(events, { held: moneyIn }));
+  const result = allOf(checkPayments(runModelOf(events)), checkMoneyConserved(events, { held: moneyIn }));
   const debits = chargesOf(events).map(({ amount }) => ({ from: 'ann', amount }));
   return result.outcome === 'violated' ? result : (findWrongBalance(events, debits) ?? result);
 }
 
 type FirstCharge = (order: string) => Charge | undefined;
 
-function checkPayments(events: readonly HistoryEvent[]): CheckResult {
-  const operations = operationsOf(events);
-  const [requests, charges] = [completedRequests(operations), chargesOf(events)];
+function checkPayments(run: RunModel): CheckResult {
+  const [requests, charges] = [completedRequests(run.operations), chargesOf(run.received)];
   if (requests.length === 0)
     return inconclusive('nobody-answered', text('No request received a response.', '没有任何请求得到响应。'));
   const byOrder = Map.groupBy(charges, ({ order }) => order);
   const firstCharge: FirstCharge = (order) => byOrder.get(order)?.[0];
-  const twice = findDoubleCharge(events, operations, charges, firstCharge);
+  const twice = findDoubleCharge(run, charges, firstCharge);
   if (twice) return twice;
   const byKey = Map.groupBy(requests, ({ payment }) => payment.key);
-  const owner = memoized((key: string) => ownerOf(byKey.get(key) ?? [], firstCharge, operations));
+  const owner = memoized((key: string) => ownerOf(byKey.get(key) ?? [], firstCharge, run));
   for (const one of requests) {
-    const wrong = checkResponse(events, operations, one, owner(one.payment.key), firstCharge(one.payment.order));
+    const wrong = checkResponse(run, one, owner(one.payment.key), firstCharge(one.payment.order));
     if (wrong) return wrong;
   }
   return holds(requests, charges);
 }
 
 function findDoubleCharge(
-  events: readonly HistoryEvent[],
-  operations: Operations,
+  run: RunModel,
   charges: readonly Charge[],
   firstCharge: FirstCharge,
 ): CheckResult | undefined {
   const second = charges.find((charge) => firstCharge(charge.order) !== charge);
   const first = second && firstCharge(second.order);
   if (!first || !second) return undefined;
-  const commands = [first, second].map(({ state }) => commandOf(operations, state));
-  const cause = explainDoubleCharge(events, operations, first, second);
+  const cause = explainDoubleCharge(run, first, second);
   const describeCharge = ({ amount, made, state }: Charge): { by: string; sum: string; at: string } => ({
     by: state.by ?? '?',
     sum: formatMoney(amount),
     at: formatDuration(made),
   });
   const [a, b] = [describeCharge(first), describeCharge(second)];
-  return {
-    outcome: 'violated',
-    name: 'duplicate-effect',
-    sentence: text(
-      `Ann was charged twice for ${first.order}: ${a.sum} by ${a.by} at ${a.at}, and ${b.sum} by ${b.by} at ${b.at}.`,
-      `Ann 的 ${first.order} 被扣了两次款：${a.at} 由 ${a.by} 扣了 ${a.sum}，${b.at} 由 ${b.by} 又扣了 ${b.sum}。`,
-    ),
-    ...(cause ? { cause } : {}),
-    ...blameCommands(operations, ...commands),
-    interval: { from: first.made, to: Math.max(first.made, second.made) },
-  };
+  const sentence = text(
+    `Ann was charged twice for ${first.order}: ${a.sum} by ${a.by} at ${a.at}, and ${b.sum} by ${b.by} at ${b.at}.`,
+    `Ann 的 ${first.order} 被扣了两次款：${a.at} 由 ${a.by} 扣了 ${a.sum}，${b.at} 由 ${b.by} 又扣了 ${b.sum}。`,
+  );
+  const interval = { from: first.made, to: Math.max(first.made, second.made) };
+  return violated('duplicate-effect', sentence, { cause, ...blameWrites(run, first.state, second.state), interval });
 }
 
 /** Checks a request's final response. Returns undefined if the response is correct. */
 function checkResponse(
-  events: readonly HistoryEvent[],
-  operations: Operations,
+  run: RunModel,
   one: CompletedRequest,
   first: CompletedRequest,
   charge: Charge | undefined,
@@ -94,7 +90,7 @@ function checkResponse(
   const [sum, response] = [formatMoney(amount), describeResponse(answer)];
   const by = one.served?.invoke.process ?? 'balancer';
   const wrong = (name: string, sentence: Text, cause?: Text): CheckResult =>
-    violated(operations, one, { name, sentence, ...(cause ? { cause } : {}) });
+    violated(name, sentence, { cause, ...blameHandler(run, one) });
 
   const changed = changeOf(first.payment, payment, charge);
   if (changed) {
@@ -139,7 +135,7 @@ function checkResponse(
     return wrong(
       answer.status === 201 ? 'false-success' : 'never-succeeded',
       sentence,
-      explainAbandonedKey(events, operations, key),
+      explainAbandonedKey(run.received, run.operations, key),
     );
   }
   if (charge.amount !== amount)
@@ -201,17 +197,13 @@ function changeOf(
  * Returns the request that claimed an idempotency key. The first request normally claims the key, but a concurrent
  * request can win the race and be charged instead.
  */
-function ownerOf(
-  others: readonly CompletedRequest[],
-  firstCharge: FirstCharge,
-  operations: Operations,
-): CompletedRequest {
+function ownerOf(others: readonly CompletedRequest[], firstCharge: FirstCharge, run: RunModel): CompletedRequest {
   const first = others[0] as CompletedRequest;
-  const answered = operations.get(first.op)?.completion?.time ?? 0;
+  const answered = run.operations.get(first.op)?.completion?.time ?? 0;
   // An earlier attempt can claim the key even if its own response was an error.
   const wasSent = ({ payment }: CompletedRequest): boolean =>
-    [...operations.values()].some(
-      ({ invoke }) => invoke.time < answered && JSON.stringify(invoke.value) === JSON.stringify(payment),
+    [...run.operations.values()].some(
+      (one) => one.from < answered && JSON.stringify(one.args) === JSON.stringify(payment),
     );
   const charged = others.find(
     (one) => firstCharge(one.payment.order)?.amount === one.payment.amount && (one === first || wasSent(one)),
@@ -219,22 +211,13 @@ function ownerOf(
   return charged ?? first;
 }
 
-function violated(
-  operations: Operations,
-  { op, served }: CompletedRequest,
-  found: Pick<CheckResult, 'name' | 'sentence' | 'cause'>,
-): CheckResult {
-  const guilty = served?.invoke.op;
-  const last = guilty === undefined ? undefined : lastCommandOf(operations, guilty);
-  const from = served?.invoke.time ?? operations.get(op)?.invoke.time ?? 0;
-  return {
-    outcome: 'violated',
-    ...found,
-    operations: guilty === undefined ? [op] : [guilty],
-    // Report no source line if the instance sent no commands. The only available line is in the load balancer.
-    ...(last === undefined ? {} : last === guilty ? { guilty } : blame(operations, last)),
-    interval: { from, to: operations.get(op)?.completion?.time ?? from },
-  };
+function blameHandler(run: RunModel, { op, served }: CompletedRequest): Proof {
+  const request = run.operations.get(op);
+  const from = (served ?? request)?.invoke.time ?? 0;
+  const last = run.childrenOf(served).at(-1);
+  // Report no source line if the instance sent no commands. The only available line is in the load balancer.
+  const blamed = last ? blame(run.operations, last.op) : served && { guilty: served.invoke.op };
+  return { operations: [served?.invoke.op ?? op], ...blamed, interval: { from, to: request?.to ?? from } };
 }
 
 function holds(requests: readonly CompletedRequest[], charges: readonly Charge[]): CheckResult {

@@ -3,19 +3,14 @@
 import { formatDuration } from '../../common/protocol/duration.ts';
 import type { Fault, HistoryEvent, ServerState } from '../../common/protocol/history.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
-import type { Operation, Operations } from '../../common/run-model/operations.ts';
-import { succeeded } from '../../common/run-model/operations.ts';
+import { endOf, type Operation, type Operations, succeeded } from '../../common/run-model/operations.ts';
 import { operationOf, writtenAt } from '../../common/run-model/row-changes.ts';
+import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
 import type { Charge } from './payment-history.ts';
 
 /** Explains why the instance that made the second charge did not detect the first. */
-export function explainDoubleCharge(
-  events: readonly HistoryEvent[],
-  operations: Operations,
-  first: Charge,
-  second: Charge,
-): Text | undefined {
-  const [one, other] = [first, second].map(({ state }) => operationOf(operations, state));
+export function explainDoubleCharge(run: RunModel, first: Charge, second: Charge): Text | undefined {
+  const [one, other] = [first, second].map(({ state }) => operationOf(run.operations, state));
   if (!one || !other) return undefined;
   const [a, b] = [one.invoke.process, other.invoke.process];
   if (one === other)
@@ -23,15 +18,15 @@ export function explainDoubleCharge(
       `${a} committed both charges while handling a single request.`,
       `${a} 在处理同一个请求时提交了两次扣款。`,
     );
-  const lost = faultsOf(events, 'restart-empty').find(({ time }) => time > first.made && time < second.made);
-  if (lost && hadKey(events, lost)) {
+  const lost = faultsOf(run.received, 'restart-empty').find(({ time }) => time > first.made && time < second.made);
+  if (lost && hadKey(run, lost)) {
     const at = formatDuration(lost.time);
     return text(
       `Redis lost the key at ${at}, so ${b} had no way to detect the first charge.`,
       `Redis 在 ${at} 丢了 key，${b} 也就无从知道已经扣过款。`,
     );
   }
-  const killed = faultsOf(events, 'kill').find((kill) => wasInterrupted(one, kill));
+  const killed = faultsOf(run.received, 'kill').find((kill) => wasInterrupted(one, kill));
   if (killed && one.completion?.type !== 'ok') {
     const at = formatDuration(killed.time);
     return text(
@@ -39,14 +34,14 @@ export function explainDoubleCharge(
       `${a} 在 ${at} 宕机：款已经扣了，还没有返回响应；${b} 接手时，看不出已经扣过款。`,
     );
   }
-  if (other.invoke.time < (one.completion?.time ?? Number.POSITIVE_INFINITY)) {
+  if (other.invoke.time < endOf(one)) {
     const both = a === b ? text(`Two requests on ${a}`, `${a} 上的两个请求`) : text(`${a} and ${b}`, `${a} 和 ${b} `);
     return text(
       `${both.en} processed the payment concurrently, and neither detected the duplicate.`,
       `${both['zh-cn']}同时在处理这笔付款，都没有发现请求重复。`,
     );
   }
-  if (succeeded(one) && callOf(operations, one)?.completion?.type !== 'ok') {
+  if (succeeded(one) && run.parentOf(one)?.completion?.type !== 'ok') {
     return text(
       `${b} treated the retry as a new payment after the response from ${a} was lost.`,
       `${a} 的响应丢了；重试落到 ${b}，被当成了一笔新的付款。`,
@@ -56,7 +51,7 @@ export function explainDoubleCharge(
   const key = paymentKeyOf(other);
   if (key === undefined) return undefined;
   // The second request may store the key itself, so only removals count once it has started.
-  const record = recordsOf(events, key).findLast(
+  const record = recordsOf(run.received, key).findLast(
     (state) => writtenAt(state) < (state.value === null ? second.made : other.invoke.time),
   );
   if (!record) {
@@ -110,22 +105,14 @@ export function explainAbandonedKey(
 }
 
 export function faultsOf(events: readonly HistoryEvent[], kind: Fault['fault']): Fault[] {
-  return events.filter(
-    (event): event is Extract<HistoryEvent, { type: 'fault' }> =>
-      event.type === 'fault' && event.fault === kind && event.phase === 'begin',
-  );
+  return runModelOf(events)
+    .faultsOf(kind)
+    .map(({ begin }) => begin);
 }
 
 /** Returns whether the server had stored any key before the fault. */
-function hadKey(events: readonly HistoryEvent[], { target, time }: Fault): boolean {
-  return events.some(
-    (event) => event.type === 'state' && event.service === target && event.value !== null && event.time < time,
-  );
-}
-
-/** Returns the call that triggered an operation. */
-function callOf(operations: Operations, { invoke }: Operation): Operation | undefined {
-  return invoke.parent === undefined ? undefined : operations.get(invoke.parent);
+function hadKey(run: RunModel, { target, time }: Fault): boolean {
+  return run.states.some((state) => state.service === target && state.value !== null && state.time < time);
 }
 
 export function wasInterrupted({ invoke, completion }: Operation, { target, time }: Fault): boolean {
@@ -138,8 +125,5 @@ export function paymentKeyOf({ invoke }: Operation): string | undefined {
 
 /** Returns the changes to the rows and Redis keys that are named after an idempotency key. */
 export function recordsOf(events: readonly HistoryEvent[], key: string): ServerState[] {
-  return events.filter(
-    (event): event is ServerState =>
-      event.type === 'state' && event.cause !== 'seen' && event.key.split(/[^\w-]/).includes(key),
-  );
+  return runModelOf(events).states.filter((one) => one.cause !== 'seen' && one.key.split(/[^\w-]/).includes(key));
 }

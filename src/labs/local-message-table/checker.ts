@@ -3,13 +3,16 @@
 import { formatDuration } from '../../common/protocol/duration.ts';
 import type { HistoryEvent } from '../../common/protocol/history.ts';
 import { text } from '../../common/protocol/text.ts';
-import { type Operation, type Operations, operationsOf } from '../../common/run-model/operations.ts';
-import { commandOf, lastStates } from '../../common/run-model/row-changes.ts';
+import type { Operation } from '../../common/run-model/operations.ts';
+import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
+import { mentionsId } from '../../common/run-model/run-queries.ts';
 import { committedOrders } from '../../course/workloads/messaging/stock-withdrawals.ts';
 import { checkWithdrawals } from '../../course/workloads/messaging/withdrawal-checker.ts';
 import { blame, blameCommands, type Explanation } from '../../engine/checkers/core/blame.ts';
 import type { CheckResult } from '../../engine/checkers/core/check-result.ts';
+import { formatTimes } from '../../engine/checkers/core/message-formatting.ts';
 import type { ExpectationReader } from '../../engine/checkers/messaging/message-effects.ts';
+import { pendingIn } from '../../engine/checkers/transactions/unfinished-work.ts';
 import { stream } from './tables.ts';
 
 /**
@@ -22,10 +25,10 @@ export function checkDelivery(
 ): CheckResult {
   const { result, miscount } = checkWithdrawals(events, wanted);
   if (!miscount) return result;
-  const operations = operationsOf(events);
+  const run = runModelOf(events);
   switch (miscount.kind) {
     case 'never': {
-      const sends = sendsOf(operations.values(), miscount.wanted.id);
+      const sends = sendsOf(run, miscount.wanted.id);
       const [sent] = sends;
       if (!sent)
         return { ...result, cause: text('No message was ever sent for this order.', '它的消息根本没有发出去。') };
@@ -34,11 +37,11 @@ export function checkDelivery(
         `The order's message was sent at ${at} but never took effect.`,
         `它的消息在 ${at} 就发出去了，却没有下文。`,
       );
-      return { ...result, cause, ...(tooSoon(events, operations, sends) ?? leftPending(events, operations, sends)) };
+      return { ...result, cause, ...(tooSoon(run, sends) ?? leftPending(run, sends)) };
     }
     case 'unwanted': {
       // Blame the producer that sent the message, not the consumer that acted on it.
-      const [sent] = sendsOf(operations.values(), miscount.found.id);
+      const [sent] = sendsOf(run, miscount.found.id);
       if (!sent) return result;
       const { process, time } = sent.invoke;
       const at = formatDuration(time);
@@ -46,14 +49,14 @@ export function checkDelivery(
         `${process} sent the message at ${at}, before committing the order, and the commit never happened.`,
         `${process} 在 ${at} 就发了消息，订单却没有提交。`,
       );
-      return { ...result, cause, ...blameCommands(operations, sent) };
+      return { ...result, cause, ...blameCommands(run, sent) };
     }
     case 'twice': {
-      const times = sendsOf(operations.values(), miscount.first.id).length;
+      const times = sendsOf(run, miscount.first.id).length;
       const cause =
         times > 1
           ? text(
-              `The order's message was sent ${times === 2 ? 'twice' : `${times} times`}, and the consumer treated each copy as a new message.`,
+              `The order's message was sent ${formatTimes(times)}, and the consumer treated each copy as a new message.`,
               `它的消息发了${times === 2 ? '两' : ` ${times} `}次，消费方每次都当成新的。`,
             )
           : text(
@@ -66,21 +69,13 @@ export function checkDelivery(
 }
 
 /** Detects a consumer that marked a message as processed, or acknowledged it, before applying its effect. */
-function tooSoon(
-  events: readonly HistoryEvent[],
-  operations: Operations,
-  sends: readonly Operation[],
-): Explanation | undefined {
-  const rows = Map.groupBy(
-    events.filter((event) => event.type === 'state'),
-    ({ key }) => key,
-  );
-  const acknowledgements = firstAcknowledgements(operations);
+function tooSoon(run: RunModel, sends: readonly Operation[]): Explanation | undefined {
+  const acknowledgements = firstAcknowledgements(run);
   for (const { invoke, completion } of sends) {
     const fields = (invoke.value as readonly unknown[]).map(String);
     const [key, number] = ['key', 'number'].map((name) => fields[fields.indexOf(name) + 1]);
-    const noted = rows.get(`inbox/${key},${number}`)?.[0];
-    const note = noted && commandOf(operations, noted);
+    const noted = run.statesOf(`inbox/${key},${number}`)[0];
+    const note = noted && run.writeOf(noted);
     if (note) {
       const { process, time, op } = note.invoke;
       const at = formatDuration(time);
@@ -88,7 +83,7 @@ function tooSoon(
         `${process} marked the message as processed at ${at} and committed without deducting stock, so the redelivered message was skipped.`,
         `${process} 在 ${at} 先把消息记成“已处理”并提交了，却还没有出库；消息重新投递时就被跳过了。`,
       );
-      return { cause, ...blame(operations, op) };
+      return { cause, ...blame(run.operations, op) };
     }
     const acknowledged = acknowledgements.get(String(completion?.value));
     if (!acknowledged) continue;
@@ -98,44 +93,35 @@ function tooSoon(
       `${process} acknowledged the message at ${at}, before deducting stock, so the broker never redelivered it.`,
       `${process} 在 ${at} 就确认了消息，却还没有出库：确认过的消息，broker 不会再投递。`,
     );
-    return { cause, ...blame(operations, op) };
+    return { cause, ...blame(run.operations, op) };
   }
   return undefined;
 }
 
 /** Detects a consumer that keeps reading new messages while the order's message is pending in its group. */
-function leftPending(
-  events: readonly HistoryEvent[],
-  operations: Operations,
-  sends: readonly Operation[],
-): Explanation | undefined {
-  const summary = lastStates(events).find(({ key }) => key === stream)?.value;
-  const groups: readonly { pending: readonly { id: string }[] }[] = JSON.parse(summary ?? '{}').groups ?? [];
-  const pending = new Set<unknown>(groups.flatMap((group) => group.pending.map(({ id }) => id)));
-  const last = [...operations.values()].findLast(({ invoke }) => invoke.process === 'stock-service')?.invoke;
+function leftPending(run: RunModel, sends: readonly Operation[]): Explanation | undefined {
+  const pending = new Set<unknown>(pendingIn(run.statesOf(stream).at(-1)?.value ?? ''));
+  const last = [...run.operations.values()].findLast(({ process }) => process === 'stock-service')?.invoke;
   const readsNew = last?.operation === 'redis.xreadgroup' && String(last.value).endsWith('>');
   if (!readsNew || !sends.some(({ completion }) => pending.has(completion?.value))) return undefined;
   const cause = text(
     `The message is still pending in the consumer group, but ${last.process} is reading only new messages ('>'). Reread or claim all pending messages after every restart and every error.`,
     `消息还留在消费者组的待确认列表里，${last.process} 却只读新消息（'>'）。每次重启或出错之后，都要重新读取或认领所有待确认的消息。`,
   );
-  return { cause, ...blame(operations, last.op) };
+  return { cause, ...blame(run.operations, last.op) };
 }
 
 /** Returns the first successful XACK of each stream entry, by entry ID. */
-function firstAcknowledgements(operations: Operations): ReadonlyMap<unknown, Operation> {
+function firstAcknowledgements(run: RunModel): ReadonlyMap<unknown, Operation> {
   const first = new Map<unknown, Operation>();
-  for (const command of operations.values()) {
-    if (command.invoke.operation !== 'redis.xack' || command.completion?.value !== 1) continue;
-    for (const id of [command.invoke.value].flat(2)) if (!first.has(id)) first.set(id, command);
+  for (const command of run.named('redis.xack')) {
+    if (command.completion?.value !== 1) continue;
+    for (const id of [command.args].flat(2)) if (!first.has(id)) first.set(id, command);
   }
   return first;
 }
 
 /** Returns the commands that sent a message for an order. */
-function sendsOf(operations: Iterable<Operation>, id: string): Operation[] {
-  return [...operations].filter(
-    ({ invoke }) =>
-      invoke.operation === 'redis.xadd' && JSON.stringify(invoke.value).replaceAll('\\', '').includes(`"${id}"`),
-  );
+function sendsOf(run: RunModel, id: string): Operation[] {
+  return run.named('redis.xadd').filter((one) => mentionsId(one, id));
 }

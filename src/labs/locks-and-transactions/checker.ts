@@ -2,8 +2,9 @@
 
 import type { HistoryEvent } from '../../common/protocol/history.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
+import { runModelOf } from '../../common/run-model/run-model.ts';
 import { blameCommands } from '../../engine/checkers/core/blame.ts';
-import { type CheckResult, inconclusive, passed } from '../../engine/checkers/core/check-result.ts';
+import { type CheckResult, inconclusive, passed, violated } from '../../engine/checkers/core/check-result.ts';
 import { type Contract, checkContract } from '../../engine/checkers/core/contract.ts';
 import { formatCount } from '../../engine/checkers/core/message-formatting.ts';
 import { type Request, type Sales, salesOf } from './sales-history.ts';
@@ -23,7 +24,12 @@ const contract: Contract = { results: { buy: { field: 'status', values: ['sold',
 export function checkSales(events: readonly HistoryEvent[]): CheckResult {
   const sales = salesOf(events);
   const violation = findViolation(sales);
-  if (violation) return violated(sales, violation);
+  if (violation) {
+    const { name, sentence, cause, request } = violation;
+    const blamed = blameCommands(runModelOf(events), cause?.command ?? request?.commands.at(-1));
+    const cited = request && { operations: [request.invoke.op] };
+    return violated(name, sentence, { cause: cause?.text, ...blamed, ...cited });
+  }
   const invalid = checkContract(events, contract, instances);
   if (invalid) return invalid;
   if (!sales.requests.some(({ status }) => status !== undefined))
@@ -95,16 +101,4 @@ function checkLocks(sales: Sales): Violation | undefined {
     `${order} 被一把始终没有释放的锁阻塞，无法下单。`,
   );
   return { name: 'lock-leaked', sentence, cause: leak.cause, request: leak.blocked };
-}
-
-function violated({ operations }: Sales, { name, sentence, cause, request }: Violation): CheckResult {
-  const command = cause?.command ?? request?.commands.at(-1);
-  return {
-    outcome: 'violated',
-    name,
-    sentence,
-    ...(cause && { cause: cause.text }),
-    ...blameCommands(operations, command),
-    ...(request && { operations: [request.invoke.op] }),
-  };
 }

@@ -1,12 +1,12 @@
 /** Reads the purchase requests, the orders and the stock changes from a history. */
 
 import type { HistoryEvent, ServerState } from '../../common/protocol/history.ts';
-import type { RunOperation } from '../../common/run-model/model-types.ts';
-import { type Operation, type Operations, succeeded } from '../../common/run-model/operations.ts';
+import type { Operation, Operations, RunOperation } from '../../common/run-model/model-types.ts';
+import { succeeded } from '../../common/run-model/operations.ts';
 import { lastStates } from '../../common/run-model/row-changes.ts';
 import { runModelOf } from '../../common/run-model/run-model.ts';
 import { rowCountOf } from '../../common/run-model/sql-commands.ts';
-import { analyzeCommand, isStatement } from '../../common/sql/analyze.ts';
+import { analyzeCommand } from '../../common/sql/analyze.ts';
 import { matchesPhrase } from '../../common/sql/predicates.ts';
 import { rowOf } from '../../course/workloads/services/table-rows.ts';
 import { resultField } from '../../engine/checkers/core/contract.ts';
@@ -83,11 +83,6 @@ function productOf(id: string, states: readonly ServerState[], orders: readonly 
     sold: orders.reduce((sum, { product, quantity }) => sum + (product === id ? quantity : 0), 0),
     updates: writes.map((state, i) => ({ before: stockIn(writes[i - 1] ?? states[0]), after: stockIn(state), state })),
   };
-}
-
-/** Returns a command's SQL text, or an empty string for a Redis command. */
-export function sqlOf({ invoke }: Operation): string {
-  return isStatement(invoke.operation) ? String([invoke.value].flat()[0]) : '';
 }
 
 export const isCommit = ({ invoke }: Operation): boolean => !!matchesPhrase(analyzeCommand(invoke), 'commit');

@@ -11,6 +11,8 @@ import {
   wasRefused,
 } from '../../common/run-model/operations.ts';
 import { commandOf, inSameTransaction, operationOf } from '../../common/run-model/row-changes.ts';
+import { runModelOf } from '../../common/run-model/run-model.ts';
+import { analyzeCommand } from '../../common/sql/analyze.ts';
 import { joinSentences } from '../../engine/checkers/core/message-formatting.ts';
 import { waitsOf } from '../../engine/checkers/transactions/row-lock-waits.ts';
 import {
@@ -21,7 +23,6 @@ import {
   readsStock,
   type Sales,
   type StockUpdate,
-  sqlOf,
   writesStock,
 } from './sales-history.ts';
 
@@ -48,12 +49,15 @@ export function earlyUnlock({ commands }: Request): Operation | undefined {
   return update < 0 || commit < 0 ? undefined : commands.slice(update, commit).find(isUnlock);
 }
 
+const callsFunction = ({ invoke }: Operation, name: RegExp): boolean =>
+  analyzeCommand(invoke).statements.some(({ calls }) => calls.some((one) => name.test(one)));
+
 function isUnlock(command: Operation): boolean {
   const { service, operation, value } = command.invoke;
   if (wasRefused(command)) return false;
   return service === 'redis'
     ? /\b(del|unlink)\b/i.test(`${operation} ${value}`)
-    : /pg_advisory_unlock/i.test(sqlOf(command));
+    : callsFunction(command, /^pg_advisory_unlock/);
 }
 
 /** Returns the request that made an update. An order in the same transaction identifies it most reliably. */
@@ -190,7 +194,7 @@ export function findLeakedLock({ events, requests }: Sales): { blocked: Request;
     const wait = statement && waits.findLast((one) => one.process === process && one.to > statement.invoke.time);
     const holder = wait?.behind.find((name) => !pending.has(name));
     if (!blocked || !wait || !holder) continue;
-    const isLock = (one: Operation): boolean => succeeded(one) && /pg_(try_)?advisory_lock/i.test(sqlOf(one));
+    const isLock = (one: Operation): boolean => succeeded(one) && callsFunction(one, /^pg_(try_)?advisory_lock/);
     const leaker = requests.findLast(
       ({ invoke, commands }) => invoke.process === holder && commands.some(isLock) && !commands.some(isUnlock),
     );
@@ -212,7 +216,7 @@ export function findLeakedLock({ events, requests }: Sales): { blocked: Request;
 
 /** Finds a request that was denied a Redis lock whose holder had ended, without a fault, and never tried to release it. */
 export function findLeakedKey({ events, requests }: Sales): { blocked: Request; cause: Cause } | undefined {
-  if (events.some((event) => event.type === 'fault' && event.fault !== 'stop')) return undefined;
+  if (runModelOf(events).faults.some(({ kind }) => kind !== 'stop')) return undefined;
   for (const { invoke, completion, commands } of requests) {
     const grant = commands.find(isGrant);
     const key = grant?.invoke.key;

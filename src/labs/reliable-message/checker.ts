@@ -4,9 +4,12 @@
  */
 
 import { formatDuration } from '../../common/protocol/duration.ts';
-import type { HistoryEvent, ServerState } from '../../common/protocol/history.ts';
+import type { HistoryEvent } from '../../common/protocol/history.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
-import { lastCommandOf, type Operation, type Operations, operationsOf } from '../../common/run-model/operations.ts';
+import { asRow } from '../../common/run-model/json-rows.ts';
+import type { Operation } from '../../common/run-model/operations.ts';
+import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
+import { mentionsId } from '../../common/run-model/run-queries.ts';
 import { checkWithdrawals } from '../../course/workloads/messaging/withdrawal-checker.ts';
 import { blame, type Explanation } from '../../engine/checkers/core/blame.ts';
 import type { CheckResult } from '../../engine/checkers/core/check-result.ts';
@@ -22,21 +25,21 @@ import { type HalfMessage, halfMessageIn, halfMessagesOf, isSent } from './half-
 interface Decision {
   readonly command: Operation;
   readonly time: number;
-  readonly says: 'commit' | 'rollback' | 'send' | 'committed' | 'rolled-back' | 'unknown';
+  readonly kind: 'commit' | 'rollback' | 'send' | 'committed' | 'rolled-back' | 'unknown';
 }
 
 export function checkDelivery(events: readonly HistoryEvent[]): CheckResult {
   const { result, miscount } = checkWithdrawals(events);
-  const operations = operationsOf(events);
+  const run = runModelOf(events);
   switch (miscount?.kind) {
     case 'never':
-      return { ...result, ...whyNever(events, operations, miscount.wanted.id) };
+      return { ...result, ...whyNever(run, miscount.wanted.id) };
     case 'unwanted':
-      return { ...result, ...whyUnwanted(events, operations, miscount.found.id) };
+      return { ...result, ...whyUnwanted(run, miscount.found.id) };
     case 'twice':
       return result;
     default:
-      return allOf(result, checkHalfMessages(events, operations));
+      return allOf(result, checkHalfMessages(run));
   }
 }
 
@@ -46,11 +49,11 @@ const openHalf: OpenItemReader = (state) => {
 };
 
 /** Checks that no half message is left unresolved. */
-function checkHalfMessages(events: readonly HistoryEvent[], operations: Operations): CheckResult {
-  const result = checkUnfinished(events, openHalf);
-  const [oldest] = findUnfinished(events, openHalf);
+function checkHalfMessages(run: RunModel): CheckResult {
+  const result = checkUnfinished(run.received, openHalf);
+  const [oldest] = findUnfinished(run.received, openHalf);
   const half = oldest && halfMessageIn(oldest.state);
-  return half ? { ...result, ...whyOpen(operations, half) } : result;
+  return half ? { ...result, ...whyOpen(run, half) } : result;
 }
 
 /**
@@ -59,10 +62,9 @@ function checkHalfMessages(events: readonly HistoryEvent[], operations: Operatio
  */
 export function checkParkedDelivery(events: readonly HistoryEvent[]): CheckResult {
   const result = checkDelivery(events);
-  const parked = events.find(
-    (event): event is ServerState =>
-      event.type === 'state' && event.key === '{messages}:parked' && event.value !== null,
-  );
+  const parked = runModelOf(events)
+    .statesOf('{messages}:parked')
+    .find(({ value }) => value !== null);
   const half = halfMessagesOf(events).find(({ id, gone }) => gone !== undefined && parked?.value?.includes(`"${id}"`));
   if (result.outcome !== 'holds' || !parked || half?.gone === undefined) return result;
   const length = formatDuration(half.gone - parked.time);
@@ -77,38 +79,35 @@ export function checkParkedDelivery(events: readonly HistoryEvent[]): CheckResul
   };
 }
 
-function whyNever(events: readonly HistoryEvent[], operations: Operations, id: string): Partial<Explanation> {
-  const half = halfMessagesOf(events).findLast(({ order }) => order === id);
+function whyNever(run: RunModel, id: string): Partial<Explanation> {
+  const half = halfMessagesOf(run.received).findLast(({ order }) => order === id);
   if (!half) {
-    return isSent(events, id)
+    return isSent(run.received, id)
       ? {}
       : { cause: text('No message was ever sent for this order.', '它的消息根本没有发出去。') };
   }
-  if (half.gone === undefined) return whyOpen(operations, half);
-  const decision = decisionsOn(operations, half).findLast(({ says }) => says === 'rolled-back' || says === 'rollback');
-  return decision ? because(operations, decision) : {};
+  if (half.gone === undefined) return whyOpen(run, half);
+  const decision = decisionsOn(run, half).findLast(({ kind }) => kind === 'rolled-back' || kind === 'rollback');
+  return decision ? because(run, decision) : {};
 }
 
-function whyUnwanted(events: readonly HistoryEvent[], operations: Operations, id: string): Partial<Explanation> {
-  const half = halfMessagesOf(events).findLast(({ order }) => order === id);
+function whyUnwanted(run: RunModel, id: string): Partial<Explanation> {
+  const half = halfMessagesOf(run.received).findLast(({ order }) => order === id);
   const decision = half
-    ? decisionsOn(operations, half).findLast(({ says }) => says === 'committed' || says === 'commit')
-    : decisionsOf(operations).find(({ says, command }) => says === 'send' && mentions(command, id));
-  return decision ? because(operations, decision) : {};
+    ? decisionsOn(run, half).findLast(({ kind }) => kind === 'committed' || kind === 'commit')
+    : decisionsOf(run).find(({ kind, command }) => kind === 'send' && mentionsId(command, id));
+  return decision ? because(run, decision) : {};
 }
 
-function whyOpen(operations: Operations, half: HalfMessage): Explanation {
-  const decisions = decisionsOn(operations, half);
+function whyOpen(run: RunModel, half: HalfMessage): Explanation {
+  const decisions = decisionsOn(run, half);
   const silent = decisions.filter(({ command }) => command.completion?.type !== 'ok').length;
   const last = decisions.at(-1);
-  const prepared = [...operations.values()].find(
-    ({ invoke, completion }) =>
-      invoke.operation === 'call prepare' && (completion?.value as { half?: unknown } | undefined)?.half === half.id,
-  );
-  const blamed = last && blameFor(operations, last);
+  const prepared = run.named('call prepare').find(({ reply }) => asRow(reply)?.['half'] === half.id);
+  const blamed = last && blameFor(run, last);
   return {
     cause: sentenceOn(decisions.length, silent),
-    ...(blamed?.line || !prepared ? blamed : blame(operations, prepared.invoke.op)),
+    ...(blamed?.line || !prepared ? blamed : blame(run.operations, prepared.op)),
   };
 }
 
@@ -118,32 +117,26 @@ function whyOpen(operations: Operations, half: HalfMessage): Explanation {
  */
 function sentenceOn(checks: number, silent: number): Text {
   const asked = checks === 1 ? 'One status check' : `${checks} status checks`;
-  const times = text(`${asked} for the half message`, `它的半消息回查了 ${checks} 次`);
-  if (silent === checks) {
-    return text(
-      `${times.en} got no response, so the broker stopped checking.`,
-      `${times['zh-cn']}，都没有响应：broker 不再回查了。`,
-    );
-  }
-  return silent === 0
-    ? text(
-        `${times.en} returned 'unknown', so the broker stopped checking.`,
-        `${times['zh-cn']}，返回的都是 unknown：broker 不再回查了。`,
-      )
-    : text(
-        `${times.en} returned 'unknown' or got no response, so the broker stopped checking.`,
-        `${times['zh-cn']}，不是返回 unknown 就是没有响应：broker 不再回查了。`,
-      );
+  const result =
+    silent === checks
+      ? text('got no response', '都没有响应')
+      : silent === 0
+        ? text("returned 'unknown'", '返回的都是 unknown')
+        : text("returned 'unknown' or got no response", '不是返回 unknown 就是没有响应');
+  return text(
+    `${asked} for the half message ${result.en}, so the broker stopped checking.`,
+    `它的半消息回查了 ${checks} 次，${result['zh-cn']}：broker 不再回查了。`,
+  );
 }
 
-function because(operations: Operations, decision: Decision): Explanation {
-  return { cause: sentenceOf(decision), ...blameFor(operations, decision) };
+function because(run: RunModel, decision: Decision): Explanation {
+  return { cause: sentenceOf(decision), ...blameFor(run, decision) };
 }
 
-function sentenceOf({ says, command, time }: Decision): Text {
+function sentenceOf({ kind, command, time }: Decision): Text {
   const at = formatDuration(time);
   const { process } = command.invoke;
-  switch (says) {
+  switch (kind) {
     case 'send':
       return text(`${process} had already sent the message at ${at}.`, `${process} 在 ${at} 就把消息发出去了。`);
     case 'commit':
@@ -157,10 +150,10 @@ function sentenceOf({ says, command, time }: Decision): Text {
         `${process} 在 ${at} 让 broker 丢弃了半消息。`,
       );
     default: {
-      const outcome = says === 'committed' ? text('delivered', '投递') : text('discarded', '丢弃');
+      const outcome = kind === 'committed' ? text('delivered', '投递') : text('discarded', '丢弃');
       return text(
-        `A status check returned '${says}' at ${at}, so the half message was ${outcome.en}.`,
-        `${at} 的回查返回了 ${says}，半消息就被${outcome['zh-cn']}了。`,
+        `A status check returned '${kind}' at ${at}, so the half message was ${outcome.en}.`,
+        `${at} 的回查返回了 ${kind}，半消息就被${outcome['zh-cn']}了。`,
       );
     }
   }
@@ -170,20 +163,20 @@ function sentenceOf({ says, command, time }: Decision): Text {
  * Identifies the command that is responsible for a decision. If the decision came from a status check, the function
  * picks the last command sent by the producer's check handler.
  */
-function blameFor(operations: Operations, { command, says }: Decision): Pick<Explanation, 'guilty' | 'line'> {
+function blameFor(run: RunModel, { command, kind }: Decision): Omit<Explanation, 'cause'> {
   const { op } = command.invoke;
-  if (says === 'commit' || says === 'rollback' || says === 'send') return blame(operations, op);
-  const answer = [...operations.values()].find(({ invoke }) => invoke.parent === op)?.invoke.op;
-  if (answer === undefined) return {};
-  const last = lastCommandOf(operations, answer);
+  if (kind === 'commit' || kind === 'rollback' || kind === 'send') return blame(run.operations, op);
+  const [handler] = run.childrenOf(op);
+  if (!handler) return {};
+  const last = run.childrenOf(handler).at(-1);
   // If the handler sent no commands, omit the source line, because it would point to the broker's code.
-  return last === answer ? { guilty: answer } : blame(operations, last);
+  return last ? blame(run.operations, last.op) : { guilty: handler.op };
 }
 
-function decisionsOn(operations: Operations, { id, transaction }: HalfMessage): Decision[] {
-  return decisionsOf(operations).filter(({ command, says }) => {
+function decisionsOn(run: RunModel, { id, transaction }: HalfMessage): Decision[] {
+  return decisionsOf(run).filter(({ command, kind }) => {
     const { half, transaction: asked } = (command.invoke.value ?? {}) as { half?: unknown; transaction?: unknown };
-    return says === 'commit' || says === 'rollback' ? half === id : asked === transaction;
+    return kind === 'commit' || kind === 'rollback' ? half === id : asked === transaction;
   });
 }
 
@@ -191,20 +184,14 @@ function decisionsOn(operations: Operations, { id, transaction }: HalfMessage): 
  * Returns every decision about a message. A decision is either a status check result or a call to `send`, `commit` or
  * `rollback`.
  */
-function decisionsOf(operations: Operations): Decision[] {
-  return [...operations.values()].flatMap((command): Decision[] => {
+function decisionsOf(run: RunModel): Decision[] {
+  return [...run.operations.values()].flatMap((command): Decision[] => {
     const { invoke, completion } = command;
     const callName = /^call (commit|rollback|send|check)$/.exec(invoke.operation)?.[1];
     if (callName === undefined) return [];
-    if (callName !== 'check') return [{ command, time: invoke.time, says: callName as Decision['says'] }];
+    if (callName !== 'check') return [{ command, time: invoke.time, kind: callName as Decision['kind'] }];
     const { state } = (completion?.type === 'ok' ? (completion.value ?? {}) : {}) as { state?: unknown };
-    const says = state === 'committed' || state === 'rolled-back' ? state : 'unknown';
-    return [{ command, time: completion?.time ?? invoke.time, says }];
+    const kind = state === 'committed' || state === 'rolled-back' ? state : 'unknown';
+    return [{ command, time: completion?.time ?? invoke.time, kind }];
   });
-}
-
-function mentions({ invoke }: Operation, id: string): boolean {
-  return JSON.stringify(invoke.value ?? '')
-    .replaceAll('\\', '')
-    .includes(`"${id}"`);
 }

@@ -3,10 +3,11 @@
 import { formatDuration } from '../../common/protocol/duration.ts';
 import type { HistoryEvent } from '../../common/protocol/history.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
-import { type Operation, type Operations, operationsOf } from '../../common/run-model/operations.ts';
-import { changesOf, commandOf, lastStates, writtenAt } from '../../common/run-model/row-changes.ts';
+import type { Operation, Operations } from '../../common/run-model/operations.ts';
+import { changesOf, lastStates, writtenAt } from '../../common/run-model/row-changes.ts';
+import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
 import { blame } from '../../engine/checkers/core/blame.ts';
-import { type CheckResult, inconclusive, passed } from '../../engine/checkers/core/check-result.ts';
+import { type CheckResult, inconclusive, passed, violated } from '../../engine/checkers/core/check-result.ts';
 import { changeIn, lineIn } from './cart.ts';
 import type { Change } from './naive.ts';
 
@@ -36,16 +37,16 @@ export function sentChanges(operations: Operations): Map<string, SentChange[]> {
 }
 
 export function checkCart(events: readonly HistoryEvent[]): CheckResult {
-  const operations = operationsOf(events);
   const last = new Map(lastStates(events).map((state) => [state.key, lineIn(state)?.quantity]));
-  const sent = [...sentChanges(operations)].filter(([, changes]) => changes.some(({ sending }) => sending));
+  const run = runModelOf(events);
+  const sent = [...sentChanges(run.operations)].filter(([, changes]) => changes.some(({ sending }) => sending));
   if (sent.length === 0) return inconclusive('nothing-sent', text('No changes were sent.', '一次变更也没有发出。'));
   for (const [key, changes] of sent) {
     const certain = changes.findLastIndex(({ sending }) => sending);
     const actual = last.get(`entry/${key}`) ?? null;
     // Changes after the last acknowledged one may or may not have been applied.
     if (changes.slice(certain).some(({ change }) => change.quantity === actual)) continue;
-    return lostChangeResult(events, operations, changes[certain] as Required<SentChange>, actual);
+    return lostChangeResult(run, changes[certain] as Required<SentChange>, actual);
   }
   return passed('last-change-kept', successSentence(sent.map(([, changes]) => changes)));
 }
@@ -72,8 +73,7 @@ function successSentence(sent: readonly (readonly SentChange[])[]): Text {
 
 /** Builds the verdict for a lost change, naming the older change that overwrote it, if any. */
 function lostChangeResult(
-  events: readonly HistoryEvent[],
-  operations: Operations,
+  run: RunModel,
   { change: { key, version, quantity }, sending }: SentChange,
   actual: unknown,
 ): CheckResult {
@@ -85,7 +85,7 @@ function lostChangeResult(
     actual === null
       ? text('the item is not in the cart', '购物车里却没有')
       : text(`the cart shows a quantity of ${actual}`, `购物车里却有 ${actual} 个`);
-  const writes = changesOf(events).flatMap(({ state }) => (state.key === `entry/${key}` ? state : []));
+  const writes = changesOf(run.received).flatMap(({ state }) => (state.key === `entry/${key}` ? state : []));
   const late = writes.at(-1);
   const madeAt = late ? writtenAt(late) : 0;
   const acknowledged = sending?.completion?.time ?? 0;
@@ -97,22 +97,18 @@ function lostChangeResult(
   );
   // A change can be stored and overwritten before its acknowledgment reaches the shop.
   const done = stored && madeAt < acknowledged ? writtenAt(stored) : acknowledged;
-  const command = late && commandOf(operations, late);
+  const command = late && run.writeOf(late);
   const proof = {
     operations: [sending?.invoke.op, command?.invoke.parent].filter((op) => op !== undefined),
     interval: { from: Math.min(done, madeAt || done), to: Math.max(done, madeAt) },
   };
-  const violated = {
-    outcome: 'violated',
-    name: 'last-change-lost',
-    sentence: text(
-      `Change ${version} ${wanted.en}, but ${found.en}.`,
-      `${key}：第 ${version} 次变更${wanted['zh-cn']}，${found['zh-cn']}。`,
-    ),
-  } as const;
+  const sentence = text(
+    `Change ${version} ${wanted.en}, but ${found.en}.`,
+    `${key}：第 ${version} 次变更${wanted['zh-cn']}，${found['zh-cn']}。`,
+  );
   const older =
     late &&
-    sentChanges(operations)
+    sentChanges(run.operations)
       .get(key)
       ?.find(({ change }) => change.quantity === actual)?.change;
   if (!late || !older || madeAt < done) {
@@ -120,12 +116,12 @@ function lostChangeResult(
       `The request was acknowledged, but the change is not in the database.`,
       `请求返回了成功，数据库里却没有这次变更。`,
     );
-    return { ...violated, cause, ...proof, ...(sending ? blame(operations, sending.invoke.op) : {}) };
+    return violated('last-change-lost', sentence, { cause, ...proof, ...blame(run.operations, sending?.invoke.op) });
   }
   const after = formatDuration(madeAt - done);
   const cause = text(
     `${late.by} overwrote change ${version} with change ${older.version}, ${after} after change ${version} completed. The last write wins, even if it carries an older change.`,
     `第 ${version} 次变更完成 ${after} 之后，${late.by} 又写下了第 ${older.version} 次变更：谁来得晚，谁就被当成最新的。`,
   );
-  return { ...violated, cause, ...proof, ...(command ? blame(operations, command.invoke.op) : {}) };
+  return violated('last-change-lost', sentence, { cause, ...proof, ...blame(run.operations, command?.op) });
 }

@@ -3,37 +3,38 @@
 import { formatDuration } from '../../common/protocol/duration.ts';
 import type { HistoryEvent, Invoke } from '../../common/protocol/history.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
-import { operationsOf } from '../../common/run-model/operations.ts';
+import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
 import { committedOrders } from '../../course/workloads/messaging/stock-withdrawals.ts';
 import { checkWithdrawals } from '../../course/workloads/messaging/withdrawal-checker.ts';
 import { rowOf } from '../../course/workloads/services/table-rows.ts';
 import { blame, type Explanation } from '../../engine/checkers/core/blame.ts';
 import { type CheckResult, passed } from '../../engine/checkers/core/check-result.ts';
+import { formatTimes, joinSentences } from '../../engine/checkers/core/message-formatting.ts';
 import type { Miscount } from '../../engine/checkers/messaging/exactly-once.ts';
 import { checkUnfinished } from '../../engine/checkers/transactions/unfinished-work.ts';
 import type { HalfMessage } from './harness.ts';
 
-type Events = readonly HistoryEvent[];
-
-export function checkDelivery(events: Events): CheckResult {
+export function checkDelivery(events: readonly HistoryEvent[]): CheckResult {
   const { result, miscount } = checkWithdrawals(events);
-  if (miscount) return { ...result, ...explain(events, miscount) };
+  const run = runModelOf(events);
+  if (miscount) return { ...result, ...explain(run, miscount) };
   const left = checkUnfinished(events, (state) => {
     const half = rowOf<HalfMessage>('half', state);
     return half && { id: half.key, what: text('a half message', '半消息') };
   });
   if (left.outcome === 'violated') return left;
   // A status check may roll back a slow order, even if it is the only one.
-  const isRolledBack = events.some((event) => event.type === 'invoke' && event.operation === 'rocketmq.rollback');
-  if (result.name === 'nothing-due' && isRolledBack && events.some(({ type }) => type === 'fault')) {
+  const isRolledBack = run.named('rocketmq.rollback').length > 0;
+  if (result.name === 'nothing-due' && isRolledBack && run.faults.length > 0) {
     const sentence = text('The order and its half message were both rolled back.', '订单和它的半消息都已回滚。');
     return passed('rolled-back-together', sentence);
   }
   const byOrder = Map.groupBy(events, messageKeyOf);
-  const [delivery] = committedOrders(events).flatMap(({ id }) => describeDelivery(byOrder.get(id) ?? [], id) ?? []);
+  const [delivery] = committedOrders(events).flatMap(
+    ({ id }) => describeDelivery(runModelOf(byOrder.get(id) ?? []), id) ?? [],
+  );
   if (!delivery || result.outcome !== 'holds') return result;
-  const { en, 'zh-cn': zh } = result.sentence;
-  return { ...result, name: delivery.name, sentence: text(`${delivery.words.en} ${en}`, delivery.words['zh-cn'] + zh) };
+  return { ...result, name: delivery.name, sentence: joinSentences([delivery.words, result.sentence]) };
 }
 
 /** Extracts the message key from a command or a broker state event. The message key is the order ID. */
@@ -43,25 +44,20 @@ function messageKeyOf(event: HistoryEvent): string | undefined {
 }
 
 /** Returns every recorded state of an order's messages in a topic. */
-function statesOf(events: Events, topic: 'half' | 'messages', id: string): HalfMessage[] {
-  return events
-    .flatMap((event) => (event.type === 'state' ? (rowOf<HalfMessage>(topic, event) ?? []) : []))
-    .filter(({ key }) => key === id);
+function messagesOf(run: RunModel, topic: 'half' | 'messages', id: string): HalfMessage[] {
+  return run.states.flatMap((state) => rowOf<HalfMessage>(topic, state) ?? []).filter(({ key }) => key === id);
 }
 
-function sentOf(events: Events, command: 'commit' | 'rollback' | 'ack', id: string): Invoke | undefined {
-  return events.find(
-    (event): event is Invoke =>
-      event.type === 'invoke' && event.operation === `rocketmq.${command}` && (event.value as HalfMessage).key === id,
-  );
+function sentOf(run: RunModel, command: 'commit' | 'rollback' | 'ack', id: string): Invoke | undefined {
+  return run.named(`rocketmq.${command}`).find(({ args }) => (args as HalfMessage).key === id)?.invoke;
 }
 
 /** Describes anything unusual about how a message was delivered. */
-function describeDelivery(events: Events, id: string): { name: string; words: Text } | undefined {
-  const givenUp = statesOf(events, 'half', id).find(({ state }) => state === 'given up');
-  const times = statesOf(events, 'messages', id).length;
+function describeDelivery(run: RunModel, id: string): { name: string; words: Text } | undefined {
+  const givenUp = messagesOf(run, 'half', id).find(({ state }) => state === 'given up');
+  const times = messagesOf(run, 'messages', id).length;
   if (givenUp) {
-    const how = (sentOf(events, 'commit', id)?.value as HalfMessage | undefined)?.checks
+    const how = (sentOf(run, 'commit', id)?.value as HalfMessage | undefined)?.checks
       ? text('an operator resumed the checks', '靠人工让它重新回查')
       : text("the producer's own commit arrived", '等生产者自己的 commit 到达后');
     const words = text(
@@ -70,7 +66,7 @@ function describeDelivery(events: Events, id: string): { name: string; words: Te
     );
     return { name: 'parked-until-answered', words };
   }
-  if (sentOf(events, 'rollback', id)) {
+  if (sentOf(run, 'rollback', id)) {
     const words = text(
       `The half message for ${id} was rolled back, and was delivered only by luck, because a commit arrived later.`,
       `${id} 的半消息已经回滚，只因后来又到了一个 commit，才侥幸得以投递。`,
@@ -84,7 +80,7 @@ function describeDelivery(events: Events, id: string): { name: string; words: Te
     );
     return { name: 'duplicate-ignored', words };
   }
-  if (!(sentOf(events, 'commit', id)?.value as HalfMessage | undefined)?.checks) return undefined;
+  if (!(sentOf(run, 'commit', id)?.value as HalfMessage | undefined)?.checks) return undefined;
   const words = text(
     `RocketMQ received no commit for ${id}, checked the transaction's status with the producer, and delivered the message.`,
     `RocketMQ 没等到 ${id} 的结果，回查之后投递了。`,
@@ -92,15 +88,13 @@ function describeDelivery(events: Events, id: string): { name: string; words: Te
   return { name: 'delivered-by-check', words };
 }
 
-const formatTimes = (times: number): string => (times === 2 ? 'twice' : `${times} times`);
-
-function explain(events: Events, miscount: Miscount): Partial<Explanation> {
+function explain(run: RunModel, miscount: Miscount): Partial<Explanation> {
   const { id } =
     miscount.kind === 'twice' ? miscount.first : miscount.kind === 'never' ? miscount.wanted : miscount.found;
   const because = (command: Invoke | undefined, words: (at: string) => Text): Partial<Explanation> | undefined =>
-    command && { cause: words(formatDuration(command.time)), ...blame(operationsOf(events), command.op) };
+    command && { cause: words(formatDuration(command.time)), ...blame(run.operations, command.op) };
   if (miscount.kind === 'twice') {
-    const times = statesOf(events, 'messages', id).length;
+    const times = messagesOf(run, 'messages', id).length;
     const how =
       times > 1
         ? text(
@@ -117,26 +111,26 @@ function explain(events: Events, miscount: Miscount): Partial<Explanation> {
   }
   if (miscount.kind === 'unwanted') {
     return (
-      because(sentOf(events, 'commit', id), (at) =>
+      because(sentOf(run, 'commit', id), (at) =>
         text(`The order's half message was committed at ${at}.`, `它的半消息却在 ${at} 被 commit 了。`),
       ) ?? {}
     );
   }
   return (
-    because(sentOf(events, 'ack', id), (at) =>
+    because(sentOf(run, 'ack', id), (at) =>
       text(
         `The order's message was acknowledged at ${at}, although stock had not been deducted.`,
         `消息在 ${at} 就确认了，却还没有出库。`,
       ),
     ) ??
-    because(sentOf(events, 'rollback', id), (at) =>
+    because(sentOf(run, 'rollback', id), (at) =>
       text(
         `The order's half message was rolled back at ${at}, so RocketMQ stopped checking its status.`,
         `它的半消息在 ${at} 被回滚，RocketMQ 从此不再回查。`,
       ),
     ) ?? {
       cause:
-        statesOf(events, 'half', id).length > 0
+        messagesOf(run, 'half', id).length > 0
           ? text(
               'The producer never responded to a status check, so RocketMQ gave up.',
               '回查一直没有得到响应，RocketMQ 放弃了。',

@@ -3,11 +3,11 @@
 import type { HistoryEvent } from '../../common/protocol/history.ts';
 import { formatMoney } from '../../common/protocol/money.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
-import { operationsOf } from '../../common/run-model/operations.ts';
 import { lastStates } from '../../common/run-model/row-changes.ts';
+import { runModelOf } from '../../common/run-model/run-model.ts';
 import type { ShopOrder } from '../../course/workloads/orders/order-inputs.ts';
 import { rowOf } from '../../course/workloads/services/table-rows.ts';
-import type { CheckResult } from '../../engine/checkers/core/check-result.ts';
+import { type CheckResult, violated } from '../../engine/checkers/core/check-result.ts';
 
 /** A number that one service's steps change. */
 interface Total {
@@ -49,11 +49,12 @@ const totals: readonly Total[] = [
 
 /** Returns a violation, or undefined if the stock and the shop's balance match the steps that remain in effect. */
 export function findMiscount(events: readonly HistoryEvent[]): CheckResult | undefined {
-  const requests = [...operationsOf(events).values()].filter(({ invoke }) => invoke.operation === 'order');
-  const orders = new Map(requests.map(({ invoke }) => invoke.value as ShopOrder).map((order) => [order.id, order]));
-  const [states, last] = [events.filter((event) => event.type === 'state'), lastStates(events)];
+  const run = runModelOf(events);
+  const requests = run.named('order');
+  const orders = new Map(requests.map(({ args }) => args as ShopOrder).map((order) => [order.id, order]));
+  const last = lastStates(events);
   for (const { name, service, key, column, change, sentence } of totals) {
-    const [initial, actual] = [states, last].map((all): unknown => {
+    const [initial, actual] = [run.states, last].map((all): unknown => {
       const state = all.find((one) => one.service === service && one.key === key);
       return JSON.parse(state?.value ?? '{}')[column];
     });
@@ -64,16 +65,11 @@ export function findMiscount(events: readonly HistoryEvent[]): CheckResult | und
       return sum + (order ? change(order) : 0);
     }, initial);
     if (actual === expected) continue;
-    return {
-      outcome: 'violated',
-      name,
-      sentence: sentence(actual, expected),
-      cause: text(
-        'A step or its compensation was called with data that differs from the original order.',
-        '某个步骤或它的补偿，拿到的不是当初下的那笔订单。',
-      ),
-      operations: requests.map(({ invoke }) => invoke.op),
-    };
+    const cause = text(
+      'A step or its compensation was called with data that differs from the original order.',
+      '某个步骤或它的补偿，拿到的不是当初下的那笔订单。',
+    );
+    return violated(name, sentence(actual, expected), { cause, operations: requests.map(({ op }) => op) });
   }
   return undefined;
 }

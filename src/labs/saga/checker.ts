@@ -4,12 +4,12 @@ import { formatDuration } from '../../common/protocol/duration.ts';
 import type { Completion, HistoryEvent, ServerState } from '../../common/protocol/history.ts';
 import { formatMoney } from '../../common/protocol/money.ts';
 import { text } from '../../common/protocol/text.ts';
-import { operationsOf } from '../../common/run-model/operations.ts';
 import { changesOf, operationOf } from '../../common/run-model/row-changes.ts';
+import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
 import { requireCompleted } from '../../course/workloads/orders/order-checker.ts';
 import { rowOf } from '../../course/workloads/services/table-rows.ts';
 import { blame, blameCommands } from '../../engine/checkers/core/blame.ts';
-import type { CheckResult } from '../../engine/checkers/core/check-result.ts';
+import { type CheckResult, type Proof, violated } from '../../engine/checkers/core/check-result.ts';
 import { allOf } from '../../engine/checkers/core/combine-checks.ts';
 import {
   checkAtomicity,
@@ -18,8 +18,7 @@ import {
 } from '../../engine/checkers/transactions/atomicity.ts';
 import { checkMoneyConserved } from '../../engine/checkers/transactions/money-conservation.ts';
 import { checkIsolation, type IsolationOptions } from '../../engine/checkers/transactions/saga-isolation.ts';
-import type { OpenItem } from '../../engine/checkers/transactions/unfinished-work.ts';
-import { checkUnfinished } from '../../engine/checkers/transactions/unfinished-work.ts';
+import { checkUnfinished, type OpenItem } from '../../engine/checkers/transactions/unfinished-work.ts';
 import { findMiscount } from './amount-checker.ts';
 
 interface OrderRow {
@@ -59,39 +58,32 @@ function balanceIn(state: ServerState): number | undefined {
 }
 
 /** Attributes a violation to the caller instead of the service, because the service only executed the request. */
-function blameCaller(events: readonly HistoryEvent[], result: CheckResult): CheckResult {
-  const operations = operationsOf(events);
-  const parentOf = (op: number | undefined): number | undefined => operations.get(op ?? -1)?.invoke.parent;
-  const call = parentOf(parentOf(result.guilty));
-  return call === undefined ? result : { ...result, ...blame(operations, call) };
+function blameCaller(run: RunModel, result: CheckResult): CheckResult {
+  const call = run.parentOf(run.operations.get(result.guilty ?? -1))?.parent;
+  return { ...result, ...blame(run.operations, call) };
 }
 
 /** Attributes a violation to the coordinator's call that made a service change a row. */
-function blameCallFor(events: readonly HistoryEvent[], row: ServerState): ReturnType<typeof blameCommands> {
-  const operations = operationsOf(events);
-  return blameCommands(operations, operations.get(operationOf(operations, row)?.invoke.parent ?? -1));
+function blameCallFor(run: RunModel, row: ServerState): Proof {
+  return blameCommands(run, run.parentOf(operationOf(run.operations, row)));
 }
 
 /** Finds an order that was approved and later compensated. Its final state can look like an ordinary rejection. */
-function findReversedApproval(events: readonly HistoryEvent[]): CheckResult | undefined {
+function findReversedApproval(run: RunModel): CheckResult | undefined {
   const approvedAt = new Map<string, number>();
-  for (const { state } of changesOf(events)) {
+  for (const { state } of changesOf(run.received)) {
     const order = rowOf<OrderRow>('orders', state);
     if (!order) continue;
     const from = approvedAt.get(order.id);
     if (order.status === 'approved') approvedAt.set(order.id, from ?? state.time);
     else if (from !== undefined) {
       const [approved, rejected] = [from, state.time].map(formatDuration);
-      return {
-        outcome: 'violated',
-        name: 'approval-reversed',
-        sentence: text(
-          `${order.id} was approved at ${approved}, but then rejected at ${rejected}. An approved order must stay approved.`,
-          `${order.id} 在 ${approved} 已经确认，却又在 ${rejected} 被拒绝。已确认的订单不能撤销。`,
-        ),
-        ...blameCallFor(events, state),
-        interval: { from, to: state.time },
-      };
+      const sentence = text(
+        `${order.id} was approved at ${approved}, but then rejected at ${rejected}. An approved order must stay approved.`,
+        `${order.id} 在 ${approved} 已经确认，却又在 ${rejected} 被拒绝。已确认的订单不能撤销。`,
+      );
+      const interval = { from, to: state.time };
+      return violated('approval-reversed', sentence, { ...blameCallFor(run, state), interval });
     }
   }
   return undefined;
@@ -114,7 +106,7 @@ export function findEarlyCharge(events: readonly HistoryEvent[]): CheckResult | 
     `${charge.saga} was charged for an item that was sold out. Others can see a charge even if it is later refunded.`,
     `${charge.saga} 的商品已经售罄，却仍被扣了款。即使随后退款，其他进程也能看到这笔扣款。`,
   );
-  return { outcome: 'violated', name: 'charged-too-early', sentence, ...blameCallFor(events, charge.row) };
+  return violated('charged-too-early', sentence, blameCallFor(runModelOf(events), charge.row));
 }
 
 /** Checks that every order is atomic and reaches a final state, and that money and stock are conserved. */
@@ -124,7 +116,8 @@ export function checkOrders(events: readonly HistoryEvent[]): CheckResult {
 
 /** Like {@link checkOrders}, but allows the orders in `unfinished` to be partly done. */
 export function checkOrdersExcept(events: readonly HistoryEvent[], unfinished: ReadonlySet<string>): CheckResult {
-  const reversed = findReversedApproval(events);
+  const run = runModelOf(events);
+  const reversed = findReversedApproval(run);
   if (reversed) return reversed;
   const result = allOf(
     checkAtomicity(events, {
@@ -135,7 +128,7 @@ export function checkOrdersExcept(events: readonly HistoryEvent[], unfinished: R
     checkUnfinished(events, (state) => [pendingOrder(state)].find((order) => order && !unfinished.has(order.id))),
     checkMoneyConserved(events, { held: balanceIn }),
   );
-  return result.outcome === 'violated' ? blameCaller(events, result) : (findMiscount(events) ?? result);
+  return result.outcome === 'violated' ? blameCaller(run, result) : (findMiscount(events) ?? result);
 }
 
 /** Also checks that order `id` was approved. A coordinator that rejects every order passes all other checks. */
@@ -167,5 +160,5 @@ export const isolation: IsolationOptions = {
  * Runs {@link checkOrders} and also checks for dirty reads. A read is dirty if it saw a charge that was later refunded.
  */
 export function checkDirtyReads(events: readonly HistoryEvent[]): CheckResult {
-  return allOf(blameCaller(events, checkIsolation(events, isolation)), checkOrders(events));
+  return allOf(blameCaller(runModelOf(events), checkIsolation(events, isolation)), checkOrders(events));
 }

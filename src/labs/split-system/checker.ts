@@ -2,14 +2,16 @@
 
 import type { HistoryEvent } from '../../common/protocol/history.ts';
 import { text } from '../../common/protocol/text.ts';
-import { operationsOf } from '../../common/run-model/operations.ts';
-import { blame } from '../../engine/checkers/core/blame.ts';
-import { type CheckResult, inconclusive, passed } from '../../engine/checkers/core/check-result.ts';
+import { isCall, succeeded } from '../../common/run-model/operations.ts';
+import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
+import { blame, intervalOf } from '../../engine/checkers/core/blame.ts';
+import { type CheckResult, inconclusive, passed, violated } from '../../engine/checkers/core/check-result.ts';
 import { allOf } from '../../engine/checkers/core/combine-checks.ts';
+import { formatCount } from '../../engine/checkers/core/message-formatting.ts';
 import { operations as all } from './operations.ts';
 import { checkReportLines, linesOf } from './report-content-checker.ts';
 import { findReportFailure } from './report-failure-checker.ts';
-import { isCall, reportsOf } from './report-history.ts';
+import { reportsOf } from './report-history.ts';
 import { checkImpact, checkSecondImpact } from './schema-change-checker.ts';
 
 /**
@@ -20,17 +22,17 @@ export const maxCalls = 10;
 
 /** Checks that every report matches the tables. */
 export function checkReports(events: readonly HistoryEvent[]): CheckResult {
-  const operations = operationsOf(events);
   const reports = reportsOf(events);
   const [last] = reports.slice(-1);
   if (!last) return inconclusive('no-report', text('No report was generated.', '没有出过报表。'));
+  const run = runModelOf(events);
   for (const report of reports) {
-    const wrong = findReportFailure(events, report) ?? checkReportLines(operations, report);
+    const wrong = findReportFailure(run, report) ?? checkReportLines(run, report);
     if (wrong) return wrong;
   }
   const [lines, calls] = [last.truth.length, last.commands.filter(isCall).length];
   const statements = last.commands.length - calls;
-  const [statementCount, callCount] = [count(statements, 'SQL statement'), count(calls, 'service call')];
+  const [statementCount, callCount] = [formatCount(statements, 'SQL statement'), formatCount(calls, 'service call')];
   const sentence =
     reports.length === 1
       ? text(
@@ -46,7 +48,7 @@ export function checkReports(events: readonly HistoryEvent[]): CheckResult {
 
 /** Checks that the reports are correct and that their calls are batched. */
 export function checkSplit(events: readonly HistoryEvent[]): CheckResult {
-  return allOf(checkReports(events), checkCallCount(events));
+  return allOf(checkReports(events), checkCallCount(runModelOf(events)));
 }
 
 /** Checks the reports, and compares the impact of changing the price table before and after the split. */
@@ -55,7 +57,7 @@ export function checkSchemaChange(events: readonly HistoryEvent[]): CheckResult 
 }
 
 export function checkSecondSplit(events: readonly HistoryEvent[]): CheckResult {
-  return allOf(checkReports(events), checkCallCount(events), checkSecondImpact(events));
+  return allOf(checkReports(events), checkCallCount(runModelOf(events)), checkSecondImpact(events));
 }
 
 /** Checks that the report is partial while a service is down, and complete after the service recovers. */
@@ -65,7 +67,7 @@ export function checkOwnerDown(events: readonly HistoryEvent[]): CheckResult {
   if (reports.outcome !== 'holds' || !without) return reports;
   const silent = without.silent.join(', ');
   const services = without.silent.length === 1 ? 'service' : 'services';
-  const answered = answeredWithout(events, 'stock');
+  const answered = answeredWithout(runModelOf(events), 'stock');
   const unknown = linesOf(without).filter((line) => Object.values(line).includes(null)).length;
   const sentence = text(
     `The ${without.silent.join(' and ')} ${services} did not respond, but the report was still generated, with values marked as unknown in ${unknown === without.truth.length ? 'all' : `${unknown} of`} ${without.truth.length} lines. During the outage, ${answered} of ${all.length} operations kept working. Afterward, the report was complete again.`,
@@ -75,25 +77,15 @@ export function checkOwnerDown(events: readonly HistoryEvent[]): CheckResult {
 }
 
 /** Counts the shop's operations that succeeded while a process was down. */
-function answeredWithout(events: readonly HistoryEvent[], dead: string): number {
-  const deaths = events.filter((event) => event.type === 'fault' && event.fault === 'kill' && event.target === dead);
-  const [from = 0, to = 0] = deaths.map(({ time }) => time);
-  const done = [...operationsOf(events).values()].filter(
-    ({ invoke, completion }) =>
-      invoke.parent === undefined && invoke.time > from && invoke.time < to && completion?.type === 'ok',
-  );
-  return all.filter((entry) =>
-    done.some(({ invoke }) => invoke.process === entry.process && invoke.operation === entry.operation),
-  ).length;
+function answeredWithout(run: RunModel, dead: string): number {
+  const kill = run.faultsOf('kill').find(({ target }) => target === dead);
+  const done = run.requests.filter((one) => kill?.end && one.from > kill.from && one.from < kill.to && succeeded(one));
+  return all.filter((entry) => done.some((one) => one.process === entry.process && one.name === entry.operation))
+    .length;
 }
 
-function count(many: number, what: string): string {
-  return `${many} ${what}${many === 1 ? '' : 's'}`;
-}
-
-function checkCallCount(events: readonly HistoryEvent[]): CheckResult {
-  const operations = operationsOf(events);
-  for (const { operation, commands, truth } of reportsOf(events)) {
+function checkCallCount(run: RunModel): CheckResult {
+  for (const { operation, commands, truth } of reportsOf(run.received)) {
     const calls = commands.filter(isCall);
     if (calls.length <= maxCalls) continue;
     const busiest = [...Map.groupBy(calls, ({ invoke }) => invoke.service ?? '')].sort(
@@ -101,22 +93,21 @@ function checkCallCount(events: readonly HistoryEvent[]): CheckResult {
     );
     const [owner, ownerCalls] = busiest[0] ?? ['', []];
     const culprit = ownerCalls[1]?.invoke.op ?? operation.invoke.op;
-    return {
-      outcome: 'violated',
-      name: 'call-for-each-line',
-      sentence: text(
-        `Generating the ${truth.length}-line report took ${calls.length} service calls. One call per service would have been enough.`,
-        `一份 ${truth.length} 行的报表用了 ${calls.length} 次调用；其实每个服务调用一次就够了。`,
-      ),
-      cause: text(
-        `The ${owner} service was called ${ownerCalls.length} times for data that it could have returned in one batch.`,
-        `${owner} 被调用了 ${ownerCalls.length} 次，其实一次批量查询就够了。`,
-      ),
+    const sentence = text(
+      `Generating the ${truth.length}-line report took ${calls.length} service calls. One call per service would have been enough.`,
+      `一份 ${truth.length} 行的报表用了 ${calls.length} 次调用；其实每个服务调用一次就够了。`,
+    );
+    const cause = text(
+      `The ${owner} service was called ${ownerCalls.length} times for data that it could have returned in one batch.`,
+      `${owner} 被调用了 ${ownerCalls.length} 次，其实一次批量查询就够了。`,
+    );
+    return violated('call-for-each-line', sentence, {
+      cause,
       operations: ownerCalls.map(({ invoke }) => invoke.op),
-      ...blame(operations, culprit),
-      interval: { from: operation.invoke.time, to: operation.completion?.time ?? operation.invoke.time },
+      ...blame(run.operations, culprit),
+      interval: intervalOf(operation),
       figures: { calls: calls.length },
-    };
+    });
   }
   return passed('calls-batched', text('Calls to other services were batched.', '对其他服务的调用都是批量的。'));
 }

@@ -1,9 +1,9 @@
 /** Compares a report's lines with the expected lines. Lines can be matched even if some of their fields are null. */
 
 import { text } from '../../common/protocol/text.ts';
-import { lastCommandOf, type Operations } from '../../common/run-model/operations.ts';
-import { blame } from '../../engine/checkers/core/blame.ts';
-import type { CheckResult } from '../../engine/checkers/core/check-result.ts';
+import type { RunModel } from '../../common/run-model/run-model.ts';
+import { blameOperation, intervalOf } from '../../engine/checkers/core/blame.ts';
+import { type CheckResult, type Proof, violated } from '../../engine/checkers/core/check-result.ts';
 import type { Line } from './naive.ts';
 import { columnOwners, type Report } from './report-history.ts';
 
@@ -11,25 +11,19 @@ import { columnOwners, type Report } from './report-history.ts';
  * Checks every field in a report. A field may be null if the service that provides it did not respond.
  * @returns a violation, or undefined if the report is correct.
  */
-export function checkReportLines(operations: Operations, report: Report): CheckResult | undefined {
+export function checkReportLines(run: RunModel, report: Report): CheckResult | undefined {
   const { operation, truth } = report;
-  const { op, time } = operation.invoke;
   const lines = linesOf(report);
-  const proof = {
-    outcome: 'violated' as const,
-    operations: [op],
-    ...blame(operations, lastCommandOf(operations, op)),
-    interval: { from: time, to: operation.completion?.time ?? time },
-  };
+  const proof = { ...blameOperation(run, operation.invoke.op), interval: intervalOf(operation) };
   if (lines.length !== truth.length) {
     const sentence = text(
       `The report has ${lines.length} ${lines.length === 1 ? 'line' : 'lines'}, but should have ${truth.length}, one per order line.`,
       `报表有 ${lines.length} 行，订单里却有 ${truth.length} 行。`,
     );
-    return { ...proof, name: 'wrong-number-of-lines', sentence };
+    return violated('wrong-number-of-lines', sentence, proof);
   }
   const cell = findWrongCell(report);
-  return cell && { ...proof, name: 'wrong-line', ...wrongCell(cell) };
+  return cell && wrongCell(cell, proof);
 }
 
 export function findWrongCell(report: Report): Cell | undefined {
@@ -54,20 +48,17 @@ export interface Cell {
   readonly isSilent: boolean;
 }
 
-function wrongCell({ line, name, owner, actual, isSilent }: Cell): Pick<CheckResult, 'sentence' | 'cause'> {
+function wrongCell({ line, name, owner, actual, isSilent }: Cell, proof: Proof): CheckResult {
   const [reported, expected] = [JSON.stringify(actual), JSON.stringify(line[name])];
   const sentence = text(
     `For ${line.title} in order ${line.order}, the report shows ${name} as ${reported}, but the ${owner} service has ${expected}.`,
     `报表里订单 ${line.order} 的 ${line.title} 写着 ${name} 是 ${reported}，而 ${owner} 的表里是 ${expected}。`,
   );
-  if (!isSilent) return { sentence };
-  return {
-    sentence,
-    cause: text(
-      `The field should have been null, because the ${owner} service did not respond.`,
-      `${owner} 当时没有响应，这个值无从得知，字段应该是 null。`,
-    ),
-  };
+  const cause = text(
+    `The field should have been null, because the ${owner} service did not respond.`,
+    `${owner} 当时没有响应，这个值无从得知，字段应该是 null。`,
+  );
+  return violated('wrong-line', sentence, { ...proof, ...(isSilent && { cause }) });
 }
 
 /** Returns the report's lines, ignoring values that are not objects. */

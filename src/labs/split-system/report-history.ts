@@ -2,8 +2,8 @@
 
 import type { HistoryEvent } from '../../common/protocol/history.ts';
 import { indexIntervals, memoized } from '../../common/run-model/interval-index.ts';
-import type { FaultInterval, RunOperation } from '../../common/run-model/model-types.ts';
-import { endOf, isCall, type Operation, statesOf, succeeded } from '../../common/run-model/operations.ts';
+import type { FaultInterval, Operation, RunOperation } from '../../common/run-model/model-types.ts';
+import { endOf, isCall, statesOf, succeeded } from '../../common/run-model/operations.ts';
 import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
 import type { Line } from './naive.ts';
 import type { Owner } from './tables.ts';
@@ -28,8 +28,6 @@ export const columnOwners: Readonly<Record<keyof Line, Owner>> = {
   inStock: 'stock',
   arriving: 'purchasing',
 };
-
-export { isCall };
 
 /**
  * Returns the reports for which an expected result was recorded. The result belongs to the latest report, unless its

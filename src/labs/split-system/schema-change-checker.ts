@@ -5,8 +5,10 @@
 
 import type { HistoryEvent } from '../../common/protocol/history.ts';
 import { text } from '../../common/protocol/text.ts';
-import { childrenOf, type Operation, operationsOf } from '../../common/run-model/operations.ts';
-import { type CheckResult, inconclusive } from '../../engine/checkers/core/check-result.ts';
+import type { Operation, RunOperation } from '../../common/run-model/model-types.ts';
+import { succeeded } from '../../common/run-model/operations.ts';
+import { runModelOf } from '../../common/run-model/run-model.ts';
+import { type CheckResult, inconclusive, passed, violated } from '../../engine/checkers/core/check-result.ts';
 import { monolithOperations, operations, type ServiceOperation } from './operations.ts';
 
 export interface Impact {
@@ -30,41 +32,29 @@ export function impactOf(
   nth: number,
   entries: readonly ServiceOperation[],
 ): Impact | undefined {
-  const all = operationsOf(events);
-  const asked = [...all.values()].filter(({ invoke }) => invoke.parent === undefined);
-  const changes = asked.filter(
-    ({ invoke, completion }) => invoke.operation === 'addCurrency' && completion?.type === 'ok',
-  );
-  const change = changes[nth];
+  const run = runModelOf(events);
+  const change = run.requests.filter((one) => one.name === 'addCurrency' && succeeded(one))[nth];
   if (!change) return undefined;
-  const since = change.invoke.time;
-  const tried = entries.map((entry): [ServiceOperation, Operation | undefined] => [
-    entry,
-    asked.find(
-      ({ invoke }) => invoke.time > since && invoke.process === entry.process && invoke.operation === entry.operation,
-    ),
-  ]);
-  if (tried.some(([, operation]) => operation?.completion === undefined)) return undefined;
-  const errorsOf = (operation: Operation | undefined): Operation[] =>
-    operation ? childrenOf(all, operation.invoke.op).filter(isSchemaError) : [];
-  const isBroken = (operation: Operation | undefined): boolean => errorsOf(operation).length > 0;
+  const tried = entries.map((entry) => {
+    const request = run.requests.find(
+      ({ from, process, name }) => from > change.from && process === entry.process && name === entry.operation,
+    );
+    return { entry, request, errors: run.childrenOf(request).filter(isSchemaError) };
+  });
+  if (tried.some(({ request }) => !request?.completion)) return undefined;
   return {
     change,
-    errors: tried.flatMap(([, operation]) => errorsOf(operation)),
-    broken: tried.filter(([, operation]) => isBroken(operation)).map(([entry]) => entry),
+    errors: tried.flatMap(({ errors }) => errors),
+    broken: tried.filter(({ errors }) => errors.length > 0).map(({ entry }) => entry),
     behind: tried
-      .filter(([, operation]) => operation?.completion?.type !== 'ok' && !isBroken(operation))
-      .map(([entry]) => entry),
+      .filter(({ request, errors }) => request?.outcome !== 'ok' && errors.length === 0)
+      .map(({ entry }) => entry),
   };
 }
 
 /** Returns whether a statement failed on an undefined column (SQLSTATE 42703) or table (42P01). */
-function isSchemaError({ invoke, completion }: Operation): boolean {
-  return (
-    invoke.operation === 'postgres.query' &&
-    completion?.type === 'fail' &&
-    /does not exist/.test(completion.error ?? '')
-  );
+function isSchemaError({ name, outcome, error = '' }: RunOperation): boolean {
+  return name === 'postgres.query' && outcome === 'fail' && /does not exist/.test(error);
 }
 
 /**
@@ -89,19 +79,14 @@ export function checkImpact(events: readonly HistoryEvent[]): CheckResult {
       `${baseline.en}. After the split, the same change still broke queries outside the service that owns the table: ${who}.`,
       `${baseline['zh-cn']}；拆分之后，并不拥有价格的 ${who} 也有语句失效。`,
     );
-    return { outcome: 'violated', name: 'change-touches-others', sentence, operations: [], figures };
+    return violated('change-touches-others', sentence, { figures });
   }
   const waiting = after.behind.length;
-  return {
-    outcome: 'holds',
-    name: 'change-contained',
-    sentence: text(
-      `${baseline.en}. After the split, the same change broke only ${after.broken.length} of those operations, all in the orders service. Another ${waiting} failed while the price API was broken, but needed no code changes.`,
-      `${baseline['zh-cn']}；拆分之后只有 ${after.broken.length} 个，全在 orders 里。另有 ${waiting} 个只是要等价格接口恢复，代码不用改。`,
-    ),
-    operations: [],
-    figures,
-  };
+  const sentence = text(
+    `${baseline.en}. After the split, the same change broke only ${after.broken.length} of those operations, all in the orders service. Another ${waiting} failed while the price API was broken, but needed no code changes.`,
+    `${baseline['zh-cn']}；拆分之后只有 ${after.broken.length} 个，全在 orders 里。另有 ${waiting} 个只是要等价格接口恢复，代码不用改。`,
+  );
+  return { ...passed('change-contained', sentence), figures };
 }
 
 /** Checks that a schema change made after the second split breaks only the price service's queries. */
@@ -116,18 +101,13 @@ export function checkSecondImpact(events: readonly HistoryEvent[]): CheckResult 
       `Adding a currency to prices broke queries in the following services: ${who.join(', ')}. Only the price service should read the price table.`,
       `价格加上了货币，${who.join('、')} 的语句随之失效：读这张表的不只是 price。`,
     );
-    return { outcome: 'violated', name: 'change-touches-others', sentence, operations: [], figures };
+    return violated('change-touches-others', sentence, { figures });
   }
-  return {
-    outcome: 'holds',
-    name: 'change-contained',
-    sentence: text(
-      `Adding a currency to prices broke queries only in the price service (${broken.length} of ${operations.length} operations). Another ${behind.length} will work again as soon as that service is fixed.`,
-      `价格加上了货币：${operations.length} 个操作中只有 ${broken.length} 个的语句失效，就在 price 里。另有 ${behind.length} 个只是要等它恢复。`,
-    ),
-    operations: [],
-    figures,
-  };
+  const sentence = text(
+    `Adding a currency to prices broke queries only in the price service (${broken.length} of ${operations.length} operations). Another ${behind.length} will work again as soon as that service is fixed.`,
+    `价格加上了货币：${operations.length} 个操作中只有 ${broken.length} 个的语句失效，就在 price 里。另有 ${behind.length} 个只是要等它恢复。`,
+  );
+  return { ...passed('change-contained', sentence), figures };
 }
 
 const nothingChanged: CheckResult = inconclusive(

@@ -3,12 +3,12 @@
 import { formatDuration } from '../../common/protocol/duration.ts';
 import type { HistoryEvent, ServerState } from '../../common/protocol/history.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
-import { lastCommandOf, operationsOf } from '../../common/run-model/operations.ts';
 import { lastStates } from '../../common/run-model/row-changes.ts';
+import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
 import { requireCompleted } from '../../course/workloads/orders/order-checker.ts';
 import { shopServices } from '../../course/workloads/orders/shop-databases.ts';
 import { rowOf } from '../../course/workloads/services/table-rows.ts';
-import { blame } from '../../engine/checkers/core/blame.ts';
+import { blameOperation } from '../../engine/checkers/core/blame.ts';
 import type { CheckResult } from '../../engine/checkers/core/check-result.ts';
 import { allOf } from '../../engine/checkers/core/combine-checks.ts';
 import { formatList, formatTimes } from '../../engine/checkers/core/message-formatting.ts';
@@ -55,13 +55,12 @@ export const transactions: Transactions = {
  * Attributes a partially confirmed order to the account service instead of the coordinator. This applies when the order
  * was confirmed in another database but not in `accounts`.
  */
-function blameService(events: readonly HistoryEvent[], result: CheckResult): CheckResult {
-  const half = transactionOutcomes(events, transactions).find(
+function blameService(run: RunModel, result: CheckResult): CheckResult {
+  const half = transactionOutcomes(run.received, transactions).find(
     ({ done, undone }) => done.length > 0 && undone.includes('accounts'),
   );
   if (result.outcome !== 'violated' || !half) return result;
-  const operations = operationsOf(events);
-  const last = servedBy('account-service', operations, half.transaction).at(-1);
+  const last = servedBy('account-service', run, half.transaction).at(-1);
   if (!last) return result;
   const { op, operation } = last.invoke;
   const response = last.completion?.type === 'ok' ? JSON.stringify(last.completion.value) : last.completion?.error;
@@ -71,14 +70,13 @@ function blameService(events: readonly HistoryEvent[], result: CheckResult): Che
       `account-service did not complete the payment. Its last request for this order was '${operation}' (result: ${response ?? 'none'}).`,
       `账户服务没有完成付款。它收到的这笔订单的最后一个请求是 ${operation}，响应：${response ?? '无'}。`,
     ),
-    operations: [op],
-    ...blame(operations, lastCommandOf(operations, op)),
+    ...blameOperation(run, op),
   };
 }
 
 /** Checks that each placed order was paid exactly once. Returns no result if no order was placed. */
-function checkPayments(events: readonly HistoryEvent[]): CheckResult[] {
-  const result = checkExactlyOnce(events, {
+function checkPayments(run: RunModel): CheckResult[] {
+  const result = checkExactlyOnce(run.received, {
     effect(state) {
       const payment = rowOf<{ order_id: string }>('payment', state);
       return payment && { id: payment.order_id };
@@ -89,18 +87,17 @@ function checkPayments(events: readonly HistoryEvent[]): CheckResult[] {
     }),
   });
   if (result.outcome === 'unknown') return [];
-  const cause = confirms(events, result);
+  const cause = confirms(run, result);
   return [cause ? { ...result, cause } : result];
 }
 
 /** Explains a duplicate payment by listing the Confirm requests that the service received for the order. */
-function confirms(events: readonly HistoryEvent[], { outcome, operations: proof }: CheckResult): Text | undefined {
-  const operations = operationsOf(events);
-  const paid = operations.get(proof.at(-1) ?? -1);
+function confirms(run: RunModel, { outcome, operations: proof }: CheckResult): Text | undefined {
+  const paid = run.operations.get(proof.at(-1) ?? -1);
   const branch = paid && branchOf(paid);
   if (outcome !== 'violated' || !paid || branch === undefined) return undefined;
-  const { process } = paid.invoke;
-  const requests = servedBy(process, operations, branch).filter(({ invoke }) => invoke.operation === 'confirm');
+  const { process } = paid;
+  const requests = servedBy(process, run, branch).filter(({ invoke }) => invoke.operation === 'confirm');
   if (requests.length < 2) return undefined;
   const times = requests.map(({ invoke }) => formatDuration(invoke.time));
   return text(
@@ -117,9 +114,10 @@ function confirms(events: readonly HistoryEvent[], { outcome, operations: proof 
  * - The total amount of money does not change, and only placed orders move money to the shop.
  */
 export function checkOrders(events: readonly HistoryEvent[]): CheckResult {
+  const run = runModelOf(events);
   const result = allOf(
-    blameService(events, checkAtomicity(events, transactions)),
-    ...checkPayments(events),
+    blameService(run, checkAtomicity(events, transactions)),
+    ...checkPayments(run),
     checkReservations(events),
     checkOpenReservations(events),
     checkMoneyConserved(events, { held: moneyIn }),

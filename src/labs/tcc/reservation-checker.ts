@@ -4,11 +4,12 @@ import { formatDuration } from '../../common/protocol/duration.ts';
 import type { HistoryEvent, ServerState } from '../../common/protocol/history.ts';
 import { formatMoney } from '../../common/protocol/money.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
-import { lastCommandOf, type Operation, type Operations, operationsOf } from '../../common/run-model/operations.ts';
-import { type Change, changesOf, commandOf, operationOf } from '../../common/run-model/row-changes.ts';
+import type { Operation, Operations } from '../../common/run-model/operations.ts';
+import { type Change, changesOf, operationOf } from '../../common/run-model/row-changes.ts';
+import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
 import { rowOf } from '../../course/workloads/services/table-rows.ts';
-import { blame, blameCommands } from '../../engine/checkers/core/blame.ts';
-import { type CheckResult, passed } from '../../engine/checkers/core/check-result.ts';
+import { blameOperation, blameWrites } from '../../engine/checkers/core/blame.ts';
+import { type CheckResult, type Proof, passed, violated } from '../../engine/checkers/core/check-result.ts';
 import { checkUnfinished, findUnfinished, type OpenItem } from '../../engine/checkers/transactions/unfinished-work.ts';
 
 /** Money is in cents. */
@@ -38,25 +39,22 @@ export function checkReservations(events: readonly HistoryEvent[]): CheckResult 
       text("No order used another order's reserved money.", '谁也没有动过别的订单预留的钱。'),
     );
   }
-  const operations = operationsOf(events);
   const { owner, balance, reserved } = accountIn(short.state) as Account;
   const [free, aside, at] = [formatMoney(balance), formatMoney(reserved), formatDuration(short.state.time)];
-  const taken = firstOverdraw(operations, changes);
-  const guilty = commandOf(operations, (taken?.change ?? short).state);
-  return {
-    outcome: 'violated',
-    name: 'reservation-overdrawn',
-    sentence: text(
-      `At ${at}, account '${owner}' had ${aside} reserved and ${free} available. More money was paid or released than had been reserved.`,
-      `${at} 时，${owner} 的预留成了 ${aside}，可用余额 ${free}：扣减或释放的金额超过了预留的金额。`,
-    ),
-    ...(taken ? { cause: causeOf(taken) } : {}),
-    ...blameCommands(operations, guilty),
+  const run = runModelOf(events);
+  const overdraw = firstOverdraw(run.operations, changes);
+  const sentence = text(
+    `At ${at}, account '${owner}' had ${aside} reserved and ${free} available. More money was paid or released than had been reserved.`,
+    `${at} 时，${owner} 的预留成了 ${aside}，可用余额 ${free}：扣减或释放的金额超过了预留的金额。`,
+  );
+  return violated('reservation-overdrawn', sentence, {
+    cause: overdraw && causeOf(overdraw),
+    ...blameWrites(run, (overdraw?.change ?? short).state),
     interval: { from: short.state.time, to: short.state.time },
-  };
+  });
 }
 
-export interface Taken {
+export interface Overdraw {
   readonly change: Change;
   readonly by: Operation;
   /** The branch that paid or released the money. */
@@ -69,7 +67,7 @@ export interface Taken {
  * Finds the first time that a branch paid or released more money than it had reserved. Balance changes that cannot be
  * attributed to a branch are skipped.
  */
-export function firstOverdraw(operations: Operations, changes: readonly Change[]): Taken | undefined {
+export function firstOverdraw(operations: Operations, changes: readonly Change[]): Overdraw | undefined {
   const held = new Map<string, number>();
   for (const change of changes) {
     const by = operationOf(operations, change.state);
@@ -83,7 +81,7 @@ export function firstOverdraw(operations: Operations, changes: readonly Change[]
   return undefined;
 }
 
-function causeOf({ by, branch, amount }: Taken): Text {
+function causeOf({ by, branch, amount }: Overdraw): Text {
   const { process, operation } = by.invoke;
   const formatted = formatMoney(amount);
   return text(
@@ -100,13 +98,13 @@ export function checkOpenReservations(events: readonly HistoryEvent[]): CheckRes
   const result = checkUnfinished(events, leftIn);
   const [oldest] = findUnfinished(events, leftIn);
   if (!oldest) return result;
-  const operations = operationsOf(events);
+  const run = runModelOf(events);
   const explanation = accountIn(oldest.state)
     ? explainLeftover(
-        operations,
+        run,
         changesOf(events).filter(({ state }) => state.key === oldest.state.key),
       )
-    : neverAnswered(operations, oldest.id);
+    : neverAnswered(run, oldest.id);
   return { ...result, ...explanation };
 }
 
@@ -116,10 +114,10 @@ export function reservedBy({ state, before }: Change): number {
 }
 
 /** Blames the last reservation of the first branch that still has money reserved after an account's `changes`. */
-function explainLeftover(operations: Operations, changes: readonly Change[]): Partial<CheckResult> {
+function explainLeftover(run: RunModel, changes: readonly Change[]): Proof {
   const open = new Map<string, { left: number; readonly reservations: ServerState[] }>();
   for (const change of changes) {
-    const by = operationOf(operations, change.state);
+    const by = operationOf(run.operations, change.state);
     const branch = by && branchOf(by);
     if (branch === undefined) continue;
     const held = open.get(branch) ?? { left: 0, reservations: [] };
@@ -133,10 +131,10 @@ function explainLeftover(operations: Operations, changes: readonly Change[]): Pa
   if (!oldest) return {};
   const [branch, { reservations }] = oldest;
   const last = reservations.at(-1);
-  const by = last && operationOf(operations, last);
+  const by = last && operationOf(run.operations, last);
   if (!by) return {};
-  const blamed = blameCommands(operations, commandOf(operations, last));
-  if (reservations.length === 1) return { ...blamed, ...cancelledBefore(operations, by) };
+  const blamed = blameWrites(run, last);
+  if (reservations.length === 1) return { ...blamed, ...cancelledBefore(run, by) };
   const { process, operation, time } = by.invoke;
   const at = formatDuration(time);
   return {
@@ -149,11 +147,11 @@ function explainLeftover(operations: Operations, changes: readonly Change[]): Pa
 }
 
 /** Explains a violation in which the service reported a branch as canceled but left its money reserved. */
-function cancelledBefore(operations: Operations, by: Operation): Partial<CheckResult> {
+function cancelledBefore(run: RunModel, by: Operation): Proof {
   const branch = branchOf(by);
   if (branch === undefined) return {};
   const { process, operation } = by.invoke;
-  const cancelled = servedBy(process, operations, branch).find(
+  const cancelled = servedBy(process, run, branch).find(
     ({ invoke, completion }) => invoke.operation === 'cancel' && completion?.type === 'ok',
   );
   if (!cancelled?.completion) return {};
@@ -175,8 +173,8 @@ function cancelledBefore(operations: Operations, by: Operation): Partial<CheckRe
 }
 
 /** Explains a violation in which an order cannot finish because calls to the account service keep failing. */
-function neverAnswered(operations: Operations, branch: string): Partial<CheckResult> {
-  const failed = servedBy('account-service', operations, branch).filter(({ completion }) => completion?.type !== 'ok');
+function neverAnswered(run: RunModel, branch: string): Proof {
+  const failed = servedBy('account-service', run, branch).filter(({ completion }) => completion?.type !== 'ok');
   const last = failed.at(-1);
   if (!last) return {};
   const { operation, op, process } = last.invoke;
@@ -186,8 +184,7 @@ function neverAnswered(operations: Operations, branch: string): Partial<CheckRes
       `The order's '${operation}' request keeps failing in ${process}, so the coordinator has to retry forever: ${error}`,
       `${process} 执行这笔订单的 ${operation} 一直失败，协调者只能不断重试：${error}`,
     ),
-    operations: [op],
-    ...blame(operations, lastCommandOf(operations, op)),
+    ...blameOperation(run, op),
   };
 }
 
@@ -206,8 +203,8 @@ function reservedIn(state: ServerState): number {
 }
 
 /** Returns the requests that a process received for a branch, in order. */
-export function servedBy(process: string, operations: Operations, branch: string): Operation[] {
-  return [...operations.values()].filter((one) => one.invoke.process === process && branchOf(one) === branch);
+export function servedBy(process: string, run: RunModel, branch: string): Operation[] {
+  return [...run.operations.values()].filter((one) => one.process === process && branchOf(one) === branch);
 }
 
 /** Returns the branch ID in a request to a participant. */

@@ -1,9 +1,9 @@
 /** Checks orders against the rows and prepared transactions that they leave in each database. */
 
-import type { HistoryEvent, ServerState } from '../../../common/protocol/history.ts';
+import type { HistoryEvent } from '../../../common/protocol/history.ts';
 import { type Text, text } from '../../../common/protocol/text.ts';
-import { lastStates } from '../../../common/run-model/row-changes.ts';
-import type { CheckResult } from '../../../engine/checkers/core/check-result.ts';
+import { runModelOf } from '../../../common/run-model/run-model.ts';
+import { type CheckResult, violated } from '../../../engine/checkers/core/check-result.ts';
 import { allOf } from '../../../engine/checkers/core/combine-checks.ts';
 import {
   checkAtomicity,
@@ -74,7 +74,7 @@ export function requireCompleted(
   const order = outcomes.find(({ transaction }) => transaction === id);
   if (result.outcome === 'violated' || !order || order.done.length > 0) return result;
   const operations = order.asked.map(({ invoke }) => invoke.op);
-  return { outcome: 'violated', name: 'needless-refusal', sentence, operations };
+  return violated('needless-refusal', sentence, { operations });
 }
 
 /** The rows that each committed order reduces, and the field of the order that gives the amount. */
@@ -91,22 +91,18 @@ export function findMissingUpdate(
   const committed = transactionOutcomes(events, orderTransactions(databases)).flatMap(({ done, asked: [first] }) =>
     first && done.length > 0 ? [first.invoke] : [],
   );
+  const run = runModelOf(events);
   for (const { key, column, field } of totals) {
-    const isRow = (event: HistoryEvent): event is ServerState => event.type === 'state' && event.key === key;
-    const [first, last] = [events.find(isRow), lastStates(events).find(isRow)];
+    const [first, last] = [run.statesOf(key)[0], run.statesOf(key).at(-1)];
     if (!first) continue;
     const [initial, actual] = [first, last].map((state) => Number(JSON.parse(state?.value ?? '{}')[column] ?? 0));
     const expected = committed.reduce((left, { value }) => left - Number(Object(value)[field]), initial ?? 0);
     if (actual === expected) continue;
-    return {
-      outcome: 'violated',
-      name: 'missing-effect',
-      sentence: text(
-        `The committed orders should have left ${key} with a ${column} of ${expected}, but it is ${actual}.`,
-        `按已提交的订单计算，${key} 的 ${column} 应为 ${expected}，实际却是 ${actual}。`,
-      ),
-      operations: committed.slice(-1).map(({ op }) => op),
-    };
+    const sentence = text(
+      `The committed orders should have left ${key} with a ${column} of ${expected}, but it is ${actual}.`,
+      `按已提交的订单计算，${key} 的 ${column} 应为 ${expected}，实际却是 ${actual}。`,
+    );
+    return violated('missing-effect', sentence, { operations: committed.slice(-1).map(({ op }) => op) });
   }
   return undefined;
 }

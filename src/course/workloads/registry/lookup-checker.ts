@@ -6,9 +6,10 @@
 import { formatDuration } from '../../../common/protocol/duration.ts';
 import type { HistoryEvent } from '../../../common/protocol/history.ts';
 import { type Text, text } from '../../../common/protocol/text.ts';
-import { childrenOf, lastCommandOf, type Operations, operationsOf } from '../../../common/run-model/operations.ts';
-import { blame } from '../../../engine/checkers/core/blame.ts';
-import { type CheckResult, inconclusive, passed } from '../../../engine/checkers/core/check-result.ts';
+import { endOf, lastCommandOf, succeeded } from '../../../common/run-model/operations.ts';
+import { type RunModel, runModelOf } from '../../../common/run-model/run-model.ts';
+import { blameOperation } from '../../../engine/checkers/core/blame.ts';
+import { type CheckResult, inconclusive, passed, violated } from '../../../engine/checkers/core/check-result.ts';
 import { formatList } from '../../../engine/checkers/core/message-formatting.ts';
 import { type Cluster, clusterOf, electionOf, type Lookup, lookupsOf } from './lookup-history.ts';
 import type { Registry } from './registry.ts';
@@ -23,24 +24,24 @@ const recoveryNs = 10e9;
  * any fault, or while its client is busy with another lookup.
  */
 export function checkLookups(events: readonly HistoryEvent[], registry: Registry, mode?: 'retried'): CheckResult {
-  const operations = operationsOf(events);
   const lookups = lookupsOf(events, registry);
   const outdated = lookups.find((lookup) => lookup.outdated !== undefined);
-  if (outdated) return staleReadResult(events, operations, outdated);
+  const run = runModelOf(events);
+  if (outdated) return staleReadResult(run, outdated);
   const cluster = clusterOf(events);
   const lastByClient = new Map(lookups.map((lookup) => [lookup.client, lookup]));
   const lasting = lookups.find(
     (lookup) => lastByClient.get(lookup.client) === lookup && isPermanentFailure(cluster, lookup),
   );
-  if (lasting) return permanentFailureResult(operations, lasting);
+  if (lasting) return permanentFailureResult(run, lasting);
   const isContended = ({ op, client, from, to }: Lookup): boolean =>
     lookups.some((other) => other.op !== op && other.client === client && other.from < to && other.to > from);
   const isExcused = (lookup: Lookup): boolean => mode === 'retried' && (cluster.lastFault >= 0 || isContended(lookup));
   const refusal = lookups.find(
     (lookup) =>
-      lookup.address === undefined && !isExcused(lookup) && shouldHaveSucceeded(cluster, operations, registry, lookup),
+      lookup.address === undefined && !isExcused(lookup) && shouldHaveSucceeded(cluster, run, registry, lookup),
   );
-  if (refusal) return refusalResult(operations, registry, refusal);
+  if (refusal) return refusalResult(run, registry, refusal);
   const known = lookups.filter(({ address }) => address !== undefined).length;
   if (known === 0)
     return inconclusive('nobody-answered', text('No lookup returned an address.', '没有客户端得到过地址。'));
@@ -53,7 +54,7 @@ export function checkLookups(events: readonly HistoryEvent[], registry: Registry
   return passed('no-stale-read', sentence);
 }
 
-function staleReadResult(events: readonly HistoryEvent[], operations: Operations, lookup: Lookup): CheckResult {
+function staleReadResult(run: RunModel, lookup: Lookup): CheckResult {
   const { op, client, address = '', outdated = 0, to } = lookup;
   const age = formatDuration(to - outdated);
   const sentence =
@@ -66,51 +67,36 @@ function staleReadResult(events: readonly HistoryEvent[], operations: Operations
           `${client} returned ${address} for payments, but the service had moved ${age} earlier.`,
           `${client} 返回的 payments 地址是 ${address}，可这个地址 ${age} 前就变了。`,
         );
-  const cause = outdated === 0 ? undefined : whyOutdated(events, operations, lookup);
-  const last = lastCommandOf(operations, op);
+  const cause = outdated === 0 ? undefined : whyOutdated(run, lookup);
+  const last = lastCommandOf(run.operations, op);
   // If the lookup sent no commands, it must have used a cached address. Attribute the failure to the earlier read that
   // populated the cache.
-  const source = last === op ? lastReadBefore(operations, lookup) : last;
-  return {
-    outcome: 'violated',
-    name: outdated === 0 ? 'made-up-answer' : 'stale-read',
-    sentence,
-    ...(cause ? { cause } : {}),
-    operations: [op],
-    ...blame(operations, source),
+  const source = last === op ? lastReadBefore(run, lookup) : last;
+  return violated(outdated === 0 ? 'made-up-answer' : 'stale-read', sentence, {
+    cause,
+    ...blameOperation(run, op, source),
     interval: { from: outdated, to },
-  };
+  });
 }
 
 /**
  * Finds the command that originally fetched a cached address, and returns its operation ID. If no command is found,
  * returns the lookup's own ID.
  */
-function lastReadBefore(operations: Operations, { op, client, from, address = '' }: Lookup): number {
+function lastReadBefore(run: RunModel, { op, client, from, address = '' }: Lookup): number {
   // Match only the host, because Consul returns the port in a separate field.
   const [host = ''] = address.split(':');
-  const read = [...operations.values()].findLast(
-    ({ invoke, completion }) =>
-      invoke.process === client &&
-      invoke.service !== undefined &&
-      completion?.type === 'ok' &&
-      completion.time <= from &&
-      JSON.stringify(completion.value ?? '').includes(host),
+  const read = run.commands.findLast(
+    (one) =>
+      one.process === client && succeeded(one) && endOf(one) <= from && JSON.stringify(one.reply ?? '').includes(host),
   );
-  return read?.invoke.op ?? op;
+  return read?.op ?? op;
 }
 
-function whyOutdated(
-  events: readonly HistoryEvent[],
-  operations: Operations,
-  { op, server, client, from, to }: Lookup,
-): Text {
-  const commands = [...operations.values()].filter(({ invoke }) => invoke.parent === op);
+function whyOutdated(run: RunModel, { op, server, client, from, to }: Lookup): Text {
+  const commands = run.childrenOf(op);
   const has = (name: string): boolean =>
-    commands.some(
-      ({ invoke, completion }) =>
-        invoke.operation.endsWith(`.${name}`) && completion?.type === 'ok' && completion.time <= to,
-    );
+    commands.some((one) => one.name.endsWith(`.${name}`) && succeeded(one) && endOf(one) <= to);
   if (commands.length === 0) {
     return text(
       `${client} did not query ${server}. It returned a cached address as if it were current.`,
@@ -123,7 +109,7 @@ function whyOutdated(
       `${server} 没有响应，客户端就把缓存里的地址当成最新的返回了。`,
     );
   }
-  const cluster = clusterOf(events);
+  const cluster = clusterOf(run.received);
   const role = cluster.roleAt(server, from);
   const cut = cluster.faultAt(server, from);
   const since = cut ? formatDuration(from - cut.time) : undefined;
@@ -139,7 +125,7 @@ function whyOutdated(
       : `${server} was lagging behind the other servers`,
     since ? `${server} 与其他服务器断开了 ${since}，自己还不知道` : `${server} 落后于其他服务器`,
   );
-  const other = electionOf(events)?.leader;
+  const other = electionOf(run.received)?.leader;
   if (role !== 'leader' || !cut || other === undefined) {
     return text(
       `${cutOff.en}. It serves reads from local data and does not check with its peers.`,
@@ -165,14 +151,12 @@ function whyOutdated(
  */
 function shouldHaveSucceeded(
   cluster: Cluster,
-  operations: Operations,
+  run: RunModel,
   { servers }: Registry,
   { op, client, server, from, to }: Lookup,
 ): boolean {
   // On a busy machine, a request can legitimately time out even if the server is healthy.
-  const waited = childrenOf(operations, op).some(
-    ({ invoke, completion }) => to - invoke.time > timeout && (completion === undefined || completion.time > to),
-  );
+  const waited = run.childrenOf(op).some((one) => to - one.from > timeout && endOf(one) > to);
   const excused = [server, client, `${client}>${server}`].some((target) => cluster.firstFaultOn(target) <= to);
   const served = (time: number): boolean => serves(cluster, server, time);
   const together = servers.filter((one) => !cluster.faultAt(one, from) && !cluster.faultAt(one, to));
@@ -182,26 +166,16 @@ function shouldHaveSucceeded(
   return !waited && !excused && served(from) && served(to) && hasLeader && together.length > servers.length / 2;
 }
 
-function refusalResult(
-  operations: Operations,
-  { registered }: Registry,
-  { op, client, server, from, to }: Lookup,
-): CheckResult {
-  return {
-    outcome: 'violated',
-    name: 'needless-refusal',
-    sentence: text(
-      `${client} returned no address for payments, although ${server} was part of the majority.`,
-      `${client} 没有返回 payments 的地址，可 ${server} 明明在多数派那边。`,
-    ),
-    cause: text(
-      `${client} gave up even though it could have read '${registered}' from ${server}. To the caller, 'unknown' is no better than an outage.`,
-      `${registered} 在这台服务器上一直可读：这时还返回“未知”，和宕机没有区别。`,
-    ),
-    operations: [op],
-    ...blame(operations, lastCommandOf(operations, op)),
-    interval: { from, to },
-  };
+function refusalResult(run: RunModel, { registered }: Registry, { op, client, server, from, to }: Lookup): CheckResult {
+  const sentence = text(
+    `${client} returned no address for payments, although ${server} was part of the majority.`,
+    `${client} 没有返回 payments 的地址，可 ${server} 明明在多数派那边。`,
+  );
+  const cause = text(
+    `${client} gave up even though it could have read '${registered}' from ${server}. To the caller, 'unknown' is no better than an outage.`,
+    `${registered} 在这台服务器上一直可读：这时还返回“未知”，和宕机没有区别。`,
+  );
+  return violated('needless-refusal', sentence, { cause, ...blameOperation(run, op), interval: { from, to } });
 }
 
 /** Returns whether a lookup failed long after the last fault, when its server had already recovered. */
@@ -216,24 +190,21 @@ function serves(cluster: Cluster, server: string, time: number): boolean {
   return ['leader', 'follower'].includes(cluster.roleAt(server, time) ?? '');
 }
 
-function permanentFailureResult(operations: Operations, { op, client, server, from, to }: Lookup): CheckResult {
-  const last = lastCommandOf(operations, op);
+function permanentFailureResult(run: RunModel, { op, client, server, from, to }: Lookup): CheckResult {
+  const last = lastCommandOf(run.operations, op);
   const cause = text(
     `${client} has stopped sending requests to ${server}.`,
     `${client} 已经不再向 ${server} 发请求了。`,
   );
-  return {
-    outcome: 'violated',
-    name: 'never-succeeded',
-    sentence: text(
-      `Long after the fault ended, ${client} still returned no address for payments.`,
-      `故障早已恢复，${client} 却仍然没有返回 payments 的地址。`,
-    ),
+  const sentence = text(
+    `Long after the fault ended, ${client} still returned no address for payments.`,
+    `故障早已恢复，${client} 却仍然没有返回 payments 的地址。`,
+  );
+  return violated('never-succeeded', sentence, {
     ...(last === op ? { cause } : {}),
-    operations: [op],
-    ...blame(operations, last),
+    ...blameOperation(run, op, last),
     interval: { from: from - recoveryNs, to },
-  };
+  });
 }
 
 function electionSentence(events: readonly HistoryEvent[]): Text {

@@ -1,8 +1,10 @@
 /** Attributes a violation to an operation and a source line. */
-import type { HistoryEvent, SourceLine } from '../../../common/protocol/history.ts';
+import type { HistoryEvent, ServerState, SourceLine } from '../../../common/protocol/history.ts';
 import type { Text } from '../../../common/protocol/text.ts';
-import { lineOf, type Operation, type Operations, operationsOf } from '../../../common/run-model/operations.ts';
-import type { CheckResult } from './check-result.ts';
+import type { Interval } from '../../../common/run-model/fault-intervals.ts';
+import { lastCommandOf, lineOf, type Operation, type Operations } from '../../../common/run-model/operations.ts';
+import { type RunModel, runModelOf } from '../../../common/run-model/run-model.ts';
+import type { Proof } from './check-result.ts';
 
 /** The cause of a violation and, if known, the operation responsible for it. */
 export interface Explanation {
@@ -13,7 +15,8 @@ export interface Explanation {
 }
 
 /** Attributes a violation to an operation. The result includes the operation's source line, if known. */
-export function blame(operations: Operations, op: number): Omit<Explanation, 'cause'> {
+export function blame(operations: Operations, op: number | undefined): Omit<Explanation, 'cause'> {
+  if (op === undefined) return {};
   const line = lineOf(operations, op);
   return line === undefined ? { guilty: op } : { guilty: op, line };
 }
@@ -22,13 +25,29 @@ export function blame(operations: Operations, op: number): Omit<Explanation, 'ca
  * Attributes a violation to the last command in `commands`, and lists the operations that sent the commands. Pass
  * undefined for a command that could not be identified.
  */
-export function blameCommands(
-  operations: Operations,
-  ...commands: readonly (Operation | undefined)[]
-): Pick<CheckResult, 'operations' | 'guilty' | 'line'> {
-  const last = commands.at(-1);
+export function blameCommands(run: RunModel, ...commands: readonly (Operation | undefined)[]): Proof {
   const senders = new Set(commands.flatMap((command) => command?.invoke.parent ?? []));
-  return { operations: [...senders], ...(last && blame(operations, last.invoke.op)) };
+  return { operations: [...senders], ...blame(run.operations, commands.at(-1)?.invoke.op) };
+}
+
+/** Like {@link blameCommands}, for the statements that wrote the given rows. */
+export function blameWrites(run: RunModel, ...states: readonly ServerState[]): Proof {
+  return blameCommands(run, ...states.map((state) => run.writeOf(state)));
+}
+
+/** Attributes a violation to an operation's last command, or to the operation itself if it sent none. */
+export function blameLastCommand(run: RunModel, op: number): Proof {
+  return blame(run.operations, lastCommandOf(run.operations, op));
+}
+
+/** Cites an operation as the evidence, and blames one of its commands, by default the last. */
+export function blameOperation(run: RunModel, op: number, command = lastCommandOf(run.operations, op)): Proof {
+  return { operations: [op], ...blame(run.operations, command) };
+}
+
+/** Returns the time that an operation took. The interval of a pending operation is empty. */
+export function intervalOf({ invoke, completion }: Operation): Interval {
+  return { from: invoke.time, to: (completion ?? invoke).time };
 }
 
 export interface OperationLine {
@@ -40,14 +59,11 @@ export interface OperationLine {
 /** Returns each operation's source line, preferring the line of the last command that it sent. */
 export function sourceLinesOf(events: readonly HistoryEvent[], ops: readonly number[]): OperationLine[] {
   if (ops.length === 0) return [];
-  const operations = operationsOf(events);
-  const last = new Map<number, SourceLine>();
-  for (const { invoke } of operations.values()) {
-    if (invoke.parent !== undefined && invoke.line) last.set(invoke.parent, invoke.line);
-  }
+  const run = runModelOf(events);
   return ops.flatMap((op) => {
-    const operation = operations.get(op);
-    const line = last.get(op) ?? operation?.completion?.line ?? operation?.invoke.line;
-    return operation && line ? [{ op, process: operation.invoke.process, line }] : [];
+    const operation = run.operations.get(op);
+    const line =
+      run.childrenOf(op).findLast((one) => one.line)?.line ?? operation?.completion?.line ?? operation?.invoke.line;
+    return operation && line ? [{ op, process: operation.process, line }] : [];
   });
 }

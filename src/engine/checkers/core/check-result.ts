@@ -18,3 +18,10 @@ export function passed(name: string, sentence: Text, operations: number[] = []):
 export function inconclusive(name: string, sentence: Text, operations: number[] = []): CheckResult {
   return { outcome: 'unknown', name, sentence, operations };
 }
+
+/** The cause of a violation and the evidence for it. */
+export type Proof = Partial<Omit<CheckResult, 'outcome' | 'name' | 'sentence'>>;
+
+export function violated(name: string, sentence: Text, { cause, operations = [], ...proof }: Proof = {}): CheckResult {
+  return { outcome: 'violated', name, sentence, ...(cause && { cause }), operations, ...proof };
+}

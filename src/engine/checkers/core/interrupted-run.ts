@@ -1,6 +1,6 @@
 import { kindOf } from '../../../common/protocol/failure-kinds.ts';
 import { text } from '../../../common/protocol/text.ts';
-import type { CheckResult } from './check-result.ts';
+import { type CheckResult, inconclusive } from './check-result.ts';
 
 /** Returns whether a violation is proven only if the workload ran to its end. */
 export function needsFinishedRun(result: CheckResult): boolean {
@@ -14,14 +14,10 @@ export function needsFinishedRun(result: CheckResult): boolean {
 export function checkInterruptedRun(soFar: CheckResult): CheckResult {
   const kind = kindOf(soFar);
   if (soFar.outcome === 'violated' && (kind === 'safety' || kind === 'exclusion')) return soFar;
-  return {
-    outcome: 'unknown',
-    name: 'broken-off',
-    sentence: text(
-      'This run was killed before it finished, so the result is inconclusive.',
-      '这次运行中途被终止，无法得出结论。',
-    ),
-    cause: text('Run the scene again to get a verdict.', '要得到结论，请重新运行场景。'),
-    operations: [],
-  };
+  const sentence = text(
+    'This run was killed before it finished, so the result is inconclusive.',
+    '这次运行中途被终止，无法得出结论。',
+  );
+  const cause = text('Run the scene again to get a verdict.', '要得到结论，请重新运行场景。');
+  return { ...inconclusive('broken-off', sentence), cause };
 }

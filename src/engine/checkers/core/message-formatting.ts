@@ -1,9 +1,8 @@
 /** Formatting helpers for verdicts in both languages. */
-import { isStatement, verbOf } from '../../../common/protocol/command-classification.ts';
 import type { Invoke } from '../../../common/protocol/history.ts';
 import { serverName } from '../../../common/protocol/server-kinds.ts';
-import { dialectOf } from '../../../common/protocol/sql-statements.ts';
 import { type Text, text } from '../../../common/protocol/text.ts';
+import { analyzeCommand } from '../../../common/sql/analyze.ts';
 
 /** Returns a command's display name, such as DEL for 'redis.del'. Names of client operations are unchanged. */
 export function commandName(operation: string): string {
@@ -11,10 +10,8 @@ export function commandName(operation: string): string {
 }
 
 /** Returns a command's display name or, for a SQL statement, its command name, such as 'COMMIT PREPARED'. */
-export function commandPhrase({ operation, value }: Pick<Invoke, 'operation' | 'value'>): string {
-  const [statement] = Array.isArray(value) ? value : [];
-  if (!isStatement(operation) || typeof statement !== 'string') return commandName(operation);
-  return verbOf(statement, dialectOf(operation));
+export function commandPhrase(command: Pick<Invoke, 'operation' | 'value'>): string {
+  return analyzeCommand(command).verb || commandName(command.operation);
 }
 
 /** Formats names as a list, such as 'orders, inventory and accounts'. */

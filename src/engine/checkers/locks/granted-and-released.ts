@@ -3,22 +3,13 @@ import type { HistoryEvent, Invoke, ServerState } from '../../../common/protocol
 import { serverName } from '../../../common/protocol/server-kinds.ts';
 import { text } from '../../../common/protocol/text.ts';
 import { indexStates, operationsByProcess } from '../../../common/run-model/history-indexes.ts';
-import {
-  type GroupedIndex,
-  type IntervalIndex,
-  indexByGroup,
-  indexByTime,
-} from '../../../common/run-model/interval-index.ts';
-import {
-  childrenOf,
-  type Operation,
-  type Operations,
-  operationsOf,
-  statesOf,
-  wasRefused,
-} from '../../../common/run-model/operations.ts';
-import { blame } from '../core/blame.ts';
-import { type CheckResult, inconclusive, type LockChecker } from '../core/check-result.ts';
+import { type GroupedIndex, type IntervalIndex, indexByTime } from '../../../common/run-model/interval-index.ts';
+import { argumentsOf } from '../../../common/run-model/json-rows.ts';
+import { type Operation, succeeded, wasRefused } from '../../../common/run-model/operations.ts';
+import { type RunModel, runModelOf } from '../../../common/run-model/run-model.ts';
+import { indexByProcess } from '../../../common/run-model/run-queries.ts';
+import { blame, intervalOf } from '../core/blame.ts';
+import { type CheckResult, inconclusive, type LockChecker, violated } from '../core/check-result.ts';
 import { explainResponse } from '../core/explain-response.ts';
 import { checkMissingLease } from './leases/missing-lease.ts';
 import { withInferredOwners } from './model/infer-owners.ts';
@@ -38,60 +29,49 @@ export function checkLock(history: readonly HistoryEvent[], key: string, check: 
   const events = withInferredOwners(history, key);
   const acquisitions = acquisitionsOf(events, key);
   const result = check(withGrantedLeases(events, acquisitions), key);
+  const run = runModelOf(events);
   if (result.outcome === 'violated') {
     const [op] = result.operations.slice(-1);
     // A lock that never appeared on any server exists only in the clients' memory.
-    const isLocalOnly = op !== undefined && acquisitions.length > 0 && statesOf(events, key).length === 0;
-    return isLocalOnly ? { ...result, ...explainResponse(operationsOf(events), op) } : result;
+    const isLocalOnly = op !== undefined && acquisitions.length > 0 && run.statesOf(key).length === 0;
+    return isLocalOnly ? { ...result, ...explainResponse(run.operations, op) } : result;
   }
   return (
-    checkGranted(events, key, acquisitions) ??
-    checkReleased(events, key, acquisitions) ??
+    checkGranted(run, key, acquisitions) ??
+    checkReleased(run, key, acquisitions) ??
     checkMissingLease(events, key, acquisitions) ??
     result
   );
 }
 
-function checkGranted(
-  events: readonly HistoryEvent[],
-  key: string,
-  acquisitions: readonly Acquisition[],
-): CheckResult | undefined {
+function checkGranted(run: RunModel, key: string, acquisitions: readonly Acquisition[]): CheckResult | undefined {
   const ungranted = acquisitions.filter(({ grant }) => grant === undefined);
   if (ungranted.length === 0) return undefined;
-  const operations = operationsOf(events);
-  const states = events.filter((event) => event.type === 'state');
-  const nodes = indexByTime(states, (state) => `${state.owner} ${state.key}`);
-  const wrong = ungranted.find(({ invoke }) => !wasMissedByObserver(operations, nodes, key, invoke));
+  const nodes = indexByTime(run.states, (state) => `${state.owner} ${state.key}`);
+  const wrong = ungranted.find(({ invoke }) => !wasMissedByObserver(run, nodes, key, invoke));
   if (!wrong) return undefined;
-  const { op, process, time } = wrong.invoke;
-  return {
-    outcome: 'violated',
-    name: 'never-granted',
-    sentence: text(
-      `${process} believed it held ${key}, but no server had granted it the lock.`,
-      `${process} 以为自己拿到了 ${key}，其实没有哪台服务器给过它。`,
-    ),
-    operations: [op],
-    ...explainResponse(operations, op),
-    interval: { from: time, to: wrong.completion.time },
-    ...explainSharedToken(operations, key, wrong),
-  };
+  const { op, process } = wrong.invoke;
+  const sentence = text(
+    `${process} believed it held ${key}, but no server had granted it the lock.`,
+    `${process} 以为自己拿到了 ${key}，其实没有哪台服务器给过它。`,
+  );
+  const proof = { operations: [op], ...explainResponse(run.operations, op), interval: intervalOf(wrong) };
+  return { ...violated('never-granted', sentence, proof), ...explainSharedToken(run, key, wrong) };
 }
 
 /** Explains a successful SET that cannot be matched to a grant, because another client sent the same token. */
 function explainSharedToken(
-  operations: Operations,
+  run: RunModel,
   key: string,
   { invoke: { op, process }, completion }: Acquisition,
 ): Partial<CheckResult> {
   const tokenOf = ({ invoke: { operation, value } }: Operation): unknown =>
     /\.set(nx)?$/.test(operation) && Array.isArray(value) && value[0] === key ? value[1] : undefined;
-  const set = childrenOf(operations, op).findLast((one) => tokenOf(one) !== undefined);
+  const set = run.childrenOf(op).findLast((one) => tokenOf(one) !== undefined);
   if (set?.completion?.type !== 'ok' || wasRefused(set)) return {};
-  const other = [...operations.values()].find(
-    (one) => one.invoke.process !== process && one.invoke.time < completion.time && tokenOf(one) === tokenOf(set),
-  )?.invoke.process;
+  const other = [...run.operations.values()].find(
+    (one) => one.process !== process && one.from < completion.time && tokenOf(one) === tokenOf(set),
+  )?.process;
   if (other === undefined) return {};
   return {
     sentence: text(
@@ -102,7 +82,7 @@ function explainSharedToken(
       `${process}'s SET succeeded, but ${other} sent the same token, so either client can mistake the other's lock for its own.`,
       `${process} 的 SET 成功了，但 ${other} 也发送过相同的标识，双方都可能把对方的锁当成自己的。`,
     ),
-    ...blame(operations, set.invoke.op),
+    ...blame(run.operations, set.op),
   };
 }
 
@@ -111,18 +91,16 @@ function explainSharedToken(
  * only signals that something changed, so the node may be deleted before the observer can read it.
  */
 function wasMissedByObserver(
-  operations: Operations,
+  run: RunModel,
   nodes: GroupedIndex<string, ServerState>,
   key: string,
   acquire: Invoke,
 ): boolean {
-  const made = childrenOf(operations, acquire.op).findLast(
-    ({ invoke: { operation, value }, completion }) =>
-      operation === 'zookeeper.create' &&
-      completion?.type === 'ok' &&
-      Array.isArray(value) &&
-      String(value[2]).startsWith('ephemeral'),
-  );
+  const made = run
+    .childrenOf(acquire.op)
+    .findLast(
+      (one) => one.name === 'zookeeper.create' && succeeded(one) && String(argumentsOf(one)[2]).startsWith('ephemeral'),
+    );
   const node = String(made?.completion?.value);
   const seen = nodes(`${acquire.process} ${node}`).find({ from: acquire.time }, ({ value }) => value !== null);
   return `${node}/`.startsWith(`${key}/`) && !seen;
@@ -132,26 +110,14 @@ function wasMissedByObserver(
  * Returns whether a process's lock is tied to a session. A client may abandon its session before the server expires the
  * session.
  */
-function isTiedToSession(events: readonly HistoryEvent[], key: string, process: string): boolean {
-  return events.some(
-    (event) =>
-      event.type === 'state' && event.owner === process && event.key.startsWith(`${key}/`) && Boolean(event.session),
-  );
+function isTiedToSession(run: RunModel, key: string, process: string): boolean {
+  return run.states.some((state) => state.owner === process && state.key.startsWith(`${key}/`) && state.session);
 }
 
-function checkReleased(
-  events: readonly HistoryEvent[],
-  key: string,
-  acquisitions: readonly Acquisition[],
-): CheckResult | undefined {
-  const operations = operationsOf(events);
-  const states = indexStates(events, key);
-  const releasesOf = operationsByProcess(operations, 'release', key);
-  const wonBy = indexByGroup(
-    acquisitions,
-    ({ invoke }) => invoke.process,
-    ({ invoke }) => invoke.time,
-  );
+function checkReleased(run: RunModel, key: string, acquisitions: readonly Acquisition[]): CheckResult | undefined {
+  const states = indexStates(run.received, key);
+  const releasesOf = operationsByProcess(run.operations, 'release', key);
+  const wonBy = indexByProcess(acquisitions);
   for (const { invoke, completion, grant } of acquisitions) {
     if (!grant) continue;
     const release = releasesOf(invoke.process).find({ from: completion.time });
@@ -161,26 +127,24 @@ function checkReleased(
     const until = keptUntil(grant, release.completion.value === false ? undefined : () => heldAgain(states, turn));
     const over = until - release.completion.time;
     if (over < slack) continue;
-    const { op, process } = release.invoke;
+    const { op, process } = release;
     const [name, length] = [serverName(grant.state.service), formatDuration(over)];
-    if (release.completion.value === false && !grant.gone && isTiedToSession(events, key, process)) {
+    if (release.completion.value === false && !grant.gone && isTiedToSession(run, key, process)) {
       const sentence = text(
         `${process} reported that it no longer held ${key}, but ${process}'s session still owned the lock on ${name} when the run ended.`,
         `${process} 报告已不再持有 ${key}，但到运行结束时，${name} 上的锁仍属于 ${process} 的会话。`,
       );
       return inconclusive('left-to-its-session', sentence, [op]);
     }
-    return {
-      outcome: 'violated',
-      name: 'not-released',
-      sentence: text(
-        `${process} released ${key}, but it stayed locked on ${name} for another ${length}.`,
-        `${process} 已经释放 ${key}，可它在 ${name} 上又锁了 ${length}。`,
-      ),
+    const sentence = text(
+      `${process} released ${key}, but it stayed locked on ${name} for another ${length}.`,
+      `${process} 已经释放 ${key}，可它在 ${name} 上又锁了 ${length}。`,
+    );
+    return violated('not-released', sentence, {
       operations: [invoke.op, op],
-      ...explainResponse(operations, op),
+      ...explainResponse(run.operations, op),
       interval: { from: release.completion.time, to: until },
-    };
+    });
   }
   return undefined;
 }

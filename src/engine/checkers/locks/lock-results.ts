@@ -7,17 +7,15 @@ import { cachedByHistory, statesByService } from '../../../common/run-model/hist
 import { IntervalIndex, indexByGroup, indexByTime } from '../../../common/run-model/interval-index.ts';
 import {
   type Completed,
-  childrenOf,
-  lastCommandOf,
+  endOf,
   type Operation,
-  type Operations,
   observerLag,
-  operationsNamed,
-  operationsOf,
+  succeeded,
   successfulAcquires,
 } from '../../../common/run-model/operations.ts';
-import { blame } from '../core/blame.ts';
-import { type CheckResult, inconclusive } from '../core/check-result.ts';
+import { runModelOf } from '../../../common/run-model/run-model.ts';
+import { blameOperation } from '../core/blame.ts';
+import { type CheckResult, inconclusive, violated } from '../core/check-result.ts';
 import { quorumOf } from './quorum/majority-view.ts';
 
 /** A slower response may exceed the client's own timeout, in ns. Quorum locks use very short timeouts. */
@@ -57,33 +55,29 @@ export function checkLockResults(
   key: string,
   servers: readonly string[],
 ): CheckResult | undefined {
-  const operations = operationsOf(events);
   const faults = events.filter(isDisruption);
-  const acquires = successfulAcquires(operations, key);
+  const run = runModelOf(events);
+  const acquires = successfulAcquires(run.operations, key);
   const faultsOn = indexByTime(faults, ({ target }) => target);
-  const acquiresBy = indexByGroup(
-    acquires,
-    ({ invoke }) => invoke.process,
-    ({ completion }) => completion.time,
-  );
+  const acquiresBy = indexByGroup(acquires, ({ process }) => process, endOf);
   const undelayed = new IntervalIndex(withoutDelayed(acquires, faults), ({ completion }) => completion.time);
-  const exited = new Set(events.flatMap((one) => (one.type === 'life' && one.phase === 'exit' ? one.of : [])));
+  const exited = new Set(run.exits.map(({ of }) => of));
   const statesAt = statesByService(events, key);
   let doubt: CheckResult | undefined;
-  for (const { invoke, completion } of ['acquire', 'release'].flatMap((one) => operationsNamed(operations, one, key))) {
+  for (const { invoke, completion } of ['acquire', 'release'].flatMap((one) => run.named(one, key))) {
     const { process, operation, op, time } = invoke;
     if (!completion || exited.has(process)) continue;
-    const commands = childrenOf(operations, op).filter((one) => one.invoke.time <= completion.time);
+    const commands = run.childrenOf(op).filter((one) => one.from <= completion.time);
     // Any earlier fault counts, because a driver may discover a broken connection only when it next uses it.
     const hadFault = (target: string): boolean => faultsOn(target).find({ to: completion.time }) !== undefined;
     const isImpaired = (server: string): boolean => {
       if ([process, server, `${process}>${server}`].some(hadFault)) return true;
-      const sent = commands.filter((one) => one.invoke.service === server);
+      const sent = commands.filter((one) => one.service === server);
       // A request that times out while its driver is still connecting never appears in the history.
-      const startedLate = (sent[0]?.invoke.time ?? completion.time) - time > slowResponse;
+      const startedLate = (sent[0]?.from ?? completion.time) - time > slowResponse;
       return (startedLate && sent.length <= lastAttempt) || sent.slice(-lastAttempt).some((one) => isSlowOrLost(one));
     };
-    const used = new Set([...servers, ...commands.flatMap((one) => one.invoke.service ?? [])]);
+    const used = new Set([...servers, ...commands.flatMap((one) => one.service ?? [])]);
     const impaired = [...used].filter(isImpaired).length;
     if (completion.type !== 'ok') {
       const [after, { error }] = [formatDuration(completion.time - time), completion];
@@ -97,7 +91,7 @@ export function checkLockResults(
           ? failure('although a majority of the masters were responding', '而多数节点都在正常响应')
           : failure('although no fault had affected it', '而它没有遇到任何故障');
       const hasCause = impaired >= (operation === 'acquire' ? quorumOf(servers.length) : 1);
-      if (!hasCause) return violation('needless-refusal', needless, operations, op);
+      if (!hasCause) return violated('needless-refusal', needless, blameOperation(run, op));
       const slow = failure('possibly because the machine was busy', '原因可能是机器繁忙');
       if (faults.length === 0) doubt ??= inconclusive('failed-after-slow-response', slow, [op]);
     } else if (operation === 'release') {
@@ -105,13 +99,13 @@ export function checkLockResults(
       if (!own) continue;
       const from = own.completion.time;
       const successor = undelayed.find({ from, to: time }, (one) => one.completion.time > from);
-      const isAnswered = commands.length > 0 && commands.every((one) => one.completion?.type === 'ok');
+      const isAnswered = commands.length > 0 && commands.every(succeeded);
       if (completion.value !== false && successor && isAnswered) {
         const sentence = text(
           `${process}'s release() returned true, although ${key} had already passed to ${successor.invoke.process}. It must return false if the lock was lost.`,
           `${key} 已经转到 ${successor.invoke.process} 手里，${process} 的 release() 却返回了 true。锁已丢失时应返回 false。`,
         );
-        return violation('invalid-result', sentence, operations, op);
+        return violated('invalid-result', sentence, blameOperation(run, op));
       }
       /** Whether the server reported the lease's expiration before the call, and no later grant to this process. */
       const hasExpired = (server: string): boolean => {
@@ -124,15 +118,15 @@ export function checkLockResults(
           `${process}'s release() returned true, although its lease on ${key} had expired. It must return false if the lock was lost.`,
           `${process} 对 ${key} 的租约已经到期，它的 release() 却返回了 true。锁已丢失时应返回 false。`,
         );
-        return violation('invalid-result', sentence, operations, op);
+        return violated('invalid-result', sentence, blameOperation(run, op));
       }
-      const isHeld = completion.time - own.invoke.time < surelyHeld;
+      const isHeld = completion.time - own.from < surelyHeld;
       if (completion.value === false && isHeld && faults.length === 0 && impaired === 0) {
         const sentence = text(
           `${process}'s release() returned false, although ${process} still held ${key}.`,
           `${process} 仍然持有 ${key}，它的 release() 却返回了 false。`,
         );
-        return violation('invalid-result', sentence, operations, op);
+        return violated('invalid-result', sentence, blameOperation(run, op));
       }
     }
   }
@@ -149,8 +143,4 @@ function withoutDelayed(acquires: readonly Completed[], faults: Fault[]): Comple
 export function isSlowOrLost({ invoke, completion }: Operation, limit = slowResponse): boolean {
   if (!completion || completion.type === 'info' || completion.time - invoke.time > limit) return true;
   return serverErrorIn(completion.error) !== undefined || /ConnectionLoss|SessionExpired/.test(completion.error ?? '');
-}
-
-function violation(name: string, sentence: Text, operations: Operations, op: number): CheckResult {
-  return { outcome: 'violated', name, sentence, operations: [op], ...blame(operations, lastCommandOf(operations, op)) };
 }

@@ -3,22 +3,19 @@
  * behavior that could result from an injected fault is allowed.
  */
 
-import type { HistoryEvent, ServerState } from '../../../common/protocol/history.ts';
+import type { HistoryEvent } from '../../../common/protocol/history.ts';
 import { longestFaultFree } from '../../../common/run-model/fault-intervals.ts';
 import { faultsByProcess, indexStates } from '../../../common/run-model/history-indexes.ts';
-import {
-  childrenOf,
-  observerLag,
-  operationsOf,
-  statesOf,
-  successfulAcquires,
-} from '../../../common/run-model/operations.ts';
+import type { FaultInterval, RunOperation } from '../../../common/run-model/model-types.ts';
+import { observerLag, succeeded, successfulAcquires } from '../../../common/run-model/operations.ts';
+import { type RunModel, runModelOf } from '../../../common/run-model/run-model.ts';
+import { clientsOf } from '../../../common/run-model/run-queries.ts';
 import type { CheckResult } from '../core/check-result.ts';
 import { checkExclusion } from './exclusion/mutual-exclusion.ts';
 import { checkLock } from './granted-and-released.ts';
 import { checkLeaseValidity } from './leases/overstated-lease.ts';
 import { withInferredOwners } from './model/infer-owners.ts';
-import { acquisitionsOf, lastResponseOf, withGrantedLeases } from './model/server-grants.ts';
+import { acquisitionsOf, lastResponseOf, nextAcquire, withGrantedLeases } from './model/server-grants.ts';
 import { checkLiveness } from './waiting/liveness.ts';
 import { findUnknownGrants, isSelfWait, selfWaitViolation } from './waiting/waiting-for-own-lock.ts';
 
@@ -46,10 +43,11 @@ export function checkLockUnderFaults(history: readonly HistoryEvent[], key: stri
   const events = withInferredOwners(history, key);
   const exclusion = checkExclusion(withGrantedLeases(events, acquisitionsOf(events, key)), key);
   if (exclusion.outcome === 'violated') return exclusion;
+  const run = runModelOf(events);
   return (
     checkGrantsAndReleases(events, key) ??
-    checkUnansweredAcquires(events, key) ??
-    (limits.toFindItself === undefined ? undefined : waitedForItself(events, key, limits.toFindItself * 1e6)) ??
+    checkUnansweredAcquires(run, key) ??
+    (limits.toFindItself === undefined ? undefined : waitedForItself(run, key, limits.toFindItself * 1e6)) ??
     checkLiveness(events, key, limits.quiet) ??
     checkLeaseValidity(events, key) ??
     exclusion
@@ -63,19 +61,18 @@ export function checkLockUnderFaults(history: readonly HistoryEvent[], key: stri
 function checkGrantsAndReleases(events: readonly HistoryEvent[], key: string): CheckResult | undefined {
   const result = checkLock(events, key, checkExclusion);
   if (result.outcome !== 'violated') return undefined;
-  if (!events.some(({ type }) => type === 'fault')) return result;
-  const operations = operationsOf(events);
+  const run = runModelOf(events);
+  if (run.faults.length === 0) return result;
   const op = result.operations.at(-1) ?? -1;
-  const blamed = operations.get(op);
+  const blamed = run.operations.get(op);
   if (!blamed?.completion) return undefined;
-  if (blamed.invoke.operation === 'acquire') {
-    const { invoke, completion } = blamed;
-    return mayHaveOwned(events, key, invoke.process, invoke.time, completion.time) ? undefined : result;
+  if (blamed.name === 'acquire') {
+    return mayHaveOwned(run, key, blamed) ? undefined : result;
   }
   // A `release` call may leave the key in place in two cases. Either a response was lost, or the client sent no command
   // because it considered its lease expired.
-  const commands = childrenOf(operations, op);
-  const answered = commands.length > 0 && commands.every(({ completion }) => completion?.type === 'ok');
+  const commands = run.childrenOf(op);
+  const answered = commands.length > 0 && commands.every(succeeded);
   return answered && blamed.completion.value !== false ? result : undefined;
 }
 
@@ -83,17 +80,14 @@ function checkGrantsAndReleases(events: readonly HistoryEvent[], key: string): C
  * Checks an `acquire` call that succeeded although all of its commands failed. The history is cut off at the client's
  * next `acquire` call, whose grant would otherwise pass for a late report of this one.
  */
-function checkUnansweredAcquires(events: readonly HistoryEvent[], key: string): CheckResult | undefined {
-  const operations = operationsOf(events);
-  const unanswered = successfulAcquires(operations, key).find(
-    ({ invoke: { op } }) => childrenOf(operations, op).length > 0 && !lastResponseOf(operations, op),
+function checkUnansweredAcquires(run: RunModel, key: string): CheckResult | undefined {
+  const unanswered = successfulAcquires(run.operations, key).find(
+    ({ invoke: { op } }) => run.childrenOf(op).length > 0 && !lastResponseOf(run.operations, op),
   );
   if (!unanswered) return undefined;
   const { process, time, op } = unanswered.invoke;
-  const next = events.findIndex(
-    (one) => one.type === 'invoke' && one.operation === 'acquire' && one.process === process && one.time > time,
-  );
-  const result = next < 0 ? undefined : checkGrantsAndReleases(events.slice(0, next), key);
+  const next = nextAcquire(run, process, time);
+  const result = next && checkGrantsAndReleases(run.received.slice(0, run.received.indexOf(next.invoke)), key);
   return result?.operations.at(-1) === op ? result : undefined;
 }
 
@@ -102,47 +96,33 @@ function checkUnansweredAcquires(events: readonly HistoryEvent[], key: string): 
  * `acquire` call that received no response. Also returns true if a server fault could have hidden the acquisition from
  * the observer.
  */
-function mayHaveOwned(
-  events: readonly HistoryEvent[],
-  key: string,
-  process: string,
-  from: number,
-  to: number,
-): boolean {
-  const clients = new Set(events.flatMap((event) => (event.type === 'invoke' ? [event.process] : [])));
-  const blind = events.some((event) => {
-    if (event.type !== 'fault' || clients.has(event.target)) return false;
-    // Ignore an outage that covers the entire interval, because the server cannot have granted the lock while it was
-    // down.
-    if (event.fault === 'kill') return event.phase === 'begin' ? event.time >= from : event.time <= to + observerLag;
-    return event.fault === 'restart';
-  });
-  if (blind) return true;
-  let before: ServerState | undefined;
-  for (const state of statesOf(events, key)) {
-    if (state.time > to + observerLag) break;
-    if (state.time >= from && state.owner === process) return true;
-    if (state.time < from) before = state;
-  }
-  return before?.owner === process;
+function mayHaveOwned(run: RunModel, key: string, { process, from, to = from }: RunOperation): boolean {
+  const clients = clientsOf(run);
+  // Ignore an outage that covers the entire interval, because the server cannot have granted the lock while it was
+  // down.
+  const mayHide = (fault: FaultInterval): boolean =>
+    fault.kind === 'restart' || (fault.kind === 'kill' && (fault.from >= from || fault.to <= to + observerLag));
+  if (run.faults.some((fault) => !clients.has(fault.target) && mayHide(fault))) return true;
+  const states = run.statesOf(key).filter(({ time }) => time <= to + observerLag);
+  const before = states.findLast(({ time }) => time < from);
+  return states.some((state) => state.owner === process && (state === before || state.time >= from));
 }
 
 /**
  * Finds a client that kept waiting for a lock even though it had enough time to discover that it was already the
  * holder.
  */
-function waitedForItself(events: readonly HistoryEvent[], key: string, limits: number): CheckResult | undefined {
-  const operations = operationsOf(events);
-  const states = indexStates(events, key);
-  const faultsOf = faultsByProcess(events);
-  const wrong = findUnknownGrants(events, key)
+function waitedForItself(run: RunModel, key: string, limits: number): CheckResult | undefined {
+  const states = indexStates(run.received, key);
+  const faultsOf = faultsByProcess(run.received);
+  const wrong = findUnknownGrants(run.received, key)
     .filter(isSelfWait)
     .find(({ process, unanswered, grantedAt }) => {
-      const detectedAt = operations.get(unanswered.op)?.completion?.time;
+      const detectedAt = run.operations.get(unanswered.op)?.completion?.time;
       if (detectedAt === undefined) return false;
       const gone = states.find({ from: grantedAt }, ({ time, owner }) => time > grantedAt && owner !== process);
       const wait = { from: detectedAt, to: gone?.time ?? grantedAt };
       return longestFaultFree(wait, faultsOf(process).filter(wait)) >= limits;
     });
-  return wrong && selfWaitViolation(operations, key, wrong);
+  return wrong && selfWaitViolation(run.operations, key, wrong);
 }

@@ -2,12 +2,13 @@
 import { formatDuration } from '../../../common/protocol/duration.ts';
 import type { HistoryEvent } from '../../../common/protocol/history.ts';
 import { text } from '../../../common/protocol/text.ts';
-import { faultIntervalsOf } from '../../../common/run-model/fault-intervals.ts';
 import { operationsByProcess } from '../../../common/run-model/history-indexes.ts';
-import { indexByTime, memoized } from '../../../common/run-model/interval-index.ts';
-import { childrenOf, type Operation, operationsOf, statesOf } from '../../../common/run-model/operations.ts';
+import { indexByTime } from '../../../common/run-model/interval-index.ts';
+import type { Operation } from '../../../common/run-model/operations.ts';
+import { runModelOf } from '../../../common/run-model/run-model.ts';
+import { faultsAffecting } from '../../../common/run-model/run-queries.ts';
 import { blame } from '../core/blame.ts';
-import type { CheckResult } from '../core/check-result.ts';
+import { type CheckResult, violated } from '../core/check-result.ts';
 import { turnsAtOneServer } from './fencing/lock-turns.ts';
 
 /** Work that is interrupted within this time, in ns, was refused from the start. */
@@ -25,25 +26,25 @@ export function checkStoppedAfterLoss(
   key: string,
   sessionTimeout?: number,
 ): CheckResult | undefined {
-  const operations = operationsOf(events);
-  const invokedBy = operationsByProcess(operations, undefined, key);
-  const statesBy = indexByTime(statesOf(events, key), ({ owner }) => owner);
+  const run = runModelOf(events);
+  const invokedBy = operationsByProcess(run.operations, undefined, key);
+  const statesBy = indexByTime(run.statesOf(key), ({ owner }) => owner);
   // The observer can miss renewals while the server restarts.
-  const stoppages = events.filter((one) => one.type !== 'fault' || ['freeze', 'restart'].includes(one.fault));
-  const pausesOf = memoized((process: string) => faultIntervalsOf(stoppages, process));
+  const pausesOf = faultsAffecting(run, 'freeze', 'restart');
   for (const { process, op, from, to } of turnsAtOneServer(events, key)) {
-    const { invoke, completion } = operations.get(op) ?? {};
+    const { invoke, completion } = run.operations.get(op) ?? {};
     if (!invoke || !completion) continue;
     // An injected pause can deliver the session's events between a response and the code that handles the response.
-    if (sessionTimeout && pausesOf(process).some((one) => one.from < completion.time && one.to > from)) continue;
+    if (sessionTimeout && pausesOf(process).find({ from }, (one) => one.from < completion.time && one.to > from))
+      continue;
     const later = { from: completion.time };
-    const end = invokedBy(process).find(later, (one) => /^(acquire|release)$/.test(one.invoke.operation));
+    const end = invokedBy(process).find(later, (one) => /^(acquire|release)$/.test(one.name));
     const limit = ((sessionTimeout ?? Number(invoke.value)) / 2) * 1e6;
-    for (const work of invokedBy(process).filter({ ...later, to: end?.invoke.time })) {
-      const until = work.invoke.operation === 'work' ? workedUntil(work) : undefined;
+    for (const work of invokedBy(process).filter({ ...later, to: end?.from })) {
+      const until = work.name === 'work' ? workedUntil(work) : undefined;
       if (until === undefined || statesBy(process).find({ from: to, to: until }, ({ time }) => time > to)) continue;
-      const resumed = pausesOf(process).flatMap((one) => (one.from < until ? one.to : []));
-      if (until <= Math.max(to, ...resumed) + limit + schedulingLag) continue;
+      const resumed = pausesOf(process).filter({ to: until }, (one) => one.from < until);
+      if (until <= Math.max(to, ...resumed.map((one) => one.to)) + limit + schedulingLag) continue;
       const [extra, at, within] = [until - to, to, limit].map((ns) => formatDuration(ns));
       const cause = sessionTimeout
         ? text(
@@ -54,19 +55,17 @@ export function checkStoppedAfterLoss(
             `${process}'s lease expired at ${at}, so it had to signal \`lost\` within ${within}. Time the lease from the request that acquired or last renewed it, and check that time without waiting for Redis.`,
             `${process} 的租约在 ${at} 到期，它应在 ${within} 之内触发 \`lost\`。请从加锁或最近一次成功续租的请求算起，到期检查不能等待 Redis 的响应。`,
           );
-      const lastCommand = childrenOf(operations, op).findLast((one) => one.invoke.time < until);
-      return {
-        outcome: 'violated',
-        name: 'worked-without-lock',
-        sentence: text(
-          `${process} was still working ${extra} after it had lost ${key}.`,
-          `${process} 丢掉 ${key} 已经 ${extra}，却还在执行业务。`,
-        ),
+      const lastCommand = run.childrenOf(op).findLast((one) => one.from < until);
+      const sentence = text(
+        `${process} was still working ${extra} after it had lost ${key}.`,
+        `${process} 丢掉 ${key} 已经 ${extra}，却还在执行业务。`,
+      );
+      return violated('worked-without-lock', sentence, {
         cause,
-        operations: [op, work.invoke.op],
-        ...blame(operations, lastCommand?.invoke.op ?? op),
+        operations: [op, work.op],
+        ...blame(run.operations, lastCommand?.op ?? op),
         interval: { from: to, to: until },
-      };
+      });
     }
   }
   return undefined;

@@ -1,11 +1,11 @@
 import { formatDuration } from '../../../common/protocol/duration.ts';
 import type { HistoryEvent } from '../../../common/protocol/history.ts';
 import { type Text, text } from '../../../common/protocol/text.ts';
-import { lastCommandOf, operationsOf } from '../../../common/run-model/operations.ts';
-import { commandOf } from '../../../common/run-model/row-changes.ts';
-import { blame, blameCommands } from '../core/blame.ts';
-import { type CheckResult, inconclusive, passed } from '../core/check-result.ts';
+import { runModelOf } from '../../../common/run-model/run-model.ts';
+import { blameOperation } from '../core/blame.ts';
+import { type CheckResult, inconclusive, passed, violated } from '../core/check-result.ts';
 import {
+  blameEffects,
   confirmingOperation,
   type EffectReader,
   type ExpectationReader,
@@ -53,32 +53,22 @@ export function findMiscount(
 export function checkExactlyOnce(events: readonly HistoryEvent[], options: ExactlyOnceOptions): CheckResult {
   const found = effectsOf(events, options.effect);
   const wanted = options.wanted(events);
-  const operations = operationsOf(events);
   const miscount = findMiscount(found, wanted);
-  /** Reports a duplicate or unexpected effect as a violation. `last` is the effect that should not have occurred. */
-  const excess = (name: string, sentence: Text, first: ObservedEffect, last: ObservedEffect = first): CheckResult => ({
-    outcome: 'violated',
-    name,
-    sentence,
-    ...blameCommands(operations, commandOf(operations, first.state), commandOf(operations, last.state)),
-    interval: { from: first.state.time, to: last.state.time },
-  });
+  const run = runModelOf(events);
   switch (miscount?.kind) {
-    case 'twice':
-      return excess('duplicate-effect', twice(miscount.first, miscount.second), miscount.first, miscount.second);
+    case 'twice': {
+      const { first, second } = miscount;
+      return violated('duplicate-effect', twice(first, second), blameEffects(run, first, second));
+    }
     case 'unwanted':
-      return excess('unconfirmed-effect', unwanted(miscount.found), miscount.found);
+      return violated('unconfirmed-effect', unwanted(miscount.found), blameEffects(run, miscount.found));
     case 'never': {
       const { time } = miscount.wanted;
-      const op = confirmingOperation(operations, miscount.wanted);
-      return {
-        outcome: 'violated',
-        name: 'missing-effect',
-        sentence: never(miscount.wanted),
-        operations: op === undefined ? [] : [op],
-        ...(op === undefined ? {} : blame(operations, lastCommandOf(operations, op))),
-        interval: { from: time, to: events.at(-1)?.time ?? time },
-      };
+      const op = confirmingOperation(run.operations, miscount.wanted);
+      return violated('missing-effect', never(miscount.wanted), {
+        ...(op !== undefined && blameOperation(run, op)),
+        interval: { from: time, to: run.end },
+      });
     }
     default:
       return wanted.length > 0

@@ -1,8 +1,10 @@
 /** Extracts the observed and expected effects of messages and requests from a history. */
 import type { HistoryEvent, Invoke, ServerState } from '../../../common/protocol/history.ts';
-import type { Operation, Operations } from '../../../common/run-model/operations.ts';
-import { operationsOf } from '../../../common/run-model/operations.ts';
+import { type Operation, type Operations, operationsOf } from '../../../common/run-model/operations.ts';
 import { changesOf, commandOf, operationOf } from '../../../common/run-model/row-changes.ts';
+import { type RunModel, runModelOf } from '../../../common/run-model/run-model.ts';
+import { blameWrites } from '../core/blame.ts';
+import type { Proof } from '../core/check-result.ts';
 
 /** The effect of a message or request, as shown by a row change. */
 export interface Effect {
@@ -45,9 +47,9 @@ export type ExpectationReader = (events: readonly HistoryEvent[]) => readonly Ex
 
 /** Returns all effects in the order that the servers reported them. */
 export function effectsOf(events: readonly HistoryEvent[], effectIn: EffectReader): ObservedEffect[] {
-  const operations = operationsOf(events);
+  const run = runModelOf(events);
   return changesOf(events).flatMap(({ state, before }) => {
-    const effect = effectIn(state, before, () => operationOf(operations, state));
+    const effect = effectIn(state, before, () => operationOf(run.operations, state));
     return effect ? { ...effect, state } : [];
   });
 }
@@ -59,8 +61,8 @@ export function effectsOf(events: readonly HistoryEvent[], effectIn: EffectReade
 export function committed(idIn: (state: ServerState) => string | undefined): ExpectationReader {
   return (events) => {
     const expected = new Map<string, ExpectedEffect>();
-    for (const state of events) {
-      if (state.type !== 'state' || state.value === null) continue;
+    for (const state of runModelOf(events).states) {
+      if (state.value === null) continue;
       const id = idIn(state);
       if (id === undefined || expected.has(id)) continue;
       expected.set(id, { id, certain: true, time: state.time, by: state.by ?? state.service, proof: state });
@@ -93,4 +95,9 @@ export function acknowledged(idIn: (invoke: Invoke) => string | undefined): Expe
  */
 export function confirmingOperation(operations: Operations, { proof }: ExpectedEffect): number | undefined {
   return typeof proof === 'number' ? proof : commandOf(operations, proof)?.invoke.parent;
+}
+
+/** Attributes a violation to the statement behind `last`, the effect that should not have occurred. */
+export function blameEffects(run: RunModel, first: ObservedEffect, last: ObservedEffect = first): Proof {
+  return { ...blameWrites(run, first.state, last.state), interval: { from: first.state.time, to: last.state.time } };
 }

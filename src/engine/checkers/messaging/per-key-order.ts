@@ -3,10 +3,9 @@
 import type { HistoryEvent } from '../../../common/protocol/history.ts';
 import { text } from '../../../common/protocol/text.ts';
 import { IntervalIndex } from '../../../common/run-model/interval-index.ts';
-import { operationsOf } from '../../../common/run-model/operations.ts';
-import { commandOf } from '../../../common/run-model/row-changes.ts';
-import { blameCommands } from '../core/blame.ts';
-import type { CheckResult } from '../core/check-result.ts';
+import { runModelOf } from '../../../common/run-model/run-model.ts';
+import { blameWrites } from '../core/blame.ts';
+import { type CheckResult, violated } from '../core/check-result.ts';
 import { type EffectReader, effectsOf } from './message-effects.ts';
 
 /**
@@ -28,25 +27,21 @@ export function checkKeyOrder(
     ([, { rank }]) => rank,
     ([position]) => position,
   );
+  const run = runModelOf(events);
   for (const [i, early] of found.entries()) {
     // Find the first message that was sent before `early` but took effect after it.
     const late = byRank.find({ from: i, to: early.rank - 1 })?.[1];
     if (!late) continue;
-    const operations = operationsOf(events);
-    return {
-      outcome: 'violated',
-      name: 'message-overtaken',
-      sentence: text(
-        `${early.id} took effect before ${late.id}, which has the same key and was sent first.`,
-        `${early.id} 抢在 ${late.id} 前面生效了，可两条消息的 key 相同，先发的是 ${late.id}。`,
-      ),
-      cause: text(
-        'The messages were processed concurrently. Finish each message before starting the next one with the same key.',
-        '两条消息是并发处理的。同一个 key 的消息，要等上一条处理完，才能处理下一条。',
-      ),
-      ...blameCommands(operations, commandOf(operations, early.state)),
-      interval: { from: early.state.time, to: late.state.time },
-    };
+    const sentence = text(
+      `${early.id} took effect before ${late.id}, which has the same key and was sent first.`,
+      `${early.id} 抢在 ${late.id} 前面生效了，可两条消息的 key 相同，先发的是 ${late.id}。`,
+    );
+    const cause = text(
+      'The messages were processed concurrently. Finish each message before starting the next one with the same key.',
+      '两条消息是并发处理的。同一个 key 的消息，要等上一条处理完，才能处理下一条。',
+    );
+    const interval = { from: early.state.time, to: late.state.time };
+    return violated('message-overtaken', sentence, { cause, ...blameWrites(run, early.state), interval });
   }
   return undefined;
 }

@@ -1,10 +1,10 @@
 import { formatDuration } from '../../../common/protocol/duration.ts';
 import type { HistoryEvent, ServerState } from '../../../common/protocol/history.ts';
 import { text } from '../../../common/protocol/text.ts';
-import { type Operation, operationsOf } from '../../../common/run-model/operations.ts';
-import { commandOf } from '../../../common/run-model/row-changes.ts';
-import { blameCommands } from '../core/blame.ts';
-import { type CheckResult, inconclusive, passed } from '../core/check-result.ts';
+import { runModelOf } from '../../../common/run-model/run-model.ts';
+import { mentionsId } from '../../../common/run-model/run-queries.ts';
+import { blameCommands, blameWrites } from '../core/blame.ts';
+import { type CheckResult, inconclusive, passed, violated } from '../core/check-result.ts';
 import { formatCount, formatList, formatTimes } from '../core/message-formatting.ts';
 import { type EffectReader, effectsOf } from './message-effects.ts';
 
@@ -30,60 +30,46 @@ export function checkPoisonMessage(events: readonly HistoryEvent[], options: Poi
   const { poison, behind, others, effect, parked } = options;
   const found = effectsOf(events, effect);
   const isPoison = ({ id }: { readonly id: string }): boolean => id === poison;
-  const operations = operationsOf(events);
-  const failed = [...operations.values()].filter((command) => hasFailed(command, poison));
+  const run = runModelOf(events);
+  const failed = run.named('postgres.query').filter((one) => one.outcome === 'fail' && mentionsId(one, poison));
   const last = failed.at(-1);
-  const row = events.flatMap((event) => (event.type === 'state' ? (parked(event) ?? []) : [])).findLast(isPoison);
+  const row = run.states.flatMap((state) => parked(state) ?? []).findLast(isPoison);
   if (!last && !row) {
     const never = text(`${poison} never failed.`, `${poison} 从未失败过。`);
     return inconclusive('nothing-failed', never);
   }
-  const from = failed[0]?.invoke.time ?? 0;
-  const end = events.at(-1)?.time ?? from;
-  const blamed = blameCommands(operations, last);
+  const from = failed[0]?.from ?? 0;
+  const end = run.end;
+  const blamed = blameCommands(run, last);
   const times = failed.length;
 
   const waiting = others.filter((id) => !found.some((one) => one.id === id));
   if (waiting.length > 0) {
     const [names, plural] = [formatList(waiting), waiting.length > 1];
-    return {
-      outcome: 'violated',
-      name: 'poison-blocks-others',
-      sentence: text(
-        `${poison} failed ${formatTimes(times)} and is blocking the unrelated ${plural ? 'messages' : 'message'} ${names.en}.`,
-        `${poison} 失败了 ${times} 次，把不相干的 ${names['zh-cn']} 也堵在了后面。`,
-      ),
-      ...blamed,
-      interval: { from, to: end },
-    };
+    const sentence = text(
+      `${poison} failed ${formatTimes(times)} and is blocking the unrelated ${plural ? 'messages' : 'message'} ${names.en}.`,
+      `${poison} 失败了 ${times} 次，把不相干的 ${names['zh-cn']} 也堵在了后面。`,
+    );
+    return violated('poison-blocks-others', sentence, { ...blamed, interval: { from, to: end } });
   }
 
   const early = found.find(({ id }) => behind.includes(id));
   if (early) {
     const at = formatDuration(early.state.time);
-    return {
-      outcome: 'violated',
-      name: 'poison-overtaken',
-      sentence: text(
-        `${early.id} took effect at ${at}, even though ${poison}, an earlier message with the same key, was never processed.`,
-        `${early.id} 在 ${at} 抢先生效了：同一个 key 里，排在它前面的 ${poison} 还没有处理。`,
-      ),
-      ...blameCommands(operations, commandOf(operations, early.state)),
-      interval: { from, to: early.state.time },
-    };
+    const sentence = text(
+      `${early.id} took effect at ${at}, even though ${poison}, an earlier message with the same key, was never processed.`,
+      `${early.id} 在 ${at} 抢先生效了：同一个 key 里，排在它前面的 ${poison} 还没有处理。`,
+    );
+    const interval = { from, to: early.state.time };
+    return violated('poison-overtaken', sentence, { ...blameWrites(run, early.state), interval });
   }
 
   if (!row) {
-    return {
-      outcome: 'violated',
-      name: 'poison-dropped',
-      sentence: text(
-        `${poison} failed ${formatTimes(times)} and was silently dropped, with no dead-letter record.`,
-        `${poison} 失败了 ${times} 次，却没有转入死信：再也不会有人知道它。`,
-      ),
-      ...blamed,
-      interval: { from, to: end },
-    };
+    const sentence = text(
+      `${poison} failed ${formatTimes(times)} and was silently dropped, with no dead-letter record.`,
+      `${poison} 失败了 ${times} 次，却没有转入死信：再也不会有人知道它。`,
+    );
+    return violated('poison-dropped', sentence, { ...blamed, interval: { from, to: end } });
   }
   const [names, rest] = [formatList(behind), formatList(others)];
   const sentence = text(
@@ -91,14 +77,4 @@ export function checkPoisonMessage(events: readonly HistoryEvent[], options: Poi
     `${poison} 试了 ${row.tries} 次后转入死信；同一个 key 的 ${names['zh-cn']} 在后面等着，${rest['zh-cn']} 照常处理。`,
   );
   return passed('poison-parked', sentence);
-}
-
-/** Returns whether an operation is a failed SQL statement that mentions the poison message. */
-function hasFailed({ invoke, completion }: Operation, poison: string): boolean {
-  return (
-    completion?.type === 'fail' &&
-    invoke.operation === 'postgres.query' &&
-    // The ID may be inside a payload, where quotes are escaped.
-    JSON.stringify(invoke.value).replaceAll('\\', '').includes(`"${poison}"`)
-  );
 }

@@ -7,16 +7,12 @@
 import { formatDuration } from '../../../common/protocol/duration.ts';
 import type { HistoryEvent, Invoke, Life, ServerState } from '../../../common/protocol/history.ts';
 import { type Text, text } from '../../../common/protocol/text.ts';
-import {
-  exitAfter,
-  lastCommandOf,
-  type Operation,
-  type Operations,
-  operationsOf,
-} from '../../../common/run-model/operations.ts';
+import { exitAfter, isCall, type Operation, operationsOf } from '../../../common/run-model/operations.ts';
 import { lastStates } from '../../../common/run-model/row-changes.ts';
+import { type RunModel, runModelOf } from '../../../common/run-model/run-model.ts';
+import { sqlOf } from '../../../common/run-model/sql-commands.ts';
 import { blame } from '../core/blame.ts';
-import { type CheckResult, inconclusive, passed } from '../core/check-result.ts';
+import { type CheckResult, inconclusive, passed, violated } from '../core/check-result.ts';
 import {
   commandPhrase,
   formatDatabases,
@@ -110,49 +106,35 @@ export function checkAtomicity(events: readonly HistoryEvent[], transactions: Tr
     return outcomes.length > 0 ? passed('all-or-nothing', sentence) : inconclusive('no-transaction', sentence);
   }
   const asked = isPartial(wrong) ? wrong.asked.at(-1) : wrong.said?.by;
-  const operations = operationsOf(events);
-  const recovery = asked && recoveryAfter(events, operations, asked);
-  const last = [recovery, asked].map((one) => one && lastCommandOf(operations, one.invoke.op));
-  const guilty = last.find((op) => op !== undefined && op !== recovery?.invoke.op);
-  const end = events.at(-1)?.time ?? 0;
-  const from = isPartial(wrong) ? firstEffectTime(events, transactions, wrong) : asked?.completion?.time;
-  const cause = asked && causeOf(events, wrong, asked, recovery);
-  return {
-    outcome: 'violated',
-    name: isPartial(wrong) ? 'half-done' : wrong.said?.word === 'done' ? 'false-success' : 'false-refusal',
-    sentence: isPartial(wrong) ? describePartial(wrong) : contradiction(wrong),
+  const run = runModelOf(events);
+  const recovery = asked && recoveryAfter(run, asked);
+  const blamed = run.childrenOf(recovery).at(-1) ?? run.childrenOf(asked).at(-1) ?? asked;
+  const end = run.end;
+  const from = isPartial(wrong) ? firstEffectTime(run, transactions, wrong) : asked?.completion?.time;
+  const cause = asked && causeOf(run, wrong, asked, recovery);
+  const name = isPartial(wrong) ? 'half-done' : wrong.said?.word === 'done' ? 'false-success' : 'false-refusal';
+  const sentence = isPartial(wrong) ? describePartial(wrong) : contradiction(wrong);
+  return violated(name, sentence, {
     operations: [asked, recovery].flatMap((one) => one?.invoke.op ?? []),
-    ...(cause ? { cause } : {}),
-    ...(guilty === undefined ? {} : blame(operations, guilty)),
+    cause,
+    ...blame(run.operations, blamed?.invoke.op),
     interval: { from: from ?? end, to: end },
-  };
+  });
 }
 
 /**
  * Returns when the first of a transaction's remaining effects committed, in ns. Observers report rows late, so the time
  * of the commit command is preferred.
  */
-function firstEffectTime(
-  events: readonly HistoryEvent[],
-  transactions: Transactions,
-  { transaction, done }: TransactionOutcome,
-): number {
-  const states = lastStates(events);
+function firstEffectTime(run: RunModel, transactions: Transactions, { transaction, done }: TransactionOutcome): number {
+  const states = lastStates(run.received);
   const times = done.flatMap((branch) => {
     const state = states.findLast((one) =>
       [transactions.branch(one) ?? []].flat().some((row) => row.transaction === transaction && row.branch === branch),
     );
     if (!state) return [];
-    const { service, time, since = time } = state;
-    const commit = events.find(
-      (event) =>
-        event.type === 'invoke' &&
-        event.service === service &&
-        event.time >= since &&
-        event.time <= time &&
-        commandPhrase(event).includes('COMMIT'),
-    );
-    return commit?.time ?? time;
+    const command = run.reliableCauseOf(state);
+    return command && sqlOf(command)?.ends === 'commit' ? command.from : state.time;
   });
   return Math.min(...times);
 }
@@ -161,28 +143,20 @@ function firstEffectTime(
  * Returns the recovery attempt: the last `recover` that a crashed process completed after restarting, or its last
  * operation if it completed no `recover`.
  */
-function recoveryAfter(
-  events: readonly HistoryEvent[],
-  operations: Operations,
-  asked: Operation,
-): Operation | undefined {
-  const ended = endOf(events, asked);
+function recoveryAfter(run: RunModel, asked: Operation): Operation | undefined {
+  const ended = crashDuring(run.received, asked);
   if (!ended) return undefined;
-  const completed = [...operations.values()].filter(
-    ({ invoke, completion }) =>
-      invoke.process === ended.of &&
-      invoke.service === undefined &&
-      invoke.time > ended.time &&
-      completion?.type === 'ok',
+  const completed = [...run.operations.values()].filter(
+    (one) => one.process === ended.of && one.service === undefined && one.from > ended.time && one.outcome === 'ok',
   );
-  return completed.findLast(({ invoke }) => invoke.operation === 'recover') ?? completed.at(-1);
+  return completed.findLast(({ name }) => name === 'recover') ?? completed.at(-1);
 }
 
 /**
  * Returns the exit event of the process that invoked an operation. Returns undefined if the operation succeeded before
  * the process exited.
  */
-function endOf(events: readonly HistoryEvent[], { invoke, completion }: Operation): Life | undefined {
+function crashDuring(events: readonly HistoryEvent[], { invoke, completion }: Operation): Life | undefined {
   const end = exitAfter(events, invoke);
   return completion?.type === 'ok' && completion.time <= (end?.time ?? 0) ? undefined : end;
 }
@@ -232,12 +206,16 @@ function contradiction({ transaction, done, said }: TransactionOutcome): Text {
 
 /** Explains a violation by describing the crash, the recovery attempt and any branches that are still prepared. */
 function causeOf(
-  events: readonly HistoryEvent[],
+  run: RunModel,
   outcome: TransactionOutcome,
   asked: Operation,
   recovery: Operation | undefined,
 ): Text | undefined {
-  const all = [describeCrash(events, asked), recovery && describeRecovery(recovery), describePrepared(events, outcome)];
+  const all = [
+    describeCrash(run, asked),
+    recovery && describeRecovery(recovery),
+    describePrepared(run.received, outcome),
+  ];
   const causes = all.filter((cause) => cause !== undefined);
   return causes.length > 0 ? joinSentences(causes) : undefined;
 }
@@ -250,25 +228,22 @@ function describeRecovery({ invoke, completion }: Operation): Text {
   );
 }
 
-function describeCrash(events: readonly HistoryEvent[], asked: Operation): Text | undefined {
-  const { process, op } = asked.invoke;
-  const end = endOf(events, asked);
+function describeCrash(run: RunModel, asked: Operation): Text | undefined {
+  const { process } = asked.invoke;
+  const end = crashDuring(run.received, asked);
   if (!end) return undefined;
-  const operations = operationsOf(events);
-  const last = operations.get(lastCommandOf(operations, op));
+  const last = run.childrenOf(asked).at(-1);
   const at = formatDuration(end.time);
-  if (!last || last.invoke.op === op) {
+  if (!last) {
     return text(
       `${formatProcess(process, 'The')} crashed at ${at}, before it had sent anything.`,
       `${process} 在 ${at} 宕机，什么都还没发出。`,
     );
   }
-  const [phrase, to] = [commandPhrase(last.invoke), last.invoke.service ?? ''];
+  const [phrase, to] = [commandPhrase(last.invoke), last.service ?? ''];
   // Reorder the words in an RPC name to make the sentence grammatical. For example, 'call charge' becomes 'charge
   // call'.
-  const request = phrase.startsWith('call ')
-    ? `${phrase.slice('call '.length)} call to ${to}`
-    : `${phrase} on ${formatStore(to)}`;
+  const request = isCall(last) ? `${phrase.slice('call '.length)} call to ${to}` : `${phrase} on ${formatStore(to)}`;
   return last.completion?.type === 'ok'
     ? text(
         `${formatProcess(process, 'The')} crashed at ${at}, right after its ${request}.`,

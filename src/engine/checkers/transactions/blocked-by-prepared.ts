@@ -1,10 +1,13 @@
 import { formatDuration } from '../../../common/protocol/duration.ts';
 import type { HistoryEvent, ServerState } from '../../../common/protocol/history.ts';
 import { type Text, text } from '../../../common/protocol/text.ts';
-import { exitAfter, mentionsTransaction, type Operation, operationsOf } from '../../../common/run-model/operations.ts';
+import { exitAfter, mentionsTransaction, type Operation } from '../../../common/run-model/operations.ts';
 import { lastStates } from '../../../common/run-model/row-changes.ts';
+import { type RunModel, runModelOf } from '../../../common/run-model/run-model.ts';
+import { isResolution } from '../../../common/run-model/run-queries.ts';
+import { sqlOf } from '../../../common/run-model/sql-commands.ts';
 import { blame } from '../core/blame.ts';
-import { type CheckResult, passed } from '../core/check-result.ts';
+import { type CheckResult, passed, violated } from '../core/check-result.ts';
 import { commandPhrase, formatProcess } from '../core/message-formatting.ts';
 import { longestWait, type Wait, waitsOf } from './row-lock-waits.ts';
 
@@ -13,40 +16,34 @@ import { longestWait, type Wait, waitsOf } from './row-lock-waits.ts';
  * the result reports the longest time that a process was blocked.
  */
 export function checkBlockedByPrepared(events: readonly HistoryEvent[]): CheckResult {
-  const waits = blockedIn(events);
+  const run = runModelOf(events);
+  const waits = blockedIn(run);
   const still = waits.find(({ over }) => !over);
   if (!still) {
     const name = waits.length > 0 ? 'blocked-for-a-while' : 'nobody-blocked';
     return passed(name, waitedSentence(waits));
   }
-  const operations = operationsOf(events);
-  const commands = [...operations.values()].filter(
-    (one) => one.invoke.service === still.service && mentionsTransaction(one, still.gid),
-  );
-  const preparing = commands.find(({ invoke }) => /^(xa prepare|prepare transaction)$/i.test(commandPhrase(invoke)));
-  const waiting = [...operations.values()].find(
+  const commands = run.commands.filter((one) => one.service === still.service && mentionsTransaction(one, still.gid));
+  const preparing = commands.find((one) => sqlOf(one)?.ends === 'prepare');
+  const waiting = [...run.operations.values()].find(
     ({ invoke, completion }) =>
       invoke.process === still.process && invoke.service === undefined && completion === undefined,
   );
-  const refused = commands.findLast(
-    ({ invoke, completion }) => completion?.type === 'fail' && /\b(commit|rollback)\b/i.test(commandPhrase(invoke)),
-  );
+  const refused = commands.findLast((one) => one.outcome === 'fail' && isResolution(one));
   const cause = refused ? refusal(refused) : preparing && causeOf(events, preparing);
-  const guilty = refused ?? preparing;
+  const blamed = refused ?? preparing;
   const { process, target, gid, from, to } = still;
   const length = formatDuration(to - from);
-  return {
-    outcome: 'violated',
-    name: 'blocked-by-prepared',
-    sentence: text(
-      `${formatProcess(process, 'The')} is still waiting for ${target} after ${length}, because the prepared transaction ${gid} holds the row lock.`,
-      `${process} 等 ${target} 等了 ${length}，还在等：这一行被已准备事务 ${gid} 锁着。`,
-    ),
-    ...(cause ? { cause } : {}),
-    operations: [guilty?.invoke.parent, waiting?.invoke.op].filter((op) => op !== undefined),
-    ...(guilty ? blame(operations, guilty.invoke.op) : {}),
+  const sentence = text(
+    `${formatProcess(process, 'The')} is still waiting for ${target} after ${length}, because the prepared transaction ${gid} holds the row lock.`,
+    `${process} 等 ${target} 等了 ${length}，还在等：这一行被已准备事务 ${gid} 锁着。`,
+  );
+  return violated('blocked-by-prepared', sentence, {
+    cause,
+    operations: [blamed?.parent, waiting?.op].filter((op) => op !== undefined),
+    ...blame(run.operations, blamed?.op),
     interval: { from, to },
-  };
+  });
 }
 
 /** A lock wait and the prepared transaction that caused it. */
@@ -55,12 +52,12 @@ interface Blocked extends Wait {
 }
 
 /** Returns all waits caused by prepared transactions. An ongoing wait counts only if its blocker is still prepared. */
-function blockedIn(events: readonly HistoryEvent[]): Blocked[] {
+function blockedIn(run: RunModel): Blocked[] {
   const gids = (state: ServerState): string[] =>
     state.key.startsWith('prepared/') ? [state.key.slice('prepared/'.length)] : [];
-  const ever = new Set(events.flatMap((event) => (event.type === 'state' ? gids(event) : [])));
-  const still = new Set(lastStates(events).flatMap(gids));
-  return waitsOf(events).flatMap((wait) => {
+  const ever = new Set(run.states.flatMap(gids));
+  const still = new Set(lastStates(run.received).flatMap(gids));
+  return waitsOf(run.received).flatMap((wait) => {
     const gid = wait.behind.find((one) => (wait.over ? ever : still).has(one));
     return gid === undefined ? [] : [{ ...wait, gid }];
   });

@@ -4,10 +4,11 @@ import { formatDuration } from '../../../common/protocol/duration.ts';
 import type { HistoryEvent, ServerState } from '../../../common/protocol/history.ts';
 import { formatMoney } from '../../../common/protocol/money.ts';
 import { type Text, text } from '../../../common/protocol/text.ts';
-import { type Operation, operationsOf } from '../../../common/run-model/operations.ts';
-import { type Change, changesOf, commandOf, rowId } from '../../../common/run-model/row-changes.ts';
+import type { Operation } from '../../../common/run-model/operations.ts';
+import { type Change, changesOf, rowId } from '../../../common/run-model/row-changes.ts';
+import { runModelOf } from '../../../common/run-model/run-model.ts';
 import { blameCommands } from '../core/blame.ts';
-import { type CheckResult, inconclusive, passed } from '../core/check-result.ts';
+import { type CheckResult, inconclusive, passed, violated } from '../core/check-result.ts';
 import { commandPhrase } from '../core/message-formatting.ts';
 
 /** Lab-specific rules for reading account balances from a history. */
@@ -99,19 +100,15 @@ export function checkMoneyConserved(events: readonly HistoryEvent[], money: Mone
     const sentence = text(`The total balance is unchanged at ${sum}.`, `钱一分不差：总额还是 ${sum}。`);
     return passed('money-conserved', sentence);
   }
-  const operations = operationsOf(events);
   const change = culprit(wrong, money);
-  const command = commandOf(operations, change.state);
+  const run = runModelOf(events);
+  const command = run.writeOf(change.state);
   const from = change.state.time;
   const total = (money.throughout ? wrong : points.at(-1))?.total ?? 0;
-  return {
-    outcome: 'violated',
-    name: total < start ? 'money-lost' : 'money-from-nowhere',
-    sentence: describeImbalance(start, total, money.throughout ? from : undefined),
-    cause: cause(change, money, command),
-    ...blameCommands(operations, command),
-    interval: { from, to: money.throughout ? from : (events.at(-1)?.time ?? from) },
-  };
+  const name = total < start ? 'money-lost' : 'money-from-nowhere';
+  const sentence = describeImbalance(start, total, money.throughout ? from : undefined);
+  const interval = { from, to: money.throughout ? from : run.end };
+  return violated(name, sentence, { cause: cause(change, money, command), ...blameCommands(run, command), interval });
 }
 
 /** Returns the change that moved the most money within a transaction. */

@@ -3,17 +3,14 @@
 import { formatDuration } from '../../../common/protocol/duration.ts';
 import type { HistoryEvent, Invoke, ServerState } from '../../../common/protocol/history.ts';
 import { type Text, text } from '../../../common/protocol/text.ts';
-import { IntervalIndex, indexByTime, memoized } from '../../../common/run-model/interval-index.ts';
-import {
-  childrenOf,
-  mentionsTransaction,
-  type Operation,
-  type Operations,
-  operationsOf,
-} from '../../../common/run-model/operations.ts';
+import { IntervalIndex, indexByTime, indexIntervals, memoized } from '../../../common/run-model/interval-index.ts';
+import type { Operation, RunOperation } from '../../../common/run-model/model-types.ts';
+import { mentionsTransaction } from '../../../common/run-model/operations.ts';
 import { rowId } from '../../../common/run-model/row-changes.ts';
+import { type RunModel, runModelOf } from '../../../common/run-model/run-model.ts';
+import { indexOperations, isResolution } from '../../../common/run-model/run-queries.ts';
 import { blameCommands } from '../core/blame.ts';
-import type { CheckResult } from '../core/check-result.ts';
+import { type CheckResult, violated } from '../core/check-result.ts';
 import { commandPhrase, formatStore } from '../core/message-formatting.ts';
 
 /** How long a pass may take, in milliseconds. */
@@ -29,16 +26,16 @@ const never = Number.POSITIVE_INFINITY;
  * before and after each pass.
  */
 export function findIncompleteRecovery(events: readonly HistoryEvent[]): CheckResult | undefined {
-  const operations = operationsOf(events);
-  const [isDisturbed, reports, end] = [disturbancesOf(events, operations), reportsOf(events), events.at(-1)?.time ?? 0];
-  for (const pass of childrenOf(operations, undefined).filter(({ invoke }) => invoke.operation === 'recover')) {
+  const run = runModelOf(events);
+  const [isDisturbed, reports, end] = [disturbancesOf(run), reportsOf(run), run.end];
+  for (const pass of run.requests.filter(({ name }) => name === 'recover')) {
     const { process, op, time: from } = pass.invoke;
     const deadline = from + recoveryLimit * 1e6;
     const to = Math.min(pass.completion?.time ?? deadline, deadline);
     if (isDisturbed(pass.invoke, to)) continue;
-    const own = childrenOf(operations, op).filter(({ invoke }) => invoke.time <= to);
+    const own = run.childrenOf(op).filter(({ from }) => from <= to);
     const isOverdue = to === deadline;
-    if (isOverdue && !own.some(({ invoke }) => invoke.time > to - pollingWindow)) continue;
+    if (isOverdue && !own.some(({ from }) => from > to - pollingWindow)) continue;
     const attemptsAt = (state: ServerState): Operation[] => own.filter((one) => resolves(one, state));
     // A pass that is still running has no report of its own, so the latest one counts.
     const remains = (state: ServerState): boolean =>
@@ -54,54 +51,40 @@ export function findIncompleteRecovery(events: readonly HistoryEvent[]): CheckRe
       : pass.completion?.type === 'ok'
         ? text('returned', '已经返回')
         : text('threw an error although no fault affected it', '没有遇到故障却抛出了异常');
-    return {
-      outcome: 'violated',
-      name: isOverdue ? 'recovery-waits' : 'left-by-recovery',
-      sentence: text(
-        `${process}'s recover() ${ending.en}, but ${id} was still prepared in ${formatStore(left.service)} and held its locks.`,
-        `${process} 的 recover() ${ending['zh-cn']}，${id} 在 ${left.service} 里却仍处于已准备状态，还占着锁。`,
-      ),
+    const sentence = text(
+      `${process}'s recover() ${ending.en}, but ${id} was still prepared in ${formatStore(left.service)} and held its locks.`,
+      `${process} 的 recover() ${ending['zh-cn']}，${id} 在 ${left.service} 里却仍处于已准备状态，还占着锁。`,
+    );
+    return violated(isOverdue ? 'recovery-waits' : 'left-by-recovery', sentence, {
       cause: explain(rejected),
-      ...blameCommands(operations, rejected ?? own.at(-1)),
+      ...blameCommands(run, rejected ?? own.at(-1)),
       operations: [op],
       interval: { from, to },
-    };
+    });
   }
   return undefined;
 }
 
 /** Returns a test for whether a fault may have reached a pass, or another operation had a command in flight during it. */
-function disturbancesOf(
-  events: readonly HistoryEvent[],
-  operations: Operations,
-): (pass: Invoke, to: number) => boolean {
-  const isSkip = (event: HistoryEvent): boolean => event.type === 'fault' && event.fault === 'time-skip';
-  const skips = new IntervalIndex(events.filter(isSkip), ({ time }) => time);
+function disturbancesOf(run: RunModel): (pass: Invoke, to: number) => boolean {
+  const skips = indexIntervals(run.faultsOf('time-skip'));
   // A broken connection can fail a command long after the fault.
   const firstAffected = memoized((process: string) =>
-    events.find((event) => {
+    run.received.find((event) => {
       if (event.type === 'info') return event.service !== undefined && event.process === process;
-      if (event.type !== 'fault' || isSkip(event)) return false;
+      if (event.type !== 'fault' || event.fault === 'time-skip') return false;
       return event.target === process || !['stop', 'freeze', 'kill'].includes(event.fault);
     }),
   );
-  const commands = new IntervalIndex(
-    [...operations.values()].filter(({ invoke }) => invoke.service !== undefined),
-    ({ invoke }) => invoke.time,
-    ({ completion }) => completion?.time ?? never,
-  );
+  const commands = indexOperations(run.commands);
   return ({ process, op, time: from }, to) =>
     (firstAffected(process)?.time ?? never) <= to ||
-    skips.find({ from, to }) !== undefined ||
-    commands.find({ from, to }, ({ invoke }) => invoke.parent !== op) !== undefined;
+    skips.find({ from, to }, (skip) => skip.from >= from || skip.to <= to) !== undefined ||
+    commands.find({ from, to }, ({ parent }) => parent !== op) !== undefined;
 }
 
-function resolves(command: Operation, { service, key }: ServerState): boolean {
-  return (
-    command.invoke.service === service &&
-    /\b(commit|rollback)\b/i.test(commandPhrase(command.invoke)) &&
-    mentionsTransaction(command, key.slice(prefix.length))
-  );
+function resolves(command: RunOperation, { service, key }: ServerState): boolean {
+  return command.service === service && isResolution(command) && mentionsTransaction(command, key.slice(prefix.length));
 }
 
 /** What the servers have reported about their prepared transactions. */
@@ -113,8 +96,8 @@ interface Reports {
   isPreparedAfter(state: ServerState, time: number): boolean;
 }
 
-function reportsOf(events: readonly HistoryEvent[]): Reports {
-  const all = events.filter((event): event is ServerState => event.type === 'state' && event.key.startsWith(prefix));
+function reportsOf(run: RunModel): Reports {
+  const all = run.states.filter(({ key }) => key.startsWith(prefix));
   const byRow = indexByTime(all, rowId);
   const next = (state: ServerState, time: number): ServerState | undefined =>
     byRow(rowId(state)).find({ from: time }, (one) => one.time > time);

@@ -14,9 +14,10 @@ import {
   memoized,
 } from '../../../common/run-model/interval-index.ts';
 import { type Operation, observerLag, operationsOf } from '../../../common/run-model/operations.ts';
-import { changesOf, commandOf, operationOf, rowId } from '../../../common/run-model/row-changes.ts';
-import { blame, blameCommands } from '../core/blame.ts';
-import { type CheckResult, inconclusive, passed } from '../core/check-result.ts';
+import { changesOf, operationOf, rowId } from '../../../common/run-model/row-changes.ts';
+import { type RunModel, runModelOf } from '../../../common/run-model/run-model.ts';
+import { blame, blameWrites } from '../core/blame.ts';
+import { type CheckResult, inconclusive, passed, violated } from '../core/check-result.ts';
 import { formatProcess } from '../core/message-formatting.ts';
 
 /** A local transaction that ran as part of a saga. */
@@ -82,8 +83,8 @@ export function versionsOf(
   { value, step }: Isolation,
 ): ReadonlyMap<string, readonly Version[]> {
   const changes = changesOf(events);
-  const operations = operationsOf(events);
-  const stepIn = (state: ServerState): SagaStep | undefined => step(state, () => operationOf(operations, state));
+  const run = runModelOf(events);
+  const stepIn = (state: ServerState): SagaStep | undefined => step(state, () => operationOf(run.operations, state));
   const changed = new Set(changes.map(({ state }) => state));
   const steps = new Map<string, SagaStep>();
   for (const { state } of changes) {
@@ -91,8 +92,8 @@ export function versionsOf(
     if (sagaStep && state.transaction !== undefined) steps.set(transactionOf(state), sagaStep);
   }
   const rows = new Map<string, Version[]>();
-  for (const state of events) {
-    if (state.type !== 'state' || state.value === null) continue;
+  for (const state of run.states) {
+    if (state.value === null) continue;
     const versions = rows.get(rowId(state)) ?? [];
     const read = value(state);
     const isNew = changed.has(state) || versions.length === 0;
@@ -202,9 +203,10 @@ export interface IsolationOptions extends Isolation {
  */
 export function checkIsolation(events: readonly HistoryEvent[], options: IsolationOptions): CheckResult {
   const [first] = anomaliesOf(events, options);
+  const run = runModelOf(events);
   if (first) {
-    const { say = String } = options;
-    return first.kind === 'lost update' ? lostUpdate(events, first, say) : dirtyRead(events, first, say);
+    const { say: format = String } = options;
+    return first.kind === 'lost update' ? lostUpdate(run, first, format) : dirtyRead(run, first, format);
   }
   const wrote = [...versionsOf(events, options).values()].some((versions) => versions.some(({ step }) => step));
   return wrote
@@ -215,48 +217,40 @@ export function checkIsolation(events: readonly HistoryEvent[], options: Isolati
 type OfKind<K extends Anomaly['kind']> = Extract<Anomaly, { kind: K }>;
 
 function lostUpdate(
-  events: readonly HistoryEvent[],
+  run: RunModel,
   { written, base, lost }: OfKind<'lost update'>,
-  say: (value: number) => string,
+  format: (value: number) => string,
 ): CheckResult {
-  const operations = operationsOf(events);
   const { key, time } = written.state;
   const [at, before] = [time, lost.state.time].map(formatDuration);
-  const [put, from, gone] = [written, base, lost].map(({ value }) => say(value));
+  const [put, from, gone] = [written, base, lost].map(({ value }) => format(value));
   const who = stepName(written.step);
-  return {
-    outcome: 'violated',
-    name: 'lost-update',
-    sentence: text(
-      `Lost update: at ${at}, ${who.en} set ${key} to ${put} based on the stale value ${from}, overwriting the value ${gone} written at ${before}.`,
-      `丢失更新：${at} 时${who['zh-cn']}把 ${key} 写成 ${put}，依据的却是旧值 ${from}；${before} 时它已变成 ${gone}，这次更新没了。`,
-    ),
-    ...blameCommands(operations, commandOf(operations, lost.state), commandOf(operations, written.state)),
-    interval: { from: lost.state.time, to: time },
-  };
+  const sentence = text(
+    `Lost update: at ${at}, ${who.en} set ${key} to ${put} based on the stale value ${from}, overwriting the value ${gone} written at ${before}.`,
+    `丢失更新：${at} 时${who['zh-cn']}把 ${key} 写成 ${put}，依据的却是旧值 ${from}；${before} 时它已变成 ${gone}，这次更新没了。`,
+  );
+  const interval = { from: lost.state.time, to: time };
+  return violated('lost-update', sentence, { ...blameWrites(run, lost.state, written.state), interval });
 }
 
 function dirtyRead(
-  events: readonly HistoryEvent[],
+  run: RunModel,
   { read, seen, dirty, compensation, time }: OfKind<'dirty read'>,
-  say: (value: number) => string,
+  format: (value: number) => string,
 ): CheckResult {
-  const operations = operationsOf(events);
   const { process, op } = read.invoke;
   const [at, compensatedAt] = [time, compensation.state.time].map(formatDuration);
-  const [key, value, saga] = [seen.state.key, say(seen.value), dirty.step?.saga];
-  const command = commandOf(operations, dirty.state);
-  return {
-    outcome: 'violated',
-    name: 'dirty-read',
-    sentence: text(
-      `Dirty read: at ${at}, ${formatProcess(process)} read ${value} from ${key}. That value included ${saga}'s change, which was compensated at ${compensatedAt}.`,
-      `脏读：${process} 在 ${at} 读到 ${key} 是 ${value}，其中 ${saga} 的改动在 ${compensatedAt} 又被撤销了。`,
-    ),
-    operations: [command?.invoke.parent, op].filter((one) => one !== undefined),
-    ...blame(operations, command?.invoke.op ?? op),
+  const [key, value, saga] = [seen.state.key, format(seen.value), dirty.step?.saga];
+  const command = run.writeOf(dirty.state);
+  const sentence = text(
+    `Dirty read: at ${at}, ${formatProcess(process)} read ${value} from ${key}. That value included ${saga}'s change, which was compensated at ${compensatedAt}.`,
+    `脏读：${process} 在 ${at} 读到 ${key} 是 ${value}，其中 ${saga} 的改动在 ${compensatedAt} 又被撤销了。`,
+  );
+  return violated('dirty-read', sentence, {
+    operations: [command?.parent, op].filter((one) => one !== undefined),
+    ...blame(run.operations, command?.op ?? op),
     interval: { from: dirty.state.time, to: compensation.state.time },
-  };
+  });
 }
 
 function stepName(step: SagaStep | undefined): Text {

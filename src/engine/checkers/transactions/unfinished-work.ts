@@ -4,15 +4,11 @@ import { formatDuration } from '../../../common/protocol/duration.ts';
 import type { HistoryEvent, ServerState } from '../../../common/protocol/history.ts';
 import { serverName } from '../../../common/protocol/server-kinds.ts';
 import { type Text, text } from '../../../common/protocol/text.ts';
-import {
-  mentionsTransaction,
-  type Operation,
-  type Operations,
-  operationsOf,
-} from '../../../common/run-model/operations.ts';
-import { commandOf, rowId } from '../../../common/run-model/row-changes.ts';
+import { mentionsTransaction, type Operation } from '../../../common/run-model/operations.ts';
+import { rowId, writtenAt } from '../../../common/run-model/row-changes.ts';
+import { type RunModel, runModelOf } from '../../../common/run-model/run-model.ts';
 import { blameCommands } from '../core/blame.ts';
-import { type CheckResult, passed } from '../core/check-result.ts';
+import { type CheckResult, passed, violated } from '../core/check-result.ts';
 import { formatStore } from '../core/message-formatting.ts';
 import { longestWait, waitsOf } from './row-lock-waits.ts';
 
@@ -50,12 +46,11 @@ export function findUnfinished(
   openIn: OpenItemReader = () => undefined,
 ): UnfinishedItem[] {
   const open = new Map<string, Map<string, UnfinishedItem>>();
-  for (const state of events) {
-    if (state.type !== 'state') continue;
+  for (const state of runModelOf(events).states) {
     const before = open.get(rowId(state));
     const now = new Map<string, UnfinishedItem>();
     for (const one of state.value === null ? [] : openOf(state, openIn)) {
-      const left = { ...one, service: state.service, state, since: state.since ?? state.time };
+      const left = { ...one, service: state.service, state, since: writtenAt(state) };
       now.set(one.id, before?.get(one.id) ?? left);
     }
     open.set(rowId(state), now);
@@ -70,7 +65,7 @@ function openOf(state: ServerState, openIn: OpenItemReader): readonly OpenItem[]
 }
 
 /** Returns the entries that were delivered to a stream's consumer groups but not acknowledged. */
-function pendingIn(value: string): string[] {
+export function pendingIn(value: string): string[] {
   if (!value.startsWith('{"length":')) return [];
   const { groups } = JSON.parse(value) as { groups?: { pending: { id: string }[] }[] };
   return [...new Set((groups ?? []).flatMap((group) => group.pending.map(({ id }) => id)))];
@@ -87,7 +82,8 @@ export function checkUnfinished(events: readonly HistoryEvent[], openIn?: OpenIt
     const sentence = text('No work was left unfinished.', '收尾干净，没有残留。');
     return passed('nothing-left-open', sentence);
   }
-  const end = events.at(-1)?.time ?? oldest.since;
+  const run = runModelOf(events);
+  const end = run.end;
   const { id, what, since, service } = oldest;
   const where = serverName(service);
   const count = others.length;
@@ -96,19 +92,13 @@ export function checkUnfinished(events: readonly HistoryEvent[], openIn?: OpenIt
     `另外还有 ${count} 项也没收尾。`,
   );
   const rest = count > 0 ? more : text('', '');
-  const operations = operationsOf(events);
   const cause = explainBlocking(events, oldest);
-  return {
-    outcome: 'violated',
-    name: 'left-open',
-    sentence: text(
-      `At the end of the run, ${formatStore(service)} still had ${what.en} (${id}).${rest.en}`,
-      `${where} 里还留着${what['zh-cn']}（${id}），没有人收尾。${rest['zh-cn']}`,
-    ),
-    ...(cause ? { cause } : {}),
-    ...blameCommands(operations, openingCommand(operations, oldest)),
-    interval: { from: since, to: end },
-  };
+  const sentence = text(
+    `At the end of the run, ${formatStore(service)} still had ${what.en} (${id}).${rest.en}`,
+    `${where} 里还留着${what['zh-cn']}（${id}），没有人收尾。${rest['zh-cn']}`,
+  );
+  const interval = { from: since, to: end };
+  return violated('left-open', sentence, { cause, ...blameCommands(run, openingCommand(run, oldest)), interval });
 }
 
 /** Describes the longest wait for a lock held by a prepared transaction. */
@@ -130,14 +120,9 @@ function explainBlocking(events: readonly HistoryEvent[], { id, service, since }
  * Returns the command that created an unfinished item. Prefers the command that wrote the item's row. Otherwise,
  * returns the last preceding command that mentioned the item's ID or read from a stream.
  */
-function openingCommand(operations: Operations, { id, service, state, since }: UnfinishedItem): Operation | undefined {
-  const row = commandOf(operations, state);
+function openingCommand(run: RunModel, { id, service, state, since }: UnfinishedItem): Operation | undefined {
+  const row = run.writeOf(state);
   if (row) return row;
-  return [...operations.values()].findLast(
-    (operation) =>
-      operation.invoke.service === service &&
-      operation.invoke.parent !== undefined &&
-      operation.invoke.time <= since &&
-      (mentionsTransaction(operation, id) || /\.xreadgroup$/i.test(operation.invoke.operation)),
-  );
+  const sent = run.commands.filter((one) => one.service === service && one.from <= since);
+  return sent.findLast((one) => mentionsTransaction(one, id) || /\.xreadgroup$/i.test(one.name));
 }

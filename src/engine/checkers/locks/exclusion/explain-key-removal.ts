@@ -2,20 +2,12 @@
 
 import { formatDuration } from '../../../../common/protocol/duration.ts';
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
-import { text } from '../../../../common/protocol/text.ts';
+import { type Text, text } from '../../../../common/protocol/text.ts';
 import type { Interval } from '../../../../common/run-model/fault-intervals.ts';
-import {
-  childrenOf,
-  keyOf,
-  latestEffect,
-  type Operation,
-  type Operations,
-  operationsNamed,
-  parentOf,
-  statesOf,
-  wasFrozen,
-  wasRefused,
-} from '../../../../common/run-model/operations.ts';
+import type { Operation, Operations, RunOperation } from '../../../../common/run-model/model-types.ts';
+import { childrenOf, keyOf, parentOf, wasFrozen, wasRefused } from '../../../../common/run-model/operations.ts';
+import { type RunModel, runModelOf } from '../../../../common/run-model/run-model.ts';
+import { mayTakeEffectIn } from '../../../../common/run-model/run-queries.ts';
 import { blame, type Explanation } from '../../core/blame.ts';
 import { commandName } from '../../core/message-formatting.ts';
 import type { Hold } from '../model/hold-intervals.ts';
@@ -25,11 +17,9 @@ import type { Hold } from '../model/hold-intervals.ts';
  * than one.
  */
 export function findRemoval(operations: Operations, key: string, window: Interval): Operation | undefined {
-  const possible: Operation[] = [];
-  for (const operation of operations.values()) {
-    if (operation.invoke.time > window.to || latestEffect(operation) < window.from) continue;
-    if (removes(operations, operation, key)) possible.push(operation);
-  }
+  const possible = [...operations.values()].filter(
+    (one) => mayTakeEffectIn(window, one) && removes(operations, one, key),
+  );
   return possible.length === 1 ? possible[0] : undefined;
 }
 
@@ -63,7 +53,7 @@ export function explainRemoval(
   const command = commandName(operation);
   const whose = process === loser.process ? text('its own', '自己') : text(`${loser.process}'s`, ` ${loser.process} `);
   const at = formatDuration(time);
-  const why = explainOwnership(events, operations, key, removal, window);
+  const why = explainOwnership(runModelOf(events), key, removal, window);
   return {
     cause: text(
       `${process}'s ${command} at ${at} deleted ${whose.en} lock${why.en}.`,
@@ -74,25 +64,19 @@ export function explainRemoval(
 }
 
 /** Explains why the deleting process did not hold the lock. Returns empty text if the history does not show why. */
-function explainOwnership(
-  events: readonly HistoryEvent[],
-  operations: Operations,
-  key: string,
-  removal: Operation,
-  window: Interval,
-): { en: string; 'zh-cn': string } {
+function explainOwnership(run: RunModel, key: string, removal: Operation, window: Interval): Text {
   const { process, time } = removal.invoke;
   const nothing = text('', '');
-  const last = operationsNamed(operations, 'acquire', key).findLast(
-    ({ invoke }) => invoke.process === process && invoke.index < removal.invoke.index,
-  );
+  const last = run
+    .named('acquire', key)
+    .findLast(({ invoke }) => invoke.process === process && invoke.index < removal.invoke.index);
   if (last === undefined || last.completion?.type === 'fail') {
     return text(`, even though ${process} had not acquired it`, `：${process} 自己根本没有拿到锁`);
   }
   if (last.completion?.type !== 'ok') return nothing;
-  const expiredAt = leaseEnd(events, key, last);
+  const expiredAt = leaseEnd(run, key, last);
   if (expiredAt === undefined) return nothing;
-  const frozen = wasFrozen(events, process, expiredAt)
+  const frozen = wasFrozen(run.received, process, expiredAt)
     ? text(`, while ${process} was frozen`, `（当时 ${process} 卡住了）`)
     : nothing;
   if (expiredAt <= time) {
@@ -113,14 +97,13 @@ function explainOwnership(
  * Returns a lease's expiration time as calculated by the client, in ns. If the client reported no lease, returns the
  * expiration time observed on the server.
  */
-function leaseEnd(events: readonly HistoryEvent[], key: string, acquire: Operation): number | undefined {
+function leaseEnd(run: RunModel, key: string, acquire: RunOperation): number | undefined {
   const lease = acquire.completion?.lease;
   if (lease !== undefined) return lease.from + lease.length;
-  let owner: string | null = null;
-  for (const state of statesOf(events, key)) {
-    const since = state.time >= acquire.invoke.time;
-    if (since && state.cause === 'expired' && owner === acquire.invoke.process) return state.time;
-    owner = state.owner;
-  }
-  return undefined;
+  return run
+    .statesOf(key)
+    .find(
+      ({ time, cause }, i, states) =>
+        time >= acquire.from && cause === 'expired' && states[i - 1]?.owner === acquire.process,
+    )?.time;
 }

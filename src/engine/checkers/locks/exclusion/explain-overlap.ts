@@ -7,18 +7,9 @@ import type { HistoryEvent, ServerState } from '../../../../common/protocol/hist
 import { serverName } from '../../../../common/protocol/server-kinds.ts';
 import { text } from '../../../../common/protocol/text.ts';
 import type { Interval } from '../../../../common/run-model/fault-intervals.ts';
-import {
-  childrenOf,
-  isWrite,
-  keyOf,
-  latestEffect,
-  type Operations,
-  operationsOf,
-  parentOf,
-  statesOf,
-  wasFrozen,
-  wasRefused,
-} from '../../../../common/run-model/operations.ts';
+import { isWrite, keyOf, wasFrozen, wasRefused } from '../../../../common/run-model/operations.ts';
+import { type RunModel, runModelOf } from '../../../../common/run-model/run-model.ts';
+import { mayTakeEffectIn } from '../../../../common/run-model/run-queries.ts';
 import { blame, type Explanation } from '../../core/blame.ts';
 import { explainResponse } from '../../core/explain-response.ts';
 import { commandPhrase } from '../../core/message-formatting.ts';
@@ -43,16 +34,16 @@ export function explainExclusion(
   key: string,
   violation: Overlap,
 ): Explanation | undefined {
-  const operations = operationsOf(events);
+  const run = runModelOf(events);
   const neverEntitled =
-    explainOldSession(events, operations, key, violation) ??
-    explainEarlyEntry(events, operations, key, violation) ??
-    explainUngranted(events, operations, key, violation);
+    explainOldSession(events, run.operations, key, violation) ??
+    explainEarlyEntry(events, run.operations, key, violation) ??
+    explainUngranted(run, key, violation);
   if (neverEntitled) return neverEntitled;
-  const loss = findLoss(statesOf(events, key), operations, violation);
-  if (loss === undefined) return explainUnseen(events, operations, key, violation);
+  const loss = findLoss(run.statesOf(key), run, violation);
+  if (loss === undefined) return explainUnseen(run, key, violation);
   const { loser, granted, gone } = loss;
-  if (gone.value === null && gone.cause === 'expired') return explainExpiry(events, operations, loser, gone);
+  if (gone.value === null && gone.cause === 'expired') return explainExpiry(run, loser, gone);
   if (wasRestarted(events, granted, gone)) {
     const [name, at] = [serverName(gone.service), formatDuration(gone.time)];
     return {
@@ -64,10 +55,10 @@ export function explainExclusion(
   }
   if (gone.cause === 'seen') return undefined;
   // Search only until the second holder's acquire returned, because the lock was necessarily lost by then.
-  const window = { from: grantedFrom(operations, loser), to: Math.min(gone.time, violation.from) };
-  if (gone.value !== null && gone.session === undefined) return explainOverwriting(operations, key, loss, window);
-  const removal = findRemoval(operations, key, window);
-  if (removal !== undefined) return explainRemoval(events, operations, key, removal, loser, window);
+  const window = { from: grantedFrom(run, loser), to: Math.min(gone.time, violation.from) };
+  if (gone.value !== null && gone.session === undefined) return explainOverwriting(run, key, loss, window);
+  const removal = findRemoval(run.operations, key, window);
+  if (removal !== undefined) return explainRemoval(events, run.operations, key, removal, loser, window);
   // An ephemeral node is usually deleted by the client that owns it, so the deletion does not explain the overlap.
   if (granted.session !== undefined) return undefined;
   const at = formatDuration(gone.time);
@@ -80,20 +71,15 @@ export function explainExclusion(
 }
 
 /** Explains an overlap caused by a client that reported success although no observed server had granted it the lock. */
-function explainUngranted(
-  events: readonly HistoryEvent[],
-  operations: Operations,
-  key: string,
-  { first, second }: Overlap,
-): Explanation | undefined {
-  const service = statesOf(events, key)[0]?.service;
+function explainUngranted(run: RunModel, key: string, { first, second }: Overlap): Explanation | undefined {
+  const service = run.statesOf(key)[0]?.service;
   if (service === undefined) return undefined;
-  const wrong = acquisitionsOf(events, key).findLast(
+  const wrong = acquisitionsOf(run.received, key).findLast(
     ({ invoke: { op }, grant }) => grant === undefined && (op === first.op || op === second.op),
   );
   if (!wrong) return undefined;
   const { op, process } = wrong.invoke;
-  const { cause: response, ...blamed } = explainResponse(operations, op);
+  const { cause: response, ...blamed } = explainResponse(run.operations, op);
   const cause = response
     ? text(
         `${process} never actually acquired the lock: ${response.en}`,
@@ -111,26 +97,17 @@ function explainUngranted(
  * that deleted the key. A deletion is reported only if the acquisition order is certain and the first holder's lease
  * had not expired.
  */
-function explainUnseen(
-  events: readonly HistoryEvent[],
-  operations: Operations,
-  key: string,
-  { first, second, from }: Overlap,
-): Explanation | undefined {
-  const won = operations.get(first.op)?.completion;
-  if (won?.lease === undefined || grantedFrom(operations, second) < first.from) return undefined;
-  const window = { from: grantedFrom(operations, first), to: from };
-  const removal = findRemoval(operations, key, window);
-  return removal && explainRemoval(events, operations, key, removal, first, window);
+function explainUnseen(run: RunModel, key: string, { first, second, from }: Overlap): Explanation | undefined {
+  const won = run.operations.get(first.op)?.completion;
+  if (won?.lease === undefined || grantedFrom(run, second) < first.from) return undefined;
+  const window = { from: grantedFrom(run, first), to: from };
+  const removal = findRemoval(run.operations, key, window);
+  return removal && explainRemoval(run.received, run.operations, key, removal, first, window);
 }
 
 /** Determines how the earlier holder lost the lock before the server granted it to the later holder. */
-function findLoss(
-  states: readonly ServerState[],
-  operations: Operations,
-  { first, second }: Overlap,
-): Loss | undefined {
-  const [one, two] = [grantOf(states, operations, first), grantOf(states, operations, second)];
+function findLoss(states: readonly ServerState[], run: RunModel, { first, second }: Overlap): Loss | undefined {
+  const [one, two] = [grantOf(states, run, first), grantOf(states, run, second)];
   if (one === -1 || two === -1) return undefined;
   const loser = one < two ? first : second;
   const granted = states[Math.min(one, two)];
@@ -143,15 +120,17 @@ function findLoss(
 /**
  * Returns the index of the server state that shows the holder receiving the lock. Returns -1 if there is no such state.
  */
-function grantOf(states: readonly ServerState[], operations: Operations, hold: Hold): number {
-  const acquire = operations.get(hold.op);
+function grantOf(states: readonly ServerState[], run: RunModel, hold: Hold): number {
+  const acquire = run.operations.get(hold.op);
   const token = acquire?.completion?.token;
-  const withSameToken = [...operations.values()].filter(({ completion }) => completion?.token === token);
+  const withSameToken = [...run.operations.values()].filter(({ completion }) => completion?.token === token);
   if (token !== undefined && withSameToken.length === 1) return states.findIndex((state) => state.value === token);
   // After a lost response, the server may grant the lock twice during one `acquire` call. Use the last grant before the
   // process calls `acquire` again.
-  const since = acquire?.invoke.time ?? hold.from;
-  const until = nextAcquire(operations, hold);
+  const since = acquire?.from ?? hold.from;
+  const until =
+    run.named('acquire').find((one) => one.process === hold.process && one !== acquire && one.from >= hold.from)
+      ?.from ?? Infinity;
   const owners = new Map<string, string | null>();
   let last = -1;
   for (const [i, { service, owner, time }] of states.entries()) {
@@ -161,30 +140,16 @@ function grantOf(states: readonly ServerState[], operations: Operations, hold: H
   return last;
 }
 
-/** Returns the start time of the process's next `acquire` call, in ns. */
-function nextAcquire(operations: Operations, hold: Hold): number {
-  for (const { invoke } of operations.values()) {
-    if (invoke.operation !== 'acquire' || invoke.process !== hold.process || invoke.op === hold.op) continue;
-    if (invoke.time >= hold.from) return invoke.time;
-  }
-  return Number.POSITIVE_INFINITY;
-}
-
 /** Returns when the successful command was sent (ns), which is a lower bound on the time of the grant. */
-function grantedFrom(operations: Operations, hold: Hold): number {
-  const winning = childrenOf(operations, hold.op).findLast((one) => one.completion?.type === 'ok' && !wasRefused(one));
-  return (winning ?? operations.get(hold.op))?.invoke.time ?? hold.from;
+function grantedFrom(run: RunModel, hold: Hold): number {
+  const winning = run.childrenOf(hold.op).findLast((one) => one.completion?.type === 'ok' && !wasRefused(one));
+  return (winning ?? run.operations.get(hold.op))?.from ?? hold.from;
 }
 
-function explainExpiry(
-  events: readonly HistoryEvent[],
-  operations: Operations,
-  loser: Hold,
-  gone: ServerState,
-): Explanation {
+function explainExpiry(run: RunModel, loser: Hold, gone: ServerState): Explanation {
   const at = formatDuration(gone.time);
   const process = loser.process;
-  const cause = wasFrozen(events, process, gone.time)
+  const cause = wasFrozen(run.received, process, gone.time)
     ? text(
         `${process}'s lease expired at ${at}, while ${process} was frozen. It resumed as if it still held the lock.`,
         `${process} 的租约在 ${at} 到期，当时 ${process} 卡住了，醒来还以为锁在自己手里。`,
@@ -193,46 +158,39 @@ function explainExpiry(
         `${process}'s lease expired at ${at}, but ${process} continued as if it still held the lock.`,
         `${process} 的租约在 ${at} 到期，${process} 却不知道，还以为锁在自己手里。`,
       );
-  return { cause, ...blame(operations, loser.op) };
+  return { cause, ...blame(run.operations, loser.op) };
 }
 
 function explainOverwriting(
-  operations: Operations,
+  run: RunModel,
   key: string,
   { loser, granted, gone }: Loss,
   window: Interval,
 ): Explanation | undefined {
   const { owner } = gone;
   if (owner === null) return undefined;
-  const inFlight = [...operations.values()].filter(
+  const inFlight = [...run.operations.values()].filter(
     (one) =>
-      isWrite(one.invoke.operation) &&
-      !wasRefused(one) &&
-      keyOf(operations, one) === key &&
-      one.invoke.time <= window.to &&
-      latestEffect(one) >= window.from,
+      isWrite(one.name) && !wasRefused(one) && keyOf(run.operations, one) === key && mayTakeEffectIn(window, one),
   );
-  const writes = inFlight.filter(({ invoke }) => invoke.process === owner);
+  const writes = inFlight.filter(({ process }) => process === owner);
   // The value names the new owner, not the writer: a release can hand the lock to a waiter.
   const handover = inFlight.findLast(
     (one) =>
-      one.invoke.process !== loser.process &&
-      one.invoke.process !== owner &&
-      one.invoke.time >= Math.min(granted.time, loser.from) &&
-      parentOf(operations, one)?.invoke.operation === 'release',
+      one.process !== loser.process &&
+      one.process !== owner &&
+      one.from >= Math.min(granted.time, loser.from) &&
+      run.parentOf(one)?.name === 'release',
   )?.invoke;
   const changed = formatDuration(gone.time);
-  if (
-    handover &&
-    !writes.some(({ invoke, completion }) => invoke.operation.includes('set') && completion?.type === 'ok')
-  ) {
+  if (handover && !writes.some((one) => one.name.includes('set') && one.outcome === 'ok')) {
     const [command, sent] = [commandPhrase(handover), formatDuration(handover.time)];
     return {
       cause: text(
         `${handover.process}'s release sent ${command} at ${sent}, while ${loser.process} held the lock. By ${changed}, the lock had passed to ${owner}.`,
         `${handover.process} 的 release 在 ${sent} 发送了 ${command}，而当时锁在 ${loser.process} 手里。到 ${changed}，锁已被转给 ${owner}。`,
       ),
-      ...blame(operations, handover.op),
+      ...blame(run.operations, handover.op),
     };
   }
   const [write] = writes;
@@ -244,13 +202,13 @@ function explainOverwriting(
       ),
     };
   }
-  const at = formatDuration(writes.length === 1 ? write.invoke.time : gone.time);
+  const at = formatDuration(writes.length === 1 ? write.from : gone.time);
   return {
     cause: text(
       `${owner}'s SET at ${at} overwrote the lock while ${loser.process} still held it.`,
       `${owner} 在 ${at} 的 SET 直接覆盖了 ${loser.process} 持有的锁。`,
     ),
-    ...(writes.length === 1 ? blame(operations, write.invoke.op) : {}),
+    ...(writes.length === 1 ? blame(run.operations, write.op) : {}),
   };
 }
 

@@ -8,9 +8,9 @@ import {
   lastCommandOf,
   type Operations,
   observerLag,
-  operationsNamed,
   succeeded,
 } from '../../../../common/run-model/operations.ts';
+import { runModelOf } from '../../../../common/run-model/run-model.ts';
 import { blame, type Explanation } from '../../core/blame.ts';
 import type { Overlap } from '../model/hold-intervals.ts';
 import { acquisitionsOf, isOfOldSession, lastResponseOf } from '../model/server-grants.ts';
@@ -27,6 +27,7 @@ export function explainEarlyEntry(
   { first, second }: Overlap,
 ): Explanation | undefined {
   const queue = queueOf(events, key);
+  const run = runModelOf(events);
   for (const [early, other] of [
     [second, first],
     [first, second],
@@ -41,18 +42,13 @@ export function explainEarlyEntry(
     const ahead = queue.slice(0, Math.max(0, at)).find((node) => node.owner === other.process && node.to > from);
     if (!ahead) continue;
     // The observer can report a deletion after the next client has already acted on it.
-    const deletion = operationsNamed(operations, 'zookeeper.delete', ahead.path).find(
-      (one) => succeeded(one) && one.invoke.time < from,
-    )?.invoke;
+    const deletion = run.named('zookeeper.delete', ahead.path).find((one) => succeeded(one) && one.from < from)?.invoke;
     if (deletion) return { cause: holderDeleted(deletion.process, ahead), ...blame(operations, deletion.op) };
     const before = queue
       .slice(queue.indexOf(ahead) + 1, at)
       .findLast((node) => node.owner !== process && node.to <= from + observerLag && from - node.to < observerLag);
-    const line = blame(operations, lastCommandOf(operations, early.op));
-    return {
-      cause: before ? predecessorDisappeared(process, before, ahead) : enteredOutOfTurn(process, ahead),
-      ...line,
-    };
+    const cause = before ? predecessorDisappeared(process, before, ahead) : enteredOutOfTurn(process, ahead);
+    return { cause, ...blame(operations, lastCommandOf(operations, early.op)) };
   }
   return undefined;
 }

@@ -1,7 +1,7 @@
 import { formatDuration } from '../../../../common/protocol/duration.ts';
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
 import { type Text, text } from '../../../../common/protocol/text.ts';
-import { type CheckResult, inconclusive, passed } from '../../core/check-result.ts';
+import { type CheckResult, inconclusive, passed, violated } from '../../core/check-result.ts';
 import { formatCount, formatTimes } from '../../core/message-formatting.ts';
 import { analyzeHolds, type Exclusion } from '../model/hold-intervals.ts';
 import { explainExclusion } from './explain-overlap.ts';
@@ -17,14 +17,11 @@ export function checkExclusion(events: readonly HistoryEvent[], key: string): Ch
   if (violation === undefined) {
     return exclusion.acquisitions > 0 ? passed('held-by-one', sentence) : inconclusive('never-held', sentence);
   }
-  return {
-    outcome: 'violated',
-    name: 'held-by-two',
-    sentence,
+  return violated('held-by-two', sentence, {
     operations: [violation.first.op, violation.second.op],
     interval: { from: violation.from, to: violation.to },
     ...explainExclusion(events, key, violation),
-  };
+  });
 }
 
 /** Returns the verdict sentence for a mutual exclusion analysis. */
@@ -42,14 +39,8 @@ export function exclusionSentence({ key, violation, acquisitions, unknown }: Exc
     unknown === 0
       ? text('', '')
       : text(` The outcome of ${formatCount(unknown, 'other attempt')} is unknown.`, `（另有 ${unknown} 次结果未知）`);
-  if (acquisitions === 1) {
-    return text(
-      `${key} was acquired once and never had more than one holder.${extra.en}`,
-      `${key} 从未被两个客户端同时持有：加锁成功 1 次${extra['zh-cn']}。`,
-    );
-  }
   return text(
     `${key} was acquired ${formatTimes(acquisitions)} and never had more than one holder.${extra.en}`,
-    `${key} 从未被两个客户端同时持有：加锁成功 ${acquisitions} 次，一次一个${extra['zh-cn']}。`,
+    `${key} 从未被两个客户端同时持有：加锁成功 ${acquisitions} 次${acquisitions === 1 ? '' : '，一次一个'}${extra['zh-cn']}。`,
   );
 }

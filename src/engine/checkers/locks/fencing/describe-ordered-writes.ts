@@ -2,15 +2,14 @@
 import { formatDuration } from '../../../../common/protocol/duration.ts';
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
 import { text } from '../../../../common/protocol/text.ts';
-import { childrenOf, operationsOf, statesOf } from '../../../../common/run-model/operations.ts';
+import { statesOf } from '../../../../common/run-model/operations.ts';
+import { type RunModel, runModelOf } from '../../../../common/run-model/run-model.ts';
 import type { CheckResult } from '../../core/check-result.ts';
 import { formatCount } from '../../core/message-formatting.ts';
 import { analyzeBelievedHolds } from '../model/hold-intervals.ts';
 import { fenceOfTurn } from './explain-stale-write.ts';
 import type { Turn } from './lock-turns.ts';
 import type { AcceptedWrite, RequestedWrite, Store } from './store-writes.ts';
-
-type Finding = Pick<CheckResult, 'name' | 'sentence'>;
 
 interface Writes {
   readonly turns: readonly Turn[];
@@ -27,7 +26,7 @@ export function describeOrderedWrites(
   key: string,
   store: Store,
   writes: Writes,
-): Finding {
+): Pick<CheckResult, 'name' | 'sentence'> {
   const { taken, asked } = writes;
   if (taken.length === 0) {
     return { name: 'nothing-written', sentence: text('Nothing was written.', '从头到尾没有写入。') };
@@ -51,30 +50,29 @@ export function describeOrderedWrites(
     return isOne && !was && completion !== undefined && completion.time >= from;
   });
   const { name, sentence: end } = prevented
-    ? describePreventedWrite(events, store, prevented)
+    ? describePreventedWrite(runModelOf(events), store, prevented)
     : { name: 'no-late-write', sentence: text('there was no stale write.', '没有迟到的写入。') };
   return { name, sentence: text(`${belief.en}, but ${end.en}`, `${belief['zh-cn']}；${end['zh-cn']}`) };
 }
 
 /** Describes what prevented a write: either the client did not send it or the store rejected it. */
 function describePreventedWrite(
-  events: readonly HistoryEvent[],
+  run: RunModel,
   store: Store,
   { write, turn }: RequestedWrite,
-): Finding {
+): Pick<CheckResult, 'name' | 'sentence'> {
   const { op, process } = write.invoke;
-  const operations = operationsOf(events);
-  const server = statesOf(events, store.row)[0]?.service;
+  const server = run.statesOf(store.row)[0]?.service;
   // A client may ask the lock server whether it still holds the lock, and then send nothing to the store.
-  if (childrenOf(operations, op).every(({ invoke: { service = server } }) => service !== server)) {
+  if (run.childrenOf(op).every(({ invoke: { service = server } }) => service !== server)) {
     const sentence = text(
       `${process} detected that it had lost the lock and skipped its write.`,
       `${process} 在写之前发现锁已经丢了，什么也没写。`,
     );
     return { name: 'late-write-withheld', sentence };
   }
-  const token = fenceOfTurn(operations, turn?.op);
-  const before = fenceBefore(events, store, write.completion?.time ?? Number.POSITIVE_INFINITY);
+  const token = fenceOfTurn(run.operations, turn?.op);
+  const before = fenceBefore(run.received, store, write.completion?.time ?? Number.POSITIVE_INFINITY);
   const sentence =
     token === undefined || before === undefined || token >= before
       ? text(`the store rejected ${process}'s write.`, `存储拒绝了 ${process} 的写入。`)
@@ -87,6 +85,6 @@ function describePreventedWrite(
 
 /** Returns the fencing token stored in the row at `time` (ns). */
 export function fenceBefore(events: readonly HistoryEvent[], { row, read }: Store, time: number): bigint | undefined {
-  const last = events.findLast((event) => event.type === 'state' && event.key === row && event.time <= time);
-  return last?.type === 'state' && last.value !== null ? read(last.value).fence : undefined;
+  const value = statesOf(events, row).findLast((state) => state.time <= time)?.value;
+  return value == null ? undefined : read(value).fence;
 }

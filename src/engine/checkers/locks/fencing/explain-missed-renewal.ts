@@ -2,8 +2,8 @@
 import { formatDuration } from '../../../../common/protocol/duration.ts';
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
 import { text } from '../../../../common/protocol/text.ts';
-import { childrenOf, lastCommandOf, operationsOf } from '../../../../common/run-model/operations.ts';
-import { blame, type Explanation } from '../../core/blame.ts';
+import { runModelOf } from '../../../../common/run-model/run-model.ts';
+import { blame, blameLastCommand, type Explanation } from '../../core/blame.ts';
 import type { RequestedWrite } from './store-writes.ts';
 
 /**
@@ -14,22 +14,22 @@ export function explainMissedRenewal(
   events: readonly HistoryEvent[],
   { write, turn }: RequestedWrite,
 ): Partial<Explanation> {
-  const operations = operationsOf(events);
-  if (!turn) return blame(operations, lastCommandOf(operations, write.invoke.op));
+  const run = runModelOf(events);
+  if (!turn) return blameLastCommand(run, write.invoke.op);
   const { op, process, to } = turn;
-  const acquiredAt = operations.get(op)?.completion?.time ?? turn.from;
+  const acquiredAt = run.operations.get(op)?.completion?.time ?? turn.from;
   // Background renewals are recorded as children of the `acquire` call, even though they are sent after that call
   // returns.
-  const last = childrenOf(operations, op).findLast(({ invoke }) => invoke.time > acquiredAt && invoke.time < to);
+  const last = run.childrenOf(op).findLast(({ from }) => from > acquiredAt && from < to);
   const expiredAt = formatDuration(to);
   if (!last) {
     const cause = text(
       `${process} never renewed its lease, which expired at ${expiredAt}.`,
       `${process} 从未续租，租约在 ${expiredAt} 到期。`,
     );
-    return { cause, ...blame(operations, lastCommandOf(operations, op)) };
+    return { cause, ...blameLastCommand(run, op) };
   }
-  const at = formatDuration(last.invoke.time);
+  const at = formatDuration(last.from);
   const failed = last.completion?.type !== 'ok' || last.completion.time > to;
   const cause = failed
     ? text(
@@ -40,5 +40,5 @@ export function explainMissedRenewal(
         `${process} last renewed its lease at ${at}, and the lease expired at ${expiredAt}.`,
         `${process} 最后一次续租是在 ${at}，租约在 ${expiredAt} 到期。`,
       );
-  return { cause, ...blame(operations, last.invoke.op) };
+  return { cause, ...blame(run.operations, last.op) };
 }

@@ -2,23 +2,24 @@
 import { formatDuration } from '../../../../common/protocol/duration.ts';
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
 import { type Text, text } from '../../../../common/protocol/text.ts';
-import { childrenOf, type Operations, operationsOf, wasFrozen } from '../../../../common/run-model/operations.ts';
+import { type Operations, wasFrozen } from '../../../../common/run-model/operations.ts';
+import { type RunModel, runModelOf } from '../../../../common/run-model/run-model.ts';
 import { blame, type Explanation } from '../../core/blame.ts';
 import type { AcceptedWrite, StaleWrite } from './store-writes.ts';
 
 export function explainStale(events: readonly HistoryEvent[], { newer, late }: StaleWrite): Explanation {
-  const operations = operationsOf(events);
+  const run = runModelOf(events);
   return {
-    cause: sentToken(operations, newer, late) ?? tokens(operations, newer, late) ?? noToken(events, late),
-    ...blame(operations, commandOf(operations, late) ?? late.write.invoke.op),
+    cause: sentToken(run, newer, late) ?? tokens(run, newer, late) ?? noToken(events, late),
+    ...blame(run.operations, commandWithValue(run, late) ?? late.write.invoke.op),
   };
 }
 
 /** Explains a stale write by the token in its arguments. Returns undefined if the arguments add no information. */
-function sentToken(operations: Operations, newer: AcceptedWrite, late: AcceptedWrite): Text | undefined {
+function sentToken(run: RunModel, newer: AcceptedWrite, late: AcceptedWrite): Text | undefined {
   const [a, b] = [late.write.invoke.process, newer.write.invoke.process];
-  const [own, theirs] = [late, newer].map(({ turn }) => fenceOfTurn(operations, turn?.op));
-  const args = operations.get(commandOf(operations, late) ?? -1)?.invoke.value;
+  const [own, theirs] = [late, newer].map(({ turn }) => fenceOfTurn(run.operations, turn?.op));
+  const args = run.operations.get(commandWithValue(run, late) ?? -1)?.args;
   if (own === undefined || !Array.isArray(args)) return undefined;
   const sent = args.map(String);
   if (!sent.includes(String(own))) {
@@ -46,10 +47,10 @@ function sentToken(operations: Operations, newer: AcceptedWrite, late: AcceptedW
  * Explains why fencing tokens did not prevent a stale write: either the tokens did not increase, or they were never
  * compared. Returns undefined if the row did not contain the newer holder's token.
  */
-function tokens(operations: Operations, newer: AcceptedWrite, late: AcceptedWrite): Text | undefined {
+function tokens(run: RunModel, newer: AcceptedWrite, late: AcceptedWrite): Text | undefined {
   const [a, b] = [late.write.invoke.process, newer.write.invoke.process];
-  if (newer.fence === undefined || newer.fence !== fenceOfTurn(operations, newer.turn?.op)) return undefined;
-  const token = fenceOfTurn(operations, late.turn?.op);
+  if (newer.fence === undefined || newer.fence !== fenceOfTurn(run.operations, newer.turn?.op)) return undefined;
+  const token = fenceOfTurn(run.operations, late.turn?.op);
   if (token !== undefined && token >= newer.fence) {
     return text(
       `${b} acquired the lock later, but its fencing token (${newer.fence}) was not greater than ${a}'s (${token}), so the store could not detect the stale write.`,
@@ -72,15 +73,11 @@ function noToken(events: readonly HistoryEvent[], { write, turn, state }: Accept
     );
   }
   const lostAt = formatDuration(Math.min(turn.told ?? turn.to, state.time));
-  return wasFrozen(events, a, turn.to)
-    ? text(
-        `${a}'s write at ${written} carried no fencing token, so the store could not reject it. ${a} had lost the lock at ${lostAt} while frozen.`,
-        `${a} 在 ${written} 的写入没有带令牌，存储无从拒绝。${a} 的锁在 ${lostAt} 就没了，当时 ${a} 卡住了。`,
-      )
-    : text(
-        `${a}'s write at ${written} carried no fencing token, so the store could not reject it. ${a} had lost the lock at ${lostAt}.`,
-        `${a} 在 ${written} 的写入没有带令牌，存储无从拒绝。${a} 的锁在 ${lostAt} 就没了。`,
-      );
+  const frozen = wasFrozen(events, a, turn.to) ? text(' while frozen', `，当时 ${a} 卡住了`) : text('', '');
+  return text(
+    `${a}'s write at ${written} carried no fencing token, so the store could not reject it. ${a} had lost the lock at ${lostAt}${frozen.en}.`,
+    `${a} 在 ${written} 的写入没有带令牌，存储无从拒绝。${a} 的锁在 ${lostAt} 就没了${frozen['zh-cn']}。`,
+  );
 }
 
 /** Returns the fencing token from an `acquire` call, or undefined if there is no numeric token. */
@@ -93,8 +90,8 @@ export function fenceOfTurn(operations: Operations, acquire: number | undefined)
  * Returns the command that sent a write to the store, by finding the last command whose arguments contain the written
  * value.
  */
-function commandOf(operations: Operations, { write: { invoke } }: AcceptedWrite): number | undefined {
+function commandWithValue(run: RunModel, { write: { invoke } }: AcceptedWrite): number | undefined {
   const value = String(invoke.value);
   const carries = (args: unknown): boolean => Array.isArray(args) && args.some((arg) => `${arg}`.includes(value));
-  return childrenOf(operations, invoke.op).findLast((one) => carries(one.invoke.value))?.invoke.op;
+  return run.childrenOf(invoke.op).findLast((one) => carries(one.args))?.op;
 }

@@ -4,7 +4,8 @@
  * function.
  */
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
-import { type Operations, observerLag } from '../../../../common/run-model/operations.ts';
+import { observerLag } from '../../../../common/run-model/operations.ts';
+import type { RunModel } from '../../../../common/run-model/run-model.ts';
 import { acquisitionsOf } from '../model/server-grants.ts';
 
 /** A period in which a client owned a lock, according to the servers. */
@@ -44,8 +45,8 @@ export const turnsAtOneServer: TurnsOf = (events, key) => {
       while (!last.state.session && last.replacedBy?.state.owner === process && !claimed.has(last.replacedBy))
         last = last.replacedBy;
       const to = Math.min(last.leaseEnd, last.gone?.at ?? Number.POSITIVE_INFINITY);
-      const told = last.gone?.cause === 'closeSession' ? last.gone.at : undefined;
-      return [{ op, process, from: grant.state.time, to, told }];
+      const reportedEnd = last.gone?.cause === 'closeSession' ? last.gone.at : undefined;
+      return [{ op, process, from: grant.state.time, to, told: reportedEnd }];
     })
     .sort((a, b) => a.from - b.from);
 };
@@ -54,6 +55,6 @@ export const turnsAtOneServer: TurnsOf = (events, key) => {
  * Returns the time after which the end of a fault can leave a holder in doubt about its turn. A client times its lease
  * from before its request, so a fault that delayed the request counts although it ended just before the grant.
  */
-export function askedAt(operations: Operations, { op, from }: Turn): number {
-  return Math.max(from - observerLag, operations.get(op)?.invoke.time ?? from);
+export function askedAt(run: RunModel, { op, from }: Turn): number {
+  return Math.max(from - observerLag, run.operations.get(op)?.from ?? from);
 }

@@ -1,16 +1,18 @@
 import { formatDuration } from '../../../../common/protocol/duration.ts';
-import type { HistoryEvent, Invoke } from '../../../../common/protocol/history.ts';
+import type { HistoryEvent } from '../../../../common/protocol/history.ts';
 import { text } from '../../../../common/protocol/text.ts';
 import { faultsByProcess, operationsByProcess } from '../../../../common/run-model/history-indexes.ts';
-import { childrenOf, operationsOf } from '../../../../common/run-model/operations.ts';
-import type { CheckResult } from '../../core/check-result.ts';
+import type { Operation } from '../../../../common/run-model/model-types.ts';
+import { succeeded } from '../../../../common/run-model/operations.ts';
+import { type RunModel, runModelOf } from '../../../../common/run-model/run-model.ts';
+import { intervalOf } from '../../core/blame.ts';
+import { type CheckResult, violated } from '../../core/check-result.ts';
 import { explainResponse } from '../../core/explain-response.ts';
 import { describeOrderedWrites } from './describe-ordered-writes.ts';
 import { explainMissedRenewal } from './explain-missed-renewal.ts';
 import { explainStale } from './explain-stale-write.ts';
 import { askedAt, type Turn, type TurnsOf } from './lock-turns.ts';
-import type { RequestedWrite, Store } from './store-writes.ts';
-import { acceptedWrites, findStale, requestedWrites } from './store-writes.ts';
+import { acceptedWrites, findStale, type RequestedWrite, requestedWrites, type Store } from './store-writes.ts';
 
 /** Options for checking that a store accepts writes in the order in which the lock was granted. */
 export interface WritesOptions {
@@ -45,24 +47,23 @@ export function checkWrites(events: readonly HistoryEvent[], key: string, option
     const { newer, late } = stale;
     const [a, b] = [late.write.invoke.process, newer.write.invoke.process];
     const after = formatDuration(late.state.time - newer.state.time);
-    return {
-      outcome: 'violated',
-      name: 'stale-write',
-      sentence: text(
-        `The store accepted ${a}'s stale write ${after} after ${b}'s, even though the lock had passed from ${a} to ${b}. ${b}'s write was lost.`,
-        `锁已经从 ${a} 转到了 ${b} 手里，${b} 写完 ${after} 之后，存储却又接受了 ${a} 的写入：${b} 写的被盖掉了。`,
-      ),
+    const sentence = text(
+      `The store accepted ${a}'s stale write ${after} after ${b}'s, even though the lock had passed from ${a} to ${b}. ${b}'s write was lost.`,
+      `锁已经从 ${a} 转到了 ${b} 手里，${b} 写完 ${after} 之后，存储却又接受了 ${a} 的写入：${b} 写的被盖掉了。`,
+    );
+    return violated('stale-write', sentence, {
       operations: [newer.write.invoke.op, late.write.invoke.op],
       interval: { from: newer.state.time, to: late.state.time },
       ...explainStale(events, stale),
-    };
+    });
   }
   const asked = requestedWrites(events, key, turns, taken);
+  const run = runModelOf(events);
   return (
-    checkFalseSuccess(events, asked) ??
-    checkFalseRejection(events, asked) ??
-    checkSkippedWrite(events, key, asked) ??
-    workLost(events, asked, slow) ?? {
+    checkFalseSuccess(run, asked) ??
+    checkFalseRejection(run, asked) ??
+    checkSkippedWrite(run, key, asked) ??
+    workLost(run, asked, slow) ?? {
       outcome: taken.length > 0 ? 'holds' : 'unknown',
       ...describeOrderedWrites(events, key, store, { turns, taken, asked }),
       operations: [],
@@ -71,120 +72,86 @@ export function checkWrites(events: readonly HistoryEvent[], key: string, option
 }
 
 /** Detects a client that reported a successful write even though the store never accepted that write. */
-function checkFalseSuccess(events: readonly HistoryEvent[], asked: readonly RequestedWrite[]): CheckResult | undefined {
+function checkFalseSuccess(run: RunModel, asked: readonly RequestedWrite[]): CheckResult | undefined {
   const claimed = asked.find(
     ({ write: { completion }, taken }) => !taken && completion?.type === 'ok' && completion.value !== false,
   );
   if (!claimed) return undefined;
-  const { op, process, time } = claimed.write.invoke;
-  return {
-    outcome: 'violated',
-    name: 'false-success',
-    sentence: text(
-      `${process} reported a successful write, but the store never accepted it.`,
-      `${process} 报告写入成功，其实存储没有接受这次写入。`,
-    ),
-    operations: [op],
-    ...explainResponse(operationsOf(events), op),
-    interval: { from: time, to: claimed.write.completion?.time ?? time },
-  };
+  const { op, process } = claimed.write.invoke;
+  const sentence = text(
+    `${process} reported a successful write, but the store never accepted it.`,
+    `${process} 报告写入成功，其实存储没有接受这次写入。`,
+  );
+  const interval = intervalOf(claimed.write);
+  return violated('false-success', sentence, { operations: [op], ...explainResponse(run.operations, op), interval });
 }
 
 /** Detects a client that reported a rejected write, although the store accepted it and answered every command. */
-function checkFalseRejection(
-  events: readonly HistoryEvent[],
-  asked: readonly RequestedWrite[],
-): CheckResult | undefined {
-  const operations = operationsOf(events);
+function checkFalseRejection(run: RunModel, asked: readonly RequestedWrite[]): CheckResult | undefined {
   const denied = asked.find(
     ({ write: { invoke, completion }, taken }) =>
-      taken &&
-      completion?.value === false &&
-      childrenOf(operations, invoke.op).every((one) => one.completion?.type === 'ok'),
+      taken && completion?.value === false && run.childrenOf(invoke.op).every(succeeded),
   );
   if (!denied) return undefined;
   const { op, process } = denied.write.invoke;
-  return {
-    outcome: 'violated',
-    name: 'invalid-result',
-    sentence: text(
-      `${process}'s write() returned false, although the store accepted the write.`,
-      `存储接受了 ${process} 的写入，它的 write() 却返回了 false。`,
-    ),
-    operations: [op],
-    ...explainResponse(operations, op),
-  };
+  const sentence = text(
+    `${process}'s write() returned false, although the store accepted the write.`,
+    `存储接受了 ${process} 的写入，它的 write() 却返回了 false。`,
+  );
+  return violated('invalid-result', sentence, { operations: [op], ...explainResponse(run.operations, op) });
 }
 
 /** Detects a client that skipped a write even though it held the lock and was not affected by any fault. */
-function checkSkippedWrite(
-  events: readonly HistoryEvent[],
-  key: string,
-  asked: readonly RequestedWrite[],
-): CheckResult | undefined {
-  const operations = operationsOf(events);
-  const releasesOf = operationsByProcess(operations, 'release', key);
-  const faultsOf = faultsByProcess(events);
+function checkSkippedWrite(run: RunModel, key: string, asked: readonly RequestedWrite[]): CheckResult | undefined {
+  const releasesOf = operationsByProcess(run.operations, 'release', key);
+  const faultsOf = faultsByProcess(run.received);
   for (const { write, turn, taken } of asked) {
     const { invoke, completion } = write;
     if (taken || !turn || completion?.type !== 'ok') continue;
-    const release = releasesOf(invoke.process).find({ from: invoke.time }, (one) => one.invoke.time > invoke.time);
-    const released = release?.invoke.time ?? completion.time + slack;
+    const release = releasesOf(invoke.process).find({ from: invoke.time }, (one) => one.from > invoke.time);
+    const released = release?.from ?? completion.time + slack;
     if (released > turn.to) continue;
-    const since = askedAt(operations, turn);
+    const since = askedAt(run, turn);
     const fault = faultsOf(invoke.process).find(
       { from: since, to: completion.time },
       ({ from, to }) => from < completion.time && to > since,
     );
     if (fault) continue;
-    return wroteNothing(events, invoke, turn, completion.time);
+    return wroteNothing(run, write, turn);
   }
   return undefined;
 }
 
-function wroteNothing(
-  events: readonly HistoryEvent[],
-  { process, op, time }: Invoke,
-  turn: Turn,
-  to: number,
-): CheckResult {
-  return {
-    outcome: 'violated',
-    name: 'held-and-wrote-nothing',
-    sentence: text(
-      `${process} held the lock but wrote nothing, so its work was lost.`,
-      `${process} 持有锁却什么也没写进去：${process} 的活白干了。`,
-    ),
+function wroteNothing(run: RunModel, write: Operation, turn: Turn): CheckResult {
+  const { process, op } = write.invoke;
+  const sentence = text(
+    `${process} held the lock but wrote nothing, so its work was lost.`,
+    `${process} 持有锁却什么也没写进去：${process} 的活白干了。`,
+  );
+  return violated('held-and-wrote-nothing', sentence, {
     operations: [turn.op, op],
-    ...explainResponse(operationsOf(events), op),
-    interval: { from: time, to },
-  };
+    ...explainResponse(run.operations, op),
+    interval: intervalOf(write),
+  });
 }
 
 /**
  * Reports a violation if the store did not accept one of the slow process's writes, typically because the process lost
  * its lock.
  */
-function workLost(
-  events: readonly HistoryEvent[],
-  asked: readonly RequestedWrite[],
-  slow: string | undefined,
-): CheckResult | undefined {
+function workLost(run: RunModel, asked: readonly RequestedWrite[], slow: string | undefined): CheckResult | undefined {
   const lost = asked.find(({ write, taken }) => write.invoke.process === slow && write.completion && !taken);
   if (!lost) return undefined;
   const { invoke, completion } = lost.write;
-  if (lost.turn && completion && completion.time <= lost.turn.to)
-    return wroteNothing(events, invoke, lost.turn, completion.time);
+  if (lost.turn && completion && completion.time <= lost.turn.to) return wroteNothing(run, lost.write, lost.turn);
   const operations = [...(lost.turn ? [lost.turn.op] : []), invoke.op];
-  return {
-    outcome: 'violated',
-    name: 'lost-while-working',
-    sentence: text(
-      `${slow} was slow but still running when it lost the lock, and its last write was rejected.`,
-      `${slow} 只是慢了些，却干到一半丢了锁，最后一次写入被拒绝了。`,
-    ),
+  const sentence = text(
+    `${slow} was slow but still running when it lost the lock, and its last write was rejected.`,
+    `${slow} 只是慢了些，却干到一半丢了锁，最后一次写入被拒绝了。`,
+  );
+  return violated('lost-while-working', sentence, {
     operations,
-    ...explainMissedRenewal(events, lost),
+    ...explainMissedRenewal(run.received, lost),
     interval: { from: lost.turn?.to ?? invoke.time, to: completion?.time ?? invoke.time },
-  };
+  });
 }

@@ -6,9 +6,10 @@
  * https://martin.kleppmann.com/2016/02/08/how-to-do-distributed-locking.html
  */
 
-import type { Completion, HistoryEvent, ServerState } from '../../../../common/protocol/history.ts';
-import { indexByTime } from '../../../../common/run-model/interval-index.ts';
-import { type Operation, operationsNamed, operationsOf } from '../../../../common/run-model/operations.ts';
+import type { HistoryEvent, ServerState } from '../../../../common/protocol/history.ts';
+import { indexByGroup } from '../../../../common/run-model/interval-index.ts';
+import { endOf, type Operation, successfulAcquires } from '../../../../common/run-model/operations.ts';
+import { type RunModel, runModelOf } from '../../../../common/run-model/run-model.ts';
 import type { Turn } from './lock-turns.ts';
 
 /** The resource that a lock protects: one row in a store that reports every change in the order it was applied. */
@@ -51,14 +52,13 @@ export function acceptedWrites(
   store: Store,
   turns: readonly Turn[],
 ): readonly AcceptedWrite[] {
-  const writes = new Map(
-    operationsNamed(operationsOf(events), 'write', key).map((write) => [String(write.invoke.value), write]),
-  );
-  const turnOf = turnFinder(events, key, turns);
+  const run = runModelOf(events);
+  const writes = new Map(run.named('write', key).map((write) => [String(write.args), write]));
+  const turnOf = turnFinder(run, key, turns);
   const taken: AcceptedWrite[] = [];
   let before: string | undefined;
-  for (const state of events) {
-    if (state.type !== 'state' || state.key !== store.row || state.value === null || state.cause === 'seen') continue;
+  for (const state of run.statesOf(store.row)) {
+    if (state.value === null || state.cause === 'seen') continue;
     const { value, fence } = store.read(state.value);
     const write = writes.get(value);
     if (write && value !== before) taken.push({ state, write, fence, turn: turnOf(write) });
@@ -91,27 +91,22 @@ export function requestedWrites(
   turns: readonly Turn[],
   taken: readonly AcceptedWrite[],
 ): RequestedWrite[] {
-  const turnOf = turnFinder(events, key, turns);
+  const run = runModelOf(events);
+  const turnOf = turnFinder(run, key, turns);
   const ops = new Set(taken.map(({ write }) => write.invoke.op));
-  return operationsNamed(operationsOf(events), 'write', key).map((write) => ({
+  return run.named('write', key).map((write) => ({
     write,
     turn: turnOf(write),
-    taken: ops.has(write.invoke.op),
+    taken: ops.has(write.op),
   }));
 }
 
 /**
  * Returns a function that finds the ownership period for a write, based on the writer's most recent successful acquire.
  */
-function turnFinder(
-  events: readonly HistoryEvent[],
-  key: string,
-  turns: readonly Turn[],
-): (write: Operation) => Turn | undefined {
-  const acquired = events.filter(
-    (event): event is Completion => event.type === 'ok' && event.operation === 'acquire' && event.key === key,
-  );
-  const wonBy = indexByTime(acquired, ({ process }) => process);
+function turnFinder(run: RunModel, key: string, turns: readonly Turn[]): (write: Operation) => Turn | undefined {
+  const acquired = successfulAcquires(run.operations, key);
+  const wonBy = indexByGroup(acquired, ({ process }) => process, endOf);
   const turnsByAcquire = Map.groupBy(turns, ({ op }) => op);
   return ({ invoke }) => {
     const won = wonBy(invoke.process).findLast({ to: invoke.time });

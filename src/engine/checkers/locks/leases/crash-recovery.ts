@@ -7,14 +7,9 @@ import { formatDuration } from '../../../../common/protocol/duration.ts';
 import type { HistoryEvent, ServerState } from '../../../../common/protocol/history.ts';
 import { serverName } from '../../../../common/protocol/server-kinds.ts';
 import { type Text, text } from '../../../../common/protocol/text.ts';
-import {
-  type Operations,
-  operationsNamed,
-  operationsOf,
-  statesOf,
-  successfulAcquires,
-} from '../../../../common/run-model/operations.ts';
-import { type CheckResult, inconclusive, passed } from '../../core/check-result.ts';
+import { successfulAcquires } from '../../../../common/run-model/operations.ts';
+import { type RunModel, runModelOf } from '../../../../common/run-model/run-model.ts';
+import { type CheckResult, inconclusive, passed, violated } from '../../core/check-result.ts';
 import { analyzeHolds, type Hold } from '../model/hold-intervals.ts';
 
 /**
@@ -60,13 +55,13 @@ export function findRecovery(events: readonly HistoryEvent[], key: string, dead?
   const { holds } = analyzeHolds(events, key);
   const lost = holds.find((hold) => hold.end === 'death' && (dead === undefined || hold.process === dead));
   if (lost === undefined) return undefined;
-  const operations = operationsOf(events);
-  const states = statesOf(events, key);
+  const run = runModelOf(events);
+  const states = run.statesOf(key);
   const killedAt = lost.to;
   const seen = states.findLast((state) => state.time <= killedAt);
-  const clientLease = operations.get(lost.op)?.completion?.lease;
+  const clientLease = run.operations.get(lost.op)?.completion?.lease;
   const clientLeaseEnd = clientLease && clientLease.from + clientLease.length;
-  const successor = successfulAcquires(operations, key).find(
+  const successor = successfulAcquires(run.operations, key).find(
     ({ invoke, completion }) => invoke.process !== lost.process && completion.time >= killedAt,
   )?.completion;
   const isKept = seen?.owner === lost.process;
@@ -87,7 +82,7 @@ export function findRecovery(events: readonly HistoryEvent[], key: string, dead?
       // acquisition before that time is definitely too early.
       tooEarly: Math.max(0, (clientLeaseEnd ?? 0) - successor.time, leaseLeftAtRemoval(states, lost)),
     },
-    wantedFor: wantedFor(operations, key, lost, events.at(-1)?.time ?? killedAt),
+    wantedFor: wantedFor(run, key, lost),
     service: seen && seen.left !== null ? serverName(seen.service) : undefined,
   };
 }
@@ -102,14 +97,10 @@ function leaseLeftAtRemoval(states: readonly ServerState[], lost: Hold): number 
   return last.time + last.left - gone.time;
 }
 
-function wantedFor(operations: Operations, key: string, lost: Hold, end: number): number | undefined {
-  let last: number | undefined;
-  for (const { invoke, completion } of operationsNamed(operations, 'acquire', key)) {
-    if (invoke.process === lost.process) continue;
-    const until = completion?.time ?? end;
-    if (until >= lost.to) last = Math.max(last ?? 0, until - lost.to);
-  }
-  return last;
+function wantedFor(run: RunModel, key: string, lost: Hold): number | undefined {
+  const others = run.named('acquire', key).filter(({ process }) => process !== lost.process);
+  const until = others.reduce((latest, { to = run.end }) => Math.max(latest, to), -1);
+  return until >= lost.to ? until - lost.to : undefined;
 }
 
 /** Options for checking that a crashed holder's lock becomes available when its lease expires. */
@@ -135,7 +126,8 @@ export function checkCrashRecovery(
 ): CheckResult {
   const recovery = findRecovery(events, key, options.dead);
   if (recovery === undefined) {
-    return inconclusive('nobody-died', nobodyDied(key));
+    const sentence = text(`No client crashed while holding ${key}.`, `没有进程在持有 ${key} 时宕机。`);
+    return inconclusive('nobody-died', sentence);
   }
   const { op, killedAt, leaseLeft, next, wantedFor } = recovery;
   const slack = options.slack * 1e6;
@@ -146,26 +138,22 @@ export function checkCrashRecovery(
     const interval = { from: killedAt, to: killedAt + wantedFor };
     const sentence = neverAgain(key, recovery, wantedFor);
     const name = leaseLeft === undefined ? 'lock-without-lease' : 'never-recovered';
-    return { outcome: 'violated', name, sentence, operations: [op], interval };
+    return violated(name, sentence, { operations: [op], interval });
   }
   const operations = [op, next.op];
   const interval = { from: killedAt, to: next.acquiredAt };
   if (next.tooEarly > 0) {
     const sentence = early(key, recovery, next);
-    return { outcome: 'violated', name: 'taken-before-lease-end', sentence, operations, interval };
+    return violated('taken-before-lease-end', sentence, { operations, interval });
   }
   if (leaseLeft === undefined) {
     return inconclusive('lease-unknown', noLeaseKnown(key, recovery, next), operations);
   }
   if (next.waited > leaseLeft + slack) {
     const sentence = late(key, recovery, next, leaseLeft);
-    return { outcome: 'violated', name: 'recovered-late', sentence, operations, interval };
+    return violated('recovered-late', sentence, { operations, interval });
   }
   return passed('recovered', inTime(key, recovery, next), operations);
-}
-
-function nobodyDied(key: string): Text {
-  return text(`No client crashed while holding ${key}.`, `没有进程在持有 ${key} 时宕机。`);
 }
 
 function endedTooSoon(key: string, { dead }: Recovery): Text {

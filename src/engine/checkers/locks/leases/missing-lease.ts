@@ -3,9 +3,9 @@
 import { formatDuration } from '../../../../common/protocol/duration.ts';
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
 import { text } from '../../../../common/protocol/text.ts';
-import { lastCommandOf, operationsNamed, operationsOf } from '../../../../common/run-model/operations.ts';
-import { blame } from '../../core/blame.ts';
-import type { CheckResult } from '../../core/check-result.ts';
+import { runModelOf } from '../../../../common/run-model/run-model.ts';
+import { blameLastCommand } from '../../core/blame.ts';
+import { type CheckResult, violated } from '../../core/check-result.ts';
 import type { Acquisition } from '../model/server-grants.ts';
 
 /** A client that is still waiting after this many lease durations is assumed to wait forever. */
@@ -20,31 +20,31 @@ export function checkMissingLease(
   key: string,
   acquisitions: readonly Acquisition[],
 ): CheckResult | undefined {
-  const operations = operationsOf(events);
-  const end = events.reduce((latest, { time }) => Math.max(latest, time), 0);
+  const run = runModelOf(events);
+  const end = run.end;
   for (const { invoke, grant } of acquisitions) {
     const requestedLease = Number(invoke.value) * 1e6;
     if (!grant || !(requestedLease > 0) || grant.state.left !== null || grant.state.session || grant.gone) continue;
-    const waiting = operationsNamed(operations, 'acquire', key).find(
-      (other) =>
-        other.invoke.process !== invoke.process &&
-        other.completion === undefined &&
-        end - Math.max(other.invoke.time, grant.state.time) > maxLeasesWaited * requestedLease,
-    );
+    const waiting = run
+      .named('acquire', key)
+      .find(
+        (other) =>
+          other.process !== invoke.process &&
+          other.completion === undefined &&
+          end - Math.max(other.from, grant.state.time) > maxLeasesWaited * requestedLease,
+      );
     if (!waiting) continue;
-    const from = Math.max(waiting.invoke.time, grant.state.time);
-    const [length, holder, waiter] = [formatDuration(end - from), invoke.process, waiting.invoke.process];
-    return {
-      outcome: 'violated',
-      name: 'lock-without-lease',
-      sentence: text(
-        `${holder} acquired ${key} without a lease. ${waiter} waited ${length} for the lock and would have waited forever.`,
-        `${holder} 加锁 ${key} 时没有设租约：${waiter} 等了 ${length}，而且会一直等下去。`,
-      ),
-      operations: [invoke.op, waiting.invoke.op],
-      ...blame(operations, lastCommandOf(operations, invoke.op)),
+    const from = Math.max(waiting.from, grant.state.time);
+    const [length, holder, waiter] = [formatDuration(end - from), invoke.process, waiting.process];
+    const sentence = text(
+      `${holder} acquired ${key} without a lease. ${waiter} waited ${length} for the lock and would have waited forever.`,
+      `${holder} 加锁 ${key} 时没有设租约：${waiter} 等了 ${length}，而且会一直等下去。`,
+    );
+    return violated('lock-without-lease', sentence, {
+      operations: [invoke.op, waiting.op],
+      ...blameLastCommand(run, invoke.op),
       interval: { from, to: end },
-    };
+    });
   }
   return undefined;
 }

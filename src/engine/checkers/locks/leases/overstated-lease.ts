@@ -3,18 +3,13 @@
 import { formatDuration } from '../../../../common/protocol/duration.ts';
 import type { HistoryEvent, ServerState } from '../../../../common/protocol/history.ts';
 import { type Text, text } from '../../../../common/protocol/text.ts';
-import { faultsByProcess, operationsByProcess } from '../../../../common/run-model/history-indexes.ts';
+import { operationsByProcess } from '../../../../common/run-model/history-indexes.ts';
 import { type GroupedIndex, type IntervalIndex, indexByTime } from '../../../../common/run-model/interval-index.ts';
-import {
-  childrenOf,
-  isUnanswered,
-  lastCommandOf,
-  type Operation,
-  operationsOf,
-  statesOf,
-} from '../../../../common/run-model/operations.ts';
-import { blame } from '../../core/blame.ts';
-import type { CheckResult } from '../../core/check-result.ts';
+import { isUnanswered, lastCommandOf, type Operation } from '../../../../common/run-model/operations.ts';
+import { runModelOf } from '../../../../common/run-model/run-model.ts';
+import { faultsAffecting } from '../../../../common/run-model/run-queries.ts';
+import { blameOperation } from '../../core/blame.ts';
+import { type CheckResult, violated } from '../../core/check-result.ts';
 import { type Acquisition, acquisitionsOf } from '../model/server-grants.ts';
 
 /** Tolerance for comparing lease times, in ns. A smaller difference could be caused by observer lag. */
@@ -28,15 +23,15 @@ const provenMargin = 10e6;
  * there is no violation.
  */
 export function checkLeaseValidity(events: readonly HistoryEvent[], key: string): CheckResult | undefined {
-  const operations = operationsOf(events);
-  const states = indexByTime(statesOf(events, key), ({ cause }) => cause);
-  const invokedBy = operationsByProcess(operations);
-  const holdsOf = faultsByProcess(events.filter((one) => one.type !== 'fault' || one.fault === 'hold'));
+  const run = runModelOf(events);
+  const states = indexByTime(run.statesOf(key), ({ cause }) => cause);
+  const invokedBy = operationsByProcess(run.operations);
+  const holdsOf = faultsAffecting(run, 'hold');
   for (const acquisition of acquisitionsOf(events, key)) {
     const { invoke, completion, grant } = acquisition;
     const { lease } = completion;
-    const command = lastCommandOf(operations, invoke.op);
-    const sent = operations.get(command)?.invoke.time;
+    const command = lastCommandOf(run.operations, invoke.op);
+    const sent = run.operations.get(command)?.from;
     if (!lease || !grant || sent === undefined) continue;
     const isDelayed = holdsOf(invoke.process).find({ from: invoke.time, to: completion.time }) !== undefined;
     const isAfterGrant =
@@ -50,22 +45,19 @@ export function checkLeaseValidity(events: readonly HistoryEvent[], key: string)
     const beyond = end === undefined ? 0 : lease.from + lease.length - end;
     if (beyond <= (isAfterGrant ? provenMargin : margin)) continue;
     const [{ process }, longer] = [invoke, formatDuration(beyond)];
-    const wasRetried = childrenOf(operations, invoke.op).some((one) => one.invoke.op !== command && isUnanswered(one));
+    const wasRetried = run.childrenOf(invoke.op).some((one) => one.op !== command && isUnanswered(one));
     // If the lease was granted in full, a later command shortened it, and the holder's estimate is not at fault.
     const granted = grant.state.time + (grant.state.left ?? 0);
     if (!isFromReply && !wasRetried && lease.from + lease.length - granted <= margin) continue;
-    return {
-      outcome: 'violated',
-      name: 'lease-overstated',
-      sentence: text(
-        `${process} overestimated its lease on ${key} by ${longer}.`,
-        `${process} 算出的 ${key} 有效期，比真正的租约长了 ${longer}。`,
-      ),
+    const sentence = text(
+      `${process} overestimated its lease on ${key} by ${longer}.`,
+      `${process} 算出的 ${key} 有效期，比真正的租约长了 ${longer}。`,
+    );
+    return violated('lease-overstated', sentence, {
       ...((isFromReply || wasRetried) && { cause: isFromReply ? fromReply(process) : fromRetry(process) }),
-      operations: [invoke.op],
-      ...blame(operations, command),
+      ...blameOperation(run, invoke.op, command),
       interval: { from: Math.min(sent, grant.state.time), to: completion.time },
-    };
+    });
   }
   return undefined;
 }

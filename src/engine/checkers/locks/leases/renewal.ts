@@ -2,18 +2,11 @@ import { formatDuration } from '../../../../common/protocol/duration.ts';
 import type { Completion, HistoryEvent } from '../../../../common/protocol/history.ts';
 import { text } from '../../../../common/protocol/text.ts';
 import { faultsByProcess, operationsByProcess } from '../../../../common/run-model/history-indexes.ts';
-import { indexByGroup, indexByTime } from '../../../../common/run-model/interval-index.ts';
-import {
-  childrenOf,
-  lastCommandOf,
-  type Operation,
-  type Operations,
-  operationsNamed,
-  operationsOf,
-  statesOf,
-} from '../../../../common/run-model/operations.ts';
-import { blame } from '../../core/blame.ts';
-import type { CheckResult } from '../../core/check-result.ts';
+import { indexByTime } from '../../../../common/run-model/interval-index.ts';
+import type { Operation } from '../../../../common/run-model/operations.ts';
+import { type RunModel, runModelOf } from '../../../../common/run-model/run-model.ts';
+import { blameLastCommand } from '../../core/blame.ts';
+import { type CheckResult, violated } from '../../core/check-result.ts';
 import { explainMissedRenewal } from '../fencing/explain-missed-renewal.ts';
 import { askedAt, type Turn, turnsAtOneServer } from '../fencing/lock-turns.ts';
 import { isSlowOrLost } from '../lock-results.ts';
@@ -27,25 +20,21 @@ const expiryMargin = 100e6;
  * must still stop in time, which `checkStoppedAfterLoss` requires.
  */
 export function checkRenewal(events: readonly HistoryEvent[], key: string): CheckResult | undefined {
-  const operations = operationsOf(events);
-  const worksBy = operationsByProcess(operations, 'work', key);
-  const acquiresBy = indexByGroup(
-    operationsNamed(operations, 'acquire', key),
-    ({ invoke }) => invoke.process,
-    ({ invoke }) => invoke.op,
-  );
-  const invokedBy = operationsByProcess(operations);
+  const run = runModelOf(events);
+  const worksBy = operationsByProcess(run.operations, 'work', key);
+  const acquiresBy = operationsByProcess(run.operations, 'acquire', key);
+  const invokedBy = operationsByProcess(run.operations);
   const faultsOf = faultsByProcess(events);
-  const statesBy = indexByTime(statesOf(events, key), ({ owner }) => owner);
+  const statesBy = indexByTime(run.statesOf(key), ({ owner }) => owner);
   for (const turn of turnsAtOneServer(events, key)) {
     const { process, op, to } = turn;
-    const acquire = acquiresBy(process).find({ from: op });
-    const next = acquiresBy(process).find({ from: op }, (one) => one !== acquire);
+    const acquire = run.operations.get(op);
+    const next = acquiresBy(process).find({ from: acquire?.from }, (one) => one.op > op);
     const acquired = acquire?.completion?.time ?? to;
     const work = worksBy(process).find({ from: acquired });
     const ended = work?.completion;
-    if (!work || ended?.type !== 'ok' || (next && next.invoke.time < ended.time)) continue;
-    const lease = Number(acquire?.invoke.value) * 1e6;
+    if (!work || ended?.type !== 'ok' || (next && next.from < ended.time)) continue;
+    const lease = Number(acquire?.args) * 1e6;
     const faults = faultsOf(process).filter(
       { from: turn.from - lease, to: ended.time },
       (one) => one.from < ended.time && one.to > turn.from - lease,
@@ -59,43 +48,40 @@ export function checkRenewal(events: readonly HistoryEvent[], key: string): Chec
         { from: invoke.time, to },
         ({ time, left }) => time + (left ?? 0) > invoke.time + 0.9 * lease,
       ) !== undefined;
-    const tried = childrenOf(operations, op).some(
-      (one) => one.invoke.time > lastChance && one.invoke.time < to && isSlowOrLost(one) && !hasRenewed(one),
-    );
+    const tried = run
+      .childrenOf(op)
+      .some((one) => one.from > lastChance && one.from < to && isSlowOrLost(one) && !hasRenewed(one));
     const isStopped = ended.value === false;
-    const inDoubtFrom = askedAt(operations, turn);
+    const inDoubtFrom = askedAt(run, turn);
     const isExcused = faults.some(
       (one) => one.to > lastChance || (one.to > inDoubtFrom && (one.from < acquired || isStopped)),
     );
     if (isExcused || tried) continue;
     if (ended.time < to + expiryMargin) {
       const sent = invokedBy(process).filter({ from: turn.from - lease, to: ended.time });
-      if (!isStopped || sent.some((one) => one.invoke.service && isSlowOrLost(one, lease / 6))) continue;
+      if (!isStopped || sent.some((one) => one.service && isSlowOrLost(one, lease / 6))) continue;
       // A connection that an earlier fault broke can fail a renewal without a trace, but only one that was due.
       const renewed = statesBy(process).findLast({ to: ended.time });
       const isOverdue = renewed?.left != null && renewed.time + renewed.left - ended.time < lease / 3;
-      if (isOverdue || !faultsOf(process).find({ to: ended.time }))
-        return gaveUp(operations, key, turn, ended, isOverdue);
+      if (isOverdue || !faultsOf(process).find({ to: ended.time })) return gaveUp(run, key, turn, ended, isOverdue);
       continue;
     }
-    return {
-      outcome: 'violated',
-      name: 'lost-while-working',
-      sentence: text(
-        `${process} was still working and could reach the server, but it lost ${key}.`,
-        `${process} 仍在执行业务，也连得上服务器，却丢掉了 ${key}。`,
-      ),
-      operations: [op, work.invoke.op],
+    const sentence = text(
+      `${process} was still working and could reach the server, but it lost ${key}.`,
+      `${process} 仍在执行业务，也连得上服务器，却丢掉了 ${key}。`,
+    );
+    return violated('lost-while-working', sentence, {
+      operations: [op, work.op],
       ...explainMissedRenewal(events, { write: work, turn, taken: false }),
       interval: { from: to, to: ended.time },
-    };
+    });
   }
   return undefined;
 }
 
 /** @param isOverdue Whether most of the lease had passed without a renewal. */
 function gaveUp(
-  operations: Operations,
+  run: RunModel,
   key: string,
   { process, op, from }: Turn,
   stopped: Completion,
@@ -105,16 +91,14 @@ function gaveUp(
     `${process} let its lease run down without renewing it, and signaled \`lost\` at ${formatDuration(stopped.time)}. Check that an earlier error or lock cannot disable the watchdog.`,
     `${process} 没有续租，任由租约耗尽，然后在 ${formatDuration(stopped.time)} 触发了 \`lost\`。请检查之前的错误或之前的锁是否会让看门狗失效。`,
   );
-  return {
-    outcome: 'violated',
-    name: 'gave-up-its-lock',
-    sentence: text(
-      `${process} stopped its work under ${key}, although it could reach the server and no renewal had failed.`,
-      `${process} 连得上服务器，也没有续租失败，却中止了 ${key} 保护的业务。`,
-    ),
+  const sentence = text(
+    `${process} stopped its work under ${key}, although it could reach the server and no renewal had failed.`,
+    `${process} 连得上服务器，也没有续租失败，却中止了 ${key} 保护的业务。`,
+  );
+  return violated('gave-up-its-lock', sentence, {
     ...(isOverdue && { cause }),
     operations: [op, stopped.op],
-    ...blame(operations, lastCommandOf(operations, op)),
+    ...blameLastCommand(run, op),
     interval: { from, to: stopped.time },
-  };
+  });
 }

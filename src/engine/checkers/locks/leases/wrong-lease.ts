@@ -1,9 +1,10 @@
 import { formatDuration } from '../../../../common/protocol/duration.ts';
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
 import { text } from '../../../../common/protocol/text.ts';
-import { childrenOf, operationsOf, statesOf, successfulAcquires } from '../../../../common/run-model/operations.ts';
-import { blame } from '../../core/blame.ts';
-import type { CheckResult } from '../../core/check-result.ts';
+import { successfulAcquires } from '../../../../common/run-model/operations.ts';
+import { runModelOf } from '../../../../common/run-model/run-model.ts';
+import { blameOperation } from '../../core/blame.ts';
+import { type CheckResult, violated } from '../../core/check-result.ts';
 
 /** A lease may be this fraction shorter or longer than requested, for example to allow for clock drift. */
 const tolerance = 0.25;
@@ -14,9 +15,9 @@ const second = 1e9;
  * leases are not checked, because a holder can hand the lock over with a lease of its own choosing.
  */
 export function checkLeaseLength(events: readonly HistoryEvent[], key: string): CheckResult | undefined {
-  const operations = operationsOf(events);
-  const first = statesOf(events, key).find(({ value }) => value !== null);
-  const acquire = successfulAcquires(operations, key).find(({ invoke }) => invoke.process === first?.owner)?.invoke;
+  const run = runModelOf(events);
+  const first = run.statesOf(key).find(({ value }) => value !== null);
+  const acquire = successfulAcquires(run.operations, key).find(({ process }) => process === first?.owner)?.invoke;
   if (first?.left == null || first.cause !== 'set' || !acquire || first.time < acquire.time) return undefined;
   const requested = Number(acquire.value) * 1e6;
   // The lease began at some time between the call and the observation.
@@ -26,15 +27,10 @@ export function checkLeaseLength(events: readonly HistoryEvent[], key: string): 
   if (!isShort && !isLong) return undefined;
   const { process, op } = acquire;
   const [got, wanted] = [first.left, requested].map((ns) => formatDuration(ns));
-  const command = childrenOf(operations, op).findLast(({ invoke }) => invoke.time <= first.time);
-  return {
-    outcome: 'violated',
-    name: 'wrong-lease',
-    sentence: text(
-      `${process} locked ${key} with a lease of about ${got}, although the requested lease was ${wanted}.`,
-      `要求的租约是 ${wanted}，${process} 给 ${key} 设置的租约却约为 ${got}。`,
-    ),
-    operations: [op],
-    ...blame(operations, command?.invoke.op ?? op),
-  };
+  const command = run.childrenOf(op).findLast(({ from }) => from <= first.time);
+  const sentence = text(
+    `${process} locked ${key} with a lease of about ${got}, although the requested lease was ${wanted}.`,
+    `要求的租约是 ${wanted}，${process} 给 ${key} 设置的租约却约为 ${got}。`,
+  );
+  return violated('wrong-lease', sentence, blameOperation(run, op, command?.op ?? op));
 }

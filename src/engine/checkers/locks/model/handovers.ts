@@ -2,7 +2,9 @@
 
 import type { HistoryEvent, Invoke } from '../../../../common/protocol/history.ts';
 import { IntervalIndex, indexByTime } from '../../../../common/run-model/interval-index.ts';
-import { type Operation, operationsOf } from '../../../../common/run-model/operations.ts';
+import { endOf, type Operation } from '../../../../common/run-model/operations.ts';
+import { runModelOf } from '../../../../common/run-model/run-model.ts';
+import { indexOperations } from '../../../../common/run-model/run-queries.ts';
 
 /**
  * A waiter that was woken when the lock was released. `op` identifies the waiter's `acquire` call. `request` identifies
@@ -31,31 +33,25 @@ export interface Handover {
 
 /** Returns the handovers of `key` that had at least one waiter, in order. */
 export function handoversOf(events: readonly HistoryEvent[], key: string): Handover[] {
-  const operations = operationsOf(events);
-  const end = events.at(-1)?.time ?? 0;
-  const asked = [...operations.values()].filter(({ invoke }) => invoke.parent === undefined && invoke.key === key);
-  const acquires = asked.filter(({ invoke }) => invoke.operation === 'acquire');
+  const run = runModelOf(events);
   // Ignore unsuccessful `release` calls, because they do not wake any waiters. Any request that a waiter sends at that
   // time has another cause.
-  const releases = asked.filter(
-    ({ invoke, completion }) => invoke.operation === 'release' && (completion?.type ?? 'ok') === 'ok',
-  );
-  const commands = [...operations.values()].filter(({ invoke }) => invoke.parent !== undefined);
+  const releases = run.named('release', key).filter(({ outcome }) => outcome === 'ok' || outcome === 'pending');
+  const commands = [...run.operations.values()].filter(({ parent }) => parent !== undefined);
   const notifications = events.filter((event) => event.type === 'watch');
-  const watching = new Set(commands.filter(setsWatch).map(({ invoke }) => invoke.parent));
-  const invokedAt = ({ invoke }: Operation): number => invoke.time;
-  const waits = new IntervalIndex(acquires, invokedAt, endOf);
-  const commandsByTime = new IntervalIndex(commands, invokedAt);
+  const watching = new Set(commands.filter(setsWatch).map(({ parent }) => parent));
+  const waits = indexOperations(run.named('acquire', key));
+  const commandsByTime = new IntervalIndex(commands, ({ from }) => from);
   const notificationsOf = indexByTime(notifications, ({ parent }) => parent);
   return releases.flatMap(({ invoke: release }, i) => {
     const from = release.time;
-    const to = releases[i + 1]?.invoke.time ?? end;
-    const waiting = waits.filter({ from, to: from }, (acquire) => acquire.invoke.time < from && endOf(acquire) > from);
+    const to = releases[i + 1]?.from ?? run.end;
+    const waiting = waits.filter({ from, to: from }, (acquire) => acquire.from < from && endOf(acquire) > from);
     if (waiting.length === 0) return [];
-    const sent = commandsByTime.filter({ from, to }, ({ invoke }) => invoke.time < to);
+    const sent = commandsByTime.filter({ from, to }, ({ from }) => from < to);
     const woken = waiting.flatMap(({ invoke: { process, op } }): Woken[] => {
       const notification = notificationsOf(op).find({ from, to }, ({ time }) => time < to);
-      const asked = watching.has(op) ? undefined : sent.find(({ invoke }) => invoke.parent === op)?.invoke.op;
+      const asked = watching.has(op) ? undefined : sent.find(({ parent }) => parent === op)?.op;
       const request = notification?.setBy ?? asked;
       return request === undefined ? [] : [{ process, op, request }];
     });
@@ -66,9 +62,9 @@ export function handoversOf(events: readonly HistoryEvent[], key: string): Hando
       release,
       waiters: waiting.length,
       woken,
-      next: next && { op: next.invoke.op, process: next.invoke.process },
+      next: next && { op: next.op, process: next.process },
       until: next ? endOf(next) : to,
-      requests: sent.filter(({ invoke }) => ops.has(invoke.parent ?? -1)).length,
+      requests: sent.filter(({ parent }) => ops.has(parent ?? -1)).length,
     };
   });
 }
@@ -76,8 +72,4 @@ export function handoversOf(events: readonly HistoryEvent[], key: string): Hando
 /** Returns whether a ZooKeeper command sets a watch. The history records the watcher argument as 'watch'. */
 export function setsWatch({ invoke }: Operation): boolean {
   return Array.isArray(invoke.value) && invoke.value.includes('watch');
-}
-
-function endOf({ completion }: Operation): number {
-  return completion?.time ?? Number.POSITIVE_INFINITY;
 }

@@ -9,6 +9,7 @@
  * success. Intervals from the same process may overlap, which allows reentrant locks.
  */
 import type { Completion, HistoryEvent } from '../../../../common/protocol/history.ts';
+import { memoized } from '../../../../common/run-model/interval-index.ts';
 
 /** A period in which a process held the lock: the half-open interval [from, to), in ns since the start of the run. */
 export interface Hold {
@@ -75,19 +76,11 @@ export function analyzeBelievedHolds(events: readonly HistoryEvent[], key: strin
 
 function collectHolds(events: readonly HistoryEvent[], key: string): Omit<Exclusion, 'key' | 'violation'> {
   const all: OpenHold[] = [];
-  const owners = new Map<string, Owner>();
+  const ownerOf = memoized((_process: string): Owner => ({ open: [], diedAt: Number.POSITIVE_INFINITY }));
   const pending = new Set<number>();
   let acquisitions = 0;
   let unknown = 0;
   let lastTime = 0;
-
-  const ownerOf = (process: string): Owner => {
-    const known = owners.get(process);
-    if (known !== undefined) return known;
-    const owner: Owner = { open: [], diedAt: Number.POSITIVE_INFINITY };
-    owners.set(process, owner);
-    return owner;
-  };
 
   for (const event of events) {
     if (event.time > lastTime) lastTime = event.time;
@@ -117,8 +110,10 @@ function collectHolds(events: readonly HistoryEvent[], key: string): Omit<Exclus
         break;
     }
   }
-  for (const owner of owners.values()) endHolds(owner, lastTime, 'history');
-  return { holds: inOrder(all), acquisitions, unknown: unknown + pending.size };
+  for (const hold of all) endHold(hold, lastTime, 'history');
+  // The holds are usually in order already, in which case sorting takes linear time.
+  const holds = all.filter(({ from, to }) => from < to).sort((a, b) => a.from - b.from);
+  return { holds, acquisitions, unknown: unknown + pending.size };
 }
 
 function beginHold(owner: Owner, acquired: Completion): OpenHold {
@@ -144,22 +139,6 @@ function endHold(hold: OpenHold, time: number, end: Hold['end']): void {
   if (time >= hold.to) return;
   hold.to = time;
   hold.end = end;
-}
-
-/**
- * Returns the non-empty hold intervals, ordered by start time. The input is usually in order already, in which case
- * sorting is skipped.
- */
-function inOrder(all: readonly OpenHold[]): readonly Hold[] {
-  const holds: Hold[] = [];
-  let sorted = true;
-  for (const hold of all) {
-    if (hold.to <= hold.from) continue;
-    const last = holds.at(-1);
-    if (last !== undefined && last.from > hold.from) sorted = false;
-    holds.push(hold);
-  }
-  return sorted ? holds : holds.sort((a, b) => a.from - b.from);
 }
 
 function firstOverlap(holds: readonly Hold[]): Overlap | undefined {

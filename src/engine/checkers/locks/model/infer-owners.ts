@@ -10,9 +10,10 @@ import {
   isWrite,
   keyOf,
   type Operation,
-  operationsOf,
+  succeeded,
   wasRefused,
 } from '../../../../common/run-model/operations.ts';
+import { runModelOf } from '../../../../common/run-model/run-model.ts';
 
 /**
  * Returns a copy of the history with the missing owners of `key` filled in. An owner is inferred only if exactly one
@@ -23,12 +24,11 @@ export function withInferredOwners(events: readonly HistoryEvent[], key: string)
   const isOwnerless = (event: HistoryEvent): event is ServerState =>
     event.type === 'state' && event.key === key && Boolean(event.value) && event.owner === null;
   if (!events.some(isOwnerless)) return events;
-  const operations = operationsOf(events);
-  const writes = [...operations.values()].filter(
-    (operation) =>
-      isWrite(operation.invoke.operation) && keyOf(operations, operation) === key && !wasRefused(operation),
+  const run = runModelOf(events);
+  const writes = [...run.operations.values()].filter(
+    (operation) => isWrite(operation.name) && keyOf(run.operations, operation) === key && !wasRefused(operation),
   );
-  const answered = writes.filter(({ completion }) => completion?.type === 'ok');
+  const answered = writes.filter(succeeded);
   const byReply = Map.groupBy(answered, ({ completion }) => String(completion?.value));
   const firstWritesOf = memoized((value: string) => firstWrites(byReply.get(value) ?? []));
   const unconfirmed = firstWrites(writes.filter(isUnanswered));

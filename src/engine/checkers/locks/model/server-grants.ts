@@ -6,15 +6,14 @@
 import type { Completion, HistoryEvent, ServerState } from '../../../../common/protocol/history.ts';
 import { operationsByProcess } from '../../../../common/run-model/history-indexes.ts';
 import { type IntervalIndex, indexByGroup } from '../../../../common/run-model/interval-index.ts';
+import type { Operations, RunOperation } from '../../../../common/run-model/model-types.ts';
 import {
   type Completed,
   childrenOf,
-  type Operations,
   observerLag,
-  operationsOf,
-  statesOf,
   successfulAcquires,
 } from '../../../../common/run-model/operations.ts';
+import { type RunModel, runModelOf } from '../../../../common/run-model/run-model.ts';
 
 /** Maximum delay before a grant is observed on a busy machine, in ns. */
 export const maxGrantLag = 700e6;
@@ -46,18 +45,18 @@ export interface Acquisition extends Completed {
 
 /** Pairs each successful `acquire` call for `key` with the matching server grant. */
 export function acquisitionsOf(events: readonly HistoryEvent[], key: string): Acquisition[] {
-  const grants = grantsOf(statesOf(events, key));
+  const run = runModelOf(events);
+  const grants = grantsOf(run.statesOf(key));
   const free = new Set(grants);
   const hasSessions = grants.some(({ state }) => state.session);
-  const operations = operationsOf(events);
-  const acquiresOf = operationsByProcess(operations, 'acquire', key);
+  const acquiresOf = operationsByProcess(run.operations, 'acquire', key);
   const grantedAt = ({ state }: Grant): number => state.time;
   const byOwner = indexByGroup(grants, ({ state }) => state.owner, grantedAt);
   const bySession = indexByGroup(grants, ({ state }) => state.session, grantedAt);
-  const acquisitions = successfulAcquires(operations, key).map((operation) => {
+  const acquisitions = successfulAcquires(run.operations, key).map((operation) => {
     const { process, time } = operation.invoke;
-    const next = acquiresOf(process).find({ from: time }, ({ invoke }) => invoke.time > time)?.invoke.time;
-    const response = hasSessions ? lastResponseOf(operations, operation.invoke.op) : undefined;
+    const next = acquiresOf(process).find({ from: time }, ({ from }) => from > time)?.from;
+    const response = hasSessions ? lastResponseOf(run.operations, operation.op) : undefined;
     const until = next ?? Number.POSITIVE_INFINITY;
     const isOwn = (grant: Grant): boolean => free.has(grant) && grant.state.owner === process;
     // Look first for a grant to the client's latest session. Fall back to any grant to the same process, and then to a
@@ -74,7 +73,7 @@ export function acquisitionsOf(events: readonly HistoryEvent[], key: string): Ac
       else if (grant.leaseEnd === Number.POSITIVE_INFINITY)
         grant.leaseEnd = leaseByClock(operation.completion, grant.state);
     }
-    return { ...operation, grant };
+    return { invoke: operation.invoke, completion: operation.completion, grant };
   });
   const winners = new Map(acquisitions.map((acquisition) => [acquisition.grant, acquisition]));
   for (const [i, grant] of grants.entries()) {
@@ -186,4 +185,9 @@ function grantFor(
   );
   const wasLost = before?.gone !== undefined && before.gone.at < completion.time;
   return (wasLost ? after : undefined) ?? before ?? grants.find(possible, isEligible);
+}
+
+/** Returns a process's first `acquire` call after `time`. It scans all such calls. */
+export function nextAcquire(run: RunModel, process: string, time: number): RunOperation | undefined {
+  return run.named('acquire').find((one) => one.process === process && one.from > time);
 }

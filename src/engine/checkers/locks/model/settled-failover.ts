@@ -1,6 +1,7 @@
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
 import { operationsByProcess } from '../../../../common/run-model/history-indexes.ts';
-import { operationsNamed, operationsOf } from '../../../../common/run-model/operations.ts';
+import { succeeded } from '../../../../common/run-model/operations.ts';
+import { runModelOf } from '../../../../common/run-model/run-model.ts';
 
 /** The old primary can still grant the lock for this long after a promotion begins, in ns. */
 const promotionTime = 500e6;
@@ -14,25 +15,21 @@ export function withSettledFailover(
   key: string,
   follower: string,
 ): readonly HistoryEvent[] {
-  const faults = events.filter((one) => one.type === 'fault').filter(({ target }) => target === follower);
-  const promoted = faults.find(({ fault }) => fault === 'promote');
+  const run = runModelOf(events);
+  const faults = run.faults.filter(({ target }) => target === follower);
+  const promoted = faults.find(({ kind }) => kind === 'promote');
   if (!promoted) return events;
-  const operations = operationsOf(events);
-  const releasesOf = operationsByProcess(operations, 'release', key);
-  const switched = promoted.time + promotionTime;
-  const ends = operationsNamed(operations, 'acquire', key)
-    .filter(({ invoke }) => invoke.time < switched)
-    .map(({ invoke, completion }) => {
-      const end =
-        completion?.type === 'ok' ? releasesOf(invoke.process).find({ from: completion.time }) : { completion };
-      return end?.completion?.time ?? Number.POSITIVE_INFINITY;
-    });
+  const releasesOf = operationsByProcess(run.operations, 'release', key);
+  const switched = promoted.from + promotionTime;
+  const ends = run
+    .named('acquire', key)
+    .filter(({ from }) => from < switched)
+    .map((one) => (succeeded(one) ? releasesOf(one.process).find({ from: one.to }) : one)?.to ?? Infinity);
   const time = Math.max(switched, ...ends);
   if (!Number.isFinite(time)) return events;
-  const begun = faults.filter((one) => one.phase === 'begin' && one.time < time);
-  const open = begun.filter(({ id }) => !faults.some((one) => one.id === id && one.phase === 'end' && one.time < time));
+  const open = faults.filter(({ from, to }) => from < time && to >= time);
   return [
-    ...events.filter((one) => !(one.type === 'fault' && one.phase === 'end' && open.some(({ id }) => id === one.id))),
-    ...open.map((one) => ({ ...one, phase: 'end' as const, time })),
+    ...events.filter((one) => !open.some(({ end }) => end === one)),
+    ...open.map(({ begin }) => ({ ...begin, phase: 'end' as const, time })),
   ].sort((a, b) => a.time - b.time);
 }

@@ -1,7 +1,7 @@
 import { formatDuration } from '../../../../common/protocol/duration.ts';
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
 import { text } from '../../../../common/protocol/text.ts';
-import { statesOf } from '../../../../common/run-model/operations.ts';
+import { runModelOf } from '../../../../common/run-model/run-model.ts';
 import type { CheckResult } from '../../core/check-result.ts';
 import { checkExclusion } from '../exclusion/mutual-exclusion.ts';
 
@@ -15,18 +15,15 @@ const slack = 100e6;
 export function checkDelayedRestart(events: readonly HistoryEvent[], key: string): CheckResult {
   const result = checkExclusion(events, key);
   if (result.outcome !== 'holds') return result;
-  const faults = events.filter((event) => event.type === 'fault');
-  const restart = faults.find(({ fault }) => fault === 'restart-empty');
+  const run = runModelOf(events);
+  const [restart] = run.faultsOf('restart-empty');
   if (!restart) return result;
   const { target } = restart;
-  const gone = faults.findLast(
-    (event) =>
-      event.fault === 'kill' && event.phase === 'begin' && event.target === target && event.time <= restart.time,
-  );
+  const gone = run.faultsOf('kill').findLast((kill) => kill.target === target && kill.from <= restart.from);
   if (!gone) return result;
-  const lease = statesOf(events, key).findLast(({ value, time }) => value !== null && time <= gone.time);
-  if (lease?.left == null || restart.time + slack < lease.time + lease.left) return result;
-  const downtime = formatDuration(restart.time - gone.time);
+  const lease = run.statesOf(key).findLast(({ value, time }) => value !== null && time <= gone.from);
+  if (lease?.left == null || restart.from + slack < lease.time + lease.left) return result;
+  const downtime = formatDuration(restart.from - gone.from);
   return {
     ...result,
     name: 'delayed-restart',

@@ -9,16 +9,10 @@ import { text } from '../../../../common/protocol/text.ts';
 import type { Interval } from '../../../../common/run-model/fault-intervals.ts';
 import { activeFaults, operationsByProcess, statesByService } from '../../../../common/run-model/history-indexes.ts';
 import type { IntervalIndex } from '../../../../common/run-model/interval-index.ts';
-import {
-  type Completed,
-  childrenOf,
-  lastCommandOf,
-  type Operation,
-  type Operations,
-  operationsOf,
-} from '../../../../common/run-model/operations.ts';
-import { blame } from '../../core/blame.ts';
-import type { CheckResult } from '../../core/check-result.ts';
+import type { Operation } from '../../../../common/run-model/operations.ts';
+import { type RunModel, runModelOf } from '../../../../common/run-model/run-model.ts';
+import { blameOperation } from '../../core/blame.ts';
+import { type CheckResult, violated } from '../../core/check-result.ts';
 import { formatList } from '../../core/message-formatting.ts';
 
 /**
@@ -43,56 +37,52 @@ export function checkLeftoverVotes(
   key: string,
   servers: readonly string[],
 ): CheckResult | undefined {
-  const operations = operationsOf(events);
-  const dead = new Set(events.flatMap((event) => (event.type === 'life' && event.phase === 'exit' ? [event.of] : [])));
-  const ended = [...operations.values()].filter(
-    (operation): operation is Completed =>
-      operation.invoke.key === key && isGivenUp(operation) && !dead.has(operation.invoke.process),
+  const run = runModelOf(events);
+  const dead = new Set(run.exits.map(({ of }) => of));
+  const ended = [...run.operations.values()].filter(
+    (one) => one.key === key && isGivenUp(one) && !dead.has(one.process),
   );
-  const acquiresOf = operationsByProcess(operations, 'acquire');
+  const acquiresOf = operationsByProcess(run.operations, 'acquire');
   const statesAt = statesByService(events, key);
   const faultAt = activeFaults(events);
-  for (const { invoke, completion } of ended) {
-    const { process, op } = invoke;
-    const next = acquiresOf(process).find({ from: completion.time });
-    const span = { from: completion.time, to: next?.invoke.time ?? Number.POSITIVE_INFINITY };
+  for (const { process, op, name, to: endedAt = 0 } of ended) {
+    const next = acquiresOf(process).find({ from: endedAt });
+    const span = { from: endedAt, to: next?.from ?? Number.POSITIVE_INFINITY };
     const left = servers.flatMap((server): Leftover[] => {
       const until = keptUntil(statesAt(server), process, span);
       const kept = until !== undefined && until - span.from > slack;
       const fault = faultAt(server, span.from) ?? faultAt(`${process}>${server}`, span.from);
-      const excused = fault !== undefined || isUnconfirmed(operations, op, server);
+      const excused = fault !== undefined || isUnconfirmed(run, op, server);
       return kept && !excused ? [{ server, until }] : [];
     });
     if (left.length === 0) continue;
     const until = Math.max(...left.map((leftover) => leftover.until));
     const where = formatList(left.map(({ server }) => server));
     const length = formatDuration(until - span.from);
-    const released = invoke.operation === 'release';
-    return {
-      outcome: 'violated',
-      name: released ? 'votes-left-by-release' : 'votes-left-by-refusal',
-      sentence: released
-        ? text(
-            `${process} released ${key}, but its key remained on ${where.en} for another ${length}.`,
-            `${process} 已经释放 ${key}，但它的票在 ${where['zh-cn']} 上又留了 ${length}。`,
-          )
-        : text(
-            `${process} failed to acquire ${key}, but its key remained on ${where.en} for ${length}, blocking other clients.`,
-            `${process} 没有拿到 ${key}，它的票却在 ${where['zh-cn']} 上留了 ${length}，挡住了所有人。`,
-          ),
-      cause: released
-        ? text(
-            'A master that did not respond may still have granted the lock, so send the release to every master.',
-            '没有应答的节点也可能投了票：释放时同样要通知它。',
-          )
-        : text(
-            'A client that gives up must release the lock on every master that granted it.',
-            '没抢到锁，也要把拿到的票撤回来。',
-          ),
-      operations: [op],
-      ...blame(operations, lastCommandOf(operations, op)),
+    const released = name === 'release';
+    const sentence = released
+      ? text(
+          `${process} released ${key}, but its key remained on ${where.en} for another ${length}.`,
+          `${process} 已经释放 ${key}，但它的票在 ${where['zh-cn']} 上又留了 ${length}。`,
+        )
+      : text(
+          `${process} failed to acquire ${key}, but its key remained on ${where.en} for ${length}, blocking other clients.`,
+          `${process} 没有拿到 ${key}，它的票却在 ${where['zh-cn']} 上留了 ${length}，挡住了所有人。`,
+        );
+    const cause = released
+      ? text(
+          'A master that did not respond may still have granted the lock, so send the release to every master.',
+          '没有应答的节点也可能投了票：释放时同样要通知它。',
+        )
+      : text(
+          'A client that gives up must release the lock on every master that granted it.',
+          '没抢到锁，也要把拿到的票撤回来。',
+        );
+    return violated(released ? 'votes-left-by-release' : 'votes-left-by-refusal', sentence, {
+      cause,
+      ...blameOperation(run, op),
       interval: { from: span.from, to: until },
-    };
+    });
   }
   return undefined;
 }
@@ -122,7 +112,7 @@ function keptUntil(states: IntervalIndex<ServerState>, process: string, { from, 
 }
 
 /** Returns whether an operation's last command to a server received no successful response. */
-function isUnconfirmed(operations: Operations, op: number, server: string): boolean {
-  const last = childrenOf(operations, op).findLast(({ invoke }) => invoke.service === server);
+function isUnconfirmed(run: RunModel, op: number, server: string): boolean {
+  const last = run.childrenOf(op).findLast(({ service }) => service === server);
   return last !== undefined && last.completion?.type !== 'ok';
 }

@@ -7,19 +7,15 @@ import { formatDuration } from '../../../../common/protocol/duration.ts';
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
 import { text } from '../../../../common/protocol/text.ts';
 import { type GroupedIndex, indexByGroup } from '../../../../common/run-model/interval-index.ts';
-import {
-  childrenOf,
-  lastCommandOf,
-  type Operations,
-  operationsOf,
-  statesOf,
-} from '../../../../common/run-model/operations.ts';
-import { blame } from '../../core/blame.ts';
-import type { CheckResult, LockChecker } from '../../core/check-result.ts';
+import { endOf, succeeded } from '../../../../common/run-model/operations.ts';
+import { type RunModel, runModelOf } from '../../../../common/run-model/run-model.ts';
+import { pausedProcess } from '../../../../common/run-model/run-queries.ts';
+import { blameOperation } from '../../core/blame.ts';
+import { type CheckResult, type LockChecker, violated } from '../../core/check-result.ts';
 import { checkExclusion } from '../exclusion/mutual-exclusion.ts';
 import { checkLock } from '../granted-and-released.ts';
 import { checkLockUnderFaults, type WaitLimits } from '../lock-under-faults.ts';
-import { type Acquisition, acquisitionsOf, maxGrantLag } from '../model/server-grants.ts';
+import { type Acquisition, acquisitionsOf, maxGrantLag, nextAcquire } from '../model/server-grants.ts';
 import { checkLeftoverVotes } from './leftover-votes.ts';
 import { asOneServer, quorumOf } from './majority-view.ts';
 import { checkUnansweredVotes } from './unanswered-votes.ts';
@@ -38,10 +34,11 @@ export function checkQuorum(
   const group = asOneServer(events, key, servers);
   const withoutQuorum = acquisitionsOf(group, key).find(lacksMajority);
   const result = checkLock(group, key, check);
+  const run = runModelOf(events);
   if (result.outcome === 'violated' && result.operations.length > 1) {
-    return { ...result, ...explainDataLoss(events, key, servers, result) };
+    return { ...result, ...explainDataLoss(run, key, servers, result) };
   }
-  if (withoutQuorum) return withoutMajority(events, key, servers, withoutQuorum);
+  if (withoutQuorum) return withoutMajority(run, key, servers, withoutQuorum);
   return result.outcome === 'violated' ? result : (checkLeftoverVotes(events, key, servers) ?? result);
 }
 
@@ -61,11 +58,11 @@ export function checkQuorumUnderFaults(
   const acquisitions = acquisitionsOf(group, key);
   const [blamed] = result.outcome === 'violated' ? result.operations : [];
   const ungranted = acquisitions.find(({ invoke, grant }) => invoke.op === blamed && grant === undefined);
-  if (result.outcome === 'violated') return ungranted ? withoutMajority(events, key, servers, ungranted) : result;
+  const run = runModelOf(events);
+  if (result.outcome === 'violated') return ungranted ? withoutMajority(run, key, servers, ungranted) : result;
   const pausesOf = indexByGroup(group, pausedProcess, ({ time }) => time);
-  const operations = operationsOf(events);
-  const late = acquisitions.find((one) => isLate(pausesOf, one) || usedExpiredVotes(operations, one, servers.length));
-  return late ? withoutMajority(events, key, servers, late) : (checkUnansweredVotes(events, key, servers) ?? result);
+  const late = acquisitions.find((one) => isLate(pausesOf, one) || usedExpiredVotes(run, one, servers.length));
+  return late ? withoutMajority(run, key, servers, late) : (checkUnansweredVotes(events, key, servers) ?? result);
 }
 
 /**
@@ -89,23 +86,13 @@ function isLate(pausesOf: GroupedIndex<string, HistoryEvent>, acquisition: Acqui
  * Returns whether a quorum refused a client after its last majority had expired, and it still reported success. No pause
  * excuses that, because the client decided after those responses.
  */
-function usedExpiredVotes(
-  operations: Operations,
-  { grant, invoke, completion }: Acquisition,
-  servers: number,
-): boolean {
+function usedExpiredVotes(run: RunModel, { grant, invoke, completion }: Acquisition, servers: number): boolean {
   if (!grant?.gone || grant.gone.at >= completion.time) return false;
-  const later = childrenOf(operations, invoke.op).filter(
-    (one) => one.invoke.time > grant.leaseEnd && one.completion?.type === 'ok' && one.completion.time < completion.time,
-  );
-  const lastReplies = new Map(later.map((one) => [one.invoke.service, one.completion?.value]));
+  const later = run
+    .childrenOf(invoke.op)
+    .filter((one) => one.from > grant.leaseEnd && succeeded(one) && endOf(one) < completion.time);
+  const lastReplies = new Map(later.map((one) => [one.service, one.completion?.value]));
   return [...lastReplies.values()].filter((reply) => !reply).length >= quorumOf(servers);
-}
-
-/** Returns the process that an event pauses or resumes, if any. */
-function pausedProcess(event: HistoryEvent): string | undefined {
-  if (event.type === 'fault' && event.fault === 'freeze') return event.target;
-  return event.type === 'life' && (event.phase === 'paused' || event.phase === 'resumed') ? event.of : undefined;
 }
 
 /**
@@ -117,17 +104,16 @@ function lacksMajority({ grant, completion }: Acquisition): boolean {
 }
 
 function withoutMajority(
-  events: readonly HistoryEvent[],
+  run: RunModel,
   key: string,
   servers: readonly string[],
   { invoke, completion }: Acquisition,
 ): CheckResult {
   const { process, op, time: from } = invoke;
   const { time: to } = completion;
-  const operations = operationsOf(events);
-  const votes = votesAt(events, key, servers, process, to).length;
+  const votes = votesAt(run, key, servers, process, to).length;
   const [took, lease] = [to - from, Number(invoke.value) * 1e6];
-  const contacted = new Set(childrenOf(operations, op).flatMap(({ invoke }) => invoke.service ?? []));
+  const contacted = new Set(run.childrenOf(op).flatMap(({ service }) => service ?? []));
   const quorum = quorumOf(servers.length);
   const few = text(
     `${process} proceeded without a quorum, which requires ${quorum} of ${servers.length} masters. Another client could acquire the lock at the same time.`,
@@ -138,34 +124,21 @@ function withoutMajority(
     `${process} 请求完所有节点花了 ${formatDuration(took)}，而租约只有 ${formatDuration(lease)}：最后一票到手时，最早的几票早已过期。`,
   );
   const isSlow = contacted.size >= quorum && took > lease;
-  return {
-    outcome: 'violated',
-    name: 'without-majority',
-    sentence: text(
-      `${process} believed it had acquired ${key}, but it held the lock on ${votes === 0 ? 'none' : `only ${votes}`} of the ${servers.length} masters.`,
-      `${process} 以为自己拿到了 ${key}，其实 ${servers.length} 个节点里${votes === 0 ? '没有一个承认' : `只有 ${votes} 个承认`}。`,
-    ),
-    ...(isSlow ? { cause: slow } : votes < quorum ? { cause: few } : {}),
-    operations: [op],
-    ...blame(operations, lastCommandOf(operations, op)),
+  const sentence = text(
+    `${process} believed it had acquired ${key}, but it held the lock on ${votes === 0 ? 'none' : `only ${votes}`} of the ${servers.length} masters.`,
+    `${process} 以为自己拿到了 ${key}，其实 ${servers.length} 个节点里${votes === 0 ? '没有一个承认' : `只有 ${votes} 个承认`}。`,
+  );
+  return violated('without-majority', sentence, {
+    cause: isSlow ? slow : votes < quorum ? few : undefined,
+    ...blameOperation(run, op),
     interval: { from, to },
-  };
+  });
 }
 
 /** Returns the servers where a process owned the key at the given time. The result takes observer lag into account. */
-function votesAt(
-  events: readonly HistoryEvent[],
-  key: string,
-  servers: readonly string[],
-  process: string,
-  moment: number,
-): string[] {
-  const states = statesOf(events, key);
-  const next = events.find(
-    (event) =>
-      event.type === 'invoke' && event.operation === 'acquire' && event.process === process && event.time > moment,
-  );
-  const until = Math.min(moment + maxGrantLag, next?.time ?? Number.POSITIVE_INFINITY);
+function votesAt(run: RunModel, key: string, servers: readonly string[], process: string, moment: number): string[] {
+  const states = run.statesOf(key);
+  const until = Math.min(moment + maxGrantLag, nextAcquire(run, process, moment)?.from ?? Infinity);
   return servers.filter((server) => {
     const reported = states.filter(({ service }) => service === server);
     const before = reported.findLast(({ time }) => time <= moment);
@@ -178,23 +151,17 @@ function votesAt(
 
 /** Explains an overlap in which a second client obtained a majority because a server had lost its data. */
 function explainDataLoss(
-  events: readonly HistoryEvent[],
+  run: RunModel,
   key: string,
   servers: readonly string[],
   { operations }: CheckResult,
 ): Pick<CheckResult, 'cause'> {
-  const all = operationsOf(events);
-  const [first, second] = operations.map((op) => all.get(op));
-  const between = [first?.completion?.time ?? 0, second?.completion?.time ?? 0] as const;
-  const loser = first?.invoke.process ?? '';
-  const owners = new Map<string, string | null>();
-  for (const event of events) {
-    if (event.type === 'state' && event.key === key) owners.set(event.service, event.owner);
-    if (event.type !== 'fault' || event.fault !== 'restart-empty' || event.phase !== 'begin') continue;
-    const { target, time } = event;
-    const had = servers.includes(target) && owners.get(target) === loser;
-    if (!had || time < between[0] || time > between[1]) continue;
-    const [at, other] = [formatDuration(time), second?.invoke.process ?? ''];
+  const [first, second] = operations.map((op) => run.operations.get(op));
+  const loser = first?.process ?? '';
+  for (const { target, from: time } of run.faultsOf('restart-empty')) {
+    if (!servers.includes(target) || time < (first?.to ?? 0) || time > (second?.to ?? 0)) continue;
+    if (run.statesOf(key).findLast((one) => one.service === target && one.time < time)?.owner !== loser) continue;
+    const [at, other] = [formatDuration(time), second?.process ?? ''];
     return {
       cause: text(
         `${target} lost ${loser}'s key when it restarted at ${at}. That let ${other} reach a quorum too. Keep a restarted master from voting until all leases have expired.`,

@@ -4,9 +4,10 @@ import { text } from '../../../../common/protocol/text.ts';
 import { faultIntervalsOf } from '../../../../common/run-model/fault-intervals.ts';
 import { activeFaults, operationsByProcess, statesByService } from '../../../../common/run-model/history-indexes.ts';
 import { memoized } from '../../../../common/run-model/interval-index.ts';
-import { childrenOf, observerLag, operationsOf, statesOf } from '../../../../common/run-model/operations.ts';
-import { blame } from '../../core/blame.ts';
-import type { CheckResult } from '../../core/check-result.ts';
+import { endOf, observerLag, succeeded } from '../../../../common/run-model/operations.ts';
+import { runModelOf } from '../../../../common/run-model/run-model.ts';
+import { blameOperation } from '../../core/blame.ts';
+import { type CheckResult, violated } from '../../core/check-result.ts';
 
 /**
  * Checks that a failed attempt withdraws the votes whose responses were late. Applies only if every fault merely delayed
@@ -17,29 +18,29 @@ export function checkUnansweredVotes(
   key: string,
   servers: readonly string[],
 ): CheckResult | undefined {
-  if (events.some((one) => one.type === 'fault' && !/^(hold|stop|clock-)/.test(one.fault))) return undefined;
-  const operations = operationsOf(events);
-  const acquiresOf = operationsByProcess(operations, 'acquire', key);
+  const run = runModelOf(events);
+  if (run.faults.some(({ kind }) => !/^(hold|stop|clock-)/.test(kind))) return undefined;
+  const acquiresOf = operationsByProcess(run.operations, 'acquire', key);
   const statesAt = statesByService(events, key);
   const faultAt = activeFaults(events);
   const faultsOf = memoized((process: string) => faultIntervalsOf(events, process));
   /** Returns the state that ended a vote. */
-  const endOf = (vote: ServerState): ServerState | undefined =>
+  const removalOf = (vote: ServerState): ServerState | undefined =>
     statesAt(vote.service).find({ from: vote.time }, ({ time, value }) => time > vote.time && value !== vote.value);
-  for (const vote of statesOf(events, key)) {
+  for (const vote of run.statesOf(key)) {
     const { owner: process, service, time, value } = vote;
     if (!process || vote.cause !== 'set' || faultAt(`${process}>${service}`, time)?.fault !== 'hold') continue;
     const acquire = acquiresOf(process).findLast({ to: time });
-    const expired = endOf(vote);
+    const expired = removalOf(vote);
     if (!acquire || expired?.cause !== 'expired') continue;
     const { invoke, completion } = acquire;
-    const sent = childrenOf(operations, invoke.op).filter((one) => one.invoke.service === service);
+    const sent = run.childrenOf(invoke.op).filter((one) => one.service === service);
     // A driver that closed its connection may have been unable to open another one.
     if (sent.some((one) => one.completion?.type !== 'ok')) continue;
     // An attempt has failed once the client refuses the request or withdraws the same vote from another master.
     const withdrawals = servers.flatMap((other) => {
       const same = statesAt(other).find({ from: invoke.time, to: expired.time }, (one) => one.value === value);
-      const end = same && endOf(same);
+      const end = same && removalOf(same);
       return end?.cause === 'del' && end.time > time ? end.time : [];
     });
     const failed = Math.min(...withdrawals, completion && completion.type !== 'ok' ? completion.time : Infinity);
@@ -47,25 +48,23 @@ export function checkUnansweredVotes(
     const due = from + observerLag;
     const mayBeInUse = acquiresOf(process).find(
       { from: invoke.time, to: due },
-      (one) => one.completion?.type === 'ok' && one.completion.time < due,
+      (one) => succeeded(one) && endOf(one) < due,
     );
     if (expired.time <= due || mayBeInUse) continue;
     const length = formatDuration(expired.time - failed);
-    return {
-      outcome: 'violated',
-      name: 'votes-left-by-refusal',
-      sentence: text(
-        `${process}'s attempt to acquire ${key} failed, but its key remained on ${service} for ${length}, until it expired.`,
-        `${process} 这次没有拿到 ${key}，它的票却在 ${service} 上留了 ${length}，直到过期。`,
-      ),
-      cause: text(
-        `${service} granted the lock, but its response was late. After a failed attempt, send the release to every master, including those that did not respond.`,
-        `${service} 投了票，只是响应来晚了。尝试失败后，要向所有节点发送释放命令，包括没有响应的节点。`,
-      ),
-      operations: [invoke.op],
-      ...blame(operations, sent.findLast((one) => one.invoke.time <= time)?.invoke.op ?? invoke.op),
+    const sentence = text(
+      `${process}'s attempt to acquire ${key} failed, but its key remained on ${service} for ${length}, until it expired.`,
+      `${process} 这次没有拿到 ${key}，它的票却在 ${service} 上留了 ${length}，直到过期。`,
+    );
+    const cause = text(
+      `${service} granted the lock, but its response was late. After a failed attempt, send the release to every master, including those that did not respond.`,
+      `${service} 投了票，只是响应来晚了。尝试失败后，要向所有节点发送释放命令，包括没有响应的节点。`,
+    );
+    return violated('votes-left-by-refusal', sentence, {
+      cause,
+      ...blameOperation(run, invoke.op, sent.findLast((one) => one.from <= time)?.op ?? invoke.op),
       interval: { from: failed, to: expired.time },
-    };
+    });
   }
   return undefined;
 }

@@ -1,33 +1,27 @@
 import { formatDuration } from '../../../../common/protocol/duration.ts';
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
 import { text } from '../../../../common/protocol/text.ts';
-import { operationsNamed, operationsOf } from '../../../../common/run-model/operations.ts';
-import { blame } from '../../core/blame.ts';
-import { type CheckResult, inconclusive, passed } from '../../core/check-result.ts';
+import { runModelOf } from '../../../../common/run-model/run-model.ts';
+import { blameOperation, intervalOf } from '../../core/blame.ts';
+import { type CheckResult, inconclusive, passed, violated } from '../../core/check-result.ts';
 
 /**
  * Checks that `process` kept using its lock on `key` after reconnecting to the same session. Every write by the process
  * must succeed. The result is inconclusive if the workload requested no writes or a write's outcome is unknown.
  */
 export function checkKeptAfterReconnect(events: readonly HistoryEvent[], key: string, process: string): CheckResult {
-  const operations = operationsOf(events);
-  const writes = operationsNamed(operations, 'write', key).filter(({ invoke }) => invoke.process === process);
+  const run = runModelOf(events);
+  const writes = run.named('write', key).filter((one) => one.process === process);
   const skipped = writes.find(
     ({ completion }) => completion?.type === 'fail' || (completion?.type === 'ok' && completion.value === false),
   );
   if (skipped) {
-    const { op, time } = skipped.invoke;
-    return {
-      outcome: 'violated',
-      name: 'gave-up-its-lock',
-      sentence: text(
-        `${process} gave up ${key} and skipped its write, even though its session was alive and its node still existed.`,
-        `${process} 的会话还活着，节点也还在，它却放弃了 ${key}，该写的没有写成。`,
-      ),
-      operations: [op],
-      ...blame(operations, op),
-      interval: { from: time, to: skipped.completion?.time ?? time },
-    };
+    const { op } = skipped;
+    const sentence = text(
+      `${process} gave up ${key} and skipped its write, even though its session was alive and its node still existed.`,
+      `${process} 的会话还活着，节点也还在，它却放弃了 ${key}，该写的没有写成。`,
+    );
+    return violated('gave-up-its-lock', sentence, { ...blameOperation(run, op, op), interval: intervalOf(skipped) });
   }
   const [first] = writes;
   if (!first) {
@@ -37,9 +31,9 @@ export function checkKeptAfterReconnect(events: readonly HistoryEvent[], key: st
   const unsure = writes.find(({ completion }) => completion?.type !== 'ok');
   if (unsure) {
     const unknown = text(`The outcome of ${process}'s write is unknown.`, `${process} 的写入结果未知。`);
-    return inconclusive('write-outcome-unknown', unknown, [unsure.invoke.op]);
+    return inconclusive('write-outcome-unknown', unknown, [unsure.op]);
   }
-  const delay = formatDuration((first.completion?.time ?? first.invoke.time) - first.invoke.time);
+  const delay = formatDuration((first.completion?.time ?? first.from) - first.from);
   const sentence = text(
     `${process} lost its connection, but its session survived. It resumed after ${delay}, and no other client acquired ${key} in the meantime.`,
     `${process} 的连接断了，会话还在：${delay} 之后它接着用 ${key}，没有人趁机进来。`,

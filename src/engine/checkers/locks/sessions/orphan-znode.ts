@@ -1,16 +1,10 @@
 import { formatDuration } from '../../../../common/protocol/duration.ts';
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
 import { type Text, text } from '../../../../common/protocol/text.ts';
-import {
-  childrenOf,
-  isUnanswered,
-  type Operation,
-  type Operations,
-  operationsNamed,
-  operationsOf,
-} from '../../../../common/run-model/operations.ts';
-import { blame } from '../../core/blame.ts';
-import { type CheckResult, inconclusive, passed } from '../../core/check-result.ts';
+import { isUnanswered, type Operation } from '../../../../common/run-model/operations.ts';
+import { runModelOf } from '../../../../common/run-model/run-model.ts';
+import { blameOperation } from '../../core/blame.ts';
+import { type CheckResult, inconclusive, passed, violated } from '../../core/check-result.ts';
 import { type QueueNode, queueNodesByOwner, shortNodeName } from '../model/znode-queue.ts';
 
 /** Time allowed for a client to delete a duplicate node from the queue, in ns. */
@@ -21,21 +15,31 @@ const cleanupTimeout = 500e6;
  * result is inconclusive if no such response was lost or the affected `acquire` call never completed.
  */
 export function checkOrphanNode(events: readonly HistoryEvent[], key: string): CheckResult {
-  const operations = operationsOf(events);
-  const end = events.at(-1)?.time ?? 0;
+  const run = runModelOf(events);
+  const end = run.end;
   const nodesOf = queueNodesByOwner(events, key);
-  for (const acquire of operationsNamed(operations, 'acquire', key)) {
-    const create = childrenOf(operations, acquire.invoke.op).find(
-      (command) => command.invoke.operation.endsWith('.create') && isUnanswered(command),
-    );
+  for (const acquire of run.named('acquire', key)) {
+    const create = run.childrenOf(acquire).find((command) => command.name.endsWith('.create') && isUnanswered(command));
     if (!create) continue;
-    const nodes = nodesOf(acquire.invoke.process);
-    const during = { from: create.invoke.time, to: acquire.completion?.time ?? end };
+    const nodes = nodesOf(acquire.process);
+    const during = { from: create.from, to: acquire.completion?.time ?? end };
     const first = nodes.find(during);
     const second = nodes.find(during, (node) => node !== first);
     if (!first) continue;
-    const both = second ? Math.min(first.to, second.to, end) - second.from : 0;
-    if (second && both > cleanupTimeout) return orphaned(operations, key, { acquire, create, first, second, both });
+    const overlap = second ? Math.min(first.to, second.to, end) - second.from : 0;
+    if (second && overlap > cleanupTimeout) {
+      const { process, op } = acquire;
+      const length = formatDuration(overlap);
+      const sentence = text(
+        `Client ${process} queued behind its own orphaned node, ${shortNodeName(first)}, which blocked every client for ${length}.`,
+        `${process} 排在自己的节点后面却不知道：${shortNodeName(first)} 把所有人挡了 ${length}。`,
+      );
+      return violated('orphan-node', sentence, {
+        cause: explainOrphan(process, key, first, second),
+        ...blameOperation(run, op, create.op),
+        interval: { from: second.from, to: second.from + overlap },
+      });
+    }
     if (acquire.completion?.type === 'ok') return found(acquire, first);
   }
   const sentence = text(
@@ -45,33 +49,7 @@ export function checkOrphanNode(events: readonly HistoryEvent[], key: string): C
   return inconclusive('no-reply-lost', sentence);
 }
 
-interface Orphan {
-  readonly acquire: Operation;
-  readonly create: Operation;
-  readonly first: QueueNode;
-  readonly second: QueueNode;
-  /** How long both nodes existed, in ns. */
-  readonly both: number;
-}
-
-function orphaned(operations: Operations, key: string, { acquire, create, first, second, both }: Orphan): CheckResult {
-  const { process, op } = acquire.invoke;
-  const length = formatDuration(both);
-  return {
-    outcome: 'violated',
-    name: 'orphan-node',
-    sentence: text(
-      `Client ${process} queued behind its own orphaned node, ${shortNodeName(first)}, which blocked every client for ${length}.`,
-      `${process} 排在自己的节点后面却不知道：${shortNodeName(first)} 把所有人挡了 ${length}。`,
-    ),
-    cause: outcome(process, key, first, second),
-    operations: [op],
-    ...blame(operations, create.invoke.op),
-    interval: { from: second.from, to: second.from + both },
-  };
-}
-
-function outcome(process: string, key: string, first: QueueNode, second: QueueNode): Text {
+function explainOrphan(process: string, key: string, first: QueueNode, second: QueueNode): Text {
   const [one, two] = [shortNodeName(first), shortNodeName(second)];
   const made = text(
     `${process}'s CREATE added ${one} to the queue for ${key}, but the response was lost, so ${process} also created ${two}.`,

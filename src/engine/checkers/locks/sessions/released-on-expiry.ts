@@ -1,8 +1,9 @@
 import { formatDuration } from '../../../../common/protocol/duration.ts';
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
 import { text } from '../../../../common/protocol/text.ts';
-import { operationsOf, successfulAcquires } from '../../../../common/run-model/operations.ts';
-import { type CheckResult, inconclusive, passed } from '../../core/check-result.ts';
+import { successfulAcquires } from '../../../../common/run-model/operations.ts';
+import { runModelOf } from '../../../../common/run-model/run-model.ts';
+import { type CheckResult, inconclusive, passed, violated } from '../../core/check-result.ts';
 import { analyzeHolds } from '../model/hold-intervals.ts';
 import { queueOf } from '../model/znode-queue.ts';
 
@@ -36,11 +37,12 @@ export function checkSessionExpiry(
   }
   const died = lost.to;
   const node = queueOf(events, key).find(({ owner, to, from }) => owner === dead && from <= died && to > died);
-  const next = successfulAcquires(operationsOf(events), key).find(
+  const run = runModelOf(events);
+  const next = successfulAcquires(run.operations, key).find(
     ({ invoke, completion }) => invoke.process !== dead && completion.time > died,
   )?.completion;
   const limit = (timeout + slack) * 1e6;
-  const end = events.at(-1)?.time ?? died;
+  const end = run.end;
   if (!next) {
     const tooSoon = end - died < limit;
     return {
@@ -57,15 +59,11 @@ export function checkSessionExpiry(
   const waited = next.time - died;
   const proof = { operations: [lost.op, next.op], interval: { from: died, to: next.time } };
   if (waited > limit) {
-    return {
-      outcome: 'violated',
-      name: 'recovered-late',
-      sentence: text(
-        `${dead} crashed while holding ${key}. ${next.process} waited ${formatDuration(waited)}, far longer than the session timeout of ${formatDuration(timeout * 1e6)}.`,
-        `${dead} 持有 ${key} 时宕机；${next.process} 等了 ${formatDuration(waited)}，远远超过 ${formatDuration(timeout * 1e6)} 的会话超时。`,
-      ),
-      ...proof,
-    };
+    const sentence = text(
+      `${dead} crashed while holding ${key}. ${next.process} waited ${formatDuration(waited)}, far longer than the session timeout of ${formatDuration(timeout * 1e6)}.`,
+      `${dead} 持有 ${key} 时宕机；${next.process} 等了 ${formatDuration(waited)}，远远超过 ${formatDuration(timeout * 1e6)} 的会话超时。`,
+    );
+    return violated('recovered-late', sentence, proof);
   }
   // The node's deletion may be observed slightly later than the acquisition that it unblocked.
   const gone = formatDuration(Math.min(node?.to ?? next.time, next.time) - died);

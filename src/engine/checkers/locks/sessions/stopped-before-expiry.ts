@@ -1,9 +1,11 @@
 import { formatDuration } from '../../../../common/protocol/duration.ts';
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
 import { text } from '../../../../common/protocol/text.ts';
-import { operationsOf } from '../../../../common/run-model/operations.ts';
+import type { RunOperation } from '../../../../common/run-model/model-types.ts';
+import { endOf, succeeded } from '../../../../common/run-model/operations.ts';
+import { runModelOf } from '../../../../common/run-model/run-model.ts';
 import { blame } from '../../core/blame.ts';
-import { type CheckResult, inconclusive, passed } from '../../core/check-result.ts';
+import { type CheckResult, inconclusive, passed, violated } from '../../core/check-result.ts';
 
 /**
  * Checks a process that is disconnected from the lock servers. The process must stop its work and report the lock as
@@ -11,18 +13,14 @@ import { type CheckResult, inconclusive, passed } from '../../core/check-result.
  * work finished normally before that acquisition.
  */
 export function checkStoppedBeforeExpiry(events: readonly HistoryEvent[], key: string, process: string): CheckResult {
-  const operations = operationsOf(events);
-  const all = [...operations.values()].filter(({ invoke }) => invoke.parent === undefined && invoke.key === key);
-  const own = all.find(({ invoke }) => invoke.process === process && invoke.operation === 'acquire');
-  const next = all.find(
-    ({ invoke, completion }) =>
-      invoke.process !== process &&
-      invoke.operation === 'acquire' &&
-      completion?.type === 'ok' &&
-      completion.time > (own?.completion?.time ?? Number.POSITIVE_INFINITY),
-  )?.completion;
-  const work = all.findLast(({ invoke }) => invoke.process === process && invoke.operation === 'work');
-  const stopped = work?.completion?.time ?? events.at(-1)?.time ?? 0;
+  const run = runModelOf(events);
+  const callsOf = (name: string): RunOperation[] => run.named(name, key).filter((one) => one.process === process);
+  const [own] = callsOf('acquire');
+  const next = run
+    .named('acquire', key)
+    .find((one) => own && one.process !== process && succeeded(one) && endOf(one) > endOf(own))?.completion;
+  const work = callsOf('work').at(-1);
+  const stopped = work?.completion?.time ?? run.end;
   if (!own || !next || !work || (stopped <= next.time && work.completion?.value !== false)) {
     const sentence = text(
       `No other client acquired ${key} while ${process} was in its critical section.`,
@@ -31,35 +29,32 @@ export function checkStoppedBeforeExpiry(events: readonly HistoryEvent[], key: s
     return inconclusive('nobody-took-over', sentence);
   }
   if (stopped > next.time) {
-    return {
-      outcome: 'violated',
-      name: 'worked-without-lock',
-      sentence: text(
-        `${process} kept working for ${formatDuration(stopped - next.time)} after ${next.process} acquired ${key}.`,
-        `${next.process} 已经拿到 ${key}，${process} 却还在干活，又干了 ${formatDuration(stopped - next.time)}。`,
-      ),
-      cause: text(
-        `${process} was out of contact with ZooKeeper for longer than the session timeout, but continued as if it still held the lock.`,
-        `${process} 与 ZooKeeper 失联已经超过会话超时，却还以为锁在手里。`,
-      ),
-      operations: [own.invoke.op, next.op],
-      ...blame(operations, work.invoke.op),
+    const sentence = text(
+      `${process} kept working for ${formatDuration(stopped - next.time)} after ${next.process} acquired ${key}.`,
+      `${next.process} 已经拿到 ${key}，${process} 却还在干活，又干了 ${formatDuration(stopped - next.time)}。`,
+    );
+    const cause = text(
+      `${process} was out of contact with ZooKeeper for longer than the session timeout, but continued as if it still held the lock.`,
+      `${process} 与 ZooKeeper 失联已经超过会话超时，却还以为锁在手里。`,
+    );
+    return violated('worked-without-lock', sentence, {
+      cause,
+      operations: [own.op, next.op],
+      ...blame(run.operations, work.op),
       interval: { from: next.time, to: stopped },
-    };
+    });
   }
-  const release = all.findLast(({ invoke }) => invoke.process === process && invoke.operation === 'release');
+  const release = callsOf('release').at(-1);
   if (release?.completion?.type === 'ok' && release.completion.value !== false) {
-    return {
-      outcome: 'violated',
-      name: 'released-what-was-lost',
-      sentence: text(
-        `${process} reported that it released ${key}, but it had already lost the lock.`,
-        `${process} 报告已释放 ${key}，其实锁早就丢了。`,
-      ),
-      operations: [own.invoke.op, release.invoke.op],
-      ...blame(operations, release.invoke.op),
+    const sentence = text(
+      `${process} reported that it released ${key}, but it had already lost the lock.`,
+      `${process} 报告已释放 ${key}，其实锁早就丢了。`,
+    );
+    return violated('released-what-was-lost', sentence, {
+      operations: [own.op, release.op],
+      ...blame(run.operations, release.op),
       interval: { from: next.time, to: release.completion.time },
-    };
+    });
   }
   const before = formatDuration(next.time - stopped);
   const sentence = text(

@@ -3,16 +3,10 @@ import { formatDuration } from '../../../../common/protocol/duration.ts';
 import type { HistoryEvent, Invoke } from '../../../../common/protocol/history.ts';
 import { text } from '../../../../common/protocol/text.ts';
 import { IntervalIndex } from '../../../../common/run-model/interval-index.ts';
-import {
-  type Completed,
-  childrenOf,
-  type Operations,
-  operationsNamed,
-  operationsOf,
-  successfulAcquires,
-} from '../../../../common/run-model/operations.ts';
+import { type Completed, successfulAcquires } from '../../../../common/run-model/operations.ts';
+import { type RunModel, runModelOf } from '../../../../common/run-model/run-model.ts';
 import { blame } from '../../core/blame.ts';
-import { type CheckResult, inconclusive, passed } from '../../core/check-result.ts';
+import { type CheckResult, inconclusive, passed, violated } from '../../core/check-result.ts';
 import { formatList } from '../../core/message-formatting.ts';
 import { queueNodesByOwner } from '../model/znode-queue.ts';
 
@@ -23,23 +17,24 @@ import { queueNodesByOwner } from '../model/znode-queue.ts';
  * if no client queued behind another waiter.
  */
 export function checkFifoOrder(events: readonly HistoryEvent[], key: string): CheckResult {
-  const operations = operationsOf(events);
-  const acquires = operationsNamed(operations, 'acquire', key).filter(({ invoke }) => invoke.parent === undefined);
+  const run = runModelOf(events);
+  const acquires = run.named('acquire', key).filter(({ parent }) => parent === undefined);
   const nodesOf = queueNodesByOwner(events, key);
   /** Returns an upper bound on the time when an `acquire` call reached the server, in ns. */
   const arrived = ({ op, process, time }: Invoke): number =>
-    childrenOf(operations, op)
+    run
+      .childrenOf(op)
       .flatMap(({ invoke, completion }) =>
         completion?.type === 'ok' && !isPreparation(invoke.operation) ? completion.time : [],
       )
       .reduce((a, b) => Math.min(a, b), nodesOf(process).find({ from: time })?.from ?? Number.POSITIVE_INFINITY);
-  const successful = successfulAcquires(operations, key).filter(({ invoke }) => invoke.parent === undefined);
-  const invoked = new IntervalIndex(successful, ({ invoke }) => invoke.time);
+  const successful = successfulAcquires(run.operations, key).filter(({ parent }) => parent === undefined);
+  const invoked = new IntervalIndex(successful, ({ from }) => from);
   // Swap the start and end times, so that a query matches only calls that lie entirely within the queried range.
   const contained = new IntervalIndex(
     successful,
     ({ completion }) => completion.time,
-    ({ invoke }) => invoke.time,
+    ({ from }) => from,
   );
   let waited = false;
   for (const { invoke: waiter, completion } of acquires) {
@@ -47,14 +42,14 @@ export function checkFifoOrder(events: readonly HistoryEvent[], key: string): Ch
     if (completion && completion.type !== 'ok') continue;
     const wait = { from: arrived(waiter), to: completion?.time ?? Number.POSITIVE_INFINITY };
     const late = contained.find(wait, (other) => other.completion.time < wait.to);
-    if (late) return overtaking(operations, key, waiter, late);
-    waited ||= invoked.find(wait, ({ invoke }) => invoke.time < wait.to) !== undefined;
+    if (late) return overtaking(run, key, waiter, late);
+    waited ||= invoked.find(wait, ({ from }) => from < wait.to) !== undefined;
   }
   if (!waited) {
     const nobody = text(`No client queued behind another waiter for ${key}.`, `没有人排在别人后面等过 ${key}。`);
     return inconclusive('nobody-queued', nobody);
   }
-  const order = successful.map(({ invoke }) => invoke.process);
+  const order = successful.map(({ process }) => process);
   const sentence = text(
     `First come, first served: ${formatList(order).en} acquired ${key} in the order they requested it.`,
     `先来先得：${order.join('、')} 按排队的先后顺序拿到了 ${key}。`,
@@ -62,18 +57,13 @@ export function checkFifoOrder(events: readonly HistoryEvent[], key: string): Ch
   return passed('first-come-first-served', sentence);
 }
 
-function overtaking(operations: Operations, key: string, waiter: Invoke, late: Completed): CheckResult {
+function overtaking(run: RunModel, key: string, waiter: Invoke, late: Completed): CheckResult {
   const earlier = formatDuration(late.invoke.time - waiter.time);
   const { process, op } = late.invoke;
-  return {
-    outcome: 'violated',
-    name: 'overtaken',
-    sentence: text(
-      `${process} acquired ${key} ahead of ${waiter.process}, which had requested it ${earlier} earlier and was still waiting.`,
-      `${process} 抢在 ${waiter.process} 前面拿到了 ${key}，而 ${waiter.process} 早来了 ${earlier}，还在等。`,
-    ),
-    operations: [waiter.op, op],
-    ...blame(operations, op),
-    interval: { from: late.invoke.time, to: late.completion.time },
-  };
+  const sentence = text(
+    `${process} acquired ${key} ahead of ${waiter.process}, which had requested it ${earlier} earlier and was still waiting.`,
+    `${process} 抢在 ${waiter.process} 前面拿到了 ${key}，而 ${waiter.process} 早来了 ${earlier}，还在等。`,
+  );
+  const interval = { from: late.invoke.time, to: late.completion.time };
+  return violated('overtaken', sentence, { operations: [waiter.op, op], ...blame(run.operations, op), interval });
 }

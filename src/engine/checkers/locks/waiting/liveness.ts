@@ -2,9 +2,9 @@ import { formatDuration } from '../../../../common/protocol/duration.ts';
 import type { HistoryEvent, Invoke } from '../../../../common/protocol/history.ts';
 import { serverName } from '../../../../common/protocol/server-kinds.ts';
 import { type Text, text } from '../../../../common/protocol/text.ts';
-import { operationsOf, statesOf } from '../../../../common/run-model/operations.ts';
+import { type RunModel, runModelOf } from '../../../../common/run-model/run-model.ts';
 import { sourceLinesOf } from '../../core/blame.ts';
-import type { CheckResult } from '../../core/check-result.ts';
+import { type CheckResult, violated } from '../../core/check-result.ts';
 
 /**
  * Detects a client that is running but stuck. The check applies only if the run ends with a long quiet period, during
@@ -14,31 +14,25 @@ import type { CheckResult } from '../../core/check-result.ts';
  * longest retry interval.
  */
 export function checkLiveness(events: readonly HistoryEvent[], key: string, quiet: number): CheckResult | undefined {
-  const end = events.reduce((latest, { time }) => Math.max(latest, time), 0);
+  const run = runModelOf(events);
+  const end = run.end;
   const last = events.findLast(isProgress)?.time ?? 0;
   if (end - last < quiet * 1e6) return undefined;
-  const operations = operationsOf(events);
-  const stuck = [...operations.values()].filter(
-    ({ invoke, completion }) =>
-      completion === undefined &&
-      invoke.parent === undefined &&
-      invoke.key === key &&
-      ['acquire', 'write', 'release'].includes(invoke.operation),
+  const stuck = run.requests.filter(
+    (one) => !one.completion && one.key === key && ['acquire', 'write', 'release'].includes(one.name),
   );
   // A holder that is stuck in a write also blocks the waiting clients.
-  const pending = stuck.find(({ invoke }) => invoke.operation === 'write') ?? stuck[0];
+  const pending = stuck.find(({ name }) => name === 'write') ?? stuck[0];
   if (!pending) return undefined;
   const { op, operation } = pending.invoke;
-  return {
-    outcome: 'violated',
-    name: operation === 'acquire' ? 'waited-in-vain' : `${operation}-without-end`,
-    sentence: sentence(pending.invoke, key, end - last),
-    cause: operation === 'write' ? undefined : cause(events, key, pending.invoke),
+  const name = operation === 'acquire' ? 'waited-in-vain' : `${operation}-without-end`;
+  return violated(name, describeStuck(pending.invoke, key, end - last), {
+    cause: operation === 'write' ? undefined : describeKey(run, key, pending.invoke),
     operations: [op],
     guilty: op,
     line: sourceLinesOf(events, [op])[0]?.line,
     interval: { from: last, to: end },
-  };
+  });
 }
 
 /**
@@ -50,7 +44,7 @@ function isProgress(event: HistoryEvent): boolean {
   return 'op' in event && event.parent === undefined;
 }
 
-function sentence({ process, operation }: Invoke, key: string, ns: number): Text {
+function describeStuck({ process, operation }: Invoke, key: string, ns: number): Text {
   const length = formatDuration(ns);
   if (operation !== 'acquire') {
     return text(
@@ -65,8 +59,8 @@ function sentence({ process, operation }: Invoke, key: string, ns: number): Text
 }
 
 /** Describes the key's final state on the server. */
-function cause(events: readonly HistoryEvent[], key: string, { process, operation }: Invoke): Text | undefined {
-  const last = statesOf(events, key).at(-1);
+function describeKey(run: RunModel, key: string, { process, operation }: Invoke): Text | undefined {
+  const last = run.statesOf(key).at(-1);
   if (!last) return undefined;
   const name = serverName(last.service);
   if (last.value === null) return text(`${key} is not locked on ${name}.`, `${name} 上的 ${key} 是空闲的。`);
@@ -77,10 +71,8 @@ function cause(events: readonly HistoryEvent[], key: string, { process, operatio
       `${name} 已经把 ${key} 给了 ${owner}，${owner} 却没发现。`,
     );
   }
-  const acquire = events.findLast(
-    (event): event is Invoke => event.type === 'invoke' && event.process === owner && event.operation === 'acquire',
-  );
-  const lease = Number(acquire?.value) * 1e6;
+  const acquire = run.named('acquire').findLast((one) => one.process === owner);
+  const lease = Number(acquire?.args) * 1e6;
   if (last.left !== null && last.left > 2 * lease) {
     const [left, requested] = [last.left, lease].map(formatDuration);
     return text(

@@ -3,15 +3,10 @@
 import { formatDuration } from '../../../../common/protocol/duration.ts';
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
 import { text } from '../../../../common/protocol/text.ts';
-import {
-  childrenOf,
-  isWrite,
-  type Operation,
-  operationsOf,
-  wasRefused,
-} from '../../../../common/run-model/operations.ts';
+import { endOf, isWrite, type Operation, succeeded, wasRefused } from '../../../../common/run-model/operations.ts';
+import { runModelOf } from '../../../../common/run-model/run-model.ts';
 import { sourceLinesOf } from '../../core/blame.ts';
-import { type CheckResult, inconclusive } from '../../core/check-result.ts';
+import { type CheckResult, inconclusive, violated } from '../../core/check-result.ts';
 import { handoversOf } from '../model/handovers.ts';
 
 export interface LockCost {
@@ -36,19 +31,17 @@ export interface LockCost {
  * to calculate fairness.
  */
 export function lockCost(events: readonly HistoryEvent[], key: string, contended: number): LockCost {
-  const operations = operationsOf(events);
-  const lockOperations = childrenOf(operations, undefined).filter(({ invoke }) => invoke.key === key);
-  const first = lockOperations[0]?.invoke.process;
-  const began = lockOperations.find(({ invoke }) => invoke.process !== first)?.invoke.time ?? Number.POSITIVE_INFINITY;
+  const run = runModelOf(events);
+  const lockOperations = run.requests.filter((one) => one.key === key);
+  const first = lockOperations[0]?.process;
+  const began = lockOperations.find(({ process }) => process !== first)?.from ?? Number.POSITIVE_INFINITY;
   const counted = lockOperations.filter(({ completion }) => (completion?.time ?? began) >= began);
-  const acquires = counted.filter(({ invoke }) => invoke.operation === 'acquire');
-  const sentBy = ({ invoke }: Operation): number => childrenOf(operations, invoke.op).length;
-  const acquired = acquires
-    .flatMap(({ completion }) => (completion?.type === 'ok' ? [completion] : []))
-    .sort((a, b) => a.time - b.time);
-  const shares = new Map(acquires.map(({ invoke }) => [invoke.process, 0]));
+  const acquires = counted.filter(({ name }) => name === 'acquire');
+  const sentBy = ({ invoke }: Operation): number => run.childrenOf(invoke.op).length;
+  const acquired = acquires.filter(succeeded).sort((a, b) => endOf(a) - endOf(b));
+  const shares = new Map(acquires.map(({ process }) => [process, 0]));
   for (const { process } of acquired.slice(0, contended)) shares.set(process, (shares.get(process) ?? 0) + 1);
-  const [dearest] = acquires
+  const [costliest] = acquires
     .map((acquire) => ({ acquire, commands: sentBy(acquire) }))
     .sort((a, b) => b.commands - a.commands);
   return {
@@ -58,7 +51,7 @@ export function lockCost(events: readonly HistoryEvent[], key: string, contended
       .flatMap(({ release, next, until }) => (next ? [until - release.time] : []))
       .sort((a, b) => a - b),
     fairness: fairnessOf([...shares.values()]),
-    dearest,
+    dearest: costliest,
   };
 }
 
@@ -88,9 +81,9 @@ export function checkPollingCost(
   key: string,
   { most, contended }: CostOptions,
 ): CheckResult {
-  const { acquisitions, commands, dearest, fairness, handovers } = lockCost(events, key, contended);
+  const { acquisitions, commands, dearest: costliest, fairness, handovers } = lockCost(events, key, contended);
   const [p50, p99] = [quantile(handovers, 0.5), quantile(handovers, 0.99)];
-  if (acquisitions === 0 || !dearest || p50 === undefined || p99 === undefined) {
+  if (acquisitions === 0 || !costliest || p50 === undefined || p99 === undefined) {
     const nobody = text(`No client waited for ${key}.`, `没有人等过 ${key}。`);
     return inconclusive('nobody-waited', nobody);
   }
@@ -100,14 +93,15 @@ export function checkPollingCost(
     `Handoff time was ${formatDuration(p50)} (p50) and ${formatDuration(p99)} (p99), and the fairness index was ${fairness.toFixed(2)}.`,
     `交接一次要 ${formatDuration(p50)}（p50）、${formatDuration(p99)}（p99）；公平性 ${fairness.toFixed(2)}。`,
   );
+  const run = runModelOf(events);
   if (commands <= most) {
     const sentence = text(
       `Each acquisition took ${each} commands on average. ${measured.en}`,
       `每次加锁花 ${each} 条命令；${measured['zh-cn']}`,
     );
-    const refusals = childrenOf(operationsOf(events), dearest.acquire.invoke.op).filter(
-      (one) => isWrite(one.invoke.operation) && one.completion?.type === 'ok' && wasRefused(one),
-    );
+    const refusals = run
+      .childrenOf(costliest.acquire)
+      .filter((one) => isWrite(one.name) && one.completion?.type === 'ok' && wasRefused(one));
     const cause =
       refusals.length > 1
         ? text(
@@ -117,23 +111,22 @@ export function checkPollingCost(
         : text('No client polled. Each waiter was notified when its turn came.', '没有客户端轮询：轮到谁，就通知谁。');
     return { outcome: 'holds', name: 'no-polling', sentence, cause, operations: [], figures };
   }
-  const { op, time, process } = dearest.acquire.invoke;
+  const { op, time, process } = costliest.acquire.invoke;
   const line = sourceLinesOf(events, [op])[0]?.line;
-  return {
-    outcome: 'violated',
-    name: 'polling',
-    sentence: text(
-      `The waiters polled, so each acquisition took ${each} commands on average. ${process} sent ${dearest.commands} commands for a single acquisition of ${key}.`,
-      `每次加锁花 ${each} 条命令：等待者在不断轮询，${process} 发了 ${dearest.commands} 条命令才拿到 ${key}。`,
-    ),
-    cause: text(
-      `A polling client does not detect that the lock is free until its next retry. ${measured.en}`,
-      `靠轮询的客户端要到下次重试才知道锁空出来了：${measured['zh-cn']}`,
-    ),
+  const sentence = text(
+    `The waiters polled, so each acquisition took ${each} commands on average. ${process} sent ${costliest.commands} commands for a single acquisition of ${key}.`,
+    `每次加锁花 ${each} 条命令：等待者在不断轮询，${process} 发了 ${costliest.commands} 条命令才拿到 ${key}。`,
+  );
+  const cause = text(
+    `A polling client does not detect that the lock is free until its next retry. ${measured.en}`,
+    `靠轮询的客户端要到下次重试才知道锁空出来了：${measured['zh-cn']}`,
+  );
+  return violated('polling', sentence, {
+    cause,
     operations: [op],
     guilty: op,
     ...(line ? { line } : {}),
-    interval: { from: time, to: dearest.acquire.completion?.time ?? events.at(-1)?.time ?? time },
+    interval: { from: time, to: costliest.acquire.completion?.time ?? run.end },
     figures,
-  };
+  });
 }

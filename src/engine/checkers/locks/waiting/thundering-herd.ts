@@ -2,7 +2,7 @@ import type { HistoryEvent } from '../../../../common/protocol/history.ts';
 import { text } from '../../../../common/protocol/text.ts';
 import { operationsOf } from '../../../../common/run-model/operations.ts';
 import { blame } from '../../core/blame.ts';
-import { type CheckResult, inconclusive, passed } from '../../core/check-result.ts';
+import { type CheckResult, inconclusive, passed, violated } from '../../core/check-result.ts';
 import { formatCount } from '../../core/message-formatting.ts';
 import { handoversOf } from '../model/handovers.ts';
 
@@ -47,20 +47,18 @@ export function checkThunderingHerd(
   }
   const { release, next, woken, waiters } = largest;
   const wasted = woken.find(({ op }) => op !== next?.op) ?? woken[0];
-  const operations = operationsOf(events);
-  return {
-    outcome: 'violated',
-    name: 'thundering-herd',
-    sentence: text(
-      `${release.process}'s release woke ${woken.length === waiters ? 'all' : `${woken.length} of`} ${waiters} waiters, but only one could acquire the lock.`,
-      `${release.process} 的一次释放唤醒了 ${waiters} 个等待者中的 ${woken.length} 个，而能进来的只有一个。`,
-    ),
-    cause: text(
-      `All clients wait on the same node. ${cost}`,
-      `一共交接 ${count} 次，唤醒 ${wakeUps} 次，每次交接 ${requests} 个请求：所有人等的是同一个节点。`,
-    ),
+  const sentence = text(
+    `${release.process}'s release woke ${woken.length === waiters ? 'all' : `${woken.length} of`} ${waiters} waiters, but only one could acquire the lock.`,
+    `${release.process} 的一次释放唤醒了 ${waiters} 个等待者中的 ${woken.length} 个，而能进来的只有一个。`,
+  );
+  const cause = text(
+    `All clients wait on the same node. ${cost}`,
+    `一共交接 ${count} 次，唤醒 ${wakeUps} 次，每次交接 ${requests} 个请求：所有人等的是同一个节点。`,
+  );
+  return violated('thundering-herd', sentence, {
+    cause,
     operations: [release.op, ...(next ? [next.op] : []), ...(wasted ? [wasted.op] : [])],
-    ...(wasted ? blame(operations, wasted.request) : {}),
+    ...blame(operationsOf(events), wasted?.request),
     interval: { from: release.time, to: largest.until },
-  };
+  });
 }

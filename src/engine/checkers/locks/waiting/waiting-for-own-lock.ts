@@ -9,17 +9,21 @@
 import { formatDuration } from '../../../../common/protocol/duration.ts';
 import type { Completion, HistoryEvent, Invoke, ServerState } from '../../../../common/protocol/history.ts';
 import { type Text, text } from '../../../../common/protocol/text.ts';
-import { memoized } from '../../../../common/run-model/interval-index.ts';
+import { indexByGroup } from '../../../../common/run-model/interval-index.ts';
+import { argumentsOf } from '../../../../common/run-model/json-rows.ts';
+import type { Operation, Operations, RunOperation } from '../../../../common/run-model/model-types.ts';
 import {
+  endOf,
   isUnanswered,
   isWrite,
-  type Operation,
-  type Operations,
   operationsOf,
+  succeeded,
   wasRefused,
 } from '../../../../common/run-model/operations.ts';
+import { type RunModel, runModelOf } from '../../../../common/run-model/run-model.ts';
+import { indexByProcess } from '../../../../common/run-model/run-queries.ts';
 import { blame } from '../../core/blame.ts';
-import { type CheckResult, inconclusive, passed } from '../../core/check-result.ts';
+import { type CheckResult, inconclusive, passed, violated } from '../../core/check-result.ts';
 import { commandName } from '../../core/message-formatting.ts';
 
 /**
@@ -43,151 +47,73 @@ interface Loss {
   readonly cause: string;
 }
 
-interface Acquire extends Operation {
-  completion: Completion | undefined;
-  readonly commands: Map<number, { readonly invoke: Invoke; completion: Completion | undefined }>;
-  /** The first server state showing that this call obtained the key. */
-  grant: ServerState | undefined;
-  /** When and why the client first lost the key after obtaining it. */
-  gone: Loss | undefined;
-  /** The first server state showing that this call regained the key after losing it. */
-  again: ServerState | undefined;
-  /** The client's previous `acquire` call. */
-  previous: Acquire | undefined;
-}
-
-/**
- * Finds every `acquire` call that obtained `key` without receiving the server's response. Scans the history only once.
- */
+/** Finds every `acquire` call that obtained `key` without receiving the server's response. */
 export function findUnknownGrants(events: readonly HistoryEvent[], key: string): UnknownGrant[] {
-  /** Tracks all pending `acquire` calls, each process's latest call, and any calls with a lost response. */
-  const acquires = new Map<number, Acquire>();
-  const latest = new Map<string, Acquire>();
-  const owners = new Map<string, string | null>();
-  /**
-   * The `acquire` calls that currently own the key. When ownership changes, only these calls and the new owner's
-   * pending or latest calls need to be updated.
-   */
-  const holding = new Set<Acquire>();
-  const waitingOf = memoized((_process: string | null) => new Set<Acquire>());
-  const changeOwner = (state: ServerState): void => {
-    const waiting = waitingOf(state.owner);
-    const newest = state.owner === null ? undefined : latest.get(state.owner);
-    for (const acquire of new Set([...holding, ...waiting, ...(newest ? [newest] : [])])) {
-      applyOwnerChange(acquire, state, acquire === newest);
-      if (acquire.grant || acquire.completion) waiting.delete(acquire);
-      if (acquire.grant && !acquire.gone) holding.add(acquire);
-      else holding.delete(acquire);
-    }
-  };
-
-  for (const event of events) {
-    switch (event.type) {
-      case 'invoke': {
-        const parent = event.parent === undefined ? undefined : acquires.get(event.parent);
-        parent?.commands.set(event.op, { invoke: event, completion: undefined });
-        if (event.operation !== 'acquire' || event.key !== key) break;
-        const before = latest.get(event.process);
-        if (before !== undefined && !hasLostReply(before)) acquires.delete(before.invoke.op);
-        if (before !== undefined) before.previous = undefined;
-        const acquire: Acquire = {
-          invoke: event,
-          completion: undefined,
-          commands: new Map(),
-          grant: undefined,
-          gone: undefined,
-          again: undefined,
-          previous: before,
-        };
-        acquires.set(event.op, acquire);
-        latest.set(event.process, acquire);
-        waitingOf(event.process).add(acquire);
-        break;
-      }
-      case 'ok':
-      case 'fail':
-      case 'info': {
-        const parent = event.parent === undefined ? undefined : acquires.get(event.parent);
-        const ended = parent?.commands.get(event.op) ?? acquires.get(event.op);
-        if (ended !== undefined) ended.completion = event;
-        break;
-      }
-      case 'state':
-        if (event.key !== key) break;
-        if (event.owner !== (owners.get(event.service) ?? null)) changeOwner(event);
-        owners.set(event.service, event.owner);
-        break;
-    }
-  }
-  return [...acquires.values()].flatMap(unknownGrant);
+  const run = runModelOf(events);
+  const acquires = run.named('acquire', key);
+  const unanswered = acquires.filter((one) => run.childrenOf(one).some(isUnanswered));
+  if (unanswered.length === 0) return [];
+  // Events can have equal times, so they are compared by position.
+  const positions = new Map<HistoryEvent | undefined, number>(events.map((event, i) => [event, i]));
+  const at = (event: HistoryEvent | undefined): number => positions.get(event) ?? Number.POSITIVE_INFINITY;
+  const changes = ownerChanges(run.statesOf(key));
+  const grantsTo = indexByGroup(changes, ({ owner }) => owner, at);
+  const changesOn = indexByGroup(changes, ({ service }) => service, at);
+  const acquiresOf = indexByProcess(acquires, ({ invoke }) => at(invoke));
+  return unanswered.flatMap((acquire) => {
+    const { process, invoke, completion } = acquire;
+    const previous = acquiresOf(process).findLast({ to: at(invoke) - 1 });
+    const during = { from: at(invoke), to: at(completion) };
+    const grant = grantsTo(process).find(during, (state) => !isLeftover(run, acquire, previous, state));
+    if (!grant) return [];
+    // Server states are observed over a separate connection, so they may arrive after the call has completed.
+    const later = { from: at(grant) + 1, to: at(acquiresOf(process).find({ from: at(invoke) + 1 })?.invoke) };
+    const gone = changesOn(grant.service).find({ from: later.from });
+    const again = grantsTo(process).find(later, ({ service }) => service === grant.service);
+    // When a ZooKeeper session ends, the client starts over in a new session and cannot discover a lock granted to the
+    // old session.
+    if (again && again.session !== grant.session) return [];
+    const commands = run.childrenOf(acquire);
+    const before = commands.filter(({ from }) => from <= grant.time);
+    const command = before.find(isUnanswered);
+    // If a different write command succeeded, the grant may have come from that command rather than from the unanswered
+    // command.
+    if (!command || before.some(hasWritten)) return [];
+    const wonLater = again !== undefined || commands.some(wasGranted);
+    const isLost = gone && (succeeded(acquire) ? wonLater : gone.time <= endOf(acquire));
+    const lost = isLost ? { at: gone.time, cause: gone.cause } : undefined;
+    return { process, op: acquire.op, grantedAt: grant.time, unanswered: command.invoke, completion, lost };
+  });
 }
 
-/**
- * Updates an `acquire` call's record when the lock changes owner. Server states are observed over a separate connection
- * and may lag behind the client's events. A state event may even arrive after the call has completed.
- */
-function applyOwnerChange(acquire: Acquire, state: ServerState, isLatest: boolean): void {
-  const { grant, invoke, completion } = acquire;
-  const isOwn = state.owner === invoke.process;
-  if (grant === undefined) {
-    if (isOwn && completion === undefined && !isLeftover(acquire, state)) acquire.grant = state;
-  } else if (grant.service === state.service) {
-    if (!isOwn) acquire.gone ??= { at: state.time, cause: state.cause };
-    else if (isLatest) acquire.again ??= state;
-  }
+/** Returns the states in which a key has a new owner on its server. */
+function ownerChanges(states: readonly ServerState[]): ServerState[] {
+  const owners = new Map<string, string | null>();
+  return states.filter(({ service, owner }) => {
+    const before = owners.get(service) ?? null;
+    owners.set(service, owner);
+    return owner !== before;
+  });
 }
 
 /**
  * Returns whether polling found a key left over from the previous `acquire` call. A key is left over when the release
  * command never reaches the server.
  */
-function isLeftover(acquire: Acquire, state: ServerState): boolean {
-  const { previous } = acquire;
-  return state.cause === 'seen' && previous !== undefined && hasSent(previous, state) && !hasSent(acquire, state);
+function isLeftover(run: RunModel, acquire: Operation, previous: Operation | undefined, state: ServerState): boolean {
+  return state.cause === 'seen' && hasSent(run.childrenOf(previous), state) && !hasSent(run.childrenOf(acquire), state);
 }
 
 /**
  * Returns whether this `acquire` call sent the stored value. The value matches if it equals the call's token. In
  * ZooKeeper, the value matches if it equals the requested path plus a sequence number.
  */
-function hasSent({ commands }: Acquire, { value }: ServerState): boolean {
-  const sent = [...commands.values()].flatMap(({ invoke }) =>
-    Array.isArray(invoke.value) ? invoke.value.map(String) : [],
-  );
+function hasSent(commands: readonly RunOperation[], { value, time }: ServerState): boolean {
+  const sent = commands.flatMap((one) => (one.from <= time ? argumentsOf(one).map(String) : []));
   return (
     value !== null &&
     sent.some((one) => one === value || (one.startsWith('/') && value === `${one}${value.slice(-10)}`))
   );
-}
-
-function unknownGrant(acquire: Acquire): UnknownGrant[] {
-  const { invoke, completion, grant, gone, again } = acquire;
-  // When a ZooKeeper session ends, the client starts over in a new session and cannot discover a lock granted to the
-  // old session.
-  if (grant === undefined || (again !== undefined && again.session !== grant.session)) return [];
-  const commands = [...acquire.commands.values()];
-  const before = commands.filter((command) => command.invoke.time <= grant.time);
-  const unanswered = before.find(isUnanswered);
-  // If a different write command succeeded, the grant may have come from that command rather than from the unanswered
-  // command.
-  if (unanswered === undefined || before.some(hasWritten)) return [];
-  const wonLater = again !== undefined || commands.some(wasGranted);
-  const lostInTime =
-    completion?.type === 'ok' ? wonLater : gone !== undefined && gone.at <= (completion?.time ?? gone.at);
-  return [
-    {
-      process: invoke.process,
-      op: invoke.op,
-      grantedAt: grant.time,
-      unanswered: unanswered.invoke,
-      completion,
-      lost: lostInTime ? gone : undefined,
-    },
-  ];
-}
-
-function hasLostReply({ commands }: Acquire): boolean {
-  return [...commands.values()].some(isUnanswered);
 }
 
 function hasWritten(command: Operation): boolean {
@@ -230,14 +156,10 @@ export function isSelfWait(grant: UnknownGrant): boolean {
 /** Returns the verdict for a grant that satisfies {@link isSelfWait}. */
 export function selfWaitViolation(operations: Operations, key: string, wrong: UnknownGrant): CheckResult {
   const { op, unanswered, grantedAt } = wrong;
-  return {
-    outcome: 'violated',
-    name: waitedForItself(wrong) ? 'waited-for-itself' : 'refused-its-own',
-    sentence: waitedForItself(wrong) ? waited(wrong) : refused(wrong, key),
-    operations: [op, unanswered.op],
-    ...blame(operations, unanswered.op),
-    interval: { from: grantedAt, to: endOf(wrong) },
-  };
+  const name = waitedForItself(wrong) ? 'waited-for-itself' : 'refused-its-own';
+  const sentence = waitedForItself(wrong) ? waited(wrong) : refused(wrong, key);
+  const interval = { from: grantedAt, to: waitEnd(wrong) };
+  return violated(name, sentence, { operations: [op, unanswered.op], ...blame(operations, unanswered.op), interval });
 }
 
 /**
@@ -252,7 +174,7 @@ function wasRefusedItsOwn({ lost, completion }: UnknownGrant): boolean {
   return lost === undefined && completion?.type === 'fail';
 }
 
-function endOf({ completion, lost, grantedAt }: UnknownGrant): number {
+function waitEnd({ completion, lost, grantedAt }: UnknownGrant): number {
   return completion?.time ?? lost?.at ?? grantedAt;
 }
 
@@ -260,7 +182,7 @@ function waited(grant: UnknownGrant): Text {
   const { process, unanswered, grantedAt, lost } = grant;
   // Measure the wait only until the lease expires. Any further waiting may have another cause, such as a response that
   // never arrives.
-  const until = Math.min(endOf(grant), lost?.at ?? Number.POSITIVE_INFINITY);
+  const until = Math.min(waitEnd(grant), lost?.at ?? Number.POSITIVE_INFINITY);
   const [time, command] = [formatDuration(until - grantedAt), commandName(unanswered.operation)];
   return text(
     `The response to ${process}'s ${command} was lost, so ${process} waited ${time} for a lock it already held.`,
@@ -278,7 +200,7 @@ function refused({ process, unanswered }: UnknownGrant, key: string): Text {
 
 function describeRecovery(grant: UnknownGrant, key: string): Text {
   const { process, unanswered, lost } = grant;
-  const [time, command] = [formatDuration(endOf(grant) - grant.grantedAt), commandName(unanswered.operation)];
+  const [time, command] = [formatDuration(waitEnd(grant) - grant.grantedAt), commandName(unanswered.operation)];
   if (lost !== undefined) {
     return text(
       `The response to ${process}'s ${command} was lost, but ${time} later ${process} acquired ${key} without waiting for the lease to expire.`,

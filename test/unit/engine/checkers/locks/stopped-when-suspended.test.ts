@@ -16,7 +16,8 @@ describe('checkStoppedWhenSuspended', () => {
   it('accepts work after a short outage, and by a process that was frozen', () => {
     const cut = events.find((event) => event.type === 'fault');
     assert.ok(cut);
-    assert.equal(check([...events, { ...cut, phase: 'end', time: cut.time + 500e6 }]), undefined);
+    const unhealed = events.filter((event) => event.type !== 'fault' || event.phase === 'begin');
+    assert.equal(check([...unhealed, { ...cut, phase: 'end', time: cut.time + 500e6 }]), undefined);
     assert.equal(check([...events, { ...cut, fault: 'freeze', target: 'A' }]), undefined);
   });
 });

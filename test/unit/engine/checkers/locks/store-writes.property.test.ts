@@ -128,7 +128,7 @@ describe('stale write detection', () => {
     ['misses a write that is only one turn behind', 'rank < newest', 'rank < newest - 1'],
     ['treats writes from the same turn as stale', 'rank < newest', 'rank <= newest'],
     ["attributes all of a process's writes to its first turn", '.findLast({ to', '.find({ to'],
-    ['mixes up processes', 'wonBy(invoke.process)', 'indexByTime(acquired, () => 0)(0)'],
+    ['mixes up processes', 'wonBy(invoke.process)', 'indexByGroup(acquired, () => 0, endOf)(0)'],
   ];
   for (const [name, original, bug] of bugs) {
     it(`detects a mutant that ${name}`, async () => {

@@ -4,20 +4,23 @@ import { formatDuration } from '../../common/protocol/duration.ts';
 import { faultBehavior } from '../../common/protocol/faults.ts';
 import { serverName } from '../../common/protocol/server-kinds.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
+import type { FaultInterval } from '../../common/run-model/model-types.ts';
+import type { RunModel } from '../../common/run-model/run-model.ts';
+import { clientsOf } from '../../common/run-model/run-queries.ts';
 import { formatTimes } from '../checkers/core/message-formatting.ts';
-import type { Evidence, FaultSpan } from './evidence.ts';
 import { phrase, quote, sentences } from './phrases.ts';
 import { nameOf } from './trace.ts';
 
 const maxSentences = 5;
 
-export function describeFaults({ faults, events }: Evidence): Text {
-  const clients = new Set(events.flatMap((event) => (event.type === 'invoke' ? [event.process] : [])));
+export function describeFaults(run: RunModel): Text {
+  const { faults } = run;
+  const clients = clientsOf(run);
   const shown = faults.filter((fault) => !isTrigger(fault, faults));
   if (shown.length === 0) return text('No fault was injected.', '没有注入故障。');
   const groups = Map.groupBy(
     shown,
-    ({ fault, target, error }) => `${fault} ${error} ${clients.has(target) ? target : target.replace(/[^>]*$/, '')}`,
+    ({ kind, target, error }) => `${kind} ${error} ${clients.has(target) ? target : target.replace(/[^>]*$/, '')}`,
   );
   const all = [...groups.values()].flatMap((group) => {
     // Of several time skips, the longest matters most.
@@ -25,7 +28,7 @@ export function describeFaults({ faults, events }: Evidence): Text {
     if (!first) return [];
     const [from = '', to] = first.target.split('>');
     const targets = [...new Set(group.map(({ target }) => serverName(target.replace(/.*>/, ''))))];
-    const behavior = faultBehavior(first.fault, to ? 'link' : clients.has(from) ? 'client' : 'server');
+    const behavior = faultBehavior(first.kind, to ? 'link' : clients.has(from) ? 'client' : 'server');
     const what = behavior.describe({
       ...first,
       who: to ? from : targets.join(', '),
@@ -45,21 +48,16 @@ export function describeFaults({ faults, events }: Evidence): Text {
 }
 
 /** Returns whether a process stopped at a crash point only so that another fault could be injected there. */
-export function isTrigger(stop: FaultSpan, faults: readonly FaultSpan[]): boolean {
+export function isTrigger(stop: FaultInterval, faults: readonly FaultInterval[]): boolean {
   return faults.some((fault) => triggers(stop, fault));
 }
 
-function triggers(stop: FaultSpan, { fault, target, time }: FaultSpan): boolean {
-  return (
-    stop.fault === 'stop' &&
-    fault !== 'stop' &&
-    target.split('>')[0] === stop.target &&
-    stop.time <= time &&
-    time <= stop.until
-  );
+function triggers(stop: FaultInterval, { kind, target, from }: FaultInterval): boolean {
+  const isDuring = stop.from <= from && from <= stop.to;
+  return stop.kind === 'stop' && kind !== 'stop' && target.split('>')[0] === stop.target && isDuring;
 }
 
-function detailOf(fault: FaultSpan, faults: readonly FaultSpan[]): Text | undefined {
+function detailOf(fault: FaultInterval, faults: readonly FaultInterval[]): Text | undefined {
   const at = fault.at ?? faults.find((stop) => triggers(stop, fault))?.at;
   if (at) {
     const name = quote(nameOf({ operation: at.operation, value: [at.words] }));
@@ -68,6 +66,6 @@ function detailOf(fault: FaultSpan, faults: readonly FaultSpan[]): Text | undefi
       ? phrase('at {0}', '发送 {0} 时', name)
       : phrase('before {0}', '在 {0} 之前', name);
   }
-  if (fault.fault !== 'freeze' || !Number.isFinite(fault.until)) return undefined;
-  return phrase('for {0}', '持续 {0}', formatDuration(fault.until - fault.time));
+  if (fault.kind !== 'freeze' || !Number.isFinite(fault.to)) return undefined;
+  return phrase('for {0}', '持续 {0}', formatDuration(fault.to - fault.from));
 }

@@ -2,15 +2,16 @@
 import type { VerdictDiagnosis } from '../../common/protocol/diagnosis.ts';
 import type { SourceLine } from '../../common/protocol/history.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
+import { endOf } from '../../common/run-model/operations.ts';
 import { describeFaults } from './describe-faults.ts';
 import { errorReaction } from './error-reaction.ts';
 import {
   type CodeUnderTest,
   type Evidence,
   evidenceOf,
-  type Finding,
   isUnrelated,
   ownLine,
+  type Reaction,
   wasKilled,
 } from './evidence.ts';
 import { expiryReaction } from './expiry-reaction.ts';
@@ -36,7 +37,7 @@ import {
   undecidedCommitReaction,
 } from './state-reactions.ts';
 import { crashReaction, raceReaction } from './timing-reactions.ts';
-import { endOf, hasFailed, isBoundary, isChange } from './trace.ts';
+import { hasFailed, isBoundary, isChange } from './trace.ts';
 import {
   ignoredConflictReaction,
   missingRowReaction,
@@ -74,23 +75,23 @@ export function diagnose(
 ): Diagnosis {
   const evidence = evidenceOf(failing, files, options);
   const { verdict, blamed, index } = evidence;
-  const fault = describeFaults(evidence);
+  const fault = describeFaults(evidence.run);
   const checkerLine = ownLine(verdict.line, files) ?? blamed?.line;
-  const findings = findingsOf(evidence);
-  const [main] = findings;
+  const reactions = reactionsOf(evidence);
+  const [main] = reactions;
   if (!main) {
     return { fault, reaction: failedToStart, line: checkerLine, guilty: verdict.guilty };
   }
   const { original = failing } = options;
-  const covered = original === failing ? main : findingsOf(evidenceOf(original, files, options))[0];
+  const covered = original === failing ? main : reactionsOf(evidenceOf(original, files, options))[0];
   const isAlike = covered?.command?.signature === main.command?.signature;
   const branches = covered && isAlike ? rareBranches(original, covered, passing) : [];
   const reaction = sentences(
-    ...findings
+    ...reactions
       .toSorted((a, b) => a.time - b.time)
-      .flatMap((finding) => [
-        finding.reaction,
-        finding === main && !main.sequel && !main.isOrigin && missingCommands(evidence, main, passing),
+      .flatMap((one) => [
+        one.reaction,
+        one === main && !main.sequel && !main.isOrigin && missingCommands(evidence, main, passing),
       ]),
     !main.isMistake && earlierChange(evidence, main.sequel ?? main.task),
     branches.length > 0 &&
@@ -109,22 +110,22 @@ export function diagnose(
     return {
       ...report,
       line: index.definitionOf(silent.invoke.operation) ?? main.command?.line,
-      guilty: silent.invoke.op,
+      guilty: silent.op,
     };
   const line =
     main.line ??
     ownLine(branches.at(-1), files) ??
     main.command?.line ??
-    index.definitionOf(main.task.invoke.operation) ??
+    index.definitionOf(main.task.name) ??
     checkerLine;
-  return { ...report, line, guilty: (main.command ?? main.task).invoke.op };
+  return { ...report, line, guilty: (main.command ?? main.task).op };
 }
 
 /** Returns at most two reactions, starting with the one that says most about what to change. */
-function findingsOf(evidence: Evidence): Finding[] {
+function reactionsOf(evidence: Evidence): Reaction[] {
   const cited = citedReaction(evidence);
   const deleted = deletedRecordReaction(evidence);
-  const rank = ({ isMistake, advice }: Finding): number => (isMistake ? 2 : advice ? 1 : 0);
+  const rank = ({ isMistake, advice }: Reaction): number => (isMistake ? 2 : advice ? 1 : 0);
   const found = [
     foreignDeleteReaction,
     queuedTwiceReaction,
@@ -171,29 +172,27 @@ function findingsOf(evidence: Evidence): Finding[] {
   if (main.sequel && (evidence.cited.length === 0 || isUnrelated(evidence, cited.task))) return [main];
   // If the checker's explanation names the cited operation, an error elsewhere only set the stage.
   const { process, operation } = cited.task.invoke;
-  const isGuilty = evidence.verdict.cause?.en.startsWith(`${process}'s ${operation} `);
-  return main.advice || (cited.command && !isGuilty) ? [main, cited] : [cited, main];
+  const isNamed = evidence.verdict.cause?.en.startsWith(`${process}'s ${operation} `);
+  return main.advice || (cited.command && !isNamed) ? [main, cited] : [cited, main];
 }
 
 /**
  * A checker blames the command that did the damage. That line is kept unless the code made an observable mistake, and
  * the checker either cannot explain its choice or blames a command that was sent before the mistake.
  */
-function prefersChecker(evidence: Evidence, { isMistake, isOrigin, time, task, command }: Finding): boolean {
+function prefersChecker(evidence: Evidence, { isMistake, isOrigin, time, task, command }: Reaction): boolean {
   const { verdict, blamed, cited } = evidence;
   if (verdict.outcome === 'aborted') return true;
   if (isOrigin || (blamed && blamed.task !== task && isUnrelated(evidence, blamed.task))) return false;
   // The end of a transaction, or the call to a handler, says less than a statement inside it.
-  const isWrapper = blamed
-    ? isBoundary(blamed) && !hasFailed(blamed)
-    : task === cited[0] && task.invoke.parent !== undefined;
+  const isWrapper = blamed ? isBoundary(blamed) && !hasFailed(blamed) : task === cited[0] && task.parent !== undefined;
   if (command && isWrapper) return false;
   if (!isMistake) return true;
-  return verdict.cause !== undefined && blamed !== undefined && !hasFailed(blamed) && blamed.invoke.time >= time;
+  return verdict.cause !== undefined && blamed !== undefined && !hasFailed(blamed) && blamed.from >= time;
 }
 
 /** Describes the changes that the nearest passing execution of the operation made and the failing one did not. */
-function missingCommands(evidence: Evidence, { task, command }: Finding, passing: PassingRuns): Text | undefined {
+function missingCommands(evidence: Evidence, { task, command }: Reaction, passing: PassingRuns): Text | undefined {
   // An operation that passed an error on, or a loop that is still running, did not skip anything.
   if (task.completion?.type !== 'ok' && !wasKilled(evidence, task)) return undefined;
   const steps = passing.nearest(task) ?? [];
@@ -210,16 +209,16 @@ function missingCommands(evidence: Evidence, { task, command }: Finding, passing
   return phrase(
     'In the nearest passing run, {0} went on to send {1}.',
     '在最接近的一次通过的运行中，{0} 接着发送了 {1}。',
-    quote(task.invoke.operation),
+    quote(task.name),
     list,
   );
 }
 
 /** Returns the rarely executed lines that ran between a failed command and the operation's next step. */
-function rareBranches({ coverage }: ObservedRun, { task, command }: Finding, passing: PassingRuns): SourceLine[] {
+function rareBranches({ coverage }: ObservedRun, { task, command }: Reaction, passing: PassingRuns): SourceLine[] {
   if (!coverage || !command || !hasFailed(command)) return [];
   const { time, process } = command.invoke;
-  const to = task.commands.find(({ invoke }) => invoke.time > time)?.invoke.time ?? endOf(task) + coverageLag;
+  const to = task.commands.find(({ from }) => from > time)?.from ?? endOf(task) + coverageLag;
   return coverage.hits
     .filter((hit) => hit.process === process && hit.time >= time && hit.time <= to && passing.isRare(hit.branch.id))
     .map(({ branch: { file, line } }) => ({ file, line }));

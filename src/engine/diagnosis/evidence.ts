@@ -1,10 +1,13 @@
 /** Collects the facts about a failing run that concern the code under test. */
 import { isAbsolute } from 'node:path';
-import type { Fault, HistoryEvent, SourceLine } from '../../common/protocol/history.ts';
+import type { Fault, SourceLine } from '../../common/protocol/history.ts';
 import type { Text } from '../../common/protocol/text.ts';
+import type { FaultInterval } from '../../common/run-model/model-types.ts';
+import { endOf, isCall, succeeded } from '../../common/run-model/operations.ts';
+import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
 import type { ObservedRun } from './passing-runs.ts';
 import { SourceIndex } from './source-index.ts';
-import { type Command, type Step, type Task, tasksOf } from './trace.ts';
+import { type Command, type CommandShape, labeledTasks, type Task } from './trace.ts';
 
 export interface CodeUnderTest {
   /** The text of the first file under test. Without it, only the lines that the history records are available. */
@@ -13,17 +16,11 @@ export interface CodeUnderTest {
   readonly processes?: readonly string[];
 }
 
-export interface FaultSpan extends Fault {
-  /** The time at which the fault ended, or Infinity. */
-  readonly until: number;
-}
-
 export interface Evidence {
-  readonly events: readonly HistoryEvent[];
+  readonly run: RunModel;
   readonly verdict: ObservedRun['verdict'];
   /** The time by which the damage was done. */
   readonly end: number;
-  readonly faults: readonly FaultSpan[];
   /** The operations of the code under test. */
   readonly tasks: readonly Task[];
   /** The commands of the code under test, in order. */
@@ -37,11 +34,11 @@ export interface Evidence {
   readonly index: SourceIndex;
   /** Whether the lines were found by searching the source text. */
   readonly hasMatchedLines: boolean;
-  lineOf(step: Step, task: Task): SourceLine | undefined;
+  lineOf(step: CommandShape, task: Task): SourceLine | undefined;
 }
 
 /** One observed reaction of the code. */
-export interface Finding {
+export interface Reaction {
   readonly reaction: Text;
   readonly advice?: Text | undefined;
   readonly task: Task;
@@ -58,9 +55,9 @@ export interface Finding {
   readonly sequel?: Task | undefined;
 }
 
-/** Returns the part of a finding that identifies a command as the origin of the damage. */
-export function mistakeAt(command: Command): Omit<Finding, 'reaction'> {
-  return { task: command.task, command, time: command.invoke.time, isMistake: true, isOrigin: true };
+/** Returns the part of a reaction that identifies a command as the origin of the damage. */
+export function mistakeAt(command: Command): Omit<Reaction, 'reaction'> {
+  return { task: command.task, command, time: command.from, isMistake: true, isOrigin: true };
 }
 
 /** Histories use relative paths for built-in code, so any other absolute path is a file that the learner imported. */
@@ -71,17 +68,13 @@ export function ownLine(line: SourceLine | undefined, files: readonly string[]):
     : undefined;
 }
 
-export function evidenceOf(
-  { events: unsorted, verdict }: ObservedRun,
-  files: readonly string[],
-  code: CodeUnderTest,
-): Evidence {
-  const events = unsorted.toSorted((a, b) => a.time - b.time);
-  const allTasks = tasksOf(events);
-  const allCommands = allTasks.flatMap((task) => task.commands).sort((a, b) => a.invoke.time - b.invoke.time);
+export function evidenceOf({ events, verdict }: ObservedRun, files: readonly string[], code: CodeUnderTest): Evidence {
+  const run = runModelOf(events.toSorted((a, b) => a.time - b.time));
+  const allTasks = labeledTasks(run);
+  const allCommands = allTasks.flatMap((task) => task.commands).sort((a, b) => a.from - b.from);
   const withLines = Map.groupBy(
     allCommands.filter(({ line }) => line),
-    ({ invoke }) => invoke.process,
+    ({ process }) => process,
   );
   const isOwn = ({ invoke: { process } }: Task | Command): boolean =>
     code.processes?.includes(process) ?? withLines.get(process)?.some(({ line }) => ownLine(line, files)) ?? true;
@@ -89,7 +82,7 @@ export function evidenceOf(
   const index = new SourceIndex(files[0] ?? '', code.source ?? '');
   const hasRecordedLines = commands.some(({ invoke }) => invoke.line);
   const located = new Map<string, SourceLine | undefined>();
-  const lineOf = (step: Step, { invoke: { operation } }: Task, previous?: number): SourceLine | undefined => {
+  const lineOf = (step: CommandShape, { invoke: { operation } }: Task, previous?: number): SourceLine | undefined => {
     if (step.line || hasRecordedLines) return ownLine(step.line, files);
     const key = `${operation} ${step.signature} ${previous}`;
     if (!located.has(key)) located.set(key, index.locate(step, operation, previous));
@@ -106,54 +99,23 @@ export function evidenceOf(
   }
   const cited = [verdict.guilty ?? -1, ...verdict.operations.toReversed()]
     .flatMap((op) =>
-      tasks.filter(
-        ({ invoke, commands }) =>
-          invoke.op === op || invoke.parent === op || commands.some((one) => one.invoke.op === op),
-      ),
+      tasks.filter((one) => one.op === op || one.parent === op || one.commands.some((sent) => sent.op === op)),
     )
     // The critical section is not the learner's code, so cite the operation that led into it.
     .flatMap((task) =>
-      task.invoke.operation === 'work'
+      task.name === 'work'
         ? (tasks.findLast(
-            ({ invoke }) =>
-              invoke.process === task.invoke.process && invoke.operation !== 'work' && invoke.time < task.invoke.time,
+            ({ invoke }) => invoke.process === task.process && invoke.operation !== 'work' && invoke.time < task.from,
           ) ?? [])
         : task,
     );
-  const blamed = commands.find(({ invoke }) => invoke.op === verdict.guilty);
+  const blamed = commands.find(({ op }) => op === verdict.guilty);
   // If the code under test also handled the blamed call, the decision was made in the handler.
-  const call =
-    blamed ??
-    (cited[0]?.commands.every(({ operation }) => operation.startsWith('call ')) ? cited[0].commands.at(-1) : undefined);
-  if (call?.completion?.type === 'ok') cited.unshift(...tasks.filter(({ invoke }) => invoke.parent === call.invoke.op));
+  const call = blamed ?? (cited[0]?.commands.every(isCall) ? cited[0].commands.at(-1) : undefined);
+  if (call?.completion?.type === 'ok') cited.unshift(...tasks.filter(({ parent }) => parent === call.op));
   const end = Math.max(verdict.interval?.to ?? verdict.time, blamed?.completion?.time ?? 0);
   const hasMatchedLines = !hasRecordedLines && commands.some(({ line }) => line);
-  return {
-    events,
-    verdict,
-    end,
-    faults: faultsOf(events),
-    tasks,
-    commands,
-    allCommands,
-    blamed,
-    cited,
-    index,
-    hasMatchedLines,
-    lineOf,
-  };
-}
-
-function faultsOf(events: readonly HistoryEvent[]): FaultSpan[] {
-  const faults = events.filter((event) => event.type === 'fault');
-  const ends = new Map(faults.filter(({ phase }) => phase === 'end').map((end) => [end.id, end]));
-  return faults
-    .filter(({ phase }) => phase === 'begin')
-    .map((fault) => ({
-      ...fault,
-      length: ends.get(fault.id)?.length,
-      until: ends.get(fault.id)?.time ?? Number.POSITIVE_INFINITY,
-    }));
+  return { run, verdict, end, tasks, commands, allCommands, blamed, cited, index, hasMatchedLines, lineOf };
 }
 
 const idsIn = (words: string): string[] => words.match(/\b[a-z]+-\d+\b/g) ?? [];
@@ -171,19 +133,20 @@ export function isMentioned(evidence: Evidence, { invoke }: Task): boolean {
 /** Returns whether the verdict is about particular requests, and an operation handled a different one. */
 export function isUnrelated(evidence: Evidence, task: Task): boolean {
   return (
-    idsIn(JSON.stringify(task.invoke.value ?? '')).length > 0 &&
+    idsIn(JSON.stringify(task.args ?? '')).length > 0 &&
     !isMentioned(evidence, task) &&
     evidence.tasks.some((one) => isMentioned(evidence, one))
   );
 }
 
 /** Returns whether a task ended because its process was killed. */
-export function wasKilled({ faults }: Evidence, { invoke, completion }: Task | Command): boolean {
-  return (
-    completion?.type !== 'ok' &&
-    faults.some(
-      ({ fault, target, time }) =>
-        fault === 'kill' && target === invoke.process && invoke.time <= time && time <= (completion?.time ?? time),
-    )
-  );
+export function wasKilled({ run }: Evidence, task: Task | Command): boolean {
+  const interrupts = ({ target, from }: FaultInterval): boolean =>
+    target === task.process && task.from <= from && from <= endOf(task);
+  return !succeeded(task) && run.faultsOf('kill').some(interrupts);
+}
+
+/** Returns the faults of one kind on the link that carried a command. */
+export function linkFaults({ run }: Evidence, { process, service }: Command, kind: Fault['fault']): FaultInterval[] {
+  return run.faultsOf(kind).filter(({ target }) => target === `${process}>${service}`);
 }

@@ -5,7 +5,8 @@
 import { formatDuration } from '../../common/protocol/duration.ts';
 import type { SourceLine } from '../../common/protocol/history.ts';
 import { text } from '../../common/protocol/text.ts';
-import type { Evidence, Finding } from './evidence.ts';
+import { argumentsOf } from '../../common/run-model/json-rows.ts';
+import type { Evidence, Reaction } from './evidence.ts';
 import { commandText, exchangeText, phrase, quote, sentences, taskText } from './phrases.ts';
 import type { Command } from './trace.ts';
 
@@ -17,37 +18,27 @@ interface Ttl {
   readonly line: SourceLine | undefined;
 }
 
-const argumentsOf = ({ invoke: { value } }: Command): string[] => (Array.isArray(value) ? value.map(String) : []);
+const wordsOf = (command: Command): string[] => argumentsOf(command).map(String);
 
-export function expiryReaction(evidence: Evidence): Finding | undefined {
-  const { faults, commands, tasks } = evidence;
-  const locks = new Set(
-    // A library can add a prefix to the lock's key.
-    tasks.flatMap(({ invoke, commands }) => [
-      invoke.key,
-      ...commands
-        .filter(
-          (one) =>
-            invoke.operation === 'acquire' &&
-            argumentsOf(one).includes('NX') &&
-            argumentsOf(one).includes(String(invoke.value)),
-        )
-        .map((one) => one.invoke.key),
-    ]),
-  );
-  for (const skip of faults.filter(({ fault }) => fault === 'time-skip').toReversed()) {
-    const sent = commands.filter(({ invoke, outcome }) => invoke.time < skip.time && outcome === 'ok');
+export function expiryReaction(evidence: Evidence): Reaction | undefined {
+  const { run, commands, tasks } = evidence;
+  // A library can add a prefix to the lock's key.
+  const setsLock = (one: Command): boolean =>
+    one.task.name === 'acquire' && wordsOf(one).includes('NX') && wordsOf(one).includes(String(one.task.args));
+  const locks = new Set([...tasks, ...commands.filter(setsLock)].map(({ key }) => key));
+  for (const skip of run.faultsOf('time-skip').toReversed()) {
+    const sent = commands.filter(({ invoke, outcome }) => invoke.time < skip.from && outcome === 'ok');
     const latest = new Map(sent.flatMap((one) => ttlsOf(evidence, one)).map((ttl) => [ttl.key, ttl]));
     for (const { key, length, command, line } of [...latest.values()].sort((a, b) => b.length - a.length)) {
-      const uses = commands.filter((one) => one.invoke.time > command.invoke.time && argumentsOf(one).includes(key));
-      const next = uses.find(({ invoke }) => invoke.time > skip.time);
+      const uses = commands.filter((one) => one.from > command.from && wordsOf(one).includes(key));
+      const next = uses.find(({ from }) => from > skip.from);
       const isCanceled = uses.some(
         ({ invoke, name, outcome }) =>
-          invoke.time < skip.time && outcome === 'ok' && /^(DEL|UNLINK|PERSIST|SET)$/.test(name),
+          invoke.time < skip.from && outcome === 'ok' && /^(DEL|UNLINK|PERSIST|SET)$/.test(name),
       );
       // A lock's lease is meant to expire.
-      if (locks.has(key) || isCanceled || !next || next.invoke.time < skip.until) continue;
-      if (next.invoke.time - command.invoke.time + (skip.length ?? 0) < length) continue;
+      if (locks.has(key) || isCanceled || !next || next.from < skip.to) continue;
+      if (next.from - command.from + (skip.length ?? 0) < length) continue;
       const reaction = sentences(
         phrase(
           '{0} set a TTL of {1} on {2}, so the key expired.',
@@ -67,14 +58,14 @@ export function expiryReaction(evidence: Evidence): Finding | undefined {
         'The code still relies on this key after it expires. Keep the information somewhere that does not expire.',
         '这个键过期后，代码仍然依赖它。请把这些信息存到不会过期的地方。',
       );
-      return { reaction, advice, task: next.task, command, line, time: skip.time, isMistake: true, isOrigin: true };
+      return { reaction, advice, task: next.task, command, line, time: skip.from, isMistake: true, isOrigin: true };
     }
   }
   return undefined;
 }
 
 function ttlsOf({ index }: Evidence, command: Command): Ttl[] {
-  const args = argumentsOf(command);
+  const args = wordsOf(command);
   if (command.name !== 'EVAL') return ttlIn([command.name, ...args], command, command.line);
   const resolve = (word: string): string => {
     const [, list, position] = /(KEYS|ARGV)\[(\d+)\]/.exec(word) ?? [];

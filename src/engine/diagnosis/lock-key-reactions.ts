@@ -1,19 +1,19 @@
 /** Finds mistakes in how a lock client counts and deletes Redis keys. */
 
 import { text } from '../../common/protocol/text.ts';
-import { observerLag } from '../../common/run-model/operations.ts';
-import { type Evidence, type Finding, mistakeAt } from './evidence.ts';
+import { endOf, observerLag } from '../../common/run-model/operations.ts';
+import { type Evidence, mistakeAt, type Reaction } from './evidence.ts';
 import { commandText, phrase, quote, resultText, sentences, taskText } from './phrases.ts';
-import { endOf, isBackground, isChange } from './trace.ts';
+import { isBackground, isChange } from './trace.ts';
 
 /** Finds an `acquire` that succeeded although most servers had not granted its last attempt. */
-export function minorityReaction({ cited, verdict }: Evidence): Finding | undefined {
+export function minorityReaction({ cited, verdict }: Evidence): Reaction | undefined {
   if (!/held-by-two|without-majority/.test(verdict.name ?? '')) return undefined;
   for (const task of cited) {
     const sent = task.commands.filter((one) => !isBackground(one));
     const last = sent.at(-1);
-    if (task.invoke.operation !== 'acquire' || task.completion?.type !== 'ok' || last?.name !== 'SET') continue;
-    const votes = new Map(sent.filter(({ name }) => name === last.name).map((one) => [one.invoke.service, one]));
+    if (task.name !== 'acquire' || task.completion?.type !== 'ok' || last?.name !== 'SET') continue;
+    const votes = new Map(sent.filter(({ name }) => name === last.name).map((one) => [one.service, one]));
     const answered = [...votes.values()].filter((one) => endOf(one) <= endOf(task));
     const granted = answered.filter(isChange).length;
     const refused = answered.filter(({ outcome }) => outcome === 'empty').length;
@@ -41,30 +41,29 @@ export function minorityReaction({ cited, verdict }: Evidence): Finding | undefi
 }
 
 /** Finds a command that deleted the key of another client, which still held the lock. */
-export function foreignKeyReaction({ events, commands, cited, verdict, end }: Evidence): Finding | undefined {
+export function foreignKeyReaction({ run, commands, cited, verdict, end }: Evidence): Reaction | undefined {
   if (verdict.name !== 'held-by-two') return undefined;
-  const states = events.filter((event) => event.type === 'state');
-  for (const { service, key, time } of states.filter((one) => one.cause === 'del' && one.time <= end)) {
-    const changes = states.filter((one) => one.service === service && one.key === key && one.time < time);
+  for (const { service, key, time } of run.states.filter((one) => one.cause === 'del' && one.time <= end)) {
+    const changes = run.statesOf(key).filter((one) => one.service === service && one.time < time);
     const owner = changes.at(-1)?.owner;
-    if (!owner || !cited.some((one) => one.invoke.process === owner && endOf(one) < time)) continue;
+    if (!owner || !cited.some((one) => one.process === owner && endOf(one) < time)) continue;
     // Redis does not report who deleted a key, so exactly one command must fit.
     const [command, ...others] = commands.filter(
       (one) =>
         /^(DEL|UNLINK|EVAL|EVALSHA)$/.test(one.name) &&
         one.outcome !== 'empty' &&
-        one.invoke.service === service &&
-        one.invoke.key === key &&
-        one.invoke.time <= time &&
+        one.service === service &&
+        one.key === key &&
+        one.from <= time &&
         time <= endOf(one) + observerLag,
     );
-    if (!command || others.length > 0 || command.invoke.process === owner) continue;
-    const own = changes.findLastIndex((one) => one.owner === command.invoke.process);
+    if (!command || others.length > 0 || command.process === owner) continue;
+    const own = changes.findLastIndex((one) => one.owner === command.process);
     const hasExpired = own !== -1 && changes[own + 1]?.cause === 'expired';
     return {
       ...mistakeAt(command),
       reaction: sentences(
-        hasExpired && phrase("{0}'s own key had expired.", '{0} 自己的键已经过期。', command.invoke.process),
+        hasExpired && phrase("{0}'s own key had expired.", '{0} 自己的键已经过期。', command.process),
         phrase(
           'In {0}, {1} deleted {2} while it belonged to {3}.',
           '在 {0} 中，{1} 删除了当时属于 {3} 的 {2}。',

@@ -1,7 +1,10 @@
 /** Describes an operation that never finished, handled a duplicate request, or was cited by the checker. */
 import { formatDuration } from '../../common/protocol/duration.ts';
 import { text } from '../../common/protocol/text.ts';
-import { type Evidence, type Finding, isMentioned, mistakeAt } from './evidence.ts';
+import { endOf, succeeded } from '../../common/run-model/operations.ts';
+import type { RunModel } from '../../common/run-model/run-model.ts';
+import { endsTransaction } from '../../common/sql/predicates.ts';
+import { type Evidence, isMentioned, linkFaults, mistakeAt, type Reaction } from './evidence.ts';
 import {
   activityText,
   commandText,
@@ -16,7 +19,6 @@ import {
 } from './phrases.ts';
 import {
   type Command,
-  endOf,
   hasFailed,
   isBackground,
   isBoundary,
@@ -24,21 +26,23 @@ import {
   isSameRequest,
   parametersOf,
   type Task,
+  transactionAround,
 } from './trace.ts';
 
 /** An operation that sends nothing for this long, in nanoseconds, is waiting rather than retrying. */
 const idle = 2e9;
 
-export function stuckReaction({ verdict, tasks, cited, events }: Evidence): Finding | undefined {
+export function stuckReaction(evidence: Evidence): Reaction | undefined {
+  const { run, verdict, tasks, cited } = evidence;
   const task = (verdict.reason === 'hung' ? namedIn(verdict, tasks) : cited.slice(0, 1)).find(
     ({ completion }) => !completion,
   );
   const command = task?.commands.findLast(({ completion }) => completion) ?? task?.commands.at(-1);
   // A consumer's loop is not supposed to finish.
-  if (!task || !command || (verdict.reason !== 'hung' && verdict.guilty !== task.invoke.op)) return undefined;
+  if (!task || !command || (verdict.reason !== 'hung' && verdict.guilty !== task.op)) return undefined;
   const last = task.commands.at(-1) ?? command;
   const found = { task, time: verdict.time };
-  const silence = verdict.time - last.invoke.time;
+  const silence = verdict.time - last.from;
   if (silence < idle) {
     const count = task.commands.filter(({ signature }) => signature === command.signature).length;
     if (count < 2) return undefined;
@@ -54,7 +58,7 @@ export function stuckReaction({ verdict, tasks, cited, events }: Evidence): Find
         responseText(command),
       ),
       advice:
-        task.invoke.operation === 'release' && command.outcome === 'empty'
+        task.name === 'release' && command.outcome === 'empty'
           ? text(
               'The server responded that it had nothing to release, so retrying there cannot help. Return when the lock is already gone.',
               '服务器已经答复没有可释放的锁，再向它重试也无济于事。锁已经不在时，请直接返回。',
@@ -71,7 +75,7 @@ export function stuckReaction({ verdict, tasks, cited, events }: Evidence): Find
   );
   const open = last.completion
     ? undefined
-    : tasks.flatMap((one) => openTransaction(one, last.invoke.service) ?? []).at(-1);
+    : tasks.flatMap((one) => openTransaction(run, one, last.service) ?? []).at(-1);
   if (open) {
     return {
       ...found,
@@ -92,10 +96,7 @@ export function stuckReaction({ verdict, tasks, cited, events }: Evidence): Find
       isMistake: true,
     };
   }
-  const link = `${task.invoke.process}>${last.invoke.service}`;
-  const wasCutOff = events.some(
-    (one) => one.type === 'fault' && one.fault === 'cut' && one.target === link && one.time > endOf(last),
-  );
+  const wasCutOff = linkFaults(evidence, last, 'cut').some(({ begin, end = begin }) => end.time > endOf(last));
   if (wasCutOff && !hasFailed(last) && parametersOf(last).includes('watch')) {
     const advice = text(
       'The client was cut off while it waited, and no later command reached the server. An expired session never delivers its watches or accepts commands. When the session expires, stop waiting and retry with a new session, which in some drivers means a new client.',
@@ -104,7 +105,7 @@ export function stuckReaction({ verdict, tasks, cited, events }: Evidence): Find
     return { ...found, command: last, reaction, advice };
   }
   const watching = task.commands.findLast((one) => parametersOf(one).includes('watch')) ?? last;
-  const notified = events.some((event) => event.type === 'watch' && event.setBy === watching.invoke.op);
+  const notified = run.received.some((event) => event.type === 'watch' && event.setBy === watching.op);
   const advice = !last.completion
     ? undefined
     : hasFailed(last)
@@ -125,11 +126,10 @@ export function stuckReaction({ verdict, tasks, cited, events }: Evidence): Find
 }
 
 /** Returns the BEGIN of a transaction that an operation left open on a working connection when it returned. */
-function openTransaction({ commands, completion }: Task, service: string | undefined): Command | undefined {
-  const last = commands.findLast(
-    (one) => one.invoke.service === service && (isBoundary(one) || hasFailed(one) || one.name.startsWith('PREPARE')),
-  );
-  return completion?.type === 'ok' && last?.name === 'BEGIN' && last.outcome === 'ok' ? last : undefined;
+function openTransaction(run: RunModel, task: Task, service: string | undefined): Command | undefined {
+  const begin = task.commands.findLast((one) => one.service === service && one.name === 'BEGIN');
+  const isOpen = begin && transactionAround(run, begin).every((one) => !hasFailed(one) && !endsTransaction(one.sql));
+  return isOpen && succeeded(task) && succeeded(begin) ? begin : undefined;
 }
 
 /** An aborted run's verdict identifies the operation only in its sentence. */
@@ -137,15 +137,15 @@ function namedIn({ sentence }: Evidence['verdict'], tasks: readonly Task[]): Tas
   return tasks.filter(({ invoke }) => sentence.en.startsWith(`${invoke.process}'s ${invoke.operation} `));
 }
 
-export function duplicateReaction({ tasks, cited: [task], blamed, verdict }: Evidence): Finding | undefined {
+export function duplicateReaction({ tasks, cited: [task], blamed, verdict }: Evidence): Reaction | undefined {
   if (
     verdict.name === 'stale-read' ||
-    !task?.invoke.value ||
-    typeof task.invoke.value !== 'object' ||
-    (Object.keys(task.invoke.value).length === 0 && verdict.name !== 'duplicate-effect')
+    !task?.args ||
+    typeof task.args !== 'object' ||
+    (Object.keys(task.args).length === 0 && verdict.name !== 'duplicate-effect')
   )
     return undefined;
-  const first = tasks.find((one) => one.invoke.time < task.invoke.time && isSameRequest(one, task));
+  const first = tasks.find((one) => one.from < task.from && isSameRequest(one, task));
   const repeated = task.commands.filter(
     (one) =>
       isChange(one) &&
@@ -172,11 +172,11 @@ export function duplicateReaction({ tasks, cited: [task], blamed, verdict }: Evi
           '请在这些写入所在的事务里，用唯一键或条件更新记录该请求；如果没有修改任何行，就跳过这些写入。',
         )
       : undefined;
-  return { reaction, advice, task, command: blamed ?? repeated[0], time: task.invoke.time };
+  return { reaction, advice, task, command: blamed ?? repeated[0], time: task.from };
 }
 
 /** Describes the operation that is closest to the damage. */
-export function citedReaction(evidence: Evidence): Finding | undefined {
+export function citedReaction(evidence: Evidence): Reaction | undefined {
   const { verdict, tasks, cited, blamed, end } = evidence;
   const before = tasks.filter(({ invoke }) => invoke.time <= end && invoke.operation !== 'work');
   const concerned = before.filter((one) => isMentioned(evidence, one));
@@ -188,7 +188,7 @@ export function citedReaction(evidence: Evidence): Finding | undefined {
     (blamed?.task === task && (!isBoundary(blamed) || hasFailed(blamed)) ? blamed : undefined) ??
     (task.completion?.type === 'info' ? sent.findLast(hasFailed) : undefined) ??
     sent.findLast((one) => !isBoundary(one));
-  const found = { task, command, time: command?.invoke.time ?? endOf(task) };
+  const found = { task, command, time: command?.from ?? endOf(task) };
   if (!command) {
     const result =
       sent.length > 0
@@ -222,7 +222,7 @@ export function citedReaction(evidence: Evidence): Finding | undefined {
       value.length > 1 &&
       phrase('Its arguments were {0}.', '它的参数是 {0}。', quote(value.join(' '), 90)),
     command.outcome === 'empty' &&
-      /^(INSERT|UPDATE)/.test(command.name) &&
+      ['INSERT', 'UPDATE'].includes(command.sql.verb) &&
       parametersOf(command).length > 0 &&
       phrase('Its parameters were {0}.', '它的参数是 {0}。', quote(parametersOf(command))),
     task.completion &&
@@ -239,13 +239,10 @@ export function citedReaction(evidence: Evidence): Finding | undefined {
 }
 
 /** Finds a cited operation that returned a result before any server had responded to it. */
-export function unaskedReaction({ cited, verdict, index, commands, blamed }: Evidence): Finding | undefined {
+export function unaskedReaction({ cited, verdict, index, commands, blamed }: Evidence): Reaction | undefined {
   // For a stale read, the checker blames the earlier command that fetched the value.
   const task = (verdict.name === 'stale-read' ? cited : cited.slice(0, 1)).find(
-    (one) =>
-      one.completion?.type === 'ok' &&
-      one.invoke.key === undefined &&
-      one.commands.every((command) => endOf(command) > endOf(one)),
+    (one) => succeeded(one) && one.key === undefined && one.commands.every((command) => endOf(command) > endOf(one)),
   );
   if (!task) return undefined;
   return {
@@ -262,8 +259,8 @@ export function unaskedReaction({ cited, verdict, index, commands, blamed }: Evi
     task,
     line:
       // Without a definition, the index can return the caller's line.
-      [index.definitionOf(task.invoke.operation)].find((one) => one?.line !== blamed?.line?.line) ??
-      commands.find((one) => one.task.invoke.operation === task.invoke.operation)?.line,
+      [index.definitionOf(task.name)].find((one) => one?.line !== blamed?.line?.line) ??
+      commands.find((one) => one.task.name === task.name)?.line,
     time: endOf(task),
     isMistake: true,
     isOrigin: true,
@@ -271,11 +268,11 @@ export function unaskedReaction({ cited, verdict, index, commands, blamed }: Evi
 }
 
 /** Finds a handler that acknowledged the newest notification without trying to store it. */
-export function unprocessedReaction(evidence: Evidence): Finding | undefined {
+export function unprocessedReaction(evidence: Evidence): Reaction | undefined {
   if (evidence.verdict.name !== 'services-disagree') return undefined;
   const handlers = evidence.tasks.filter((one) => one.invoke.operation === 'notify' && isMentioned(evidence, one));
   const onlyReads = ({ commands }: Task): boolean =>
-    commands.every((one) => isBoundary(one) || (one.name.startsWith('SELECT') && !hasFailed(one)));
+    commands.every((one) => isBoundary(one) || (one.sql.verb === 'SELECT' && !hasFailed(one)));
   const versionOf = ({ invoke }: Task): number => Number((invoke.value as { version?: number }).version ?? 0);
   // Ignoring an outdated notification is correct.
   const [task] = handlers.toSorted((a, b) => versionOf(b) - versionOf(a));
@@ -288,7 +285,7 @@ export function unprocessedReaction(evidence: Evidence): Finding | undefined {
       '{0} received {1}. After {2}, it wrote nothing and {3}.',
       '{0} 收到了 {1}。{2}，随后它没有写入任何数据，就{3}。',
       taskText(task),
-      quote(task.invoke.value),
+      quote(task.args),
       exchangeText(read),
       resultText(task),
     ),
@@ -300,9 +297,9 @@ export function unprocessedReaction(evidence: Evidence): Finding | undefined {
 }
 
 /** Finds an `acquire` that left its retry loop although the servers had refused every attempt. */
-export function gaveUpReaction({ cited: [task] }: Evidence): Finding | undefined {
+export function gaveUpReaction({ cited: [task] }: Evidence): Reaction | undefined {
   const [command] = task?.commands ?? [];
-  if (!task?.completion || task.invoke.operation !== 'acquire' || !command) return undefined;
+  if (!task?.completion || task.name !== 'acquire' || !command) return undefined;
   const count = task.commands.filter(({ signature }) => signature === command.signature).length;
   if (count < 3 || task.commands.some((one) => one.outcome !== 'empty' || endOf(one) > endOf(task))) return undefined;
   return {
@@ -323,9 +320,9 @@ export function gaveUpReaction({ cited: [task] }: Evidence): Finding | undefined
 }
 
 /** No command is at fault if a holder works on while suspended, so this points to where it listens to the session. */
-export function suspendedReaction({ verdict, cited: [task], index }: Evidence): Finding | undefined {
+export function suspendedReaction({ verdict, cited: [task], index }: Evidence): Reaction | undefined {
   if (verdict.name !== 'worked-while-suspended' || !task) return undefined;
-  const definition = index.definitionOf(task.invoke.operation);
+  const definition = index.definitionOf(task.name);
   return {
     reaction: phrase(
       'The lock from {0} did not signal `lost` when the session was suspended.',

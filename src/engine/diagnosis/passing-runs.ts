@@ -1,7 +1,8 @@
 /** Summarizes a search's passing runs in bounded memory, so that a failing run can be compared with them. */
 import type { HistoryEvent, Unrecorded, Verdict } from '../../common/protocol/history.ts';
+import { runModelOf } from '../../common/run-model/run-model.ts';
 import type { RunCoverage } from '../coverage/run-coverage.ts';
-import { isBackground, type Step, type Task, tasksOf } from './trace.ts';
+import { type CommandShape, isBackground, labeledTasks, type Task } from './trace.ts';
 
 /** The parts of a run's result that a diagnosis needs. */
 export interface ObservedRun {
@@ -12,7 +13,7 @@ export interface ObservedRun {
 
 /** One path through an operation. */
 interface Path {
-  readonly steps: readonly Step[];
+  readonly steps: readonly CommandShape[];
   readonly result: string;
 }
 
@@ -30,7 +31,7 @@ export class PassingRuns {
     if (verdict.outcome !== 'holds') return;
     for (const branch of coverage?.branches ?? []) this.#branches.set(branch, (this.#branches.get(branch) ?? 0) + 1);
     if (coverage) this.#measuredRuns++;
-    for (const task of tasksOf(events)) {
+    for (const task of labeledTasks(runModelOf(events))) {
       const kind = kindOf(task);
       if (!this.#paths.has(kind) && this.#paths.size < limits.operations) this.#paths.set(kind, new Map());
       const paths = this.#paths.get(kind);
@@ -49,7 +50,7 @@ export class PassingRuns {
    * Returns the commands of the most similar passing execution of the same operation. If `task` returned a result, only
    * executions with that result are considered, because a different result explains different commands.
    */
-  nearest(task: Task): readonly Step[] | undefined {
+  nearest(task: Task): readonly CommandShape[] | undefined {
     const { steps, result } = pathOf(task);
     const own = new Set(steps.flatMap((step) => [keyOf(step), step.signature]));
     const similarity = (path: Path): number =>
@@ -62,17 +63,17 @@ export class PassingRuns {
   }
 }
 
-const keyOf = ({ signature, outcome }: Step): string => `${signature} ${outcome}`;
+const keyOf = ({ signature, outcome }: CommandShape): string => `${signature} ${outcome}`;
 
 /** Processes such as A and B, or payments-1 and payments-2, run the same code. */
 const kindOf = ({ invoke }: Task): string => `${invoke.process.replace(/^[A-Z]$|-\d+$/, '')} ${invoke.operation}`;
 
 function pathOf({ commands, completion }: Task): Path {
-  const steps = new Map<string, Step>();
+  const steps = new Map<string, CommandShape>();
   for (const command of commands) {
     if (steps.size === limits.steps || isBackground(command)) break;
-    const { operation, name, code, signature, outcome, line } = command;
-    steps.set(keyOf(command), { operation, name, code, signature, outcome, line });
+    const { operation, name, code, sql, signature, outcome, line } = command;
+    steps.set(keyOf(command), { operation, name, code, sql, signature, outcome, line });
   }
   const value = JSON.stringify(completion?.value ?? null)
     .replace(/\d+/g, '0')

@@ -1,9 +1,11 @@
 /** The building blocks of a diagnosis in both languages. */
 
 import { type Text, text } from '../../common/protocol/text.ts';
+import { rowCountOf } from '../../common/run-model/sql-commands.ts';
+import { countsRows } from '../../common/sql/predicates.ts';
 import { formatCount, joinSentences } from '../checkers/core/message-formatting.ts';
 import { isConnectionError } from '../processes/error-advice.ts';
-import { type Command, isBoundary, isQuery, returnsRows, rowCountOf, type Step, type Task } from './trace.ts';
+import { type Command, type CommandShape, isBoundary, isQuery, type Task } from './trace.ts';
 
 type Part = Text | string | number;
 
@@ -31,7 +33,7 @@ export function quote(value: unknown, limit = 70): string {
   return `\`${line.length > limit ? `${line.slice(0, limit - 1)}…` : line}\``;
 }
 
-export function commandText({ name, line }: Pick<Step, 'name' | 'line'>): Text {
+export function commandText({ name, line }: Pick<CommandShape, 'name' | 'line'>): Text {
   return line
     ? phrase('{0} (line {1})', '{0}（第 {1} 行）', quote(name), line.line)
     : phrase('{0}', '{0}', quote(name));
@@ -43,7 +45,7 @@ export function taskText({ invoke }: Task): Text {
 
 /** Describes a command's response as a predicate, such as 'returned `null`'. */
 export function responseText(command: Command): Text {
-  const { completion, name, outcome } = command;
+  const { completion, sql, outcome } = command;
   if (!completion) return text('got no response', '没有收到响应');
   const { type, value, error = '' } = completion;
   if (type !== 'ok') {
@@ -52,9 +54,8 @@ export function responseText(command: Command): Text {
       ? text('failed with a connection error', '因连接错误而失败')
       : phrase('failed with {0}', '报错 {0}', quote(error, 90));
   }
-  const count = rowCountOf(value);
-  if (count === undefined ? value == null && outcome === 'ok' : !returnsRows(name))
-    return text('succeeded', '执行成功');
+  const count = rowCountOf(command);
+  if (count === undefined ? value == null && outcome === 'ok' : !countsRows(sql)) return text('succeeded', '执行成功');
   if (count === undefined) return phrase('returned {0}', '返回了 {0}', quote(value));
   const [row] = (value as { rows?: unknown[] }).rows ?? [];
   if (count === 1 && row && row !== '{}') return phrase('returned {0}', '返回了 {0}', quote(row));
@@ -73,10 +74,7 @@ export function resultText({ completion }: Task): Text {
   if (!completion) return text('was still running when the run ended', '直到运行结束仍未返回');
   if (completion.type === 'info') return text('ended with an error', '以错误结束');
   if (completion.type === 'fail') return text('reported failure', '报告失败');
-  if (completion.fence) {
-    const en = 'returned fencing token {0}';
-    return phrase(en, '返回了令牌 {0}', completion.fence);
-  }
+  if (completion.fence) return phrase('returned fencing token {0}', '返回了令牌 {0}', completion.fence);
   return completion.value == null
     ? text('returned normally', '正常返回')
     : phrase('returned {0}', '返回了 {0}', quote(completion.value));

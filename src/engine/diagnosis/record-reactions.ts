@@ -1,36 +1,36 @@
 /** Finds out why a row that guards against duplicate or late requests did not stop one. */
 import { text } from '../../common/protocol/text.ts';
-import { type Evidence, type Finding, isMentioned, mistakeAt } from './evidence.ts';
+import { endOf } from '../../common/run-model/operations.ts';
+import type { RunModel } from '../../common/run-model/run-model.ts';
+import { type Evidence, isMentioned, mistakeAt, type Reaction } from './evidence.ts';
 import { commandText, exchangeText, phrase, quote, taskText } from './phrases.ts';
-import { type Command, endOf, isBoundary, isChange, isSameData, isSameRequest, parametersOf } from './trace.ts';
+import { type Command, isChange, isSameData, isSameRequest, parametersOf, transactionAround } from './trace.ts';
 
-const isGuard = (command: Command): boolean =>
-  isChange(command) && /^\s*INSERT\b.*\b(?:IGNORE|ON\s+CONFLICT|ON\s+DUPLICATE)\b/is.test(command.code);
+const isGuard = (command: Command): boolean => isChange(command) && command.sql.onConflict !== undefined;
 
 /** Returns the last guard before a write, in the same transaction. */
-function guardOf(write: Command): Command | undefined {
-  const { commands } = write.task;
-  const found = commands.slice(0, commands.indexOf(write) + 1).findLast((one) => isGuard(one) || isBoundary(one));
-  return found && isGuard(found) ? found : undefined;
+function guardOf(run: RunModel, write: Command): Command | undefined {
+  const sent = write.task.commands.filter((one) => run.transactionOf(one) === run.transactionOf(write));
+  return sent.slice(0, sent.indexOf(write) + 1).findLast(isGuard);
 }
 
 /** Finds a row that the code inserted, deleted, and then inserted again as if it were new. */
-export function deletedRecordReaction(evidence: Evidence): Finding | undefined {
-  const { commands, blamed, verdict } = evidence;
+export function deletedRecordReaction(evidence: Evidence): Reaction | undefined {
+  const { run, commands, blamed, verdict } = evidence;
   const words: readonly unknown[] = verdict.sentence.en.match(/[\w-]+/g) ?? [];
-  const guard = blamed && !blamed.name.startsWith('DELETE') && guardOf(blamed);
+  const guard = blamed && blamed.sql.verb !== 'DELETE' && guardOf(run, blamed);
   const mentioned = commands.filter(
-    (one) => isChange(one) && one.name.startsWith('INSERT') && words.includes(parametersOf(one)[0]),
+    (one) => isChange(one) && one.sql.verb === 'INSERT' && words.includes(parametersOf(one)[0]),
   );
   for (const again of guard ? [guard, ...mentioned] : mentioned) {
     const [id] = parametersOf(again);
-    const earlier = commands.filter((one) => one.invoke.time < again.invoke.time && isSameData(one, again));
+    const earlier = commands.filter((one) => one.from < again.from && isSameData(one, again));
     const first = earlier.find((one) => one.name === again.name && isChange(one) && parametersOf(one)[0] === id);
     const deletion = earlier.find(
       (one) =>
         first &&
-        one.invoke.time > endOf(first) &&
-        one.name.startsWith('DELETE') &&
+        one.from > endOf(first) &&
+        one.sql.verb === 'DELETE' &&
         isChange(one) &&
         (parametersOf(one).length === 0 || parametersOf(one).includes(id)),
     );
@@ -55,13 +55,13 @@ export function deletedRecordReaction(evidence: Evidence): Finding | undefined {
 }
 
 /** Compares the guards of the two writes that applied the same request. */
-export function passedGuardReaction(evidence: Evidence): Finding | undefined {
-  const { commands, blamed, verdict } = evidence;
+export function passedGuardReaction(evidence: Evidence): Reaction | undefined {
+  const { run, commands, blamed, verdict } = evidence;
   if (verdict.name !== 'duplicate-effect' || !blamed) return undefined;
   const first = commands.find((one) => one !== blamed && isChange(one) && isSameRequest(one, blamed));
-  const second = guardOf(blamed);
+  const second = guardOf(run, blamed);
   if (!first || !second || second === blamed) return undefined;
-  const guard = guardOf(first);
+  const guard = guardOf(run, first);
   const write = commandText(first);
   if (!guard) {
     return {
@@ -81,10 +81,9 @@ export function passedGuardReaction(evidence: Evidence): Finding | undefined {
   }
   const [a, b] = [quote(parametersOf(guard)), quote(parametersOf(second))];
   const isSame = isSameRequest(guard, second);
-  const ending = first.task.commands.find((one) => one.invoke.time > first.invoke.time && isBoundary(one));
   if (
     isSame &&
-    ending?.name !== 'COMMIT' &&
+    !transactionAround(run, first).some(({ sql }) => sql.step === 'commit') &&
     first.task.completion?.type === 'info' &&
     isMentioned(evidence, first.task)
   ) {

@@ -1,9 +1,9 @@
 /** Finds the mistakes that make a saga coordinator compensate a step that should have stayed in effect. */
 
-import { isStatement } from '../../common/protocol/command-classification.ts';
 import { text } from '../../common/protocol/text.ts';
+import { isStatement } from '../../common/sql/analyze.ts';
 import { resultField } from '../checkers/core/contract.ts';
-import { type Evidence, type Finding, mentionedIds, mistakeAt } from './evidence.ts';
+import { type Evidence, mentionedIds, mistakeAt, type Reaction } from './evidence.ts';
 import { commandText, phrase, quote, sentences, taskText } from './phrases.ts';
 import { type Command, hasFailed, isBoundary, isChange, isQuery } from './trace.ts';
 
@@ -17,14 +17,14 @@ const decideFirst = text(
 );
 
 /** Finds a step that others could see, although a later step of its saga could still be refused. */
-export function earlyStepReaction({ verdict, blamed, index }: Evidence): Finding | undefined {
+export function earlyStepReaction({ verdict, blamed, index }: Evidence): Reaction | undefined {
   if (!['dirty-read', 'charged-too-early'].includes(verdict.name ?? '') || !blamed) return undefined;
   const refused = blamed.task.commands.find((one) => resultField(one, 'state') === 'refused');
   if (!refused) return undefined;
   const [early, late] = [quote(blamed.name), quote(refused.name)];
   return {
     ...mistakeAt(blamed),
-    line: index.callNaming(blamed.invoke.service ?? '', blamed.name, blamed.line),
+    line: index.callNaming(blamed.service ?? '', blamed.name, blamed.line),
     reaction: phrase(
       '{0} called {1} before it knew the result of {2}. {2} was refused, so {1} had to be compensated.',
       '{0} 还不知道 {2} 的结果，就调用了 {1}。{2} 被拒绝，{1} 只能再补偿。',
@@ -42,30 +42,25 @@ export function earlyStepReaction({ verdict, blamed, index }: Evidence): Finding
 }
 
 /** Finds the later of the two decisions that led to an order being both approved and compensated. */
-export function reversedSagaReaction(evidence: Evidence): Finding | undefined {
+export function reversedSagaReaction(evidence: Evidence): Reaction | undefined {
   const { verdict, blamed } = evidence;
   const [id] = mentionedIds(evidence);
   if (verdict.name !== 'approval-reversed' || !blamed || !id) return undefined;
   const { task } = blamed;
   const earlier = evidence.commands.filter(
-    ({ invoke }) => invoke.time < blamed.invoke.time && JSON.stringify(invoke.value ?? '').includes(`"${id}"`),
+    (one) => one.from < blamed.from && JSON.stringify(one.args ?? '').includes(`"${id}"`),
   );
   const approval = earlier.find((one) => one.name === 'approve' && one.handled?.type === 'ok');
   const own = earlier.filter((one) => one.task === task);
   const failure = own.find(hasFailed);
-  const write = own.find((one) => isLogWrite(one) && one.invoke.time > (failure?.invoke.time ?? 0));
+  const write = own.find((one) => isLogWrite(one) && one.from > (failure?.from ?? 0));
   if (write && approval && approval.task !== task) {
     const late = approvalAfter(write, approval, earlier);
     if (late) return late;
   }
   const decision = write ?? blamed;
   const overlooked = earlier.findLast(
-    (one) =>
-      one.task !== task &&
-      isLogWrite(one) &&
-      isChange(one) &&
-      one.invoke.time > task.invoke.time &&
-      one.invoke.time < decision.invoke.time,
+    (one) => one.task !== task && isLogWrite(one) && isChange(one) && one.from > task.from && one.from < decision.from,
   );
   return {
     ...mistakeAt(decision),
@@ -91,15 +86,13 @@ export function reversedSagaReaction(evidence: Evidence): Finding | undefined {
   };
 }
 
-/** Returns a finding if a coordinator went forward although another one had already logged its decision to compensate. */
-function approvalAfter(decision: Command, approval: Command, commands: readonly Command[]): Finding | undefined {
-  if (approval.invoke.time < decision.invoke.time) return undefined;
-  const write = commands.findLast(
-    (one) => one.task === approval.task && isLogWrite(one) && one.invoke.time < approval.invoke.time,
-  );
+/** Returns a reaction if a coordinator went forward although another one had already logged its decision to compensate. */
+function approvalAfter(decision: Command, approval: Command, commands: readonly Command[]): Reaction | undefined {
+  if (approval.from < decision.from) return undefined;
+  const write = commands.findLast((one) => one.task === approval.task && isLogWrite(one) && one.from < approval.from);
   // A write before the decision either was the first decision, or only recorded progress.
-  const isLate = write !== undefined && write.invoke.time > decision.invoke.time;
-  if (write && !isLate && !write.name.startsWith('INSERT')) return undefined;
+  const isLate = write !== undefined && write.from > decision.from;
+  if (write && !isLate && write.sql.verb !== 'INSERT') return undefined;
   return {
     ...mistakeAt(isLate ? write : approval),
     reaction: phrase(

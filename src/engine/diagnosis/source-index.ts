@@ -2,9 +2,9 @@
  * Finds functions and commands in a source file by their text. Commands are located this way only if the program reports
  * no source lines, for example because its driver has no hook.
  */
-import { isStatement } from '../../common/protocol/command-classification.ts';
 import type { SourceLine } from '../../common/protocol/history.ts';
-import type { Step } from './trace.ts';
+import { isStatement } from '../../common/sql/analyze.ts';
+import { boundaries, type CommandShape } from './trace.ts';
 
 /** A function and its range of zero-based lines, inclusive. */
 interface Definition {
@@ -98,7 +98,11 @@ export class SourceIndex {
    * Returns the line that most likely sent a command. Among several matches, prefers code that the operation calls, and
    * then the first match after the operation's previous command.
    */
-  locate(step: Pick<Step, 'operation' | 'name' | 'code'>, operation: string, previous = 0): SourceLine | undefined {
+  locate(
+    step: Pick<CommandShape, 'operation' | 'name' | 'code'>,
+    operation: string,
+    previous = 0,
+  ): SourceLine | undefined {
     const reachable = this.#reachable(operation);
     const score = (at: number): number =>
       (reachable.some(({ from, to }) => from <= at && at <= to) ? 4 : 0) +
@@ -108,7 +112,7 @@ export class SourceIndex {
     return this.#line(this.#candidates(step).sort((a, b) => score(b) - score(a))[0]);
   }
 
-  #candidates({ operation, name, code }: Pick<Step, 'operation' | 'name' | 'code'>): number[] {
+  #candidates({ operation, name, code }: Pick<CommandShape, 'operation' | 'name' | 'code'>): number[] {
     if (operation.startsWith('call ')) {
       const calls = this.#matching(/\bcall[(<[]/i).filter((at) => this.#enclosing(at)?.from !== at);
       const named = this.#quoting(name).filter((at) => this.#enclosing(at));
@@ -117,7 +121,7 @@ export class SourceIndex {
     const quoted = this.#containing(wordsOf(code)).flatMap((at) => this.#usesOf(at));
     if (quoted.length > 0) return quoted;
     if (isStatement(operation))
-      return /^(BEGIN|COMMIT|ROLLBACK)$/.test(name) ? this.#matching(/transaction\(|AutoCommit\(|\.Begin/) : [];
+      return boundaries.includes(name) ? this.#matching(/transaction\(|AutoCommit\(|\.Begin/) : [];
     const method = plain(name);
     const alias = Object.hasOwn(methods, method) ? `|${methods[method]}` : '';
     return this.#matching(new RegExp(`\\.(?:${method}${alias})(?:nx|w|data|ete|args|_?async|_?create\\w*)?\\(`, 'i'));

@@ -1,11 +1,11 @@
 /** Traces a failure back to the earlier operation that produced the state it relied on. */
 import { isZnodeCommand } from '../../common/protocol/command-classification.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
-import type { Evidence, Finding } from './evidence.ts';
+import { endOf } from '../../common/run-model/operations.ts';
+import type { Evidence, Reaction } from './evidence.ts';
 import { commandText, exchangeText, phrase, responseText, resultText, sentences, taskText } from './phrases.ts';
 import {
   type Command,
-  endOf,
   isBackground,
   isChange,
   isRead,
@@ -17,7 +17,7 @@ import {
 
 /** Describes the last write that another operation made to the first table that `task` used. */
 export function earlierChange({ commands }: Evidence, task: Task): Text | undefined {
-  const first = task.commands.find((one) => one.invoke.key === undefined && subjectOf(one));
+  const first = task.commands.find((one) => one.key === undefined && subjectOf(one));
   if (!first || !task.completion) return undefined;
   const [id] = parametersOf(first);
   const change = commands.findLast(
@@ -31,9 +31,7 @@ export function earlierChange({ commands }: Evidence, task: Task): Text | undefi
   if (!change) return undefined;
   const refused =
     change.task.completion &&
-    change.task.commands.find(
-      (one) => one.invoke.time > change.invoke.time && one.name.startsWith('UPDATE') && one.outcome === 'empty',
-    );
+    change.task.commands.find((one) => one.from > change.from && one.sql.verb === 'UPDATE' && one.outcome === 'empty');
   return sentences(
     phrase(
       'Before {0} ran, {1} had sent {2}, which {3}.',
@@ -54,19 +52,16 @@ export function earlierChange({ commands }: Evidence, task: Task): Text | undefi
 }
 
 /** Finds a fencing token that is not greater than one that another process had already received. */
-export function tokenReaction({ tasks, verdict }: Evidence): Finding | undefined {
+export function tokenReaction({ tasks, verdict }: Evidence): Reaction | undefined {
   if (!/stale-write|wrote-nothing|token|fenc/.test(verdict.name ?? '')) return undefined;
   const tokenOf = ({ completion }: Task): string => completion?.fence ?? '';
   const grants = tasks.filter((task) => /^\d+$/.test(tokenOf(task))).sort((a, b) => endOf(a) - endOf(b));
   for (const task of grants) {
     // A paused client can return an old token late, so compare with the time of its last command.
     const sent = task.commands.filter((one) => !isBackground(one));
-    const asked = (sent.at(-1) ?? task).invoke.time;
+    const asked = (sent.at(-1) ?? task).from;
     const earlier = grants.find(
-      (one) =>
-        endOf(one) < asked &&
-        one.invoke.process !== task.invoke.process &&
-        BigInt(tokenOf(one)) >= BigInt(tokenOf(task)),
+      (one) => endOf(one) < asked && one.process !== task.process && BigInt(tokenOf(one)) >= BigInt(tokenOf(task)),
     );
     if (!earlier) continue;
     const holdsToken = ({ completion }: Command): boolean =>
@@ -81,7 +76,7 @@ export function tokenReaction({ tasks, verdict }: Evidence): Finding | undefined
         '{0} 返回了令牌 {1}，而 {2} 此前已经拿到了 {3}。',
         taskText(task),
         tokenOf(task),
-        earlier.invoke.process,
+        earlier.process,
         tokenOf(earlier),
       ),
       command && phrase('Its {0} {1}.', '其中 {0} {1}。', commandText(command), responseText(command)),

@@ -1,18 +1,18 @@
 /** Finds mistakes that put the wrong state in place before the command that did the damage. */
 
 import { text } from '../../common/protocol/text.ts';
-import { operationsOf } from '../../common/run-model/operations.ts';
-import { changesOf, commandOf } from '../../common/run-model/row-changes.ts';
-import { type Evidence, type Finding, isMentioned, mentionedIds, mistakeAt } from './evidence.ts';
+import { endOf } from '../../common/run-model/operations.ts';
+import { changesOf } from '../../common/run-model/row-changes.ts';
+import { type Evidence, isMentioned, mentionedIds, mistakeAt, type Reaction } from './evidence.ts';
 import { commandText, phrase, quote, taskText } from './phrases.ts';
-import { endOf, isChange, isQuery, isSameData, rowIdsOf, type Task } from './trace.ts';
+import { isChange, isQuery, isSameData, rowIdsOf, type Task } from './trace.ts';
 
 /** Finds a statement that replaced a transaction's recorded decision with the opposite one. */
-export function changedDecisionReaction({ events, commands, verdict }: Evidence): Finding | undefined {
+export function changedDecisionReaction({ run, commands, verdict }: Evidence): Reaction | undefined {
   if (verdict.name !== 'half-done') return undefined;
   const words: readonly string[] = verdict.sentence.en.match(/[\w-]+/g) ?? [];
   const decisions = new Map<string, string>();
-  for (const { state } of changesOf(events)) {
+  for (const { state } of changesOf(run.received)) {
     const [table = '', id = ''] = state.key.split('/');
     const decision = /"(commit|abort)"/.exec(state.value ?? '')?.[1];
     if (!decision || !words.includes(id)) continue;
@@ -20,12 +20,11 @@ export function changedDecisionReaction({ events, commands, verdict }: Evidence)
     decisions.set(state.key, decision);
     if (!before || before === decision) continue;
     const writes = commands.filter(
-      (one) =>
-        (isChange(one) || one.outcome === 'unknown') && one.code.includes(table) && one.invoke.time <= state.time,
+      (one) => (isChange(one) || one.outcome === 'unknown') && one.code.includes(table) && one.from <= state.time,
     );
     // REPLACE is reported as a deletion too, so only the commands show whether the row was deleted separately.
-    if (writes.some(({ name }) => name.startsWith('DELETE'))) return undefined;
-    const command = writes.findLast((one) => one.invoke.process === state.by && rowIdsOf(one).includes(id));
+    if (writes.some(({ sql }) => sql.verb === 'DELETE')) return undefined;
+    const command = writes.find(({ op }) => op === run.writeOf(state)?.op);
     if (!command) continue;
     return {
       ...mistakeAt(command),
@@ -48,19 +47,19 @@ export function changedDecisionReaction({ events, commands, verdict }: Evidence)
 }
 
 /** Finds a branch that was committed before its transaction had a decision, which then turned out to be abort. */
-export function undecidedCommitReaction(evidence: Evidence): Finding | undefined {
+export function undecidedCommitReaction(evidence: Evidence): Reaction | undefined {
   const { commands, verdict } = evidence;
   const [id] = mentionedIds(evidence);
   if (verdict.name !== 'half-done' || !id) return undefined;
   const commit = commands.find(
-    (one) => /^(COMMIT PREPARED|XA COMMIT)$/.test(one.name) && isChange(one) && one.code.match(/[\w-]+/g)?.includes(id),
+    (one) =>
+      one.sql.isTwoPhase && one.sql.step === 'commit' && isChange(one) && one.code.match(/[\w-]+/g)?.includes(id),
   );
   const writes = commands.filter((one) => !isQuery(one) && rowIdsOf(one).includes(id));
   const abort = writes.find(
     (one) => isChange(one) && (rowIdsOf(one).includes('abort') || one.code.includes("'abort'")),
   );
-  if (!commit || !abort || writes.some((one) => isSameData(one, abort) && endOf(one) < commit.invoke.time))
-    return undefined;
+  if (!commit || !abort || writes.some((one) => isSameData(one, abort) && endOf(one) < commit.from)) return undefined;
   return {
     ...mistakeAt(commit),
     reaction: phrase(
@@ -80,7 +79,7 @@ export function undecidedCommitReaction(evidence: Evidence): Finding | undefined
 }
 
 /** Finds a write that used the ID of a concurrent request to the same process instead of its own. */
-export function mixedRequestsReaction(evidence: Evidence): Finding | undefined {
+export function mixedRequestsReaction(evidence: Evidence): Reaction | undefined {
   const idOf = ({ invoke }: Task): unknown => (invoke.value as { readonly id?: unknown } | undefined)?.id;
   const requests = Map.groupBy(evidence.tasks, idOf);
   for (const command of evidence.commands) {
@@ -91,10 +90,10 @@ export function mixedRequestsReaction(evidence: Evidence): Finding | undefined {
       .flatMap((id) => requests.get(id) ?? [])
       .find(
         (one) =>
-          one.invoke.process === invoke.process &&
-          one.invoke.operation === task.invoke.operation &&
-          one.invoke.time > task.invoke.time &&
-          one.invoke.time < Math.min(invoke.time, endOf(task)),
+          one.process === invoke.process &&
+          one.invoke.operation === task.name &&
+          one.from > task.from &&
+          one.from < Math.min(invoke.time, endOf(task)),
       );
     if (!other || !(isMentioned(evidence, task) || isMentioned(evidence, other))) continue;
     return {
@@ -117,15 +116,14 @@ export function mixedRequestsReaction(evidence: Evidence): Finding | undefined {
 }
 
 /** Finds a `release` that lowered the stored fencing token before a stale write. */
-export function loweredFenceReaction({ events, commands, verdict, end }: Evidence): Finding | undefined {
+export function loweredFenceReaction({ run, commands, verdict, end }: Evidence): Reaction | undefined {
   if (verdict.name !== 'stale-write') return undefined;
-  const operations = operationsOf(events);
-  for (const { state, before } of changesOf(events).toReversed()) {
+  for (const { state, before } of changesOf(run.received).toReversed()) {
     const [from, to] = [before, state.value].map((row) => /"fence": ?"?(\d+)/.exec(row ?? '')?.[1]);
     if (!from || !to || BigInt(to) >= BigInt(from) || state.time > end) continue;
-    const op = commandOf(operations, { ...state, by: state.by ?? state.owner ?? '' })?.invoke.op;
-    const command = commands.find(({ invoke }) => invoke.op === op);
-    if (command?.task.invoke.operation !== 'release') continue;
+    const op = run.writeOf({ ...state, by: state.by ?? state.owner ?? '' })?.op;
+    const command = commands.find((one) => one.op === op);
+    if (command?.task.name !== 'release') continue;
     return {
       ...mistakeAt(command),
       reaction: phrase(

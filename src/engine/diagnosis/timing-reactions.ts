@@ -1,7 +1,8 @@
 /** Describes what the code did around a crash, a pause or a race. */
 import type { Text } from '../../common/protocol/text.ts';
+import { endOf } from '../../common/run-model/operations.ts';
 import { isTrigger } from './describe-faults.ts';
-import { type Evidence, type Finding, isMentioned, isUnrelated, wasKilled } from './evidence.ts';
+import { type Evidence, isMentioned, isUnrelated, type Reaction, wasKilled } from './evidence.ts';
 import {
   activityText,
   commandText,
@@ -15,7 +16,6 @@ import {
 } from './phrases.ts';
 import {
   type Command,
-  endOf,
   hasFailed,
   isBackground,
   isBoundary,
@@ -26,22 +26,19 @@ import {
   isSameRequest,
   subjectOf,
   type Task,
-  visibleAt,
 } from './trace.ts';
 
-export function crashReaction(evidence: Evidence): Finding | undefined {
-  const { tasks, faults, cited, end, verdict, blamed } = evidence;
+export function crashReaction(evidence: Evidence): Reaction | undefined {
+  const { run, tasks, cited, end, verdict, blamed } = evidence;
   const killed = tasks.filter(
     (one) =>
       one.commands.length > 0 &&
-      one.invoke.time <= Math.min(end, verdict.cause && blamed ? endOf(blamed) : end) &&
+      one.from <= Math.min(end, verdict.cause && blamed ? endOf(blamed) : end) &&
       wasKilled(evidence, one),
   );
   const task =
     killed.find((one) => cited.includes(one)) ?? killed.find((one) => isMentioned(evidence, one)) ?? killed.at(-1);
-  const kill = faults.find(
-    ({ fault, target, time }) => fault === 'kill' && target === task?.invoke.process && time >= task.invoke.time,
-  );
+  const kill = run.faultsOf('kill').find(({ target, from }) => target === task?.process && from >= task.from);
   if (!task || !kill) return undefined;
   const sent = task.commands.filter(({ name }) => name !== 'BEGIN');
   const crash = phrase(
@@ -51,21 +48,20 @@ export function crashReaction(evidence: Evidence): Finding | undefined {
     listOf((sent.length > 0 ? sent : task.commands).slice(-4).map(commandText)),
   );
   const later = tasks
-    .filter(({ invoke }) => invoke.time > kill.time && invoke.operation !== 'work')
+    .filter(({ invoke }) => invoke.time > kill.from && invoke.operation !== 'work')
     .filter((one) => !isUnrelated(evidence, one))
     .filter(
       (one) => one.completion && !wasKilled(evidence, one) && (one.commands.length > 0 || one.completion.type === 'ok'),
     );
   const recoveries = later.filter(
-    ({ invoke }) =>
-      invoke.key === undefined && (invoke.operation === 'recover' || invoke.operation !== task.invoke.operation),
+    ({ invoke }) => invoke.key === undefined && (invoke.operation === 'recover' || invoke.operation !== task.name),
   );
   const next =
     later.find(
       (one) =>
         one === cited[0] &&
         ((blamed && (!isMentioned(evidence, task) || isMentioned(evidence, one))) ||
-          one.invoke.operation !== task.invoke.operation),
+          one.invoke.operation !== task.name),
     ) ??
     later.find((one) => isMentioned(evidence, one)) ??
     recoveries.find(({ completion }) => completion?.type === 'ok') ??
@@ -103,7 +99,7 @@ export function crashReaction(evidence: Evidence): Finding | undefined {
     next &&
     !isMentioned(evidence, next) &&
     read?.outcome === 'empty' &&
-    read.name.startsWith('SELECT') &&
+    read.sql.verb === 'SELECT' &&
     !next.commands.some(isChange) &&
     sent.some((one) => isChange(one) && one.handled);
   const advice = foundNothing
@@ -123,6 +119,7 @@ export function crashReaction(evidence: Evidence): Finding | undefined {
           commandText(blamed),
         )
       : undefined;
+  const found = { reaction: sentences(crash, recovery), task, sequel: next, time: kill.from };
   if (
     !advice &&
     verdict.name === 'left-open' &&
@@ -131,52 +128,37 @@ export function crashReaction(evidence: Evidence): Finding | undefined {
     !isMentioned(evidence, next) &&
     read
   ) {
-    return {
-      reaction: sentences(crash, recovery),
-      advice: phrase(
-        '{0} returned while work was still unfinished. Check which items {1} and the code after it skip.',
-        '{0} 返回时仍有工作没有完成。请检查 {1} 及其后的代码漏掉了哪些工作。',
-        quote(next.invoke.operation),
-        commandText(read),
-      ),
-      task,
-      sequel: next,
-      command: read,
-      time: kill.time,
-      isOrigin: true,
-    };
+    const skipped = phrase(
+      '{0} returned while work was still unfinished. Check which items {1} and the code after it skip.',
+      '{0} 返回时仍有工作没有完成。请检查 {1} 及其后的代码漏掉了哪些工作。',
+      quote(next.invoke.operation),
+      commandText(read),
+    );
+    return { ...found, advice: skipped, command: read, isOrigin: true };
   }
-  return {
-    reaction: sentences(crash, recovery),
-    advice,
-    task,
-    sequel: next,
-    command: sent.findLast(isChange) ?? sent.at(-1),
-    time: kill.time,
-  };
+  return { ...found, advice, command: sent.findLast(isChange) ?? sent.at(-1) };
 }
 
 /** Finds a gap between two of a process's commands in which something else changed the shared state. */
-export function raceReaction(evidence: Evidence): Finding | undefined {
-  const { blamed, faults, commands, tasks, end } = evidence;
+export function raceReaction(evidence: Evidence): Reaction | undefined {
+  const { run, blamed, commands, tasks, end } = evidence;
   const checked = blamed && isChange(blamed) ? raceAt(evidence, blamed) : undefined;
   if (checked?.advice) return checked;
-  const pauses = faults.filter(
-    (one) => (one.fault === 'freeze' || one.fault === 'stop') && one.until <= end && !isTrigger(one, faults),
+  const pauses = run.faults.filter(
+    (one) => (one.kind === 'freeze' || one.kind === 'stop') && one.to <= end && !isTrigger(one, run.faults),
   );
-  const found = pauses.flatMap(({ fault, target, time, until, at }): Finding | [] => {
+  const found = pauses.flatMap(({ kind, target, from: time, to: until, at }): Reaction | [] => {
     const task =
-      tasks.find((one) => fault === 'stop' && one.invoke.op === at?.parent) ??
+      tasks.find((one) => kind === 'stop' && one.op === at?.parent) ??
       tasks.findLast(
-        (one) =>
-          one.invoke.process === target && one.invoke.time <= time && endOf(one) > time && one.commands.length > 0,
+        (one) => one.process === target && one.from <= time && endOf(one) > time && one.commands.length > 0,
       );
     const resumed = (task?.commands ?? commands).filter(
-      (one) => one.invoke.process === target && one.invoke.time > time && (one === blamed || !isBackground(one)),
+      (one) => one.process === target && one.from > time && (one === blamed || !isBackground(one)),
     );
     const write = resumed.find((one) => one === blamed) ?? resumed.find(isChange);
     if (write) return raceAt(evidence, write, time) ?? [];
-    const before = task?.commands.findLast(({ invoke }) => invoke.time <= time);
+    const before = task?.commands.findLast(({ from }) => from <= time);
     const changes = before && changesBetween(evidence, before, until);
     if (!task?.completion || !changes) return [];
     const then = resumed[0]
@@ -185,28 +167,25 @@ export function raceReaction(evidence: Evidence): Finding | undefined {
     return { reaction: gapText(before, changes, then), task, command: before, time: until };
   });
   // An interleaving pauses every operation, including those that have nothing to do with the damage.
-  const isRelevant = ({ task, command }: Finding): boolean =>
-    (task === evidence.cited[0] &&
-      (task.invoke.key !== undefined || (task.completion && command && isChange(command)))) ||
-    pauses.some(({ fault, target }) => fault === 'freeze' && target === task.invoke.process);
+  const isRelevant = ({ task, command }: Reaction): boolean =>
+    (task === evidence.cited[0] && (task.key !== undefined || (task.completion && command && isChange(command)))) ||
+    pauses.some(({ kind, target }) => kind === 'freeze' && target === task.process);
   return found.find(({ advice }) => advice) ?? found.findLast(isRelevant) ?? checked;
 }
 
-function raceAt(evidence: Evidence, next: Command, pausedAt?: number): Finding | undefined {
+function raceAt(evidence: Evidence, next: Command, pausedAt?: number): Reaction | undefined {
   const { task, invoke } = next;
-  const earlier = (pausedAt === undefined || task.invoke.key === undefined ? task.commands : evidence.commands).filter(
-    (one) => one.invoke.process === invoke.process && one.invoke.time < (pausedAt ?? invoke.time) && !isBoundary(one),
+  const earlier = (pausedAt === undefined || task.key === undefined ? task.commands : evidence.commands).filter(
+    (one) => one.process === invoke.process && one.from < (pausedAt ?? invoke.time) && !isBoundary(one),
   );
-  const read = earlier.slice(-4).findLast((one) => one.task === task && isUnlockedRead(one) && !hasFailed(one));
+  const read = earlier
+    .slice(-4)
+    .findLast((one) => one.task === task && isUnlockedRead(evidence, one) && !hasFailed(one));
   // The write to fix is the first one to the data that was read.
   const write =
     task.commands.find(
       (one) =>
-        read &&
-        one.invoke.time > (pausedAt ?? read.invoke.time) &&
-        one.invoke.time < invoke.time &&
-        isChange(one) &&
-        isSameData(one, read),
+        read && one.from > (pausedAt ?? read.from) && one.from < invoke.time && isChange(one) && isSameData(one, read),
     ) ?? next;
   const before = read ?? earlier.at(-1);
   const changes = before && changesBetween(evidence, before, write, pausedAt === undefined);
@@ -237,7 +216,7 @@ function raceAt(evidence: Evidence, next: Command, pausedAt?: number): Finding |
       changes,
       before.task === task
         ? exchangeText(write)
-        : phrase('{0} in {1}', '{1} 中的 {0}', exchangeText(write), quote(task.invoke.operation)),
+        : phrase('{0} in {1}', '{1} 中的 {0}', exchangeText(write), quote(task.name)),
     ),
     advice: advice || undefined,
     task,
@@ -250,19 +229,16 @@ function raceAt(evidence: Evidence, next: Command, pausedAt?: number): Finding |
 }
 
 /** Recognizes an upsert that assigns a column to itself in order to return the existing row. */
-function returnsStoredRow({ code, outcome }: Command): boolean {
-  return outcome === 'ok' && /\bDO\s+UPDATE\s+SET\s+(\w+)\s*=\s*(?!excluded\.)\w+\.\1\s+RETURNING\b/i.test(code);
+function returnsStoredRow({ sql, outcome }: Command): boolean {
+  const [column, , table, , value, next] = sql.words.slice(sql.words.lastIndexOf('SET') + 1);
+  return (
+    outcome === 'ok' && sql.onConflict === 'update' && table !== 'EXCLUDED' && value === column && next === 'RETURNING'
+  );
 }
 
 /** Outside a transaction, `FOR UPDATE` releases its lock as soon as the statement ends. */
-function isUnlockedRead(command: Command): boolean {
-  const { commands } = command.task;
-  return (
-    isRead(command) ||
-    (isQuery(command) &&
-      /\bFOR\s+UPDATE\b/i.test(command.code) &&
-      !commands.slice(0, commands.indexOf(command)).some(({ name }) => /BEGIN|START|^SET$/.test(name)))
-  );
+function isUnlockedRead({ run }: Evidence, command: Command): boolean {
+  return isRead(command) || (isQuery(command) && command.sql.lock === 'update' && !run.transactionOf(command));
 }
 
 function gapText(before: Command, changes: Text, then: Text): Text {
@@ -278,7 +254,7 @@ function gapText(before: Command, changes: Text, then: Text): Text {
 
 /** @param sameData Whether to consider only changes to the key or table that `before` used. */
 function changesBetween(
-  { allCommands, commands, events }: Evidence,
+  { allCommands, commands, run }: Evidence,
   before: Command,
   until: Command | number,
   sameData = false,
@@ -290,32 +266,25 @@ function changesBetween(
     (one) =>
       one.task !== before.task &&
       one.task !== resumed &&
-      !(one.invoke.process === process && isBackground(one)) &&
+      !(one.process === process && isBackground(one)) &&
       isChange(one) &&
-      one.invoke.time < to &&
-      (isRead(before) ? visibleAt(one) : endOf(one)) > from,
+      one.from < to &&
+      // A read sees a transaction's write only after the commit.
+      endOf(isRead(before) ? (run.commitOf(one) ?? one) : one) > from,
   );
   const related = writes.filter((one) => isSameData(one, before));
   const own = new Set(commands);
   const shown = sameData || related.length > 0 ? related : writes.filter((one) => own.has(one));
-  const expired = events.flatMap((event) =>
-    event.type === 'state' &&
-    event.cause === 'expired' &&
-    event.time > from &&
-    event.time < to &&
-    (!sameData || event.key === subject)
-      ? [phrase('{0} expired', '{0} 已过期', quote(event.key))]
-      : [],
-  );
+  const expired = run.states
+    .filter(({ cause, time, key }) => cause === 'expired' && time > from && time < to && (!sameData || key === subject))
+    .map(({ key }) => phrase('{0} expired', '{0} 已过期', quote(key)));
   const others = [...Map.groupBy(shown, ({ task }): Task => task)]
     .slice(-2)
     .map(([task, sent]) =>
       phrase(
         '{0} sent {1}',
         '{0} 发送了 {1}',
-        task.invoke.process === process
-          ? phrase('a concurrent {0}', '并发的 {0}', quote(task.invoke.operation))
-          : taskText(task),
+        task.process === process ? phrase('a concurrent {0}', '并发的 {0}', quote(task.name)) : taskText(task),
         listOf(sent.map(commandText), 3),
       ),
     );

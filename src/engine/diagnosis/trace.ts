@@ -1,17 +1,25 @@
-/** Groups a history into the operations that processes handled and the commands that each operation sent. */
+/** Labels the run model's commands for a diagnosis, and classifies their responses. */
 
-import { effectOf, isStatement } from '../../common/protocol/command-classification.ts';
-import type { Completion, HistoryEvent, Invoke, SourceLine } from '../../common/protocol/history.ts';
-import { childrenOf, type Operation, operationsOf, wasRefused } from '../../common/run-model/operations.ts';
+import { effectOf } from '../../common/protocol/command-classification.ts';
+import type { Completion, Invoke, SourceLine } from '../../common/protocol/history.ts';
+import { argumentsOf } from '../../common/run-model/json-rows.ts';
+import type { Operation, RunOperation } from '../../common/run-model/model-types.ts';
+import { endOf, wasRefused } from '../../common/run-model/operations.ts';
+import type { RunModel } from '../../common/run-model/run-model.ts';
+import { rowCountOf } from '../../common/run-model/sql-commands.ts';
+import { type Analysis, analyzeCommand, isStatement } from '../../common/sql/analyze.ts';
+import { countsRows } from '../../common/sql/predicates.ts';
 import { commandPhrase } from '../checkers/core/message-formatting.ts';
 
 /** A command without the data of a particular run. */
-export interface Step {
+export interface CommandShape {
   readonly operation: string;
   /** The display name, such as 'SET', 'UPDATE account' or 'refund'. */
   readonly name: string;
   /** The SQL statement or script, if any. */
   readonly code: string;
+  /** Has an empty verb unless the command is a SQL statement. */
+  readonly sql: Analysis;
   /** Equal for commands that differ only in their data. */
   readonly signature: string;
   /** 'empty' is a response of nil, 0 or no rows. 'unknown' is an error that leaves the command's effect uncertain. */
@@ -19,77 +27,65 @@ export interface Step {
   line: SourceLine | undefined;
 }
 
-export interface Command extends Step, Operation {
+export interface Command extends CommandShape, Omit<RunOperation, keyof CommandShape> {
   readonly task: Task;
   /** For a call to another process, the completion of the operation that handled it. */
   readonly handled: Completion | undefined;
 }
 
 /** An operation that a process handled, such as `acquire` or `confirm`. */
-export interface Task extends Operation {
+export interface Task extends RunOperation {
   readonly commands: Command[];
 }
 
-export function tasksOf(events: readonly HistoryEvent[]): Task[] {
-  const operations = operationsOf(events);
-  return [...operations.values()]
-    .filter(({ invoke }) => invoke.service === undefined)
+export function labeledTasks(run: RunModel): Task[] {
+  return [...run.operations.values()]
+    .filter(({ service }) => service === undefined)
     .map((operation) => {
       const task: Task = { ...operation, commands: [] };
-      for (const child of childrenOf(operations, task.invoke.op)) {
-        if (child.invoke.service === undefined) continue;
-        const handled = childrenOf(operations, child.invoke.op)[0]?.completion;
-        task.commands.push({ ...child, ...stepOf(child), task, handled });
-      }
+      for (const child of run.childrenOf(task).filter(({ service }) => service !== undefined))
+        task.commands.push({ ...child, ...shapeOf(child), task, handled: run.childrenOf(child)[0]?.completion });
       return task;
     });
 }
 
-function stepOf(command: Operation): Step {
-  const { operation, service, value, line } = command.invoke;
+function shapeOf(command: RunOperation): CommandShape {
+  const { invoke, name: operation, service, args, line } = command;
+  const sql = analyzeCommand(invoke);
   const hasCode = isStatement(operation) || /\.eval(sha)?$/.test(operation);
-  const code = hasCode && Array.isArray(value) ? String(value[0]).slice(0, 400) : '';
+  const code = hasCode && Array.isArray(args) ? String(args[0]).slice(0, 400) : '';
   const signature = `${operation} ${service} ${code.replace(/\d+/g, '0')}`;
-  return { operation, name: nameOf(command.invoke), code, signature, outcome: outcomeOf(command), line };
+  return { operation, name: nameOf(invoke), code, sql, signature, outcome: outcomeOf(command, sql), line };
 }
 
 export function nameOf({ operation, value }: Pick<Invoke, 'operation' | 'value'>): string {
   if (operation.startsWith('call ')) return operation.slice('call '.length);
-  const verb = commandPhrase({ operation, value });
-  if (!isStatement(operation) || !Array.isArray(value)) return verb;
-  const table = /\b(?:from|into|update)\s+["`]?([\w.]+)/i.exec(String(value[0]))?.[1];
-  return table ? `${verb} ${table}` : verb;
+  const { verb, table } = analyzeCommand({ operation, value });
+  return table ? `${verb} ${table}` : commandPhrase({ operation, value });
 }
 
-function outcomeOf(command: Operation): Step['outcome'] {
+function outcomeOf(command: RunOperation, sql: Analysis): CommandShape['outcome'] {
   const { invoke, completion } = command;
   if (!completion) return 'pending';
   if (completion.type !== 'ok') return completion.type === 'fail' ? 'rejected' : 'unknown';
   // These commands return no value when they succeed.
   if (/^rocketmq\.(ack|commit|rollback)$/.test(invoke.operation)) return 'ok';
-  const noRows = rowCountOf(completion.value) === 0 && returnsRows(commandPhrase(invoke));
+  const noRows = rowCountOf(command) === 0 && countsRows(sql);
   return noRows || wasRefused(command) ? 'empty' : 'ok';
 }
 
-export const rowCountOf = (value: unknown): number | undefined => (value as { rowCount?: number } | null)?.rowCount;
-export const returnsRows = (name: string): boolean => /^(SELECT|INSERT|UPDATE|DELETE|WITH|XA RECOVER)\b/.test(name);
-export const endOf = ({ completion }: Operation): number => completion?.time ?? Number.POSITIVE_INFINITY;
-export const hasFailed = ({ outcome }: Step): boolean => outcome === 'unknown' || outcome === 'rejected';
-export const isRead = ({ operation, name, code }: Step): boolean =>
-  /^(GET|SYNC|XA RECOVER)$/.test(name) || effectOf(operation, code) === 'reads';
-export const isBoundary = ({ operation, name }: Step): boolean =>
-  isStatement(operation) && /^(BEGIN|START|COMMIT|ROLLBACK)$/.test(name);
-export const isQuery = ({ name }: Step): boolean => /^(SELECT|XA RECOVER)/.test(name);
-export const isChange = (step: Step): boolean =>
-  step.outcome === 'ok' &&
-  !isRead(step) &&
-  !isBoundary(step) &&
-  !isQuery(step) &&
-  !(isStatement(step.operation) && /^(SET|DO)$/.test(step.name));
+export const hasFailed = ({ outcome }: CommandShape): boolean => outcome === 'unknown' || outcome === 'rejected';
+export const isRead = ({ operation, name, code }: CommandShape): boolean =>
+  ['GET', 'SYNC', 'XA RECOVER'].includes(name) || effectOf(operation, code) === 'reads';
+export const boundaries: readonly string[] = ['BEGIN', 'COMMIT', 'ROLLBACK'];
+export const isBoundary = ({ sql }: CommandShape): boolean => boundaries.includes(sql.verb);
+export const isQuery = ({ sql }: CommandShape): boolean => sql.kind === 'query';
+export const isChange = (one: CommandShape): boolean =>
+  one.outcome === 'ok' && !isRead(one) && !isBoundary(one) && !isQuery(one) && !['SET', 'DO'].includes(one.sql.verb);
 
 /** Returns the key or table that a command acts on. */
-export const subjectOf = ({ invoke, name }: Command): string | undefined =>
-  invoke.key ?? (returnsRows(name) && !name.startsWith('XA ') ? name.split(' ')[1] : undefined);
+export const subjectOf = ({ key, sql }: Command): string | undefined =>
+  key ?? (countsRows(sql) ? sql.table : undefined);
 
 /** Returns whether a timer or background thread sent the command after its operation had ended. */
 export const isBackground = ({ invoke, task }: Command): boolean => invoke.time > endOf(task);
@@ -98,16 +94,15 @@ export function isSameRequest({ invoke: a }: Operation, { invoke: b }: Operation
   return a.operation === b.operation && a.service === b.service && JSON.stringify(a.value) === JSON.stringify(b.value);
 }
 
-export const parametersOf = ({ invoke: { value } }: Command): unknown[] => (Array.isArray(value) ? value.slice(1) : []);
+export const parametersOf = (command: Command): unknown[] => argumentsOf(command).slice(1);
 
 /** Statements on one table are taken to use different rows if both have text parameters and share none. */
 export function isSameData(a: Command, b: Command): boolean {
   if (subjectOf(a) === undefined || subjectOf(a) !== subjectOf(b)) return false;
-  if (a.invoke.key !== undefined) return true;
+  if (a.key !== undefined) return true;
   const [ours, theirs] = [rowIdsOf(a), rowIdsOf(b)];
   return (
-    a.invoke.service === b.invoke.service &&
-    (ours.length === 0 || theirs.length === 0 || ours.some((id) => theirs.includes(id)))
+    a.service === b.service && (ours.length === 0 || theirs.length === 0 || ours.some((id) => theirs.includes(id)))
   );
 }
 
@@ -115,10 +110,15 @@ export function isSameData(a: Command, b: Command): boolean {
 export const rowIdsOf = (command: Command): string[] =>
   isStatement(command.operation) ? parametersOf(command).filter((one) => typeof one === 'string') : [];
 
-/** Returns the time by which other clients could see a write. In a transaction, that is the time of the commit. */
-export function visibleAt(write: Command): number {
-  const ending = write.task.commands.find(
-    (one) => one.invoke.time > write.invoke.time && one.invoke.service === write.invoke.service && isBoundary(one),
+/** Returns the commands that a command's operation sent in the same transaction. There are none in autocommit mode. */
+export function transactionAround(run: RunModel, command: Command): Command[] {
+  const transaction = run.transactionOf(command);
+  return transaction ? command.task.commands.filter((one) => run.transactionOf(one) === transaction) : [];
+}
+
+/** Returns the commands that the same operation, or the same background work, sent after a command had ended. */
+export function following(command: Command): Command[] {
+  return command.task.commands.filter(
+    (one) => one.from >= endOf(command) && isBackground(one) === isBackground(command),
   );
-  return endOf(ending?.name === 'COMMIT' ? ending : write);
 }

@@ -1,28 +1,32 @@
 /** Finds operations that committed or reported success although their work was not done. */
 
 import { text } from '../../common/protocol/text.ts';
+import { endOf, succeeded } from '../../common/run-model/operations.ts';
 import { lastStates } from '../../common/run-model/row-changes.ts';
-import { type Evidence, type Finding, isMentioned, mentionedIds, mistakeAt } from './evidence.ts';
+import { commitsOf } from '../../common/run-model/sql-transactions.ts';
+import { type Evidence, isMentioned, mentionedIds, mistakeAt, type Reaction } from './evidence.ts';
 import { commandText, exchangeText, phrase, quote, resultText, taskText } from './phrases.ts';
-import { type Command, endOf, isBoundary, isChange, isSameData, isSameRequest, rowIdsOf, subjectOf } from './trace.ts';
+import {
+  type Command,
+  isBoundary,
+  isChange,
+  isSameData,
+  isSameRequest,
+  rowIdsOf,
+  subjectOf,
+  transactionAround,
+} from './trace.ts';
 
-const isWrite = ({ name }: Command): boolean => /^(INSERT|UPDATE|DELETE) /.test(name);
-const isInsert = ({ name }: Command): boolean => name.startsWith('INSERT ');
-const isPartialRollback = ({ code }: Command): boolean => /^\s*ROLLBACK\s+TO\b/i.test(code);
+const isWrite = ({ sql }: Command): boolean => sql.kind === 'write';
+const isInsert = ({ sql }: Command): boolean => sql.verb === 'INSERT';
+const isPartialRollback = ({ sql }: Command): boolean => sql.step === 'rollback-to-savepoint';
 
 /** Returns the other statements in a command's transaction, if that transaction committed. */
-function committedAround(command: Command): { before: Command[]; after: Command[] } | undefined {
-  const all = command.task.commands.filter(({ invoke }) => invoke.service === command.invoke.service);
-  const at = all.indexOf(command);
-  const isEdge = (one: Command): boolean => isBoundary(one) && !isPartialRollback(one);
-  const from = all.findLastIndex((one, i) => i < at && isEdge(one));
-  const to = all.findIndex((one, i) => i > at && isEdge(one));
-  if (!/BEGIN|START/.test(all[from]?.name ?? '') || all[to]?.name !== 'COMMIT' || all[to].outcome !== 'ok')
-    return undefined;
-  const after = all.slice(at + 1, to);
-  // After an error, PostgreSQL treats COMMIT as ROLLBACK unless the code returned to a savepoint.
-  if (command.outcome === 'rejected' && !after.some(isPartialRollback)) return undefined;
-  return { before: all.slice(from + 1, at), after };
+function committedAround({ run }: Evidence, command: Command): { before: Command[]; after: Command[] } | undefined {
+  const transaction = run.transactionOf(command);
+  if (!transaction || !commitsOf(transaction).some(succeeded)) return undefined;
+  const all = transactionAround(run, command);
+  return { before: all.slice(0, all.indexOf(command)), after: all.slice(all.indexOf(command) + 1) };
 }
 
 /** Returns the writes that had no effect and belong to a request that the verdict mentions. */
@@ -32,23 +36,23 @@ function ineffectiveWrites(evidence: Evidence): Command[] {
     (one) =>
       isWrite(one) &&
       (one.outcome === 'empty' || one.outcome === 'rejected') &&
-      one.invoke.time <= evidence.end &&
+      one.from <= evidence.end &&
       (isMentioned(evidence, one.task) || rowIdsOf(one).some((id) => ids.includes(id))),
   );
 }
 
 /** Finds a transaction that lost a row to a different operation, never read that row, and committed anyway. */
-export function ignoredConflictReaction(evidence: Evidence): Finding | undefined {
+export function ignoredConflictReaction(evidence: Evidence): Reaction | undefined {
   if (!/missing-effect|half-done|false-/.test(evidence.verdict.name ?? '')) return undefined;
   for (const write of ineffectiveWrites(evidence)) {
-    const { before = [], after = [] } = committedAround(write) ?? {};
+    const { before = [], after = [] } = committedAround(evidence, write) ?? {};
     const others = [...before, ...after];
     const effect = others.find((one) => isWrite(one) && isChange(one));
     if (!effect || others.some((one) => isSameData(one, write))) continue;
     const winner = evidence.commands.findLast(
       (one) => endOf(one) < endOf(write) && isChange(one) && isSameData(one, write),
     );
-    if (!winner || winner.task.invoke.operation === write.task.invoke.operation) continue;
+    if (!winner || winner.task.name === write.task.name) continue;
     if (rowIdsOf(winner)[0] !== rowIdsOf(write)[0]) continue;
     return {
       ...mistakeAt(write),
@@ -71,7 +75,7 @@ export function ignoredConflictReaction(evidence: Evidence): Finding | undefined
 }
 
 /** Finds a request that arrived before its row existed, and left nothing to stop the late INSERT. */
-export function missingRowReaction({ commands, blamed }: Evidence): Finding | undefined {
+export function missingRowReaction({ commands, blamed }: Evidence): Reaction | undefined {
   const id = blamed && rowIdsOf(blamed)[0];
   if (!blamed || !id || !isInsert(blamed) || !isChange(blamed)) return undefined;
   const earlier = commands.filter(
@@ -81,7 +85,7 @@ export function missingRowReaction({ commands, blamed }: Evidence): Finding | un
     (one) =>
       isWrite(one) &&
       one.outcome === 'empty' &&
-      one.task.completion?.type === 'ok' &&
+      succeeded(one.task) &&
       !isSameRequest(one.task, blamed.task) &&
       !one.task.commands.some((other) => isInsert(other) || isChange(other)),
   );
@@ -106,21 +110,19 @@ export function missingRowReaction({ commands, blamed }: Evidence): Finding | un
 }
 
 /** Finds a deduplication row that was committed without its effect, and then stopped a retry. */
-export function recordWithoutEffectReaction(evidence: Evidence): Finding | undefined {
+export function recordWithoutEffectReaction(evidence: Evidence): Reaction | undefined {
   if (evidence.verdict.name === 'duplicate-effect') return undefined;
   for (const write of ineffectiveWrites(evidence)) {
-    const { before = [], after = [] } = committedAround(write) ?? {};
-    const savepoint = before.findLastIndex(({ code }) => /^\s*SAVEPOINT\b/i.test(code));
+    const { before = [], after = [] } = committedAround(evidence, write) ?? {};
+    const savepoint = before.findLastIndex(({ sql }) => sql.step === 'savepoint');
     const kept = after.some(isPartialRollback) ? before.slice(0, savepoint + 1) : before;
     const record = kept.find((one) => isInsert(one) && isChange(one));
     if (!record || [write, ...after].some((one) => isSameData(one, record))) continue;
-    const later = evidence.commands.filter(
-      (one) => one.invoke.time > endOf(write) && isSameRequest(one.task, write.task),
-    );
+    const later = evidence.commands.filter((one) => one.from > endOf(write) && isSameRequest(one.task, write.task));
     const retry = later.find((one) =>
       isSameRequest(one, record)
         ? one.outcome === 'empty'
-        : one.name.startsWith('SELECT') && one.outcome === 'ok' && one.task !== write.task && isSameData(one, record),
+        : one.sql.verb === 'SELECT' && one.outcome === 'ok' && one.task !== write.task && isSameData(one, record),
     );
     if (!retry || later.some((one) => isSameRequest(one, write))) continue;
     // A write that matches no row can be a valid refusal, provided that the retry gets the same response.
@@ -152,20 +154,18 @@ function foundNothing({ outcome, completion }: Command): boolean {
 }
 
 /** Finds a recovery query that returned nothing although its table had a row for the unfinished transaction. */
-export function overlookedRowReaction(evidence: Evidence): Finding | undefined {
+export function overlookedRowReaction(evidence: Evidence): Reaction | undefined {
   if (!/half-done|left-open/.test(evidence.verdict.name ?? '')) return undefined;
   const task = evidence.tasks.findLast(({ invoke }) => invoke.operation === 'recover');
   const sent = task?.commands.filter((one) => !isBoundary(one)) ?? [];
   const [query] = sent;
-  if (task?.completion?.type !== 'ok' || !query?.name.startsWith('SELECT') || !sent.every(foundNothing))
-    return undefined;
+  if (task?.completion?.type !== 'ok' || query?.sql.verb !== 'SELECT' || !sent.every(foundNothing)) return undefined;
   const keys = mentionedIds(evidence).map((id) => `${subjectOf(query)}/${id}`);
-  const row = lastStates(evidence.events).find(
-    ({ service, key, time }) => service === query.invoke.service && keys.includes(key) && time < query.invoke.time,
+  const row = lastStates(evidence.run.received).find(
+    ({ service, key, time }) => service === query.service && keys.includes(key) && time < query.from,
   );
   // If the code had already reported an outcome, the mistake was made before recovery.
-  if (!row || evidence.tasks.some((one) => one.completion?.type === 'ok' && isMentioned(evidence, one)))
-    return undefined;
+  if (!row || evidence.tasks.some((one) => succeeded(one) && isMentioned(evidence, one))) return undefined;
   return {
     ...mistakeAt(query),
     reaction: phrase(

@@ -2,16 +2,16 @@
 import { isZnodeCommand } from '../../common/protocol/command-classification.ts';
 import type { ServerState } from '../../common/protocol/history.ts';
 import { text } from '../../common/protocol/text.ts';
-import { type Evidence, type Finding, mistakeAt } from './evidence.ts';
+import { type Evidence, mistakeAt, type Reaction } from './evidence.ts';
 import { commandText, phrase, taskText } from './phrases.ts';
 import { hasFailed } from './trace.ts';
 
-function queuedAt({ events }: Evidence, time: number): ServerState[] {
-  const states = events.filter((event) => event.type === 'state').filter((one) => one.queue && one.time <= time);
+function queuedAt({ run }: Evidence, time: number): ServerState[] {
+  const states = run.states.filter((one) => one.queue && one.time <= time);
   return [...new Map(states.map((one) => [one.key, one])).values()].filter(({ owner }) => owner !== null);
 }
 
-export function foreignDeleteReaction(evidence: Evidence): Finding | undefined {
+export function foreignDeleteReaction(evidence: Evidence): Reaction | undefined {
   for (const command of evidence.commands) {
     const { operation, key, process, time } = command.invoke;
     const deletes = isZnodeCommand(operation) && operation.endsWith('.delete');
@@ -36,12 +36,12 @@ export function foreignDeleteReaction(evidence: Evidence): Finding | undefined {
   return undefined;
 }
 
-export function queuedTwiceReaction(evidence: Evidence): Finding | undefined {
+export function queuedTwiceReaction(evidence: Evidence): Reaction | undefined {
   const [task] = evidence.cited;
   if (!task || task.completion) return undefined;
-  const own = queuedAt(evidence, evidence.end).filter(({ owner }) => owner === task.invoke.process);
+  const own = queuedAt(evidence, evidence.end).filter(({ owner }) => owner === task.process);
   const command = task.commands.findLast((one) => one.name === 'CREATE' && !hasFailed(one));
-  if (!command || own.length < 2 || own.some(({ time }) => time < task.invoke.time)) return undefined;
+  if (!command || own.length < 2 || own.some(({ time }) => time < task.from)) return undefined;
   return {
     ...mistakeAt(command),
     reaction: phrase(

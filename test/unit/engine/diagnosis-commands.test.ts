@@ -1,0 +1,31 @@
+import assert from 'node:assert/strict';
+import { errorReaction } from '../../../src/engine/diagnosis/error-reaction.ts';
+import { evidenceOf } from '../../../src/engine/diagnosis/evidence.ts';
+import { nameOf } from '../../../src/engine/diagnosis/trace.ts';
+import { recorded } from '../../support/read-recording.ts';
+
+describe('the commands in a diagnosis', () => {
+  it('are named after their main table', () => {
+    for (const [sql, name] of [
+      ['WITH c AS (SELECT id FROM cart) UPDATE stock SET n = n - 1', 'UPDATE stock'],
+      ['/* update cache */ SELECT n FROM stock', 'SELECT stock'],
+      ['SELECT extract(epoch FROM created_at) FROM orders', 'SELECT orders'],
+      ['UPDATE IGNORE stock SET n = 1', 'UPDATE stock'],
+    ])
+      assert.equal(nameOf({ operation: 'mariadb.query', value: [sql] }), name);
+  });
+
+  for (const [command, client] of [
+    ['a sequential CREATE', 'zk-sequential-lock/naive'],
+    ['an uppercase SET', 'redis-lock/right/class-with-deadline'],
+    ['MULTI', 'redis-lock/right/asks-in-a-transaction'],
+  ]) {
+    it(`show the effect of ${command} whose response was lost`, () => {
+      const { header, events } = recorded(`${client}/lost-reply`);
+      const verdict = events.findLast((event) => event.type === 'verdict');
+      assert.ok(verdict);
+      const found = errorReaction(evidenceOf({ events, verdict }, [], { processes: header.processes }));
+      assert.match(found?.reaction.en ?? '', /did execute it and changed `[^`]*order-42/);
+    });
+  }
+});

@@ -98,7 +98,7 @@ export function checkRetries(events: readonly HistoryEvent[]): CheckResult {
   if (count > maxAttempts) {
     const sentence = text(
       `${sender} tried ${count} times in ${length} to notify ${receiver} ${what.en}, and never gave up.`,
-      `${sender} 在 ${length} 里把${what['zh-cn']}通知了 ${receiver} ${count} 次，还不肯停。`,
+      `${sender} 在 ${length} 里把${what['zh-cn']}通知了 ${receiver} ${count} 次，始终没有停止重试。`,
     );
     return violated('never-gives-up', sentence, proof);
   }

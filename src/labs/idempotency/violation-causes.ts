@@ -100,7 +100,7 @@ export function explainAbandonedKey(
   const at = formatDuration(killed.time);
   return text(
     `${killed.target} was killed at ${at}, before charging, and no other instance could take over the key that it had claimed.`,
-    `${killed.target} 在 ${at} 宕机，还没有扣款；它占住的 key，别人再也接不了手。`,
+    `${killed.target} 在 ${at} 宕机，还没有扣款；其他实例无法接管它占用的 key。`,
   );
 }
 

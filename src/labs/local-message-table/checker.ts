@@ -35,7 +35,7 @@ export function checkDelivery(
       const at = formatDuration(sent.invoke.time);
       const cause = text(
         `The order's message was sent at ${at} but never took effect.`,
-        `它的消息在 ${at} 就发出去了，却没有下文。`,
+        `它的消息在 ${at} 就发出去了，却始终没有生效。`,
       );
       return { ...result, cause, ...(tooSoon(run, sends) ?? leftPending(run, sends)) };
     }

@@ -49,7 +49,7 @@ export function checkWrites(events: readonly HistoryEvent[], key: string, option
     const after = formatDuration(late.state.time - newer.state.time);
     const sentence = text(
       `The store accepted ${a}'s stale write ${after} after ${b}'s, even though the lock had passed from ${a} to ${b}. ${b}'s write was lost.`,
-      `锁已经从 ${a} 转到了 ${b} 手里，${b} 写完 ${after} 之后，存储却又接受了 ${a} 的写入：${b} 写的被盖掉了。`,
+      `锁已经从 ${a} 转到了 ${b} 手里，${b} 写完 ${after} 之后，存储却又接受了 ${a} 的写入：${b} 的写入被覆盖。`,
     );
     return violated('stale-write', sentence, {
       operations: [newer.write.invoke.op, late.write.invoke.op],
@@ -126,7 +126,7 @@ function wroteNothing(run: RunModel, write: Operation, turn: Turn): CheckResult 
   const { process, op } = write.invoke;
   const sentence = text(
     `${process} held the lock but wrote nothing, so its work was lost.`,
-    `${process} 持有锁却什么也没写进去：${process} 的活白干了。`,
+    `${process} 持有锁，却没有写入任何数据，业务结果因此丢失。`,
   );
   return violated('held-and-wrote-nothing', sentence, {
     operations: [turn.op, op],
@@ -147,7 +147,7 @@ function workLost(run: RunModel, asked: readonly RequestedWrite[], slow: string 
   const operations = [...(lost.turn ? [lost.turn.op] : []), invoke.op];
   const sentence = text(
     `${slow} was slow but still running when it lost the lock, and its last write was rejected.`,
-    `${slow} 只是慢了些，却干到一半丢了锁，最后一次写入被拒绝了。`,
+    `${slow} 运行缓慢，在执行业务期间失去了锁，最后一次写入被拒绝了。`,
   );
   return violated('lost-while-working', sentence, {
     operations,

@@ -27,7 +27,7 @@ export function checkFailFast(events: readonly HistoryEvent[], key: string, limi
   if (slow && longest > limit * 1e6) {
     const sentence = text(
       `${slow.process} spent ${formatDuration(longest)} trying to acquire ${key} before giving up.`,
-      `${slow.process} 抢 ${key} 抢了 ${formatDuration(longest)} 才放弃。`,
+      `${slow.process} 尝试获取 ${key}，${formatDuration(longest)} 后才放弃。`,
     );
     return violated('refused-late', sentence, { operations: [slow.op], interval: intervalOf(slow) });
   }

@@ -36,7 +36,7 @@ export function checkKeptAfterReconnect(events: readonly HistoryEvent[], key: st
   const delay = formatDuration((first.completion?.time ?? first.from) - first.from);
   const sentence = text(
     `${process} lost its connection, but its session survived. It resumed after ${delay}, and no other client acquired ${key} in the meantime.`,
-    `${process} 的连接断了，会话还在：${delay} 之后它接着用 ${key}，没有人趁机进来。`,
+    `${process} 的连接断了，会话还在：${delay} 之后它继续使用 ${key}，期间没有其他客户端获得锁。`,
   );
   return passed('kept-its-lock', sentence);
 }

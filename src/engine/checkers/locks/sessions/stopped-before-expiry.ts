@@ -24,18 +24,18 @@ export function checkStoppedBeforeExpiry(events: readonly HistoryEvent[], key: s
   if (!own || !next || !work || (stopped <= next.time && work.completion?.value !== false)) {
     const sentence = text(
       `No other client acquired ${key} while ${process} was in its critical section.`,
-      `${process} 拿着 ${key} 干活的时候，没有别人拿到它。`,
+      `${process} 在临界区内时，没有其他客户端获得 ${key}。`,
     );
     return inconclusive('nobody-took-over', sentence);
   }
   if (stopped > next.time) {
     const sentence = text(
       `${process} kept working for ${formatDuration(stopped - next.time)} after ${next.process} acquired ${key}.`,
-      `${next.process} 已经拿到 ${key}，${process} 却还在干活，又干了 ${formatDuration(stopped - next.time)}。`,
+      `${next.process} 获得 ${key} 之后，${process} 仍继续执行业务 ${formatDuration(stopped - next.time)}。`,
     );
     const cause = text(
       `${process} was out of contact with ZooKeeper for longer than the session timeout, but continued as if it still held the lock.`,
-      `${process} 与 ZooKeeper 失联已经超过会话超时，却还以为锁在手里。`,
+      `${process} 与 ZooKeeper 失联已经超过会话超时，却仍认为自己持有锁。`,
     );
     return violated('worked-without-lock', sentence, {
       cause,
@@ -48,7 +48,7 @@ export function checkStoppedBeforeExpiry(events: readonly HistoryEvent[], key: s
   if (release?.completion?.type === 'ok' && release.completion.value !== false) {
     const sentence = text(
       `${process} reported that it released ${key}, but it had already lost the lock.`,
-      `${process} 报告已释放 ${key}，其实锁早就丢了。`,
+      `${process} 报告已释放 ${key}，但它此前已经失去了锁。`,
     );
     return violated('released-what-was-lost', sentence, {
       operations: [own.op, release.op],
@@ -59,7 +59,7 @@ export function checkStoppedBeforeExpiry(events: readonly HistoryEvent[], key: s
   const before = formatDuration(next.time - stopped);
   const sentence = text(
     `${process} treated its lock as lost and stopped working ${before} before ${next.process} acquired ${key}.`,
-    `${next.process} 拿到 ${key} 之前 ${before}，${process} 就停了手，也知道锁已经丢了。`,
+    `${next.process} 获得 ${key} 之前 ${before}，${process} 已判定锁丢失并停止执行业务。`,
   );
   return passed('stopped-in-time', sentence);
 }

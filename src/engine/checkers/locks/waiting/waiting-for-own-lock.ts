@@ -204,7 +204,7 @@ function describeRecovery(grant: UnknownGrant, key: string): Text {
   if (lost !== undefined) {
     return text(
       `The response to ${process}'s ${command} was lost, but ${time} later ${process} acquired ${key} without waiting for the lease to expire.`,
-      `${process} 的 ${command} 的响应丢了；${time} 后 ${process} 仍拿到了 ${key}，没有干等租约到期。`,
+      `${process} 的 ${command} 的响应丢了；${time} 后 ${process} 仍拿到了 ${key}，没有等待租约到期。`,
     );
   }
   return text(

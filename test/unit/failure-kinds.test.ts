@@ -15,7 +15,8 @@ describe('the kinds of failure', () => {
     const sources = ['src/{course/workloads,course/workspace-labs,labs,engine,break-my-service}/**/*.ts'];
     const expressions = [
       ...matchesIn(sources, /outcome: 'violated'(?: as const)?,\s+name: ([^,]+)/g),
-      ...matchesIn(sources, /\b(?:violation|violated|broken|excess)\(\s*(?:events,\s*)?([^,()]+),/g),
+      ...matchesIn(sources, /\b(?:violation|violated|broken|excess)\(\s*(?:events,\s*)?([^,]+),/g),
+      ...matchesIn(sources, /const name = ([^;]+);(?:\s+const [^;]+;)*\s+return violated\(name/g),
     ];
     // A literal that follows `===` is a condition, not a name.
     const named = expressions.flatMap((code) =>

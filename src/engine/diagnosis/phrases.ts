@@ -74,7 +74,10 @@ export function resultText({ completion }: Task): Text {
   if (!completion) return text('was still running when the run ended', '直到运行结束仍未返回');
   if (completion.type === 'info') return text('ended with an error', '以错误结束');
   if (completion.type === 'fail') return text('reported failure', '报告失败');
-  if (completion.fence) return phrase('returned fencing token {0}', '返回了令牌 {0}', completion.fence);
+  if (completion.fence) {
+    const en = 'returned fencing token {0}';
+    return phrase(en, '返回了令牌 {0}', completion.fence);
+  }
   return completion.value == null
     ? text('returned normally', '正常返回')
     : phrase('returned {0}', '返回了 {0}', quote(completion.value));

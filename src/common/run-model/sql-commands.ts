@@ -1,4 +1,5 @@
 /** Combines the analysis of a command's SQL statements with the command's response. */
+import type { Invoke } from '../protocol/history.ts';
 import { type Analysis, analyzeCommand, isStatement, type Statement } from '../sql/analyze.ts';
 import { endsTransaction, transactionIdOf } from '../sql/predicates.ts';
 import type { TableWrite } from '../sql/tables.ts';
@@ -16,21 +17,24 @@ export interface SqlCommand extends Analysis {
   readonly hasRowCount: boolean;
 }
 
-const commands = new WeakMap<Analysis, SqlCommand>();
+const commands = new WeakMap<Analysis | Invoke, SqlCommand>();
 
 /** Returns a command's SQL, or undefined if it is not a SQL command. */
 export function sqlOf({ invoke }: Operation): SqlCommand | undefined {
+  const cached = commands.get(invoke);
+  if (cached) return cached;
   const { operation, value } = invoke;
-  const hasSql = isStatement(operation) && Array.isArray(value) && typeof value[0] === 'string';
-  return hasSql ? asCommand(analyzeCommand(invoke)) : undefined;
+  if (!isStatement(operation) || !Array.isArray(value) || typeof value[0] !== 'string') return undefined;
+  const analysis = analyzeCommand(invoke);
+  const command = commands.get(analysis) ?? asCommand(analysis);
+  commands.set(analysis, command).set(invoke, command);
+  return command;
 }
 
 export function asCommand(analysis: Analysis): SqlCommand {
-  const cached = commands.get(analysis);
-  if (cached) return cached;
   const { statements, words } = analysis;
   const ending = statements.findLast(endsTransaction);
-  const command: SqlCommand = {
+  return {
     ...(ending ?? statements.at(-1) ?? analysis),
     statements,
     text: statements.map(({ text }) => text).join(';'),
@@ -39,8 +43,6 @@ export function asCommand(analysis: Analysis): SqlCommand {
     writes: statements.flatMap(({ writes }) => writes),
     hasRowCount: statements.length === 1 && words[0] !== 'WITH',
   };
-  commands.set(analysis, command);
-  return command;
 }
 
 /** Returns the number of rows that a statement returned or changed, if it has a response. */

@@ -32,7 +32,8 @@ export function mentionsId({ invoke }: Operation, id: string): boolean {
 }
 
 /** Returns whether a command commits or rolls back a transaction. */
-export const isResolution = (command: RunOperation): boolean => /commit|rollback/.test(sqlOf(command)?.ends ?? '');
+export const isResolution = (command: RunOperation): boolean =>
+  ['commit', 'rollback'].includes(sqlOf(command)?.ends ?? '');
 
 export const clientsOf = (run: RunModel): Set<string> =>
   new Set([...run.operations.values()].map((one) => one.process));

@@ -4,6 +4,7 @@ import type { HistoryEvent } from '../../../../common/protocol/history.ts';
 import { type Text, text } from '../../../../common/protocol/text.ts';
 import { type Operations, wasFrozen } from '../../../../common/run-model/operations.ts';
 import { type RunModel, runModelOf } from '../../../../common/run-model/run-model.ts';
+import { analyze } from '../../../../common/sql/analyze.ts';
 import { blame, type Explanation } from '../../core/blame.ts';
 import type { AcceptedWrite, StaleWrite } from './store-writes.ts';
 
@@ -35,7 +36,9 @@ function sentToken(run: RunModel, newer: AcceptedWrite, late: AcceptedWrite): Te
       `${a} 的写入带了令牌 ${own}，但 ${b} 写入之后，行里并没有存下 ${b} 的令牌 ${theirs}。`,
     );
   }
-  const isCompared = /\bwhere\b.*\bfence\b/is.test(sent[0] ?? '');
+  const { words } = analyze(sent[0] ?? '', 'postgres');
+  const isCompared =
+    words.includes('WHERE') && words.slice(words.indexOf('WHERE')).some((word) => /^"?FENCE"?$/.test(word));
   if (theirs !== undefined && newer.fence === theirs && (own >= theirs || !isCompared)) return undefined;
   return text(
     `${a}'s write carried the outdated fencing token ${own}, but the store still accepted it after ${b}'s write.`,

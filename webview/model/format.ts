@@ -126,22 +126,12 @@ export function commandName(operation: string): string {
  * 'UPDATE stock SET …' or 'call charge order-1'.
  */
 export function commandText(operation: RunOperation): string {
-  const statement = statementOf(operation);
-  if (statement !== undefined) return truncate(statement, longestStatement);
+  const args = argumentsOf(operation);
+  if (sqlOf(operation)) return truncate(String(args[0]).trim().replace(/\s+/g, ' '), longestStatement);
   const id = asRow(operation.args)?.['id'];
   if (typeof id === 'string') return `${commandName(operation.name)} ${argument(id)}`;
-  return [commandName(operation.name), ...argumentsOf(operation).map(argument)].join(' ');
+  return [commandName(operation.name), ...args.map(argument)].join(' ');
 }
-
-/** Returns a short description of a service's operation, such as 'charge', 'UPDATE stock SET …' or 'XADD'. */
-export function taskText(operation: RunOperation): string {
-  const { name } = operation;
-  return statementOf(operation) ?? (name.startsWith('call ') ? name.slice('call '.length) : commandName(name));
-}
-
-/** Returns a query's SQL statement on one line. */
-const statementOf = (command: RunOperation): string | undefined =>
-  sqlOf(command) && String(argumentsOf(command)[0]).trim().replace(/\s+/g, ' ');
 
 const maxLabelLength = 72;
 

@@ -11,10 +11,6 @@ export function operationsOf(events: readonly HistoryEvent[]): Operations {
   return runModelOf(events).operations;
 }
 
-export function operationsNamed(operations: Operations, name: string, key: string): Operation[] {
-  return [...modelOf(operations).named(name, key)];
-}
-
 /** Returns an operation's completion time, or Infinity if it is pending. */
 export const endOf = ({ completion }: Operation): number => completion?.time ?? Number.POSITIVE_INFINITY;
 
@@ -115,11 +111,8 @@ export function statesOf(events: readonly HistoryEvent[], key: string): ServerSt
 }
 
 /** Finds the process's first exit event at or after the given invocation. */
-export function exitAfter(events: readonly HistoryEvent[], { process, time }: Invoke): Life | undefined {
-  return events.find(
-    (event): event is Life =>
-      event.type === 'life' && event.of === process && event.phase === 'exit' && event.time >= time,
-  );
+export function exitAfter(events: readonly HistoryEvent[], invoke: Invoke): Life | undefined {
+  return runModelOf(events).exitAfter(invoke);
 }
 
 /** Returns whether a freeze fault was active on `process` at `time` (ns). */

@@ -113,6 +113,11 @@ export class RunModel {
     return this.#statesByKey.get(key) ?? [];
   }
 
+  /** Finds the process's first exit at or after an invocation. */
+  exitAfter({ process, time }: Invoke): Life | undefined {
+    return this.exits.find((exit) => exit.of === process && exit.time >= time);
+  }
+
   faultsOf(kind: FaultInterval['kind']): FaultInterval[] {
     return this.faults.filter((fault) => fault.kind === kind);
   }

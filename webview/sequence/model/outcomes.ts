@@ -9,15 +9,10 @@ import { type DraftRow, draftRow, weights } from './draft-row.ts';
 import { isRefusal, reasonText, withColon } from './phrases.ts';
 import type { RunIndex } from './run-index.ts';
 
-/** Returns when the process that started an operation next exited, if it did. */
-function exitAfter({ model }: RunIndex, { process, from }: RunOperation): number | undefined {
-  return model.exits.find(({ of, time }) => of === process && time >= from)?.time;
-}
-
 export function statusOf(run: RunIndex, operation: RunOperation): DraftRow['status'] {
   const { outcome, reply, service } = operation;
   if (outcome === 'ok') return isRefusal(reply) ? 'refused' : 'ok';
-  if (outcome === 'pending') return exitAfter(run, operation) === undefined ? 'pending' : 'unanswered';
+  if (outcome === 'pending') return run.model.exitAfter(operation.invoke) === undefined ? 'pending' : 'unanswered';
   if (service === undefined) return 'failed';
   if (isCall(operation))
     return outcome === 'fail' ? 'failed' : run.model.childrenOf(operation).length > 0 ? 'unanswered' : 'undelivered';
@@ -37,7 +32,9 @@ function wasCutOff({ model }: RunIndex, command: RunOperation): boolean {
 
 /** Returns whether an operation ended only because its process exited. */
 export function wasInterrupted(run: RunIndex, operation: RunOperation): boolean {
-  return operation.outcome === 'info' && (operation.to ?? 0) >= (exitAfter(run, operation) ?? Infinity);
+  return (
+    operation.outcome === 'info' && (operation.to ?? 0) >= (run.model.exitAfter(operation.invoke)?.time ?? Infinity)
+  );
 }
 
 /** Describes why an operation did not succeed. */

@@ -63,7 +63,9 @@ export class RowCommits {
     const writesTable = (one: RunOperation): boolean =>
       one.outcome !== 'fail' && writesOf(one).some(({ table }) => table === tableOf(key));
     const isRecent = (one: RunOperation): boolean => since - confirmedAt(one) <= maxJournalSkew;
-    const own = first ? (this.transactions.of(first)?.statements ?? [first]).filter(writesTable) : [];
+    const statements = first ? (this.transactions.of(first)?.statements ?? [first]) : [];
+    // Scanning a long transaction for each of its rows would take quadratic time.
+    const own = statements.length > maxCandidates ? [] : statements.filter(writesTable);
     const writes = own.length > 0 ? own : this.#candidates(state, since).filter(isRecent).filter(writesTable);
     const named = writes.filter(({ args }) => JSON.stringify(args).includes(rowIdOf(key)));
     const isSent = ({ from }: RunOperation): boolean => from <= since;
@@ -71,9 +73,10 @@ export class RowCommits {
   }
 
   /** Returns the writer's latest statements. A write that names the row counts even if many others overtook it. */
-  #candidates({ by, key }: ServerState, latest: number): RunOperation[] {
+  #candidates({ by, key, time, since = time }: ServerState, latest: number): RunOperation[] {
     const lists = [this.#writesByValue.get(`${by} ${rowIdOf(key).split(',')[0]}`), this.#statements.get(by)];
-    return [...new Set(lists.flatMap((list = []) => recentAt(list, latest, maxCandidates)))].sort(
+    const isRecent = (one: RunOperation): boolean => since - confirmedAt(one) <= reportDelay;
+    return [...new Set(lists.flatMap((list = []) => recentAt(list, latest, maxCandidates).filter(isRecent)))].sort(
       (a, b) => a.from - b.from,
     );
   }
@@ -97,7 +100,6 @@ export class RowCommits {
     const inserted = state.cause === 'insert' ? Object.values(parseRow(state.value ?? '') ?? {}) : [];
     const latest = Math.min(time, (group.at(-1)?.since ?? time) + journalSkew);
     const write = cheapest(this.#candidates(state, latest), (one) => {
-      if (since - confirmedAt(one) > reportDelay) return Infinity;
       const [commit, writes, values] = [commitOf(one), writesTable(one), valuesIn(one)];
       const early = (this.transactions.of(one)?.statements[0] ?? one).from - since;
       const late = since - (one.to ?? one.from) - (writes ? journalSkew : 0);

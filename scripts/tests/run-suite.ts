@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join, matchesGlob } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { killTree } from '../../src/common/platform/processes/process-tree.ts';
+import { isFullSuite } from '../../test/support/full-suite.ts';
 import { onExit } from '../setup/cleanup-on-exit.ts';
 import { root } from '../setup/project-paths.ts';
 import type { Lane, Write } from './parallel.ts';
@@ -33,7 +34,8 @@ interface SuiteOptions {
  */
 export async function runSuite(suite: Suite, options: SuiteOptions = {}): Promise<Tally> {
   const { folder = root, write = () => {}, lane = (work) => work() } = options;
-  const files = [...new Set(suite.files.flatMap((pattern) => globSync(pattern, { cwd: folder }).sort()))];
+  const exclude = suite.exhaustive && !isFullSuite ? [suite.exhaustive] : [];
+  const files = [...new Set(suite.files.flatMap((pattern) => globSync(pattern, { cwd: folder, exclude }).sort()))];
   if (files.length === 0) return addSuiteFailure(none, suite, `no test found in ${suite.files.join(', ')}`, options);
   // Delete old screenshots so that they are not mistaken for this run's.
   for (const screenshot of globSync(`out/screenshots/${suite.name}-*.png`, { cwd: folder }))

@@ -16,6 +16,8 @@ export interface Suite {
   readonly name: string;
   /** Glob patterns relative to the project root, in the order that the files should start. */
   readonly files: readonly string[];
+  /** Glob pattern for files with exhaustive cases, which only the full suite runs. */
+  readonly exhaustive?: string;
   readonly needs: readonly Prerequisite[];
   /** Default timeout per test in milliseconds. One minute if omitted. */
   readonly timeout?: number;
@@ -57,7 +59,7 @@ const apps: Suite = {
 export const suites: readonly Suite[] = [
   {
     name: 'unit',
-    files: ['test/unit/**/*.test.ts', 'src/**/*.test.ts'],
+    files: ['test/unit/**/*.test.ts'],
     needs: [],
   },
   {
@@ -102,6 +104,7 @@ export const suites: readonly Suite[] = [
   {
     name: 'contract',
     files: ['test/contract/**/{zookeeper*,published-clients}.test.ts', 'test/contract/**/*.test.ts'],
+    exhaustive: 'test/contract/patterns/conditions/**',
     needs: ['servers', 'addon', 'pip'],
     apart: true,
   },

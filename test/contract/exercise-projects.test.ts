@@ -49,7 +49,7 @@ describe('an exercise project', function () {
     });
   }
 
-  it("compiles the learner's other classes, and counts them in the revision", async () => {
+  itInFullSuite("compiles the learner's other classes, and counts them in the revision", async () => {
     const file = writeStarter(folder, 'redis-lock', '.java');
     writeFileSync(file, 'package exercise; class Exercise { public static void main(String[] a) { Other.run(); } }');
     writeFileSync(join(dirname(file), 'Lab.java'), 'package exercise;');

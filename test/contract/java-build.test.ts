@@ -16,7 +16,7 @@ import { CompileServer, compileServer } from '../../src/engine/toolchains/java/c
 import { fetchJavaLibraries } from '../../src/engine/toolchains/java-jars.ts';
 import { javaLibraries } from '../../src/engine/toolchains/pinned-libraries.ts';
 import { runIn } from '../../src/engine/toolchains/run-build-tool.ts';
-import { isFullSuite } from '../support/full-suite.ts';
+import { isFullSuite, itInFullSuite } from '../support/full-suite.ts';
 import { processes, untilNone } from '../support/processes.ts';
 
 const never = new AbortController().signal;
@@ -100,7 +100,7 @@ describe('Java builds', function () {
       assert.equal((await servers()).length, 1);
     });
 
-    it('falls back to plain javac, which reports the same errors', async () => {
+    itInFullSuite('falls back to plain javac, which reports the same errors', async () => {
       const wrong = { 'Main.java': mainWith('int 锁 = "one";\n    missing();') };
       const problemsWith = async (tool: string): Promise<unknown> => {
         const error = await build(wrong, { tool }).catch((thrown: unknown) => thrown);
@@ -117,7 +117,7 @@ describe('Java builds', function () {
       assert.deepEqual(await problemsWith(java), expected);
     });
 
-    it('ends the JVM on cancellation, and starts a new one that exits when it is idle', async () => {
+    itInFullSuite('ends the JVM on cancellation, and starts a new one that exits when it is idle', async () => {
       const { tool, servers } = await wrappedJava();
       const server = new CompileServer(1);
       // javac reads its arguments from this pipe, so it is known to be busy as soon as the pipe has been opened.
@@ -193,7 +193,7 @@ describe('Java builds', function () {
       });
     }
 
-    it('builds without an archive if the JVM cannot create one, and does not try again', async () => {
+    itInFullSuite('builds without an archive if the JVM cannot create one, and does not try again', async () => {
       const jars = await jarsOf('Jedis');
       const { tool } = await wrappedJava('DumpLoadedClassList');
       await build(hello, { tool, jars });

@@ -15,6 +15,7 @@ import { buildError } from '../../src/engine/toolchains/build-error.ts';
 import type { Build } from '../../src/engine/toolchains/builders.ts';
 import { interpretersAt, interpretersOnPath, type PythonChoice } from '../../src/engine/toolchains/find-python.ts';
 import { prepareProgram } from '../../src/engine/toolchains/user-program.ts';
+import { itInFullSuite } from '../support/full-suite.ts';
 
 const run = promisify(execFile);
 const never = new AbortController().signal;
@@ -55,7 +56,7 @@ describe('toolchains', function () {
     const oldJava = (): Promise<string> =>
       save('old/bin/java', '#!/bin/sh\necho "Unrecognized option: $1" >&2\nexit 1\n');
 
-    it('uses JAVA_HOME before the PATH, and follows it when it changes', async () => {
+    itInFullSuite('uses JAVA_HOME before the PATH, and follows it when it changes', async () => {
       const { path } = await findJdk('The test');
       process.env.PATH = [dirname(await oldJava()), env.PATH].join(delimiter);
       const printsHome = source('System.getProperty("home")');
@@ -77,7 +78,7 @@ describe('toolchains', function () {
       });
     });
 
-    it('runs files with an upper-case extension, a byte-order mark or GBK', async () => {
+    itInFullSuite('runs files with an upper-case extension, a byte-order mark or GBK', async () => {
       const code = source("(int) '锁'");
       for (const [name, content] of [
         ['A.JAVA', code],

@@ -5,6 +5,7 @@ import type { Locator } from 'playwright-core';
 import { testsFolder } from '../../src/break-my-service/service-file/saved-tests.ts';
 import { defaultAppFile } from '../../src/break-my-service/service-file/schema.ts';
 import { open, theServer } from '../support/editor.ts';
+import { itInFullSuite } from '../support/full-suite.ts';
 import { type Running, stillRunning, treeOf, untilNone } from '../support/processes.ts';
 import { installExtension } from '../support/test-extension.ts';
 import type { Window } from '../support/vscode.ts';
@@ -153,12 +154,12 @@ describe('Break My Service in VS Code', function () {
     await panel.getByText('Found after').waitFor();
   });
 
-  it('does not replace an editor that the user typed in during the search', async () => {
+  itInFullSuite('does not replace an editor that the user typed in during the search', async () => {
     await searchWhile(() => window.replaceText('service.log', 'second entry'));
     assert.equal(await window.tab('sell.mjs').count(), 0);
   });
 
-  it('opens the source line although VS Code saved a setting during the search', async () => {
+  itInFullSuite('opens the source line although VS Code saved a setting during the search', async () => {
     await searchWhile(async () => {
       await window.command('View: Toggle Control Characters');
       await (await theServer()).untilSetting('editor.renderControlCharacters', false);
@@ -166,7 +167,7 @@ describe('Break My Service in VS Code', function () {
     await window.line('function sell(db)').waitFor();
   });
 
-  it('opens the source line although an open file changed on disk during the search', async () => {
+  itInFullSuite('opens the source line although an open file changed on disk during the search', async () => {
     await searchWhile(async () => {
       await writeFile(join(folder, 'service.log'), 'second entry');
       await window.line('second entry').waitFor();
@@ -207,7 +208,7 @@ describe('Break My Service in VS Code', function () {
     await (await window.panel()).locator('.verdict.holds').waitFor();
   });
 
-  it('refuses to run if a file cannot be saved, and keeps the edit', async () => {
+  itInFullSuite('refuses to run if a file cannot be saved, and keeps the edit', async () => {
     await window.replaceText('sell.mjs', '// Edited in the editor');
     await writeFile(join(folder, 'sell.mjs'), sell);
     await breakService();

@@ -1,9 +1,12 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { Locator } from 'playwright-core';
 import { labsFolder } from '../../src/common/platform/package-paths.ts';
 import { begin } from '../support/editor.ts';
+import { itInFullSuite } from '../support/full-suite.ts';
 import { PanelPage } from '../support/panel-page.ts';
+import type { Window } from '../support/vscode.ts';
 
 /**
  * A faulty lock implementation. Its `release` method deletes the key without checking the owner, even though the lease
@@ -35,19 +38,24 @@ ${readFileSync(join(labsFolder, 'redis-lock', 'solution.ts'), 'utf8')}`;
 
 describe('Break My Code in VS Code', function () {
   this.timeout(400_000);
+  // The second test continues where the first one ends.
+  let window: Window;
+  let panel: PanelPage;
+  let input: Locator;
+  let sentence: string;
 
-  it('marks the failing line, replays a fault case, and marks the unexecuted lines of the fixed code', async () => {
-    const window = await begin({ '.distributed-lab/redis-lock.ts': deletes });
+  it('marks the failing line and replays a fault case', async () => {
+    window = await begin({ '.distributed-lab/redis-lock.ts': deletes });
     await window.openExercise();
     await window.command('Distributed Lab: Break My Code');
-    const input = window.page.locator('.quick-input-widget input[type="text"]');
-    await input.fill('180');
+    input = window.page.locator('.quick-input-widget input[type="text"]');
+    await input.fill('3600');
     await window.screenshot('break-asked');
     await window.page.keyboard.press('Enter');
     const message = window.message('Found after');
     await message.waitFor({ timeout: 240_000 });
-    const panel = new PanelPage(window);
-    const sentence = await panel.verdict('Failed');
+    panel = new PanelPage(window);
+    sentence = await panel.verdict('Failed');
     assert.ok(((await message.textContent()) ?? '').includes(sentence.replace(/\.$/, '')), sentence);
     await (await window.panel()).locator('#scene-title').filter({ hasText: 'What broke it' }).waitFor();
     await window.screenshot('break-found');
@@ -62,7 +70,7 @@ describe('Break My Code in VS Code', function () {
     // The replayed crash is harmless. A "Passed" verdict therefore proves that the panel is showing the replay instead
     // of the earlier failed run.
     await panel.verdict('Passed');
-    let shown = await window.panel();
+    const shown = await window.panel();
     await shown.locator('#scene-title').filter({ hasText: 'Fault replay' }).waitFor();
     await shown
       .getByText(/^A crashes (before|after) DEL in release/)
@@ -72,11 +80,12 @@ describe('Break My Code in VS Code', function () {
     await shown.locator('.verdict .result-notice.failure').waitFor();
     await window.page.locator('.squiggly-error').first().waitFor();
     await window.screenshot('break-trial');
+  });
 
-    // The failure also outlasts the window.
+  itInFullSuite('keeps the failure after a reload, and marks the unexecuted lines of the fixed code', async () => {
     await window.reload();
     await window.openExercise();
-    shown = await window.panel();
+    const shown = await window.panel();
     await shown.locator('.passes li.violated', { hasText: 'Fault search' }).waitFor();
     await shown.locator('.exercise').getByRole('link', { name: 'Show the failure' }).click();
     assert.equal(await panel.verdict('Failed'), sentence);
@@ -87,7 +96,7 @@ describe('Break My Code in VS Code', function () {
     await shown.locator('.passes li.stale', { hasText: 'Fault search' }).waitFor();
     await shown.locator('.verdict .stale').waitFor();
     await window.command('Distributed Lab: Break My Code');
-    await input.fill('10');
+    await input.fill('1');
     await window.page.keyboard.press('Enter');
     await coverage.getByText('redis-lock.ts:2', { exact: true }).click({ timeout: 120_000 });
     const hover = window.page.locator('.monaco-hover').getByText('Never executed');

@@ -89,7 +89,7 @@ describe('debugging a scene', function () {
     await toolbar(window).waitFor({ state: 'hidden' });
   });
 
-  it('stops the scene when the debug session ends, and vice versa', async () => {
+  itInFullSuite('stops the scene when the debug session ends, and vice versa', async () => {
     const [window, panel, page] = await withBreakpoints(rightLock, 'redis.eval');
     const paused = page.getByText('paused at a breakpoint').first();
     await debug(window, panel, 1, 'B');

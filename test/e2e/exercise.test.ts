@@ -158,42 +158,45 @@ describe('the exercise in VS Code', function () {
     assert.deepEqual(window.violations, []);
   });
 
-  it('saves with the keyboard after a click on a source link, even if the panel reports its focus late', async () => {
-    const window = await begin({ '.distributed-lab/redis-lock.ts': wrongLock });
-    const panel = new PanelPage(window);
-    await window.openExercise();
-    await panel.scene(2);
-    // Start the run from the editor, so that the panel does not have the focus before the click on the link.
-    await window.line('export default').click();
-    await window.command('Distributed Lab: Run Scene on My Code');
-    await panel.verdict('Failed');
+  itInFullSuite(
+    'saves with the keyboard after a click on a source link, even if the panel reports its focus late',
+    async () => {
+      const window = await begin({ '.distributed-lab/redis-lock.ts': wrongLock });
+      const panel = new PanelPage(window);
+      await window.openExercise();
+      await panel.scene(2);
+      // Start the run from the editor, so that the panel does not have the focus before the click on the link.
+      await window.line('export default').click();
+      await window.command('Distributed Lab: Run Scene on My Code');
+      await panel.verdict('Failed');
 
-    const frame = await window.panel();
-    // The panel may show a stale verdict from an earlier test until this run starts.
-    const link = frame.locator('.verdict:not(:has(.stale)) vscode-link', { hasText: /redis-lock\.ts:\d+/ }).first();
-    await link.waitFor();
-    await (await frame.frameElement()).evaluate(delayFocusReport);
-    await link.hover();
-    await window.page.mouse.down();
-    await frame.locator('body[data-focus-report=delayed]').waitFor();
-    const panelGroup = window.page.locator('.editor-group-container').last();
-    await panelGroup.evaluate((group) => {
-      new MutationObserver(() => group.matches('.active') && group.toggleAttribute('data-was-active', true)).observe(
-        group,
-        { attributeFilter: ['class'] },
-      );
-    });
-    await window.page.mouse.up();
-    await panelGroup.and(window.page.locator('[data-was-active]:not(.active)')).waitFor();
+      const frame = await window.panel();
+      // The panel may show a stale verdict from an earlier test until this run starts.
+      const link = frame.locator('.verdict:not(:has(.stale)) vscode-link', { hasText: /redis-lock\.ts:\d+/ }).first();
+      await link.waitFor();
+      await (await frame.frameElement()).evaluate(delayFocusReport);
+      await link.hover();
+      await window.page.mouse.down();
+      await frame.locator('body[data-focus-report=delayed]').waitFor();
+      const panelGroup = window.page.locator('.editor-group-container').last();
+      await panelGroup.evaluate((group) => {
+        new MutationObserver(() => group.matches('.active') && group.toggleAttribute('data-was-active', true)).observe(
+          group,
+          { attributeFilter: ['class'] },
+        );
+      });
+      await window.page.mouse.up();
+      await panelGroup.and(window.page.locator('[data-was-active]:not(.active)')).waitFor();
 
-    await window.page.keyboard.press('End');
-    await window.page.keyboard.type(' // saved');
-    const dirty = window.page.locator('.tab.dirty');
-    await dirty.waitFor();
-    await window.page.keyboard.press('Control+s');
-    await dirty.waitFor({ state: 'detached' });
-    assert.match(await written('redis-lock.ts'), /\.del\(.* \/\/ saved/);
-  });
+      await window.page.keyboard.press('End');
+      await window.page.keyboard.type(' // saved');
+      const dirty = window.page.locator('.tab.dirty');
+      await dirty.waitFor();
+      await window.page.keyboard.press('Control+s');
+      await dirty.waitFor({ state: 'detached' });
+      assert.match(await written('redis-lock.ts'), /\.del\(.* \/\/ saved/);
+    },
+  );
 
   it('shows three hints, marks a scene as done, and opens the solution as a diff', async () => {
     const window = await begin();
@@ -280,7 +283,7 @@ describe('the exercise in VS Code', function () {
     assert.deepEqual(Object.keys((await progress()).labs), ['other']);
   });
 
-  it('reports a damaged progress file and still opens the exercise', async () => {
+  itInFullSuite('reports a damaged progress file and still opens the exercise', async () => {
     const window = await begin({ '.distributed-lab/progress.json': '<<<<<<< HEAD' });
     await window.openExercise();
     await window.message('progress.json was damaged (a Git merge conflict)').waitFor();

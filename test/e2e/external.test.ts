@@ -6,6 +6,7 @@ import { addressFor } from '../contract/support/runtimes.ts';
 import { serverOperations } from '../contract/support/server-operations.ts';
 import { open, theServer } from '../support/editor.ts';
 import { externalServers } from '../support/external-servers.ts';
+import { itInFullSuite } from '../support/full-suite.ts';
 import { PanelPage } from '../support/panel-page.ts';
 import type { Window } from '../support/vscode.ts';
 
@@ -19,7 +20,7 @@ describe('external servers in the editor', function () {
     await releaseAll();
   });
 
-  it('recovers from a failed start, then switches runtime without deleting data', async () => {
+  itInFullSuite('recovers from a failed start, then switches runtime without deleting data', async () => {
     const server = await theServer();
     const folder = server.folder('external');
     const settings = (runtime: string): string =>

@@ -96,7 +96,7 @@ describe('the first minutes in a new workspace', function () {
     await highlightAt(window, '.del(');
   });
 
-  it("scrolls the learner's file only on request, and only while it matches the run", async () => {
+  itInFullSuite("scrolls the learner's file only on request, and only while it matches the run", async () => {
     await panel.choose('mine');
     await window.line('My lock').waitFor();
     await panel.run();
@@ -117,7 +117,7 @@ describe('the first minutes in a new workspace', function () {
     await noHighlight(window);
   });
 
-  it('reopens a closed editor for a selection, but not for a run', async () => {
+  itInFullSuite('reopens a closed editor for a selection, but not for a run', async () => {
     await panel.choose('naive');
     await window.page.locator('.tab.active', { hasText: 'naive.ts' }).click();
     await window.command('View: Close All Editors in Group');
@@ -154,7 +154,7 @@ describe('the first lab in VS Code', function () {
     assert.deepEqual(window.violations, []);
   });
 
-  it("follows the editor's theme and resizes with the window", async () => {
+  itInFullSuite("follows the editor's theme and resizes with the window", async () => {
     const window = await begin();
     await window.command('Distributed Lab: Start Redis Lock');
     const frame = await window.panel();

@@ -3,6 +3,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Frame } from 'playwright-core';
 import { theServer } from '../support/editor.ts';
+import { itInFullSuite } from '../support/full-suite.ts';
 import { InspectorEditor, redisCli } from '../support/inspector-editor.ts';
 import { lineWith } from '../support/learner-code.ts';
 import { type Running, stillRunning, treeOf, untilNone } from '../support/processes.ts';
@@ -67,7 +68,7 @@ describe('the Inspector', function () {
     assert.deepEqual(window.violations, []);
   });
 
-  it('switches language without a reload', async () => {
+  itInFullSuite('switches language without a reload', async () => {
     await changeSettings({ 'distributedLab.language': 'zh-cn', 'workbench.colorTheme': 'Dark Modern' });
     await page.getByText('阻塞源头').first().waitFor();
     await editor.note('redis.set', /^持有 lock:order，剩余/);
@@ -123,7 +124,7 @@ describe('the Inspector', function () {
     await window.screenshot('inspector-attached');
   });
 
-  it('detaches, reconnects with the saved password, and forgets a server', async () => {
+  itInFullSuite('detaches, reconnects with the saved password, and forgets a server', async () => {
     const { host } = new URL(redisUrl);
     const attached = await window.inspector('attach');
     await window
@@ -195,7 +196,7 @@ describe('the Inspector', function () {
     await problem.waitFor({ state: 'detached' });
   });
 
-  it('moves aside when a preview opens over it', async () => {
+  itInFullSuite('moves aside when a preview opens over it', async () => {
     await window.clear();
     await window.command('Distributed Lab: Open Inspector');
     await window.inspector('sandbox');

@@ -8,10 +8,10 @@ import { isFullSuite } from '../support/full-suite.ts';
 import { PanelPage } from '../support/panel-page.ts';
 
 /**
- * The default suite runs one ZooKeeper lab and one lab with Postgres-backed services. `first-lab.test.ts` covers Redis.
+ * The default suite runs one lab with Postgres-backed services. `first-lab.test.ts` covers Redis.
  * All other lab behavior is tested outside the editor.
  */
-const usual = new Set(['zk-sequential-lock', 'best-effort-notification']);
+const usual = new Set(['best-effort-notification']);
 
 /**
  * Returns a scene and a client that is expected to fail in that scene. The last such scene is chosen, because later

@@ -94,7 +94,7 @@ describe('an exercise in another language', function () {
         await panel.verdict('Passed');
 
         await window.command('Distributed Lab: Break My Code');
-        await window.page.locator('.quick-input-widget input[type="text"]').fill('15');
+        await window.page.locator('.quick-input-widget input[type="text"]').fill('1');
         await window.page.keyboard.press('Enter');
         const marks = window.page.locator('.glyph-margin-widgets [class*="TextEditorDecorationType"]');
         await marks.first().waitFor({ timeout: 180_000 });

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Locator } from 'playwright-core';
 import { begin, theServer } from '../support/editor.ts';
+import { itInFullSuite } from '../support/full-suite.ts';
 import { endlessLock, rightLock, wrongLock } from '../support/learner-code.ts';
 import { PanelPage } from '../support/panel-page.ts';
 import { untilNone } from '../support/processes.ts';
@@ -64,7 +65,7 @@ describe("the learner's file in the editor", function () {
     await sign.waitFor({ state: 'detached' });
   });
 
-  it('stops running when the test run is canceled or Stop Scene is used', async () => {
+  itInFullSuite('stops running when the test run is canceled or Stop Scene is used', async () => {
     const window = await begin({ [file]: endlessLock });
     const server = await theServer();
     await window.openExercise();

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { readdir } from 'node:fs/promises';
 import { open, theServer } from '../support/editor.ts';
+import { itInFullSuite } from '../support/full-suite.ts';
 import { InspectorEditor } from '../support/inspector-editor.ts';
 import { wrongLock } from '../support/learner-code.ts';
 import { PanelPage } from '../support/panel-page.ts';
@@ -55,7 +56,7 @@ describe('an untrusted workspace', function () {
     await window.clear();
   });
 
-  it('does not add dlab to terminals', async () => {
+  itInFullSuite('does not add dlab to terminals', async () => {
     await window.openView();
     await window.treeRow(/^Redis lock\s*redis$/).waitFor();
     await runInNewTerminal(window, 'echo "found=$(echo "$PATH" | grep -c bin/terminal)"', /found=0/);
@@ -125,7 +126,7 @@ describe('an untrusted workspace', function () {
     await window.screenshot('external-refused');
   });
 
-  it('adds dlab to new terminals once it is trusted', async () => {
+  itInFullSuite('adds dlab to new terminals once it is trusted', async () => {
     await window.clear();
     await runInNewTerminal(window, 'command -v dlab', /bin\/terminal\/dlab/);
   });

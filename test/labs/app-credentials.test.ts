@@ -32,7 +32,7 @@ describe('Break My Service with credentials in its requests', function () {
     const shown = [];
     const options = { ...fixtureOptions(folder.path('.'), config), progress: (message) => shown.push(message) };
     await withAppSession(options, async (session) => {
-      const result = await session.search('race', { seconds: 60, extent: 'whole' });
+      const result = await session.search('race', { seconds: 1, extent: 'whole' });
       const replay = await session.replayTest(await readTest(folder.path('.'), result.test));
       assert.equal(replay.verdict.outcome, 'violated');
       const error = await session.search('wrong', { seconds: 60 }).catch((thrown) => thrown);

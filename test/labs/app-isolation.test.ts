@@ -30,7 +30,7 @@ describe('Break My Service with a server outside the sandbox', function () {
   const search = (config) =>
     withAppSession(
       fixtureOptions(folder.path('.'), { scenarios: spend, faults: ['drop-reply'], ...config }),
-      (session) => session.search(Object.keys(config.scenarios ?? spend)[0], { seconds: 60, extent: 'whole' }),
+      (session) => session.search(Object.keys(config.scenarios ?? spend)[0], { seconds: 1, extent: 'whole' }),
     );
 
   /** Returns a command that runs the service with an address that no configuration reveals. */

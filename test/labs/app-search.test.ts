@@ -26,7 +26,6 @@ const expiry = { faults: ['skip-time after SELECT FROM account'], lab: 'lease-pa
 const lostJob = { scenario: once('enqueue'), faults: ['crash after DELETE FROM job'], lab: 'local-message-table' };
 
 const bugs = {
-  'a race at the end of a request of 50 commands': { ...race, scenario: twice('long') },
   'a race behind a login, through a response condition': {
     ...race,
     scenario: {
@@ -59,6 +58,7 @@ const bugs = {
 };
 
 const moreBugs = {
+  'a race at the end of a request of 50 commands': { ...race, scenario: twice('long') },
   'a race on Redis': {
     scenario: { ...twice('redis-race'), responses: { 'one winner': 'at most one 200' } },
     config: { servers: ['redis'] },
@@ -152,7 +152,7 @@ describe('Break My Service', function () {
     assert.equal(faultsOf(await search(scenario, { faults: ['pause'] }))?.length, 2);
   });
 
-  it("does not mistake a check command's requests for background work", async () => {
+  itInFullSuite("does not mistake a check command's requests for background work", async () => {
     const commands = {
       reachable: [process.execPath, '-e', `fetch('http://127.0.0.1:${variable('port')}/pay', { method: 'POST' })`],
     };
@@ -164,7 +164,7 @@ describe('Break My Service', function () {
     assertPassed(await search(swaps, { faults: ['pause'] }), ['5xx', 'deadlock']);
   });
 
-  it('does not report damage that the service repairs at startup', async () => {
+  itInFullSuite('does not report damage that the service repairs at startup', async () => {
     assertPassed(await search(once('recoverable'), { env: { FIXED: 1, WITH: 'recovery' }, faults: ['crash'] }));
   });
 

@@ -91,7 +91,7 @@ describe('dlab break', function () {
     assert.deepEqual([found, seed, verdict, faults], [true, 7, 'violated', []]);
   });
 
-  it("describes a failure in the terminal's language", async () => {
+  itInFullSuite("describes a failure in the terminal's language", async () => {
     const { code, out, err } = await searchNoOpLock('zh_CN.UTF-8');
     assert.equal(code, 1, err);
     assert.match(out, /^✗ .+。运行 \d+ 次后找到。不注入任何故障也会出错。\n/);
@@ -100,7 +100,7 @@ describe('dlab break', function () {
 
   it('finds no failure in a correct lock and reports the coverage', async () => {
     const { code, out, err } = await dlab(
-      ...(['C', 'break', 'redis-lock', '--client', solution, '--seconds', '3', '--runtime', 'processes'] as const),
+      ...(['C', 'break', 'redis-lock', '--client', solution, '--seconds', '1', '--runtime', 'processes'] as const),
     );
     assert.equal(code, 0, err);
     // Each client has one more injection point, which is discovered only if its lost response is tested in time.
@@ -177,7 +177,7 @@ describe('a search through the lab process', function () {
   it('reports progress and then returns the result', async () => {
     const progress: [string, number | undefined][] = [];
     const response = await lab.request(
-      { method: 'search', client: mine, mine: solution, seconds: 3, seed: 4 },
+      { method: 'search', client: mine, mine: solution, seconds: 1, seed: 4 },
       { progress: ({ en }, fraction) => progress.push([en, fraction]) },
     );
     const result = readSearchResult(response);

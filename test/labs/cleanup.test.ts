@@ -158,7 +158,7 @@ describe('cleanup after dlab ends abruptly', function () {
     await assertNothingLeft();
   });
 
-  it('stops leftover processes at the next start if the watcher was also killed', async () => {
+  itInFullSuite('stops leftover processes at the next start if the watcher was also killed', async () => {
     const child = await startUntil([...dlab, ...freezingRun], isFrozenProgram);
     killWatcher();
     child.kill('SIGKILL');

@@ -147,7 +147,7 @@ describe('dlab in scripts and CI', function () {
     assert.deepEqual(await statuses(), ['error']);
   });
 
-  it('reports the verdict even if the HTML page cannot be written', async () => {
+  itInFullSuite('reports the verdict even if the HTML page cannot be written', async () => {
     const { code, out, err } = await dlab(
       `run redis-lock --client forge.ts --scene one-at-a-time --html forge.ts/run.html --json ${reported}`,
     );
@@ -167,16 +167,19 @@ describe('dlab in scripts and CI', function () {
       assert.partialDeepStrictEqual(records(out).at(-1), { found: false, complete: false, seed: 7 });
   });
 
-  it('searches after a scene that is expected to fail, and fails an unfinished search with --strict', async () => {
-    const { code, out } = await dlab(
-      `run redlock --client reference --scene restarted-empty --places --seconds 1 --strict --json ${reported}`,
-    );
-    assert.partialDeepStrictEqual(records(out), [
-      { verdict: 'violated', expected: true },
-      { found: false, complete: false },
-    ]);
-    assert.deepEqual([code, await statuses()], [1, ['passed', 'failure']]);
-  });
+  itInFullSuite(
+    'searches after a scene that is expected to fail, and fails an unfinished search with --strict',
+    async () => {
+      const { code, out } = await dlab(
+        `run redlock --client reference --scene restarted-empty --places --seconds 1 --strict --json ${reported}`,
+      );
+      assert.partialDeepStrictEqual(records(out), [
+        { verdict: 'violated', expected: true },
+        { found: false, complete: false },
+      ]);
+      assert.deepEqual([code, await statuses()], [1, ['passed', 'failure']]);
+    },
+  );
 
   itInFullSuite('passes a finished search with --require-complete', async () => {
     await writeFile(join(folder, 'short.json'), JSON.stringify({ 'distributedLab.search.seconds': 5 }));
@@ -241,7 +244,7 @@ export default () => ({ acquire: async () => {}, release: async () => true });`,
     });
   }
 
-  it('reports only the finished scenes after Ctrl+C', async () => {
+  itInFullSuite('reports only the finished scenes after Ctrl+C', async () => {
     const { code, out, err } = await dlab(`run redis-lock --quiet ${reported}`, { interruptAt: /^✓/ });
     assert.deepEqual([code, err], [130, 'Interrupted.\n']);
     assert.match((await statuses()).join(), /^(passed,)+error$/, out);

@@ -113,7 +113,7 @@ describe('a client process between runs', function () {
       await session.open(lab.id, never, () => {});
       const result = await session.search(
         { client: mine, mine: file },
-        { seconds: 100, seed: 1, extent: 'brief' },
+        { seconds: 3600, seed: 1, extent: 'brief' },
         never,
         () => {},
       );

@@ -16,7 +16,16 @@ import { itInFullSuite } from '../support/full-suite.ts';
 const isSlow = (args: string[]) => args.includes('--places') || (args[0] === 'verify' && !args.includes('--seconds'));
 const missing = (released: string[], current: string[]) => released.filter((name) => !current.includes(name));
 
-for (const snapshot of globSync(join(root, 'test/compatibility/releases/*.json')).sort()) {
+const snapshots = globSync(join(root, 'test/compatibility/releases/*.json')).sort();
+
+/** Returns whether a later release's snapshot repeats a call that starts servers. */
+const isRepeated = (args: string[], snapshot: string) =>
+  args.includes('--runtime') &&
+  snapshots
+    .slice(snapshots.indexOf(snapshot) + 1)
+    .some((later) => JSON.parse(readFileSync(later, 'utf8')).calls.some((call) => `${call.args}` === `${args}`));
+
+for (const snapshot of snapshots) {
   describe(`compatibility with release ${basename(snapshot, '.json')}`, function () {
     this.timeout(15 * 60_000);
     const { names, calls } = JSON.parse(readFileSync(snapshot, 'utf8'));
@@ -44,7 +53,7 @@ for (const snapshot of globSync(join(root, 'test/compatibility/releases/*.json')
     });
 
     for (const { args, code, fields } of calls) {
-      (isSlow(args) ? itInFullSuite : it)(`dlab ${args.join(' ')}`, async () => {
+      (isSlow(args) || isRepeated(args, snapshot) ? itInFullSuite : it)(`dlab ${args.join(' ')}`, async () => {
         const current = await callCli(root, workspace, args);
         assert.equal(current.code, code, current.stderr);
         assert.deepEqual(missing(fields, current.fields), []);

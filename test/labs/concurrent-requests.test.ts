@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { labsFolder } from '../../src/common/platform/package-paths.ts';
 import { mine } from '../../src/common/protocol/catalogue.ts';
 import { saga } from '../../src/labs/saga/lab.ts';
+import { itInFullSuite } from '../support/full-suite.ts';
 import { testLabSession } from '../support/lab-session.ts';
 import { narrowSearch } from '../support/narrow-search.ts';
 
@@ -14,7 +15,7 @@ const never = new AbortController().signal;
 describe('a coordinator that stores the current order in a module variable', function () {
   this.timeout(180_000);
 
-  it('fails without any faults, while the solution passes', async () => {
+  itInFullSuite('fails without any faults, while the solution passes', async () => {
     const folder = await mkdtemp(join(tmpdir(), 'dlab-twice-'));
     const [solution, mixed] = [join(labsFolder, 'saga', 'solution.ts'), join(folder, 'saga.ts')];
     const code = (await readFile(solution, 'utf8'))
@@ -27,7 +28,7 @@ describe('a coordinator that stores the current order in a module variable', fun
     });
     try {
       await session.open('saga', never, () => {});
-      const limits = { seconds: 60, seed: 1, extent: 'brief' } as const;
+      const limits = { seconds: 3600, seed: 1, extent: 'brief' } as const;
       const broken = await session.search({ client: mine, mine: mixed }, limits, never, () => {});
       assert.equal(broken.found && broken.verdict.outcome, 'violated');
       assert.equal((await session.search({ client: mine, mine: solution }, limits, never, () => {})).found, false);

@@ -14,6 +14,7 @@ import type { LabSession } from '../../src/course/session/lab-session.ts';
 import { sourceOf } from '../../src/course/verification/sample-answers.ts';
 import { order as key } from '../../src/course/workloads/locks/protected-store.ts';
 import { redisFailover } from '../../src/labs/redis-failover/lab.ts';
+import { itInFullSuite } from '../support/full-suite.ts';
 import { testLabSession } from '../support/lab-session.ts';
 import { codesOf } from '../support/recordings.ts';
 
@@ -55,7 +56,7 @@ describe('a holder that gets its fencing token after its lease has expired', fun
     await rm(folder, { recursive: true });
   });
 
-  it("cannot overwrite a later holder's write in the solution or any correct sample solution", async () => {
+  itInFullSuite("cannot overwrite a later holder's write in the solution or any correct sample solution", async () => {
     const right = codesOf(redisFailover).filter(({ kind }) => kind === 'right');
     const files = [join(labsFolder, redisFailover.exercise.solution), ...right.map(({ file }) => file)];
     const runs = files.map(async (file, i) => {

@@ -10,6 +10,7 @@ import type { LabSession } from '../../src/course/session/lab-session.ts';
 import { programOfCommand } from '../../src/engine/toolchains/build.ts';
 import { resultsByLine } from '../../src/extension/search/line-results.ts';
 import { redisLock } from '../../src/labs/redis-lock/lab.ts';
+import { itInFullSuite } from '../support/full-suite.ts';
 import { alone } from '../support/hostile-files.ts';
 import { testLabSession } from '../support/lab-session.ts';
 import { narrowSearch, onlyAt } from '../support/narrow-search.ts';
@@ -93,7 +94,7 @@ describe('a lock implemented as a standalone program', function () {
     await writeFile(file, right.replace(' or client.get(key) == token', ''));
     const found = await session.search(
       { client: mine, mine: file },
-      { seconds: 240, seed: 1, extent: 'brief' },
+      { seconds: 3600, seed: 1, extent: 'brief' },
       never,
       () => {},
     );
@@ -113,7 +114,7 @@ describe('a lock implemented as a standalone program', function () {
     assert.ok(places.every(({ trials }) => trials.every(({ name }) => !name.startsWith('clock'))));
   });
 
-  it('gets an explanation when it cannot run', async () => {
+  itInFullSuite('gets an explanation when it cannot run', async () => {
     const errorFor = async (code: string, name?: string): Promise<string> => {
       const verdict = await run(alone, code, name).catch((error: Error) => error);
       return verdict instanceof Error ? verdict.message : `${verdict.sentence.en} ${verdict.cause?.en}`;

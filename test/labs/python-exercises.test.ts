@@ -9,6 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { mine } from '../../src/common/protocol/catalogue.ts';
 import { labs } from '../../src/labs/index.ts';
+import { quickSubset } from '../support/full-suite.ts';
 import { testLabSession } from '../support/lab-session.ts';
 import { withDebiansPython, writeStarter } from '../support/starters.ts';
 
@@ -57,7 +58,7 @@ describe('a Python exercise', function () {
     await rm(folder, { recursive: true });
   });
 
-  for (const { lab, scene, breaks, wrong, right } of cases) {
+  for (const { lab, scene, breaks, wrong, right } of quickSubset(cases)) {
     it(`${lab}: fails initially and passes when fixed`, async () => {
       const [given, fixed] = [writeStarter(folder, lab, '.py'), writeStarter(folder, lab, '.py')];
       await writeFile(fixed, (await readFile(given, 'utf8')).replace(wrong, right));

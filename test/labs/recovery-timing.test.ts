@@ -9,6 +9,7 @@ import { newAddress } from '../../src/course/workloads/registry/partition-scenes
 import { waitForEvent } from '../../src/course/workloads/services/wait-for-events.ts';
 import { cap, registry } from '../../src/labs/cap/lab.ts';
 import { redisFailover } from '../../src/labs/redis-failover/lab.ts';
+import { itInFullSuite } from '../support/full-suite.ts';
 import { retryInfrastructureFailures } from '../support/infrastructure-retry.ts';
 import { testLabSession } from '../support/lab-session.ts';
 import { historyFolder } from '../support/with-labs.ts';
@@ -48,7 +49,7 @@ describe('recovery timing', function () {
     });
   });
 
-  it('cap: moves the service if the original leader still leads after a partition', async () => {
+  itInFullSuite('cap: moves the service if the original leader still leads after a partition', async () => {
     const [scene] = cap.scenes;
     assert.ok(scene && cap.search);
     await assertSolutionPasses(cap, {

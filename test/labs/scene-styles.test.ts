@@ -34,7 +34,7 @@ describe('scenes with code in other styles', function () {
     return retryInfrastructureFailures(() => session.runInBackground({ scene, client: 'mine', mine }, never));
   }
 
-  it('reject wrong code that quotes its table names', async () => {
+  itInFullSuite('reject wrong code that quotes its table names', async () => {
     const { verdict } = await run(
       'idempotency',
       'instance-dies',

@@ -9,7 +9,7 @@ import type { LabSession } from '../../src/course/session/lab-session.ts';
 import { answersOf } from '../../src/course/verification/sample-answers.ts';
 import { labs } from '../../src/labs/index.ts';
 import { type Detection, faultAt, furtherDetections, mechanisms } from '../fixtures/search-detections.ts';
-import { isFullSuite, itInFullSuite } from '../support/full-suite.ts';
+import { isFullSuite, itInFullSuite, quickSubset } from '../support/full-suite.ts';
 import { testLabSession } from '../support/lab-session.ts';
 import { narrowSearch, onlyAt, onlyWhere } from '../support/narrow-search.ts';
 import { type SearchCase, searchCasesOf } from '../support/search-cases.ts';
@@ -18,7 +18,10 @@ import { staleHolderSearch } from '../support/stale-holder-search.ts';
 import { historyFolder } from '../support/with-labs.ts';
 
 const signal = new AbortController().signal;
-const limits = { seconds: 200, seed: 1, extent: 'brief' } as const;
+const limits = { seconds: 3600, seed: 1, extent: 'brief' } as const;
+
+/** These mechanisms need many runs, so only the full suite tests them on real servers. */
+const slow = ['long outages', 'an outage after a takeover', 'faults after a first fault'];
 
 const labOf = (id: string): Lab => labs.find((lab) => lab.id === id) ?? assert.fail(`There is no lab '${id}'.`);
 
@@ -69,7 +72,7 @@ describe('a narrowed search', function () {
     assert.throws(() => narrowSearch(labOf('local-message-table'), 'race'), /has no 'race'/);
   });
 
-  for (const [mechanism, one] of Object.entries(mechanisms))
+  for (const [mechanism, one] of quickSubset(Object.entries(mechanisms), ([name]) => !slow.includes(name)))
     it(`uses ${mechanism} to detect ${one.sample} of ${one.lab}`, () => assertDetects(one));
 
   for (const one of isFullSuite ? furtherDetections : [])

@@ -7,6 +7,7 @@ import type { LabSearch } from '../../src/course/lab-search.ts';
 import type { LabSession } from '../../src/course/session/lab-session.ts';
 import type { CheckResult } from '../../src/engine/checkers/core/check-result.ts';
 import type { FaultRange } from '../../src/engine/search/fault-schedule.ts';
+import { itInFullSuite } from '../support/full-suite.ts';
 import { scriptedWorkload } from '../support/scripted-workload.ts';
 import { balance, banks, mover, openTransfers, played, sceneOf } from '../support/transfer/lab.ts';
 
@@ -134,8 +135,8 @@ describe('services under fault schedules', function () {
     assert.equal(verdict.outcome, 'holds', verdict.sentence.en);
   });
 
-  it('fail a search, which reports the fault that caused the failure', async () => {
-    const result = await session.search({ client: 'naive' }, { seconds: 60, seed: 3, most: 30 }, never, () => {});
+  itInFullSuite('fail a search, which reports the fault that caused the failure', async () => {
+    const result = await session.search({ client: 'naive' }, { seconds: 3600, seed: 3, most: 30 }, never, () => {});
     assert.ok(result.found, 'the search found no failure');
     assert.equal(result.verdict.outcome, 'violated');
     const [description = text('', ''), ...others] = result.shrunk;

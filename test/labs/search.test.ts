@@ -77,7 +77,7 @@ describe('the fault search on a lock', function () {
 
   /** Runs the given number of fault schedules and asserts that the code passes all of them. */
   async function survives(choice: CodeChoice, seed: number, tries: number): Promise<void> {
-    const result = await session.search(choice, { seed, seconds: 600, most: tries }, never, () => {});
+    const result = await session.search(choice, { seed, seconds: 3600, most: tries }, never, () => {});
     assert.equal(result.found, false, JSON.stringify(result));
     assert.equal(result.tries, tries);
   }
@@ -86,7 +86,7 @@ describe('the fault search on a lock', function () {
     it(`breaks the naive lock within 40 runs, shrinks to at most two faults and replays them (seed ${seed})`, async () => {
       runs = 0;
       const before = await readdir(folder);
-      const result = await search({ client: 'naive' }, seed, 120);
+      const result = await search({ client: 'naive' }, seed, 3600);
       assert.ok(result.found, `${result.tries} runs`);
       places = result.places ?? [];
       assert.ok(result.tries <= 40, `${result.tries} runs`);

@@ -61,7 +61,7 @@ describe('the source lines of a program', function () {
         assert.doesNotMatch(verdict.diagnosis?.reaction.en ?? '', /inferred/);
         const { places = [] } = await session().search(
           code,
-          { seconds: 240, seed: 1, extent: 'brief' },
+          { seconds: 3600, seed: 1, extent: 'brief' },
           never,
           () => {},
         );

@@ -33,7 +33,7 @@ describe('the starter code', function () {
     return prepareProgram(writeStarter(folder, lab, extension, 'zh-cn'), () => {}, never);
   }
 
-  it('compiles with the ZooKeeper and Postgres clients', async () => {
+  itInFullSuite('compiles with the ZooKeeper and Postgres clients', async () => {
     for (const extension of ['.go', '.java'])
       assert.ok(!(await built('zk-session-pause', extension)).startsWith(folder));
   });

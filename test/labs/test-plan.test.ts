@@ -124,7 +124,7 @@ describe('a hand-written test plan', function () {
   });
 
   describe('with a search space', () => {
-    const limits = { label, signal, seed: 1, seconds: 100, extent: 'brief' } as const;
+    const limits = { label, signal, seed: 1, seconds: 3600, extent: 'brief' } as const;
     const searchPlan = (operation: string): SearchPlan => ({
       ...plan,
       workload: scriptedWorkload(invoking(operation)),

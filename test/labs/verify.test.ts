@@ -56,7 +56,7 @@ describe('lab verification', function () {
     assert.match(claims.find(({ claim }) => claim === 'places')?.sentence.en ?? '', /\d+ injection points/);
   });
 
-  it('detects a solution and a sample solution that pass the scene but fail the search', async () => {
+  itInFullSuite('detects a solution and a sample solution that pass the scene but fail the search', async () => {
     const folder = await writeLab(workspace, 'half-solved', await fixtureWith('lost-reply'));
     const solution = join(folder, 'solution.ts');
     const right = await readFile(solution, 'utf8');
@@ -75,7 +75,7 @@ describe('lab verification', function () {
     assert.deepEqual(searched, ['reference', 'solution', 'searched/deletes']);
   });
 
-  it('detects a solution that fails a scene', async () => {
+  itInFullSuite('detects a solution that fails a scene', async () => {
     const data = await fixtureWith('lost-reply');
     const lab = await read('wrong-solution', { ...data, exercise: { file: 'exercise.ts', solution: 'naive.ts' } });
     const [only, ...others] = failedClaims(await verified(lab));
@@ -115,7 +115,7 @@ describe('lab verification', function () {
     assert.deepEqual(others, []);
   });
 
-  it('detects an expected violation that does not occur', async () => {
+  itInFullSuite('detects an expected violation that does not occur', async () => {
     const data = await fixtureWith('lost-reply');
     const scenes = data.scenes.map((scene) => ({
       ...scene,
@@ -157,7 +157,7 @@ describe('lab verification', function () {
     assert.deepEqual(others, []);
   });
 
-  it('detects a reset that leaves data behind', async () => {
+  itInFullSuite('detects a reset that leaves data behind', async () => {
     const folder = await writeLab(workspace, 'left-over', await fixtureWith('lost-reply'));
     // Wrap the solution so that it also writes an unrelated key.
     const code = `import lock from './solution.ts';

@@ -8,6 +8,7 @@ import type { Lab } from '../../src/course/lab.ts';
 import type { LabSession } from '../../src/course/session/lab-session.ts';
 import { findLabs } from '../../src/course/workspace-labs/find.ts';
 import { redisLock } from '../../src/labs/redis-lock/lab.ts';
+import { itInFullSuite } from '../support/full-suite.ts';
 import { testLabSession } from '../support/lab-session.ts';
 import { recorded } from '../support/read-recording.ts';
 import { fixtureFile, fixtureWorkspace, writeLab } from '../support/workspace-lab.ts';
@@ -31,7 +32,7 @@ describe('a workspace lab', function () {
 
     after(() => session.close());
 
-    it('produces the same verdicts', async () => {
+    itInFullSuite('produces the same verdicts', async () => {
       const summary = ({ outcome, name, expected, line }: Verdict) => ({ outcome, name, expected, line: line?.line });
       const all = redisLock.scenes.flatMap(({ id: scene }) =>
         redisLock.clients.map(({ id: client }) => ({ scene, client })),
@@ -118,7 +119,7 @@ describe('a workspace lab', function () {
 
     // This test uses a correct lock. verify.test.ts checks that the fault search detects an incorrect lock in a
     // workspace lab.
-    it('is searched at the injection points in its own code, like a built-in lab', async () => {
+    itInFullSuite('is searched at the injection points in its own code, like a built-in lab', async () => {
       const client = join(workspace, '.distributed-lab', 'mine-lock', 'solution.ts');
       const args = ['--client', client, '--runtime', 'processes', '--json', '--seconds', '1'];
       const { code, out, err } = await dlab('break', 'mine-lock', ...args);

@@ -4,6 +4,7 @@ import { chmod, cp, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { root } from '../../scripts/setup/project-paths.ts';
 import { findJdk } from '../../src/common/platform/executables/find-java.ts';
+import { itInFullSuite } from '../support/full-suite.ts';
 import { scratchFolder } from '../support/scratch-folder.ts';
 
 describe('the clients of a workspace lab', function () {
@@ -31,7 +32,7 @@ describe('the clients of a workspace lab', function () {
     assert.match(await outputWith('naive.py', source), /Running in \.venv/);
   });
 
-  it('use JAVA_HOME', async () => {
+  itInFullSuite('use JAVA_HOME', async () => {
     const jdk = await findJdk('The test');
     await chmod(await write('jdk/bin/java', `#!/bin/sh\nexec "${jdk.path}" -Dhome=chosen "$@"\n`), 0o755);
     const body = 'System.err.println("Running in " + System.getProperty("home")); System.exit(1);';

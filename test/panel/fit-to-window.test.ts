@@ -4,7 +4,7 @@ import { describe, it } from 'mocha';
 import { describeLab } from '../../src/course/catalogue.ts';
 import type { Lab } from '../../src/course/lab.ts';
 import { labs } from '../../src/labs/index.ts';
-import { isFullSuite } from '../support/full-suite.ts';
+import { isFullSuite, quickSubset } from '../support/full-suite.ts';
 import { viewOf } from '../support/panel-views.ts';
 import { recordedNames } from '../support/read-recording.ts';
 import { rechecked } from '../support/recheck-recording.ts';
@@ -61,7 +61,9 @@ describe('a finished run', function () {
     assert.deepEqual(await panel.page.evaluate(offScreen(['.verdict', '.picture .lanes'])), []);
   });
 
-  for (const lab of labs) {
+  for (const lab of quickSubset(labs, ({ id }) =>
+    ['redis-lock', 'redlock', 'zk-lock', 'saga', 'reliable-message', 'cap'].includes(id),
+  )) {
     it(`fits the panel in both languages: ${lab.id}`, async () => {
       const info = await describeLab(lab);
       const panel = await open({ ...size, reducedMotion: true });

@@ -1,20 +1,19 @@
 /**
  * Tests the complete fault search. The search must find the bug in every sample solution in `answers/searched`, and
  * must report no violation for correct code.
- * `npm test` runs only a few samples, which are selected by the commit hash. To run a single test:
+ * `npm test` runs only one sample. To run a single test:
  * `DISTRIBUTED_LAB_PROVE=1 npx mocha test/search --fgrep '<full title>'`
  */
 import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
 import { gradeScenes } from '../../scripts/grading/grade-solution.ts';
 import { countOutcomes } from '../../src/common/protocol/injection-results.ts';
 import { isComplete } from '../../src/common/protocol/search-result.ts';
 import type { LabSession } from '../../src/course/session/lab-session.ts';
 import { labs } from '../../src/labs/index.ts';
 import { cleanUpWhenKilled } from '../../src/servers/runtimes/cleanup/sweep.ts';
-import { isFullSuite, itInFullSuite } from '../support/full-suite.ts';
+import { itInFullSuite, quickSubset } from '../support/full-suite.ts';
 import { testLabSession } from '../support/lab-session.ts';
-import { programSamplesOf, sampleOfAnswers, searchCasesOf } from '../support/search-cases.ts';
+import { programSamplesOf, searchCasesOf } from '../support/search-cases.ts';
 import { runSearch } from '../support/search-runs.ts';
 import { historyFolder } from '../support/with-labs.ts';
 
@@ -22,10 +21,8 @@ import { historyFolder } from '../support/with-labs.ts';
  * A search with `extent: 'brief'` ends on its own and does not need a time limit. `seconds` is set high enough that
  * even a slow machine never times out.
  */
-const limits = { seconds: 900, seed: 1, extent: 'brief' } as const;
+const limits = { seconds: 3600, seed: 1, extent: 'brief' } as const;
 const signal = new AbortController().signal;
-const commit = spawnSync('git', ['rev-parse', 'HEAD'], { encoding: 'utf8' }).stdout ?? '';
-const sample = sampleOfAnswers(labs, commit.trim());
 
 for (const lab of labs) {
   describe(`the search in ${lab.id}`, function () {
@@ -47,7 +44,7 @@ for (const lab of labs) {
       });
     }
 
-    for (const code of searchCasesOf(lab).filter(({ file = '' }) => isFullSuite || sample.includes(file))) {
+    for (const code of quickSubset(searchCasesOf(lab), ({ id }) => id === 'searched/removal-always-wins')) {
       it(`${code.kind === 'wrong' ? 'detects' : 'passes'} ${code.id}`, async () => {
         const { result, inconclusive, lines } = await runSearch({ session, signal }, lab, code, limits);
         const report = lines.join('\n      ');

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { itInFullSuite } from '../support/full-suite.ts';
+import { itInFullSuite, quickSubset } from '../support/full-suite.ts';
 import { scratchFolder } from '../support/scratch-folder.ts';
 import { applyDiff, type Command, type Locale, pages, readSteps, type Step } from '../support/tutorial.ts';
 
@@ -47,7 +47,7 @@ describe('the tutorial', function () {
     // Choose time limits that make the results independent of machine speed. `dlab break` stops when it finds the bug,
     // so its limit can be generous. `dlab run --places` tests every injection point regardless of the limit, so a short
     // limit skips only the random fault schedules.
-    const search = { seconds: command.args[0] === 'break' ? 240 : 1 };
+    const search = { seconds: command.args[0] === 'break' ? 3600 : 1 };
     const settings = await folder.write('settings.json', JSON.stringify({ runtime: 'processes', search }));
     const args = [join(root, 'bin/dlab.mjs'), ...command.args, '--locale', locale];
     if (command.args[0] !== 'exercise') args.push('--settings', settings);
@@ -63,7 +63,7 @@ describe('the tutorial', function () {
   async function follow(locale: Locale): Promise<void> {
     const steps = readSteps(locale);
     assert.deepEqual(new Set(steps.map(({ kind }) => kind)), new Set(['console', 'ts', 'diff']));
-    for (const step of steps) {
+    for (const step of quickSubset(steps, (one) => !(one.kind === 'console' && one.args.includes('--places')))) {
       if (step.kind === 'console') await checkCommand(step, locale);
       else if (step.kind === 'ts') await folder.write(exercise, step.code);
       else await folder.write(exercise, applyDiff(readFileSync(folder.path(exercise), 'utf8'), step.code));

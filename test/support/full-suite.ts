@@ -9,3 +9,8 @@ export const isFullSuite: boolean = process.env.DISTRIBUTED_LAB_PROVE === '1';
 export function itInFullSuite(title: string, run: () => Promise<void>): void {
   if (isFullSuite) it(title, run);
 }
+
+/** Returns every case in the full suite, and otherwise only the representative ones. The default is the first case. */
+export function quickSubset<T>(cases: readonly T[], isRepresentative = (_: T, i: number): boolean => i === 0): T[] {
+  return cases.filter((one, i) => isFullSuite || isRepresentative(one, i));
+}

@@ -47,16 +47,3 @@ export function seededSample<T>(items: readonly T[], size: number, seed: string,
     .slice(0, size)
     .map(({ item }) => item);
 }
-
-const sampleSize = 3;
-
-/**
- * Returns the files of a few `searched` sample solutions from labs whose servers start quickly. The same seed selects
- * the same files.
- */
-export function sampleOfAnswers(labs: readonly Lab[], seed: string): string[] {
-  const answers = labs
-    .filter(({ services }) => services.every(({ kind }) => kind === 'redis' || kind === 'postgres'))
-    .flatMap((lab) => searchedAnswersOf(lab).map(({ id, file }) => ({ file, name: `${lab.id} ${id}` })));
-  return seededSample(answers, sampleSize, seed, ({ name }) => name).map(({ file }) => file);
-}

@@ -6,6 +6,7 @@ import { labFixturesFolder } from '../../../src/common/platform/package-paths.ts
 import type { History, Invoke, ServerState } from '../../../src/common/protocol/history.ts';
 import { RunModel } from '../../../webview/model/run-model.ts';
 import { type DrawnTimeline, drawTimeline } from '../../support/drawn-timeline.ts';
+import { quickSubset } from '../../support/full-suite.ts';
 import { recorded } from '../../support/read-recording.ts';
 
 interface Command extends Invoke {
@@ -305,8 +306,11 @@ describe('the timeline matches the history', () => {
     file.replaceAll('\\', '/').replace('/recorded/', '/').replace('.jsonl.br', ''),
   );
   assert.ok(names.length > 0);
-  for (const [lab, recordings] of Map.groupBy(names.sort(), (name) => name.split('/')[0])) {
-    it(`in every recorded run of ${lab}`, () => {
+  for (const [lab, recordings] of Map.groupBy(
+    quickSubset(names.sort(), (name) => !/\/(right|wrong)\//.test(name)),
+    (name) => name.split('/')[0],
+  )) {
+    it(`in the recorded runs of ${lab}`, () => {
       const problems = recordings.flatMap((name) => {
         const run = read(recorded(name));
         // The panel receives events in the order in which they were recorded.

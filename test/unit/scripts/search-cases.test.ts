@@ -3,7 +3,7 @@ import { globSync } from 'node:fs';
 import { join } from 'node:path';
 import { labFixturesFolder } from '../../../src/common/platform/package-paths.ts';
 import { labs } from '../../../src/labs/index.ts';
-import { sampleOfAnswers, searchCasesOf } from '../../support/search-cases.ts';
+import { searchCasesOf } from '../../support/search-cases.ts';
 
 describe('the cases of the search suite', () => {
   for (const [folder, kind] of Object.entries({ searched: 'wrong', right: 'right' })) {
@@ -17,16 +17,4 @@ describe('the cases of the search suite', () => {
       );
     });
   }
-
-  it('are sampled by commit', () => {
-    const sample = sampleOfAnswers(labs, 'a');
-    assert.equal(new Set(sample).size, 3);
-    assert.deepEqual(sampleOfAnswers(labs.toReversed(), 'a'), sample);
-    assert.notDeepEqual(sampleOfAnswers(labs, 'b'), sample);
-  });
-
-  it('are not sampled from labs whose servers start slowly', () => {
-    const slow = labs.filter(({ id }) => ['eureka', 'rocketmq', 'redis-or-zookeeper'].includes(id));
-    assert.deepEqual(sampleOfAnswers(slow, 'a'), []);
-  });
 });

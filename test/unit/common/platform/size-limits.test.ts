@@ -14,6 +14,7 @@ import {
 } from '../../../../src/common/platform/files/size-limits.ts';
 import { parseLab } from '../../../../src/course/workspace-labs/parse.ts';
 import { readLab } from '../../../../src/course/workspace-labs/read.ts';
+import { itInFullSuite } from '../../../support/full-suite.ts';
 import { recorded } from '../../../support/read-recording.ts';
 import { scratchFolder } from '../../../support/scratch-folder.ts';
 import { fixtureFile, writeLab } from '../../../support/workspace-lab.ts';
@@ -95,7 +96,7 @@ describe('limits on user files', function () {
       assert.throws(() => parseLab(json, 'lab.json'), { message });
   });
 
-  it('refuses histories and pages past the limits', async () => {
+  itInFullSuite('refuses histories and pages past the limits', async () => {
     await assert.rejects(readHistory(await write('a', '{', maxBytes.history + 1)), { message: /than 1024 MiB/ });
     await assert.rejects(readHistory(await write('b', '<html>', maxBytes.page + 1)), { message: /than 500 MiB/ });
     await assert.rejects(readHistory(await write('c', '{"', maxBytes.historyLine + 1)), { message: /of 256 MiB/ });
@@ -104,7 +105,7 @@ describe('limits on user files', function () {
     assert.throws(() => lines.take('', false), { code: 'file-too-large' });
   });
 
-  it('opens all of a 173 MB history, which earlier releases could write', async () => {
+  itInFullSuite('opens all of a 173 MB history, which earlier releases could write', async () => {
     const file = await write('old.jsonl', `${JSON.stringify(recorded('redis-lock/naive/crash').header)}\n`);
     const text = 'x'.repeat(1e6);
     for (let i = 0; i < 173; i++)

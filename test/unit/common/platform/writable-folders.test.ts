@@ -11,6 +11,7 @@ import { explainUnwritable, unwritableFolders } from '../../../../src/common/pla
 import { parseSettings } from '../../../../src/common/protocol/settings.ts';
 import { text } from '../../../../src/common/protocol/text.ts';
 import { doctorPage } from '../../../../src/extension/actions/doctor-page.ts';
+import { quickSubset } from '../../../support/full-suite.ts';
 import { scratchFolder } from '../../../support/scratch-folder.ts';
 import { withEnvironment } from '../../../support/with-environment.ts';
 
@@ -33,7 +34,10 @@ describe('unwritable folders', function () {
   };
 
   for (const [option, commands] of Object.entries(cases)) {
-    for (const command of commands) {
+    for (const command of quickSubset(
+      commands,
+      (one) => one === (option === temporary ? 'doctor' : 'run redis-lock'),
+    )) {
       it(`dlab ${command} names the folder and ${option}, and exits 1`, async () => {
         const chosen = { [option]: join(await write('file', ''), 'blocked') };
         const settings = await write(

@@ -9,6 +9,7 @@ import { IntervalIndex } from '../../../../src/common/run-model/interval-index.t
 import { lineOf, operationsOf } from '../../../../src/common/run-model/operations.ts';
 import { checkFailFast } from '../../../../src/engine/checkers/locks/quorum/fail-fast.ts';
 import { labs } from '../../../../src/labs/index.ts';
+import { quickSubset } from '../../../support/full-suite.ts';
 import { type CheckerCase, checkerCases, repeated } from '../../../support/repeated-history.ts';
 
 function countReads({ history, scene }: CheckerCase, copies: number): number {
@@ -26,7 +27,7 @@ function countReads({ history, scene }: CheckerCase, copies: number): number {
 describe('checkers on long histories', () => {
   for (const lab of labs) {
     it(`${lab.id}: 10 times the events cause at most 12 times the reads`, () => {
-      const cases = checkerCases(lab);
+      const cases = quickSubset(checkerCases(lab), ({ history }) => history.header.client === lab.clients.at(-1)?.id);
       assert.ok(cases.length > 0);
       const excessive = cases.flatMap((one) => {
         const ratio = countReads(one, 20) / countReads(one, 2);

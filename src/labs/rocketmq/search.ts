@@ -29,7 +29,7 @@ const workload: Workload<Order> = {
       // The broker runs status checks on its own schedule.
       recover: () => harness.waitForChecks().then(() => finishes(stage, harness.waitUntilIdle())),
       async settle() {
-        const drained = (): Promise<boolean> => drain(stage, () => harness.outstanding, { patience: 5 * checked });
+        const drained = (): Promise<boolean> => drain(stage, () => harness.outstanding, { stallTimeout: 5 * checked });
         if ((await drained()) && (await harness.resume())) await drained();
       },
     };

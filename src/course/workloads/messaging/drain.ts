@@ -14,7 +14,7 @@ export const draining = { horizon: twelveHours - 120 * skip, eventual: false } a
 
 interface DrainOptions {
   /** How long the code may make no progress, in real milliseconds. */
-  readonly patience?: number;
+  readonly stallTimeout?: number;
   /** Prompts the system to make progress. Runs at the start of each round. */
   nudge?(): Promise<unknown>;
 }
@@ -24,7 +24,7 @@ interface DrainOptions {
  * @param remaining Counts the outstanding work in the latest server state.
  */
 export async function drain(stage: Stage, remaining: () => number, options: DrainOptions = {}): Promise<boolean> {
-  const { patience = 4000, nudge } = options;
+  const { stallTimeout = 4000, nudge } = options;
   const faults = (): number => stage.history().filter(isDisruptive).length;
   const known = faults();
   await stage.refreshState();
@@ -36,7 +36,7 @@ export async function drain(stage: Stage, remaining: () => number, options: Drai
       [least, since] = [remaining(), performance.now()];
       continue;
     }
-    const allowed = stage.canSkipTimers ? patience + 2 * longestBlock(stage.history()) : Number.POSITIVE_INFINITY;
+    const allowed = stage.canSkipTimers ? stallTimeout + 2 * longestBlock(stage.history()) : Number.POSITIVE_INFINITY;
     if (faults() > known || performance.now() - since > Math.min(allowed, stage.bounds.limit)) return false;
     await stage.skipTime({ most: skip });
   }

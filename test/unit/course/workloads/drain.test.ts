@@ -8,18 +8,18 @@ function stageWith(skipTime: () => unknown): Stage {
 }
 
 describe('draining messages before a check', () => {
-  it('outlasts its patience while messages are being consumed', async () => {
+  it('outlasts its stall timeout while messages are being consumed', async () => {
     let left = 2;
-    assert.ok(await drain(stageWith(assert.fail), () => left, { patience: 0, nudge: async () => left-- }));
+    assert.ok(await drain(stageWith(assert.fail), () => left, { stallTimeout: 0, nudge: async () => left-- }));
   });
 
   it("skips time to end a consumer's backoff", async () => {
     let left = 1;
     const stage = stageWith(() => left--);
-    assert.ok(await drain(stage, () => left, { patience: 60_000 }));
+    assert.ok(await drain(stage, () => left, { stallTimeout: 60_000 }));
   });
 
   it('gives up when the consumer makes no progress', async () => {
-    assert.equal(await drain(stageWith(assert.fail), () => 1, { patience: 0 }), false);
+    assert.equal(await drain(stageWith(assert.fail), () => 1, { stallTimeout: 0 }), false);
   });
 });

@@ -2,7 +2,6 @@
 
 import { analyze, dialectOf, isStatement } from '../sql/analyze.ts';
 import { endsTransaction } from '../sql/predicates.ts';
-import type { SqlDialect } from '../sql/tokens.ts';
 import type { Completion, HistoryEvent } from './history.ts';
 
 export { isStatement };
@@ -22,17 +21,12 @@ export function isPreparation(operation: string): boolean {
   return preparing.has(operation);
 }
 
-/** Returns a SQL statement's standard command name, such as 'UPDATE', 'COMMIT PREPARED' or 'XA COMMIT'. */
-export function verbOf(statement: string, dialect?: SqlDialect): string {
-  return analyze(statement, dialect ?? 'postgres').verb;
-}
-
 /**
  * Returns whether a transaction is open after a statement runs. A string with several statements is assumed to end the
  * transaction.
  */
-export function leavesTransactionOpen(statement: string, wasOpen: boolean): boolean {
-  const sql = analyze(statement, 'postgres');
+export function leavesTransactionOpen(statement: string, wasOpen: boolean, operation = 'postgres.query'): boolean {
+  const sql = analyze(statement, dialectOf(operation));
   return sql.statements.length <= 1 && !endsTransaction(sql) && (wasOpen || sql.step === 'begin');
 }
 

@@ -18,6 +18,7 @@ interface Reference {
 
 /** The statement, or the content of a pair of parentheses. */
 interface Scope {
+  /** The nesting level. A subquery in FROM counts as part of the query around it. */
   readonly depth: number;
   /** Whether the verb is still to come. */
   awaitsVerb: boolean;
@@ -133,7 +134,7 @@ export function findTables(
     if (word === '(' || word === '[') {
       outerScopes.push(scope);
       const awaitsVerb = scope.list === 'ctes' && /^(AS|MATERIALIZED)$/.test(words[at - 1] ?? '');
-      scope = { depth: outerScopes.length, awaitsVerb, list: expected };
+      scope = { depth: scope.depth + (expected === 'tables' ? 0 : 1), awaitsVerb, list: expected };
     } else if (word === ')' || word === ']') {
       scope = outerScopes.pop() ?? scope;
       // Unless a CTE is recursive, its name still means the table inside its definition.

@@ -22,7 +22,7 @@ describe('the accuracy of Inspector warnings', () => {
       patterns: { lockKeys: [], ignoreKeys: [] },
       clock: () => now,
     });
-    for (const kind of ['redis', 'postgres'] as const) inspector.addServer({ id: kind, kind, address: '' });
+    for (const kind of ['redis', 'postgres', 'mariadb'] as const) inspector.addServer({ id: kind, kind, address: '' });
   });
   afterEach(() => inspector.close());
 
@@ -32,7 +32,7 @@ describe('the accuracy of Inspector warnings', () => {
    */
   function run(kind: Connection['kind'], from: string, [name, ...args]: string[], reply: Omit<Reply, 'time'>): void {
     const [id = ''] = from.split('/');
-    const session = kind === 'postgres' ? from : undefined;
+    const session = kind === 'redis' ? undefined : from;
     const known = connections.get(kind + from);
     const connection = known ?? { server: kind, kind, client: { id, pid: 1 }, clientPort: connections.size, session };
     connections.set(kind + from, connection);
@@ -59,6 +59,20 @@ describe('the accuracy of Inspector warnings', () => {
     now += afterMs * 1e6;
     inspector.flush();
     return inspector.snapshot().warnings.map(({ name }) => name);
+  }
+
+  for (const [statement, count] of [
+    ['SELECT n FROM stock # update later', 0],
+    ['REPLACE INTO stock VALUES (1, 2)', 1],
+  ] as const) {
+    it(`${count ? 'reports' : 'accepts'} a lock release before the commit of ${statement}`, () => {
+      tryLock('a', 'lock:x', 'OK');
+      run('mariadb', 'a', ['query', 'BEGIN'], { tags: ['BEGIN'], transaction: 'open' });
+      run('mariadb', 'a', ['query', statement], { transaction: 'open' });
+      redis('a', 'del lock:x', 1);
+      run('mariadb', 'a', ['query', 'COMMIT'], { tags: ['COMMIT'], transaction: 'idle' });
+      assert.equal(warnings(10_000).length, count);
+    });
   }
 
   it('accepts SETNX and EXPIRE of a new key in one MULTI', () => {

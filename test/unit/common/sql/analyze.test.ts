@@ -85,6 +85,11 @@ describe('the SQL analyzer', () => {
     fc.assert(property, seeded);
   });
 
+  it('takes the main table from the first item of the outer FROM clause', () => {
+    const sql = 'SELECT (SELECT 1 FROM cart) FROM (SELECT * FROM stock LIMIT 2) s JOIN orders ON true';
+    assert.equal(analyze(sql, 'postgres').table, 'stock');
+  });
+
   it('handles deep nesting without recursion', () => {
     assert.equal(analyze(`${'SELECT ('.repeat(20_000)}SELECT 1 FROM t`, 'postgres').table, 't');
   });

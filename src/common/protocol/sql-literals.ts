@@ -1,1 +1,0 @@
-export { type SqlDialect, withoutLiterals } from '../sql/tokens.ts';

@@ -91,7 +91,7 @@ export const caseGroups = {
 };
 
 /** The parts of a sentence about a fault in the user's service. */
-interface ServiceNames extends Pick<TargetNames, 'who' | 'length' | 'error'> {
+export interface ServiceNames extends Pick<TargetNames, 'who' | 'length' | 'error'> {
   readonly command: string;
   /** The command's request, such as 'in POST /orders'. */
   readonly within: Text;

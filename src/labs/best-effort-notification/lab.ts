@@ -1,6 +1,6 @@
 import { text } from '../../common/protocol/text.ts';
-import { defineLab, referenceClient } from '../../course/built-in-lab.ts';
-import type { Lab, Scene } from '../../course/lab.ts';
+import { defineLab, referenceClient, sceneFactory } from '../../course/built-in-lab.ts';
+import type { Lab } from '../../course/lab.ts';
 import { part } from '../../engine/processes/process-spec.ts';
 import type { CrashPoint, CrashPointFilter } from '../../engine/stage/crash-point.ts';
 import { checkNotifications, checkWithRetries } from './checker.ts';
@@ -30,7 +30,7 @@ const processes = [
   }),
 ];
 
-const notificationScene = { processes, watch, check: checkNotifications } as const;
+const notificationScene = sceneFactory({ processes, watch, check: checkNotifications });
 
 /** Ann's two payments. */
 const [first, second] = [payment(1), payment(2)];
@@ -40,13 +40,11 @@ async function reachesAny(points: readonly CrashPoint[], over: Promise<void>): P
   return Promise.race([...points.map(({ hit }) => hit), over.then(() => false)]);
 }
 
-const receiverDown: Scene = {
-  ...notificationScene,
+const receiverDown = notificationScene({
   id: 'receiver-down',
-  expect: { naive: 'violated', endless: 'holds', reference: 'holds' },
+  failing: ['naive'],
   async run(stage) {
-    const harness = new NotificationHarness(stage);
-    harness.startService(sender);
+    const harness = new NotificationHarness(stage).withServices(sender);
     const halves = ['into received', 'update orders'].map(
       (words) => ({ side: 'after', service: 'orders', words }) as const,
     );
@@ -68,7 +66,7 @@ const receiverDown: Scene = {
     await over;
     await harness.waitUntilIdle();
   },
-};
+});
 
 /**
  * The sender's crash points. The first crash occurs between writing the payment and writing the notification. The
@@ -82,13 +80,11 @@ const crashFilters: readonly (readonly CrashPointFilter[])[] = [
   ],
 ];
 
-const senderDies: Scene = {
-  ...notificationScene,
+const senderDies = notificationScene({
   id: 'sender-dies',
-  expect: { naive: 'violated', endless: 'holds', reference: 'holds' },
+  failing: ['naive'],
   async run(stage) {
-    const harness = new NotificationHarness(stage);
-    harness.startService(sender);
+    const harness = new NotificationHarness(stage).withServices(sender);
     for (const [i, paying] of [first, second].entries()) {
       const points = await Promise.all((crashFilters[i] ?? []).map((where) => stage.crashPoint(sender, where)));
       const over = harness.pay(paying).then(() => harness.settled());
@@ -102,15 +98,13 @@ const senderDies: Scene = {
     }
     await harness.waitUntilIdle();
   },
-};
+});
 
-const lostReply: Scene = {
-  ...notificationScene,
+const lostReply = notificationScene({
   id: 'lost-reply',
-  expect: { naive: 'holds', endless: 'violated', reference: 'holds' },
+  failing: ['endless'],
   async run(stage) {
-    const harness = new NotificationHarness(stage);
-    harness.startService(sender);
+    const harness = new NotificationHarness(stage).withServices(sender);
     await stage.fault('hold', link);
     const over = harness.pay(first).then(() => harness.settled());
     await Promise.race([harness.waitUntilNotified(first), over]);
@@ -119,15 +113,13 @@ const lostReply: Scene = {
     await over;
     await harness.waitUntilIdle();
   },
-};
+});
 
-const lateNotice: Scene = {
-  ...notificationScene,
+const lateNotice = notificationScene({
   id: 'late-notice',
-  expect: { naive: 'violated', endless: 'violated', reference: 'holds' },
+  failing: ['naive', 'endless'],
   async run(stage) {
-    const harness = new NotificationHarness(stage);
-    harness.startService(sender);
+    const harness = new NotificationHarness(stage).withServices(sender);
     const point = await stage.crashPoint(receiver, { side: 'before', service: 'orders' });
     const paid = harness.pay(first);
     await reachesAny(
@@ -141,15 +133,13 @@ const lateNotice: Scene = {
     point.release();
     await harness.waitUntilIdle();
   },
-};
+});
 
-const downForLong: Scene = {
-  ...notificationScene,
+const downForLong = notificationScene({
   id: 'down-for-long',
-  expect: { naive: 'violated', endless: 'violated', reference: 'holds' },
+  failing: ['naive', 'endless'],
   async run(stage) {
-    const harness = new NotificationHarness(stage);
-    harness.startService(sender);
+    const harness = new NotificationHarness(stage).withServices(sender);
     await harness.pay(first);
     await harness.settled();
     await harness.waitUntilIdle();
@@ -164,7 +154,7 @@ const downForLong: Scene = {
     await stage.refreshState();
   },
   check: checkWithRetries,
-};
+});
 
 export const bestEffortNotification: Lab = defineLab({
   id: 'best-effort-notification',

@@ -1,5 +1,5 @@
-import { defineLab, naiveClient, referenceClient } from '../../course/built-in-lab.ts';
-import type { Lab, Scene } from '../../course/lab.ts';
+import { type BuiltInScene, defineLab, naiveClient, referenceClient } from '../../course/built-in-lab.ts';
+import type { Lab } from '../../course/lab.ts';
 import { roleKey } from '../../course/workloads/registry/registry.ts';
 import { part } from '../../engine/processes/process-spec.ts';
 import { checkRegistries } from './checker.ts';
@@ -7,7 +7,7 @@ import { newAddress, oldAddress, RegistriesHarness } from './harness.ts';
 import { type System, systems } from './registries.ts';
 import { lookupSearch } from './search.ts';
 
-const sameQuestion: Scene = {
+const sameQuestion: BuiltInScene = {
   id: 'same-question',
   processes: [
     ...systems.map(({ kind, name, client, servers, last }) =>
@@ -24,7 +24,7 @@ const sameQuestion: Scene = {
     }),
   ],
   watch: [...new Set(systems.map(({ registered }) => registered)), roleKey],
-  expect: { naive: 'violated', reference: 'holds' },
+  failing: ['naive'],
   check: checkRegistries,
   async run(stage) {
     const harness = new RegistriesHarness(stage);

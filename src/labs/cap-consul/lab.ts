@@ -25,8 +25,8 @@ export const capConsul: Lab = defineLab({
   services: registry.servers.map((id) => ({ id, kind: 'consul', group: 'consul' })),
   clients: [naiveClient, { id: 'default', title: text('default mode', '默认读') }, referenceClient],
   scenes: [
-    { ...cutFollower, expect: { naive: 'violated', default: 'holds', reference: 'holds' } },
-    { ...cutLeader, expect: { naive: 'violated', default: 'holds', reference: 'holds' } },
+    { ...cutFollower, failing: ['naive'] },
+    { ...cutLeader, failing: ['naive'] },
   ],
   search: consulSearch(registry, cutFollower),
 });

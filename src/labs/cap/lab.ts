@@ -32,9 +32,9 @@ export const cap: Lab = defineLab({
   services: registry.servers.map((id) => ({ id, kind: 'zookeeper', group: 'ensemble', sessionTimeout })),
   clients: [naiveClient, { id: 'sync', title: text('with sync', '加 sync') }, referenceClient],
   scenes: [
-    { ...cutFollower, expect: { naive: 'violated', sync: 'holds', reference: 'holds' } },
-    { ...cutLeader, expect: { naive: 'violated', sync: 'holds', reference: 'holds' } },
-    { ...deposedLeader, expect: { naive: 'violated', sync: 'violated', reference: 'holds' } },
+    { ...cutFollower, failing: ['naive'] },
+    { ...cutLeader, failing: ['naive'] },
+    { ...deposedLeader, failing: ['naive', 'sync'] },
   ],
   search: registrySearch(registry, cutFollower),
 });

@@ -1,11 +1,11 @@
-import { defineLab, naiveClient, referenceClient } from '../../course/built-in-lab.ts';
-import type { Lab, Scene } from '../../course/lab.ts';
+import { defineLab, naiveClient, referenceClient, sceneFactory } from '../../course/built-in-lab.ts';
+import type { Lab } from '../../course/lab.ts';
 import { part } from '../../engine/processes/process-spec.ts';
 import { checkPayments } from './checker.ts';
 import { EurekaHarness, instances, servers } from './harness.ts';
 import { checkoutSearch } from './search.ts';
 
-const common = {
+const checkoutScene = sceneFactory({
   processes: [
     part('checkout', { operations: ['pay'], reaches: servers, calls: instances }),
     ...instances.map((name) =>
@@ -18,12 +18,11 @@ const common = {
     ),
   ],
   watch: ['payments', 'overdue/'],
-  expect: { naive: 'violated', reference: 'holds' },
+  failing: ['naive'],
   check: checkPayments,
-} as const;
+});
 
-const twoLists: Scene = {
-  ...common,
+const twoLists = checkoutScene({
   id: 'two-lists',
   async run(stage) {
     const harness = new EurekaHarness(stage);
@@ -39,10 +38,9 @@ const twoLists: Scene = {
     await stage.heal('cut', 'eureka-2');
     await harness.waitUntilListed('eureka-2', ['payments-2']);
   },
-};
+});
 
-const selfPreservation: Scene = {
-  ...common,
+const selfPreservation = checkoutScene({
   id: 'self-preservation',
   async run(stage) {
     const harness = new EurekaHarness(stage);
@@ -53,10 +51,9 @@ const selfPreservation: Scene = {
     // Pay twice so that a round-robin client also hits the dead instance.
     for (const number of [2, 3]) await harness.pay(number);
   },
-};
+});
 
-const noRegistry: Scene = {
-  ...common,
+const noRegistry = checkoutScene({
   id: 'no-registry',
   async run(stage) {
     const harness = new EurekaHarness(stage);
@@ -65,7 +62,7 @@ const noRegistry: Scene = {
     for (const server of servers) await stage.fault('cut', `checkout>${server}`);
     await harness.pay(2);
   },
-};
+});
 
 export const eureka: Lab = defineLab({
   id: 'eureka',
@@ -74,5 +71,5 @@ export const eureka: Lab = defineLab({
   services: servers.map((id) => ({ id, kind: 'eureka', group: 'eureka' })),
   clients: [naiveClient, { ...referenceClient, file: 'solution.ts' }],
   scenes: [twoLists, selfPreservation, noRegistry],
-  search: checkoutSearch(common),
+  search: checkoutSearch(checkoutScene.defaults),
 });

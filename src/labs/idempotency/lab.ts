@@ -1,6 +1,6 @@
 import { text } from '../../common/protocol/text.ts';
-import { defineLab, naiveClient, referenceClient } from '../../course/built-in-lab.ts';
-import type { Lab, Scene } from '../../course/lab.ts';
+import { defineLab, naiveClient, referenceClient, sceneFactory } from '../../course/built-in-lab.ts';
+import type { Lab } from '../../course/lab.ts';
 import { shop, shopDatabases } from '../../course/workloads/orders/shop-databases.ts';
 import { waitForCompletion } from '../../course/workloads/services/wait-for-events.ts';
 import { part } from '../../engine/processes/process-spec.ts';
@@ -35,11 +35,11 @@ const processes = [
   ...instances.map((name) => part(name, { part: 'payments', operations: ['pay'], reaches: ['accounts', 'redis'] })),
 ];
 
-const paymentScene = {
+const paymentScene = sceneFactory({
   processes,
   watch: ['account', 'charge', 'idempotency_key', 'waiting/', 'key-', 'idempotency:'],
   check: checkIdempotency,
-} as const;
+});
 
 const [one, two] = instances;
 const toOne = `${balancerName}>${one}`;
@@ -53,16 +53,15 @@ function pay(stage: Stage, request: Payment): Operation {
   return stage.client(balancerName).ask('pay', request);
 }
 
-const doubleClick: Scene = {
-  ...paymentScene,
+const doubleClick = paymentScene({
   id: 'double-click',
   brokenAnyway: true,
-  expect: { naive: 'violated', 'looks-first': 'violated', redis: 'holds', reference: 'holds' },
+  failing: ['naive', 'looks-first'],
   run(stage) {
     const click = (): Operation => pay(stage, payment(1));
     return overlapPayments(stage, click, click);
   },
-};
+});
 
 /**
  * Drops the first instance's response, so that the load balancer retries on the second instance.
@@ -79,23 +78,21 @@ async function dropResponse(stage: Stage, meanwhile: () => Promise<void> = async
   await paying.ok();
 }
 
-const lostAnswer: Scene = {
-  ...paymentScene,
+const lostAnswer = paymentScene({
   id: 'lost-answer',
-  expect: { naive: 'violated', 'looks-first': 'holds', redis: 'holds', reference: 'holds' },
+  failing: ['naive'],
   run: (stage) => dropResponse(stage),
-};
+});
 
-const otherAmount: Scene = {
-  ...paymentScene,
+const otherAmount = paymentScene({
   id: 'other-amount',
   faults: false,
-  expect: { naive: 'violated', 'looks-first': 'violated', redis: 'holds', reference: 'holds' },
+  failing: ['naive', 'looks-first'],
   async run(stage) {
     await pay(stage, payment(1)).ok();
     await pay(stage, payment(1, 2 * shop.price)).ok();
   },
-};
+});
 
 /**
  * Pauses the instance after its charge has committed but before it receives the database's response. Returns false if
@@ -123,10 +120,9 @@ async function pauseAfterCharge(
   return committed.reached(operation);
 }
 
-const instanceDies: Scene = {
-  ...paymentScene,
+const instanceDies = paymentScene({
   id: 'instance-dies',
-  expect: { naive: 'violated', 'looks-first': 'violated', redis: 'violated', reference: 'holds' },
+  failing: ['naive', 'looks-first', 'redis'],
   async run(stage) {
     // Crash after claiming the key but before charging.
     const claimed = await stage.crashPoint(one, beforeCharge);
@@ -143,12 +139,11 @@ const instanceDies: Scene = {
     if (await pauseAfterCharge(stage, two, payment(2), begin)) await stage.fault('kill', two);
     await second?.ok();
   },
-};
+});
 
-const redisForgets: Scene = {
-  ...paymentScene,
+const redisForgets = paymentScene({
   id: 'redis-forgets',
-  expect: { naive: 'violated', 'looks-first': 'holds', redis: 'violated', reference: 'holds' },
+  failing: ['naive', 'redis'],
   run: (stage) =>
     dropResponse(stage, async () => {
       // Record the Redis state now so that the key appears in the history before the restart erases it.
@@ -157,7 +152,7 @@ const redisForgets: Scene = {
       await stage.fault('restart-empty', 'redis');
       await back;
     }),
-};
+});
 
 export const idempotency: Lab = defineLab({
   id: 'idempotency',
@@ -174,6 +169,6 @@ export const idempotency: Lab = defineLab({
     { ...referenceClient, pattern: 'idempotency-key.ts' },
   ],
   scenes: [doubleClick, lostAnswer, otherAmount, instanceDies, redisForgets],
-  search: paymentSearch(paymentScene),
+  search: paymentSearch(paymentScene.defaults),
   meanings: { money: ['amount', 'balance'], requests: [{ operation: 'pay', key: 'key' }] },
 });

@@ -1,13 +1,13 @@
 import type { HistoryEvent } from '../../common/protocol/history.ts';
 import { text } from '../../common/protocol/text.ts';
-import { defineLab, naiveClient, referenceClient } from '../../course/built-in-lab.ts';
-import type { Lab, Scene } from '../../course/lab.ts';
+import { defineLab, naiveClient, referenceClient, sceneFactory } from '../../course/built-in-lab.ts';
+import type { Lab } from '../../course/lab.ts';
 import {
   acquireAndWrite,
-  clientPair,
   freezeDuringWork,
   freezeDuringWrite,
 } from '../../course/workloads/locks/frozen-holder-scenes.ts';
+import { clientsNamed, inBackground } from '../../course/workloads/locks/lock-scenes.ts';
 import { lockSearch } from '../../course/workloads/locks/lock-search.ts';
 import {
   order as key,
@@ -31,7 +31,7 @@ const task = 200;
 const lateTask = 700;
 const lockOptions = { key, lease: ttl, task };
 
-const leaseScene = { watch: [key, orderTables], processes: clients('lock', 'A', 'B'), check: checkStore } as const;
+const leaseScene = sceneFactory({ watch: [key, orderTables], processes: clients('lock', 'A', 'B'), check: checkStore });
 
 function checkStore(events: readonly HistoryEvent[], slow?: string): CheckResult {
   const options = { ...protectedOrder, ...(slow ? { slow } : {}) };
@@ -46,32 +46,29 @@ function waitUntilHeldAt(stage: Stage, owner: string, time: number): Promise<voi
   );
 }
 
-const frozenWriter: Scene = {
-  ...leaseScene,
+const frozenWriter = leaseScene({
   id: 'frozen-writer',
-  expect: { naive: 'violated', watchdog: 'holds', reference: 'holds' },
+  failing: ['naive'],
   run: (stage) => freezeDuringWork(stage, lockOptions),
-};
+});
 
-const inFlight: Scene = {
-  ...leaseScene,
+const inFlight = leaseScene({
   id: 'in-flight',
-  expect: { naive: 'violated', watchdog: 'violated', reference: 'holds' },
+  failing: ['naive', 'watchdog'],
   run: (stage) => freezeDuringWrite(stage, lockOptions),
-};
+});
 
 /**
  * Makes client A write twice, and delays the store's response to the first write.
  * @param cutLink a link to cut until A's next task has ended, so that A cannot learn anything from Redis
  */
 async function writeSlowly(stage: Stage, cutLink?: string): Promise<void> {
-  const [a, b] = clientPair(stage);
+  const [a, b] = clientsNamed(stage, 'A', 'B');
   const { time } = await a.invoke('acquire', key, ttl).ok();
   if (cutLink) await stage.fault('cut', cutLink);
   await stage.fault('hold', 'A>postgres');
   const first = a.invoke('write', key, 'picked by A');
-  const entering = acquireAndWrite(b, lockOptions);
-  entering.catch(() => {});
+  const entering = inBackground(() => acquireAndWrite(b, lockOptions));
   // Wait until client A's original lease ends. By then, either client B has acquired the lock or client A has renewed
   // the lease.
   await Promise.race([first.ok(), entering, waitUntilHeldAt(stage, 'A', time + ttl * 1e6)]);
@@ -85,24 +82,22 @@ async function writeSlowly(stage: Stage, cutLink?: string): Promise<void> {
   await b.invoke('release', key).ok();
 }
 
-const slowWork: Scene = {
-  ...leaseScene,
+const slowWork = leaseScene({
   id: 'slow-work',
-  expect: { naive: 'violated', watchdog: 'holds', reference: 'holds' },
+  failing: ['naive'],
   run: (stage) => writeSlowly(stage),
   check: (events) => checkStore(events, 'A'),
-};
+});
 
-const cutOff: Scene = {
-  ...leaseScene,
+const cutOff = leaseScene({
   id: 'cut-off',
-  expect: { naive: 'violated', watchdog: 'holds', reference: 'holds' },
+  failing: ['naive'],
   run: (stage) => writeSlowly(stage, 'A>redis'),
   check(events) {
     const result = checkStore(events);
     return result.outcome === 'violated' ? result : (checkStoppedAfterLoss(events, key) ?? result);
   },
-};
+});
 
 export const leasePause: Lab = defineLab({
   id: 'lease-pause',

@@ -1,6 +1,7 @@
 /** Places orders, and tracks their messages through the outbox, the stream and the inbox. */
 
 import type { ServerState } from '../../common/protocol/history.ts';
+import type { ConsumerGroup } from '../../course/workloads/messaging/redis-broker.ts';
 import { type Order, withdrawalIn } from '../../course/workloads/messaging/stock-withdrawals.ts';
 import { ServiceHarness } from '../../course/workloads/services/service-harness.ts';
 import { rowOf } from '../../course/workloads/services/table-rows.ts';
@@ -8,12 +9,6 @@ import { waitForEvent } from '../../course/workloads/services/wait-for-events.ts
 import type { CrashPoint } from '../../engine/stage/crash-point.ts';
 import type { Operation, Stage } from '../../engine/stage/stage.ts';
 import { stream } from './tables.ts';
-
-interface Group {
-  /** The ID of the last entry delivered to the consumer group. */
-  readonly delivered: string;
-  readonly pending: readonly { readonly id: string }[];
-}
 
 /** How long a consumer gets to finish with a message after its effect is visible, in milliseconds. */
 const gracePeriod = 1500;
@@ -104,7 +99,7 @@ export class OutboxHarness extends ServiceHarness {
     this.startService('stock-service');
     await this.placeOrder(first).ok();
     // If the code does not use the outbox, the relay has nothing to send.
-    const sent = (): boolean => this.isOrdered(first) && this.isWithdrawn(first) && this.isAllSent;
+    const sent = (): boolean => this.#hasTakenEffect(first);
     if (!(await this.reachesCrashPoint(beforeMark, relaying, sent, `${first.id} is sent and handled`))) return;
     await this.restart('relay');
     this.startService('relay');
@@ -157,12 +152,12 @@ export class OutboxHarness extends ServiceHarness {
 
   /** Waits until a consumer group has acknowledged every entry in the stream. */
   waitUntilCaughtUp(): Promise<void> {
-    const isCaughtUp = ({ delivered, pending }: Group): boolean =>
+    const isCaughtUp = ({ delivered, pending }: ConsumerGroup): boolean =>
       pending.length === 0 && [...this.#added.keys()].every((entry) => isUpTo(entry, delivered));
     return this.waitUntil(() => this.#groups.some(isCaughtUp), 'all messages are acknowledged');
   }
 
-  get #groups(): readonly Group[] {
+  get #groups(): readonly ConsumerGroup[] {
     const value = this.latestStates.get(`broker ${stream}`)?.value;
     return value ? JSON.parse(value).groups : [];
   }
@@ -201,7 +196,7 @@ export class OutboxHarness extends ServiceHarness {
   }
 
   /** Returns the pending entries of each consumer group that has received an entry for the order. */
-  #handedOut(id: string): Group['pending'][] {
+  #handedOut(id: string): ConsumerGroup['pending'][] {
     const ids = this.#entries(id);
     return this.#groups.flatMap(({ delivered, pending }) =>
       ids.some((one) => isUpTo(one, delivered)) ? [pending] : [],

@@ -1,6 +1,6 @@
 import { text } from '../../common/protocol/text.ts';
-import { defineLab, referenceClient } from '../../course/built-in-lab.ts';
-import type { Lab, Scene } from '../../course/lab.ts';
+import { defineLab, referenceClient, sceneFactory } from '../../course/built-in-lab.ts';
+import type { Lab } from '../../course/lab.ts';
 import {
   committedOrders,
   order,
@@ -32,13 +32,11 @@ const processes = [
   part('stock-service', { part: 'stockService', operations: ['run'], reaches: ['inventory', 'broker'] }),
 ];
 
-const shopScene = { watch, processes, check: checkDelivery } as const;
+const shopScene = sceneFactory({ watch, processes, check: checkDelivery });
 
 /** Places Ann's first order, and kills the order service as soon as it reaches any of the given crash points. */
 async function crashAt(stage: Stage, filters: readonly CrashPointFilter[]): Promise<void> {
-  const harness = new OutboxHarness(stage);
-  harness.startService('relay');
-  harness.startService('stock-service');
+  const harness = new OutboxHarness(stage).withServices('relay', 'stock-service');
   const points: CrashPoint[] = [];
   for (const where of filters) points.push(await stage.crashPoint('order-service', where));
   const first = harness.placeOrder(order(1));
@@ -47,43 +45,39 @@ async function crashAt(stage: Stage, filters: readonly CrashPointFilter[]): Prom
   await harness.settle(order(2));
 }
 
-const diesBeforeSending: Scene = {
-  ...shopScene,
+const diesBeforeSending = shopScene({
   id: 'dies-before-sending',
-  expect: { naive: 'violated', 'send-first': 'holds', outbox: 'holds', reference: 'holds' },
+  failing: ['naive'],
   run: (stage) =>
     crashAt(stage, [
       { side: 'after', service: 'orders', words: 'commit' },
       { side: 'before', service: 'broker' },
     ]),
-};
+});
 
-const diesBeforeCommitting: Scene = {
-  ...shopScene,
+const diesBeforeCommitting = shopScene({
   id: 'dies-before-committing',
-  expect: { naive: 'holds', 'send-first': 'violated', outbox: 'holds', reference: 'holds' },
+  failing: ['send-first'],
   run: (stage) =>
     crashAt(stage, [
       { side: 'after', operation: 'redis.xadd' },
       { side: 'before', service: 'orders', words: 'commit' },
     ]),
-};
+});
 
-const sentTwice: Scene = {
-  ...shopScene,
+const sentTwice = shopScene({
   id: 'sent-twice',
-  expect: { naive: 'holds', 'send-first': 'holds', outbox: 'violated', reference: 'holds' },
+  failing: ['outbox'],
   async run(stage) {
     const harness = new OutboxHarness(stage);
     await harness.sendTwice(order(1));
     await harness.settle(order(2));
   },
-};
+});
 
-const diesBeforeAcknowledging: Scene = {
-  ...shopScene,
+const diesBeforeAcknowledging = shopScene({
   id: 'dies-before-acknowledging',
-  expect: { naive: 'violated', 'send-first': 'violated', outbox: 'violated', reference: 'holds' },
+  failing: ['naive', 'send-first', 'outbox'],
   async run(stage) {
     const harness = new OutboxHarness(stage);
     const first = order(1);
@@ -97,20 +91,17 @@ const diesBeforeAcknowledging: Scene = {
     harness.startService('stock-service');
     await harness.settle(order(2));
   },
-};
+});
 
 /** Ann orders a map, which is not in the inventory, and then a book. Bob orders two books. */
 const [map, behind, others] = [order(1, 'ann', 'map'), order(2), [order(3, 'bob'), order(4, 'bob')]] as const;
 
-const poison: Scene = {
-  ...shopScene,
+const poison = shopScene({
   id: 'poison',
-  expect: { naive: 'violated', 'send-first': 'violated', outbox: 'violated', reference: 'holds' },
+  failing: ['naive', 'send-first', 'outbox'],
   faults: false,
   async run(stage) {
-    const harness = new OutboxHarness(stage);
-    harness.startService('relay');
-    harness.startService('stock-service');
+    const harness = new OutboxHarness(stage).withServices('relay', 'stock-service');
     const [third, last] = others;
     for (const one of [map, behind, third]) await harness.placeOrder(one).ok();
     const isUnblocked = (): boolean =>
@@ -135,7 +126,7 @@ const poison: Scene = {
         .filter((id) => others.some((one) => one.id === id)),
       parked,
     }),
-};
+});
 
 export const localMessageTable: Lab = defineLab({
   id: 'local-message-table',

@@ -1,6 +1,6 @@
 import { text } from '../../common/protocol/text.ts';
-import { defineLab, naiveClient, referenceClient } from '../../course/built-in-lab.ts';
-import type { Lab, Scene } from '../../course/lab.ts';
+import { defineLab, naiveClient, referenceClient, sceneFactory } from '../../course/built-in-lab.ts';
+import type { Lab } from '../../course/lab.ts';
 import { waitUntilBlocked } from '../../course/workloads/services/wait-for-events.ts';
 import { finishes } from '../../engine/search/workload/blocking.ts';
 import type { CrashPointFilter } from '../../engine/stage/crash-point.ts';
@@ -20,12 +20,7 @@ const clients = [
   referenceClient,
 ];
 
-/** Expects the given clients to fail a scene and all others to pass. */
-function failing(...ids: readonly string[]): Scene['expect'] {
-  return Object.fromEntries(clients.map(({ id }) => [id, ids.includes(id) ? 'violated' : 'holds']));
-}
-
-const shopScene = { processes, watch, check: checkSales } as const;
+const shopScene = sceneFactory({ processes, watch, check: checkSales });
 
 const ann: Purchase = { order: 'order-1', customer: 'ann', product: 'book', quantity: 2 };
 const bob: Purchase = { order: 'order-2', customer: 'bob', product: 'book', quantity: 3 };
@@ -34,24 +29,21 @@ const beforeUpdate: CrashPointFilter = { side: 'before', service: 'postgres', wo
 /** Optional, because a solution that consists of one statement sends no COMMIT. */
 const beforeCommit: CrashPointFilter = { side: 'before', service: 'postgres', words: 'commit', optional: true };
 
-const lostUpdate: Scene = {
-  ...shopScene,
+const lostUpdate = shopScene({
   id: 'lost-update',
-  expect: failing('naive'),
+  failing: ['naive'],
   run: (stage) => overlapPurchases(stage, { pause: beforeUpdate, purchases: [ann, bob] }),
-};
+});
 
-const unlockBeforeCommit: Scene = {
-  ...shopScene,
+const unlockBeforeCommit = shopScene({
   id: 'unlock-before-commit',
-  expect: failing('naive', 'unlock-first'),
+  failing: ['naive', 'unlock-first'],
   run: (stage) => overlapPurchases(stage, { pause: beforeCommit, purchases: [ann, bob] }),
-};
+});
 
-const lostLock: Scene = {
-  ...shopScene,
+const lostLock = shopScene({
   id: 'lost-lock',
-  expect: failing('naive', 'unlock-first', 'commit-first'),
+  failing: ['naive', 'unlock-first', 'commit-first'],
   run: (stage) =>
     overlapPurchases(stage, {
       pause: beforeUpdate,
@@ -63,25 +55,23 @@ const lostLock: Scene = {
         await Promise.all([stage.fault('restart-empty', 'redis'), reconnected]);
       },
     }),
-};
+});
 
 const poster = (purchase: Purchase): Purchase => ({ ...purchase, product: 'poster', quantity: 1 });
 
-const lastItem: Scene = {
-  ...shopScene,
+const lastItem = shopScene({
   id: 'last-item',
-  expect: failing('naive'),
+  failing: ['naive'],
   run: (stage) => overlapPurchases(stage, { pause: beforeUpdate, purchases: [poster(ann), poster(bob)] }),
-};
+});
 
 /** How long a lock may outlive its request, in milliseconds. Closing a connection releases its locks asynchronously. */
 const cleanupMs = 1000;
 
-const leakedLock: Scene = {
-  ...shopScene,
+const leakedLock = shopScene({
   id: 'leaked-lock',
   faults: false,
-  expect: failing('session-lock'),
+  failing: ['session-lock'],
   async run(stage) {
     const [one, two] = instances;
     await stage.client(one).ask('buy', { ...ann, customer: '' }).done;
@@ -92,7 +82,7 @@ const leakedLock: Scene = {
     await stage.refreshState();
     if (stage.latestValue('postgres', `waiting/${two}`) === null) await next.ok();
   },
-};
+});
 
 export const locksAndTransactions: Lab = defineLab({
   id: 'locks-and-transactions',

@@ -1,8 +1,9 @@
 import type { HistoryEvent } from '../../common/protocol/history.ts';
 import { text } from '../../common/protocol/text.ts';
-import { defineLab, naiveClient, referenceClient } from '../../course/built-in-lab.ts';
-import type { Lab, Scene } from '../../course/lab.ts';
-import { acquireAndWrite, clientPair } from '../../course/workloads/locks/frozen-holder-scenes.ts';
+import { defineLab, naiveClient, referenceClient, sceneFactory } from '../../course/built-in-lab.ts';
+import type { Lab } from '../../course/lab.ts';
+import { acquireAndWrite } from '../../course/workloads/locks/frozen-holder-scenes.ts';
+import { clientsNamed, inBackground } from '../../course/workloads/locks/lock-scenes.ts';
 import { lockSearch } from '../../course/workloads/locks/lock-search.ts';
 import {
   order as key,
@@ -28,11 +29,11 @@ function checkStore(events: readonly HistoryEvent[]): CheckResult {
   return checkLock(byLeader(events, redisServers), key, (seen) => checkWrites(seen, key, protectedOrder));
 }
 
-const failoverScene = {
+const failoverScene = sceneFactory({
   watch: [key, orderTables, 'replication'],
   processes: clients('lock', 'A', 'B'),
   check: checkStore,
-} as const;
+});
 
 /** Resolves when the given server's state shows that A holds the lock. */
 function waitForGrant(stage: Stage, service: (typeof redisServers)[number]): Promise<void> {
@@ -72,16 +73,14 @@ async function finish(client: ClientHandle, value: string, reconnected?: Promise
  * client B acquires it.
  */
 async function loseLockWhileFrozen(stage: Stage, acquired: boolean, loseLock: () => Promise<void>): Promise<void> {
-  const [a, b] = clientPair(stage);
+  const [a, b] = clientsNamed(stage, 'A', 'B');
   const work = a.invoke('work', key, task);
   await stage.fault('freeze', 'A');
   const reconnected = a.connects('primary');
-  const ending = (async () => {
+  const ending = inBackground(async () => {
     await work.ok();
     if (acquired) await finish(a, 'packed by A', reconnected);
-  })();
-  // Avoid an unhandled rejection if the scene ends before awaiting this promise.
-  ending.catch(() => {});
+  });
   await loseLock();
   await acquireAndWrite(b, { key, lease: ttl, task });
   await stage.heal('freeze', 'A');
@@ -89,12 +88,10 @@ async function loseLockWhileFrozen(stage: Stage, acquired: boolean, loseLock: ()
   await b.invoke('release', key).ok();
 }
 
-const inStep: Scene = {
-  ...failoverScene,
+const inStep = failoverScene({
   id: 'in-step',
-  expect: { naive: 'holds', wait: 'holds', reference: 'holds' },
   async run(stage) {
-    const [a, b] = clientPair(stage);
+    const [a, b] = clientsNamed(stage, 'A', 'B');
     const replicated = Promise.all(redisServers.map((server) => waitForGrant(stage, server)));
     await a.invoke('acquire', key, ttl).ok();
     const next = b.invoke('acquire', key, ttl);
@@ -105,12 +102,11 @@ const inStep: Scene = {
     await next.ok();
     await finish(b, 'shipped by B');
   },
-};
+});
 
-const lostLock: Scene = {
-  ...failoverScene,
+const lostLock = failoverScene({
   id: 'lost-lock',
-  expect: { naive: 'violated', wait: 'holds', reference: 'holds' },
+  failing: ['naive'],
   async run(stage) {
     await stage.fault('cut', 'replica');
     const granted = waitForGrant(stage, 'primary');
@@ -118,12 +114,11 @@ const lostLock: Scene = {
     if (acquired) await granted;
     await loseLockWhileFrozen(stage, acquired, () => failOver(stage, [stage.client('B')]));
   },
-};
+});
 
-const acknowledged: Scene = {
-  ...failoverScene,
+const acknowledged = failoverScene({
   id: 'acknowledged',
-  expect: { naive: 'violated', wait: 'violated', reference: 'holds' },
+  failing: ['naive', 'wait'],
   async run(stage) {
     const replicated = Promise.all(redisServers.map((server) => waitForGrant(stage, server)));
     const acquired = await tryAcquire(stage.client('A'));
@@ -135,7 +130,7 @@ const acknowledged: Scene = {
       await failOver(stage, [stage.client('B')]);
     });
   },
-};
+});
 
 export const redisFailover: Lab = defineLab({
   id: 'redis-failover',

@@ -1,8 +1,8 @@
-import { defineLab, naiveClient, referenceClient } from '../../course/built-in-lab.ts';
-import type { Lab, Scene } from '../../course/lab.ts';
+import { defineLab, naiveClient, referenceClient, sceneFactory } from '../../course/built-in-lab.ts';
+import type { Lab } from '../../course/lab.ts';
+import { clientsNamed, inBackground, lockCheck, workAndRelease } from '../../course/workloads/locks/lock-scenes.ts';
 import { lockSearch } from '../../course/workloads/locks/lock-search.ts';
 import { checkExclusion } from '../../engine/checkers/locks/exclusion/mutual-exclusion.ts';
-import { checkLock } from '../../engine/checkers/locks/granted-and-released.ts';
 import { checkCrashRecovery } from '../../engine/checkers/locks/leases/crash-recovery.ts';
 import { checkSelfWait } from '../../engine/checkers/locks/waiting/waiting-for-own-lock.ts';
 import { clients } from '../../engine/processes/process-spec.ts';
@@ -38,8 +38,7 @@ interface Use {
 async function use({ client, asking = client.invoke('acquire', key, ttl), length = task, got }: Use): Promise<void> {
   await asking.ok();
   got?.();
-  await client.invoke('work', key, length).ok();
-  await client.invoke('release', key).ok();
+  await workAndRelease(client, key, length);
 }
 
 /**
@@ -81,40 +80,35 @@ async function runConcurrently(
   await Promise.all(runs).finally(end);
 }
 
-const lockScene = { watch: [key] } as const;
-
-const oneAtATime: Scene = {
-  ...lockScene,
-  id: 'one-at-a-time',
+const lockScene = sceneFactory({
+  watch: [key],
   processes: clients('lock', 'A', 'B', 'C'),
-  expect: { naive: 'holds', reference: 'holds' },
+  check: lockCheck(key, checkExclusion),
+});
+
+const oneAtATime = lockScene({
+  id: 'one-at-a-time',
   async run(stage: Stage) {
     await runConcurrently(
       stage,
       stage.clients.map((client) => ({ client, run: (got) => use({ client, got }) })),
     );
   },
-  check: (events) => checkLock(events, key, checkExclusion),
-};
+});
 
-const wrongRelease: Scene = {
-  ...lockScene,
+const wrongRelease = lockScene({
   id: 'wrong-release',
-  processes: clients('lock', 'A', 'B', 'C'),
-  expect: { naive: 'violated', reference: 'holds' },
+  failing: ['naive'],
   async run(stage: Stage) {
-    const [a, b, c] = ['A', 'B', 'C'].map((name) => stage.client(name)) as [ClientHandle, ClientHandle, ClientHandle];
+    const [a, b, c] = clientsNamed(stage, 'A', 'B', 'C');
     await a.invoke('acquire', key, ttl).ok();
     const work = a.invoke('work', key, task / 2);
     await stage.fault('freeze', 'A');
     // After client A resumes, it finishes its work and releases the lock as usual.
-    const ending = (async () => {
+    const ending = inBackground(async () => {
       await work.ok();
-      await a.invoke('work', key, task / 2).ok();
-      await a.invoke('release', key).ok();
-    })();
-    // Avoid an unhandled rejection if the scene ends before awaiting this promise.
-    ending.catch(() => {});
+      await workAndRelease(a, key, task / 2);
+    });
 
     // Client A cannot renew or release the lock while it is frozen, so the lease expires while client B is waiting.
     const entering = b.invoke('acquire', key, ttl);
@@ -134,18 +128,14 @@ const wrongRelease: Scene = {
 
     // Wait for client C to retry. If client A has deleted client B's lock, the retry succeeds.
     await next.asked();
-    await b.invoke('work', key, task).ok();
-    await b.invoke('release', key).ok();
+    await workAndRelease(b, key, task);
     await use({ client: c, asking: next });
   },
-  check: (events) => checkLock(events, key, checkExclusion),
-};
+});
 
-const crash: Scene = {
-  ...lockScene,
+const crash = lockScene({
   id: 'crash',
   processes: clients('lock', 'A', 'B'),
-  expect: { naive: 'holds', reference: 'holds' },
   async run(stage: Stage) {
     const a = stage.client('A');
     const b = stage.client('B');
@@ -155,14 +145,13 @@ const crash: Scene = {
     await stage.fault('kill', 'A');
     await use({ client: b, asking: waiting });
   },
-  check: (events) => checkLock(events, key, (seen) => checkCrashRecovery(seen, key, { dead: 'A', slack })),
-};
+  check: lockCheck(key, (seen) => checkCrashRecovery(seen, key, { dead: 'A', slack })),
+});
 
-const lostReply: Scene = {
-  ...lockScene,
+const lostReply = lockScene({
   id: 'lost-reply',
   processes: clients('lock', 'A'),
-  expect: { naive: 'violated', reference: 'holds' },
+  failing: ['naive'],
   async run(stage: Stage) {
     const a = stage.client('A');
     const asking = a.invoke('acquire', key, ttl);
@@ -170,8 +159,8 @@ const lostReply: Scene = {
     await stage.loseGrant(asking, 'redis', key);
     await use({ client: a, asking });
   },
-  check: (events) => checkLock(events, key, checkSelfWait),
-};
+  check: lockCheck(key, checkSelfWait),
+});
 
 export const redisLock: Lab = defineLab({
   id: 'redis-lock',

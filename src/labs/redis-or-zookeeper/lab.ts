@@ -1,13 +1,12 @@
 import type { HistoryEvent } from '../../common/protocol/history.ts';
 import { text } from '../../common/protocol/text.ts';
 import { statesOf } from '../../common/run-model/operations.ts';
-import { defineLab } from '../../course/built-in-lab.ts';
-import type { Lab, Scene } from '../../course/lab.ts';
+import { defineLab, sceneFactory } from '../../course/built-in-lab.ts';
+import type { Lab } from '../../course/lab.ts';
+import { clientsNamed, lockCheck, workAndRelease } from '../../course/workloads/locks/lock-scenes.ts';
 import { lockSearch } from '../../course/workloads/locks/lock-search.ts';
 import type { CheckResult } from '../../engine/checkers/core/check-result.ts';
-import { inSequence } from '../../engine/checkers/core/combine-checks.ts';
 import { checkExclusion } from '../../engine/checkers/locks/exclusion/mutual-exclusion.ts';
-import { checkLock } from '../../engine/checkers/locks/granted-and-released.ts';
 import { checkCrashRecovery, findRecovery } from '../../engine/checkers/locks/leases/crash-recovery.ts';
 import { checkSessionExpiry } from '../../engine/checkers/locks/sessions/released-on-expiry.ts';
 import { checkFifoOrder } from '../../engine/checkers/locks/waiting/fifo-order.ts';
@@ -46,7 +45,7 @@ const rounds = 2;
  */
 const maxCommands = 6;
 
-const lockScene = { watch: [key] } as const;
+const lockScene = sceneFactory({ watch: [key] });
 
 function acquire(client: ClientHandle, lease = longLease): Operation {
   return client.invoke('acquire', key, lease);
@@ -65,15 +64,13 @@ async function use(
 ): Promise<void> {
   await acquiring.ok();
   onAcquired?.();
-  await client.invoke('work', key, onAcquired ? task.long : task.short).ok();
-  await client.invoke('release', key).ok();
+  await workAndRelease(client, key, onAcquired ? task.long : task.short);
 }
 
-const waiting: Scene = {
-  ...lockScene,
+const waiting = lockScene({
   id: 'waiting',
   processes: clients('lock', 'A', 'B', 'C', 'D', 'E'),
-  expect: { polling: 'violated', zookeeper: 'holds', waking: 'holds' },
+  failing: ['polling'],
   faults: false,
   async run(stage) {
     // Warm up, so that one-time costs (caching a script, creating the queue's parent node) are not counted.
@@ -96,27 +93,16 @@ const waiting: Scene = {
     });
     await Promise.all(runs);
   },
-  check: (events) =>
-    checkLock(
-      events,
-      key,
-      inSequence(checkExclusion, (seen) => checkPollingCost(seen, key, { most: maxCommands, contended })),
-    ),
-};
+  check: lockCheck(key, checkExclusion, (seen) => checkPollingCost(seen, key, { most: maxCommands, contended })),
+});
 
-const inLine: Scene = {
-  ...lockScene,
+const inLine = lockScene({
   id: 'in-line',
   processes: clients('lock', 'A', 'B', 'C', 'D'),
-  expect: { polling: 'violated', zookeeper: 'holds', waking: 'holds' },
+  failing: ['polling'],
   faults: false,
   async run(stage) {
-    const [a, b, c, d] = ['A', 'B', 'C', 'D'].map((name) => stage.client(name)) as [
-      ClientHandle,
-      ClientHandle,
-      ClientHandle,
-      ClientHandle,
-    ];
+    const [a, b, c, d] = clientsNamed(stage, 'A', 'B', 'C', 'D');
     for (let round = 0; round < rounds; round++) {
       await hold(a);
       // Start each client only after the previous client has received a response. This makes the arrival order
@@ -130,16 +116,14 @@ const inLine: Scene = {
       await Promise.all([use(b, second), use(c, third), use(d)]);
     }
   },
-  check: (events) => checkLock(events, key, inSequence(checkExclusion, checkFifoOrder)),
-};
+  check: lockCheck(key, checkExclusion, checkFifoOrder),
+});
 
-const crash: Scene = {
-  ...lockScene,
+const crash = lockScene({
   id: 'crash',
   processes: clients('lock', 'A', 'B', 'C'),
-  expect: { polling: 'holds', zookeeper: 'holds', waking: 'holds' },
   async run(stage: Stage) {
-    const [a, b, c] = ['A', 'B', 'C'].map((name) => stage.client(name)) as [ClientHandle, ClientHandle, ClientHandle];
+    const [a, b, c] = clientsNamed(stage, 'A', 'B', 'C');
     await hold(a, ttl);
     const second = acquire(b, ttl);
     await second.asked();
@@ -151,8 +135,8 @@ const crash: Scene = {
     await stage.fault('kill', 'B');
     await use(c, third);
   },
-  check: (events) => checkLock(events, key, inSequence(checkExclusion, checkCrash)),
-};
+  check: lockCheck(key, checkExclusion, checkCrash),
+});
 
 /** Checks that a crashed client's lock is released when the client's Redis lease or ZooKeeper session expires. */
 function checkCrash(events: readonly HistoryEvent[]): CheckResult {

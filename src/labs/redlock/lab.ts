@@ -1,13 +1,14 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { FaultKind } from '../../common/protocol/faults.ts';
-import { defineLab, naiveClient, referenceClient } from '../../course/built-in-lab.ts';
-import type { Lab, Scene } from '../../course/lab.ts';
+import { defineLab, naiveClient, referenceClient, sceneFactory } from '../../course/built-in-lab.ts';
+import type { Lab } from '../../course/lab.ts';
+import { clientsNamed, inBackground, workAndRelease } from '../../course/workloads/locks/lock-scenes.ts';
 import { lockSearch } from '../../course/workloads/locks/lock-search.ts';
 import { checkDelayedRestart } from '../../engine/checkers/locks/quorum/delayed-restart.ts';
 import { checkFailFast } from '../../engine/checkers/locks/quorum/fail-fast.ts';
 import { checkQuorum } from '../../engine/checkers/locks/quorum/majority-granted.ts';
 import { clients } from '../../engine/processes/process-spec.ts';
-import type { ClientHandle, Operation, Stage } from '../../engine/stage/stage.ts';
+import type { Operation, Stage } from '../../engine/stage/stage.ts';
 
 const key = 'lock:order-42';
 const masters = ['redis-1', 'redis-2', 'redis-3', 'redis-4', 'redis-5'] as const;
@@ -29,16 +30,11 @@ const patience = 5000;
 /** Number of commands to wait for: one lock request per master, plus the client's next command. */
 const roundOfCommands = masters.length + 1;
 
-const lockScene = {
+const lockScene = sceneFactory({
   watch: [key],
   processes: clients('lock', 'A', 'B'),
   check: (events) => checkQuorum(events, key, masters),
-} satisfies Partial<Scene>;
-
-async function workAndRelease(client: ClientHandle): Promise<void> {
-  await client.invoke('work', key, task).ok();
-  await client.invoke('release', key).ok();
-}
+});
 
 /** Injects a fault into several targets in parallel. */
 async function inject(stage: Stage, kind: FaultKind, targets: readonly string[]): Promise<void> {
@@ -49,28 +45,25 @@ async function heal(stage: Stage, kind: FaultKind, targets: readonly string[]): 
   await Promise.all(targets.map((target) => stage.heal(kind, target)));
 }
 
-const minorityDown: Scene = {
-  ...lockScene,
+const minorityDown = lockScene({
   id: 'minority-down',
-  expect: { naive: 'holds', reference: 'holds' },
   async run(stage) {
-    const [a, b] = [stage.client('A'), stage.client('B')];
+    const [a, b] = clientsNamed(stage, 'A', 'B');
     await inject(stage, 'kill', ['redis-4', 'redis-5']);
     await a.invoke('acquire', key, ttl).ok();
     const waiting = b.invoke('acquire', key, ttl);
     await waiting.asked();
-    await workAndRelease(a);
+    await workAndRelease(a, key, task);
     await waiting.ok();
-    await workAndRelease(b);
+    await workAndRelease(b, key, task);
   },
-};
+});
 
-const noMajority: Scene = {
-  ...lockScene,
+const noMajority = lockScene({
   id: 'no-majority',
-  expect: { naive: 'violated', reference: 'holds' },
+  failing: ['naive'],
   async run(stage) {
-    const [a, b] = [stage.client('A'), stage.client('B')];
+    const [a, b] = clientsNamed(stage, 'A', 'B');
     await inject(stage, 'kill', ['redis-1', 'redis-2', 'redis-3']);
     await a.invoke('acquire', key, ttl).done;
     await b.invoke('acquire', key, ttl).done;
@@ -78,13 +71,12 @@ const noMajority: Scene = {
     await Promise.all([a, b].map((client) => client.invoke('work', key, task).ok()));
   },
   check: (events) => checkQuorum(events, key, masters, (seen) => checkFailFast(seen, key, refusalLimit)),
-};
+});
 
-const slowMasters: Scene = {
-  ...lockScene,
+const slowMasters = lockScene({
   id: 'slow-masters',
   processes: clients('lock', 'A'),
-  expect: { naive: 'violated', reference: 'holds' },
+  failing: ['naive'],
   async run(stage) {
     const a = stage.client('A');
     const slow = ['A>redis-3', 'A>redis-4', 'A>redis-5'];
@@ -98,9 +90,9 @@ const slowMasters: Scene = {
       await a.invoke('work', key, task).ok();
       await a.invoke('acquire', key, ttl).ok();
     }
-    await workAndRelease(a);
+    await workAndRelease(a, key, task);
   },
-};
+});
 
 /** Waits until a master has granted its vote, then drops the master's response. */
 async function loseVote(stage: Stage, acquiring: Operation, master: string): Promise<void> {
@@ -110,12 +102,11 @@ async function loseVote(stage: Stage, acquiring: Operation, master: string): Pro
   await stage.heal('hold', link);
 }
 
-const votesLeft: Scene = {
-  ...lockScene,
+const votesLeft = lockScene({
   id: 'votes-left',
-  expect: { naive: 'violated', reference: 'holds' },
+  failing: ['naive'],
   async run(stage) {
-    const [a, b] = [stage.client('A'), stage.client('B')];
+    const [a, b] = clientsNamed(stage, 'A', 'B');
     const silentMasters = ['redis-4', 'redis-5'];
     await inject(
       stage,
@@ -125,16 +116,16 @@ const votesLeft: Scene = {
     const acquiring = a.invoke('acquire', key, ttl);
     await Promise.all(silentMasters.map((master) => loseVote(stage, acquiring, master)));
     await acquiring.ok();
-    await workAndRelease(a);
+    await workAndRelease(a, key, task);
     // Wait for redis-3 to delete the lock before killing the server. A slow master may still be processing the release
     // after client A's call has returned.
     await stage.owned(key, null, 'redis-3');
     // Once redis-3 is down, client B cannot reach a majority without one of the masters whose responses were dropped.
     await stage.fault('kill', 'redis-3');
     await b.invoke('acquire', key, ttl).ok();
-    await workAndRelease(b);
+    await workAndRelease(b, key, task);
   },
-};
+});
 
 /** Returns whether the client acquires the lock. It may decline the votes of masters that started less than a lease ago. */
 async function enters(acquiring: Operation): Promise<boolean> {
@@ -169,14 +160,13 @@ async function reachable(stage: Stage, ids: readonly string[], run: () => Promis
   await connected;
 }
 
-const restartedEmpty: Scene = {
-  ...lockScene,
+const restartedEmpty = lockScene({
   id: 'restarted-empty',
   // The Redlock algorithm cannot pass this scene. A restarted master must be kept from voting for one lease.
   beyond: true,
-  expect: { naive: 'violated', reference: 'violated' },
+  failing: ['naive', 'reference'],
   async run(stage) {
-    const [a, b] = [stage.client('A'), stage.client('B')];
+    const [a, b] = clientsNamed(stage, 'A', 'B');
     if (!(await bareMajority(stage, longTtl, true))) return stage.planned.missResponse('A', 'redis-3');
     await reachable(stage, ['redis-3', 'redis-4', 'redis-5'], async () => {
       await heal(stage, 'kill', ['redis-4', 'redis-5']);
@@ -186,29 +176,27 @@ const restartedEmpty: Scene = {
     await Promise.all(holders.map((client) => client.invoke('work', key, task).ok()));
     for (const client of holders) await client.invoke('release', key).ok();
   },
-};
+});
 
-const delayedRestart: Scene = {
-  ...lockScene,
+const delayedRestart = lockScene({
   id: 'delayed-restart',
-  expect: { naive: 'holds', reference: 'holds' },
   async run(stage) {
-    const [a, b] = [stage.client('A'), stage.client('B')];
+    const [a, b] = clientsNamed(stage, 'A', 'B');
     await bareMajority(stage, ttl);
-    const expired = Promise.all(['redis-1', 'redis-2'].map((master) => stage.owned(key, null, master)));
-    // Avoid an unhandled rejection if the scene ends before awaiting this promise.
-    expired.catch(() => {});
+    const expired = inBackground(() =>
+      Promise.all(['redis-1', 'redis-2'].map((master) => stage.owned(key, null, master))),
+    );
     await stage.fault('kill', 'redis-3');
     await reachable(stage, ['redis-4', 'redis-5'], () => heal(stage, 'kill', ['redis-4', 'redis-5']));
     const waiting = b.invoke('acquire', key, ttl);
     await expired;
     await stage.fault('restart-empty', 'redis-3');
     await waiting.ok();
-    await workAndRelease(b);
+    await workAndRelease(b, key, task);
     await a.invoke('release', key).ok();
   },
   check: (events) => checkQuorum(events, key, masters, checkDelayedRestart),
-};
+});
 
 export const redlock: Lab = defineLab({
   id: 'redlock',

@@ -1,15 +1,11 @@
 /** Places orders, triggers the broker's transaction checks, and waits until all messages are consumed. */
 
+import type { StreamState } from '../../course/workloads/messaging/redis-broker.ts';
 import { type Order, order } from '../../course/workloads/messaging/stock-withdrawals.ts';
 import { ServiceHarness } from '../../course/workloads/services/service-harness.ts';
 import type { CrashPointFilter } from '../../engine/stage/crash-point.ts';
 import type { Operation } from '../../engine/stage/stage.ts';
 import { isCompletion } from '../../engine/stage/stage.ts';
-
-interface Summary {
-  readonly last: string;
-  readonly groups: readonly { readonly delivered: string; readonly pending: readonly unknown[] }[];
-}
 
 /** The maximum number of times to recheck parked messages before treating them as lost. */
 const resumes = 4;
@@ -103,7 +99,7 @@ export class MessageHarness extends ServiceHarness {
   get #isHandled(): boolean {
     const value = this.latestStates.get('broker messages')?.value;
     if (value == null) return true;
-    const { last, groups }: Summary = JSON.parse(value);
+    const { last, groups }: StreamState = JSON.parse(value);
     return last === '0-0' || groups.some(({ delivered, pending }) => delivered === last && pending.length === 0);
   }
 }

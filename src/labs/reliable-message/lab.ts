@@ -1,6 +1,6 @@
 import { text } from '../../common/protocol/text.ts';
-import { defineLab, referenceClient } from '../../course/built-in-lab.ts';
-import type { Lab, Scene } from '../../course/lab.ts';
+import { defineLab, referenceClient, sceneFactory } from '../../course/built-in-lab.ts';
+import type { Lab } from '../../course/lab.ts';
 import { redisBroker } from '../../course/workloads/messaging/redis-broker.ts';
 import { order, withdrawalSchema } from '../../course/workloads/messaging/stock-withdrawals.ts';
 import { shopDatabases } from '../../course/workloads/orders/shop-databases.ts';
@@ -36,19 +36,17 @@ const processes = [
   part('stock-service', { part: 'stockService', file, operations: ['run'], reaches: ['inventory', 'broker'] }),
 ];
 
-const messageScene = {
+const messageScene = sceneFactory({
   processes,
   watch: ['orders', 'message_transaction', 'stock', 'withdrawal', 'messages', '{messages}'],
   check: checkDelivery,
-} as const;
+});
 
-const diesHalfway: Scene = {
-  ...messageScene,
+const diesHalfway = messageScene({
   id: 'dies-halfway',
-  expect: { naive: 'holds', memory: 'violated', table: 'holds', reference: 'holds' },
+  failing: ['memory'],
   async run(stage) {
-    const harness = new MessageHarness(stage);
-    harness.startService('stock-service');
+    const harness = new MessageHarness(stage).withServices('stock-service');
     await harness.crashAt(order(1), [{ side: 'after', operation: 'call prepare' }]);
     await harness.crashAt(order(2), [{ side: 'after', service: 'orders', words: 'insert into orders' }]);
     await harness.crashAt(order(3), [
@@ -57,7 +55,7 @@ const diesHalfway: Scene = {
     ]);
     await harness.settle(4);
   },
-};
+});
 
 /** Crash points at which the transaction has committed but the broker has not been notified. */
 const beforeBrokerCall = [
@@ -65,40 +63,34 @@ const beforeBrokerCall = [
   { side: 'before', operation: 'call send' },
 ] as const;
 
-const diesAfterCommitting: Scene = {
-  ...messageScene,
+const diesAfterCommitting = messageScene({
   id: 'dies-after-committing',
-  expect: { naive: 'violated', memory: 'violated', table: 'holds', reference: 'holds' },
+  failing: ['naive', 'memory'],
   async run(stage) {
-    const harness = new MessageHarness(stage);
-    harness.startService('stock-service');
+    const harness = new MessageHarness(stage).withServices('stock-service');
     await harness.crashAt(order(1), beforeBrokerCall);
     await harness.crashAt(order(2), [{ side: 'before', operation: 'call prepare' }]);
     await harness.settle(3);
   },
-};
+});
 
-const checkedWhileRunning: Scene = {
-  ...messageScene,
+const checkedWhileRunning = messageScene({
   id: 'checked-while-running',
-  expect: { naive: 'holds', memory: 'holds', table: 'violated', reference: 'holds' },
+  failing: ['table'],
   async run(stage) {
-    const harness = new MessageHarness(stage);
-    harness.startService('stock-service');
+    const harness = new MessageHarness(stage).withServices('stock-service');
     await harness.checkAt(order(1), { side: 'before', service: 'orders' });
     await harness.checkAt(order(2), { side: 'after', service: 'orders', words: 'insert into orders' });
     await harness.settle(3);
   },
-};
+});
 
-const checksRunOut: Scene = {
-  ...messageScene,
+const checksRunOut = messageScene({
   id: 'checks-run-out',
-  expect: { naive: 'violated', memory: 'violated', table: 'holds', reference: 'holds' },
+  failing: ['naive', 'memory'],
   async run(stage) {
-    const harness = new MessageHarness(stage);
+    const harness = new MessageHarness(stage).withServices('stock-service');
     const link = 'order-service>orders';
-    harness.startService('stock-service');
     await harness.crashAt(order(1), beforeBrokerCall);
     await stage.fault('cut', link);
     await harness.checkBack(3).ok();
@@ -109,7 +101,7 @@ const checksRunOut: Scene = {
     await harness.settle(2);
   },
   check: checkParkedDelivery,
-};
+});
 
 export const reliableMessage: Lab = defineLab({
   id: 'reliable-message',
@@ -129,6 +121,6 @@ export const reliableMessage: Lab = defineLab({
     { ...referenceClient, pattern: 'reliable-message.ts' },
   ],
   scenes: [diesHalfway, diesAfterCommitting, checkedWhileRunning, checksRunOut],
-  search: reliableMessageSearch({ processes, watch: messageScene.watch }),
+  search: reliableMessageSearch({ processes, watch: messageScene.defaults.watch }),
   meanings,
 });

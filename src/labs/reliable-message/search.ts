@@ -5,7 +5,7 @@ import { drain, draining } from '../../course/workloads/messaging/drain.ts';
 import { isOrderServed } from '../../course/workloads/messaging/order-contract.ts';
 import type { Order } from '../../course/workloads/messaging/stock-withdrawals.ts';
 import { orderInputs, withFullStock } from '../../course/workloads/orders/order-inputs.ts';
-import { openKeys } from '../../course/workloads/services/service-search.ts';
+import { openKeys, raceWithRecovery } from '../../course/workloads/services/service-search.ts';
 import { withServiceFaults } from '../../engine/search/service-faults.ts';
 import { succeeds } from '../../engine/search/workload/process-tracker.ts';
 import type { Workload } from '../../engine/search/workload/workload.ts';
@@ -57,11 +57,7 @@ export function reliableMessageSearch({ processes, watch }: Pick<LabSearch, 'pro
       ],
       commands: 3,
       start: { side: 'after', operation: 'call prepare' },
-      async run(_stage, started, requests) {
-        const ordering = requests.send('ordinary');
-        await Promise.race([started, ordering]);
-        await Promise.all([requests.recover(), ordering]);
-      },
+      run: raceWithRecovery,
     },
   };
 }

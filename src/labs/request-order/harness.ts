@@ -2,18 +2,13 @@
 
 import type { Unrecorded } from '../../common/protocol/history.ts';
 import { analyze } from '../../common/sql/analyze.ts';
+import type { StreamState } from '../../course/workloads/messaging/redis-broker.ts';
 import { ServiceHarness } from '../../course/workloads/services/service-harness.ts';
 import { waitForEvent } from '../../course/workloads/services/wait-for-events.ts';
 import type { CrashPoint } from '../../engine/stage/crash-point.ts';
 import { isCompletion, type Operation, type Stage } from '../../engine/stage/stage.ts';
 import { type Instance, instances, queue, sender } from './cart.ts';
 import type { Change } from './naive.ts';
-
-/** A stream's state, as reported by Redis. */
-interface Stream {
-  readonly last: string;
-  readonly groups: readonly { readonly delivered: string; readonly pending: readonly unknown[] }[];
-}
 
 /** A list of crash points and the service instances that they belong to. */
 export type CrashPoints = readonly { readonly instance: Instance; readonly point: CrashPoint }[];
@@ -54,12 +49,6 @@ export class CartHarness extends ServiceHarness {
   constructor(stage: Stage) {
     super(stage);
     stage.listen((event) => this.#follow(event));
-  }
-
-  /** Starts both service instances. */
-  startInstances(): this {
-    for (const instance of instances) this.startService(instance);
-    return this;
   }
 
   /** Makes the shop send a change. */
@@ -167,7 +156,7 @@ export class CartHarness extends ServiceHarness {
   get isSettled(): boolean {
     return [...this.latestStates.values()].every(({ service, key, value }) => {
       if (service !== 'broker' || value === null || !key.startsWith(queue) || key.includes('/')) return true;
-      const { last, groups } = JSON.parse(value) as Stream;
+      const { last, groups } = JSON.parse(value) as StreamState;
       const row = this.latestStates.get(`carts queue_partition/${key.split(':')[1]}`)?.value;
       if (row && JSON.parse(row).position === last) return true;
       return groups.length > 0 && groups.every((group) => group.delivered === last && group.pending.length === 0);

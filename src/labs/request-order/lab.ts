@@ -1,7 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { text } from '../../common/protocol/text.ts';
-import { defineLab } from '../../course/built-in-lab.ts';
-import type { Lab, Scene } from '../../course/lab.ts';
+import { defineLab, sceneFactory } from '../../course/built-in-lab.ts';
+import type { Lab } from '../../course/lab.ts';
 import { waitUntilBlocked } from '../../course/workloads/services/wait-for-events.ts';
 import { part } from '../../engine/processes/process-spec.ts';
 import type { Stage } from '../../engine/stage/stage.ts';
@@ -26,14 +26,13 @@ const processes = [
   ),
 ];
 
-const cartScene = { processes, watch, check: checkCart } as const;
+const cartScene = sceneFactory({ processes, watch, check: checkCart });
 
-const onTheWay: Scene = {
-  ...cartScene,
+const onTheWay = cartScene({
   id: 'on-the-way',
-  expect: { naive: 'violated', lock: 'violated', reference: 'holds', queue: 'holds' },
+  failing: ['naive', 'lock'],
   async run(stage) {
-    const harness = new CartHarness(stage).startInstances();
+    const harness = new CartHarness(stage).withServices(...instances);
     const [first] = instances;
     const link = `${sender}>${first}`;
     await stage.fault('cut', link);
@@ -46,14 +45,13 @@ const onTheWay: Scene = {
     await stage.heal('cut', link);
     await harness.finish([adding, removing]);
   },
-};
+});
 
-const stalled: Scene = {
-  ...cartScene,
+const stalled = cartScene({
   id: 'standstill',
-  expect: { naive: 'violated', lock: 'holds', reference: 'holds', queue: 'holds' },
+  failing: ['naive'],
   async run(stage) {
-    const harness = new CartHarness(stage).startInstances();
+    const harness = new CartHarness(stage).withServices(...instances);
     const points = await harness.pointsBeforeWrite();
     const adding = harness.send(addBook);
     const paused = await harness.firstReached(points, adding);
@@ -68,14 +66,13 @@ const stalled: Scene = {
     paused?.point.release();
     await harness.finish([adding, removing]);
   },
-};
+});
 
-const frozen: Scene = {
-  ...cartScene,
+const frozen = cartScene({
   id: 'frozen',
-  expect: { naive: 'violated', lock: 'violated', reference: 'holds', queue: 'holds' },
+  failing: ['naive', 'lock'],
   async run(stage) {
-    const harness = new CartHarness(stage).startInstances();
+    const harness = new CartHarness(stage).withServices(...instances);
     const points = await harness.pointsBeforeWrite();
     const adding = harness.send(addBook);
     const paused = await harness.firstReached(points, adding);
@@ -98,19 +95,18 @@ const frozen: Scene = {
       await harness.finish([adding, removing]);
     } else await harness.finish([adding, harness.send(removeBook)]);
   },
-};
+});
 
-const sentAgain: Scene = {
-  ...cartScene,
+const sentAgain = cartScene({
   id: 'sent-again',
-  expect: { naive: 'violated', lock: 'violated', reference: 'holds', queue: 'holds' },
+  failing: ['naive', 'lock'],
   faults: false,
   async run(stage) {
-    const harness = new CartHarness(stage).startInstances();
+    const harness = new CartHarness(stage).withServices(...instances);
     // The shop resends the first change, as if it had missed the acknowledgment.
     for (const change of [addBook, removeBook, addBook]) await harness.finish([harness.send(change)]);
   },
-};
+});
 
 /** The number of items changed in parallel, and the number of changes per item. */
 const load = { lines: 8, changes: 5 } as const;
@@ -124,13 +120,11 @@ async function change(harness: CartHarness, key: string, changes: number): Promi
   }
 }
 
-const cost: Scene = {
-  ...cartScene,
+const cost = cartScene({
   id: 'cost',
-  expect: { naive: 'holds', lock: 'holds', reference: 'holds', queue: 'holds' },
   faults: false,
   async run(stage: Stage) {
-    const harness = new CartHarness(stage).startInstances();
+    const harness = new CartHarness(stage).withServices(...instances);
     const lines = Array.from({ length: load.lines }, (_, i) => i + 1);
     await Promise.all(lines.map((i) => change(harness, `warm-${i}`, 1)));
     await harness.settled();
@@ -139,7 +133,7 @@ const cost: Scene = {
     await stage.refreshState();
   },
   check: (events) => checkWithCost(events, measured),
-};
+});
 
 export const requestOrder: Lab = defineLab({
   id: 'request-order',
@@ -153,5 +147,5 @@ export const requestOrder: Lab = defineLab({
     { id: 'queue', title: text('one queue per key', '每个 key 一个队列'), pattern: 'keyed-queue.ts' },
   ],
   scenes: [onTheWay, stalled, frozen, sentAgain, cost],
-  search: cartSearch(cartScene),
+  search: cartSearch(cartScene.defaults),
 });

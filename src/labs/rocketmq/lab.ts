@@ -1,5 +1,5 @@
-import { defineLab, naiveClient, referenceClient } from '../../course/built-in-lab.ts';
-import type { Lab, Scene } from '../../course/lab.ts';
+import { defineLab, naiveClient, referenceClient, sceneFactory } from '../../course/built-in-lab.ts';
+import type { Lab } from '../../course/lab.ts';
 import { order, orderBranches, withdrawalSchema } from '../../course/workloads/messaging/stock-withdrawals.ts';
 import { shopDatabases } from '../../course/workloads/orders/shop-databases.ts';
 import { part } from '../../engine/processes/process-spec.ts';
@@ -8,7 +8,7 @@ import { checkDelivery } from './checker.ts';
 import { BrokerHarness, beforeBrokerCommit, consumer, producer } from './harness.ts';
 import { brokerSearch } from './search.ts';
 
-const common = {
+const messageScene = sceneFactory({
   processes: [
     part(producer, { part: 'orderService', operations: ['order', 'run'], reaches: ['orders', 'rocketmq'] }),
     part(consumer, { part: 'stockService', operations: ['run'], reaches: ['inventory', 'rocketmq'] }),
@@ -16,60 +16,50 @@ const common = {
   ],
   watch: ['orders', 'message_transaction', 'withdrawal', 'inbox', 'half/', 'messages/'],
   check: checkDelivery,
-} as const;
+});
 
 /** The crash point between inserting the order and committing the transaction. */
 const written = { side: 'after', service: 'orders', words: 'insert into orders' } as const;
 
-const checkBack: Scene = {
-  ...common,
+const checkBack = messageScene({
   id: 'check-back',
-  expect: { naive: 'holds', reference: 'holds' },
   async run(stage) {
-    const harness = new BrokerHarness(stage);
-    harness.startService(consumer);
+    const harness = new BrokerHarness(stage).withServices(consumer);
     await harness.crashAt(order(1), written);
     await harness.crashAt(order(2), beforeBrokerCommit);
     harness.startService(producer);
     await harness.settle();
   },
-};
+});
 
-const slowTransaction: Scene = {
-  ...common,
+const slowTransaction = messageScene({
   id: 'slow-transaction',
-  expect: { naive: 'holds', reference: 'holds' },
   async run(stage) {
-    const harness = new BrokerHarness(stage);
-    harness.startService(consumer);
+    const harness = new BrokerHarness(stage).withServices(consumer);
     const { ordering, point } = await harness.pauseAt(order(1), written);
     await harness.answerChecks();
     point?.release();
     await ordering.done;
     await harness.settle();
   },
-};
+});
 
-const slowThenDead: Scene = {
-  ...common,
+const slowThenDead = messageScene({
   id: 'slow-then-dead',
-  expect: { naive: 'violated', reference: 'holds' },
+  failing: ['naive'],
   async run(stage) {
-    const harness = new BrokerHarness(stage);
-    harness.startService(consumer);
+    const harness = new BrokerHarness(stage).withServices(consumer);
     const { ordering, point } = await harness.pauseAt(order(1), written);
     await harness.answerChecks();
     await harness.resumeAndCrash(ordering, point);
   },
-};
+});
 
-const committedTwice: Scene = {
-  ...common,
+const committedTwice = messageScene({
   id: 'committed-twice',
-  expect: { naive: 'violated', reference: 'holds' },
+  failing: ['naive'],
   async run(stage) {
-    const harness = new BrokerHarness(stage);
-    harness.startService(consumer);
+    const harness = new BrokerHarness(stage).withServices(consumer);
     const { ordering, point } = await harness.pauseAt(order(1), beforeBrokerCommit);
     harness.startService(producer);
     await harness.settle();
@@ -80,15 +70,12 @@ const committedTwice: Scene = {
     await ordering.done;
     await harness.waitUntilIdle();
   },
-};
+});
 
-const givenUp: Scene = {
-  ...common,
+const givenUp = messageScene({
   id: 'given-up',
-  expect: { naive: 'holds', reference: 'holds' },
   async run(stage) {
-    const harness = new BrokerHarness(stage);
-    harness.startService(consumer);
+    const harness = new BrokerHarness(stage).withServices(consumer);
     const { point } = await harness.pauseAt(order(1), beforeBrokerCommit);
     if (point) await stage.fault('kill', producer);
     await harness.waitUntilIdle();
@@ -96,7 +83,7 @@ const givenUp: Scene = {
     harness.startService(producer);
     await harness.settle();
   },
-};
+});
 
 export const rocketMq: Lab = defineLab({
   id: 'rocketmq',
@@ -111,6 +98,6 @@ export const rocketMq: Lab = defineLab({
   ],
   clients: [naiveClient, { ...referenceClient, file: 'solution.ts' }],
   scenes: [checkBack, slowTransaction, slowThenDead, committedTwice, givenUp],
-  search: brokerSearch(common),
+  search: brokerSearch(messageScene.defaults),
   meanings: { money: ['amount'], branches: orderBranches, halfMessages: [{ stream: 'half', transaction: 'key' }] },
 });

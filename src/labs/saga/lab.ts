@@ -1,6 +1,6 @@
 import { text } from '../../common/protocol/text.ts';
-import { defineLab, naiveClient, referenceClient } from '../../course/built-in-lab.ts';
-import type { Lab, Scene } from '../../course/lab.ts';
+import { defineLab, naiveClient, referenceClient, sceneFactory } from '../../course/built-in-lab.ts';
+import type { Lab } from '../../course/lab.ts';
 import { shop, shopDatabases } from '../../course/workloads/orders/shop-databases.ts';
 import { waitForCommands, waitForCompletion } from '../../course/workloads/services/wait-for-events.ts';
 import { part } from '../../engine/processes/process-spec.ts';
@@ -53,25 +53,24 @@ const fiveBooks = { id: 'order-3', ...ann, quantity: 5, amount: 5 * shop.price }
 
 type Order = Omit<typeof book, 'amount'> & { readonly amount: number };
 
-const orderScene = {
+const orderScene = sceneFactory({
   processes: [coordinator, ...servers],
   watch: ['orders', 'stock', 'account', 'saga'],
   check: checkOrders,
-} as const;
+});
 
-const lateRefusal: Scene = {
-  ...orderScene,
+const lateRefusal = orderScene({
   id: 'late-refusal',
   // No call should time out in this scene, so use a timeout that is long enough for a slow machine.
   processes: [{ ...coordinator, callLimit: 8000 }, ...servers],
   faults: false,
-  expect: { naive: 'violated', compensating: 'holds', reference: 'holds' },
+  failing: ['naive'],
   async run(stage) {
     const orders = stage.client('coordinator');
     for (const order of [book, atlas, fiveBooks]) await orders.ask('order', order).done;
   },
   check: (events) => checkOrderCompleted(events, book.id),
-};
+});
 
 /**
  * Places an order, and kills the coordinator if it reaches the given crash point. Then restarts the coordinator and
@@ -87,16 +86,15 @@ async function killedAt(stage: Stage, order: Order, where: CrashPointFilter): Pr
   await orders.ask('recover', {}).done;
 }
 
-const deadCoordinator: Scene = {
-  ...orderScene,
+const deadCoordinator = orderScene({
   id: 'dead-coordinator',
   brokenAnyway: true,
-  expect: { naive: 'violated', compensating: 'violated', reference: 'holds' },
+  failing: ['naive', 'compensating'],
   async run(stage) {
     await killedAt(stage, book, { side: 'after', operation: 'call charge' });
     await killedAt(stage, fiveBooks, { side: 'before', operation: 'call reject' });
   },
-};
+});
 
 /**
  * Places an order and pauses each service during its first compensation. Calls `inject` while the service is paused.
@@ -118,11 +116,10 @@ async function injectAtCompensation(
   await ordering.done;
 }
 
-const failingCompensation: Scene = {
-  ...orderScene,
+const failingCompensation = orderScene({
   id: 'failing-compensation',
   brokenAnyway: true,
-  expect: { naive: 'violated', compensating: 'violated', reference: 'holds' },
+  failing: ['naive', 'compensating'],
   async run(stage) {
     await injectAtCompensation(stage, atlas, async ({ name, database }, point) => {
       await stage.fault('sever', `${name}>${database}`);
@@ -135,7 +132,7 @@ const failingCompensation: Scene = {
       committed.release();
     });
   },
-};
+});
 
 /**
  * The link is restored after this many unanswered charge attempts. Without a limit, a coordinator that retries
@@ -143,11 +140,10 @@ const failingCompensation: Scene = {
  */
 const maxChargeAttempts = 8;
 
-const lateStep: Scene = {
-  ...orderScene,
+const lateStep = orderScene({
   id: 'late-step',
   processes: [{ ...coordinator, callLimit: 600 }, ...servers],
-  expect: { naive: 'violated', compensating: 'violated', reference: 'holds' },
+  failing: ['naive', 'compensating'],
   async run(stage) {
     const link = 'coordinator>account-service';
     const late = waitForCompletion(stage, 'account-service', 'charge');
@@ -168,14 +164,13 @@ const lateStep: Scene = {
     }
     await ordering.done;
   },
-};
+});
 
-const takenBack: Scene = {
-  ...orderScene,
+const takenBack = orderScene({
   id: 'taken-back',
   processes: [coordinator, ...servers, part('bookkeeper', { file, operations: ['look'], calls: ['account-service'] })],
   brokenAnyway: true,
-  expect: { naive: 'violated', compensating: 'violated', reference: 'holds' },
+  failing: ['naive', 'compensating'],
   async run(stage) {
     const bookkeeper = stage.client('bookkeeper');
     for (const order of [book, atlas]) {
@@ -188,7 +183,7 @@ const takenBack: Scene = {
     }
   },
   check: checkDirtyReads,
-};
+});
 
 export const saga: Lab = defineLab({
   id: 'saga',
@@ -207,7 +202,7 @@ export const saga: Lab = defineLab({
   scenes: [lateRefusal, deadCoordinator, failingCompensation, lateStep, takenBack],
   search: sagaSearch(
     // A short call timeout keeps the coordinator from waiting long for an unreachable service.
-    { processes: [{ ...coordinator, callLimit: 600 }, ...servers], watch: orderScene.watch },
+    { processes: [{ ...coordinator, callLimit: 600 }, ...servers], watch: orderScene.defaults.watch },
   ),
   meanings,
 });

@@ -6,7 +6,7 @@ import { type Completed, type Operation, operationsOf } from '../../common/run-m
 import { lastStates } from '../../common/run-model/row-changes.ts';
 import type { LabSearch } from '../../course/lab-search.ts';
 import { orderInputs, orderServed, type ShopOrder, withFullStock } from '../../course/workloads/orders/order-inputs.ts';
-import { stillInProgress } from '../../course/workloads/services/service-search.ts';
+import { raceWithRecovery, stillInProgress } from '../../course/workloads/services/service-search.ts';
 import { rowOf } from '../../course/workloads/services/table-rows.ts';
 import { type CheckResult, passed } from '../../engine/checkers/core/check-result.ts';
 import { resultField } from '../../engine/checkers/core/contract.ts';
@@ -75,10 +75,7 @@ export function sagaSearch({ processes, watch }: Pick<LabSearch, 'processes' | '
       contenders: [{ process: 'coordinator' }, { process: 'standby' }],
       commands: 3,
       start: { side: 'after', operation: 'call charge' },
-      run(_, started, requests) {
-        const ordering = requests.send('ordinary');
-        return Promise.all([ordering, Promise.race([started, ordering]).then(() => requests.recover())]);
-      },
+      run: raceWithRecovery,
     },
     check,
   };

@@ -1,5 +1,5 @@
 import { text } from '../../common/protocol/text.ts';
-import { defineLab, referenceClient } from '../../course/built-in-lab.ts';
+import { defineLab, referenceClient, sceneFactory } from '../../course/built-in-lab.ts';
 import type { Lab, Scene } from '../../course/lab.ts';
 import { namesOf, type Participant, part } from '../../engine/processes/process-spec.ts';
 import type { Stage } from '../../engine/stage/stage.ts';
@@ -76,19 +76,18 @@ async function useAll(stage: Stage, all: typeof operations): Promise<void> {
   for (const { process, operation, request } of all) await stage.client(process).ask(operation, request).done;
 }
 
-const oneSchema: Scene = {
+const reportScene = sceneFactory(together(dba, ...others, stock, ...ownedByOrders, reporting('roundOne')));
+
+const oneSchema = reportScene({
   id: 'one-schema',
-  ...together(dba, ...others, stock, ...ownedByOrders, reporting('roundOne')),
-  expect: { naive: 'holds', chatty: 'holds', reference: 'holds' },
   faults: false,
   run: report,
   check: checkReports,
-};
+});
 
-const split: Scene = {
+const split = reportScene({
   id: 'split',
-  ...together(dba, ...others, stock, ...ownedByOrders, reporting('roundOne')),
-  expect: { naive: 'violated', chatty: 'violated', reference: 'holds' },
+  failing: ['naive', 'chatty'],
   faults: false,
   async run(stage) {
     await report(stage);
@@ -101,12 +100,12 @@ const split: Scene = {
     await report(stage);
   },
   check: checkSplit,
-};
+});
 
-const change: Scene = {
+const change = reportScene({
   id: 'change',
   ...together(dba, monolith, ...others, stock, ...ownedByOrders, reporting('roundOne')),
-  expect: { naive: 'violated', chatty: 'holds', reference: 'holds' },
+  failing: ['naive'],
   faults: false,
   async run(stage) {
     await administer(stage, 'addCurrency');
@@ -118,12 +117,12 @@ const change: Scene = {
     await useAll(stage, operations);
   },
   check: checkSchemaChange,
-};
+});
 
-const splitAgain: Scene = {
+const splitAgain = reportScene({
   id: 'split-again',
   ...together(dba, ...others, stock, ...standalone, reporting('roundTwo')),
-  expect: { naive: 'violated', chatty: 'violated', reference: 'holds' },
+  failing: ['naive', 'chatty'],
   faults: false,
   async run(stage) {
     await administer(stage, 'split');
@@ -133,13 +132,13 @@ const splitAgain: Scene = {
     await useAll(stage, operations);
   },
   check: checkSecondSplit,
-};
+});
 
-const ownerDown: Scene = {
+const ownerDown = reportScene({
   id: 'owner-down',
   // `stock` comes last so that it gets its own process and can be killed separately.
   ...together(dba, ...others, ...ownedByOrders, reporting('roundOne'), stock),
-  expect: { naive: 'violated', chatty: 'violated', reference: 'holds' },
+  failing: ['naive', 'chatty'],
   // The naive client's join fails with a permission error even when no fault is injected.
   brokenAnyway: true,
   async run(stage) {
@@ -161,7 +160,7 @@ const ownerDown: Scene = {
     await report(stage);
   },
   check: checkOwnerDown,
-};
+});
 
 export const splitSystem: Lab = defineLab({
   id: 'split-system',
@@ -174,5 +173,5 @@ export const splitSystem: Lab = defineLab({
     { ...referenceClient, pattern: 'api-composition.ts' },
   ],
   scenes: [oneSchema, split, change, splitAgain, ownerDown],
-  search: reportSearch(together(dba, ...others, stock, ...ownedByOrders, reporting('roundOne'))),
+  search: reportSearch(reportScene.defaults),
 });

@@ -1,6 +1,6 @@
 import { text } from '../../common/protocol/text.ts';
-import { defineLab, naiveClient, referenceClient } from '../../course/built-in-lab.ts';
-import type { Lab, Scene } from '../../course/lab.ts';
+import { defineLab, naiveClient, referenceClient, sceneFactory } from '../../course/built-in-lab.ts';
+import type { Lab } from '../../course/lab.ts';
 import { order, recover, restartAndRecover } from '../../course/workloads/orders/coordinator-requests.ts';
 import { shopDatabases } from '../../course/workloads/orders/shop-databases.ts';
 import { waitForCompletion, waitUntilBlocked } from '../../course/workloads/services/wait-for-events.ts';
@@ -35,11 +35,11 @@ const link = 'coordinator>account-service';
 /** Call timeout during a fault search, in milliseconds. It limits the wait for a frozen or unreachable service. */
 const searchCallLimit = 300;
 
-const orderScene = {
+const orderScene = sceneFactory({
   processes: [coordinator, ...services],
   watch: ['orders', 'tcc', 'stock', 'shipment', 'account', 'payment'],
   check: checkOrders,
-} as const;
+});
 
 /**
  * The crash point just before the coordinator sends Confirm to the account service. By then, every Try has succeeded
@@ -47,11 +47,10 @@ const orderScene = {
  */
 const beforeConfirm: CrashPointFilter = { side: 'before', operation: 'call confirm', service: 'account-service' };
 
-const refused: Scene = {
-  ...orderScene,
+const refused = orderScene({
   id: 'refused',
   brokenAnyway: true,
-  expect: { naive: 'violated', recorded: 'holds', reference: 'holds' },
+  failing: ['naive'],
   async run(stage) {
     const decided = await stage.crashPoint('coordinator', beforeConfirm);
     // Ann has 100.00, and each order costs 75.00. The second order is refused because the first has already reserved
@@ -63,7 +62,7 @@ const refused: Scene = {
     await first.ok();
   },
   check: (events) => checkOrderCompleted(events, 'order-1'),
-};
+});
 
 /**
  * Pauses the account service at the given crash point during a Try. The function then drops the coordinator's
@@ -89,19 +88,17 @@ async function cancelledAt(
   await recover(stage);
 }
 
-const lateTry: Scene = {
-  ...orderScene,
+const lateTry = orderScene({
   id: 'late-try',
-  expect: { naive: 'violated', recorded: 'violated', reference: 'holds' },
+  failing: ['naive', 'recorded'],
   // Pause the Try request before its first SQL statement. Resume it after every service has canceled the order.
   run: (stage) => cancelledAt(stage, { side: 'before', service: 'accounts' }, (ordering) => ordering.ok()),
-};
+});
 
-const cancelBesideTry: Scene = {
-  ...orderScene,
+const cancelBesideTry = orderScene({
   id: 'cancel-beside-try',
-  watch: [...orderScene.watch, 'waiting/'],
-  expect: { naive: 'holds', recorded: 'violated', reference: 'holds' },
+  watch: [...orderScene.defaults.watch, 'waiting/'],
+  failing: ['recorded'],
   // Pause the Try request after it reserves the money but before it commits. Resume it once the Cancel request has
   // finished or is waiting for a lock.
   run: (stage) =>
@@ -112,7 +109,7 @@ const cancelBesideTry: Scene = {
         ordering.done,
       ]),
     ),
-};
+});
 
 /** Restarts the account service if it was killed, waits for the order to finish, and runs recovery. */
 async function restartAndFinish(stage: Stage, ordering: Operation): Promise<void> {
@@ -121,10 +118,9 @@ async function restartAndFinish(stage: Stage, ordering: Operation): Promise<void
   await recover(stage);
 }
 
-const deadService: Scene = {
-  ...orderScene,
+const deadService = orderScene({
   id: 'dead-service',
-  expect: { naive: 'violated', recorded: 'holds', reference: 'holds' },
+  failing: ['naive'],
   async run(stage) {
     // Crash in the middle of a Confirm.
     const decided = await stage.crashPoint('coordinator', beforeConfirm);
@@ -154,12 +150,11 @@ const deadService: Scene = {
     }
     await restartAndFinish(stage, second);
   },
-};
+});
 
-const deadCoordinator: Scene = {
-  ...orderScene,
+const deadCoordinator = orderScene({
   id: 'dead-coordinator',
-  expect: { naive: 'violated', recorded: 'holds', reference: 'holds' },
+  failing: ['naive'],
   async run(stage) {
     const points: readonly CrashPointFilter[] = [
       // One of the three services has confirmed.
@@ -176,7 +171,7 @@ const deadCoordinator: Scene = {
     }
   },
   check: (events) => checkOrderCompleted(events, 'order-1'),
-};
+});
 
 export const tcc: Lab = defineLab({
   id: 'tcc',
@@ -191,7 +186,7 @@ export const tcc: Lab = defineLab({
   scenes: [refused, lateTry, cancelBesideTry, deadService, deadCoordinator],
   search: tccSearch({
     processes: [{ ...coordinator, callLimit: searchCallLimit }, ...services],
-    watch: orderScene.watch,
+    watch: orderScene.defaults.watch,
   }),
   meanings,
 });

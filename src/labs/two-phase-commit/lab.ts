@@ -1,6 +1,6 @@
 import { text } from '../../common/protocol/text.ts';
-import { defineLab, naiveClient, referenceClient } from '../../course/built-in-lab.ts';
-import type { Lab, Scene } from '../../course/lab.ts';
+import { defineLab, naiveClient, referenceClient, sceneFactory } from '../../course/built-in-lab.ts';
+import type { Lab } from '../../course/lab.ts';
 import { order, recover, restartAndRecover } from '../../course/workloads/orders/coordinator-requests.ts';
 import { orderChecker } from '../../course/workloads/orders/order-checker.ts';
 import { shopDatabases, shopServices } from '../../course/workloads/orders/shop-databases.ts';
@@ -23,11 +23,11 @@ const stockService = part('stock-service', {
 
 const checker = orderChecker(shopServices);
 
-const base = {
+const orderScene = sceneFactory({
   processes: [coordinator],
   watch: ['orders', 'decisions', 'stock', 'shipments', 'account', 'payments', 'prepared/', 'waiting/'],
   check: checker.atomic,
-} as const;
+});
 
 /** The crash point after all three databases have prepared, just before the coordinator receives the last response. */
 const allPrepared = { side: 'after', words: 'prepare transaction', nth: shopServices.length } as const;
@@ -46,34 +46,30 @@ async function killedHalfway(stage: Stage, words: string, id: string): Promise<b
   return reached;
 }
 
-const allOrNone: Scene = {
-  ...base,
+const allOrNone = orderScene({
   id: 'all-or-none',
   faults: false,
-  expect: { naive: 'holds', logged: 'holds', reference: 'holds' },
   async run(stage) {
     await order(stage, 'order-1').ok();
     // Ann cannot afford this order, so `accounts` votes no.
     await order(stage, 'order-2', 4).ok();
   },
   check: (events) => checker.completed(events, 'order-1'),
-};
+});
 
-const halfPrepared: Scene = {
-  ...base,
+const halfPrepared = orderScene({
   id: 'half-prepared',
-  expect: { naive: 'violated', logged: 'holds', reference: 'holds' },
+  failing: ['naive'],
   async run(stage) {
     await killedHalfway(stage, 'prepare transaction', 'order-1');
     await restartAndRecover(stage);
   },
-};
+});
 
-const inDoubt: Scene = {
-  ...base,
+const inDoubt = orderScene({
   id: 'in-doubt',
   processes: [coordinator, stockService],
-  expect: { naive: 'violated', logged: 'holds', reference: 'holds' },
+  failing: ['naive'],
   async run(stage) {
     const left = trackPrepared(stage);
     const point = await stage.crashPoint('coordinator', allPrepared);
@@ -87,12 +83,11 @@ const inDoubt: Scene = {
     if (left.size === 0) await sale.ok();
   },
   check: checker.atomicAndUnblocked,
-};
+});
 
-const halfTold: Scene = {
-  ...base,
+const halfTold = orderScene({
   id: 'half-told',
-  expect: { naive: 'violated', logged: 'holds', reference: 'holds' },
+  failing: ['naive'],
   async run(stage) {
     const killed = await killedHalfway(stage, 'commit prepared', 'order-1');
     // A coordinator that skips the prepare phase sends a plain COMMIT instead. Place a second order, and kill the
@@ -100,13 +95,12 @@ const halfTold: Scene = {
     if (!killed && !stage.faultless) await killedHalfway(stage, 'commit', 'order-2');
     await restartAndRecover(stage);
   },
-};
+});
 
-const slowCoordinator: Scene = {
-  ...base,
+const slowCoordinator = orderScene({
   id: 'slow-coordinator',
   processes: [coordinator, standby],
-  expect: { naive: 'holds', logged: 'violated', reference: 'holds' },
+  failing: ['logged'],
   async run(stage) {
     const point = await stage.crashPoint('coordinator', allPrepared);
     const ordering = order(stage, 'order-1');
@@ -115,7 +109,7 @@ const slowCoordinator: Scene = {
     await ordering.done;
     await recover(stage, 'standby');
   },
-};
+});
 
 export const twoPhaseCommit: Lab = defineLab({
   id: 'two-phase-commit',
@@ -134,7 +128,7 @@ export const twoPhaseCommit: Lab = defineLab({
   },
   search: twoPhaseSearch({
     processes: [coordinator, standby],
-    watch: base.watch,
+    watch: orderScene.defaults.watch,
     databases: shopServices,
     check: checker,
   }),

@@ -1,6 +1,6 @@
 import { text } from '../../common/protocol/text.ts';
-import { defineLab, referenceClient } from '../../course/built-in-lab.ts';
-import type { Lab, Scene } from '../../course/lab.ts';
+import { defineLab, referenceClient, sceneFactory } from '../../course/built-in-lab.ts';
+import type { Lab } from '../../course/lab.ts';
 import { recover, restartAndRecover } from '../../course/workloads/orders/coordinator-requests.ts';
 import { orderChecker } from '../../course/workloads/orders/order-checker.ts';
 import { shop } from '../../course/workloads/orders/shop-databases.ts';
@@ -20,11 +20,11 @@ const cashier = part('cashier', { file: 'xa/cashier.ts', operations: ['charge'],
 
 const checker = orderChecker(databases);
 
-const base = {
+const orderScene = sceneFactory({
   processes: [coordinator],
   watch: ['orders', 'decisions', 'account', 'payments', 'prepared/', 'waiting/'],
   check: checker.atomicAndUnblocked,
-} as const;
+});
 
 /** Asks the coordinator to place a book order for Ann. */
 function order(stage: Stage, id: string, quantity = 1): Operation {
@@ -45,24 +45,20 @@ async function charge(stage: Stage): Promise<Operation> {
  */
 const allPrepared = { side: 'after', words: 'xa prepare', nth: databases.length } as const;
 
-const allOrNone: Scene = {
-  ...base,
+const allOrNone = orderScene({
   id: 'all-or-none',
   faults: false,
-  expect: { naive: 'holds', reference: 'holds' },
   async run(stage) {
     await order(stage, 'order-1').ok();
     // Ann cannot afford this order, so `accounts` votes no.
     await order(stage, 'order-2', 4).ok();
   },
   check: (events) => checker.completed(events, 'order-1'),
-};
+});
 
-const coordinatorDies: Scene = {
-  ...base,
+const coordinatorDies = orderScene({
   id: 'coordinator-dies',
   processes: [coordinator, cashier],
-  expect: { naive: 'holds', reference: 'holds' },
   async run(stage) {
     const left = trackPrepared(stage);
     const point = await stage.crashPoint('coordinator', allPrepared);
@@ -72,13 +68,11 @@ const coordinatorDies: Scene = {
     await stage.refreshState();
     if (left.size === 0) await charging.ok();
   },
-};
+});
 
-const databaseRestarts: Scene = {
-  ...base,
+const databaseRestarts = orderScene({
   id: 'database-restarts',
   processes: [coordinator, standby, cashier],
-  expect: { naive: 'holds', reference: 'holds' },
   async run(stage) {
     const left = trackPrepared(stage);
     const point = await stage.crashPoint('coordinator', allPrepared);
@@ -94,13 +88,12 @@ const databaseRestarts: Scene = {
     await stage.refreshState();
     if (left.size === 0) await charging.ok();
   },
-};
+});
 
-const coordinatorHangs: Scene = {
-  ...base,
+const coordinatorHangs = orderScene({
   id: 'coordinator-hangs',
   processes: [coordinator, standby, cashier],
-  expect: { naive: 'violated', reference: 'holds' },
+  failing: ['naive'],
   async run(stage) {
     const left = trackPrepared(stage);
     const point = await stage.crashPoint('coordinator', allPrepared);
@@ -116,7 +109,7 @@ const coordinatorHangs: Scene = {
     point.release();
     await ordering.done;
   },
-};
+});
 
 export const xa: Lab = defineLab({
   id: 'xa',
@@ -132,5 +125,10 @@ export const xa: Lab = defineLab({
     money: ['amount', 'balance'],
     branches: ['orders', 'payments'].map((table) => ({ table, transaction: 'id', state: 'committed' })),
   },
-  search: twoPhaseSearch({ processes: [coordinator, standby], watch: base.watch, databases, check: checker }),
+  search: twoPhaseSearch({
+    processes: [coordinator, standby],
+    watch: orderScene.defaults.watch,
+    databases,
+    check: checker,
+  }),
 });

@@ -1,17 +1,20 @@
-import { defineLab, naiveClient, referenceClient } from '../../course/built-in-lab.ts';
-import type { Lab, Scene } from '../../course/lab.ts';
+import { defineLab, naiveClient, referenceClient, sceneFactory } from '../../course/built-in-lab.ts';
+import type { Lab } from '../../course/lab.ts';
+import {
+  clientsNamed,
+  lockCheck,
+  noLease,
+  sessionTimeout,
+  workAndRelease,
+} from '../../course/workloads/locks/lock-scenes.ts';
 import { lockSearch } from '../../course/workloads/locks/lock-search.ts';
-import { inSequence } from '../../engine/checkers/core/combine-checks.ts';
 import { checkExclusion } from '../../engine/checkers/locks/exclusion/mutual-exclusion.ts';
-import { checkLock } from '../../engine/checkers/locks/granted-and-released.ts';
 import { checkSessionExpiry } from '../../engine/checkers/locks/sessions/released-on-expiry.ts';
 import { checkThunderingHerd } from '../../engine/checkers/locks/waiting/thundering-herd.ts';
 import { clients } from '../../engine/processes/process-spec.ts';
 import { isCompletion, type Operation, type Stage } from '../../engine/stage/stage.ts';
 
 const key = '/order-42';
-/** Session timeout in milliseconds (three ZooKeeper ticks). */
-const sessionTimeout = 1500;
 /**
  * Time allowed for the next client to acquire the lock after the session timeout, in milliseconds. The margin is needed
  * because ZooKeeper rounds the expiration time up to the next tick, and the waiter's requests also take time.
@@ -19,8 +22,6 @@ const sessionTimeout = 1500;
 const slack = 1000;
 /** Time that each client holds the lock, in milliseconds. With a shorter time, state sampling could miss a holder. */
 const task = 80;
-/** Placeholder TTL, because ZooKeeper locks have no lease. */
-const noLease = 0;
 /** A client that polls instead of setting a watch is considered to be waiting after this many requests. */
 const polls = 6;
 
@@ -57,13 +58,14 @@ function waiting(stage: Stage, begin: () => readonly Operation[]): Promise<reado
   });
 }
 
-const herd: Scene = {
+const lockScene = sceneFactory({ watch: [key] });
+
+const herd = lockScene({
   id: 'herd',
-  watch: [key],
   processes: clients('lock', ...crowd),
   sharing: [...Map.groupBy(crowd, (_, i) => Math.floor(i / 6)).values()],
   faults: false,
-  expect: { naive: 'violated', reference: 'holds' },
+  failing: ['naive'],
   async run(stage) {
     const [a, ...others] = stage.clients;
     if (!a) return;
@@ -77,42 +79,28 @@ const herd: Scene = {
     await Promise.all(
       others.map(async (client, i) => {
         await acquiring[i]?.ok();
-        await client.invoke('work', key, task).ok();
-        await client.invoke('release', key).ok();
+        await workAndRelease(client, key, task);
       }),
     );
   },
-  check: (events) =>
-    checkLock(
-      events,
-      key,
-      inSequence(checkExclusion, (seen) => checkThunderingHerd(seen, key, { mostWoken: 2 })),
-    ),
-};
+  check: lockCheck(key, checkExclusion, (seen) => checkThunderingHerd(seen, key, { mostWoken: 2 })),
+});
 
-const crash: Scene = {
+const crash = lockScene({
   id: 'crash',
-  watch: [key],
   processes: clients('lock', 'A', 'B'),
-  expect: { naive: 'holds', reference: 'holds' },
   async run(stage) {
-    const [a, b] = [stage.client('A'), stage.client('B')];
+    const [a, b] = clientsNamed(stage, 'A', 'B');
     await a.invoke('acquire', key, noLease).ok();
     const [next] = await waiting(stage, () => [b.invoke('acquire', key, noLease)]);
     await stage.fault('kill', 'A');
     await next?.ok();
-    await b.invoke('work', key, task).ok();
-    await b.invoke('release', key).ok();
+    await workAndRelease(b, key, task);
   },
-  check: (events) =>
-    checkLock(
-      events,
-      key,
-      inSequence(checkExclusion, (seen) =>
-        checkSessionExpiry(seen, key, { dead: 'A', timeout: sessionTimeout, slack }),
-      ),
-    ),
-};
+  check: lockCheck(key, checkExclusion, (seen) =>
+    checkSessionExpiry(seen, key, { dead: 'A', timeout: sessionTimeout, slack }),
+  ),
+});
 
 export const zkLock: Lab = defineLab({
   id: 'zk-lock',

@@ -1,41 +1,35 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { defineLab, naiveClient, referenceClient } from '../../course/built-in-lab.ts';
-import type { Lab, Scene } from '../../course/lab.ts';
+import { defineLab, naiveClient, referenceClient, sceneFactory } from '../../course/built-in-lab.ts';
+import type { Lab } from '../../course/lab.ts';
+import {
+  clientsNamed,
+  inBackground,
+  lockCheck,
+  noLease,
+  sessionTimeout,
+  workAndRelease,
+} from '../../course/workloads/locks/lock-scenes.ts';
 import { lockSearch } from '../../course/workloads/locks/lock-search.ts';
-import { inSequence } from '../../engine/checkers/core/combine-checks.ts';
 import { checkExclusion } from '../../engine/checkers/locks/exclusion/mutual-exclusion.ts';
-import { checkLock } from '../../engine/checkers/locks/granted-and-released.ts';
 import { checkOrphanNode } from '../../engine/checkers/locks/sessions/orphan-znode.ts';
 import { checkFifoOrder } from '../../engine/checkers/locks/waiting/fifo-order.ts';
 import { clients } from '../../engine/processes/process-spec.ts';
 import type { ClientHandle, Operation, Stage } from '../../engine/stage/stage.ts';
 
 const key = '/order-42';
-/** Session timeout in milliseconds (three ZooKeeper ticks). */
-const sessionTimeout = 1500;
 /** Duration of the work done while holding the lock, in milliseconds. */
 const task = 250;
 /** Time allowed for a client with two nodes in the queue to delete the duplicate, in milliseconds. */
 const cleanupTimeout = 800;
-/** Placeholder TTL, because ZooKeeper locks have no lease. */
-const noLease = 0;
 
 function acquire(client: ClientHandle): Operation {
   return client.invoke('acquire', key, noLease);
 }
 
-async function use(client: ClientHandle): Promise<void> {
-  await client.invoke('work', key, task).ok();
-  await client.invoke('release', key).ok();
-}
+const queueScene = sceneFactory({ watch: [key], processes: clients('lock', 'A', 'B', 'C', 'D') });
 
-const queueScene = { watch: [key] } as const;
-
-const inLine: Scene = {
-  ...queueScene,
+const inLine = queueScene({
   id: 'in-line',
-  processes: clients('lock', 'A', 'B', 'C', 'D'),
-  expect: { naive: 'holds', reference: 'holds' },
   async run(stage: Stage) {
     const asked: { readonly client: ClientHandle; readonly asking: Operation }[] = [];
     for (const client of stage.clients) {
@@ -46,24 +40,17 @@ const inLine: Scene = {
     }
     for (const { client, asking } of asked) {
       await asking.ok();
-      await use(client);
+      await workAndRelease(client, key, task);
     }
   },
-  check: (events) => checkLock(events, key, inSequence(checkExclusion, checkFifoOrder)),
-};
+  check: lockCheck(key, checkExclusion, checkFifoOrder),
+});
 
-const middleWaiter: Scene = {
-  ...queueScene,
+const middleWaiter = queueScene({
   id: 'middle-waiter',
-  processes: clients('lock', 'A', 'B', 'C', 'D'),
-  expect: { naive: 'violated', reference: 'holds' },
+  failing: ['naive'],
   async run(stage: Stage) {
-    const [a, b, c, d] = ['A', 'B', 'C', 'D'].map((name) => stage.client(name)) as [
-      ClientHandle,
-      ClientHandle,
-      ClientHandle,
-      ClientHandle,
-    ];
+    const [a, b, c, d] = clientsNamed(stage, 'A', 'B', 'C', 'D');
     await acquire(a).ok();
     const second = acquire(b);
     await stage.queued(key, 'B');
@@ -80,28 +67,26 @@ const middleWaiter: Scene = {
     await stage.owned(middle, null);
     await reaction;
 
-    await use(a);
+    await workAndRelease(a, key, task);
     await second.ok();
-    await use(b);
+    await workAndRelease(b, key, task);
     await last.ok();
-    await use(d);
+    await workAndRelease(d, key, task);
   },
-  check: (events) => checkLock(events, key, inSequence(checkExclusion, checkFifoOrder)),
-};
+  check: lockCheck(key, checkExclusion, checkFifoOrder),
+});
 
-const lostReply: Scene = {
-  ...queueScene,
+const lostReply = queueScene({
   id: 'lost-reply',
   processes: clients('lock', 'A', 'B'),
-  expect: { naive: 'violated', reference: 'holds' },
+  failing: ['naive'],
   async run(stage: Stage) {
-    const [a, b] = ['A', 'B'].map((name) => stage.client(name)) as [ClientHandle, ClientHandle];
+    const [a, b] = clientsNamed(stage, 'A', 'B');
     const asking = acquire(a);
     // ZooKeeper creates the node, but the response is held back and then the connection is dropped.
     await stage.loseGrant(asking, 'zookeeper', key);
     const over = asking.done.then(() => true);
-    const another = stage.queued(key, 'A', 2).then(() => false);
-    another.catch(() => {});
+    const another = inBackground(() => stage.queued(key, 'A', 2).then(() => false));
     const next = acquire(b);
     await stage.queued(key, 'B');
     // Client A either finds its existing node or creates a duplicate. If A creates a duplicate, give it time to detect
@@ -109,16 +94,16 @@ const lostReply: Scene = {
     const found = (await Promise.race([over, another])) || (await Promise.race([over, delay(cleanupTimeout, false)]));
     if (found) {
       await asking.ok();
-      await use(a);
+      await workAndRelease(a, key, task);
     } else {
       // Kill client A, because its orphaned node blocks the queue until its session ends.
       await stage.fault('kill', 'A');
     }
     await next.ok();
-    await use(b);
+    await workAndRelease(b, key, task);
   },
-  check: (events) => checkLock(events, key, inSequence(checkExclusion, checkOrphanNode)),
-};
+  check: lockCheck(key, checkExclusion, checkOrphanNode),
+});
 
 export const zkSequentialLock: Lab = defineLab({
   id: 'zk-sequential-lock',

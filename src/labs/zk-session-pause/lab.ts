@@ -1,16 +1,21 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { HistoryEvent } from '../../common/protocol/history.ts';
 import { text } from '../../common/protocol/text.ts';
-import { defineLab, naiveClient, referenceClient } from '../../course/built-in-lab.ts';
-import type { Lab, Scene } from '../../course/lab.ts';
-import { clientPair, freezeDuringWork, freezeDuringWrite } from '../../course/workloads/locks/frozen-holder-scenes.ts';
+import { defineLab, naiveClient, referenceClient, sceneFactory } from '../../course/built-in-lab.ts';
+import type { Lab } from '../../course/lab.ts';
+import { freezeDuringWork, freezeDuringWrite } from '../../course/workloads/locks/frozen-holder-scenes.ts';
+import {
+  clientsNamed,
+  lockCheck,
+  noLease,
+  sessionTimeout,
+  workAndRelease,
+} from '../../course/workloads/locks/lock-scenes.ts';
 import { lockSearch } from '../../course/workloads/locks/lock-search.ts';
 import { order, orderServer, orderTables, protectedOrder } from '../../course/workloads/locks/protected-store.ts';
 import type { CheckResult } from '../../engine/checkers/core/check-result.ts';
-import { inSequence } from '../../engine/checkers/core/combine-checks.ts';
 import { checkExclusion } from '../../engine/checkers/locks/exclusion/mutual-exclusion.ts';
 import { checkWrites } from '../../engine/checkers/locks/fencing/stale-writes.ts';
-import { checkLock } from '../../engine/checkers/locks/granted-and-released.ts';
 import { checkKeptAfterReconnect } from '../../engine/checkers/locks/sessions/kept-after-reconnect.ts';
 import { checkStoppedBeforeExpiry } from '../../engine/checkers/locks/sessions/stopped-before-expiry.ts';
 import { checkStoppedWhenSuspended } from '../../engine/checkers/locks/sessions/stopped-when-suspended.ts';
@@ -18,8 +23,6 @@ import { clients } from '../../engine/processes/process-spec.ts';
 
 /** Parent znode of the lock queue that protects the order. */
 const key = `/${order}`;
-/** Session timeout in milliseconds (three ZooKeeper ticks). */
-const sessionTimeout = 1500;
 /** Duration of the work done while holding the lock, in milliseconds. */
 const taskLength = 200;
 /** Maximum number of consecutive tasks, chosen so that their total duration exceeds the session timeout. */
@@ -27,11 +30,9 @@ const tasks = 30;
 /** Delay between release attempts in milliseconds. `retry * maxAttempts` must exceed the session timeout. */
 const retry = 50;
 const maxAttempts = 40;
-/** Placeholder TTL, because ZooKeeper locks have no lease. */
-const noLease = 0;
 const lockOptions = { key, lease: noLease, task: taskLength };
 
-const sessionScene = { watch: [key, orderTables], processes: clients('lock', 'A', 'B') } as const;
+const sessionScene = sceneFactory({ watch: [key, orderTables], processes: clients('lock', 'A', 'B') });
 
 function checkStore(events: readonly HistoryEvent[]): CheckResult {
   return checkWrites(events, key, protectedOrder);
@@ -42,28 +43,25 @@ function checkStopped(events: readonly HistoryEvent[]): CheckResult {
   return result.outcome === 'violated' ? result : (checkStoppedWhenSuspended(events, key, sessionTimeout) ?? result);
 }
 
-const frozenHolder: Scene = {
-  ...sessionScene,
+const frozenHolder = sessionScene({
   id: 'frozen-holder',
-  expect: { naive: 'violated', watcher: 'holds', reference: 'holds' },
+  failing: ['naive'],
   run: (stage) => freezeDuringWork(stage, lockOptions),
-  check: (events) => checkLock(events, key, checkStore),
-};
+  check: lockCheck(key, checkStore),
+});
 
-const inFlight: Scene = {
-  ...sessionScene,
+const inFlight = sessionScene({
   id: 'in-flight',
-  expect: { naive: 'violated', watcher: 'violated', reference: 'holds' },
+  failing: ['naive', 'watcher'],
   run: (stage) => freezeDuringWrite(stage, lockOptions),
-  check: (events) => checkLock(events, key, checkStore),
-};
+  check: lockCheck(key, checkStore),
+});
 
-const cutOff: Scene = {
-  ...sessionScene,
+const cutOff = sessionScene({
   id: 'cut-off',
-  expect: { naive: 'violated', watcher: 'holds', reference: 'holds' },
+  failing: ['naive'],
   async run(stage) {
-    const [a, b] = clientPair(stage);
+    const [a, b] = clientsNamed(stage, 'A', 'B');
     await a.invoke('acquire', key, noLease).ok();
     const acquiring = b.invoke('acquire', key, noLease);
     let hasEntered = false;
@@ -89,18 +87,15 @@ const cutOff: Scene = {
       await a.invoke('work', key, taskLength).ok();
       await a.invoke('write', key, 'packed by A').ok();
     }
-    await b.invoke('work', key, taskLength).ok();
-    await b.invoke('release', key).ok();
+    await workAndRelease(b, key, taskLength);
   },
-  check: (events) => checkLock(events, key, inSequence(checkStore, checkStopped)),
-};
+  check: lockCheck(key, checkStore, checkStopped),
+});
 
-const blink: Scene = {
-  ...sessionScene,
+const blink = sessionScene({
   id: 'blink',
-  expect: { naive: 'holds', watcher: 'holds', reference: 'holds' },
   async run(stage) {
-    const [a, b] = clientPair(stage);
+    const [a, b] = clientsNamed(stage, 'A', 'B');
     await a.invoke('acquire', key, noLease).ok();
     const acquiring = b.invoke('acquire', key, noLease);
     await stage.queued(key, 'B');
@@ -118,13 +113,8 @@ const blink: Scene = {
     await b.invoke('write', key, 'shipped by B').ok();
     await b.invoke('release', key).ok();
   },
-  check: (events) =>
-    checkLock(
-      events,
-      key,
-      inSequence(checkExclusion, checkStore, (seen) => checkKeptAfterReconnect(seen, key, 'A')),
-    ),
-};
+  check: lockCheck(key, checkExclusion, checkStore, (seen) => checkKeptAfterReconnect(seen, key, 'A')),
+});
 
 export const zkSessionPause: Lab = defineLab({
   id: 'zk-session-pause',

@@ -1,5 +1,6 @@
 /** Shared scenes in which a lock holder freezes, loses the lock to another client, and then resumes its work. */
 import type { ClientHandle, Stage } from '../../../engine/stage/stage.ts';
+import { clientsNamed, inBackground } from './lock-scenes.ts';
 
 /** The lock parameters for a scene. */
 export interface LockRequest {
@@ -8,10 +9,6 @@ export interface LockRequest {
   readonly lease: number;
   /** How long a holder works when there are no faults, in milliseconds. */
   readonly task: number;
-}
-
-export function clientPair(stage: Stage): readonly [a: ClientHandle, b: ClientHandle] {
-  return [stage.client('A'), stage.client('B')];
 }
 
 /** Makes client B acquire the lock, write to the store and continue working without releasing the lock. */
@@ -24,18 +21,16 @@ export async function acquireAndWrite(b: ClientHandle, { key, lease, task }: Loc
 /** Freezes client A while it is working, so that its write comes after client B's write. */
 export async function freezeDuringWork(stage: Stage, request: LockRequest): Promise<void> {
   const { key, lease, task } = request;
-  const [a, b] = clientPair(stage);
+  const [a, b] = clientsNamed(stage, 'A', 'B');
   await a.invoke('acquire', key, lease).ok();
   const work = a.invoke('work', key, task);
   await stage.fault('freeze', 'A');
   // Client A works, writes and releases the lock as usual. The freeze only delays those steps.
-  const ending = (async () => {
+  const ending = inBackground(async () => {
     await work.ok();
     await a.invoke('write', key, 'packed by A').ok();
     await a.invoke('release', key).ok();
-  })();
-  // Avoid an unhandled rejection if the scene ends or fails before awaiting this promise.
-  ending.catch(() => {});
+  });
   await acquireAndWrite(b, request);
   await stage.heal('freeze', 'A');
   await ending;
@@ -45,7 +40,7 @@ export async function freezeDuringWork(stage: Stage, request: LockRequest): Prom
 /** Freezes client A while its write is in flight, and delivers that write after client B's write. */
 export async function freezeDuringWrite(stage: Stage, request: LockRequest): Promise<void> {
   const { key, lease, task } = request;
-  const [a, b] = clientPair(stage);
+  const [a, b] = clientsNamed(stage, 'A', 'B');
   await a.invoke('acquire', key, lease).ok();
   await a.invoke('work', key, task).ok();
   await stage.fault('cut', 'A>postgres');
@@ -53,11 +48,10 @@ export async function freezeDuringWrite(stage: Stage, request: LockRequest): Pro
   // Wait until the write is sent, so that client A has already completed any checks that it makes before writing.
   await late.sent('postgres');
   await stage.fault('freeze', 'A');
-  const ending = (async () => {
+  const ending = inBackground(async () => {
     await late.ok();
     await a.invoke('release', key).ok();
-  })();
-  ending.catch(() => {});
+  });
   await acquireAndWrite(b, request);
   await stage.heal('cut', 'A>postgres');
   await stage.heal('freeze', 'A');

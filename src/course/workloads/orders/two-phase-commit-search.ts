@@ -11,7 +11,7 @@ import { succeeds } from '../../../engine/search/workload/process-tracker.ts';
 import { type Driver, type RunContext, twelveHours } from '../../../engine/search/workload/workload.ts';
 import type { Stage } from '../../../engine/stage/stage.ts';
 import type { LabSearch } from '../../lab-search.ts';
-import { openKeys, recoverUntilClosed } from '../services/service-search.ts';
+import { openKeys, raceWithRecovery, recoverUntilClosed } from '../services/service-search.ts';
 import { waitForEvent } from '../services/wait-for-events.ts';
 import { findMissingUpdate, type OrderChecker } from './order-checker.ts';
 import { orderInputs, orderServed, type ShopOrder, withFullStock } from './order-inputs.ts';
@@ -53,10 +53,7 @@ export function twoPhaseSearch({ processes, watch, databases, check }: TwoPhaseS
       contenders: [{ process: 'coordinator' }, { process: 'standby' }],
       commands: 4,
       start: { side: 'after', words: 'PREPARE', nth: databases.length },
-      run(_, started, requests) {
-        const ordering = requests.send('ordinary');
-        return Promise.all([ordering, Promise.race([started, ordering]).then(() => requests.recover())]);
-      },
+      run: raceWithRecovery,
     },
     check(events) {
       const result = check.atomic(withoutLatePrepares(events));

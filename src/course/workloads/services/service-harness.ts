@@ -44,6 +44,12 @@ export class ServiceHarness {
     return running;
   }
 
+  /** Starts the services in order, and returns the harness. */
+  withServices(...processes: readonly string[]): this {
+    for (const process of processes) this.startService(process);
+    return this;
+  }
+
   /** Kills and restarts a process, which loses all of its in-memory state. */
   async restart(process: string): Promise<void> {
     this.#running.delete(process);

@@ -3,6 +3,7 @@
 import type { ServerState } from '../../../common/protocol/history.ts';
 import { text } from '../../../common/protocol/text.ts';
 import type { CheckResult } from '../../../engine/checkers/core/check-result.ts';
+import type { Race } from '../../../engine/search/interleavings.ts';
 import type { Stage } from '../../../engine/stage/stage.ts';
 
 /**
@@ -53,3 +54,9 @@ export function stillInProgress(id: string): CheckResult {
     operations: [],
   };
 }
+
+/** Sends a request, and runs recovery as soon as the race has started or the request has completed. */
+export const raceWithRecovery: Race['run'] = (_stage, started, requests) => {
+  const ordering = requests.send('ordinary');
+  return Promise.all([ordering, Promise.race([started, ordering]).then(() => requests.recover())]);
+};

@@ -56,6 +56,7 @@ describe('server errors in Break My Service', function () {
       const { verdict } = result.search;
       assert.deepEqual(verdict.finding.rows.values, [['bob', '100']]);
       assert.match(verdict.diagnosis.fault.en, /40P01 \(deadlock detected\) for UPDATE account/);
+      assert.match(verdict.diagnosis.reaction.en, /COMMIT into a rollback/);
       assert.match(verdict.diagnosis.advice['zh-cn'], /重试整个事务/);
       const { json, message, lines } = formatAppSearch({ app: 'app.json', catalogue: [] }, result);
       const inPanel = headlineOf((await readHistory(result.history)).history.events.at(-1));
@@ -65,6 +66,8 @@ describe('server errors in Break My Service', function () {
       const fixed = await search(session, 'fixed');
       assert.deepEqual(passedErrors(fixed), ['UPDATE account: 40P01 57014 57P01', 'COMMIT: 57P01']);
       assert.match(scopeOf(fixed), /no injection point: 40001/);
+      const { history } = await readHistory((await session.replayCase(fixed.cases[1][0])).history);
+      assert.ok(history.events.some(({ error }) => /terminating connection/.test(error)));
     }));
 
   itInFullSuite('injects a serialization failure only at an isolation level that allows it', () => {

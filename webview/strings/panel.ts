@@ -232,7 +232,10 @@ export const panelStrings = {
     took: text('duration', '耗时'),
     reply: text('response', '响应'),
     token: text('token', '令牌'),
-    fence: text('fencing token', '令牌'),
+    fence: text(
+      'fencing token', // Chinese text uses the short term after a guide has introduced it.
+      '令牌',
+    ),
     lease: text('lease', '租期'),
     until: text('until', '直到'),
     owner: text('owner', '持有者'),

@@ -148,6 +148,9 @@ export function describeReaction(run: CaseRun): Text {
       return ending(`${process} continued`, `${process} 继续执行`);
     });
   const [first] = injected;
+  const last = trace.steps.findLast(({ command }) => command.transaction === first?.step.command.transaction);
+  if (first?.fault.error && last?.command.statement.role === 'commit' && last.reply?.tags?.includes('ROLLBACK'))
+    endings.push(text('The server turned the COMMIT into a rollback.', '服务器把这次 COMMIT 变成了回滚。'));
   const early =
     first &&
     writesAfter(

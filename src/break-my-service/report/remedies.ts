@@ -112,7 +112,7 @@ export const remedies = {
     ),
   },
   abortedTransaction: {
-    lesson: lostUpdate,
+    lesson: lessons.deadlock,
     advice: text(
       'After this error, the transaction must not count as committed. Roll it back, then report a failure or retry the whole transaction. Make sure that effects outside the transaction are neither repeated nor left behind.',
       '出现这个错误后，不能把事务当作已提交。请先回滚，再报告失败或重试整个事务，并确保事务之外的操作既不会重复，也不会残留。',

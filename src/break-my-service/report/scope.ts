@@ -2,7 +2,7 @@
 
 import { serverErrorCodes, serverErrorName, serverErrors } from '../../common/protocol/server-errors.ts';
 import { serverName } from '../../common/protocol/server-kinds.ts';
-import { type Language, type Text, text } from '../../common/protocol/text.ts';
+import { type Text, text } from '../../common/protocol/text.ts';
 import { formatList } from '../../engine/checkers/core/message-formatting.ts';
 import { serialResponses } from '../search/baseline.ts';
 import type { CaseMap } from '../search/case-map.ts';
@@ -62,8 +62,8 @@ function serverErrorScope({ servers, config }: App, map: CaseMap): Text[] {
     tested.has(code) ? 'tested' : planned.has(code) ? 'missed' : 'impossible',
   );
   return Array.from(groups, ([group, members]) => {
-    const list = (language: Language): string =>
-      formatList(members.map((code) => serverErrorName(code)[language]))[language];
-    return text(`${errorHeadings[group].en}: ${list('en')}.`, `${errorHeadings[group]['zh-cn']}：${list('zh-cn')}。`);
+    const names = members.map(serverErrorName);
+    const [en, zh] = [names.map((name) => name.en).join(', '), names.map((name) => name['zh-cn']).join('、')];
+    return text(`${errorHeadings[group].en}: ${en}.`, `${errorHeadings[group]['zh-cn']}：${zh}。`);
   });
 }

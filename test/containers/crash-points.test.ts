@@ -6,6 +6,7 @@ import assert from 'node:assert/strict';
 import type { HistoryEvent } from '../../src/common/protocol/history.ts';
 import type { LabSession } from '../../src/course/session/lab-session.ts';
 import type { Stage } from '../../src/engine/stage/stage.ts';
+import { isCompletion } from '../../src/engine/stage/stage.ts';
 import { isFullSuite } from '../support/full-suite.ts';
 import { banks, mover, openTransfers, played, sceneOf } from '../support/transfer/lab.ts';
 
@@ -19,8 +20,8 @@ const counted = sceneOf(
   async (stage) => {
     const actor = stage.client('mover');
     await actor.ask('transfer', transfer).ok();
-    assert.equal(actor.boundaries, boundaries);
-    assert.equal(stage.client('north').boundaries, 8);
+    assert.equal(boundariesOf(stage, actor.name), boundaries);
+    assert.equal(boundariesOf(stage, 'north'), 8);
   },
   all,
 );
@@ -159,3 +160,9 @@ describe('a crash point', function () {
     assert.equal(verdict.outcome, 'holds', verdict.sentence.en);
   });
 });
+
+/** Counts the command boundaries that a client has passed: one before each command is sent, and one after it completes. */
+function boundariesOf(stage: Stage, name: string): number {
+  const events = stage.history().filter((event) => event.type === 'invoke' || isCompletion(event));
+  return events.filter((event) => 'op' in event && event.process === name && event.service !== undefined).length;
+}

@@ -58,11 +58,6 @@ export class Recorder {
     return this.#arrived.findLast(matches);
   }
 
-  /** Counts the received events that match. */
-  count(matches: (event: Unrecorded) => boolean): number {
-    return this.#arrived.filter(matches).length;
-  }
-
   /** Calls `listener` with each new event. Returns a function that unsubscribes. */
   listen(listener: (event: Unrecorded) => void): () => void {
     this.#listeners.add(listener);

@@ -1,7 +1,7 @@
 /** The handle that a scene uses to invoke operations on a client. */
 import type { ClientGroup } from '../processes/client-group.ts';
 import type { Recorder, WaitBounds } from '../recording/recorder.ts';
-import { isCompletion, Operation } from './operation.ts';
+import { Operation } from './operation.ts';
 
 type StageState = { readonly bounds: WaitBounds; readonly faultless: boolean };
 
@@ -16,18 +16,6 @@ export class ClientHandle {
     this.#group = group;
     this.#stage = stage;
     this.#recorder = recorder;
-  }
-
-  /**
-   * The number of command boundaries that the client has passed. Each command has two boundaries: one before it is sent
-   * and one after it completes. To test every boundary in an operation, count its boundaries and then set a crash point
-   * for each `nth` from 1 to that count.
-   */
-  get boundaries(): number {
-    return this.#recorder.count(
-      (event) =>
-        (event.type === 'invoke' || isCompletion(event)) && event.process === this.name && event.service !== undefined,
-    );
   }
 
   /** Invokes an operation on the exported service that this process runs. The request must be JSON-serializable. */

@@ -4,6 +4,7 @@ import type { HistoryEvent } from '../../common/protocol/history.ts';
 import { text } from '../../common/protocol/text.ts';
 import { activeFaults } from '../../common/run-model/history-indexes.ts';
 import { lastCommandOf, operationsOf } from '../../common/run-model/operations.ts';
+import { runModelOf } from '../../common/run-model/run-model.ts';
 import type { LabSearch } from '../../course/lab-search.ts';
 import { EnsembleHarness } from '../../course/workloads/registry/ensemble-harness.ts';
 import { lookupsOf } from '../../course/workloads/registry/lookup-history.ts';
@@ -12,6 +13,7 @@ import { type Registry, roleKey } from '../../course/workloads/registry/registry
 import { registrySearch } from '../../course/workloads/registry/registry-search.ts';
 import { blame } from '../../engine/checkers/core/blame.ts';
 import type { CheckResult } from '../../engine/checkers/core/check-result.ts';
+import { violated } from '../../engine/checkers/core/check-result.ts';
 import { part } from '../../engine/processes/process-spec.ts';
 import { maxLag } from '../../engine/scheduling/concurrency-limit.ts';
 import type { Scenario } from '../../engine/search/scenario.ts';
@@ -29,13 +31,12 @@ const drainMs = 150;
  * already stepped down or is about to step down.
  */
 function askedTooLate(events: readonly HistoryEvent[]): boolean {
-  const states = events.filter((event) => event.type === 'state');
-  const move = states.find(({ value }) => value === newAddress);
-  const asked =
-    move && events.find((one) => one.type === 'invoke' && one.time > move.time && one.operation === 'lookup');
+  const model = runModelOf(events);
+  const move = model.states.find(({ value }) => value === newAddress);
+  const asked = move && model.named('lookup').find(({ from }) => from > move.time);
   if (!asked) return true;
-  const reached = asked.time + maxLag * 1e6;
-  const roles = states.filter(({ key, time }) => key === roleKey && time < reached);
+  const reached = asked.from + maxLag * 1e6;
+  const roles = model.statesOf(roleKey).filter(({ time }) => time < reached);
   const latest = new Map(roles.map(({ service, value }) => [service, value]));
   return [...latest.values()].filter((value) => value === 'leader').length < 2;
 }
@@ -54,13 +55,11 @@ function findUnconfirmedRead(events: readonly HistoryEvent[], registry: Registry
   if (!lookup) return undefined;
   const { op, client, server, from, to } = lookup;
   const operations = operationsOf(events);
-  return {
-    outcome: 'violated',
-    name: 'read-without-majority',
-    sentence: text(
-      `${client} returned an address for payments, although ${server} was isolated and could not confirm it.`,
-      `${server} 已经被断开，无法确认地址，${client} 却仍然返回了 payments 的地址。`,
-    ),
+  const sentence = text(
+    `${client} returned an address for payments, although ${server} was isolated and could not confirm it.`,
+    `${server} 已经被断开，无法确认地址，${client} 却仍然返回了 payments 的地址。`,
+  );
+  return violated('read-without-majority', sentence, {
     cause: text(
       'The leader relies on its lease to serve reads. The address happened to be correct this time, but the other servers can elect a new leader before that lease expires.',
       'Leader 只凭租约处理读请求，可租约还没到期，其他节点就可能已经选出了新 Leader。这一次只是地址碰巧还没变。',
@@ -68,7 +67,7 @@ function findUnconfirmedRead(events: readonly HistoryEvent[], registry: Registry
     operations: [op],
     ...blame(operations, lastCommandOf(operations, op)),
     interval: { from, to },
-  };
+  });
 }
 
 /**

@@ -1,6 +1,7 @@
 import { text } from '../../common/protocol/text.ts';
 import { defineLab, naiveClient, referenceClient, sceneFactory } from '../../course/built-in-lab.ts';
 import type { Lab } from '../../course/lab.ts';
+import type { Order } from '../../course/workloads/messaging/stock-withdrawals.ts';
 import { shop, shopDatabases } from '../../course/workloads/orders/shop-databases.ts';
 import { waitForCommands, waitForCompletion } from '../../course/workloads/services/wait-for-events.ts';
 import { part } from '../../engine/processes/process-spec.ts';
@@ -50,8 +51,6 @@ const ann = { customer: 'ann', item: 'book', quantity: 1, amount: shop.price };
 const book = { id: 'order-1', ...ann };
 const atlas = { id: 'order-2', ...ann, item: 'atlas' };
 const fiveBooks = { id: 'order-3', ...ann, quantity: 5, amount: 5 * shop.price };
-
-type Order = Omit<typeof book, 'amount'> & { readonly amount: number };
 
 const orderScene = sceneFactory({
   processes: [coordinator, ...servers],

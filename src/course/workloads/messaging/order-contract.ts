@@ -3,7 +3,7 @@
 import type { HistoryEvent } from '../../../common/protocol/history.ts';
 import { cachedByHistory } from '../../../common/run-model/history-indexes.ts';
 import type { Completed } from '../../../common/run-model/operations.ts';
-import { type Order, orderCommitted } from './stock-withdrawals.ts';
+import type { Order } from './stock-withdrawals.ts';
 
 /** Returns the strings in a row key or a status check that could be order IDs. */
 function idsIn(event: HistoryEvent): string[] {
@@ -18,12 +18,14 @@ const mentionsById = cachedByHistory((events) =>
   ),
 );
 
-/** Applies {@link orderCommitted} to the events that mention the order. */
-export function isOrderServed(request: Completed, events: readonly HistoryEvent[]): boolean | undefined {
-  if (request.invoke.operation !== 'order') return undefined;
-  const mentions = mentionsById(events).get((request.invoke.value as Order).id) ?? [];
-  return orderCommitted(
-    request,
-    mentions.map(({ event }) => event),
-  );
+/** Returns whether an order request was served. A producer may refuse an order after a status check has overtaken it. */
+export function isOrderServed({ invoke, completion }: Completed, events: readonly HistoryEvent[]): boolean | undefined {
+  if (invoke.operation !== 'order') return undefined;
+  const { id } = invoke.value as Order;
+  const mentions = (mentionsById(events).get(id) ?? []).map(({ event }) => event);
+  const key = `orders/${id}`;
+  if (completion.type === 'ok' && mentions.some((event) => event.type === 'state' && event.key === key)) return true;
+  const isCheck = (event: HistoryEvent): boolean =>
+    'op' in event && event.operation.endsWith('check') && JSON.stringify(event.value ?? '').includes(`"${id}"`);
+  return mentions.some((event) => event.time < completion.time && isCheck(event)) ? undefined : false;
 }

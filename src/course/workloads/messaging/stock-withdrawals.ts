@@ -1,20 +1,14 @@
 /** The data model for the messaging labs. An order in one database causes a stock withdrawal in another database. */
 
-import type { HistoryEvent, ServerState } from '../../../common/protocol/history.ts';
+import type { ServerState } from '../../../common/protocol/history.ts';
 import type { DataAnnotations } from '../../../common/protocol/lab-data-annotations.ts';
-import type { Completed } from '../../../common/run-model/operations.ts';
 import { committed, type Effect } from '../../../engine/checkers/messaging/message-effects.ts';
+import type { ShopOrder } from '../orders/order-inputs.ts';
 import { shop } from '../orders/shop-databases.ts';
 import { rowOf } from '../services/table-rows.ts';
 
 /** A customer's order. `amount` is in cents. */
-export interface Order {
-  readonly id: string;
-  readonly customer: string;
-  readonly item: string;
-  readonly quantity: number;
-  readonly amount: number;
-}
+export type Order = ShopOrder;
 
 // A consumer handles a message by inserting one row with the order ID, and a trigger then deducts the stock. `order_id`
 // deliberately has no unique constraint, so that the checker can detect duplicate withdrawals.
@@ -45,20 +39,6 @@ export function withdrawalIn(state: ServerState): Effect | undefined {
 
 /** Lists the committed orders, each of which must have a withdrawal. */
 export const committedOrders = committed((state) => rowOf<{ id: string }>('orders', state)?.id);
-
-/** Returns whether an order request was served. A producer may refuse an order after a status check has overtaken it. */
-export function orderCommitted(
-  { invoke, completion }: Completed,
-  events: readonly HistoryEvent[],
-): boolean | undefined {
-  if (invoke.operation !== 'order') return undefined;
-  const { id } = invoke.value as Order;
-  const key = `orders/${id}`;
-  if (completion.type === 'ok' && events.some((event) => event.type === 'state' && event.key === key)) return true;
-  const isCheck = (event: HistoryEvent): boolean =>
-    'op' in event && event.operation.endsWith('check') && JSON.stringify(event.value ?? '').includes(`"${id}"`);
-  return events.some((event) => event.time < completion.time && isCheck(event)) ? undefined : false;
-}
 
 /** The tables whose rows show that an order has taken effect in each database. */
 export const orderBranches: DataAnnotations['branches'] = [

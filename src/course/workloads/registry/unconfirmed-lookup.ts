@@ -5,6 +5,7 @@ import { text } from '../../../common/protocol/text.ts';
 import { childrenOf, type Operation, operationsOf } from '../../../common/run-model/operations.ts';
 import { blame } from '../../../engine/checkers/core/blame.ts';
 import type { CheckResult } from '../../../engine/checkers/core/check-result.ts';
+import { violated } from '../../../engine/checkers/core/check-result.ts';
 import { lookupsOf } from './lookup-history.ts';
 import type { Registry } from './registry.ts';
 
@@ -29,13 +30,11 @@ export function findUnconfirmedLookup(events: readonly HistoryEvent[], registry:
     );
     const reads = commands.slice(commands.indexOf(lost) + 1).filter(isAnswered);
     if (isConfirmed || reads.length === 0 || reads.some(({ invoke }) => invoke.key !== registry.registered)) continue;
-    return {
-      outcome: 'violated',
-      name: 'read-without-majority',
-      sentence: text(
-        `${client} returned an address for payments, although no majority had confirmed it.`,
-        `没有得到多数派的确认，${client} 却返回了 payments 的地址。`,
-      ),
+    const sentence = text(
+      `${client} returned an address for payments, although no majority had confirmed it.`,
+      `没有得到多数派的确认，${client} 却返回了 payments 的地址。`,
+    );
+    return violated('read-without-majority', sentence, {
       cause: text(
         "The lookup's write got no response, so the read that followed could have come from an isolated server. The address happened to be correct. Repeat the write, or return 'unknown'.",
         '这次查询的写请求没有收到响应，所以随后的读可能来自一台被隔离的服务器，地址只是碰巧正确。请重新发送写请求，或者返回“未知”。',
@@ -43,7 +42,7 @@ export function findUnconfirmedLookup(events: readonly HistoryEvent[], registry:
       operations: [op],
       ...blame(operations, lost.invoke.op),
       interval: { from, to },
-    };
+    });
   }
   return undefined;
 }

@@ -3,6 +3,7 @@
 import type { ServerState } from '../../../common/protocol/history.ts';
 import { text } from '../../../common/protocol/text.ts';
 import type { CheckResult } from '../../../engine/checkers/core/check-result.ts';
+import { inconclusive } from '../../../engine/checkers/core/check-result.ts';
 import type { Race } from '../../../engine/search/interleavings.ts';
 import type { Stage } from '../../../engine/stage/stage.ts';
 
@@ -44,15 +45,11 @@ export async function recoverUntilClosed(
  * have needed more time on a busy machine.
  */
 export function stillInProgress(id: string): CheckResult {
-  return {
-    outcome: 'unknown',
-    name: 'still-under-way',
-    sentence: text(
-      `${id} was still in progress when the run ended, so its outcome is unknown.`,
-      `运行结束时 ${id} 还在进行中，结果未知。`,
-    ),
-    operations: [],
-  };
+  const sentence = text(
+    `${id} was still in progress when the run ended, so its outcome is unknown.`,
+    `运行结束时 ${id} 还在进行中，结果未知。`,
+  );
+  return inconclusive('still-under-way', sentence);
 }
 
 /** Sends a request, and runs recovery as soon as the race has started or the request has completed. */

@@ -11,7 +11,7 @@ import { categoryOf, formatTotals, isExpected } from './grading/results.ts';
 import { exitWithUsage } from './usage.ts';
 
 const kinds = ['wrong', 'searched', 'right', 'solution', 'reference'];
-const usage = `grade -- <folder|file|lab|all>… [--kind ${kinds}] [--out file] [--search-only] [--confirm] [--seed 1]`;
+const usage = `grade -- <folder|file|lab|all>… [--kind ${kinds}] [--out file] [--search-only] [--confirm] [--seconds n] [--seed 1]`;
 const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: { ...batchOptions, kind: { type: 'string' } },
@@ -22,7 +22,7 @@ if (selected?.some((kind) => !kinds.includes(kind)) || !/^\d+$/.test(values.seed
 let submissions: Submission[] = [];
 try {
   submissions = positionals
-    .flatMap((argument) => findSubmissions(argument, labs))
+    .flatMap((argument) => findSubmissions(argument, labs, values['search-only']))
     .filter(({ id }) => selected?.includes(id.split('/')[0] ?? '') ?? true);
 } catch (error) {
   console.error(errorMessage(error));

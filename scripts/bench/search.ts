@@ -1,33 +1,52 @@
-/**
- * `npm run bench:search` compares the fault search with a baseline commit, and exits with code 1 if it misses a target.
- * The two versions alternate so that they see the same machine load.
- * `--sample` is the number of wrong solutions per lab. `--throughput` measures runs per minute and scaling instead.
- */
+/** `npm run bench:search` measures the search's runs per minute and CPU time per run, then runs `search-scaling.ts`. */
+import { execFileSync } from 'node:child_process';
+import { availableParallelism } from 'node:os';
+import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { labs } from '../../src/labs/index.ts';
-import { exitWithUsage } from '../usage.ts';
-import { withBaseline } from './search-baseline.ts';
-import { compareThroughput } from './search-throughput.ts';
-import { compareTimes } from './search-times.ts';
+import { root } from '../setup/project-paths.ts';
+import { countArgument, exitWithUsage } from '../usage.ts';
+import { digits, mean, printTable } from './statistics.ts';
 
-const usage = 'bench:search -- [lab…] [--sample 2] [--seed 1] [--throughput seconds]';
+const rounds = 2;
+
+interface Measured {
+  /** Schedules per minute. */
+  readonly rate: number;
+  /** CPU seconds per schedule, including clients, servers and the lab process. */
+  readonly cost: number;
+}
+
+/**
+ * Runs a fault search for the given duration. CPU time comes from the shell's `times` builtin, which includes every
+ * descendant process whose parent waited for it.
+ */
+function measure(lab: string, client: string, seconds: number): Measured {
+  const call = [join(root, 'dist', 'dlab.mjs'), 'break', lab, '--client', client, '--seed', '1'];
+  const args = ['-c', '"$@"; times', 'sh', process.execPath, ...call, '--seconds', `${seconds}`, '--json'];
+  const env = { ...process.env, DISTRIBUTED_LAB_CLIENTS: undefined };
+  const output = execFileSync('sh', args, { cwd: root, env, encoding: 'utf8', stdio: ['ignore', 'pipe', 'inherit'] });
+  const [line = '{}', ...times] = output.trim().split('\n');
+  const { tries, ms } = JSON.parse(line) as { tries: number; ms: number };
+  const used = Array.from(times.at(-1)?.matchAll(/(\d+)m([\d.]+)s/g) ?? [], ([, m, s]) => Number(m) * 60 + Number(s));
+  return { rate: (tries * 60_000) / ms, cost: used.reduce((sum, each) => sum + each, 0) / tries };
+}
+
+const usage = 'bench:search -- [lab…] [--seconds 10]';
 const { values, positionals } = parseArgs({
   allowPositionals: true,
-  options: {
-    sample: { type: 'string', default: '2' },
-    seed: { type: 'string', default: '1' },
-    throughput: { type: 'string' },
-  },
+  options: { seconds: { type: 'string', default: '10' } },
 });
-if (!/^\d+$/.test(values.sample) || !(Number(values.throughput ?? 1) > 0)) exitWithUsage(usage, labs);
+const seconds = countArgument(values.seconds, usage);
+const ids = positionals.length > 0 ? positionals : ['redis-lock', 'saga', 'zk-sequential-lock'];
+if (!ids.every((id) => labs.some((lab) => lab.id === id))) exitWithUsage(usage, labs);
 
-const defaultLabs = values.throughput
-  ? ['redis-lock', 'saga', 'zk-sequential-lock']
-  : ['redis-lock', 'lease-pause', 'zk-lock', 'two-phase-commit', 'local-message-table', 'idempotency'];
-const ids = positionals.length > 0 ? positionals : defaultLabs;
-const selected = ids.map((id) => labs.find((lab) => lab.id === id) ?? exitWithUsage(usage, labs));
-
-withBaseline((old) => {
-  if (values.throughput) compareThroughput(old, ids, Number(values.throughput));
-  else if (!compareTimes(old, selected, Number(values.sample), values.seed)) process.exitCode = 1;
-});
+const rows = ids.flatMap((lab) =>
+  Object.entries({ reference: 'reference', solution: `src/labs/${lab}/solution.ts` }).map(([name, client]) => {
+    const results = Array.from({ length: rounds }, () => measure(lab, client, seconds));
+    return [lab, name, digits(mean(results, 'rate'), 0), digits(mean(results, 'cost'), 2)];
+  }),
+);
+printTable([`${availableParallelism()} cores`, 'code', 'runs per minute', 'CPU seconds per run'], rows);
+const env = { ...process.env, DISTRIBUTED_LAB_CLIENTS: 'built' };
+execFileSync(process.execPath, [join(import.meta.dirname, 'search-scaling.ts')], { env, stdio: 'inherit' });

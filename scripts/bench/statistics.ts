@@ -17,6 +17,10 @@ export function median(values: readonly number[]): number {
   return quantile(values, 0.5);
 }
 
+export function mean<Field extends string>(samples: readonly Record<NoInfer<Field>, number>[], field: Field): number {
+  return samples.reduce((sum, sample) => sum + sample[field], 0) / samples.length;
+}
+
 /**
  * Returns Jain's fairness index: 1 if all shares are equal, and 1/n if one participant gets everything.
  * Source: R. Jain, D. Chiu, W. Hawe, "A Quantitative Measure of Fairness and Discrimination", DEC TR-301, 1984.

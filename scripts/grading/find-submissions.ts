@@ -1,19 +1,21 @@
 /** Resolves the arguments of `npm run grade` to solutions. */
 import { globSync, statSync } from 'node:fs';
-import { resolve, sep } from 'node:path';
+import { basename, resolve, sep } from 'node:path';
 import type { Lab } from '../../src/course/lab.ts';
 import { answersOf } from '../../src/course/verification/sample-answers.ts';
+import { sceneOnlyMistakes } from '../../test/fixtures/scene-only-mistakes.ts';
 import { caseOfFile, searchCasesOf } from '../../test/support/search-cases.ts';
 import type { Submission } from './grade-batch.ts';
 
 /**
  * Returns the solutions in a folder or file. For a lab ID or `all`, returns the bundled solutions instead.
  * A file belongs to the lab whose ID appears last in its path.
+ * @param searchOnly whether to omit the bundled solutions whose mistakes only a scene detects
  * @throws Error if the argument selects nothing, or if a file's path contains no lab ID.
  */
-export function findSubmissions(argument: string, labs: readonly Lab[]): Submission[] {
+export function findSubmissions(argument: string, labs: readonly Lab[], searchOnly = false): Submission[] {
   const named = labs.filter(({ id }) => argument === id || argument === 'all');
-  if (named.length > 0) return named.flatMap(bundledSolutions);
+  if (named.length > 0) return named.flatMap((lab) => bundledSolutions(lab, searchOnly));
   const stats = statSync(argument, { throwIfNoEntry: false });
   if (!stats) throw new Error(`${argument} is not a lab, a folder or a file.`);
   const files = stats.isDirectory() ? solutionFiles(argument) : [resolve(argument)];
@@ -28,8 +30,9 @@ export function findSubmissions(argument: string, labs: readonly Lab[]): Submiss
   });
 }
 
-function bundledSolutions(lab: Lab): Submission[] {
-  const wrong = answersOf(lab).filter(({ kind }) => kind === 'wrong');
+function bundledSolutions(lab: Lab, searchOnly: boolean): Submission[] {
+  const omitted = sceneOnlyMistakes.flatMap((mistake) => (searchOnly && mistake.lab === lab.id ? mistake.answers : []));
+  const wrong = answersOf(lab).filter(({ id, kind }) => kind === 'wrong' && !omitted.includes(basename(id)));
   return [...wrong, ...searchCasesOf(lab)].map((subject) => ({ ...subject, lab }));
 }
 

@@ -5,6 +5,7 @@ import { HumanError } from '../../src/common/protocol/errors.ts';
 import type { Lab } from '../../src/course/lab.ts';
 import type { SearchCase } from '../../test/support/search-cases.ts';
 import { withLabs } from '../../test/support/with-labs.ts';
+import { countArgument } from '../usage.ts';
 import { type GradeOptions, gradeSolution } from './grade-solution.ts';
 import { appendResult, categoryOf, isExpected, type Result, readResults } from './results.ts';
 
@@ -18,6 +19,7 @@ export const batchOptions = {
   'search-only': { type: 'boolean', default: false },
   confirm: { type: 'boolean', default: false },
   seed: { type: 'string', default: '1' },
+  seconds: { type: 'string' },
   // The CLI's formatters read this option from the command line. The npm scripts set it to English.
   locale: { type: 'string' },
 } as const;
@@ -27,6 +29,7 @@ interface BatchArguments {
   readonly 'search-only': boolean;
   readonly confirm: boolean;
   readonly seed: string;
+  readonly seconds?: string;
 }
 
 /** Prints each result as it arrives and appends it to `out`. Results that are already in `out` are reused. */
@@ -38,6 +41,7 @@ export async function gradeBatch(
     searchOnly: values['search-only'],
     confirm: values.confirm,
     seed: Number(values.seed),
+    seconds: values.seconds === undefined ? undefined : countArgument(values.seconds, 'grade|mutate -- --seconds <n>'),
   };
   const stored = out ? readResults(out) : new Map<string, Result>();
   const keyed = submissions.map((submission) => ({ ...submission, key: keyOf(submission, options) }));

@@ -18,6 +18,8 @@ export interface GradeOptions {
   /** Whether to shrink and replay a failure that the search finds. */
   readonly confirm: boolean;
   readonly seed: number;
+  /** The time after which a search that has finished its systematic runs stops trying random schedules. */
+  readonly seconds?: number;
 }
 
 export interface Grade {
@@ -128,12 +130,13 @@ async function gradeSearch(
   open: OpenLab,
   lab: Lab,
   subject: SearchCase,
-  { confirm, seed }: GradeOptions,
+  { confirm, seed, seconds }: GradeOptions,
 ): Promise<Grade> {
   // A complete search ignores the budget until its systematic runs are done, and spends the rest on random schedules.
-  const limits = confirm
-    ? ({ extent: 'complete', seconds: 1 } as const)
-    : ({ extent: 'brief', seconds: searchSeconds.most } as const);
+  const limits =
+    confirm || seconds
+      ? ({ extent: 'complete', seconds: seconds ?? 1 } as const)
+      : ({ extent: 'brief', seconds: searchSeconds.most } as const);
   const { result, inconclusive } = await runSearch(open, lab, subject, { ...limits, seed });
   if (result.found) requireStarted(result.verdict);
   const { lines = [] } = formatSearch({ lab: lab.id, client: subject.id, runtime: 'processes' }, result);

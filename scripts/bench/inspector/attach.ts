@@ -6,7 +6,7 @@ import type { Redis } from 'ioredis';
 import { connectionUrl } from '../../../src/servers/core/connection-url.ts';
 import { connectRedis } from '../../../src/servers/redis/connection.ts';
 import { inspectOnce, limitation, startOwnServer, whileAttached } from '../../../test/support/attached-server.ts';
-import { printTable } from '../statistics.ts';
+import { mean, printTable } from '../statistics.ts';
 
 const keys = 1_000_000;
 const locks = 20;
@@ -53,10 +53,6 @@ async function measure(admin: Redis, url: string): Promise<Round> {
     serverShare: sampling.reduce((sum, match) => sum + Number(match[3]), 0) / micros,
     inspectorShare: (user + system) / micros,
   };
-}
-
-function mean(results: readonly Round[], field: keyof Round): number {
-  return results.reduce((sum, round) => sum + round[field], 0) / results.length;
 }
 
 async function compare(admin: Redis, url: string): Promise<void> {

@@ -11,10 +11,10 @@ import { openLesson } from './actions/lab-actions.ts';
 import { handlePanelMessage } from './actions/panel-message-handler.ts';
 import { registerCommands } from './actions/register-commands.ts';
 import { LazyAppTesting } from './app/activation.ts';
-import { CompileDiagnostics } from './editor/compile-diagnostics.ts';
 import { DocumentViewer } from './editor/document-viewer.ts';
+import { LineProblems } from './editor/line-problems.ts';
 import { SourceFollower } from './editor/source-follower.ts';
-import { Diagnostics } from './editor/verdict-diagnostics.ts';
+import { registerVerdictDiagnostics } from './editor/verdict-diagnostics.ts';
 import { registerLenses } from './exercises/code-lenses.ts';
 import { ExerciseFiles } from './exercises/exercise-files.ts';
 import { ProgressTracker } from './exercises/progress-tracker.ts';
@@ -89,7 +89,7 @@ export function activate(context: vscode.ExtensionContext): void {
     viewer: code,
     source: new SourceFollower(code, session, panel),
     exercises,
-    compileErrors: new CompileDiagnostics(),
+    compileErrors: new LineProblems('distributed-lab-compiler'),
     progress: new ProgressTracker(exercises, session, panel, log),
     pastRuns: new PastRuns(session, panel, log),
     faultMap,
@@ -110,7 +110,7 @@ export function activate(context: vscode.ExtensionContext): void {
     addCliToTerminalPath(context),
     registerStatusBar(session),
     syncContextKeys(session),
-    new Diagnostics(session),
+    registerVerdictDiagnostics(session),
     host.compileErrors,
     exercises.onDidSelect(({ file, created }) => created && showingErrors(log, () => setUpProject(host, file))),
     faultMap,

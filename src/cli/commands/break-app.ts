@@ -2,7 +2,6 @@ import { resolve } from 'node:path';
 import { type JobHandlers, runJobs } from '../../break-my-service/jobs.ts';
 import { type App, readApp } from '../../break-my-service/service-file/read.ts';
 import { listTests, portablePath, readTest, testsFolder } from '../../break-my-service/service-file/saved-tests.ts';
-import { readHistory } from '../../common/history/read.ts';
 import type { AppTest } from '../../common/protocol/app/cases.ts';
 import { appLabInfo } from '../../common/protocol/app/lab-info.ts';
 import { outsideCallsNotice, untestedScenarios } from '../../common/protocol/app/results.ts';
@@ -45,8 +44,7 @@ export async function breakApp(file: string, values: Values, report: Report): Pr
     report(result);
     if (html === undefined || hasFailure) return;
     hasFailure = result.status === 'failure';
-    const { history } = await readHistory(historyFile);
-    await writeRunPage(history, resolve(html), { lab: appLabInfo(history.header) });
+    await writeRunPage(historyFile, resolve(html), ({ header }) => ({ lab: appLabInfo(header) }));
   };
   warn(outsideCallsNotice);
   const log = (line: string): void => (verbose ? warn(text(line, line)) : undefined);

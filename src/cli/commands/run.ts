@@ -1,10 +1,9 @@
 import { resolve } from 'node:path';
-import { readHistory } from '../../common/history/read.ts';
-import { type LabInfo, mine } from '../../common/protocol/catalogue.ts';
+import { mine } from '../../common/protocol/catalogue.ts';
 import type { Verdict } from '../../common/protocol/history.ts';
 import { text } from '../../common/protocol/text.ts';
 import { maskableWords } from '../../course/check-stored-run.ts';
-import { isInExercise, type Lab, type Scene } from '../../course/lab.ts';
+import { isInExercise, type Scene } from '../../course/lab.ts';
 import { findScene, idOf, noSearch } from '../../course/lookup.ts';
 import type { CodeChoice } from '../../course/session/lab-session.ts';
 import type { SavedRun } from '../../course/session/run-presenter.ts';
@@ -54,7 +53,8 @@ export function run({ values, positionals: [id = ''] }: Arguments<'run'>): Promi
         if (blocksSearch(findScene(lab, scene), result.verdict)) failed.push(scene);
         const subject = { lab: id, scene, client: client === mine ? label : client, runtime: context.runtime() };
         try {
-          if (page) await writePage(result.file, page, lab, info, file);
+          const maskable = (words: readonly string[]) => maskableWords(lab, result.file, words);
+          if (page) await writeRunPage(result.file, page, () => ({ lab: info, maskable, mine: file }));
         } catch (error) {
           report(formatScene({ ...subject, page: undefined }, result));
           throw error;
@@ -110,21 +110,6 @@ async function* runScenes(
   } finally {
     done.abort();
   }
-}
-
-/** @param userFile the learner's source file */
-async function writePage(
-  history: string,
-  page: string,
-  lab: Lab,
-  info: LabInfo,
-  userFile: string | undefined,
-): Promise<void> {
-  await writeRunPage((await readHistory(history)).history, page, {
-    lab: info,
-    maskable: (words) => maskableWords(lab, history, words),
-    mine: userFile,
-  });
 }
 
 function formatSkippedSearch(subject: SearchSubject, failed: readonly string[], strict?: boolean): Result {

@@ -1,7 +1,7 @@
 /** Creates a lab's exercise in a workspace, with the starter code and a TypeScript project configuration. */
 
-import { constants, existsSync, readFileSync } from 'node:fs';
-import { copyFile, mkdir, rm, stat, writeFile } from 'node:fs/promises';
+import { existsSync, readFileSync } from 'node:fs';
+import { mkdir, rm, stat, writeFile } from 'node:fs/promises';
 import { dirname, extname, join, resolve } from 'node:path';
 import {
   exerciseFile,
@@ -16,6 +16,7 @@ import { errorMessage, HumanError } from '../../common/protocol/errors.ts';
 import { type ExerciseLanguage, exerciseLanguages } from '../../common/protocol/exercise-languages.ts';
 import type { Language } from '../../common/protocol/text.ts';
 import { text } from '../../common/protocol/text.ts';
+import { backUp } from './back-up.ts';
 import { commentsIn } from './comment-language.ts';
 import { refreshTypes } from './install-types.ts';
 import { starterProject } from './starter-code.ts';
@@ -158,7 +159,8 @@ export async function restoreStarter(workspace: string, lab: LabInfo, source: Ex
   const { file } = await ensureExercise(workspace, lab, source);
   try {
     const starter = starterOf(workspace, lab, extensionOf(file), source);
-    const backup = await backUp(file, join(folder, lab.id));
+    // A copy inside a project would be compiled along with the original.
+    const backup = await backUp(file, (n) => join(folder, `${lab.id}.${n}.bak${extname(file)}`));
     await writeStarter(workspace, starter);
     await (file === starter.file ? writeFile(file, starter.files.get(file) ?? '') : rm(file));
     return backup;
@@ -194,32 +196,15 @@ function starterOf(workspace: string, lab: LabInfo, extension: string, { labs, l
   };
 }
 
-/** Copies a file to `<stem>.<n>.bak.<extension>`. A copy inside a project would be compiled along with the original. */
-async function backUp(file: string, stem: string): Promise<string> {
-  for (let n = 1; ; n++) {
-    const copy = `${stem}.${n}.bak${extname(file)}`;
-    try {
-      await copyFile(file, copy, constants.COPYFILE_EXCL);
-      return copy;
-    } catch (error) {
-      if (!alreadyExists(error)) throw error;
-    }
-  }
-}
-
 /** Writes the file unless it already exists, and returns whether it was created. */
 async function writeNew(file: string, content: string): Promise<boolean> {
   try {
     await writeFile(file, content, { flag: 'wx' });
     return true;
   } catch (error) {
-    if (alreadyExists(error)) return false;
+    if ((error as NodeJS.ErrnoException).code === 'EEXIST') return false;
     throw error;
   }
-}
-
-function alreadyExists(error: unknown): boolean {
-  return (error as NodeJS.ErrnoException).code === 'EEXIST';
 }
 
 function noExercise(lab: string, extension: string): HumanError {

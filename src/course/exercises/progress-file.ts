@@ -3,8 +3,7 @@
  * content is discarded.
  */
 import { randomBytes } from 'node:crypto';
-import { constants } from 'node:fs';
-import { copyFile, mkdir, open, rename, rm } from 'node:fs/promises';
+import { mkdir, open, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { exerciseFolder } from '../../common/platform/files/exercise-paths.ts';
 import { checkNesting, readUserFile } from '../../common/platform/files/size-limits.ts';
@@ -12,6 +11,7 @@ import { decodeSource, encodingOf, guessEncoding } from '../../common/platform/f
 import { serialQueue } from '../../common/platform/serial-queue.ts';
 import { errorMessage, HumanError } from '../../common/protocol/errors.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
+import { backUp } from './back-up.ts';
 import { formatProgress, type LabProgress, type Progress, untouched } from './progress.ts';
 import { type Recovered, recoverProgress } from './progress-recovery.ts';
 import { checkInside } from './workspace-boundary.ts';
@@ -96,15 +96,9 @@ export class ProgressFile {
   /** Backs up the progress file and returns the backup's path. Existing backups are never overwritten. */
   async #backUp(reason: 'damaged' | 'edited'): Promise<string> {
     const date = new Date().toISOString().slice(0, 10);
-    for (let n = 1; ; n++) {
-      const backup = this.#file.replace(/\.json$/, `.${reason}-${date}${n === 1 ? '' : `-${n}`}.json`);
-      try {
-        await copyFile(this.#file, backup, constants.COPYFILE_EXCL);
-        return backup;
-      } catch (error) {
-        if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw unusable(this.#file, error);
-      }
-    }
+    const pathOf = (n: number): string =>
+      this.#file.replace(/\.json$/, `.${reason}-${date}${n === 1 ? '' : `-${n}`}.json`);
+    return backUp(this.#file, pathOf).catch((error) => Promise.reject(unusable(this.#file, error)));
   }
 
   /** Writes a temporary file and renames it, so that readers never see a partial file, even after a crash. */

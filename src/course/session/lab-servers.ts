@@ -3,7 +3,6 @@
  * change.
  */
 
-import { isDeepStrictEqual } from 'node:util';
 import { HumanError } from '../../common/protocol/errors.ts';
 import { parseSettings, type Settings } from '../../common/protocol/settings.ts';
 import { text } from '../../common/protocol/text.ts';
@@ -14,6 +13,7 @@ import { connectionUrl } from '../../servers/core/connection-url.ts';
 import type { Progress, Runtime } from '../../servers/runtimes/runtime.ts';
 import type { Lab } from '../lab.ts';
 import { notReady } from '../lookup.ts';
+import { sameServers } from './server-settings.ts';
 
 export interface LabServersOptions extends ServerSetOptions {
   chooseRuntime(settings: Settings): Promise<Runtime>;
@@ -80,15 +80,6 @@ export class LabServers {
     if (!node || !this.#servers.has([node])) throw notReady();
     return connectionUrl(node.kind, node.endpoint);
   }
-}
-
-function relevant({ runtime, external, images, containers }: Settings): unknown[] {
-  if (runtime === 'processes') return [runtime];
-  return runtime === 'external' ? [runtime, external] : [runtime, images, containers];
-}
-
-function sameServers(a: Settings, b: Settings): boolean {
-  return isDeepStrictEqual(relevant(a), relevant(b));
 }
 
 export function settingsChanged(): HumanError {

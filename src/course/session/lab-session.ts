@@ -100,11 +100,6 @@ export class LabSession {
     return this.#open?.lab.id;
   }
 
-  /** The latest result for each combination of scene and client. */
-  get results(): View['results'] {
-    return this.#publisher.view.results;
-  }
-
   /** @throws HumanError 'unknown-lab' */
   findLab(id: string): Lab {
     return findById('lab', this.#options.labs, id);

@@ -1,8 +1,8 @@
 /** The extension components that user actions depend on. They are created in extension.ts. */
 import type * as vscode from 'vscode';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
-import type { CompileDiagnostics } from '../editor/compile-diagnostics.ts';
 import type { DocumentViewer } from '../editor/document-viewer.ts';
+import type { LineProblems } from '../editor/line-problems.ts';
 import type { SourceFollower } from '../editor/source-follower.ts';
 import type { ExerciseFiles } from '../exercises/exercise-files.ts';
 import type { ProgressTracker } from '../exercises/progress-tracker.ts';
@@ -23,7 +23,8 @@ export interface Host {
   readonly viewer: DocumentViewer;
   readonly source: SourceFollower;
   readonly exercises: ExerciseFiles;
-  readonly compileErrors: CompileDiagnostics;
+  /** The errors from the last compilation of the learner's code. */
+  readonly compileErrors: LineProblems;
   readonly progress: ProgressTracker;
   readonly pastRuns: PastRuns;
   readonly faultMap: SearchDecorations;

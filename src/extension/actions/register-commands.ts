@@ -10,7 +10,7 @@ import type { LabNode } from '../views/labs-tree.ts';
 import type { DebugTarget } from './debug-scene.ts';
 import { markDone, openExercise, resetExercise, runExercise, showHint, showSolution } from './exercise-actions.ts';
 import { changeLanguage } from './exercise-language.ts';
-import type { Host, Target } from './host.ts';
+import type { Host } from './host.ts';
 import { chooseClient, nextScene, openGuide, openPanel, resetLab, startLab, stopServers } from './lab-actions.ts';
 import { RunOnSave } from './run-on-save.ts';
 import { abortScene, runScene } from './run-scene.ts';
@@ -48,7 +48,7 @@ export function registerCommands(
     [commands.replayHistory]: async () => (await import('./replay-and-share.ts')).replayHistory(host),
     [commands.shareRun]: async () => (await import('./replay-and-share.ts')).shareRun(host),
     [commands.showLog]: () => log.show(),
-    [commands.debugScene]: async (node) => (await import('./debug-scene.ts')).debugScene(host, debugTarget(node)),
+    [commands.debugScene]: async (node) => (await import('./debug-scene.ts')).debugScene(host, target(node)),
     [commands.showOnTimeline]: () => reveal.show(),
     [commands.watch]: (node) => watch.toggle(target(node)),
     [commands.openExercise]: (node) => openExercise(host, target(node)),
@@ -71,21 +71,17 @@ export function registerCommands(
   );
 }
 
-/** Extends {@link target} with the client to debug, if one is specified. */
-function debugTarget(node: unknown): DebugTarget {
-  const { process } = (node ?? {}) as { process?: unknown };
-  return { ...target(node), ...(typeof process === 'string' ? { process } : {}) };
-}
-
 /**
  * Extracts the target from a tree node or a keybinding's `{lab, scene, client}` argument. Returns an empty target for
- * any other value.
+ * any other value. The argument may also name the `process` to debug.
  */
-function target(node: unknown): Target {
+function target(node: unknown): DebugTarget {
   if (typeof node !== 'object' || node === null) return {};
-  const { lab, scene, client } = node as Partial<Extract<LabNode, { type: 'scene' }>> & { client?: unknown };
+  const { lab, scene, client, process } = node as Partial<Extract<LabNode, { type: 'scene' }>> &
+    Pick<DebugTarget, 'client' | 'process'>;
   return {
     ...(typeof client === 'string' ? { client } : {}),
+    ...(typeof process === 'string' ? { process } : {}),
     ...(lab ? { lab: typeof lab === 'string' ? lab : lab.id } : {}),
     ...(scene ? { scene: typeof scene === 'string' ? scene : scene.id } : {}),
   };

@@ -2,8 +2,10 @@
 import * as vscode from 'vscode';
 import { extensionOf, isModule } from '../../common/platform/programming-languages.ts';
 import { type LabInfo, mine } from '../../common/protocol/catalogue.ts';
+import { CompileError } from '../../common/protocol/errors.ts';
 import { headlineOf } from '../../common/protocol/headline.ts';
 import { libraryIn } from '../../common/protocol/library-list.ts';
+import { text } from '../../common/protocol/text.ts';
 import { commands, contexts } from '../manifest-ids.ts';
 import type { LabRequest, LabRequestOptions } from '../processes/lab-process.ts';
 import type { RunResponse } from '../processes/message-validation.ts';
@@ -87,12 +89,20 @@ export async function prepareExercise(
  * Returns the program for a learner's file that is not TypeScript. Compile errors are also listed in the Problems view.
  * @throws HumanError if compilation fails.
  */
-export function compileExercise(host: Host, file: string): Promise<string> {
-  const compilation = build(host, vscode.l10n.t('Preparing your code'), async () => {
+export async function compileExercise(host: Host, file: string): Promise<string> {
+  const program = await build(host, vscode.l10n.t('Preparing your code'), async () => {
     const python = extensionOf(file) === '.py' ? await editorPython(vscode.Uri.file(file)) : undefined;
     return { method: 'compile', mine: file, python };
+  }).catch(async (error: unknown) => {
+    if (!(error instanceof CompileError)) throw error;
+    host.compileErrors.clear();
+    await host.compileErrors.add(
+      error.problems.map(({ message, ...line }) => ({ line, message: text(message, message) })),
+    );
+    throw error;
   });
-  return host.compileErrors.track(compilation);
+  host.compileErrors.clear();
+  return program;
 }
 
 /** Builds a client that uses a third-party library. Does nothing for other clients. */

@@ -3,6 +3,7 @@
 import { isAbsolute, join, resolve } from 'node:path';
 import * as vscode from 'vscode';
 import { isReadable } from '../../common/platform/programming-languages.ts';
+import { serialQueue } from '../../common/platform/serial-queue.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
 import { codeChoices } from '../../common/protocol/client-choices.ts';
 import type { SourceLine } from '../../common/protocol/history.ts';
@@ -23,7 +24,8 @@ export class DocumentViewer implements vscode.TextDocumentContentProvider, vscod
   readonly #generated = new Map<string, string>();
   readonly #changed = new vscode.EventEmitter<vscode.Uri>();
   readonly highlight = new LineHighlight();
-  #queue: Promise<unknown> = Promise.resolve();
+  /** Runs editor changes in order, so that a slow file cannot replace one that was requested later. */
+  readonly enqueue = serialQueue();
   readonly #disposables: vscode.Disposable;
   readonly onDidChange = this.#changed.event;
 
@@ -40,13 +42,6 @@ export class DocumentViewer implements vscode.TextDocumentContentProvider, vscod
   async provideTextDocumentContent({ path }: vscode.Uri): Promise<string> {
     const content = this.#generated.get(path) ?? (await readDocument(this.#dist, path, displayLanguage()));
     return path.endsWith('.md') ? withAnchors(content) : content;
-  }
-
-  /** Runs editor changes in order, so that a slow file cannot replace one that was requested later. */
-  enqueue<T>(change: () => PromiseLike<T>): Promise<T> {
-    const done = this.#queue.then(change);
-    this.#queue = done.catch(() => undefined);
-    return done;
   }
 
   /** Shows a client's implementation without moving the focus. Does nothing if the lab has no such client. */

@@ -1,6 +1,8 @@
 /** Starts a lab's servers with the current settings and displays the progress. */
 import * as vscode from 'vscode';
+import { serialQueue } from '../../common/platform/serial-queue.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
+import { sameServers } from '../../course/session/server-settings.ts';
 import { section } from '../manifest-ids.ts';
 import type { LabProcess } from '../processes/lab-process.ts';
 import { currentProxy, currentSettings, trustedFolder } from '../settings/current-settings.ts';
@@ -14,8 +16,9 @@ export class LabStarter {
   readonly #process: LabProcess;
   readonly #workspace: WorkspaceLabs;
   readonly #listener: vscode.Disposable;
-  /** The server settings that were in effect the last time a lab started. */
-  #applied: string | undefined;
+  readonly #enqueue = serialQueue();
+  /** The settings that were in effect the last time a lab started. */
+  #applied: Record<string, unknown> | undefined;
   #current: { readonly lab: string; readonly done: Promise<void> } | undefined;
 
   constructor(session: WindowSession, process: LabProcess, workspace: WorkspaceLabs) {
@@ -35,7 +38,7 @@ export class LabStarter {
 
   /** Whether the server settings have changed since a lab last started. */
   get outdated(): boolean {
-    return this.#applied !== serverSettings();
+    return !this.#applied || !sameServers(this.#applied, currentSettings());
   }
 
   /**
@@ -45,8 +48,7 @@ export class LabStarter {
   async open(lab: LabInfo): Promise<void> {
     if (this.#isOpen(lab) && !this.outdated) return;
     if (this.#current?.lab !== lab.id) {
-      const before = this.#current?.done.catch(() => undefined);
-      const opening = { lab: lab.id, done: Promise.resolve(before).then(() => this.#start(lab)) };
+      const opening = { lab: lab.id, done: this.#enqueue(() => this.#start(lab)) };
       this.#current = opening;
       const onSettled = (): void => {
         if (this.#current === opening) this.#current = undefined;
@@ -84,7 +86,7 @@ export class LabStarter {
   async #start(lab: LabInfo): Promise<void> {
     const title = vscode.l10n.t('Starting {0}', localize(lab.title));
     await withProgress(title, vscode.ProgressLocation.Notification, async (options) => {
-      const settings = serverSettings();
+      const settings = currentSettings();
       await this.configure();
       await this.#workspace.prepare(lab);
       await this.#process.request(
@@ -94,9 +96,4 @@ export class LabStarter {
       this.#applied = settings;
     });
   }
-}
-
-function serverSettings(): string {
-  const { runtime, external, images, containers } = currentSettings();
-  return JSON.stringify([runtime, external, images, containers]);
 }

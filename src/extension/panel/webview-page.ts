@@ -1,6 +1,7 @@
 /** Creates a webview beside the code, restores it after a reload, and reopens it if the page fails to load. */
 import { randomBytes } from 'node:crypto';
 import * as vscode from 'vscode';
+import { within } from '../../common/platform/timeouts.ts';
 import { displayLanguage } from '../ui/display-language.ts';
 import { panelHtml } from './webview-html.ts';
 
@@ -106,13 +107,11 @@ export class WebviewPage {
   async until(condition: () => boolean, timeoutMs: number): Promise<void> {
     if (!this.visible || condition()) return;
     const { promise, resolve } = Promise.withResolvers<void>();
-    const timer = setTimeout(resolve, timeoutMs);
     const check = (): void => {
       if (condition()) resolve();
     };
     this.#waiting.add(check);
-    await promise;
-    clearTimeout(timer);
+    await within(timeoutMs, promise).catch(() => {});
     this.#waiting.delete(check);
   }
 

@@ -1,24 +1,23 @@
 /** The extension host's connection to this window's lab process. */
 import type { ChildProcess } from 'node:child_process';
-import type { HumanError } from '../../common/protocol/errors.ts';
-import type { LogLevel, Response } from '../../common/protocol/ipc-responses.ts';
+import type { Response } from '../../common/protocol/ipc-responses.ts';
 import type { LabProcessMessage, Request } from '../../common/protocol/lab-process-messages.ts';
 import type { ViewMessage } from '../../common/protocol/panel-state.ts';
 import { text } from '../../common/protocol/text.ts';
-import { type Limits, type RequestOptions, RequestProcess, type WithoutId } from './request-process.ts';
+import {
+  type Limits,
+  type ProcessDefinition,
+  type RequestOptions,
+  RequestProcess,
+  type WithoutId,
+} from './request-process.ts';
 
 export type LabRequest = WithoutId<Request>;
 
-export interface Listeners {
-  readonly view: (message: ViewMessage) => void;
-  readonly log: (level: LogLevel, line: string) => void;
+export interface Listeners extends Pick<ProcessDefinition<never, never, never>, 'log' | 'down'> {
+  readonly view?: (message: ViewMessage) => void;
   /** Called when a new process starts. It has none of the previous process's state. */
-  readonly up: (process: LabProcess) => void;
-  /**
-   * Called when the process exits or is disconnected. After a crash, `error` is set unless the crash was already
-   * reported through a pending request.
-   */
-  readonly down: (error?: HumanError) => void;
+  readonly up?: (process: LabProcess) => void;
 }
 
 export interface LabRequestOptions extends RequestOptions {
@@ -42,11 +41,11 @@ export class LabProcess extends RequestProcess<LabRequest, Exclude<LabProcessMes
         // Imported here so that activation does not build the message schemas.
         read: async (message) => (await import('./message-validation.ts')).readAnswer(message),
         notify: (notification, optionsOf) => {
-          if (notification.type === 'view') listeners.view(notification.message);
+          if (notification.type === 'view') listeners.view?.(notification.message);
           else optionsOf(notification.id)?.debugger?.(notification.process, notification.port);
         },
         log: listeners.log,
-        up: () => listeners.up(this),
+        up: () => listeners.up?.(this),
         down: listeners.down,
       },
       limits,

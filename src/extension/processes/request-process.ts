@@ -1,6 +1,7 @@
 /** A child process of the extension host. It starts at the first request and serves requests concurrently. */
 import type { ChildProcess } from 'node:child_process';
 import { createInterface } from 'node:readline';
+import { within } from '../../common/platform/timeouts.ts';
 import { errorOf, HumanError } from '../../common/protocol/errors.ts';
 import type { CancelRequest, LogLevel, Response } from '../../common/protocol/ipc-responses.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
@@ -117,12 +118,7 @@ export class RequestProcess<
     const gone = new Promise((resolve) => child.once('exit', resolve));
     this.#release(child);
     this.#fail(this.#died('closed'));
-    let timer: NodeJS.Timeout | undefined;
-    const limit = new Promise((resolve) => {
-      timer = setTimeout(resolve, this.#limits.dispose);
-    });
-    await Promise.race([gone, limit]);
-    clearTimeout(timer);
+    await within(this.#limits.dispose, gone).catch(() => {});
   }
 
   #start(): ChildProcess {

@@ -1,4 +1,5 @@
 import * as vscode from 'vscode';
+import { within } from '../../common/platform/timeouts.ts';
 import { trustedFolder } from './current-settings.ts';
 
 /** The part of the Python extension's API that is used here. See the npm package `@vscode/python-extension`. */
@@ -35,15 +36,11 @@ const pythonExtension = (): vscode.Extension<PythonApi> | undefined =>
 async function selectedPython(file?: vscode.Uri): Promise<string | undefined> {
   const extension = pythonExtension();
   if (!extension || !vscode.workspace.isTrusted) return undefined;
-  const timeout = Promise.withResolvers<undefined>();
-  const timer = setTimeout(() => timeout.resolve(undefined), activationTimeout);
   try {
-    const api = await Promise.race([extension.activate(), timeout.promise]);
+    const api = await within(activationTimeout, Promise.resolve(extension.activate()));
     return api?.environments.getActiveEnvironmentPath(file).path;
   } catch {
     // Fall back to the other ways of finding Python.
     return undefined;
-  } finally {
-    clearTimeout(timer);
   }
 }

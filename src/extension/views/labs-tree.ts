@@ -123,24 +123,6 @@ function labStates(session: WindowSession): Map<string, string> {
   return new Map(session.visitedLabs.map((lab) => [lab, JSON.stringify([lab === open, session.shownResultsOf(lab)])]));
 }
 
-/**
- * Calls `report` only when the displayed part of the session changes. Unnecessary refreshes matter because VS Code
- * drops clicks on a row that is being redrawn.
- */
-export function onSessionChange(
-  session: WindowSession,
-  shown: (session: WindowSession) => unknown,
-  report: () => void,
-): void {
-  let before = JSON.stringify(shown(session));
-  session.onChange(() => {
-    const now = JSON.stringify(shown(session));
-    if (now === before) return;
-    before = now;
-    report();
-  });
-}
-
 /** Creates the item for a lab's interview question. Clicking it opens the question in the panel. */
 function questionItem({ id, title, card }: LabInfo): vscode.TreeItem {
   const label = card ? localize(card.question) : id;

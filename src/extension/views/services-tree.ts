@@ -12,7 +12,7 @@ import { inspectorCommands } from '../manifest-ids.ts';
 import { onLanguageChange } from '../ui/display-language.ts';
 import { localize } from '../ui/notifications.ts';
 import { stateIcons, stateLabels } from './labels-and-icons.ts';
-import { iconOf, onSessionChange } from './labs-tree.ts';
+import { iconOf } from './labs-tree.ts';
 
 type InspectedServer = ServerRecord & { readonly mode: Mode };
 interface Group {
@@ -38,7 +38,12 @@ export class ServicesTree implements vscode.TreeDataProvider<ServiceNode> {
     this.#session = session;
     this.#inspector = inspector;
     const refresh = (): void => this.#changed.fire();
-    onSessionChange(session, ({ state }) => state.services, refresh);
+    let shown = session.state.services;
+    session.onChange(() => {
+      // Refresh only when the servers change, because VS Code drops clicks on a row that is being redrawn.
+      if (JSON.stringify(session.state.services) !== JSON.stringify(shown)) refresh();
+      shown = session.state.services;
+    });
     inspector.onDidChangeServers(refresh);
     onLanguageChange(refresh);
   }

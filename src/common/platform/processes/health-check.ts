@@ -1,9 +1,5 @@
-/**
- * Detects stalls and excessive memory use in a client. Either the client's watchdog thread or the lab process takes the
- * samples.
- */
-import { readFileSync } from 'node:fs';
 import { clientHeap, controlLine } from '../../protocol/client-control-channel.ts';
+import { readSystemFile } from './procfs.ts';
 
 /** Interval between samples in milliseconds. */
 export const sampleInterval = 50;
@@ -50,9 +46,5 @@ export class HealthCheck {
 
 /** Returns a process's resident memory in bytes, or 0 if it has exited or the system is not Linux. */
 export function memoryOf(pid: number): number {
-  try {
-    return Number(/^VmRSS:\s+(\d+) kB/m.exec(readFileSync(`/proc/${pid}/status`, 'latin1'))?.[1] ?? 0) * 1024;
-  } catch {
-    return 0;
-  }
+  return Number(/^VmRSS:\s+(\d+) kB/m.exec(readSystemFile(`/proc/${pid}/status`))?.[1] ?? 0) * 1024;
 }

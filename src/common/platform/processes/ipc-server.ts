@@ -1,8 +1,7 @@
 /** The child's end of the IPC channel to the extension host. The host's end is src/extension/processes/request-process.ts. */
 import * as v from 'valibot';
-import { HumanError } from '../../protocol/errors.ts';
+import { cancelledError } from '../../protocol/errors.ts';
 import { type CancelRequest, cancelRequest, type Response } from '../../protocol/ipc-responses.ts';
-import { text } from '../../protocol/text.ts';
 import { redactedReport } from '../../redaction/error-reports.ts';
 import { processRedactor, registerPasswordsIn } from '../../redaction/process-secrets.ts';
 import { explainUnwritable } from '../files/writable-folders.ts';
@@ -40,7 +39,7 @@ export async function serveRequests<Request extends AnyRequest>(
   cleanUp: () => Promise<void>,
 ): Promise<void> {
   const running = new Map<number, AbortController>();
-  const all = { ...handlers, cancel: ({ request }: CancelRequest) => running.get(request)?.abort(cancelled()) };
+  const all = { ...handlers, cancel: ({ request }: CancelRequest) => running.get(request)?.abort(cancelledError()) };
 
   const respond = async (request: AnyRequest): Promise<void> => {
     const { id, method } = request;
@@ -75,7 +74,7 @@ export async function serveRequests<Request extends AnyRequest>(
     if (ending) return;
     ending = true;
     setTimeout(() => process.exit(1), cleanupLimitMs).unref();
-    for (const controller of running.values()) controller.abort(cancelled());
+    for (const controller of running.values()) controller.abort(cancelledError());
     await cleanUp().catch(() => {});
     process.exit(0);
   };
@@ -83,8 +82,4 @@ export async function serveRequests<Request extends AnyRequest>(
   for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP'] as const) process.once(signal, () => void end());
   // The host may have disconnected before the listener was added.
   if (!process.connected) await end();
-}
-
-function cancelled(): HumanError {
-  return new HumanError('cancelled', text('Canceled.', '已取消。'));
 }

@@ -3,6 +3,8 @@
  * and lists the inconclusive runs. The exit code is 1 if a run fails or is aborted. Aborts caused by infrastructure
  * failures do not affect the exit code.
  */
+
+import { openOutput, progress } from '../src/cli/output/output.ts';
 import { labs } from '../src/labs/index.ts';
 import { runSchedules } from '../test/support/search-runs.ts';
 import { withLab } from '../test/support/with-labs.ts';
@@ -15,11 +17,8 @@ if (!lab || !Number.isInteger(count) || count < 1 || !Number.isInteger(seed)) {
   exitWithUsage('test:schedules -- <lab> <count> [seed]', labs);
 }
 
-function showProgress({ en }: { readonly en: string }): void {
-  if (process.stdout.isTTY) process.stdout.write(`\r\u001b[K${en.slice(0, 150)}`);
-}
-
-const { passed, report } = await withLab(lab, (bench) => runSchedules(bench, lab, { count, seed }, showProgress));
-showProgress({ en: '' });
+openOutput({ json: false, progress: process.stderr.isTTY });
+const { passed, report } = await withLab(lab, (bench) => runSchedules(bench, lab, { count, seed }, progress.update));
+progress.clear();
 console.log(report);
 process.exit(passed ? 0 : 1);

@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { checkLocale } from '../src/cli/arguments/locale.ts';
 import { cacheFolder } from '../src/common/platform/files/cache-folder.ts';
+import { errorMessage } from '../src/common/protocol/errors.ts';
 import { text } from '../src/common/protocol/text.ts';
 import { install, mayInstall, unlockSudo } from './setup/apt.ts';
 import { installChinese } from './setup/chinese-language-pack.ts';
@@ -30,13 +31,13 @@ async function provideRuntime(): Promise<void> {
   const found = await installedRuntimes();
   if (found.containers) return;
   if (found.missing.length > 0) await provideServers(found);
-  try {
-    await provideConsul();
-  } catch (error) {
-    interrupted.throwIfAborted();
-    // Not fatal: the labs that need Consul report that it is missing.
-    printMessage(error instanceof Error ? error.message : String(error));
-  }
+  // Not fatal: the labs that need Consul report that it is missing.
+  await provideConsul().catch(reportAndContinue);
+}
+
+function reportAndContinue(error: unknown): void {
+  interrupted.throwIfAborted();
+  printMessage(errorMessage(error));
 }
 
 async function provideServers(found: InstalledRuntimes): Promise<void> {
@@ -46,9 +47,8 @@ async function provideServers(found: InstalledRuntimes): Promise<void> {
       await unlockSudo();
       return await step(title, (detail) => install(packagesOf(found), detail));
     } catch (error) {
-      interrupted.throwIfAborted();
       // Not fatal: VS Code and some of the labs still work.
-      printMessage(error instanceof Error ? error.message : String(error));
+      reportAndContinue(error);
     }
   }
   const why = text(
@@ -67,7 +67,7 @@ async function openDesktop(workspace: string): Promise<boolean> {
     await step(title, () => openInDesktop(vsixFile, workspace));
   } catch (error) {
     interrupted.throwIfAborted();
-    console.log(error instanceof Error ? error.message : error);
+    console.log(errorMessage(error));
     console.log(
       say(
         text(
@@ -106,13 +106,7 @@ async function openInBrowser(workspace: string, id: string): Promise<void> {
 
 /** Installs VS Code for the browser and, if possible, its Chinese language pack. */
 async function provideBrowserVsCode(): Promise<void> {
-  await Promise.all([
-    installCodeServer(),
-    installChinese().catch((error: unknown) => {
-      interrupted.throwIfAborted();
-      printMessage(error instanceof Error ? error.message : String(error));
-    }),
-  ]);
+  await Promise.all([installCodeServer(), installChinese().catch(reportAndContinue)]);
 }
 
 async function start(): Promise<void> {
@@ -130,6 +124,6 @@ try {
   await start();
   await end(0);
 } catch (error) {
-  if (!interrupted.aborted) console.error(error instanceof Error ? error.message : error);
+  if (!interrupted.aborted) console.error(errorMessage(error));
   await end(1);
 }

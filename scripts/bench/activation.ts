@@ -10,32 +10,27 @@ import { launchChromium, Window } from '../../test/support/vscode.ts';
 import { median } from './statistics.ts';
 
 const times = Number(process.argv[2] ?? 5);
-const server = await CodeServer.start();
-const browser = await launchChromium();
-try {
-  const measured: number[] = [];
-  for (let i = 0; i < times; i++) {
-    // The list of running extensions renders only its visible rows, so the window must be tall enough to show every
-    // row.
-    const window = await Window.open(browser, server.url, { height: 2400 });
-    await window.ready();
-    const row = (name: string) =>
-      window.page.locator('.runtime-extensions-editor .monaco-list-row').filter({ hasText: name }).first();
-    await window.command('Developer: Show Running Extensions');
-    // This is the last extension to activate automatically, on 'onStartupFinished'.
-    await row('Merge Conflict').locator('.activation-time').waitFor();
-    await window.page.keyboard.press('Escape');
-    await window.openView();
-    await window.treeRow('Redis lock').waitFor();
-    await window.command('Developer: Show Running Extensions');
-    const text = await row('Distributed Lab').locator('.activation-time').textContent();
-    const ms = Number(/(\d+)ms/.exec(text ?? '')?.[1] ?? Number.NaN);
-    measured.push(ms);
-    console.log(`${i + 1}: ${ms} ms`);
-    await window.close();
-  }
-  console.log(`activation: median ${median(measured)} ms, max ${Math.max(...measured)} ms (n = ${times})`);
-} finally {
-  await browser.close();
-  await server.close();
+await using server = await CodeServer.start();
+await using browser = await launchChromium();
+const measured: number[] = [];
+for (let i = 0; i < times; i++) {
+  // The list of running extensions renders only its visible rows, so the window must be tall enough to show every
+  // row.
+  const window = await Window.open(browser, server.url, { height: 2400 });
+  await window.ready();
+  const row = (name: string) =>
+    window.page.locator('.runtime-extensions-editor .monaco-list-row').filter({ hasText: name }).first();
+  await window.command('Developer: Show Running Extensions');
+  // This is the last extension to activate automatically, on 'onStartupFinished'.
+  await row('Merge Conflict').locator('.activation-time').waitFor();
+  await window.page.keyboard.press('Escape');
+  await window.openView();
+  await window.treeRow('Redis lock').waitFor();
+  await window.command('Developer: Show Running Extensions');
+  const text = await row('Distributed Lab').locator('.activation-time').textContent();
+  const ms = Number(/(\d+)ms/.exec(text ?? '')?.[1] ?? Number.NaN);
+  measured.push(ms);
+  console.log(`${i + 1}: ${ms} ms`);
+  await window.close();
 }
+console.log(`activation: median ${median(measured)} ms, max ${Math.max(...measured)} ms (n = ${times})`);

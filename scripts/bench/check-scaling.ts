@@ -1,6 +1,6 @@
 /** Measures how the CPU time of `dlab check` grows from about 50,000 to about 500,000 events, for each lab. */
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempDisposableSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { HistoryEvent } from '../../src/common/protocol/history.ts';
@@ -50,26 +50,22 @@ function slowestCase(lab: Lab): CheckerCase {
 
 /** Prints a Markdown table, and returns whether every lab stayed within the allowed ratio. Needs a build. */
 export function measureScaling(labs: readonly Lab[]): boolean {
-  const folder = mkdtempSync(join(tmpdir(), 'dlab-bench-'));
-  const file = join(folder, 'history.jsonl');
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'dlab-bench-'));
+  const file = join(folder.path, 'history.jsonl');
   console.log('| Slowest recording | Events | `dlab check`, CPU ms | Ratio | Checker alone, CPU ms |');
   console.log('| --- | --- | --- | --- | --- |');
   const pair = (values: readonly number[]): string => values.map((n) => Math.round(n).toLocaleString('en')).join(' → ');
   let worst = 0;
-  try {
-    for (const lab of labs) {
-      const slowest = slowestCase(lab);
-      const histories = [enlarged(slowest, 1), enlarged(slowest, 10)];
-      const alone = histories.map((events) => checkerTime(slowest, events));
-      const [small = 0, large = 0] = histories.map((events) => commandTime(slowest, events, file));
-      worst = Math.max(worst, large / small);
-      const sizes = pair(histories.map(({ length }) => length));
-      console.log(
-        `| ${slowest.name} | ${sizes} | ${pair([small, large])} | ${(large / small).toFixed(1)} | ${pair(alone)} |`,
-      );
-    }
-  } finally {
-    rmSync(folder, { recursive: true, force: true });
+  for (const lab of labs) {
+    const slowest = slowestCase(lab);
+    const histories = [enlarged(slowest, 1), enlarged(slowest, 10)];
+    const alone = histories.map((events) => checkerTime(slowest, events));
+    const [small = 0, large = 0] = histories.map((events) => commandTime(slowest, events, file));
+    worst = Math.max(worst, large / small);
+    const sizes = pair(histories.map(({ length }) => length));
+    console.log(
+      `| ${slowest.name} | ${sizes} | ${pair([small, large])} | ${(large / small).toFixed(1)} | ${pair(alone)} |`,
+    );
   }
   console.log(`\nLargest ratio, including startup: ${worst.toFixed(1)} (limit: ${maxRatio})`);
   return worst <= maxRatio;

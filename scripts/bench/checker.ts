@@ -9,12 +9,12 @@ import { formatDuration } from '../../src/common/protocol/duration.ts';
 import type { HistoryEvent } from '../../src/common/protocol/history.ts';
 import { analyzeHolds } from '../../src/engine/checkers/locks/model/hold-intervals.ts';
 import { labs } from '../../src/labs/index.ts';
+import { exitWithUsage } from '../usage.ts';
 import { measureScaling } from './check-scaling.ts';
 import { median } from './statistics.ts';
 
 const names = process.argv.slice(2);
-const unknown = names.find((name) => !labs.some(({ id }) => id === name));
-if (unknown !== undefined) throw new Error(`Unknown lab '${unknown}'.`);
+if (!names.every((name) => labs.some(({ id }) => id === name))) exitWithUsage('bench:checker -- [lab…]', labs);
 
 const key = 'lock:order-42';
 const clients = 50;

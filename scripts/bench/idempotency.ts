@@ -13,8 +13,11 @@
  * no-op statements instead. The last table in the output shows the database work per payment, which is the same on
  * every machine.
  */
+
+import { once } from 'node:events';
 import { createServer, request as open } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { json } from 'node:stream/consumers';
 import { parseArgs } from 'node:util';
 import { Redis } from 'ioredis';
 import {
@@ -28,6 +31,7 @@ import {
 import { RedisIdempotencyKeys } from '../../src/patterns/idempotency-key-redis.ts';
 import { ProcessRuntime } from '../../src/servers/runtimes/processes/process-runtime.ts';
 import { TestDatabase } from '../../test/support/databases.ts';
+import { countArgument } from '../usage.ts';
 import { batchSize, compareThroughput, printThroughput } from './compare-throughput.ts';
 import { digits, printTable } from './statistics.ts';
 
@@ -81,10 +85,8 @@ async function charge(session: Session, { customer, amount }: Payment): Promise<
 /** Serves each variant at `/<name>`, with the key in a header, and returns clients that use keep-alive connections. */
 async function overHttp(services: Readonly<Record<string, Pay>>): Promise<{ by: typeof services; close(): void }> {
   const server = createServer(async (request, response) => {
-    const body: Buffer[] = [];
-    for await (const bytes of request) body.push(bytes);
     const pay = services[decodeURIComponent(request.url?.slice(1) ?? '')] as Pay;
-    const answer = await pay(String(request.headers['idempotency-key']), JSON.parse(String(Buffer.concat(body))));
+    const answer = await pay(String(request.headers['idempotency-key']), (await json(request)) as Payment);
     response.statusCode = answer.status;
     response.end(JSON.stringify(answer.body));
   });
@@ -92,16 +94,11 @@ async function overHttp(services: Readonly<Record<string, Pay>>): Promise<{ by: 
   const { port } = server.address() as AddressInfo;
   const clientFor = (name: string): Pay => {
     const options = { host: '127.0.0.1', port, method: 'POST', path: `/${encodeURIComponent(name)}` };
-    return (key, payment) =>
-      new Promise((resolve, reject) => {
-        const request = open({ ...options, headers: { 'idempotency-key': key } }, async (response) => {
-          const body: Buffer[] = [];
-          for await (const bytes of response) body.push(bytes);
-          resolve({ status: response.statusCode ?? 0, body: JSON.parse(String(Buffer.concat(body))) });
-        });
-        request.once('error', reject);
-        request.end(JSON.stringify(payment));
-      });
+    return async (key, payment) => {
+      const request = open({ ...options, headers: { 'idempotency-key': key } }).end(JSON.stringify(payment));
+      const [response] = await once(request, 'response');
+      return { status: response.statusCode, body: (await json(response)) as Answer['body'] };
+    };
   };
   return {
     by: Object.fromEntries(Object.keys(services).map((name) => [name, clientFor(name)])),
@@ -182,11 +179,8 @@ async function audit(database: TestDatabase): Promise<void> {
 const { values } = parseArgs({
   options: { payments: { type: 'string', default: '5000' }, workers: { type: 'string', default: '8' } },
 });
-const load = { payments: Number(values.payments), workers: Number(values.workers) };
-if (!Object.values(load).every((count) => Number.isInteger(count) && count > 0)) {
-  process.stderr.write('usage: npm run bench:idempotency -- [--payments <n>] [--workers <n>]\n');
-  process.exit(2);
-}
+const usage = 'bench:idempotency -- [--payments <n>] [--workers <n>]';
+const load = { payments: countArgument(values.payments, usage), workers: countArgument(values.workers, usage) };
 
 const runtime = new ProcessRuntime();
 const options = { signal: new AbortController().signal, progress: () => {}, log: () => {} };

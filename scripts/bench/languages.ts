@@ -50,10 +50,7 @@ const workspace = await mkdtemp(join(tmpdir(), 'dlab-bench-'));
 // Use the bundled client that ships to users, because running it from source adds the same delay to every language.
 const env = { DISTRIBUTED_LAB_CLIENTS: 'built', ...process.env };
 const labProcess = new LabProcess(() => fork(labProcessEntry, [], { env, stdio: ['ignore', 'pipe', 'pipe', 'ipc'] }), {
-  view: () => {},
   log: () => {},
-  up: () => {},
-  down: () => {},
 });
 
 /** Changes the file so that no cached build matches, then compiles it and runs the scene. */

@@ -65,8 +65,6 @@ const session = new WindowSession();
 const lab = new LabProcess(() => fork(entry, [], { stdio: ['ignore', 'pipe', 'inherit', 'ipc'] }), {
   view: (message) => take(session.receive(message)),
   log: () => {},
-  up: () => {},
-  down: () => {},
 });
 const loop = monitorEventLoopDelay({ resolution: 5 });
 try {

@@ -6,6 +6,7 @@
  * slower than on the same core. To use a single core, run `taskset -c 0 npm run bench:locks`.
  */
 import { parseArgs } from 'node:util';
+import { exitWithUsage } from '../usage.ts';
 import { contenders } from './locks/contenders.ts';
 import { handover } from './locks/handover.ts';
 import { quorum } from './locks/quorum.ts';
@@ -37,10 +38,7 @@ const parts: Readonly<Record<string, () => Promise<void>>> = {
 const wanted = positionals.length > 0 ? positionals : Object.keys(parts);
 const unknown = wanted.find((name) => !(name in parts));
 if (unknown !== undefined || locks.length === 0 || !Number.isInteger(rounds) || rounds < 1) {
-  process.stderr.write(
-    `usage: npm run bench:locks -- [--rounds <n>] [--only <lock>]… [${Object.keys(parts).join('] [')}]\n`,
-  );
-  process.exit(2);
+  exitWithUsage(`bench:locks -- [--rounds <n>] [--only <lock>]… [${Object.keys(parts).join('] [')}]`);
 }
 try {
   for (const name of wanted) await parts[name]?.();

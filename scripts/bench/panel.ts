@@ -31,7 +31,7 @@ const header: RunHeader = {
 };
 
 /** Generates events for clients that are trying to acquire a lock. Every tenth attempt succeeds. */
-function* events(): Generator<(time: number) => HistoryEvent> {
+function* events(): Generator<(time: number) => HistoryEvent, never> {
   let index = 0;
   for (let op = 0; ; op++) {
     const process = processes[op % processes.length] as string;
@@ -91,8 +91,7 @@ async function latency(from: PanelBrowser): Promise<string> {
       // Spread the timestamps evenly over the time since the last batch, as real events would be.
       const time = (stamps.length / rate) * 1e9;
       stamps.push(performance.timeOrigin + began + (stamps.length / rate) * 1000);
-      const make = source.next().value;
-      if (make) batch.push(make(Math.round(time)));
+      batch.push(source.next().value(Math.round(time)));
     }
     const message = { type: 'batch', seq: ++seq, now: now() * 1e6, changes: [{ type: 'events', events: batch }] };
     waiting.push(panel.page.evaluate(`window.postMessage(${JSON.stringify({ type: 'view', message })}, '*')`));
@@ -111,11 +110,7 @@ async function latency(from: PanelBrowser): Promise<string> {
 async function snapshot(from: PanelBrowser): Promise<string> {
   const panel = await from.open();
   const source = events();
-  const all: HistoryEvent[] = [];
-  for (let i = 0; i < 20_000; i++) {
-    const make = source.next().value;
-    if (make) all.push(make(i * 1e6));
-  }
+  const all = Array.from({ length: 20_000 }, (_, i) => source.next().value(i * 1e6));
   const message = {
     type: 'view',
     message: { type: 'snapshot', seq: 0, now: -1, view: viewOf({ header, events: all }) },

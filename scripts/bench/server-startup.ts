@@ -10,7 +10,7 @@ import { labs } from '../../src/labs/index.ts';
 import { chooseRuntime } from '../../src/servers/runtimes/choose-runtime.ts';
 import { releaseAll } from '../../src/servers/runtimes/cleanup/sweep.ts';
 import { standInImages } from '../../test/support/images.ts';
-import { median } from './statistics.ts';
+import { digits, median, printTable } from './statistics.ts';
 
 const rounds = 3;
 const options = { signal: new AbortController().signal, progress: () => {}, log: () => {} };
@@ -60,16 +60,11 @@ async function bench(runtime: RuntimeKind): Promise<void> {
   for (let round = 0; round < rounds; round += 1) {
     for (const [i, kinds] of cases.entries()) results[i]?.push(await timeStart(settings, kinds));
   }
-  console.log(`\n${runtime}`);
-  for (const [i, kinds] of cases.entries()) {
-    const of = (figure: 'ms' | 'megabytes'): string =>
-      median((results[i] ?? []).map((one) => one[figure]))
-        .toFixed(0)
-        .padStart(6);
-    console.log(
-      `  ${kinds.flatMap(membersOf).join(' ').padEnd(28)} ${of('ms')} ms${runtime === 'processes' ? ` ${of('megabytes')} MB` : ''}`,
-    );
-  }
+  const rows = cases.map((kinds, i) => {
+    const of = (figure: 'ms' | 'megabytes'): string => digits(median((results[i] ?? []).map((one) => one[figure])), 0);
+    return [kinds.flatMap(membersOf).join(' '), of('ms'), runtime === 'processes' ? of('megabytes') : ''];
+  });
+  printTable([runtime, 'ms', 'MB'], rows);
 }
 
 const requested = process.argv.slice(2) as RuntimeKind[];

@@ -11,6 +11,7 @@
  * including in the baseline.
  */
 import { parseArgs } from 'node:util';
+import { countArgument, exitWithUsage } from '../usage.ts';
 import { Bank } from './transactions/bank.ts';
 import type { Contender } from './transactions/contender.ts';
 import { measure } from './transactions/measure.ts';
@@ -38,25 +39,16 @@ const { values } = parseArgs({
 });
 /** Name of the separate benchmark for the outbox relay. */
 const relay = 'outbox-relay';
-const load = { transfers: Number(values.transfers), workers: Number(values.workers) };
 const names = [...Object.keys(patterns), relay];
 const wanted = values.only ?? names;
-const counts = Object.values(load).every((count) => Number.isInteger(count) && count > 0);
-if (!counts || wanted.some((name) => !names.includes(name))) {
-  process.stderr.write(
-    `usage: npm run bench:transactions -- [--transfers <n>] [--workers <n>] [--only ${names.join('|')}]…\n`,
-  );
-  process.exit(2);
-}
+const usage = `bench:transactions -- [--transfers <n>] [--workers <n>] [--only ${names.join('|')}]…`;
+const load = { transfers: countArgument(values.transfers, usage), workers: countArgument(values.workers, usage) };
+if (wanted.some((name) => !names.includes(name))) exitWithUsage(usage);
 /** Runs a benchmark on fresh servers. */
 async function withBank(use: (bank: Bank) => Promise<void>): Promise<void> {
-  const bank = new Bank();
-  try {
-    await bank.start();
-    await use(bank);
-  } finally {
-    await bank.close();
-  }
+  await using bank = new Bank();
+  await bank.start();
+  await use(bank);
 }
 
 const chosen = wanted.flatMap((name) => patterns[name] ?? []);

@@ -1,7 +1,7 @@
 /** Generates the type declarations that accompany an exercise: the learner API, ioredis and Node. */
 import { createHash } from 'node:crypto';
-import { cp, glob, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { cp, glob, readFile, rm, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { root } from '../setup/project-paths.ts';
 
 /** The declaration files to copy from each package. Excludes the @types/node variants for older compilers. */
@@ -31,7 +31,7 @@ export async function writeTypes(folder: string): Promise<void> {
     const [from, to] = [join(root, 'node_modules', name), join(folder, 'node_modules', name)];
     hash.update(`${name}@${(await manifest(from)).version}`);
     const wanted = ['package.json', '{LICENSE,LICENCE,license}*', files];
-    for await (const file of glob(wanted, { cwd: from })) await copy(join(from, file), join(to, file));
+    for await (const file of glob(wanted, { cwd: from })) await cp(join(from, file), join(to, file));
   }
   await writeFile(join(folder, 'index.d.ts'), api);
   const { version } = await manifest(root);
@@ -45,9 +45,4 @@ export async function writeTypes(folder: string): Promise<void> {
 
 async function manifest(folder: string): Promise<Manifest> {
   return JSON.parse(await readFile(join(folder, 'package.json'), 'utf8')) as Manifest;
-}
-
-async function copy(from: string, to: string): Promise<void> {
-  await mkdir(dirname(to), { recursive: true });
-  await cp(from, to);
 }

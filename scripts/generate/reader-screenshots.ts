@@ -48,19 +48,16 @@ async function capture(window: Window, lab: Lab, outcome: 'holds' | 'violated'):
 }
 
 await mkdir(folder, { recursive: true });
-const server = await CodeServer.start({ settings: { 'distributedLab.historyFolder': resolve(folder, 'histories') } });
-const browser = await launchChromium();
-try {
-  const window = await Window.open(browser, server.url, { width: 1400, height: 900 });
-  await window.ready();
-  for (const lab of labs.filter(({ id }) => only.length === 0 || only.includes(id))) {
-    const { title } = await describeLab(lab);
-    await window.command('Distributed Lab: Start a Lab…', title.en);
-    await (await window.panel()).locator('.head').getByText(title.en).waitFor({ timeout });
-    await capture(window, lab, 'violated');
-    await capture(window, lab, 'holds');
-  }
-} finally {
-  await browser.close();
-  await server.close();
+await using server = await CodeServer.start({
+  settings: { 'distributedLab.historyFolder': resolve(folder, 'histories') },
+});
+await using browser = await launchChromium();
+const window = await Window.open(browser, server.url, { width: 1400, height: 900 });
+await window.ready();
+for (const lab of labs.filter(({ id }) => only.length === 0 || only.includes(id))) {
+  const { title } = await describeLab(lab);
+  await window.command('Distributed Lab: Start a Lab…', title.en);
+  await (await window.panel()).locator('.head').getByText(title.en).waitFor({ timeout });
+  await capture(window, lab, 'violated');
+  await capture(window, lab, 'holds');
 }

@@ -4,7 +4,7 @@
  * Pass `gallery`, `inspector` or `service` to regenerate only those screenshots.
  */
 
-import { cp, mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
+import { cp, mkdir, mkdtempDisposable, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -61,14 +61,9 @@ const convert = `async (png) => {
   const image = new Image();
   image.src = 'data:image/png;base64,' + png;
   await image.decode();
-  const canvas = new OffscreenCanvas(image.width, image.height);
+  const canvas = Object.assign(document.createElement('canvas'), { width: image.width, height: image.height });
   canvas.getContext('2d').drawImage(image, 0, 0);
-  const blob = await canvas.convertToBlob({ type: 'image/webp', quality: 1 });
-  return new Promise((resolve) => {
-    const reader = new FileReader();
-    reader.onload = () => resolve(reader.result);
-    reader.readAsDataURL(blob);
-  });
+  return canvas.toDataURL('image/webp', 1);
 }`;
 
 /** Converts a PNG to lossless WebP, which is smaller. */
@@ -80,46 +75,35 @@ async function asWebp(browser: Browser, png: Buffer): Promise<Buffer> {
   return Buffer.from(url.slice(url.indexOf(',') + 1), 'base64');
 }
 
-/** Takes screenshots of runs exported as HTML pages. */
-class Photographer {
-  readonly #browser: Browser;
-  readonly #folder: string;
+/** Takes screenshots of runs exported as HTML pages. `folder` contains the pages' script and style sheet. */
+interface Photographer {
+  readonly browser: Browser;
+  readonly folder: string;
+}
 
-  private constructor(browser: Browser, folder: string) {
-    this.#browser = browser;
-    this.#folder = folder;
-  }
-
-  static async start(): Promise<Photographer> {
-    const folder = await mkdtemp(join(tmpdir(), 'pictures-'));
-    const files = await bundled({ shared: 'webview/shared-page/main.ts' });
-    await Promise.all([...files].map(([name, content]) => writeFile(join(folder, name), content)));
-    return new Photographer(await startBrowser(), folder);
-  }
-
-  /**
-   * Captures the verdict and the main diagram.
-   * @param width viewport width in pixels
-   */
-  async take({ run, lab }: Shown, language: Language, picture: string, width = 760): Promise<void> {
-    const file = join(this.#folder, 'run.html');
-    const sharing = { lab, language, isOwn: () => false, package: join(labsFolder, '..'), assets: this.#folder };
-    await sharePage(run, file, sharing);
-    const page = await this.#browser.newPage({ locale: language, viewport: { width, height: 1000 } });
-    await page.goto(pathToFileURL(file).href);
-    await page.locator('h2').waitFor();
-    const [title, end] = await Promise.all(['h2', '.picture'].map((part) => page.locator(part).boundingBox()));
-    if (!title || !end) throw new Error(`The page for ${lab.id} has no title or no diagram.`);
-    const top = title.y - gap / 2;
-    const clip = { x: 0, y: top, width, height: end.y + end.height + gap - top };
-    await writeFile(picture, await asWebp(this.#browser, await page.screenshot({ fullPage: true, clip })));
-    await page.close();
-  }
-
-  async close(): Promise<void> {
-    await this.#browser.close();
-    await rm(this.#folder, { recursive: true });
-  }
+/**
+ * Captures the verdict and the main diagram.
+ * @param width viewport width in pixels
+ */
+async function capturePage(
+  { browser, folder }: Photographer,
+  { run, lab }: Shown,
+  language: Language,
+  picture: string,
+  width = 760,
+): Promise<void> {
+  const file = join(folder, 'run.html');
+  const sharing = { lab, language, isOwn: () => false, package: join(labsFolder, '..'), assets: folder };
+  await sharePage(run, file, sharing);
+  const page = await browser.newPage({ locale: language, viewport: { width, height: 1000 } });
+  await page.goto(pathToFileURL(file).href);
+  await page.locator('h2').waitFor();
+  const [title, end] = await Promise.all(['h2', '.picture'].map((part) => page.locator(part).boundingBox()));
+  if (!title || !end) throw new Error(`The page for ${lab.id} has no title or no diagram.`);
+  const top = title.y - gap / 2;
+  const clip = { x: 0, y: top, width, height: end.y + end.height + gap - top };
+  await writeFile(picture, await asWebp(browser, await page.screenshot({ fullPage: true, clip })));
+  await page.close();
 }
 
 const galleryText = {
@@ -163,7 +147,7 @@ async function takeGallery(photographer: Photographer, shown: readonly Shown[]):
   for (const language of languages) {
     for (const one of shown) {
       const picture = join(docs, 'gallery', `${one.lab.id}${suffix(language)}.webp`);
-      await photographer.take(one, language, picture);
+      await capturePage(photographer, one, language, picture);
     }
     await writeFile(join(docs, `gallery${suffix(language)}.md`), galleryOf(shown, language));
   }
@@ -180,124 +164,100 @@ async function takeWalkthrough(photographer: Photographer): Promise<void> {
     const shown = await shownOf(redisLock, client, scene);
     for (const language of languages) {
       const picture = join(root, 'media', 'walkthrough', `${step}${suffix(language)}.webp`);
-      await photographer.take(shown, language, picture, 640);
+      await capturePage(photographer, shown, language, picture, 640);
     }
   }
 }
 
-/** Captures VS Code showing a failed `wrong-release` run next to the code that caused the failure. */
-async function takeEditor(): Promise<void> {
+/** Saves `docs/<name>.webp` in each language. `arrange` opens a window and sets up what the screenshot shows. */
+async function captureEditor(
+  name: string,
+  settings: Record<string, unknown>,
+  arrange: (server: CodeServer, browser: Browser, language: Language) => Promise<Window>,
+): Promise<void> {
   await installChinese();
-  const server = await CodeServer.start({ settings: { 'editor.minimap.enabled': false } });
-  const browser = await launchChromium();
-  try {
-    for (const language of languages) {
-      await server.speak(language);
-      const window = await Window.open(browser, server.url, { width: 1400, height: 860 });
-      await window.ready();
-      const panel = new PanelPage(window, language);
-      const [start, title] =
-        language === 'en'
-          ? ['Distributed Lab: Start a Lab…', 'Redis lock']
-          : ['Distributed Lab: 开始实验…', 'Redis 锁'];
-      await window.command(start, title);
-      await panel.scene(2);
-      await panel.run();
-      await panel.runEnded();
-      await panel.verdict(language === 'en' ? 'Failed' : '没守住');
-      await window.status(language === 'en' ? / · failed$/ : / · 没守住$/).waitFor();
-      await window.page.keyboard.press('Control+b');
-      const picture = join(root, 'docs', `wrong-release${suffix(language)}.webp`);
-      await writeFile(picture, await asWebp(browser, await window.page.screenshot()));
-      await window.close();
-    }
-  } finally {
-    await browser.close();
-    await server.close();
+  await using server = await CodeServer.start({ settings });
+  await using browser = await launchChromium();
+  for (const language of languages) {
+    await server.speak(language);
+    const window = await arrange(server, browser, language);
+    const file = join(root, 'docs', `${name}${suffix(language)}.webp`);
+    await writeFile(file, await asWebp(browser, await window.page.screenshot()));
+    await window.close();
   }
 }
 
-/** Captures the sample program beside the Inspector while one worker holds the lock and the other is waiting. */
-async function takeInspector(): Promise<void> {
-  await installChinese();
-  const server = await CodeServer.start({
-    settings: { 'editor.fontSize': 13, 'editor.wordWrap': 'bounded', 'editor.wordWrapColumn': 76 },
-  });
-  const browser = await launchChromium();
-  try {
-    for (const language of languages) {
-      await server.speak(language);
-      const home = server.folder(language);
-      const url = server.urlOf(sampleWorkspace(home, home, language));
-      const window = await Window.open(browser, url, { width: 1500, height: 860 });
-      await window.ready();
-      await window.command(language === 'en' ? 'Distributed Lab: Start Services' : 'Distributed Lab: 启动服务');
-      const editor = new InspectorEditor(window);
-      await editor.runInTerminal('node shop/shop.mjs --orders 20 --step-ms 3000');
-      await window.page.keyboard.press('Control+j');
-      const page = await window.inspector('sandbox');
-      await page.locator('[data-lock] button.source').first().click();
-      await window.line('async function lock').waitFor();
-      await window.page.locator('.editor-group-container').nth(1).waitFor();
-      await window.page.keyboard.press('Control+b');
-      await window.page.mouse.move(0, 0);
-      // Wait for a few lock handoffs to fill the timeline.
-      await window.page.waitForTimeout(15_000);
-      await editor.note('', /2[78] s.* · /);
-      const picture = join(root, 'docs', `inspector${suffix(language)}.webp`);
-      await writeFile(picture, await asWebp(browser, await window.page.screenshot()));
-      await window.close();
-    }
-  } finally {
-    await browser.close();
-    await server.close();
-  }
+/** Shows a failed `wrong-release` run next to the code that caused the failure. */
+async function arrangeEditor(server: CodeServer, browser: Browser, language: Language): Promise<Window> {
+  const window = await Window.open(browser, server.url, { width: 1400, height: 860 });
+  await window.ready();
+  const panel = new PanelPage(window, language);
+  const [start, title] =
+    language === 'en' ? ['Distributed Lab: Start a Lab…', 'Redis lock'] : ['Distributed Lab: 开始实验…', 'Redis 锁'];
+  await window.command(start, title);
+  await panel.scene(2);
+  await panel.run();
+  await panel.runEnded();
+  await panel.verdict(language === 'en' ? 'Failed' : '没守住');
+  await window.status(language === 'en' ? / · failed$/ : / · 没守住$/).waitFor();
+  await window.page.keyboard.press('Control+b');
+  return window;
 }
 
-/** Captures a finding in the Express sample beside the line that causes it. */
-async function takeService(): Promise<void> {
-  await installChinese();
-  const server = await CodeServer.start({ settings: { 'editor.fontSize': 13 } });
-  const browser = await launchChromium();
-  try {
-    for (const language of languages) {
-      await server.speak(language);
-      const folder = server.folder(join(language, 'shop-express'));
-      await cp(join(root, 'sample', 'shop-express'), folder, { recursive: true });
-      await symlink(join(root, 'node_modules'), join(folder, '..', 'node_modules'));
-      const window = await Window.open(browser, server.urlOf(folder), { width: 1500, height: 960 });
-      await window.ready();
-      await window.page.keyboard.press('Control+b');
-      await window.command(
-        language === 'en' ? 'Distributed Lab: Break My Service' : 'Distributed Lab: 攻破我的服务',
-        'buggy.app.json',
-        'two orders',
-      );
-      await window.page.getByRole('button', { name: language === 'en' ? 'Run Service' : '运行服务' }).click();
-      await window.tab('buggy.mjs').waitFor({ timeout: 300_000 });
-      await (await window.panel()).locator('.evidence').waitFor();
-      await window.page.mouse.move(0, 0);
-      const picture = join(root, 'docs', `break-my-service${suffix(language)}.webp`);
-      await writeFile(picture, await asWebp(browser, await window.page.screenshot()));
-      await window.close();
-    }
-  } finally {
-    await browser.close();
-    await server.close();
-  }
+/** Shows the sample program beside the Inspector while one worker holds the lock and the other is waiting. */
+async function arrangeInspector(server: CodeServer, browser: Browser, language: Language): Promise<Window> {
+  const home = server.folder(language);
+  const url = server.urlOf(sampleWorkspace(home, home, language));
+  const window = await Window.open(browser, url, { width: 1500, height: 860 });
+  await window.ready();
+  await window.command(language === 'en' ? 'Distributed Lab: Start Services' : 'Distributed Lab: 启动服务');
+  const editor = new InspectorEditor(window);
+  await editor.runInTerminal('node shop/shop.mjs --orders 20 --step-ms 3000');
+  await window.page.keyboard.press('Control+j');
+  const page = await window.inspector('sandbox');
+  await page.locator('[data-lock] button.source').first().click();
+  await window.line('async function lock').waitFor();
+  await window.page.locator('.editor-group-container').nth(1).waitFor();
+  await window.page.keyboard.press('Control+b');
+  await window.page.mouse.move(0, 0);
+  // Wait for a few lock handoffs to fill the timeline.
+  await window.page.waitForTimeout(15_000);
+  await editor.note('', /2[78] s.* · /);
+  return window;
+}
+
+/** Shows a finding in the Express sample beside the line that causes it. */
+async function arrangeService(server: CodeServer, browser: Browser, language: Language): Promise<Window> {
+  const folder = server.folder(join(language, 'shop-express'));
+  await cp(join(root, 'sample', 'shop-express'), folder, { recursive: true });
+  await symlink(join(root, 'node_modules'), join(folder, '..', 'node_modules'));
+  const window = await Window.open(browser, server.urlOf(folder), { width: 1500, height: 960 });
+  await window.ready();
+  await window.page.keyboard.press('Control+b');
+  await window.command(
+    language === 'en' ? 'Distributed Lab: Break My Service' : 'Distributed Lab: 攻破我的服务',
+    'buggy.app.json',
+    'two orders',
+  );
+  await window.page.getByRole('button', { name: language === 'en' ? 'Run Service' : '运行服务' }).click();
+  await window.tab('buggy.mjs').waitFor({ timeout: 300_000 });
+  await (await window.panel()).locator('.evidence').waitFor();
+  await window.page.mouse.move(0, 0);
+  return window;
 }
 
 const only = process.argv[2];
 const wants = (name: string): boolean => only === undefined || only === name;
 if (wants('gallery')) {
-  const photographer = await Photographer.start();
-  try {
-    await takeGallery(photographer, await Promise.all(labs.map(example)));
-    await takeWalkthrough(photographer);
-  } finally {
-    await photographer.close();
-  }
+  await using folder = await mkdtempDisposable(join(tmpdir(), 'pictures-'));
+  const files = await bundled({ shared: 'webview/shared-page/main.ts' });
+  await Promise.all([...files].map(([name, content]) => writeFile(join(folder.path, name), content)));
+  await using browser = await startBrowser();
+  const photographer = { browser, folder: folder.path };
+  await takeGallery(photographer, await Promise.all(labs.map(example)));
+  await takeWalkthrough(photographer);
 }
-if (only === undefined) await takeEditor();
-if (wants('inspector')) await takeInspector();
-if (wants('service')) await takeService();
+if (only === undefined) await captureEditor('wrong-release', { 'editor.minimap.enabled': false }, arrangeEditor);
+const wrapped = { 'editor.fontSize': 13, 'editor.wordWrap': 'bounded', 'editor.wordWrapColumn': 76 };
+if (wants('inspector')) await captureEditor('inspector', wrapped, arrangeInspector);
+if (wants('service')) await captureEditor('break-my-service', { 'editor.fontSize': 13 }, arrangeService);

@@ -1,6 +1,7 @@
 /** Generates the settings reference from the extension manifest and its translations. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import manifest from '../../package.json' with { type: 'json' };
 import { type Language, text } from '../../src/common/protocol/text.ts';
 import { root } from '../setup/project-paths.ts';
 import { code, codeList, localizedTable } from './markdown.ts';
@@ -18,19 +19,13 @@ interface Setting {
   readonly ignoreSync?: boolean;
 }
 
-interface Manifest {
-  readonly contributes: { readonly configuration: { readonly properties: Readonly<Record<string, Setting>> } };
-}
-
-const readJson = <T>(file: string): T => JSON.parse(readFileSync(join(root, file), 'utf8'));
-
 /**
  * Returns a table of all settings. Each setting with `enumDescriptions` also gets a separate table that lists its
  * allowed values.
  * @throws Error if a description has no translation.
  */
 export function settingsReference(language: Language): string {
-  const settings = Object.entries(readJson<Manifest>('package.json').contributes.configuration.properties);
+  const settings = Object.entries<Setting>(manifest.contributes.configuration.properties);
   const translate = translator(language);
   const description = text('Description', '说明');
   const rows = settings.map(([id, setting]) => [
@@ -54,7 +49,7 @@ export function settingsReference(language: Language): string {
 /** Returns a function that resolves the manifest's `%key%` placeholders. */
 function translator(language: Language): (placeholder: string) => string {
   const file = language === 'en' ? 'package.nls.json' : `package.nls.${language}.json`;
-  const messages = readJson<Record<string, string>>(file);
+  const messages: Record<string, string> = JSON.parse(readFileSync(join(root, file), 'utf8'));
   return (placeholder) => {
     const message = messages[placeholder.slice(1, -1)];
     if (message === undefined) throw new Error(`${file} has no entry for '${placeholder}'. Add the translation.`);

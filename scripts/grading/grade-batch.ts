@@ -1,6 +1,7 @@
 /** Grades solutions one at a time. The solutions of a lab share its servers. */
 import { hash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
+import type { parseArgs } from 'node:util';
 import { HumanError } from '../../src/common/protocol/errors.ts';
 import type { Lab } from '../../src/course/lab.ts';
 import type { SearchCase } from '../../test/support/search-cases.ts';
@@ -24,13 +25,7 @@ export const batchOptions = {
   locale: { type: 'string' },
 } as const;
 
-interface BatchArguments {
-  readonly out?: string;
-  readonly 'search-only': boolean;
-  readonly confirm: boolean;
-  readonly seed: string;
-  readonly seconds?: string;
-}
+type BatchArguments = ReturnType<typeof parseArgs<{ options: typeof batchOptions }>>['values'];
 
 /** Prints each result as it arrives and appends it to `out`. Results that are already in `out` are reused. */
 export async function gradeBatch(

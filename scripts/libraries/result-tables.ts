@@ -1,4 +1,6 @@
 /** Formats the results of third-party libraries as tables for docs/libraries.md and its Chinese translation. */
+
+import { verdictSigns } from '../../src/cli/output/verdict.ts';
 import type { Verdict } from '../../src/common/protocol/history.ts';
 import { countOutcomes, describePoint, type PointResult } from '../../src/common/protocol/injection-results.ts';
 import { caseLabels } from '../../src/common/protocol/published-faults.ts';
@@ -22,7 +24,6 @@ export interface Result {
 
 type Titles = readonly { readonly id: string; readonly title: Text }[];
 
-const signs = { holds: '✓', violated: '✗', unknown: '?', aborted: '!' } as const;
 const labels = {
   library: text('Library', '库'),
   version: text('Version', '版本'),
@@ -70,13 +71,13 @@ function tablesOf(results: readonly Result[], titles: Titles, language: Language
 
 /** Formats an outcome and its frequency, such as '✗ 10/10'. */
 function countOf(cell: Cell | undefined): string {
-  return cell ? `${signs[cell.outcome]} ${cell.alike}/${cell.runs}` : '';
+  return cell ? `${verdictSigns[cell.outcome]} ${cell.alike}/${cell.runs}` : '';
 }
 
 function sentencesOf(cell: Cell | undefined, language: Language): string {
   if (!cell) return '';
   const space = language === 'en' ? ' ' : '';
-  return `${signs[cell.outcome]} ${[cell.sentence, cell.cause].flatMap((part) => part?.[language] ?? []).join(space)}`;
+  return `${verdictSigns[cell.outcome]} ${[cell.sentence, cell.cause].flatMap((part) => part?.[language] ?? []).join(space)}`;
 }
 
 function caseCount(places: readonly PointResult[], language: Language): string {

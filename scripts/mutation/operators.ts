@@ -103,11 +103,9 @@ function awaits(root: t.Node): boolean {
 }
 
 function uses(root: t.Node, names: readonly string[]): boolean {
-  let found = false;
-  t.traverseFast(root, (node) => {
-    found ||= t.isIdentifier(node) && names.includes(node.name);
-  });
-  return found;
+  return t.traverseFast(root, (node) =>
+    t.isIdentifier(node) && names.includes(node.name) ? t.traverseFast.stop : undefined,
+  );
 }
 
 function rangeOf({ start, end }: t.Node): Pick<Edit, 'start' | 'end'> {

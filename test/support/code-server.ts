@@ -241,6 +241,10 @@ export class CodeServer {
     await untilNone('processes left by code-server', 15_000, () => stillRunning(before));
     await rm(this.#home, { recursive: true, force: true });
   }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
 }
 
 /** Returns whether a process is a lab client. */

@@ -13,6 +13,8 @@ import { startBrowser } from '../../../test/support/panel-browser.ts';
 import { Window } from '../../../test/support/vscode.ts';
 import { installCodeServer } from '../../setup/code-server.ts';
 import { provideExtension } from '../../setup/vsix.ts';
+import { paintLatencies } from '../paint-latency.ts';
+import { quantile } from '../statistics.ts';
 
 const commandsPerSecond = 1000;
 const lockCount = 5;
@@ -46,8 +48,7 @@ const recordPaints = `{
 
 export async function run(): Promise<void> {
   await Promise.all([installCodeServer(), provideExtension()]);
-  await using cleanup = new AsyncDisposableStack();
-  const server = await CodeServer.start({
+  await using server = await CodeServer.start({
     settings: {
       'distributedLab.runtime': 'processes',
       'distributedLab.sandbox.servers': ['redis'],
@@ -56,9 +57,7 @@ export async function run(): Promise<void> {
       'workbench.shadows': false,
     },
   });
-  cleanup.defer(() => server.close());
-  const browser = await startBrowser();
-  cleanup.defer(() => browser.close());
+  await using browser = await startBrowser();
   // At this window size, the panel is as wide as it would be next to an editor. The locks, timeline and commands are
   // all visible.
   const window = await Window.open(browser, server.url, { width: 1000, height: 1100 });
@@ -68,6 +67,7 @@ export async function run(): Promise<void> {
   const url = (await editor.variables())['REDIS_URL'];
   if (!url) throw new Error('The sandbox has no Redis.');
   const redis = new Redis(url);
+  using cleanup = new DisposableStack();
   cleanup.defer(() => redis.disconnect());
   await redis.ping();
   await panel.evaluate(recordPaints);
@@ -117,18 +117,14 @@ async function measureRound(redis: Redis, panel: Frame, first: number, count: nu
     await sleep(200);
     paints.push(...(await panel.evaluate<Paint[]>('paints.splice(0)')));
   }
-  const latencies: number[] = [];
-  for (const [command, time] of paints) {
-    for (const sent of sentAt.slice(latencies.length, command - first + 1)) latencies.push(time - sent);
-  }
-  latencies.sort((a, b) => a - b);
-  const quantile = (share: number): number | undefined => latencies[Math.floor((count - 1) * share)];
+  const shown = paints.map(([command, time]): Paint => [command - first + 1, time]);
+  const latencies = paintLatencies(sentAt, shown);
   const seconds = ((sentAt.at(-1) ?? 0) - (sentAt[0] ?? 0)) / 1000;
   return {
     'commands/s': Math.round(count / seconds),
     'frames/s': Math.round(paints.length / seconds),
-    'p50 ms': quantile(0.5),
-    'p99 ms': quantile(0.99),
-    'max ms': quantile(1),
+    'p50 ms': quantile(latencies, 0.5),
+    'p99 ms': quantile(latencies, 0.99),
+    'max ms': quantile(latencies, 1),
   };
 }

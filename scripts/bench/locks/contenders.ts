@@ -2,7 +2,7 @@
  * The single-server Redis locks to compare: the built-in patterns and third-party alternatives. The libraries keep
  * their default retry intervals.
  */
-import { createHash, randomBytes } from 'node:crypto';
+import { randomBytes } from 'node:crypto';
 import { Redis } from 'ioredis';
 import { Mutex } from 'redis-semaphore';
 import RedlockFour from 'redlock-4';
@@ -42,8 +42,7 @@ export const raw: Contender = {
   name: 'SET NX PX + EVALSHA',
   commands: ['set', 'evalsha'],
   async open(redis) {
-    await redis.script('LOAD', compareAndDelete);
-    const sha = createHash('sha1').update(compareAndDelete).digest('hex');
+    const sha = String(await redis.script('LOAD', compareAndDelete));
     return async () => {
       const token = randomBytes(20).toString('hex');
       await redis.set(key, token, 'PX', ttl, 'NX');
@@ -63,9 +62,8 @@ export const rawFenced: Contender = {
   name: 'SET and INCR in a script + EVALSHA',
   commands: ['evalsha'],
   async open(redis) {
-    const scripts = [setAndCount, compareAndDelete];
-    const [acquireSha = '', releaseSha = ''] = scripts.map((script) => createHash('sha1').update(script).digest('hex'));
-    for (const script of scripts) await redis.script('LOAD', script);
+    const acquireSha = String(await redis.script('LOAD', setAndCount));
+    const releaseSha = String(await redis.script('LOAD', compareAndDelete));
     return async () => {
       const token = randomBytes(20).toString('hex');
       await redis.evalsha(acquireSha, 2, key, `{${key}}:fence`, token, ttl);
@@ -73,6 +71,22 @@ export const rawFenced: Contender = {
     };
   },
 };
+
+export function redlockFour(masters: readonly Redis[], retryCount: number): Acquire {
+  const locks = new RedlockFour(masters, { retryCount });
+  return async () => {
+    const lock = await locks.lock(key, ttl);
+    return () => lock.unlock();
+  };
+}
+
+export function redlockFive(masters: readonly Redis[], retryCount: number): Acquire {
+  const locks = new RedlockFive(masters, { retryCount });
+  return async () => {
+    const lock = await locks.acquire([key], ttl);
+    return () => lock.release();
+  };
+}
 
 export const contenders: readonly Contender[] = [
   {
@@ -105,24 +119,12 @@ export const contenders: readonly Contender[] = [
   {
     name: 'redlock 4.2',
     commands: ['evalsha', 'eval'],
-    open(redis) {
-      const locks = new RedlockFour([redis], { retryCount: -1 });
-      return async () => {
-        const lock = await locks.lock(key, ttl);
-        return () => lock.unlock();
-      };
-    },
+    open: (redis) => redlockFour([redis], -1),
   },
   {
     name: 'redlock 5 beta',
     commands: ['evalsha', 'eval'],
-    open(redis) {
-      const locks = new RedlockFive([redis], { retryCount: -1 });
-      return async () => {
-        const lock = await locks.acquire([key], ttl);
-        return () => lock.release();
-      };
-    },
+    open: (redis) => redlockFive([redis], -1),
   },
   {
     name: 'redis-semaphore',

@@ -1,7 +1,7 @@
 /** Measures handover latency, command count and fairness under contention, with each waiter in its own process. */
 import { type ChildProcess, fork } from 'node:child_process';
 import { join } from 'node:path';
-import { setTimeout as pause } from 'node:timers/promises';
+import { within } from '../../../src/common/platform/timeouts.ts';
 import type { Endpoint } from '../../../src/servers/core/admin.ts';
 import { digits, fairness, median, printTable, quantile } from '../statistics.ts';
 import { type Contender, connect } from './contenders.ts';
@@ -98,11 +98,7 @@ async function runTask(
 ): Promise<Done[] | undefined> {
   const done = workers.map((one) => new Promise<Done>((resolve) => one.once('message', resolve)));
   for (const [place, one] of workers.entries()) one.send({ ...task, place, of: workers.length } satisfies Task);
-  const over = new AbortController();
-  const late = pause(task.ms + timeout, undefined, { signal: over.signal }).catch(() => undefined);
-  const all = await Promise.race([Promise.all(done), late]);
-  over.abort();
-  return all ?? undefined;
+  return within(task.ms + timeout, Promise.all(done)).catch(() => undefined);
 }
 
 async function measure(

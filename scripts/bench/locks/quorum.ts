@@ -5,13 +5,12 @@ import { createHash, randomBytes } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Redis } from 'ioredis';
 import { RedlockMutex } from 'redis-semaphore';
-import RedlockFour from 'redlock-4';
-import RedlockFive from 'redlock-5';
 import { createRedlock, IoredisAdapter } from 'redlock-universal';
+import { within } from '../../../src/common/platform/timeouts.ts';
 import { acquireRedlock } from '../../../src/patterns/redlock.ts';
 import type { ServerNode } from '../../../src/servers/runtimes/runtime.ts';
 import { digits, median, printTable } from '../statistics.ts';
-import { type Acquire, compareAndDelete, connect, key, ttl } from './contenders.ts';
+import { type Acquire, compareAndDelete, connect, key, redlockFive, redlockFour, ttl } from './contenders.ts';
 
 /** Retries are disabled so that a failed acquisition returns to the caller. */
 const contenders: readonly { readonly name: string; open(masters: readonly Redis[]): Acquire }[] = [
@@ -23,26 +22,8 @@ const contenders: readonly { readonly name: string; open(masters: readonly Redis
       return () => lock.release();
     },
   },
-  {
-    name: 'redlock 4.2',
-    open(masters) {
-      const locks = new RedlockFour(masters, { retryCount: 0 });
-      return async () => {
-        const lock = await locks.lock(key, ttl);
-        return () => lock.unlock();
-      };
-    },
-  },
-  {
-    name: 'redlock 5 beta',
-    open(masters) {
-      const locks = new RedlockFive(masters, { retryCount: 0 });
-      return async () => {
-        const lock = await locks.acquire([key], ttl);
-        return () => lock.release();
-      };
-    },
-  },
+  { name: 'redlock 4.2', open: (masters) => redlockFour(masters, 0) },
+  { name: 'redlock 5 beta', open: (masters) => redlockFive(masters, 0) },
   {
     name: 'redis-semaphore',
     open: (masters) => async () => {
@@ -119,40 +100,31 @@ const timeout = 2000;
  */
 export async function quorum(nodes: readonly ServerNode[], rounds: number): Promise<void> {
   process.stdout.write('Redlock on five servers: acquire + release latency (p50), or time to fail with 3 frozen\n');
-  const columns = new Map<string, string[]>(contenders.map(({ name }) => [name, []]));
+  const rows = contenders.map(({ name }) => [name]);
   for (const fault of faults) {
     const targets = nodes.slice(0, fault.count);
-    const figures = new Map<string, number[][]>(contenders.map(({ name }) => [name, []]));
-    const wrong = new Map<string, string>();
+    const results = contenders.map(({ open }) => ({ open, runs: [] as number[][], failure: '' }));
     for (let round = 0; round < rounds; round++) {
-      for (const contender of contenders) {
-        if (wrong.has(contender.name)) continue;
+      for (const contender of results) {
+        if (contender.failure) continue;
         const masters = await Promise.all(nodes.map(({ endpoint }) => connect(endpoint)));
         try {
           await Promise.all(masters.map((redis) => redis.flushall()));
           const acquire = contender.open(masters);
           await pair(acquire);
           await Promise.all(targets.map((node) => node[fault.action]()));
-          if (fault.count === 3) figures.get(contender.name)?.push([await refusal(acquire, masters.slice(3))]);
-          else figures.get(contender.name)?.push(await pairsOf(acquire));
+          contender.runs.push(fault.count === 3 ? [await refusal(acquire, masters.slice(3))] : await pairsOf(acquire));
         } catch (error) {
-          wrong.set(contender.name, (error as Error).message.slice(0, 40));
+          contender.failure = (error as Error).message.slice(0, 40);
         } finally {
           for (const redis of masters) redis.disconnect();
           await Promise.all(targets.map((node) => (fault.action === 'kill' ? node.restart() : node.resume())));
         }
       }
     }
-    for (const { name } of contenders) {
-      const runs = figures.get(name) ?? [];
-      const cell = wrong.get(name) ?? written(runs);
-      columns.get(name)?.push(cell);
-    }
+    for (const [i, { failure, runs }] of results.entries()) rows[i]?.push(failure || written(runs));
   }
-  printTable(
-    ['', ...faults.map(({ name }) => name)],
-    [...columns].map(([name, cells]) => [name, ...cells]),
-  );
+  printTable(['', ...faults.map(({ name }) => name)], rows);
 }
 
 function written(runs: readonly (readonly number[])[]): string {
@@ -197,12 +169,6 @@ async function refusal(acquire: Acquire, healthy: readonly Redis[]): Promise<num
   return took;
 }
 
-async function withTimeout<T>(work: Promise<T>): Promise<T> {
-  const over = new AbortController();
-  const late = pause(timeout, undefined, { signal: over.signal }).then(() => {
-    throw new Error(`timed out after ${timeout / 1000} s`);
-  });
-  late.catch(() => {});
-  work.catch(() => {});
-  return Promise.race([work, late]).finally(() => over.abort());
+function withTimeout<T>(work: Promise<T>): Promise<T> {
+  return within(timeout, work, () => new Error(`timed out after ${timeout / 1000} s`));
 }

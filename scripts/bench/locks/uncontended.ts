@@ -1,7 +1,7 @@
 /** Measures each lock's acquire and release time without contention, relative to two raw round trips. */
 import type { Endpoint } from '../../../src/servers/core/admin.ts';
-import { digits, median, printTable } from '../statistics.ts';
-import { type Acquire, type Contender, connect, raw, rawFenced } from './contenders.ts';
+import { digits, median, printTable, timed } from '../statistics.ts';
+import { type Contender, connect, raw, rawFenced } from './contenders.ts';
 
 /**
  * Number of acquire/release pairs per batch. Batches are short so that changes in machine load affect all contenders
@@ -15,38 +15,32 @@ const batchesPerRound = 12;
  * speed is 1.
  */
 export async function uncontended(endpoint: Endpoint, locks: readonly Contender[], rounds: number): Promise<void> {
-  const all = [raw, rawFenced, ...locks];
-  const opened = await Promise.all(
-    all.map(async ({ name, open }) => ({ name, acquire: await open(await connect(endpoint)) })),
-  );
-  for (const { acquire } of opened) await time(acquire, 3 * pairs);
-  const pair = new Map(all.map(({ name }) => [name, [] as number[]]));
-  const ratio = new Map(all.map(({ name }) => [name, [] as number[]]));
-  for (let round = 0; round < rounds; round++) {
-    const spent = new Map<string, number>();
-    for (let batch = 0; batch < batchesPerRound; batch++) {
-      for (const { name, acquire } of opened) spent.set(name, (spent.get(name) ?? 0) + (await time(acquire, pairs)));
-    }
-    for (const [name, ms] of spent) {
-      pair.get(name)?.push(ms / (batchesPerRound * pairs));
-      ratio.get(name)?.push((spent.get(raw.name) ?? Number.NaN) / ms);
-    }
+  const variants = new Map<string, () => Promise<unknown>>();
+  for (const { name, open } of [raw, rawFenced, ...locks]) {
+    const acquire = await open(await connect(endpoint));
+    variants.set(name, () => acquire().then((release) => release()));
   }
   process.stdout.write('Uncontended acquire and release in one process\n');
-  const rows = all.map(({ name }) => [
-    name,
-    `${digits(median(pair.get(name) ?? []) * 1000, 0)} µs`,
-    digits(median(ratio.get(name) ?? []), 3),
-  ]);
-  printTable(['', 'time per pair', 'speed vs. raw'], rows);
+  await comparePairs(variants, rounds);
 }
 
-/** Returns the total time for `count` acquire/release pairs, in milliseconds. */
-async function time(acquire: Acquire, count: number): Promise<number> {
-  const began = performance.now();
-  for (let i = 0; i < count; i++) {
-    const release = await acquire();
-    await release();
+/** Times functions that acquire and release a lock once, in alternating batches. The first one is the baseline. */
+export async function comparePairs(
+  variants: Iterable<[string, () => Promise<unknown>]>,
+  rounds: number,
+): Promise<void> {
+  const results = Array.from(variants, ([name, pair]) => ({ name, pair, spent: [] as number[] }));
+  // The first batches are a warm-up.
+  for (const { pair } of results) await timed(pair, 3 * pairs);
+  for (let round = 0; round < rounds; round++) {
+    for (let batch = 0; batch < batchesPerRound; batch++) {
+      for (const { pair, spent } of results) spent[round] = (spent[round] ?? 0) + (await timed(pair, pairs));
+    }
   }
-  return performance.now() - began;
+  const rows = results.map(({ name, spent }) => [
+    name,
+    `${digits((median(spent) * 1000) / (batchesPerRound * pairs), 0)} µs`,
+    digits(median(spent.map((ms, round) => Number(results[0]?.spent[round]) / ms)), 3),
+  ]);
+  printTable(['', 'time per pair', 'speed vs. raw'], rows);
 }

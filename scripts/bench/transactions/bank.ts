@@ -3,7 +3,7 @@ import { Redis } from 'ioredis';
 import pg from 'pg';
 import { ProcessRuntime } from '../../../src/servers/runtimes/processes/process-runtime.ts';
 import type { ServerNode } from '../../../src/servers/runtimes/runtime.ts';
-import { type Session, TestDatabase } from '../../../test/support/databases.ts';
+import { type Around, type Session, TestDatabase } from '../../../test/support/databases.ts';
 
 const accounts = 1000;
 /** Initial balance of each account, in cents. */
@@ -33,11 +33,9 @@ const options = { signal: new AbortController().signal, progress: () => {}, log:
 
 export class Bank {
   readonly #runtime = new ProcessRuntime();
-  readonly #opened: TestDatabase[] = [];
   #nodes: Readonly<Record<Side | 'coordinator', ServerNode>> | undefined;
-  #beside: Readonly<Record<Side, TestDatabase>> | undefined;
   #broker: Promise<ServerNode> | undefined;
-  /** Callbacks that close the Redis and LISTEN connections. */
+  /** Callbacks that close the connections. */
   readonly #closed: (() => unknown)[] = [];
   #transfers = 0;
   #moved = 0;
@@ -46,18 +44,17 @@ export class Bank {
     const start = (id: string): Promise<ServerNode> => this.#runtime.start(`bench-${id}`, 'postgres', options);
     const [north, south, coordinator] = await Promise.all([start('north'), start('south'), start('coordinator')]);
     this.#nodes = { north, south, coordinator };
-    this.#beside = { north: this.database('north'), south: this.database('south') };
-    await Promise.all(Object.values(this.#beside).map((database) => database.query(content)));
+    for (const side of ['north', 'south'] as const) await this.database(side).query(content);
   }
 
   /**
    * Opens a new connection pool. The connections use a lock timeout, because Postgres cannot detect a deadlock that
    * spans two servers.
    */
-  database(where: Side | 'coordinator'): TestDatabase {
+  database(where: Side | 'coordinator', intercept?: Around): TestDatabase {
     if (!this.#nodes) throw new Error("The bank's servers are not running. Call start() first.");
-    const database = new TestDatabase({ ...this.#nodes[where].endpoint, lock_timeout: 2000 });
-    this.#opened.push(database);
+    const database = new TestDatabase({ ...this.#nodes[where].endpoint, lock_timeout: 2000 }, intercept);
+    this.#closed.push(() => database.close());
     return database;
   }
 
@@ -91,10 +88,10 @@ export class Bank {
   /** @throws Error if the balances do not match the transfers to the cent. */
   async audit(): Promise<void> {
     const sum = async (side: Side): Promise<number> => {
-      const result = await this.#beside?.[side].query<{ sum: string }>(
+      const result = await this.database(side).query<{ sum: string }>(
         'SELECT sum(balance + reserved) AS sum FROM accounts',
       );
-      return Number(result?.rows[0]?.sum);
+      return Number(result.rows[0]?.sum);
     };
     const [north, south] = await Promise.all([sum('north'), sum('south')]);
     const [taken, given] = [accounts * initialBalance - north, south - accounts * initialBalance];
@@ -104,8 +101,8 @@ export class Bank {
     );
   }
 
-  async close(): Promise<void> {
-    await Promise.all([...this.#opened.map((database) => database.close()), ...this.#closed.map((close) => close())]);
+  async [Symbol.asyncDispose](): Promise<void> {
+    await Promise.all(this.#closed.map((close) => close()));
     await this.#runtime.close();
   }
 }

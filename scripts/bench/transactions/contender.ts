@@ -23,3 +23,8 @@ export interface Mover {
   /** Stops background tasks. */
   close?(): Promise<void>;
 }
+
+/** Repeats a transaction for as long as it fails with the given error. */
+export async function retryOn(aborted: new (...args: never[]) => Error, run: () => Promise<unknown>): Promise<void> {
+  await run().catch((error) => (error instanceof aborted ? retryOn(aborted, run) : Promise.reject(error)));
+}

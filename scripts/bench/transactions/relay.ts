@@ -130,19 +130,11 @@ async function latency(world: Bank, north: TestDatabase): Promise<Record<'delive
 }
 
 async function idleQueries(world: Bank): Promise<number> {
-  const database = world.database('north');
   let queries = 0;
-  const counted: Pick<typeof database, 'session'> = {
-    session: (use) =>
-      database.session((session) =>
-        use({
-          query: (statement, values) => {
-            queries += 1;
-            return session.query(statement, values);
-          },
-        }),
-      ),
-  };
+  const counted = world.database('north', (_, send) => {
+    queries += 1;
+    return send();
+  });
   const ends = new AbortController();
   const relaying = relay(counted, await world.redis(), { stream: 'idle', signal: ends.signal });
   await pause(1000);

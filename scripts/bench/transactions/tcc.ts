@@ -1,6 +1,7 @@
 import { type Call, TccCancelled, TccCoordinator, tccLog } from '../../../src/patterns/tcc-coordinator.ts';
 import { type Resource, TccParticipant, TccRefused, tccFence } from '../../../src/patterns/tcc-participant.ts';
 import type { Contender } from './contender.ts';
+import { retryOn } from './contender.ts';
 
 /** One side of a transfer: an account and an amount in cents. */
 type Part = { readonly account: number; readonly cents: number };
@@ -44,20 +45,14 @@ export const tcc: Contender = {
     };
     const coordinator = new TccCoordinator('bench', Object.keys(participants), log, call);
     return {
-      move: async ({ from, to, cents }) => {
-        for (;;) {
-          try {
-            await coordinator.run([
-              { service: 'north', request: { account: from, cents } },
-              { service: 'south', request: { account: to, cents } },
-            ]);
-            return;
-          } catch (error) {
-            // Retry a transaction that was canceled by a lock timeout.
-            if (!(error instanceof TccCancelled)) throw error;
-          }
-        }
-      },
+      // Retry a transaction that was canceled by a lock timeout.
+      move: ({ from, to, cents }) =>
+        retryOn(TccCancelled, () =>
+          coordinator.run([
+            { service: 'north', request: { account: from, cents } },
+            { service: 'south', request: { account: to, cents } },
+          ]),
+        ),
       open: async () => {
         const tried = "SELECT branch FROM tcc_fence WHERE state = 'tried'";
         const found = await Promise.all([north, south].map((database) => database.query<{ branch: string }>(tried)));

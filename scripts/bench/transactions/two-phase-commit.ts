@@ -1,6 +1,7 @@
 import { decisionLog, TransactionAborted, TwoPhaseCommit } from '../../../src/patterns/two-phase-commit.ts';
 import { credit, debit } from './bank.ts';
 import type { Contender } from './contender.ts';
+import { retryOn } from './contender.ts';
 
 /** Two-phase commit, with the coordinator's decision log in its own database. */
 export const twoPhaseCommit: Contender = {
@@ -12,20 +13,14 @@ export const twoPhaseCommit: Contender = {
     await log.query(decisionLog);
     const coordinator = new TwoPhaseCommit('bench', databases, log);
     return {
-      move: async (transfer) => {
-        for (;;) {
-          try {
-            await coordinator.transact({
-              north: (session) => debit(session, transfer),
-              south: (session) => credit(session, transfer),
-            });
-            return;
-          } catch (error) {
-            // When two transactions deadlock, one hits the lock timeout and is retried.
-            if (!(error instanceof TransactionAborted)) throw error;
-          }
-        }
-      },
+      // When two transactions deadlock, one hits the lock timeout and is retried.
+      move: (transfer) =>
+        retryOn(TransactionAborted, () =>
+          coordinator.transact({
+            north: (session) => debit(session, transfer),
+            south: (session) => credit(session, transfer),
+          }),
+        ),
       open: async () => {
         const gids = Object.values(databases).map((database) =>
           database.query<{ gid: string }>('SELECT gid FROM pg_prepared_xacts'),

@@ -3,6 +3,7 @@
  * change.
  */
 
+import { sameServers } from '../../common/platform/server-settings.ts';
 import { HumanError } from '../../common/protocol/errors.ts';
 import { parseSettings, type Settings } from '../../common/protocol/settings.ts';
 import { text } from '../../common/protocol/text.ts';
@@ -13,7 +14,6 @@ import { connectionUrl } from '../../servers/core/connection-url.ts';
 import type { Progress, Runtime } from '../../servers/runtimes/runtime.ts';
 import type { Lab } from '../lab.ts';
 import { notReady } from '../lookup.ts';
-import { sameServers } from './server-settings.ts';
 
 export interface LabServersOptions extends ServerSetOptions {
   chooseRuntime(settings: Settings): Promise<Runtime>;

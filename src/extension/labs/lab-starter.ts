@@ -1,8 +1,8 @@
 /** Starts a lab's servers with the current settings and displays the progress. */
 import * as vscode from 'vscode';
 import { serialQueue } from '../../common/platform/serial-queue.ts';
+import { sameServers } from '../../common/platform/server-settings.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
-import { sameServers } from '../../course/session/server-settings.ts';
 import { section } from '../manifest-ids.ts';
 import type { LabProcess } from '../processes/lab-process.ts';
 import { currentProxy, currentSettings, trustedFolder } from '../settings/current-settings.ts';

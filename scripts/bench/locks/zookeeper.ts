@@ -6,7 +6,7 @@
 import { mock } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { ZooKeeper } from '../../../src/common/learner-api/api.ts';
-import { acquireZooKeeperLock, type LockClient } from '../../../src/patterns/zookeeper-lock.ts';
+import { acquireZooKeeperLock } from '../../../src/patterns/zookeeper-lock.ts';
 import type { Endpoint } from '../../../src/servers/core/admin.ts';
 import type { Library } from '../../../src/servers/zookeeper/connector/driver.ts';
 import { javascriptLibrary } from '../../../src/servers/zookeeper/connector/javascript-driver.ts';
@@ -22,12 +22,12 @@ const waiters = 32;
 const turns = 5;
 
 /** Makes a client count its requests and watch events. */
-function countCalls(client: LockClient): () => { requests: number; events: number } {
-  const exists = client.exists.bind(client);
+function countCalls(client: ZooKeeper): () => { requests: number; events: number } {
+  const get = client.get.bind(client);
   const onEvent = mock.fn((watch: () => void) => watch());
   const methods = [
-    ...(['create', 'delete', 'children'] as const).map((name) => mock.method(client, name)),
-    mock.method(client, 'exists', (node: string, watch?: () => void) => exists(node, watch && (() => onEvent(watch)))),
+    ...(['create', 'delete', 'children', 'exists', 'sync'] as const).map((name) => mock.method(client, name)),
+    mock.method(client, 'get', (node: string, watch: () => void) => get(node, () => onEvent(watch))),
   ];
   return () => ({
     requests: methods.reduce((sum, method) => sum + method.mock.callCount(), 0),
@@ -72,7 +72,7 @@ async function alone(client: ZooKeeper, rounds: number): Promise<void> {
   await comparePairs(Object.entries({ 'create + delete': raw, 'zookeeper-lock': lock }), rounds);
 }
 
-async function together(clients: readonly LockClient[]): Promise<[events: number, requests: number, fairness: number]> {
+async function together(clients: readonly ZooKeeper[]): Promise<[events: number, requests: number, fairness: number]> {
   const counters = clients.map(countCalls);
   const order: number[] = [];
   await Promise.all(

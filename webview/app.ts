@@ -119,10 +119,14 @@ export class App {
   }
 
   receive(message: ToPanel): void {
+    const wasLive = this.#store.live;
     this.#requestedScroll.receive(message);
     if (message.type === 'reveal') this.#reveal(message.line);
     else if (message.type !== 'scroll') this.#store.receive(message, performance.now());
     this.#receivedAt = performance.now();
+    const isBatch = message.type === 'view' && message.message.type === 'batch';
+    // With reduced motion, the timer in #moveOn draws the events of a live run.
+    if (isBatch && wasLive && this.#store.live && this.#still.matches) return;
     // Draw live events as soon as they arrive. Postponing the work until the next frame would make that frame late.
     if (this.#store.live && !this.#awaitsFrame) this.#draw(performance.now());
     else this.schedule();

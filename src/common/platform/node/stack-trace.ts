@@ -1,5 +1,5 @@
 /** Finds the client's own code in stack traces and converts its paths to the form used in histories. */
-import { dirname, relative, sep } from 'node:path';
+import { dirname, isAbsolute, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { SourceLine } from '../../protocol/history.ts';
 
@@ -29,7 +29,7 @@ export function clientSourceFile(from: string, labs: string): string | undefined
   // Skip this module's folder too. It contains the bundled internal code, even when the labs are loaded from source.
   if (path.includes('/node_modules/') || dirname(file) === import.meta.dirname) return undefined;
   const below = relative(dirname(labs), file).split(sep).join('/');
-  // The learner's files are identified by their absolute paths.
-  if (below.startsWith('..')) return path;
+  // The learner's files are identified by their absolute paths. On Windows, they may be on another drive.
+  if (below.startsWith('..') || isAbsolute(below)) return path;
   return /^(labs|patterns)\//.test(below) ? relative(labs, file).split(sep).join('/') : undefined;
 }

@@ -28,8 +28,8 @@ interface SuiteOptions {
 }
 
 /**
- * Runs a suite in a child process and streams its output. If `suite.apart` is set, each file runs in a separate
- * process, and the output is printed when that process exits. A suite that hangs, crashes or contains no tests is
+ * Runs a suite in a child process and streams its output. If the suite has several processes,
+ * the output of each is printed when that process exits. A suite that hangs, crashes or contains no tests is
  * reported as one additional failure.
  */
 export async function runSuite(suite: Suite, options: SuiteOptions = {}): Promise<Tally> {
@@ -41,16 +41,19 @@ export async function runSuite(suite: Suite, options: SuiteOptions = {}): Promis
   for (const screenshot of globSync(`out/screenshots/${suite.name}-*.png`, { cwd: folder }))
     rmSync(join(folder, screenshot));
   const widthOf = (...some: string[]): number => (some.some((file) => matchesGlob(file, suite.wide ?? '')) ? 2 : 1);
-  if (!suite.apart) return lane(() => runFiles(suite, files, options), widthOf(...files));
-  const runFile = async (file: string): Promise<Tally> => {
+  const { processes = 1 } = suite;
+  if (processes === 1) return lane(() => runFiles(suite, files, options), widthOf(...files));
+  const groups = [...Map.groupBy(files, (_, i) => (processes === 'per-file' ? i : i % processes)).values()];
+  const runGroup = async (group: string[]): Promise<Tally> => {
     const output: string[] = [];
     const began = performance.now();
-    const tally = await runFiles(suite, [file], { ...options, write: (text) => output.push(text) });
+    const tally = await runFiles(suite, group, { ...options, write: (text) => output.push(text) });
     const seconds = Math.round((performance.now() - began) / 1000);
-    if (!isEmpty(tally)) write(`\n${file} (${seconds} s)\n${output.join('')}`);
+    if (!isEmpty(tally))
+      write(`\n${group.length === 1 ? group[0] : `${group.length} files`} (${seconds} s)\n${output.join('')}`);
     return tally;
   };
-  return (await Promise.all(files.map((file) => lane(() => runFile(file), widthOf(file))))).reduce(add, none);
+  return (await Promise.all(groups.map((group) => lane(() => runGroup(group), widthOf(...group))))).reduce(add, none);
 }
 
 /** Records a failure of the suite as a whole, rather than of an individual test. */
@@ -100,7 +103,8 @@ function runMocha(
     '--forbid-only',
     process.stdout.isTTY ? '--color' : '--no-color',
     ...['--timeout', String(timeout)],
-    ...(grep ? ['--grep', grep] : []),
+    // Tests tagged @posix need POSIX paths, symbolic links or a shell.
+    ...(grep ? ['--grep', grep] : process.platform === 'win32' ? ['--grep', '@posix', '--invert'] : []),
     ...['--reporter', join(import.meta.dirname, 'reporter.ts'), '--reporter-option', `results=${results}`],
     ...files,
   ];

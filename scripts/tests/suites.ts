@@ -23,8 +23,8 @@ export interface Suite {
   readonly timeout?: number;
   /** Timeout per Mocha process in milliseconds. Defaults to {@link defaultLimit}. */
   readonly limit?: number;
-  /** Whether the files run in parallel, each in its own process. */
-  readonly apart?: boolean;
+  /** The number of parallel processes that share the files. One if omitted. */
+  readonly processes?: number | 'per-file';
   /** Glob pattern for files that use more than one core and therefore take two lanes. */
   readonly wide?: string;
   /** Name of a suite that must finish first. It must be listed before this suite. */
@@ -61,6 +61,7 @@ export const suites: readonly Suite[] = [
     name: 'unit',
     files: ['test/unit/**/*.test.ts'],
     needs: [],
+    processes: 2,
   },
   {
     name: 'e2e',
@@ -79,7 +80,7 @@ export const suites: readonly Suite[] = [
     name: 'containers',
     files: ['test/containers/{ensemble-*,jar-servers,service}.test.ts', 'test/containers/**/*.test.ts'],
     needs: ['servers', 'addon', 'engine', 'package'],
-    apart: true,
+    processes: 'per-file',
     // These tests are CPU-intensive, because they start JVMs or run clients in infinite loops. The container engine
     // adds further load.
     wide: '**',
@@ -106,7 +107,7 @@ export const suites: readonly Suite[] = [
     files: ['test/contract/**/{zookeeper*,published-clients}.test.ts', 'test/contract/**/*.test.ts'],
     exhaustive: 'test/contract/patterns/conditions/**',
     needs: ['servers', 'addon', 'pip'],
-    apart: true,
+    processes: 'per-file',
   },
   {
     name: 'labs',
@@ -116,7 +117,7 @@ export const suites: readonly Suite[] = [
       'test/labs/**/*.test.ts',
     ],
     needs: ['servers', 'addon', 'package'],
-    apart: true,
+    processes: 'per-file',
     // services.test.ts is CPU-intensive. It runs up to eight servers (including five JVMs) and proxies all of their
     // traffic in the test process.
     wide: '**/services.test.ts',

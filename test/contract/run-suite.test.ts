@@ -89,7 +89,14 @@ describe('runSuite', () => {
     writeFileSync(join(folder, 'a.test.mjs'), `it('a', () => {}); it('b', () => { throw new Error('no'); });`);
     writeFileSync(join(folder, 'b.test.mjs'), `it('a', () => {}); it('b', () => process.exit(0));`);
     writeFileSync(join(folder, 'c.test.mjs'), `it('a', () => {});`);
-    const suite = { name: 'some', files: ['*.test.mjs'], needs: [], timeout: 9_000, limit: 9_000, apart: true };
+    const suite = {
+      name: 'some',
+      files: ['*.test.mjs'],
+      needs: [],
+      timeout: 9_000,
+      limit: 9_000,
+      processes: 'per-file',
+    };
     assert.deepEqual(await sum(runSuite(suite, { folder })), { passed: 3, failed: 2 });
   });
 
@@ -113,7 +120,7 @@ it('a', () => { throw new Error('no'); }); it('b', () => {}); it('c', () => { th
     const folder = mkdtempSync(join(baseFolder, 'suite-'));
     writeFileSync(join(folder, 'a.test.mjs'), `it('cap', () => {}); it('cap-consul', () => {});`);
     writeFileSync(join(folder, 'b.test.mjs'), `it('saga', () => {});`);
-    const suite = { name: 'some', files: ['*.test.mjs'], needs: [], apart: true };
+    const suite = { name: 'some', files: ['*.test.mjs'], needs: [], processes: 'per-file' };
     assert.deepEqual(await sum(runSuite(suite, { folder, grep: titlePattern(['cap']) })), { passed: 1, failed: 0 });
   });
 

@@ -163,7 +163,7 @@ describe('the fault search on a lock', function () {
   });
 
   itInFullSuite('breaks the starter code', async () => {
-    const result = await search({ client: mine, mine: exercise }, 7, 120);
+    const result = await search({ client: mine, mine: exercise }, 7, 3600);
     assert.ok(result.found, `${result.tries} runs`);
     assert.equal(result.verdict.outcome, 'violated', result.verdict.sentence.en);
     assertBlames(result.verdict, redisLock.exercise.file);

@@ -49,7 +49,7 @@ describe('Break My Service in the extension host', () => {
     assert.deepEqual(states, ['failed', 'errored', 'passed']);
   });
 
-  it('converts source paths in a workspace that is a symbolic link', async () => {
+  it('converts source paths in a workspace that is a symbolic link @posix', async () => {
     const file = await realpath(await folder.write('real/db.js', ''));
     await symlink(folder.path('real'), folder.path('link'));
     const convert = await editorPaths(folder.path('link'));

@@ -14,7 +14,7 @@ import {
 } from '../../../src/inspector/origins/socket-owners-macos-windows.ts';
 
 describe('client identification', () => {
-  it('groups the connections of real processes', async () => {
+  it('groups the connections of real processes @posix', async () => {
     const server = createServer().listen(0, '127.0.0.1');
     await once(server, 'listening');
     const { port } = server.address() as AddressInfo;

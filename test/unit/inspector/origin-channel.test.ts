@@ -15,7 +15,7 @@ import { OriginReader } from '../../../src/servers/driver-hooks/origin-reader.ts
 import { PostgresDecoder } from '../../../src/servers/postgres/connector/decoder.ts';
 import { message } from '../../support/postgres-messages.ts';
 
-describe('source line channel', () => {
+describe('source line channel @posix', () => {
   const line = { file: '/应用/shop.mjs', line: 7 };
   const header = '{"version":1,"pid":5}\n';
   const record = (changes: object = {}): string => `${JSON.stringify({ from: 0, to: 9, ...line, ...changes })}\n`;

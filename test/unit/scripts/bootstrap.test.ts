@@ -8,7 +8,7 @@ import { root } from '../../../scripts/setup/project-paths.ts';
 
 type Packages = Record<string, { version: string; optional?: boolean }>;
 
-describe('installing the dependencies', () => {
+describe('installing the dependencies @posix', () => {
   /**
    * Runs the bootstrap script with a stub in place of npm. Returns a list of booleans and the exit code. Each boolean
    * indicates whether an npm call used --prefer-offline.
@@ -43,7 +43,7 @@ describe('installing the dependencies', () => {
   });
 });
 
-describe('the check for installed dependencies', () => {
+describe('the check for installed dependencies @posix', () => {
   let folder: string;
 
   beforeEach(() => {

@@ -24,7 +24,7 @@ describe('MariaDB', () => {
     return file;
   }
 
-  it('is found in Program Files, newest version first', async () => {
+  it('is found in Program Files, newest version first @posix', async () => {
     await install('MariaDB 10.6/bin/mariadbd.exe');
     const newest = await install('MariaDB 10.11/bin/mariadbd.exe');
     const paths = await withEnvironment({ ProgramFiles: root }, () => usualPaths('mariadbd', 'win32'));
@@ -36,13 +36,13 @@ describe('MariaDB', () => {
     assert.deepEqual(platformArguments('win32'), ['--console']);
   });
 
-  it('is found in a versioned Homebrew formula', async () => {
+  it('is found in a versioned Homebrew formula @posix', async () => {
     const server = await install('opt/mariadb@11.8/bin/mariadbd');
     const paths = await withEnvironment({ HOMEBREW_PREFIX: root }, () => usualPaths('mariadbd', 'darwin'));
     assert.equal(await firstExecutable(paths.filter((path) => path.startsWith(root))), server);
   });
 
-  it('follows a Homebrew link to its base directory', async () => {
+  it('follows a Homebrew link to its base directory @posix', async () => {
     const link = join(root, 'mariadb-install-db');
     await symlink(await install('Cellar/mariadb/12.3.3/scripts/mariadb-install-db'), link);
     assert.ok((await installArguments(link, 'data', 'darwin')).includes(`--basedir=${root}/Cellar/mariadb/12.3.3`));

@@ -64,7 +64,7 @@ describe('scaffolding a service file', () => {
   const folder = scratchFolder();
 
   for (const [i, { name, files, start, prepare = [], servers = ['postgres'] }] of projects.entries()) {
-    it(`writes a short, valid file for ${name}`, async () => {
+    it(`writes a short, valid file for ${name} @posix`, async () => {
       for (const [path, content] of Object.entries(files)) await folder.write(path, content);
       const { file, created } = await scaffoldApp(folder.path(''), i % 2 ? 'zh-cn' : 'en');
       const app = await readApp(folder.path(''), file);

@@ -88,7 +88,7 @@ describe('writing a history', function () {
     await writer.close();
   });
 
-  it('reports a write error when the writer is closed', async () => {
+  it('reports a write error when the writer is closed @posix', async () => {
     const path = join(folder, 'full.jsonl');
     const command = `ulimit -f 64; exec "$0" "$@"`;
     const child = spawn('sh', ['-c', command, process.execPath, endless, path, '5000'], {

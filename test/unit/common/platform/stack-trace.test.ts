@@ -8,7 +8,7 @@ function of(...frames: string[]): string | undefined {
   return line && `${line.file}:${line.line}`;
 }
 
-describe('the source line of a stack trace', () => {
+describe('the source line of a stack trace @posix', () => {
   it("is the first frame in the client's own code", () => {
     assert.equal(of('fn (file:///ext/dist/labs/redis-lock/naive.ts:9:3)'), 'redis-lock/naive.ts:9');
     assert.equal(of('async file:///ext/dist/patterns/redis-lock.ts:70:8'), '../patterns/redis-lock.ts:70');

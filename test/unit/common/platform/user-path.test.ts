@@ -11,7 +11,7 @@ const variable = (name: string): string => `\${${name}}`;
 const folderOf = (historyFolder: string): string =>
   withResolvedPaths(parseSettings({ historyFolder }), '/project').historyFolder;
 
-describe('paths in settings and options', () => {
+describe('paths in settings and options @posix', () => {
   const scratch = scratchFolder();
 
   it('are expanded, but files in an unexpanded folder from an earlier release still open', async () => {

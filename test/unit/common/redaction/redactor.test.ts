@@ -109,7 +109,7 @@ describe('password redaction', () => {
 describe('path redaction', () => {
   const shorten = (path: string, text: string): string => new Redactor([{ path, label: '~' }]).text(text);
 
-  it('shortens any home folder in paths, file URLs and JSON', () => {
+  it('shortens any home folder in paths, file URLs and JSON @posix', () => {
     fc.assert(
       fc.property(fc.string({ unit: fc.constantFrom(..."a张 é(+#%$'."), minLength: 1 }), (name) => {
         const home = `/home/u${name}`;

@@ -18,7 +18,7 @@ function eventsIn(file: string): HistoryEvent[] {
   ];
 }
 
-describe('source paths in a stored history', () => {
+describe('source paths in a stored history @posix', () => {
   const scratch = scratchFolder();
   const { header } = recorded('redis-lock/naive/wrong-release');
   const contentWith = (file: string): string =>

@@ -170,7 +170,7 @@ console.log(lock, redis satisfies unknown as LockFactory | string);
     assert.equal(stdout.trim(), 'published-lock of the workspace ioredis of the workspace', stderr);
   });
 
-  it('is rejected when a symbolic link points outside the workspace', async () => {
+  it('is rejected when a symbolic link points outside the workspace @posix', async () => {
     const outside = mkdtempSync(join(base, 'outside-'));
     const target = join(outside, 'target.ts');
     writeFileSync(target, '// not yours\n');
@@ -198,7 +198,7 @@ console.log(lock, redis satisfies unknown as LockFactory | string);
     assert.throws(() => statSync(join(outside, 'package.json')), /ENOENT/);
   });
 
-  it('allows symbolic links within the workspace, and a workspace that is itself a link', async () => {
+  it('allows symbolic links within the workspace, and a workspace that is itself a link @posix', async () => {
     mkdirSync(join(workspace, 'src'));
     symlinkSync(join(workspace, 'src'), at());
     assert.equal((await create()).created, true);

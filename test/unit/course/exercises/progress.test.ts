@@ -291,7 +291,7 @@ describe('the progress file', () => {
     }
   });
 
-  it('reports an error when its path is a folder or points outside the workspace', async () => {
+  it('reports an error when its path is a folder or points outside the workspace @posix', async () => {
     mkdirSync(path(), { recursive: true });
     await assert.rejects(file.read('redis-lock'), { code: 'no-progress' });
     rmSync(folder(), { recursive: true });

@@ -52,7 +52,7 @@ describe('workspace lab discovery', () => {
     assert.match(broken.error.text.en, /guide\.zh-cn\.md is not saved as UTF-8/);
   });
 
-  it('explains why each invalid lab was rejected, and still loads the valid labs', async () => {
+  it('explains why each invalid lab was rejected, and still loads the valid labs @posix', async () => {
     const lab = await fixtureFile();
     await writeLab(workspace, 'good', lab);
     await writeLab(workspace, 'built-in', lab);

@@ -24,7 +24,7 @@ import * as redis from '../../../../src/servers/redis/connector/wire.ts';
 
 const at = (line: number, file = '/项目/Lock.java'): SourceLine => ({ file, line });
 
-describe("a program's source lines", () => {
+describe("a program's source lines @posix", () => {
   let folder: string;
   let lines: ProgramLines;
   let sockets: Socket[];
@@ -126,7 +126,7 @@ describe("a program's source lines", () => {
   });
 });
 
-describe('the driver hooks of a run', () => {
+describe('the driver hooks of a run @posix', () => {
   it('go only to programs that want them, with a private folder that is removed afterward', async () => {
     const spec = { name: 'A', runs: { role: 'lock' }, calls: [], callLimit: 0, file: '/lock.py' };
     const others = [

@@ -188,7 +188,7 @@ describe('a link', () => {
     await closed(refused);
   });
 
-  it('does not read from the sender faster than it can forward', async () => {
+  it('does not read from the sender faster than it can forward @posix', async () => {
     link.hold('requests');
     const chunk = 'x'.repeat(1 << 16);
     let accepted = 0;

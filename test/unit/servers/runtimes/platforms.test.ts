@@ -84,7 +84,7 @@ describe('a dev container', () => {
 });
 
 describe('a process whose start time cannot be determined', () => {
-  it('counts as neither alive nor dead, so its resources are left alone', async () => {
+  it('counts as neither alive nor dead, so its resources are left alone @posix', async () => {
     const owner = { pid: process.pid, start: 'm1700000000000' };
     const results = await withEnvironment({ PATH: '/nowhere' }, async () => [
       await isAlive(owner),

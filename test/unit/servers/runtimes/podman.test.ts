@@ -6,7 +6,7 @@ import { canPull } from '../../../../src/servers/runtimes/containers/pull-image.
 import { withoutUnpublishedPorts } from '../../../../src/servers/runtimes/containers/testcontainers.ts';
 import { type FakeEngine, fakeEngine } from '../../../contract/support/fake-engine.ts';
 
-describe('Podman', () => {
+describe('Podman @posix', () => {
   let fake: FakeEngine;
   let engine: DockerApi;
   before(async () => {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { cpuWaitTime } from '../../../../src/engine/processes/process-monitor.ts';
+import { cpuWaitTime } from '../../src/engine/processes/process-monitor.ts';
 
 describe('CPU wait time', () => {
   it('distinguishes a starved process from an idle one', async function () {

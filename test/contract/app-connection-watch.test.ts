@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import fc from 'fast-check';
-import { ConnectionWatch } from '../../../src/break-my-service/isolation/connection-watch.ts';
-import { Program } from '../../../src/break-my-service/system/program.ts';
-import { parseLsof, parseProcTable, socketSource } from '../../../src/common/platform/processes/tcp-sockets.ts';
-import { listenOnLoopback } from '../../../src/servers/network/listen.ts';
-import { scratchFolder } from '../../support/scratch-folder.ts';
+import { ConnectionWatch } from '../../src/break-my-service/isolation/connection-watch.ts';
+import { Program } from '../../src/break-my-service/system/program.ts';
+import { parseLsof, parseProcTable, socketSource } from '../../src/common/platform/processes/tcp-sockets.ts';
+import { listenOnLoopback } from '../../src/servers/network/listen.ts';
+import { scratchFolder } from '../support/scratch-folder.ts';
 
 const app = { config: {}, servers: ['postgres'] };
 const messages = (watch) => watch.notes.map(({ en }) => en);

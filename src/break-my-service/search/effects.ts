@@ -1,6 +1,7 @@
 /** Tracks what a scenario's runs changed, so that a pass cannot rest on invariants that no run could have violated. */
 
 import { type Text, text } from '../../common/protocol/text.ts';
+import { analyzeCommand } from '../../common/sql/analyze.ts';
 import { withoutLiterals } from '../../common/sql/tokens.ts';
 import { formatList } from '../../engine/checkers/core/message-formatting.ts';
 import { countMatches, finalAttempts } from '../run/invariants.ts';
@@ -43,12 +44,13 @@ export class Effects {
     for (const table of tableChanges?.changed ?? []) this.#written.add(table);
     const steps = stage.trace.steps;
     for (const [i, { command, reply, isDurable }] of steps.entries()) {
-      const { statement, connection } = command;
+      const { statement, connection, operation, args } = command;
       if (statement.role !== 'write' || !reply || reply.error) continue;
       if (connection.kind === 'redis' || connection.kind === 'zookeeper')
         this.#wroteKey ||= !statement.blocks && !/EXPIRE/.test(statement.shape);
       else if (!isEmptyReply(reply) && (isDurable || !wasRolledBack(steps.slice(i))))
-        for (const table of statement.subjects) this.#written.add(table.toLowerCase());
+        for (const { table } of analyzeCommand({ operation, value: args }).statements.flatMap(({ writes }) => writes))
+          this.#written.add(table.toLowerCase());
     }
     for (const [name, condition] of Object.entries(this.#scenario.responses ?? {}))
       if (countMatches(parseCondition(condition), finalAttempts(stage)) > 0) this.#matched.add(name);

@@ -177,7 +177,7 @@ function uncommittedOf(commands: Iterable<Invoke>): ReadonlySet<number> {
   for (const { op, operation, value, parent, service } of commands) {
     if (!isStatement(operation) || !Array.isArray(value)) continue;
     const where = `${parent} ${service}`;
-    if (leavesTransactionOpen(String(value[0]), open.delete(where))) {
+    if (leavesTransactionOpen(String(value[0]), open.delete(where), operation)) {
       open.add(where);
       found.add(op);
     }

@@ -42,7 +42,7 @@ export const transactions: Transactions = {
   },
   asked: ({ operation, parent, value }) =>
     operation === 'order' && parent === undefined ? (value as OrderRow).id : undefined,
-  said(reply) {
+  outcomeOf(reply) {
     const { state } = (reply ?? {}) as { readonly state?: unknown };
     return state === 'approved' ? 'done' : state === 'rejected' ? 'refused' : undefined;
   },
@@ -153,7 +153,7 @@ export const isolation: IsolationOptions = {
     const { owner, balance } = (completion as Completion).value as { owner: string; balance: number };
     return { service: 'accounts', key: `account/${owner}`, value: balance };
   },
-  say: formatMoney,
+  format: formatMoney,
 };
 
 /**

@@ -45,7 +45,7 @@ export const transactions: Transactions = {
   },
   asked: ({ operation, parent, value }) =>
     operation === 'order' && parent === undefined ? (value as OrderRow).id : undefined,
-  said(reply) {
+  outcomeOf(reply) {
     const { state } = (reply ?? {}) as { readonly state?: unknown };
     return state === 'placed' ? 'done' : state === 'cancelled' ? 'refused' : undefined;
   },

@@ -27,7 +27,7 @@ export function orderTransactions(databases: readonly string[]): Transactions {
       return evidence[service] === table ? { transaction, branch: service, done: true } : undefined;
     },
     asked: ({ operation, value }) => (operation === 'order' ? (value as { id: string }).id : undefined),
-    said(reply) {
+    outcomeOf(reply) {
       const { outcome } = (reply ?? {}) as { outcome?: unknown };
       if (outcome === 'committed') return 'done';
       return outcome === 'aborted' ? 'refused' : undefined;

@@ -49,6 +49,8 @@ export interface Transactions {
   /** Returns the transaction that an operation requests, if any. */
   asked(invoke: Invoke): string | undefined;
   /** Extracts the transaction outcome from a response. Omit this method if responses never contain an outcome. */
+  outcomeOf?(reply: unknown): 'done' | 'refused' | undefined;
+  /** @deprecated Use `outcomeOf`. */
   said?(reply: unknown): 'done' | 'refused' | undefined;
 }
 
@@ -83,11 +85,14 @@ export function transactionOutcomes(events: readonly HistoryEvent[], transaction
   });
 }
 
-function reportedOutcome(operations: readonly Operation[], { said }: Transactions): TransactionOutcome['said'] {
+function reportedOutcome(
+  operations: readonly Operation[],
+  { said, outcomeOf = said }: Transactions,
+): TransactionOutcome['said'] {
   const ended = operations.toSorted((a, b) => (a.completion?.time ?? 0) - (b.completion?.time ?? 0));
   const reports = ended.flatMap((by) => {
     const { type, value } = by.completion ?? {};
-    const word = type === 'fail' ? 'refused' : type === 'ok' ? said?.(value) : undefined;
+    const word = type === 'fail' ? 'refused' : type === 'ok' ? outcomeOf?.(value) : undefined;
     return word ? { word, by } : [];
   });
   return reports.at(-1);

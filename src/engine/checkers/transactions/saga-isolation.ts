@@ -193,6 +193,8 @@ function compensatedChanges(versions: readonly Version[]): IntervalIndex<Compens
 /** Options for checking concurrent sagas for dirty reads and lost updates. */
 export interface IsolationOptions extends Isolation {
   /** Formats a value, for example with `formatMoney` for cents. Defaults to a plain number. */
+  format?(value: number): string;
+  /** @deprecated Use `format`. */
   say?(value: number): string;
 }
 
@@ -205,7 +207,7 @@ export function checkIsolation(events: readonly HistoryEvent[], options: Isolati
   const [first] = anomaliesOf(events, options);
   const run = runModelOf(events);
   if (first) {
-    const { say: format = String } = options;
+    const { format = options.say ?? String } = options;
     return first.kind === 'lost update' ? lostUpdate(run, first, format) : dirtyRead(run, first, format);
   }
   const wrote = [...versionsOf(events, options).values()].some((versions) => versions.some(({ step }) => step));

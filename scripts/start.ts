@@ -11,7 +11,7 @@ import { end, endOnSignals, interrupted } from './setup/cleanup-on-exit.ts';
 import { installCodeServer, installExtension, serve, setLocale } from './setup/code-server.ts';
 import { provideConsul } from './setup/consul.ts';
 import { hasDesktop, openInDesktop } from './setup/desktop-vscode.ts';
-import { locale, say } from './setup/language.ts';
+import { locale, localize } from './setup/language.ts';
 import { printMessage, step } from './setup/progress.ts';
 import { vsixFile } from './setup/project-paths.ts';
 import { sampleWorkspace } from './setup/sample-workspace.ts';
@@ -56,7 +56,7 @@ async function provideServers(found: InstalledRuntimes): Promise<void> {
     '没有找到容器引擎，并且缺少以下服务器。请安装它们（或者 Docker、Podman），才能运行全部实验：',
   );
   printMessage(
-    [say(why), ...found.missing.map((finding) => `  ${say(finding.text)}  ${finding.fix ?? ''}`)].join('\n'),
+    [localize(why), ...found.missing.map((finding) => `  ${localize(finding.text)}  ${finding.fix ?? ''}`)].join('\n'),
   );
 }
 
@@ -69,7 +69,7 @@ async function openDesktop(workspace: string): Promise<boolean> {
     interrupted.throwIfAborted();
     console.log(errorMessage(error));
     console.log(
-      say(
+      localize(
         text(
           'Could not install the extension in your VS Code. Starting VS Code for the browser instead.',
           '无法在你的 VS Code 中安装本扩展，改用浏览器版 VS Code。',
@@ -79,7 +79,7 @@ async function openDesktop(workspace: string): Promise<boolean> {
     return false;
   }
   console.log(
-    `\n${say(text(`Opened ${workspace} in VS Code.`, `已在 VS Code 中打开文件夹 ${workspace}。`))}\n${say(next)}`,
+    `\n${localize(text(`Opened ${workspace} in VS Code.`, `已在 VS Code 中打开文件夹 ${workspace}。`))}\n${localize(next)}`,
   );
   return true;
 }
@@ -93,11 +93,11 @@ async function openInBrowser(workspace: string, id: string): Promise<void> {
     return serve(workspace, home, password);
   });
   console.log(`
-  ${say(text('Open    ', '地址'))}  ${served.url}
-  ${say(text('Password', '密码'))}  ${password}
+  ${localize(text('Open    ', '地址'))}  ${served.url}
+  ${localize(text('Password', '密码'))}  ${password}
 
-  ${say(next)}
-  ${say(text('Press Ctrl+C in this terminal to stop VS Code and all labs.', '在此终端按 Ctrl+C 可停止 VS Code 和所有实验。'))}
+  ${localize(next)}
+  ${localize(text('Press Ctrl+C in this terminal to stop VS Code and all labs.', '在此终端按 Ctrl+C 可停止 VS Code 和所有实验。'))}
 `);
   await served.ended;
   interrupted.throwIfAborted();

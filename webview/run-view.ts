@@ -15,7 +15,7 @@ import { allRowsToggle, sequenceDiagram } from './sequence/diagram.ts';
 import { valuesTable } from './sequence/values-table.ts';
 import type { Frame } from './state/frame.ts';
 import { defaultTab } from './state/tabs.ts';
-import { lookOf, moreLanes } from './timeline/hidden-lanes.ts';
+import { featuredLanesOf, moreLanes } from './timeline/hidden-lanes.ts';
 import { timeline } from './timeline/timeline.ts';
 import { cardsOf } from './views/views.ts';
 
@@ -29,7 +29,7 @@ export function run(frame: Frame, model: RunModel, between: unknown, verdict = m
   // The cards show server state, which the history of a user's service does not record.
   const cards = isAppRun(model) ? [] : [...cardsOf(frame, model), currentStateCard(frame, model)];
   const isLive = model.verdict === undefined;
-  const featured = isLive || !lookOf(frame, model) ? cards.find(({ isAsked }) => isAsked) : undefined;
+  const featured = isLive || !featuredLanesOf(frame, model) ? cards.find(({ isAsked }) => isAsked) : undefined;
   const hasSequence = defaultTab(frame.view.lab) === 'sequence';
   const aboveTimeline = frame.tab === 'timeline' && !hasSequence ? featured : undefined;
   const showsSequence = hasSequence && (frame.tab === 'sequence' || frame.tab === 'compare');

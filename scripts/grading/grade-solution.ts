@@ -136,7 +136,7 @@ async function gradeSearch(
   const limits =
     confirm || seconds
       ? ({ extent: 'complete', seconds: seconds ?? 1 } as const)
-      : ({ extent: 'brief', seconds: searchSeconds.most } as const);
+      : ({ extent: 'brief', seconds: searchSeconds.max } as const);
   const { result, inconclusive } = await runSearch(open, lab, subject, { ...limits, seed });
   if (result.found) requireStarted(result.verdict);
   const { lines = [] } = formatSearch({ lab: lab.id, client: subject.id, runtime: 'processes' }, result);

@@ -13,6 +13,6 @@ export const language: Language = languageOf(
 );
 
 /** Returns the text in the terminal's language. */
-export function say(text: Text): string {
+export function localize(text: Text): string {
   return text[language];
 }

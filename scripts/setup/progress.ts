@@ -1,5 +1,5 @@
 import type { Text } from '../../src/common/protocol/text.ts';
-import { say } from './language.ts';
+import { localize } from './language.ts';
 
 const frames = ['⠋', '⠙', '⠹', '⠸', '⠼', '⠴', '⠦', '⠧', '⠇', '⠏'];
 
@@ -11,7 +11,7 @@ export type Detail = (text: string) => void;
 
 /** Runs a step and shows its progress, as a spinner with elapsed time on a terminal and as plain lines otherwise. */
 export async function step<T>(title: Text, work: (detail: Detail) => Promise<T>): Promise<T> {
-  const name = say(title);
+  const name = localize(title);
   const began = performance.now();
   const seconds = (): string => `${Math.round((performance.now() - began) / 1000)} s`;
   const display = process.stdout.isTTY ? onTerminal(name, seconds) : onLines(name, seconds);

@@ -14,7 +14,7 @@ import { installCodeServer } from '../setup/code-server.ts';
 import { provideConsul } from '../setup/consul.ts';
 import { isEngineRunning, startEngine } from '../setup/container-engine.ts';
 import { buildImages, imagesAreBuilt } from '../setup/images.ts';
-import { say } from '../setup/language.ts';
+import { localize } from '../setup/language.ts';
 import { installOldestEditor } from '../setup/oldest-editor.ts';
 import { step } from '../setup/progress.ts';
 import { run, succeeds } from '../setup/run-command.ts';
@@ -33,7 +33,7 @@ export function installPrerequisites(needs: ReadonlySet<Prerequisite>): Readonly
     servers: () => servers,
     // The images include the Consul binary, which is downloaded with the servers.
     engine: () => Promise.all([packages.then(provideEngine), servers]).then(provideImages),
-    addon: () => packages.then(() => buildZooKeeperAddon((message) => console.log(say(message)), interrupted)),
+    addon: () => packages.then(() => buildZooKeeperAddon((message) => console.log(localize(message)), interrupted)),
     browser: () => packages.then(provideBrowser),
     vscode: () => Promise.all([installCodeServer(), installChinese()]),
     'oldest-vscode': () => packages.then(installOldestEditor),
@@ -80,7 +80,7 @@ async function providePackages(needs: ReadonlySet<Prerequisite>): Promise<readon
 /** @throws Error with installation instructions if a server is missing. */
 async function provideServers(lacking: readonly DoctorFinding[]): Promise<void> {
   if (lacking.length > 0) {
-    throw new Error(lacking.map((finding) => `${say(finding.text)} ${finding.fix ?? ''}`).join('\n'));
+    throw new Error(lacking.map((finding) => `${localize(finding.text)} ${finding.fix ?? ''}`).join('\n'));
   }
   const { servers } = await import('../../src/servers/registry.ts');
   const never = new AbortController().signal;

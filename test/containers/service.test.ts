@@ -125,7 +125,7 @@ for (const kind of [...commonKinds, 'mariadb'] as const) {
       });
       assert.ok(seen.some((line) => /42=/.test(line) && line.includes('A')));
       await service.reset(node.endpoint);
-      await observation.look();
+      await observation.refresh();
       assert.ok(seen.some((line) => /42=null$/.test(line)));
       await observation.close();
     });

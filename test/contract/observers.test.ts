@@ -121,7 +121,7 @@ describe('the Redis observer', () => {
       await client.set('mutex:lock:a', 'A', 'PX', 30_000, 'NX');
       const taken = await seen.next(() => true);
       assert.deepEqual({ ...taken, left: 0 }, { key: 'lock:a', value: 'A', left: 0, cause: 'set' });
-      await observation?.look();
+      await observation?.refresh();
       assert.deepEqual(
         seen.all.map(({ key, value }) => [key, value]),
         [['lock:a', 'A']],
@@ -133,12 +133,12 @@ describe('the Redis observer', () => {
     });
   });
 
-  it('reports existing keys at startup and again on each look()', async () => {
+  it('reports existing keys at startup and again on each refresh()', async () => {
     await redis(node.endpoint, (client) => client.mset('lock:a', 'A', 'lock:b', 'B'));
     await observe('redis', 'lock:');
     const existing = { key: 'lock:a', value: 'A', left: null, cause: 'seen' };
     assert.deepEqual(seen.all, [existing, { ...existing, key: 'lock:b', value: 'B' }]);
-    await observation?.look();
+    await observation?.refresh();
     assert.equal(seen.all.length, 4);
   });
 
@@ -181,7 +181,7 @@ describe('the Redis observer', () => {
     await redis(node.endpoint, (client) => client.set('lock:a', 'A', 'PX', 100));
     await seen.next(({ value }) => value === 'A');
     await node.kill();
-    await assert.rejects(async () => observation?.look());
+    await assert.rejects(async () => observation?.refresh());
     await observation?.close();
     await node.restart();
   });
@@ -258,7 +258,7 @@ describe('the ZooKeeper observer', () => {
         await b.remove('/order/a');
         await seen.next(({ key, value }) => key === '/order/a' && value === null);
         assert.ok(!seen.all.some(({ key }) => key === '/order'));
-        await observation?.look();
+        await observation?.refresh();
         assert.equal((await seen.next(({ key }) => key === '/order')).value, '/order/z');
         await a.remove('/order/z');
         const next = await seen.next(({ key, cause }) => key === '/order' && cause === 'delete');
@@ -277,7 +277,7 @@ describe('the ZooKeeper observer', () => {
       for (const path of line) await session.create(path, 'A', 'ephemeral');
       await observe('zookeeper', '/order');
       await Promise.all(line.map((path) => session.remove(path)));
-      await observation?.look();
+      await observation?.refresh();
       const turns = seen.all.filter(({ key, cause }) => key === '/order' && cause === 'delete');
       assert.deepEqual(
         turns.map(({ value }) => value),
@@ -286,14 +286,14 @@ describe('the ZooKeeper observer', () => {
     });
   });
 
-  it('reports existing nodes at startup and again on each look(), without duplicating watches', async () => {
+  it('reports existing nodes at startup and again on each refresh(), without duplicating watches', async () => {
     await zooKeeper(node.endpoint, async (session) => {
       await session.create('/locks', '', 'persistent');
       await session.create('/locks/a', 'A', 'persistent');
       await observe('zookeeper', '/locks/');
       assert.deepEqual(seen.all, [{ key: '/locks/a', value: 'A', left: null, session: null, cause: 'seen' }]);
-      await observation?.look();
-      await observation?.look();
+      await observation?.refresh();
+      await observation?.refresh();
       assert.equal(seen.all.length, 3);
       await session.set('/locks/a', 'B');
       await seen.next(({ value }) => value === 'B');
@@ -306,7 +306,7 @@ describe('the ZooKeeper observer', () => {
 describe('the Postgres observer', () => {
   serve('postgres');
 
-  it('reports the rows of the observed tables on each look()', async () => {
+  it('reports the rows of the observed tables on each refresh()', async () => {
     await postgres(node.endpoint, async (client) => {
       await client.query(
         'CREATE TABLE account (id int PRIMARY KEY, balance int); CREATE TABLE other (id int PRIMARY KEY)',
@@ -317,7 +317,7 @@ describe('the Postgres observer', () => {
       assert.deepEqual(seen.all, [row, { ...row, key: 'account/2', value: '{"id": 2, "balance": 50}' }]);
       await client.query('UPDATE account SET balance = 70 WHERE id = 1; DELETE FROM account WHERE id = 2');
       seen.all.length = 0;
-      await observation?.look();
+      await observation?.refresh();
       assert.deepEqual(seen.all, [
         { ...row, value: '{"id": 1, "balance": 70}' },
         { key: 'account/2', value: null, left: null, cause: 'seen' },
@@ -325,7 +325,7 @@ describe('the Postgres observer', () => {
     });
   });
 
-  it('receives each change from a lab’s trigger in commit order, before look() returns', async () => {
+  it('receives each change from a lab’s trigger in commit order, before refresh() returns', async () => {
     const service = adminOf('postgres');
     await service.fill?.(node.endpoint, orderSchema);
     await observe('postgres', 'orders');
@@ -342,7 +342,7 @@ describe('the Postgres observer', () => {
         `SELECT pg_notify('distributed_lab', 'no JSON'), pg_notify('distributed_lab', '{"key":"other/1"}')`,
       );
     });
-    await observation?.look();
+    await observation?.refresh();
     assert.deepEqual(
       seen.all.map(({ key, value, cause }) => ({ key, ...(value ? orderStore.read(value) : {}), cause })),
       [

@@ -94,11 +94,11 @@ describe('a Postgres login role', function () {
         await client.query('ALTER TABLE book SET SCHEMA orders');
         await client.query('ALTER TABLE orders.book OWNER TO orders');
       });
-      await observation.look();
+      await observation.refresh();
       const { whose } = await seen.next(({ key, value }) => key === 'owner/book' && value === 'orders');
       assert.equal(whose, 'orders');
       await postgres(node.endpoint, (client) => client.query('DROP TABLE orders.book'));
-      await observation.look();
+      await observation.refresh();
       await seen.next(({ key, value }) => key === 'owner/book' && value === null);
     } finally {
       await observation.close();

@@ -65,7 +65,7 @@ async function operation(
 }
 
 async function look(): Promise<HistoryEvent[]> {
-  for (const observation of observations) await observation.look();
+  for (const observation of observations) await observation.refresh();
   return recorder.sorted();
 }
 

@@ -99,7 +99,7 @@ describe('the Postgres transaction observer', () => {
     await observe('accounts');
     const balances = async (): Promise<number[]> => {
       seen.all.length = 0;
-      await observation?.look();
+      await observation?.refresh();
       return seen.all.filter(({ cause }) => cause === 'seen').map(balance);
     };
     const older = await session('accounts');
@@ -121,7 +121,7 @@ describe('the Postgres transaction observer', () => {
       await add(accounts, id, 1);
       await accounts.query(`PREPARE TRANSACTION '${id}'`);
     }
-    await observation?.look();
+    await observation?.refresh();
     const { transaction } = await seen.next(({ key }) => key === 'prepared/bob');
     const { rows } = await accounts.query(`SELECT transaction FROM pg_prepared_xacts WHERE gid = 'bob'`);
     assert.deepEqual([{ transaction }], rows);
@@ -135,9 +135,9 @@ describe('the Postgres transaction observer', () => {
     const orders = await session('orders');
     await add(accounts, 'alice', -30);
     await add(orders, 'alice', 5);
-    await observation?.look();
+    await observation?.refresh();
     await add(accounts, 'alice', 30);
-    await observation?.look();
+    await observation?.refresh();
     const reported = seen.all.filter(({ key }) => key === 'accounts/alice');
     assert.deepEqual(
       reported.map((one) => [one.cause, balance(one), one.by]),
@@ -190,11 +190,11 @@ describe('the Postgres transaction observer', () => {
         } else {
           await client.query(n % 5 === 0 ? 'ROLLBACK' : 'COMMIT');
         }
-        if (n % 10 === 0) await observation?.look();
+        if (n % 10 === 0) await observation?.refresh();
       }
     };
     await Promise.all(Array.from({ length: 6 }, (_, i) => worker(i)));
-    await observation?.look();
+    await observation?.refresh();
     const reported = seen.all.filter(({ cause }) => cause !== 'seen');
     const { rows } = await (await session('reader')).query<{ key: string; value: string; xid: string }>(
       'SELECT key, after::text AS value, xid::text FROM distributed_lab.journal ORDER BY seq',
@@ -236,7 +236,7 @@ describe('the Postgres transaction observer', () => {
     assert.deepEqual([committed.value, committed.cause], [null, 'committed']);
     await prepare('t-2', 'bob');
     await seen.next(({ value }) => value !== null);
-    await observation?.look();
+    await observation?.refresh();
     assert.equal((await seen.next(({ key }) => key === 'prepared/t-2')).cause, 'seen');
     await accounts.query(`ROLLBACK PREPARED 't-2'`);
     assert.equal((await seen.next(({ value }) => value === null)).cause, 'aborted');
@@ -318,7 +318,7 @@ describe('the Postgres transaction observer', () => {
     await add(accounts, 'alice', -30);
     await seen.next(({ cause }) => cause === 'update');
     await node.kill();
-    await assert.rejects(async () => observation?.look());
+    await assert.rejects(async () => observation?.refresh());
     await observation?.close();
     await node.restart();
   });
@@ -371,7 +371,7 @@ describe('the Redis stream observer', () => {
     });
   });
 
-  it('reports all entries on look(), and reports their removal when the stream is deleted', async () => {
+  it('reports all entries on refresh(), and reports their removal when the stream is deleted', async () => {
     await redis(node.endpoint, async (client) => {
       await client.xadd('messages', '1-1', 'id', 'm-1');
       await client.xadd('messages', '1-2', 'id', 'm-2');
@@ -382,7 +382,7 @@ describe('the Redis stream observer', () => {
         seen.all.map(({ key, cause }) => [key, cause]),
         keys.map((key) => [key, 'seen']),
       );
-      await observation?.look();
+      await observation?.refresh();
       assert.equal(seen.all.splice(0).length, 6);
       await client.del('messages');
       await seen.next(({ key, value }) => key === 'messages/1-2' && value === null);

@@ -55,11 +55,11 @@ function observedThroughLink(kind: ServerKind): ServerAdmin {
       const { link } = [...observed.values()].find(({ node }) => node.endpoint.port === endpoint.port) ?? assert.fail();
       const observation = await service.observe({ ...endpoint, port: link.port }, ...rest);
       const look = (): Promise<void> => {
-        const looking = observation.look();
+        const looking = observation.refresh();
         lastRead = looking.catch(() => {});
         return looking;
       };
-      return { look, close: () => observation.close() };
+      return { refresh: look, close: () => observation.close() };
     },
   };
 }

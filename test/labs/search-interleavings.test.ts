@@ -23,7 +23,7 @@ async function searchFile(file: string): Promise<SearchResult> {
       client: mine,
       mine: join(file.startsWith('answers/') ? labFixturesFolder : labsFolder, redisLock.id, file),
     };
-    return await session.search(code, { seconds: 3600, seed: 1, most: 11 }, never, () => {});
+    return await session.search(code, { seconds: 3600, seed: 1, maxRuns: 11 }, never, () => {});
   } finally {
     await session.close();
   }

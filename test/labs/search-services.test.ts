@@ -136,7 +136,7 @@ describe('services under fault schedules', function () {
   });
 
   itInFullSuite('fail a search, which reports the fault that caused the failure', async () => {
-    const result = await session.search({ client: 'naive' }, { seconds: 3600, seed: 3, most: 30 }, never, () => {});
+    const result = await session.search({ client: 'naive' }, { seconds: 3600, seed: 3, maxRuns: 30 }, never, () => {});
     assert.ok(result.found, 'the search found no failure');
     assert.equal(result.verdict.outcome, 'violated');
     const [description = text('', ''), ...others] = result.shrunk;

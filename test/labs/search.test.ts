@@ -77,7 +77,7 @@ describe('the fault search on a lock', function () {
 
   /** Runs the given number of fault schedules and asserts that the code passes all of them. */
   async function survives(choice: CodeChoice, seed: number, tries: number): Promise<void> {
-    const result = await session.search(choice, { seed, seconds: 3600, most: tries }, never, () => {});
+    const result = await session.search(choice, { seed, seconds: 3600, maxRuns: tries }, never, () => {});
     assert.equal(result.found, false, JSON.stringify(result));
     assert.equal(result.tries, tries);
   }

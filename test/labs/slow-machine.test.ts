@@ -64,7 +64,12 @@ describe('redis-lock on a slow machine', function () {
   });
 
   itInFullSuite('calls a search inconclusive if its failure does not recur', async () => {
-    const result = await session.search(timesOutOnce('search'), { seconds: 3600, seed: 1, most: 1 }, never, () => {});
+    const result = await session.search(
+      timesOutOnce('search'),
+      { seconds: 3600, seed: 1, maxRuns: 1 },
+      never,
+      () => {},
+    );
     assert.ok(!result.found && !isComplete(result));
     assert.match(result.unconfirmed?.[0]?.en ?? '', /timed out/);
   });

@@ -42,7 +42,7 @@ describe('a server timeout', () => {
 
   it('closes a partially opened observation', async () => {
     let closed = 0;
-    const first = { look: async () => {}, close: async () => void closed++ };
+    const first = { refresh: async () => {}, close: async () => void closed++ };
     await assert.rejects(combineObservations(first, Promise.reject(new NoResponseError())), NoResponseError);
     assert.equal(closed, 1);
   });

@@ -19,7 +19,7 @@ import { postgresTimeSkip } from '../../src/servers/postgres/time-skip.ts';
 import { chooseRuntime } from '../../src/servers/runtimes/choose-runtime.ts';
 
 const hour = 3_600_000;
-const most = 12 * hour;
+const maxSkip = 12 * hour;
 
 const source = `import timers from 'node:timers';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -137,7 +137,7 @@ describe('time skips', function () {
   it('fires every kind of timer in order, and keeps the history in real time', async () => {
     const events = await run(redis, async (stage) => {
       await ask(stage, 'timers');
-      assert.equal(hours(await stage.skipTime({ most })), 6);
+      assert.equal(hours(await stage.skipTime({ maxSkip })), 6);
       assert.deepEqual(await ask(stage, 'fired'), [
         'global',
         'interval',
@@ -155,8 +155,8 @@ describe('time skips', function () {
   it('records nothing if nothing depends on time', async () => {
     const events = await run(redis, async (stage) => {
       await ask(stage, 'command', ['set', 'item', 1]);
-      assert.equal(await stage.skipTime({ most }), 0);
-      assert.equal(await stage.fastForward({ most, steps: 10 }), 0);
+      assert.equal(await stage.skipTime({ maxSkip }), 0);
+      assert.equal(await stage.fastForward({ maxSkip, steps: 10 }), 0);
     });
     assert.ok(!events.some(isTimeSkip));
   });
@@ -171,7 +171,7 @@ describe('time skips', function () {
         ['kill', 24],
       ] as const) {
         await stage.fault(fault, 'app');
-        assert.equal(await stage.skipTime({ most }), most);
+        assert.equal(await stage.skipTime({ maxSkip }), maxSkip);
         await stage.heal(fault, 'app');
         assert.deepEqual(
           (await clocks()).map((now, i) => hours(now - Number(start[i]))),
@@ -187,9 +187,9 @@ describe('time skips', function () {
     const events = await run(redis, async (stage) => {
       await ask(stage, 'command', ['set', 'item:short', 1, 'PX', hour]);
       await stage.refreshState();
-      assert.equal(hours(await stage.skipTime({ most })), 1);
+      assert.equal(hours(await stage.skipTime({ maxSkip })), 1);
       await ask(stage, 'command', ['set', 'item:long', 1, 'PX', 30 * hour]);
-      assert.equal(await stage.skipTime({ most }), most);
+      assert.equal(await stage.skipTime({ maxSkip }), maxSkip);
       assert.equal(hours(await ask(stage, 'command', ['pttl', 'item:long'])), 18);
     });
     assert.deepEqual(changes(events), ['set item:short', 'expired item:short', 'set item:long']);
@@ -200,7 +200,7 @@ describe('time skips', function () {
       for (const line of ['xadd s 1-1 a b', 'xgroup create s g 0', 'xreadgroup group g c streams s >'])
         await ask(stage, 'command', line.split(' '));
       const blocked = ask(stage, 'command', 'xread block 300 streams s $'.split(' '));
-      await stage.skipTime({ most });
+      await stage.skipTime({ maxSkip });
       await blocked;
       const [[, consumer, idle, deliveries]] = await ask<[[string, string, number, number]]>(
         stage,
@@ -220,7 +220,7 @@ describe('time skips', function () {
       await run(redis, async (stage) => {
         await ask(stage, 'timers');
         await ask(stage, 'command', words);
-        assert.equal(await stage.skipTime({ most }), 0);
+        assert.equal(await stage.skipTime({ maxSkip }), 0);
       });
     });
   }
@@ -228,9 +228,9 @@ describe('time skips', function () {
   it('expires the lease of a frozen holder, but not of a running one', async () => {
     const workload = async (stage: Stage): Promise<void> => {
       await stage.client('A').invoke('acquire', 'item', hour).done;
-      assert.equal(await stage.skipTime({ most }), 0);
+      assert.equal(await stage.skipTime({ maxSkip }), 0);
       await stage.fault('freeze', 'A');
-      await stage.skipTime({ most });
+      await stage.skipTime({ maxSkip });
       await stage.client('B').invoke('acquire', 'item', hour).done;
     };
     const { violation, holds } = analyzeHolds(
@@ -242,9 +242,9 @@ describe('time skips', function () {
 
   it('fast-forwards through a retry limit as one fault', async () => {
     const workload = async (stage: Stage): Promise<void> => {
-      await stage.client('A').invoke('acquire', 'item', 2 * most).done;
+      await stage.client('A').invoke('acquire', 'item', 2 * maxSkip).done;
       const until = stage.client('B').invoke('acquire', 'item', 60_000).done;
-      assert.equal(Math.round((await stage.fastForward({ most, steps: 100, until })) / 60_000), 20);
+      assert.equal(Math.round((await stage.fastForward({ maxSkip, steps: 100, until })) / 60_000), 20);
       await until;
     };
     const events = await run(redis, workload, clients('lock', 'A', 'B'));
@@ -257,7 +257,7 @@ describe('time skips', function () {
       await ask(stage, 'sql', 'CREATE TABLE own (id int, at timestamptz DEFAULT CURRENT_TIMESTAMP)');
       await ask(stage, 'sql', 'INSERT INTO item VALUES (1), (2); INSERT INTO own VALUES (1)');
       await ask(stage, 'sweep', "DELETE FROM item WHERE id = 2 AND at < now() - interval '1 h'");
-      assert.equal(await stage.skipTime({ most }), most);
+      assert.equal(await stage.skipTime({ maxSkip }), maxSkip);
       await ask(stage, 'sql', 'INSERT INTO item VALUES (3); INSERT INTO own VALUES (3)');
       for (const clock of ['now()', 'CURRENT_TIMESTAMP(3)', 'pg_catalog.clock_timestamp()', 'localtimestamp'])
         for (const table of ['item', 'own']) assert.deepEqual(await ask(stage, 'sql', ages(table, clock)), ['12 0']);
@@ -271,7 +271,7 @@ describe('time skips', function () {
       const point = await stage.crashPoint('app', { side: 'after', words: 'VALUES (2)' });
       const open = ask(stage, 'transaction', 'INSERT INTO item VALUES (2)');
       await point.hit;
-      await stage.skipTime({ most });
+      await stage.skipTime({ maxSkip });
       point.release();
       assert.equal(await open, 0);
       assert.deepEqual(await ask(stage, 'sql', ages('item')), ['12']);
@@ -286,7 +286,7 @@ describe('time skips', function () {
       assert.ok(server);
       for (const statement of ['INSERT INTO item VALUES (1)', "BEGIN; DELETE FROM item; PREPARE TRANSACTION 'p'"]) {
         await ask(stage, 'sql', statement);
-        await postgresTimeSkip.ageData(server.node.endpoint).skip(most, most);
+        await postgresTimeSkip.ageData(server.node.endpoint).skip(maxSkip, maxSkip);
         assert.deepEqual(await ask(stage, 'sql', ages('item')), ['12']);
       }
     });
@@ -297,7 +297,7 @@ describe('time skips', function () {
     await run({ id: 'mariadb', kind: 'mariadb' }, async (stage) => {
       await ask(stage, 'sql', 'CREATE TABLE own (id int, at timestamp DEFAULT CURRENT_TIMESTAMP)');
       await ask(stage, 'sql', 'INSERT INTO own (id) VALUES (1)');
-      assert.equal(await stage.skipTime({ most }), most);
+      assert.equal(await stage.skipTime({ maxSkip }), maxSkip);
       await ask(stage, 'sql', 'INSERT INTO own (id) VALUES (2)');
       const query = 'SELECT GROUP_CONCAT((UNIX_TIMESTAMP() - UNIX_TIMESTAMP(at)) DIV 3600 ORDER BY id) FROM own';
       assert.deepEqual(await ask(stage, 'sql', query), ['12,0']);

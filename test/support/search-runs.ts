@@ -97,7 +97,7 @@ export async function runSchedules(
   progress?: (message: Text) => void,
 ): Promise<{ readonly passed: boolean; readonly report: string }> {
   const client: SearchCase = { id: lab.clients.at(-1)?.id ?? '', kind: 'right' };
-  const limits = { seed, seconds: 6 * 3600, most: count };
+  const limits = { seed, seconds: 6 * 3600, maxRuns: count };
   const { result, inconclusive, lines } = await runSearch(open, lab, client, limits, progress);
   const aborted = inconclusive.some((verdict) => verdict.outcome === 'aborted' && !isInfrastructureFailure(verdict));
   const passed = !result.found && !aborted && result.tries === count && inconclusive.length < count;

@@ -3,26 +3,26 @@ import { html, nothing, type TemplateResult } from 'lit';
 import type { AppFinding, OffendingRows } from '../../src/common/protocol/app/evidence.ts';
 import { lessonLabel } from '../../src/common/protocol/app/panel-report.ts';
 import { link } from '../parts/links.ts';
-import { type Frame, say } from '../state/frame.ts';
+import { type Frame, localize } from '../state/frame.ts';
 import { strings } from './strings.ts';
 
 export function findingEvidence(frame: Frame, { rows, output }: AppFinding): TemplateResult {
   return html`${rows?.values.length ? rowsTable(frame, rows) : nothing}
-    ${output ? html`<pre class="evidence" tabindex="0" role="group" aria-label=${say(frame, strings.output)}>${output}</pre>` : nothing}`;
+    ${output ? html`<pre class="evidence" tabindex="0" role="group" aria-label=${localize(frame, strings.output)}>${output}</pre>` : nothing}`;
 }
 
 function rowsTable(frame: Frame, { columns, values, total }: OffendingRows): TemplateResult {
-  return html`<div class="evidence" tabindex="0" role="group" aria-label=${say(frame, strings.rows)}><table>
+  return html`<div class="evidence" tabindex="0" role="group" aria-label=${localize(frame, strings.rows)}><table>
       <thead><tr>${columns.map((name) => html`<th scope="col">${name}</th>`)}</tr></thead>
       <tbody>${values.map((row) => html`<tr>${row.map((value) => html`<td>${value ?? html`<i>NULL</i>`}</td>`)}</tr>`)}</tbody>
     </table></div>
-    ${total > values.length ? html`<div>${say(frame, strings.moreRows(total - values.length))}</div>` : nothing}`;
+    ${total > values.length ? html`<div>${localize(frame, strings.moreRows(total - values.length))}</div>` : nothing}`;
 }
 
 /** A shared page cannot open a lab, so it names the lab instead. */
 export function lessonLink(frame: Frame, lesson: AppFinding['lesson']): TemplateResult | typeof nothing {
   if (!lesson) return nothing;
-  if (frame.isShared) return html`<span>${say(frame, strings.lab(lesson.lab))}</span>`;
-  const label = say(frame, lessonLabel);
+  if (frame.isShared) return html`<span>${localize(frame, strings.lab(lesson.lab))}</span>`;
+  const label = localize(frame, lessonLabel);
   return link(label, label, () => frame.act.post({ type: 'lesson', lesson }));
 }

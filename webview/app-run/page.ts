@@ -9,7 +9,7 @@ import { link, sourceLink } from '../parts/links.ts';
 import { tooltip } from '../parts/tooltip.ts';
 import { run } from '../run-view.ts';
 import { phrase } from '../sequence/model/phrases.ts';
-import { type Frame, say } from '../state/frame.ts';
+import { type Frame, localize } from '../state/frame.ts';
 import { lessonLink } from './finding.ts';
 import { strings } from './strings.ts';
 
@@ -21,10 +21,10 @@ export function appPage(frame: Frame, model: RunModel): TemplateResult {
   const hasFailed = model.verdict?.outcome === 'violated';
   const overall = report && !hasFailed ? searchVerdict(report) : undefined;
   return html`<header class="head app-head">
-      <h1><span class="dim">${say(frame, appTitle)}</span>${report && html`<span class="dim separator" aria-hidden="true">›</span>${report.file}`}</h1>
+      <h1><span class="dim">${localize(frame, appTitle)}</span>${report && html`<span class="dim separator" aria-hidden="true">›</span>${report.file}`}</h1>
       <div class="scene-line"><h2 id="scene-title">${model.header.scene}</h2>
         <vscode-button appearance="icon" title=${t.share} aria-label=${t.share} @click=${() => act.post({ type: 'share' })}>${icons.share}</vscode-button>
-        ${report && html`<vscode-button appearance="secondary" @click=${() => act.post({ type: 'search-service' })}>${say(frame, strings.searchAgain)}</vscode-button>`}
+        ${report && html`<vscode-button appearance="secondary" @click=${() => act.post({ type: 'search-service' })}>${localize(frame, strings.searchAgain)}</vscode-button>`}
       </div>
       ${report && [scenarioList(frame, report), overall ? nothing : summaryLine(frame, report)]}
     </header>
@@ -41,7 +41,7 @@ function searchVerdict({ searches, selected = -1, summary }: AppReport): Verdict
 
 function scenarioList(frame: Frame, { searches, selected }: AppReport): TemplateResult | typeof nothing {
   if (searches.every((_, index) => index === selected)) return nothing;
-  return html`<nav class="scenarios" aria-label=${say(frame, strings.scenarios)}>${searches.map(
+  return html`<nav class="scenarios" aria-label=${localize(frame, strings.scenarios)}>${searches.map(
     ({ scenario, outcome }, index) =>
       html`<button class=${outcome} aria-current=${index === selected} @click=${() => frame.act.post({ type: 'scenario', index })}>
         <span role="img" aria-label=${frame.t.outcomes[outcome]}>${outcomeIcons[outcome]}</span>${scenario}</button>`,
@@ -49,22 +49,22 @@ function scenarioList(frame: Frame, { searches, selected }: AppReport): Template
 }
 
 function summaryLine(frame: Frame, { summary, test }: AppReport): TemplateResult {
-  const label = say(frame, strings.test);
-  return html`<p class="search-summary">${say(frame, summary)}
+  const label = localize(frame, strings.test);
+  return html`<p class="search-summary">${localize(frame, summary)}
     ${test && link(label, label, () => frame.act.post({ type: 'goto', line: { file: test, line: 1 } }))}</p>`;
 }
 
 function remarkList(frame: Frame, { warnings, notes }: AppReport): TemplateResult | typeof nothing {
   if (warnings.length + notes.length === 0) return nothing;
-  return html`<ul class="app-remarks" aria-label=${say(frame, strings.remarks)}>
+  return html`<ul class="app-remarks" aria-label=${localize(frame, strings.remarks)}>
     ${warnings.map(
       ({
         message,
         line,
         lesson,
-      }) => html`<li class="is-warning"><b>${say(frame, strings.warning)}</b> ${say(frame, message)}
+      }) => html`<li class="is-warning"><b>${localize(frame, strings.warning)}</b> ${localize(frame, message)}
         <span class="verdict-links">${line && sourceLink(frame, line)}${lessonLink(frame, lesson)}</span></li>`,
     )}
-    ${notes.map((note) => html`<li><b>${say(frame, strings.note)}</b> ${say(frame, note)}</li>`)}
+    ${notes.map((note) => html`<li><b>${localize(frame, strings.note)}</b> ${localize(frame, note)}</li>`)}
   </ul>`;
 }

@@ -5,7 +5,7 @@ import { ref } from 'lit/directives/ref.js';
 import type { Text } from '../../src/common/protocol/text.ts';
 import type { RunOperation } from '../../src/common/run-model/model-types.ts';
 import type { RunModel } from '../model/run-model.ts';
-import { type Frame, say } from '../state/frame.ts';
+import { type Frame, localize } from '../state/frame.ts';
 import { detailsOf } from './command-details.ts';
 import { commandRow } from './command-row.ts';
 import { commandsOf } from './commands-of-run.ts';
@@ -46,7 +46,7 @@ export function commandList(frame: Frame, model: RunModel): TemplateResult {
   const list: List = { frame, model, state, rows, first, current };
   const empty = commandsOf(model).length === 0 ? strings.empty : strings.noMatch;
   return html`<div class="command-list">${toolbar(list)}
-    ${rows.length > 0 ? listbox(list) : html`<p class="dim">${say(frame, empty)}</p>`}</div>`;
+    ${rows.length > 0 ? listbox(list) : html`<p class="dim">${localize(frame, empty)}</p>`}</div>`;
 }
 
 function filterOf({ header }: RunModel): CommandFilter {
@@ -65,12 +65,12 @@ function toolbar(list: List): TemplateResult {
     frame.act.redraw();
   };
   return html`<div class="command-toolbar">
-    <input type="search" aria-label=${say(frame, strings.filter)} placeholder=${say(frame, strings.filter)} .value=${text}
+    <input type="search" aria-label=${localize(frame, strings.filter)} placeholder=${localize(frame, strings.filter)} .value=${text}
       @input=${(e: Event) => change({ text: (e.target as HTMLInputElement).value })}>
     <label><input type="checkbox" .checked=${failuresOnly}
-      @change=${(e: Event) => change({ failuresOnly: (e.target as HTMLInputElement).checked })}>${say(frame, strings.failuresOnly)}</label>
-    <span class="dim" aria-live=${frame.live ? 'off' : 'polite'}>${say(frame, strings.count(rows.length, commandsOf(model).length))}</span>
-    ${frame.live && state.selected ? html`<button @click=${showLatest}>${say(frame, strings.latest)}</button>` : nothing}
+      @change=${(e: Event) => change({ failuresOnly: (e.target as HTMLInputElement).checked })}>${localize(frame, strings.failuresOnly)}</label>
+    <span class="dim" aria-live=${frame.live ? 'off' : 'polite'}>${localize(frame, strings.count(rows.length, commandsOf(model).length))}</span>
+    ${frame.live && state.selected ? html`<button @click=${showLatest}>${localize(frame, strings.latest)}</button>` : nothing}
     ${rows.length > pageSize ? pager(list) : nothing}
   </div>`;
 }
@@ -79,7 +79,7 @@ function pager(list: List): TemplateResult {
   const { frame, rows, first } = list;
   const end = Math.min(first + pageSize, rows.length);
   const button = (symbol: string, label: Text, index: number): TemplateResult =>
-    html`<button aria-label=${say(frame, label)} title=${say(frame, label)} aria-disabled=${!rows[index]}
+    html`<button aria-label=${localize(frame, label)} title=${localize(frame, label)} aria-disabled=${!rows[index]}
       @click=${() => select(list, index)}>${symbol}</button>`;
   return html`<span>${button('‹', strings.previous, first - 1)} ${first + 1}–${end} ${button('›', strings.next, end)}</span>`;
 }
@@ -93,7 +93,7 @@ function listbox(list: List): TemplateResult {
       if (frame.live && deltaY < 0) state.selected ??= rows[current];
     },
   };
-  return html`<div class="command-rows" role="listbox" tabindex="0" aria-label=${say(frame, strings.list)}
+  return html`<div class="command-rows" role="listbox" tabindex="0" aria-label=${localize(frame, strings.list)}
     aria-activedescendant=${current < 0 ? nothing : `command-${current}`} @keydown=${(e: KeyboardEvent) => onKey(list, e)}
     @wheel=${wheel} ${ref((box) => box && queueMicrotask(() => scrollToCurrent(list, box)))}>
     ${rows.slice(first, first + pageSize).map((command, i) => option(list, command, first + i))}

@@ -4,7 +4,7 @@ import type { Text } from '../../src/common/protocol/text.ts';
 import type { RunOperation } from '../../src/common/run-model/model-types.ts';
 import { formatTime, sourceLineText } from '../model/format.ts';
 import type { RunModel } from '../model/run-model.ts';
-import { type Frame, say } from '../state/frame.ts';
+import { type Frame, localize } from '../state/frame.ts';
 import { detailsOf } from './command-details.ts';
 import { isBlamed } from './list-state.ts';
 import { strings } from './strings.ts';
@@ -13,13 +13,13 @@ export function commandRow(frame: Frame, model: RunModel, command: RunOperation)
   const { from, process, service, line, error } = command;
   const { status, statement, parameters, reply, rowCount } = detailsOf(command);
   const statusText = status === 'pending' && !frame.live ? strings.noReply : strings.status[status];
-  const result = rowCount === undefined ? reply : `${say(frame, strings.rows(rowCount))}\n${reply}`.trim();
+  const result = rowCount === undefined ? reply : `${localize(frame, strings.rows(rowCount))}\n${reply}`.trim();
   return html`<div class="command-heading">
       <time>${formatTime(from)}</time>
       <span class="command-route">${process} → ${service}</span>
-      ${isBlamed(model, command) ? html`<b class="command-blame">${say(frame, strings.blamed)}</b>` : nothing}
+      ${isBlamed(model, command) ? html`<b class="command-blame">${localize(frame, strings.blamed)}</b>` : nothing}
       ${line ? html`<span>${sourceLineText(line)}</span>` : nothing}
-      <b class="command-status">${say(frame, statusText)}</b>
+      <b class="command-status">${localize(frame, statusText)}</b>
     </div>
     <div class="command-text">${statement}</div>
     ${field(frame, strings.parameters, parameters)}
@@ -28,5 +28,5 @@ export function commandRow(frame: Frame, model: RunModel, command: RunOperation)
 
 function field(frame: Frame, label: Text, value: string): TemplateResult | typeof nothing {
   if (value === '') return nothing;
-  return html`<div class="command-text"><span class="command-label">${say(frame, label)}</span> ${value}</div>`;
+  return html`<div class="command-text"><span class="command-label">${localize(frame, label)}</span> ${value}</div>`;
 }

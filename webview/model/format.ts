@@ -110,8 +110,8 @@ export function truncate(text: string, length: number): string {
 const longestField = 32;
 
 /** Shortens a long token in the middle, as in '9f3a…e1'. */
-export function shorten(token: string, most = 12): string {
-  return token.length <= most ? token : `${token.slice(0, 4)}…${token.slice(-2)}`;
+export function shorten(token: string, max = 12): string {
+  return token.length <= max ? token : `${token.slice(0, 4)}…${token.slice(-2)}`;
 }
 
 /** Returns a command's display name, such as 'SET' for 'redis.set'. */

@@ -7,20 +7,20 @@ import {
   gapLabels,
 } from '../../src/common/protocol/code-coverage.ts';
 import { fileName } from '../model/format.ts';
-import { type Frame, say } from '../state/frame.ts';
+import { type Frame, localize } from '../state/frame.ts';
 import { link } from './links.ts';
 
 export function codeCoverage(frame: Frame): TemplateResult | typeof nothing {
   if (!frame.coverage) return nothing;
   const { report, complete } = frame.coverage;
   return html`<div class="code-coverage">
-    <p>${say(frame, describeCoverage(report, complete))}</p>
+    <p>${localize(frame, describeCoverage(report, complete))}</p>
     ${coverageGaps(report).map((gap) => gapLinks(frame, gap))}
   </div>`;
 }
 
 function gapLinks(frame: Frame, { kind, file, ranges }: CoverageGap): TemplateResult {
-  const title = say(frame, gapLabels[kind]);
+  const title = localize(frame, gapLabels[kind]);
   const links = ranges.map(({ first, label }, i) => {
     const location = `${fileName(file)}:${label}`;
     const open = (): void => frame.act.post({ type: 'goto', line: { file, line: first } });

@@ -13,7 +13,7 @@ import {
 import type { FromPanel } from '../../src/common/protocol/panel-messages.ts';
 import { isSearchScene, searchSceneId } from '../../src/common/protocol/search-result.ts';
 import type { Text } from '../../src/common/protocol/text.ts';
-import { type Frame, say } from '../state/frame.ts';
+import { type Frame, localize } from '../state/frame.ts';
 import { fullTask, resultStrings } from '../strings/exercise.ts';
 import { codeCoverage } from './code-coverage.ts';
 import { icons, outcomeIcons } from './icons.ts';
@@ -52,12 +52,12 @@ export function exerciseCard(frame: Frame, lab: LabInfo): TemplateResult | typeo
   const ask = (action: Action) => () => act.post({ type: 'exercise', action });
   return html`<section class="exercise card" aria-labelledby="exercise-title">
     <h3 id="exercise-title">${t.exercise}<span class="dim">${file}</span></h3>
-    <div class="prose">${richText(say(frame, text))}</div>
-    ${task ? html`<details class="task"><summary>${say(frame, fullTask)}</summary><pre tabindex="0">${say(frame, task)}</pre></details>` : nothing}
-    <ol class="passes" aria-label=${t.exerciseScenes}>${scenes.map((scene) => resultItem(frame, scene.id, say(frame, scene.title), scene))}${lab.searched ? resultItem(frame, searchSceneId, t.everyPlace, search) : nothing}</ol>
+    <div class="prose">${richText(localize(frame, text))}</div>
+    ${task ? html`<details class="task"><summary>${localize(frame, fullTask)}</summary><pre tabindex="0">${localize(frame, task)}</pre></details>` : nothing}
+    <ol class="passes" aria-label=${t.exerciseScenes}>${scenes.map((scene) => resultItem(frame, scene.id, localize(frame, scene.title), scene))}${lab.searched ? resultItem(frame, searchSceneId, t.everyPlace, search) : nothing}</ol>
     ${allHold ? html`<p class="all-hold">${scenes.some(({ state }) => state === 'untested') ? t.noneFails : t.allHold}${isSolved ? nothing : ` ${t.tryPlaces}`}</p>` : nothing}
     ${searchState === 'violated' ? failureNotice(frame, searchSceneId) : nothing}
-    ${[...scenes, search].some(({ stale }) => stale) ? html`<p class="stale-results dim">${say(frame, resultStrings.staleResults)}</p>` : nothing}
+    ${[...scenes, search].some(({ stale }) => stale) ? html`<p class="stale-results dim">${localize(frame, resultStrings.staleResults)}</p>` : nothing}
     ${codeCoverage(frame)}
     <div class="actions">
       ${isSolved ? html`<vscode-button @click=${ask('next')}>${t.nextLab} ›</vscode-button>` : nothing}
@@ -76,7 +76,7 @@ export function exerciseCard(frame: Frame, lab: LabInfo): TemplateResult | typeo
 function hintLine(frame: Frame, hint: Text, i: number, taken: number): TemplateResult {
   const length = frame.view.lab?.exercise.hints.length ?? 0;
   return html`<li><details ?open=${i === taken - 1}>
-    <summary>${frame.t.hintNumber(i + 1, length)}</summary>${richText(say(frame, hint))}
+    <summary>${frame.t.hintNumber(i + 1, length)}</summary>${richText(localize(frame, hint))}
   </details></li>`;
 }
 
@@ -84,7 +84,7 @@ function resultItem(frame: Frame, scene: string, title: string, { state, stale }
   const label = frame.t.sceneStates[state];
   return html`<li class=${stale ? 'stale' : state} aria-current=${scene === frame.view.scene ? 'step' : 'false'} title=${label}>
     <span class="sign" role="img" aria-label=${label}>${signs[state]}</span>${title}
-    ${stale ? html`<span class="stale-label">${say(frame, staleLabel)}</span>` : nothing}</li>`;
+    ${stale ? html`<span class="stale-label">${localize(frame, staleLabel)}</span>` : nothing}</li>`;
 }
 
 function savedResult({ exercise }: Frame, scene: string): ShownResult | undefined {

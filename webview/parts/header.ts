@@ -10,14 +10,14 @@ import type { LabServerStatus, View } from '../../src/common/protocol/panel-stat
 import { shownOutcome } from '../../src/common/protocol/scene-evidence.ts';
 import { serverName } from '../../src/common/protocol/server-kinds.ts';
 import type { RunModel } from '../model/run-model.ts';
-import { clientTitle, type Frame, say } from '../state/frame.ts';
+import { clientTitle, type Frame, localize } from '../state/frame.ts';
 import type { Strings } from '../strings/strings.ts';
 import { outcomeIcons } from './icons.ts';
 
 export function panelHeader(frame: Frame, lab: LabInfo): TemplateResult {
   return html`<header class="head">
     <div class="title-line">
-      <h1><span class="dim">${frame.t.tracks[lab.track]}</span><span class="dim separator" aria-hidden="true">›</span>${say(frame, lab.title)}</h1>
+      <h1><span class="dim">${frame.t.tracks[lab.track]}</span><span class="dim separator" aria-hidden="true">›</span>${localize(frame, lab.title)}</h1>
       <ol class="dots" aria-label=${frame.t.scenes}>${lab.scenes.map((scene, i) => dot(frame, lab, scene, i))}</ol>
     </div>
   </header>`;
@@ -44,8 +44,8 @@ function dot(frame: Frame, lab: LabInfo, scene: SceneInfo, index: number): Templ
   const all = shownResults(view.results, frame.exercise);
   const results = choices.map((client) => all.find((r) => r.scene === scene.id && r.client === client.id));
   const shown = all.find((r) => r.scene === scene.id && r.client === view.client);
-  const summaries = choices.map((client, i) => `${say(frame, client.title)}: ${resultText(frame, results[i])}`);
-  const label = `${index + 1} · ${say(frame, scene.title)}\n${summaries.join('\n')}`;
+  const summaries = choices.map((client, i) => `${localize(frame, client.title)}: ${resultText(frame, results[i])}`);
+  const label = `${index + 1} · ${localize(frame, scene.title)}\n${summaries.join('\n')}`;
   return html`<li>
     <button class="dot ${resultClass(shown)}" aria-current=${current ? 'step' : 'false'} title=${label}
       aria-label=${`${t.scenes} ${label.replaceAll('\n', '. ')}`} ?disabled=${view.phase === 'running' || view.phase === 'stopping'}

@@ -9,7 +9,7 @@ import {
   resultOfRun,
 } from '../../src/common/protocol/exercise-results.ts';
 import { faultCaseSceneId, searchSceneId } from '../../src/common/protocol/search-result.ts';
-import { type Frame, say } from '../state/frame.ts';
+import { type Frame, localize } from '../state/frame.ts';
 import { resultStrings as strings } from '../strings/exercise.ts';
 import { link } from './links.ts';
 
@@ -21,7 +21,7 @@ export function resultNotice(frame: Frame): TemplateResult | typeof nothing {
   if (isStale(result, exercise)) {
     const file = otherFileOf(result, exercise);
     const reason = result.revision ? strings.staleRun : strings.unknownCode;
-    return html`<div class="result-notice stale">${say(frame, file ? strings.otherFile(file) : reason)}</div>`;
+    return html`<div class="result-notice stale">${localize(frame, file ? strings.otherFile(file) : reason)}</div>`;
   }
   if (model?.verdict?.outcome !== 'holds') return nothing;
   const failed = [result.scene, searchSceneId].find((scene) => isCurrentFailure(exercise?.results?.[scene]));
@@ -35,7 +35,7 @@ export function failureNotice(frame: Frame, failed: string): TemplateResult {
   const scene = (isSearch ? [failed, faultCaseSceneId] : [failed]).find((id) =>
     view.results.some((result) => result.scene === id && result.failure && !isStale(result, exercise)),
   );
-  const label = say(frame, strings.showFailure);
-  return html`<div class="result-notice failure">${say(frame, isSearch ? strings.searchFailed : failureRemains)}
+  const label = localize(frame, strings.showFailure);
+  return html`<div class="result-notice failure">${localize(frame, isSearch ? strings.searchFailed : failureRemains)}
     ${scene && view.phase !== 'running' ? link(label, label, () => act.post({ type: 'failure', scene })) : nothing}</div>`;
 }

@@ -8,7 +8,7 @@ import { formatTime } from '../model/format.ts';
 import { firstDifference } from '../model/run-difference.ts';
 import type { RunModel } from '../model/run-model.ts';
 import { sequenceDiagram } from '../sequence/diagram.ts';
-import { clientTitle, type Frame, say } from '../state/frame.ts';
+import { clientTitle, type Frame, localize } from '../state/frame.ts';
 import { defaultTab } from '../state/tabs.ts';
 import { timeline } from '../timeline/timeline.ts';
 import { inline } from './markdown.ts';
@@ -27,7 +27,7 @@ export function comparison(frame: Frame, model: RunModel, other: RunModel): Temp
   const side = (run: RunModel, event: HistoryEvent | undefined): TemplateResult => {
     const headline = run.verdict && headlineOf(run.verdict);
     return html`<section class="compared ${run.verdict?.outcome}">
-      <h4><b>${nameOf(frame, run)}</b> ${headline ? inline(say(frame, headline)) : nothing}</h4>
+      <h4><b>${nameOf(frame, run)}</b> ${headline ? inline(localize(frame, headline)) : nothing}</h4>
       ${difference ? differenceLine(frame, differenceLabel(frame.t, difference), run, event) : nothing}
       ${hasSequence ? sequenceDiagram(frame, run) : html`<div class="lanes">${timeline(frame, run, event?.time)}</div>`}
     </section>`;

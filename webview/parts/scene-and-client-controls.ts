@@ -3,7 +3,7 @@ import { html, nothing, type TemplateResult } from 'lit';
 import { type LabInfo, mine, type SceneInfo } from '../../src/common/protocol/catalogue.ts';
 import { codeChoices } from '../../src/common/protocol/client-choices.ts';
 import { questionIn } from '../descriptions/scene-question.ts';
-import { type Frame, say } from '../state/frame.ts';
+import { type Frame, localize } from '../state/frame.ts';
 import { icons } from './icons.ts';
 import { inline, richText } from './markdown.ts';
 
@@ -13,7 +13,7 @@ export function sceneCard(frame: Frame, lab: LabInfo, scene: SceneInfo, hasRun: 
   const number = lab.scenes.indexOf(scene) + 1;
   const busy = view.phase === 'running' || view.phase === 'stopping';
   return html`<section class="scene" aria-labelledby="scene-title">
-    <div class="scene-line"><h2 id="scene-title"><span class="number">${number}</span>${say(frame, scene.title)}</h2>
+    <div class="scene-line"><h2 id="scene-title"><span class="number">${number}</span>${localize(frame, scene.title)}</h2>
       ${
         hasRun
           ? html`<vscode-button appearance="icon" title=${t.share} aria-label=${t.share} @click=${() => act.post({ type: 'share' })}>${icons.share}</vscode-button>`
@@ -50,7 +50,7 @@ function nextButton({ t, act, view, language }: Frame, lab: LabInfo, number: num
  */
 export function prose(frame: Frame, scene: SceneInfo, hasRun: boolean): TemplateResult {
   const { t, act, folds } = frame;
-  const whole = say(frame, scene.text);
+  const whole = localize(frame, scene.text);
   const summary = questionIn(whole);
   const isOpen = !hasRun || summary === whole || folds.isOpen('scene') === true;
   if (isOpen) return html`<div class="prose">${richText(whole)}</div>`;
@@ -95,7 +95,7 @@ function clientChoice(frame: Frame, lab: LabInfo): TemplateResult {
   return html`<div class="choice" role="radiogroup" aria-label=${t.code} @keydown=${keys}>
     ${choices.map(
       (client) => html`<button role="radio" aria-checked=${client.id === view.client} ?disabled=${busy}
-        tabindex=${client === focused ? 0 : -1} @click=${() => choose(client.id)}>${say(frame, client.title)}</button>`,
+        tabindex=${client === focused ? 0 : -1} @click=${() => choose(client.id)}>${localize(frame, client.title)}</button>`,
     )}
   </div>`;
 }
@@ -110,6 +110,6 @@ function libraryChoice(frame: Frame, lab: LabInfo): TemplateResult | typeof noth
     ?disabled=${view.phase === 'running' || view.phase === 'stopping'}
     @change=${(e: Event) => act.post({ type: 'choose', client: (e.target as HTMLSelectElement).value })}>
     <option value="" disabled .selected=${!isChosen}>${t.library}</option>
-    ${libraries.map(({ id, title }) => html`<option value=${id} .selected=${id === view.client}>${say(frame, title)}</option>`)}
+    ${libraries.map(({ id, title }) => html`<option value=${id} .selected=${id === view.client}>${localize(frame, title)}</option>`)}
   </select>`;
 }

@@ -14,22 +14,22 @@ import { colourClass } from '../timeline/drawing-context.ts';
 import { linkFaults, serverFaults } from './fault-button.ts';
 
 /** Servers of the same kind share a card if their number exceeds this limit. */
-const mostCards = 2;
+const maxCards = 2;
 /** Maximum number of keys shown per server. */
-const mostKeys = 4;
+const maxKeys = 4;
 
 export function servers(frame: Frame, model: RunModel): TemplateResult[] {
   // In a run with services, each service has its own server, so the servers are not grouped by kind.
   if (model.header.parts) return [linesCard(frame, model, model.services)];
   const kinds = Map.groupBy(model.services, ({ kind }) => kind);
   return [...kinds.values()].flatMap((alike) =>
-    alike.length > mostCards ? [linesCard(frame, model, alike)] : alike.map((one) => card(frame, model, one)),
+    alike.length > maxCards ? [linesCard(frame, model, alike)] : alike.map((one) => card(frame, model, one)),
   );
 }
 
 function card(frame: Frame, model: RunModel, service: ServiceLane): TemplateResult {
   return html`<section class="says"><h5><span>${frame.t.serverSays(serverName(service.service))} ${outage(frame, service)}</span>${serverFaults(frame, service)}</h5>
-    ${service.keys.length === 0 ? html`<p class="dim">${frame.t.noKeys}</p>` : service.keys.slice(0, mostKeys).map((lane) => (model.holdsRows(service.service) ? rowLines : keyLines)(frame, model, lane, service))}
+    ${service.keys.length === 0 ? html`<p class="dim">${frame.t.noKeys}</p>` : service.keys.slice(0, maxKeys).map((lane) => (model.holdsRows(service.service) ? rowLines : keyLines)(frame, model, lane, service))}
   </section>`;
 }
 

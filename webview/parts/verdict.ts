@@ -9,7 +9,7 @@ import type { Verdict } from '../../src/common/protocol/history.ts';
 import { libraryIn } from '../../src/common/protocol/library-list.ts';
 import { isUntested } from '../../src/common/protocol/scene-evidence.ts';
 import { findingEvidence, lessonLink } from '../app-run/finding.ts';
-import { type Frame, say } from '../state/frame.ts';
+import { type Frame, localize } from '../state/frame.ts';
 import { storyOf } from '../story/story.ts';
 import { outcomeIcons } from './icons.ts';
 import { link, sourceLink } from './links.ts';
@@ -44,9 +44,9 @@ export function verdictCard(frame: Frame, verdict: Verdict | undefined): Templat
     <span class="sign" role="img" aria-label=${t.outcomes[shown]}>${outcomeIcons[shown]}</span>
     <div>
       ${resultNotice(frame)}
-      <h3>${format(say(frame, headlineOf(verdict)))}</h3>
-      ${cause ? html`<p>${format(say(frame, cause))}</p>` : nothing}
-      ${verdict.incomplete ? html`<p class="incomplete">${say(frame, verdict.incomplete.note)}</p>` : nothing}
+      <h3>${format(localize(frame, headlineOf(verdict)))}</h3>
+      ${cause ? html`<p>${format(localize(frame, cause))}</p>` : nothing}
+      ${verdict.incomplete ? html`<p class="incomplete">${localize(frame, verdict.incomplete.note)}</p>` : nothing}
       ${reason === undefined ? nothing : html`<p class="dim">${reason}</p>`}
       &ensp;<div class="verdict-links">${links(frame, verdict)}${lessonLink(frame, verdict.finding?.lesson)}${remark ? html`<span class="remark">${remark}</span>` : nothing}${details.length > 0 ? toggle : nothing}</div>
       ${verdict.finding ? findingEvidence(frame, verdict.finding) : nothing}
@@ -60,7 +60,7 @@ function diagnosisOf(frame: Frame, { diagnosis }: Verdict): Record<'shown' | 'co
   const parts: ReturnType<typeof diagnosisOf> = { shown: [], collapsed: [] };
   for (const { label, value } of diagnosis ? diagnosisRows(diagnosis) : []) {
     const isCollapsed = isAppRun(frame.model) && value !== diagnosis?.advice;
-    parts[isCollapsed ? 'collapsed' : 'shown'].push([say(frame, label), say(frame, value)]);
+    parts[isCollapsed ? 'collapsed' : 'shown'].push([localize(frame, label), localize(frame, value)]);
   }
   return parts;
 }
@@ -68,14 +68,14 @@ function diagnosisOf(frame: Frame, { diagnosis }: Verdict): Record<'shown' | 'co
 /** Returns the checker's own report, unless the summary repeats it, and the design of a passing reference client. */
 function detailsOf(frame: Frame, { summary, sentence, cause, outcome }: Verdict): Definition[] {
   const { t, model, view } = frame;
-  const shown = summary && say(frame, summary.consequence) + say(frame, summary.explanation);
+  const shown = summary && localize(frame, summary.consequence) + localize(frame, summary.explanation);
   const report = [sentence, cause]
-    .flatMap((part) => (part ? say(frame, part) : []))
+    .flatMap((part) => (part ? localize(frame, part) : []))
     .filter((part) => shown && !shown.includes(part));
   const design = outcome === 'holds' && model?.header.client === 'reference' ? view.lab?.why : undefined;
   const all: Definition[] = [
     [t.checkerReport, report.join(' ')],
-    [t.referenceDesign, design ? say(frame, design) : ''],
+    [t.referenceDesign, design ? localize(frame, design) : ''],
   ];
   return all.filter(([, value]) => value !== '');
 }

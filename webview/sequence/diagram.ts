@@ -8,7 +8,7 @@ import type { RunModel } from '../model/run-model.ts';
 import type { FaultSpan } from '../model/run-types.ts';
 import { covers } from '../model/state-at-time.ts';
 import { moveSelection } from '../parts/arrow-keys.ts';
-import { type Frame, say } from '../state/frame.ts';
+import { type Frame, localize } from '../state/frame.ts';
 import { colourClass } from '../timeline/drawing-context.ts';
 import { pageFonts, textWidth } from '../timeline/text-width.ts';
 import { type DiagramLayout, type LayoutOptions, layoutOf } from './layout.ts';
@@ -61,7 +61,7 @@ export function allRowsToggle(frame: Frame, model: RunModel): TemplateResult | t
   const { length } = sequence.rows;
   if (!showsAll && keyRows(sequence, frame.diagramHeight, optionsOf(frame)).length === length) return nothing;
   return html`<label class="all-rows"><input type="checkbox" .checked=${showsAll}
-    @change=${() => frame.act.fold(allRowsFold, !showsAll)}>${say(frame, strings.showAll(sequence.rows.filter(isEvent).length))}</label>`;
+    @change=${() => frame.act.fold(allRowsFold, !showsAll)}>${localize(frame, strings.showAll(sequence.rows.filter(isEvent).length))}</label>`;
 }
 
 function shownRows(frame: Frame, sequence: Sequence, selected: number): readonly SequenceRow[] {
@@ -93,8 +93,8 @@ function content(frame: Frame, model: RunModel, selected: number): TemplateResul
   return html`${headings(frame, model, layout)}
     <div class="sequence-rows"><div>
       ${lifelines(layout)}
-      ${pageButton(rows[start - 1], say(frame, strings.earlier(start)))}
-      <ol aria-label=${say(frame, strings.diagram)} @keydown=${moveSelection}>${repeat(
+      ${pageButton(rows[start - 1], localize(frame, strings.earlier(start)))}
+      <ol aria-label=${localize(frame, strings.diagram)} @keydown=${moveSelection}>${repeat(
         layout.rows,
         // In a busy run, updating the elements in place is much cheaper than replacing them.
         ({ row }, i) => (frame.live ? i : row.id),
@@ -108,8 +108,8 @@ function content(frame: Frame, model: RunModel, selected: number): TemplateResul
             select: () => select(one.row),
           }),
       )}</ol>
-      ${pageButton(rows[end], say(frame, strings.later(rows.length - end)))}
-      ${rows.length === 0 ? html`<p class="dim">${say(frame, strings.empty)}</p>` : nothing}
+      ${pageButton(rows[end], localize(frame, strings.later(rows.length - end)))}
+      ${rows.length === 0 ? html`<p class="dim">${localize(frame, strings.empty)}</p>` : nothing}
     </div></div>`;
 }
 
@@ -126,7 +126,7 @@ function headings(frame: Frame, model: RunModel, layout: DiagramLayout): Templat
       html`<div>${line.map(
         ({ participant: { id, isServer, stores } }, i) =>
           html`<span class="participant ${isServer ? 'is-server' : colourClass(model, id)}" .style=${positionOf(line, i)}
-            title=${stores.length > 0 ? say(frame, strings.storage(stores)) : nothing}>${id}</span>`,
+            title=${stores.length > 0 ? localize(frame, strings.storage(stores)) : nothing}>${id}</span>`,
       )}</div>`,
   )}</div>`;
 }

@@ -1,7 +1,7 @@
 /** Renders one row of a sequence diagram: its labels, its arrow and its part of each lifeline. */
 import { html, nothing, svg, type TemplateResult } from 'lit';
 import { formatTime, sourceLineText } from '../model/format.ts';
-import { type Frame, say } from '../state/frame.ts';
+import { type Frame, localize } from '../state/frame.ts';
 import type { LabelBox } from './label-placement.ts';
 import { type DiagramLayout, heights, type Label, type RowLayout } from './layout.ts';
 import type { SequenceRow } from './model/sequence-types.ts';
@@ -36,7 +36,7 @@ export function drawRow(frame: Frame, { columns }: DiagramLayout, layout: RowLay
 
 /** Describes what a row shows only through its position and color. */
 function descriptionOf(frame: Frame, { role, from, to }: SequenceRow): string {
-  return [...(role ? [roleLabels[role]] : []), strings.route(from, to)].map((part) => say(frame, part)).join('. ');
+  return [...(role ? [roleLabels[role]] : []), strings.route(from, to)].map((part) => localize(frame, part)).join('. ');
 }
 
 /** Returns a label's position as CSS. Assign it to the `style` property, because the content policy blocks the attribute. */

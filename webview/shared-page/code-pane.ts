@@ -9,7 +9,7 @@ import type { SharedFile } from '../../src/common/protocol/shared-run.ts';
 import { fileName } from '../model/format.ts';
 import { memoizeByRun } from '../model/memoize.ts';
 import type { RunModel } from '../model/run-model.ts';
-import { type Frame, say } from '../state/frame.ts';
+import { type Frame, localize } from '../state/frame.ts';
 import { strings } from './strings.ts';
 import { highlight } from './syntax-highlighting.ts';
 
@@ -37,15 +37,15 @@ export class CodePane {
     if (!first) return nothing;
     const line = this.#lineIn(frame, model, first);
     const file = this.#files.find((one) => one.file === line.file) ?? first;
-    return html`<section class="card code" aria-label=${say(frame, strings.code)}>
+    return html`<section class="card code" aria-label=${localize(frame, strings.code)}>
       <div class="files" role="tablist">${this.#files.map(
         (one) => html`<button role="tab" aria-selected=${one === file} title=${one.file}
           @click=${() => frame.act.post({ type: 'goto', line: { file: one.file, line: firstLine(model, one.file) } })}>${fileName(one.file)}</button>`,
       )}</div>
-      ${file.isNewer ? html`<p class="warn">${say(frame, strings.isNewer)}</p>` : nothing}
+      ${file.isNewer ? html`<p class="warn">${localize(frame, strings.isNewer)}</p>` : nothing}
       <ol class="lines" tabindex="0" ${ref((list) => queueMicrotask(() => this.#scroll(list, line)))}>${highlight(
         file.file,
-        say(frame, file.code),
+        localize(frame, file.code),
       ).map((pieces, i) => this.#line(frame, model, { file: file.file, line: i + 1 }, line, pieces))}</ol>
     </section>`;
   }
@@ -59,14 +59,14 @@ export class CodePane {
   ): TemplateResult {
     const { file, line } = own;
     const isNow = now.line === line && now.file === file;
-    const guilty = model.verdict?.outcome === 'violated' ? model.verdict.line : undefined;
-    const isGuilty = guilty?.line === line && guilty.file === file;
+    const blamed = model.verdict?.outcome === 'violated' ? model.verdict.line : undefined;
+    const isBlamed = blamed?.line === line && blamed.file === file;
     const did = linesOf(model).get(file)?.has(line) === true;
-    const name = say(frame, strings.toMoment);
+    const name = localize(frame, strings.toMoment);
     const number = did
       ? html`<button title=${name} aria-label=${`${line}: ${name}`} @click=${() => this.#reveal(own)}>${line}</button>`
       : html`<span>${line}</span>`;
-    return html`<li class="${isNow ? 'now' : ''} ${isGuilty ? 'guilty' : ''}">${number}<code>${pieces}</code></li>`;
+    return html`<li class="${isNow ? 'now' : ''} ${isBlamed ? 'guilty' : ''}">${number}<code>${pieces}</code></li>`;
   }
 
   /** Returns the line to display. The pane stays on its line if the page has no source for the selected event. */

@@ -7,7 +7,7 @@ import { statusLine } from '../parts/header.ts';
 import { prose } from '../parts/scene-and-client-controls.ts';
 import { tooltip } from '../parts/tooltip.ts';
 import { run } from '../run-view.ts';
-import { clientTitle, type Frame, say } from '../state/frame.ts';
+import { clientTitle, type Frame, localize } from '../state/frame.ts';
 import type { CodePane } from './code-pane.ts';
 import { strings } from './strings.ts';
 import { languageChoice } from './theme-and-language.ts';
@@ -32,10 +32,10 @@ export function sharedPage(whole: Frame, code: CodePane, setLanguage: (language:
   return html`<div class=${isWide ? 'columns' : ''}>
     <article>
       <header class="title-line">
-        <h1><span class="dim">${isAppRun(model) ? 'Distributed Lab' : t.tracks[view.lab.track]}</span><span class="dim separator" aria-hidden="true">›</span>${say(frame, view.lab.title)}</h1>
+        <h1><span class="dim">${isAppRun(model) ? 'Distributed Lab' : t.tracks[view.lab.track]}</span><span class="dim separator" aria-hidden="true">›</span>${localize(frame, view.lab.title)}</h1>
         ${languageChoice(language, setLanguage)}
       </header>
-      <h2>${say(frame, scene.title)} ${isAppRun(model) ? '' : html`<span class="dim">· ${clientTitle(frame, model)}</span>`}</h2>
+      <h2>${localize(frame, scene.title)} ${isAppRun(model) ? '' : html`<span class="dim">· ${clientTitle(frame, model)}</span>`}</h2>
       ${prose(frame, scene, true)}
       ${run(frame, model, isWide ? '' : code.draw(frame, model))}
       <footer>${statusLine(frame, view.lab, model)}

@@ -100,12 +100,12 @@ export interface Frame {
 }
 
 /** Returns the translation of `text` for the panel's current language. */
-export function say(frame: Frame, text: Text): string {
+export function localize(frame: Frame, text: Text): string {
   return text[frame.language];
 }
 
 /** Returns the display name of the code that a run's clients executed. */
 export function clientTitle(frame: Frame, { header }: RunModel): string {
   const client = frame.view.lab && codeChoices(frame.view.lab).find(({ id }) => id === header.client);
-  return client ? say(frame, client.title) : fileName(header.client);
+  return client ? localize(frame, client.title) : fileName(header.client);
 }

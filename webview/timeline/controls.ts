@@ -4,7 +4,7 @@ import { guard } from 'lit/directives/guard.js';
 import type { Text } from '../../src/common/protocol/text.ts';
 import type { RunModel } from '../model/run-model.ts';
 import { icons } from '../parts/icons.ts';
-import { type Frame, say, type TimeRange } from '../state/frame.ts';
+import { type Frame, localize, type TimeRange } from '../state/frame.ts';
 import { fold as lanesFold } from './hidden-lanes.ts';
 import { zoomKey } from './input.ts';
 import { legend } from './legend.ts';
@@ -29,10 +29,10 @@ export function timelineControls(frame: Frame, model: RunModel): TemplateResult 
     isAtLimit: boolean,
     range?: TimeRange,
   ): TemplateResult =>
-    html`<button aria-label=${say(frame, name)} title=${`${say(frame, name)} (${key})\n${say(frame, strings.zoomHint)}`}
+    html`<button aria-label=${localize(frame, name)} title=${`${localize(frame, name)} (${key})\n${localize(frame, strings.zoomHint)}`}
       aria-disabled=${isAtLimit} @click=${() => act.zoom(range)}>${icon}</button>`;
   return html`<div class="timeline-controls" @keydown=${(e: KeyboardEvent) => zoomKey(e, frame)}>
-    ${isNarrow ? html`<button class="legend-toggle" aria-expanded=${isOpen} @click=${() => act.fold(legendFold, !isOpen)}>${icons.fold}${say(frame, strings.legend)}</button>` : nothing}
+    ${isNarrow ? html`<button class="legend-toggle" aria-expanded=${isOpen} @click=${() => act.fold(legendFold, !isOpen)}>${icons.fold}${localize(frame, strings.legend)}</button>` : nothing}
     ${isOpen ? guard(shownBy, () => legend(frame, beside ? [model, beside] : [model])) : nothing}
     <span class="zoom-buttons">
       ${button(strings.zoomOut, '-', icons.dash, !frame.zoom, zoomed(frame, 2))}

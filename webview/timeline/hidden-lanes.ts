@@ -8,7 +8,7 @@ import { type LaneSelection, sceneLanes, storyLanes } from '../story/relevant-la
 export const fold = 'lanes';
 
 /** Returns the scene's optional `look` list, which names the lanes that the learner should watch. */
-export function lookOf({ view }: Frame, { header }: RunModel): readonly string[] | undefined {
+export function featuredLanesOf({ view }: Frame, { header }: RunModel): readonly string[] | undefined {
   return view.lab?.scenes.find(({ id }) => id === header.scene)?.look;
 }
 
@@ -20,7 +20,7 @@ export function shownLanes(frame: Frame, model: RunModel): LaneSelection | undef
   const { folds, lanes } = frame;
   const relevant = storyLanes(model);
   if (folds.isOpen(fold) || (lanes === 'story' && !relevant)) return undefined;
-  const requested = sceneLanes(model, lookOf(frame, model) ?? []);
+  const requested = sceneLanes(model, featuredLanesOf(frame, model) ?? []);
   if (lanes !== 'story' && lanes !== 'clients') return requested;
   const clients = new Set([...requested.clients, ...(relevant?.clients ?? model.clients)]);
   return lanes === 'story' && relevant

@@ -23,12 +23,12 @@ const clientRow = { height: 33, above: 3, bar: 11 } as const;
 const label = { gap: 4, room: 12 } as const;
 const captionHeight = 16;
 /** Maximum number of rows drawn per server. */
-const mostKeys = { live: 8, finished: 100 } as const;
+const maxKeys = { live: 8, finished: 100 } as const;
 
 export function layoutOfServices(frame: Frame, model: RunModel, selection: LaneSelection | undefined): Layout {
   const columns = columnsOf(frame, model);
   const placeLabels = frame.width < columnsWidth ? labelsAbove : labelsBeside;
-  const limit = model.verdict ? mostKeys.finished : mostKeys.live;
+  const limit = model.verdict ? maxKeys.finished : maxKeys.live;
   let y = axisHeight;
   const lanes = model.clients.filter((lane) => selection?.clients.has(lane) ?? true);
   const labelled = lanes.findIndex(({ process }) => isInViolation(model, process));
@@ -71,7 +71,7 @@ function columnsOf(frame: Frame, model: RunModel): Columns {
   if (width < columnsWidth)
     return { width, left: Math.round(Math.min(names.least, width * names.share)), right: width - margin };
   const runs = frame.live ? [] : beside ? [frame.model ?? model, beside] : [model];
-  const lanes = runs.flatMap(({ services }) => services.flatMap(({ keys }) => keys.slice(0, mostKeys.finished)));
+  const lanes = runs.flatMap(({ services }) => services.flatMap(({ keys }) => keys.slice(0, maxKeys.finished)));
   const column = ({ least, share }: { least: number; share: number }, texts: readonly string[]): number => {
     const needed = Math.max(least, ...texts.map((text) => textWidth(text, pageFonts().font) + columnPadding));
     return Math.ceil(Math.min(frame.live ? width : needed, width * share));

@@ -3,7 +3,7 @@
 import { isInViolation } from '../descriptions/violation-label.ts';
 import type { RunModel } from '../model/run-model.ts';
 import type { ClientLane, KeyLane, ServiceLane } from '../model/run-types.ts';
-import { type Frame, say } from '../state/frame.ts';
+import { type Frame, localize } from '../state/frame.ts';
 import type { LaneSelection } from '../story/relevant-lanes.ts';
 import { lineHeight, type RowLabel, wrapText } from './row-labels.ts';
 import { finalText } from './row-values.ts';
@@ -79,22 +79,22 @@ const captionHeight = 18;
 const labelGap = 6;
 /** Client lane heights, which shrink as the number of clients grows. */
 const heights = [
-  { most: 4, row: 49, above: 13, bar: 17 },
-  { most: 8, row: 42, above: 8, bar: 14 },
-  { most: Number.POSITIVE_INFINITY, row: 22, above: 4, bar: 10 },
+  { maxLanes: 4, row: 49, above: 13, bar: 17 },
+  { maxLanes: 8, row: 42, above: 8, bar: 14 },
+  { maxLanes: Number.POSITIVE_INFINITY, row: 22, above: 4, bar: 10 },
 ] as const;
 const keyRow = { name: 17, bar: 18, labels: 17 } as const;
 /** Maximum number of keys drawn per server. */
-const mostKeys = 4;
+const maxKeys = 4;
 /** If a run has more servers than this limit, each server is drawn on a single line and shows only its first key. */
-const mostServers = 3;
+const maxServers = 3;
 const flatRow = { height: 17, bar: 12 } as const;
 
 /** @param selection the lanes to draw, or undefined for all lanes */
 export function layoutOfClients(frame: Frame, model: RunModel, selection: LaneSelection | undefined): Layout {
   const { width } = frame;
   const lanes = model.clients.filter((lane) => selection?.clients.has(lane) ?? true);
-  const size = heights.find((h) => lanes.length <= h.most) ?? heights[2];
+  const size = heights.find((h) => lanes.length <= h.maxLanes) ?? heights[2];
   let y = axisHeight + (lanes.length > 0 ? captionHeight : 0);
   const labelled = lanes.findIndex(({ process }) => isInViolation(model, process));
   const clients = lanes.map((lane, i): ClientRow => {
@@ -106,7 +106,7 @@ export function layoutOfClients(frame: Frame, model: RunModel, selection: LaneSe
     return { lane, top, bottom: y, bar, barHeight: size.bar, strip: bar + size.bar + 3, labels };
   });
   y += 4;
-  const flat = model.services.length > mostServers;
+  const flat = model.services.length > maxServers;
   const servers = model.services.filter((service) => selection?.servers.has(service) ?? true);
   const services = servers.map((service, i): ServiceGroup => {
     const holdsRows = model.holdsRows(service.service);
@@ -121,7 +121,7 @@ export function layoutOfClients(frame: Frame, model: RunModel, selection: LaneSe
     }
     const caption = y + 13;
     y += captionHeight + 2;
-    const keys = service.keys.filter((lane) => selection?.rows.has(lane) ?? true).slice(0, mostKeys);
+    const keys = service.keys.filter((lane) => selection?.rows.has(lane) ?? true).slice(0, maxKeys);
     const rows = (keys.length > 0 ? keys : [undefined]).map((lane, position): KeyRow => {
       const index = lane ? service.keys.indexOf(lane) : 0;
       // Place the first key's name beside the server name. Place every other key's name above that key's row.
@@ -131,7 +131,7 @@ export function layoutOfClients(frame: Frame, model: RunModel, selection: LaneSe
       y = below + keyRow.labels;
       const where = { caption: beside ? caption : bar - 4, beside, bar, barHeight: keyRow.bar, labels: below + 13 };
       if (!lane || !holdsRows || frame.live) return { service, index, lane, ...where, shared: false };
-      const value = frame.t.speaksOf(say(frame, strings.finalValue), finalText(lane, frame.language));
+      const value = frame.t.speaksOf(localize(frame, strings.finalValue), finalText(lane, frame.language));
       const lines = wrapText(value, pageFonts().font, width - margin);
       y += (lines.length - 1) * lineHeight;
       const final = { lines, x: width - margin, y: where.labels, anchor: 'end' } as const;

@@ -18,7 +18,7 @@ export function addLeaseShape(paths: Paths, style: string, { scale, frame }: Pic
   const { leases } = span;
   const bottom = row.bar + row.barHeight;
   const over = span.to ?? frame.now;
-  const full = leases.reduce((most, { left }) => Math.max(most, left), 1);
+  const full = leases.reduce((max, { left }) => Math.max(max, left), 1);
   const point = (time: number, { from, left }: Lease): string => {
     const x = scale.x(time);
     return `L${px(x)} ${px(bottom - row.barHeight * Math.min(1, Math.max(0, from + left - scale.time(x)) / full))}`;

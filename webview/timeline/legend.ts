@@ -2,7 +2,7 @@
 import { html, type SVGTemplateResult, svg, type TemplateResult } from 'lit';
 import type { RunModel } from '../model/run-model.ts';
 import type { ClientLane, Hold } from '../model/run-types.ts';
-import { type Frame, say } from '../state/frame.ts';
+import { type Frame, localize } from '../state/frame.ts';
 import { showsStatus } from './drawing-context.ts';
 import { outcomeOf, type RowStatus, statusOf, statusSymbols } from './row-values.ts';
 import { strings } from './strings.ts';
@@ -15,7 +15,7 @@ const strip = box(0, 3.5, 14, 5);
 /** @param runs the run, and the run that it is compared with */
 export function legend(frame: Frame, runs: readonly RunModel[]): TemplateResult {
   const marks = new Map(runs.flatMap((model) => marksOf(frame, model)));
-  return html`<ul class="timeline-legend" aria-label=${say(frame, strings.legend)}>${[...marks].map(
+  return html`<ul class="timeline-legend" aria-label=${localize(frame, strings.legend)}>${[...marks].map(
     ([label, mark]) => html`<li><svg width="14" height="12" aria-hidden="true">${mark}</svg>${label}</li>`,
   )}</ul>`;
 }
@@ -28,7 +28,7 @@ function marksOf(frame: Frame, model: RunModel): (readonly [label: string, mark:
   const statuses = new Set(versions.flatMap((span) => [statusOf(span), outcomeOf(span)]));
   const some = (test: (lane: ClientLane) => unknown): boolean => layout.clients.some(({ lane }) => test(lane));
   const isStale = ({ leaseEnd, until = model.end }: Hold): boolean => leaseEnd !== undefined && leaseEnd < until;
-  const label = (name: Exclude<keyof typeof strings, 'waitingFor'>): string => say(frame, strings[name]);
+  const label = (name: Exclude<keyof typeof strings, 'waitingFor'>): string => localize(frame, strings[name]);
   const paths: (readonly [isUsed: boolean, label: string, style: string, path: string])[] = [
     [some(({ holds }) => holds.length), label('held'), 'held-swatch', swatch],
     [some(({ holds }) => holds.some(isStale)), label('expired'), 'expired-swatch', swatch],

@@ -3,7 +3,7 @@ import { html, nothing, type SVGTemplateResult, svg, type TemplateResult } from 
 import { serverName } from '../../src/common/protocol/server-kinds.ts';
 import { formatTime } from '../model/format.ts';
 import type { RunModel } from '../model/run-model.ts';
-import { type Frame, say } from '../state/frame.ts';
+import { type Frame, localize } from '../state/frame.ts';
 import { playhead, timeAxis } from './axis.ts';
 import { callArrows } from './call-arrows.ts';
 import { clientLane } from './client-lane.ts';
@@ -31,7 +31,7 @@ export function timeline(frame: Frame, model: RunModel, parts?: number): Templat
   // When zoomed, the scrubber has a different scale, so the playhead line does not lead to its knob.
   const lineEnds = frame.zoom ? { ...layout, track: layout.plotBottom } : layout;
   const title = frame.view.lab?.scenes.find((s) => s.id === model.header.scene)?.title;
-  const name = title ? say(frame, title) : model.header.scene;
+  const name = title ? localize(frame, title) : model.header.scene;
   return html`<svg class="timeline" width=${layout.width} height=${layout.height} role="group"
     aria-label=${frame.t.timeline(name)} data-events=${model.size}
     @pointermove=${(e: PointerEvent) => pointerMoved(e, picture)}
@@ -103,7 +103,7 @@ function captions({ layout, frame }: Picture): SVGTemplateResult[] {
   });
   const first = layout.services[0]?.caption;
   if (first !== undefined && layout.width - layout.right > margin) {
-    const heading = say(frame, frame.live ? strings.currentValue : strings.finalValue);
+    const heading = localize(frame, frame.live ? strings.currentValue : strings.finalValue);
     servers.push(svg`<text class="caption" x=${layout.right + margin} y=${first}>${heading}</text>`);
   }
   return layout.caption === undefined ? servers : [caption(layout, layout.caption, frame.t.clientsBelieve), ...servers];

@@ -7,7 +7,7 @@ import { codeChoices } from '../../src/common/protocol/client-choices.ts';
 import { formatDuration } from '../../src/common/protocol/duration.ts';
 import type { RunModel } from '../model/run-model.ts';
 import type { Card } from '../parts/card.ts';
-import { type Frame, say } from '../state/frame.ts';
+import { type Frame, localize } from '../state/frame.ts';
 import type { Figure } from '../strings/strings.ts';
 
 /** A charted metric and its number format. */
@@ -75,7 +75,7 @@ function rowsOf(frame: Frame, { header, verdict }: RunModel): Row[] {
     const any = Object.keys(figures).length > 0;
     // The learner's code and libraries are listed only once they have measurements.
     return any || lab.clients.some((client) => client.id === id)
-      ? [{ title: say(frame, title), current, figures: any ? figures : undefined }]
+      ? [{ title: localize(frame, title), current, figures: any ? figures : undefined }]
       : [];
   });
 }

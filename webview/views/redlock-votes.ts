@@ -72,7 +72,7 @@ function dial(frame: Frame, model: RunModel, moment: VoteState, written: VoteSta
  */
 function segment(
   model: RunModel,
-  { ballot, down, forgot, service, unheard }: Master,
+  { ballot, down, forgot, service, unreachable }: Master,
   i: number,
   of: number,
 ): SVGTemplateResult {
@@ -82,14 +82,14 @@ function segment(
   const share = ballot?.lease ? Math.min(1, ballot.lease.left / ballot.lease.length) : 1;
   const [x, y] = at(i * turn, ring.radius);
   const number = /\d+$/.exec(service)?.[0] ?? service;
-  const state = down ? 'is-down' : unheard.length > 0 ? 'is-unheard' : '';
+  const state = down ? 'is-down' : unreachable.length > 0 ? 'is-unheard' : '';
   const fills = share > 0.5;
   return svg`<g class="master ${colourClass(model, ballot?.owner)} ${state} ${ballot ? 'has-voted' : ''}">
     <path class="seat" d=${arc(ring.radius, from, to)} stroke-width=${ring.width}></path>
     ${ballot ? svg`<path class="vote" d=${arc(ring.radius, from, from + (to - from) * share)} stroke-width=${ring.width}></path>` : nothing}
     ${down ? svg`<path class="outage" d=${arc(ring.radius, from, to)} stroke-width=${ring.width}></path>` : nothing}
     ${forgot && !down ? svg`<path class="forgot" d=${arc(ring.radius + ring.width / 2 + 3, from, to)}></path>` : nothing}
-    ${unheard.length > 0 ? svg`<path class="unheard" d=${arc(ring.radius + ring.width / 2 + 3, from, to)}></path>` : nothing}
+    ${unreachable.length > 0 ? svg`<path class="unheard" d=${arc(ring.radius + ring.width / 2 + 3, from, to)}></path>` : nothing}
     ${down ? sign(down.kind, x, y) : svg`<text class="number ${fills && ballot ? 'on' : ''}" x=${x} y=${y} dy=".35em">${number}</text>`}
   </g>`;
 }
@@ -137,11 +137,11 @@ function candidate(
 }
 
 /** Renders a list item that describes the faults affecting a master. */
-function faultNotes(frame: Frame, { service, down, forgot, unheard }: Master): TemplateResult[] {
+function faultNotes(frame: Frame, { service, down, forgot, unreachable }: Master): TemplateResult[] {
   const { t } = frame;
   const labels = [
     ...(down && down.kind !== 'pause' ? [t.serverFaults[down.kind]] : forgot ? [t.masters.forgot] : []),
-    ...unheard.map(({ process, kind }) => t.speaksOf(process, t.linkFaults[kind])),
+    ...unreachable.map(({ process, kind }) => t.speaksOf(process, t.linkFaults[kind])),
   ];
   return labels.length > 0
     ? [html`<li><span class="mono">${service}</span> <span class="warn">${labels.join(' · ')}</span></li>`]

@@ -23,7 +23,7 @@ import type { Program } from '../system/program.ts';
 import { describeServer, describeSetting, howToRedirect, type OutsideServer } from './bypass.ts';
 
 /** The pause after a sample is at least `least` milliseconds, and at least `factor` times as long as the sample took. */
-const pause = { least: 10, factor: 20, most: 2000 } as const;
+const pause = { min: 10, factor: 20, max: 2000 } as const;
 const maxListed = 8;
 const serverProgram = /^(?:(?:redis|valkey)-server|postgres|pgbouncer|mysqld|mariadbd|zookeeper)$/;
 
@@ -147,7 +147,7 @@ export class ConnectionWatch {
       this.#timer = undefined;
       // One slow sample says little, because new sockets or a busy machine may have caused it.
       const cost = performance.now() - began;
-      this.#schedule(Math.min(pause.most, Math.max(pause.least, Math.min(cost, this.#lastCost) * pause.factor)));
+      this.#schedule(Math.min(pause.max, Math.max(pause.min, Math.min(cost, this.#lastCost) * pause.factor)));
       this.#lastCost = cost;
     }, ms).unref();
   }

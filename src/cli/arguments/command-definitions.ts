@@ -153,7 +153,7 @@ export const commands = {
       ...searchOptions,
       seconds: {
         ...searchOptions.seconds,
-        range: [0, searchSeconds.most],
+        range: [0, searchSeconds.max],
         help: text(
           `Time limit for each search, in seconds (default: ${searchSeconds.usual}, or search.seconds from --settings). Use 0 to skip the searches.`,
           `每次搜索的时间上限（默认 ${searchSeconds.usual} 秒，或 --settings 中的 search.seconds）。0 表示跳过搜索。`,

@@ -89,7 +89,7 @@ export const clientOptions = {
 export const searchOptions = {
   seconds: {
     value: '<n>',
-    range: [1, searchSeconds.most],
+    range: [1, searchSeconds.max],
     help: text(
       `Time limit for the search, in seconds (default: ${searchSeconds.usual}, or search.seconds from --settings).`,
       `搜索的时间上限（默认 ${searchSeconds.usual} 秒，或 --settings 中的 search.seconds）。`,

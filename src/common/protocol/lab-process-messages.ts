@@ -75,7 +75,7 @@ export const request = v.variant('method', [
     mine: choice.mine,
     program: choice.program,
     revision: choice.revision,
-    seconds: v.pipe(v.number(), v.minValue(1), v.maxValue(searchSeconds.most)),
+    seconds: v.pipe(v.number(), v.minValue(1), v.maxValue(searchSeconds.max)),
     extent: v.optional(v.picklist(searchExtents)),
     seed: v.optional(v.pipe(v.number(), v.integer(), v.minValue(0))),
   }),

@@ -32,7 +32,7 @@ export function isSearchScene(id: string): boolean {
 }
 
 /** The maximum and default time budgets for a search, in seconds. */
-export const searchSeconds = { most: 3600, usual: 60 } as const;
+export const searchSeconds = { max: 3600, usual: 60 } as const;
 
 /**
  * Search modes. By default, a search runs until its time budget is used up.

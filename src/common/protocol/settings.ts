@@ -65,7 +65,7 @@ export const settings = v.object({
   search: v.optional(
     v.object({
       /** The default time budget for a fault search. */
-      seconds: v.optional(v.pipe(v.number(), v.minValue(1), v.maxValue(searchSeconds.most)), searchSeconds.usual),
+      seconds: v.optional(v.pipe(v.number(), v.minValue(1), v.maxValue(searchSeconds.max)), searchSeconds.usual),
     }),
     {},
   ),

@@ -14,10 +14,10 @@ export type TimeUse = (typeof timeUses)[number];
 
 export type TimeRequest =
   /**
-   * Waits up to `patience` ms for commands in flight, then responds with `timers`. With `hold`, no timer fires from then
+   * Waits up to `maxWait` ms for commands in flight, then responds with `timers`. With `hold`, no timer fires from then
    * until the next `skip-to`.
    */
-  | { readonly type: 'settle'; readonly id: number; readonly patience: number; readonly hold: boolean }
+  | { readonly type: 'settle'; readonly id: number; readonly maxWait: number; readonly hold: boolean }
   /** Sets the total time skipped in this run, in milliseconds, and fires the timers that are due. */
   | { readonly type: 'skip-to'; readonly skipped: number };
 

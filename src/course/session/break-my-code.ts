@@ -22,7 +22,7 @@ import type { Code } from '../lookup.ts';
 import { withSummary } from '../summarize-run.ts';
 import type { RunPresenter } from './run-presenter.ts';
 
-export interface SearchLimits extends Pick<RunSearchOptions, 'seconds' | 'seed' | 'most' | 'extent' | 'onRun'> {
+export interface SearchLimits extends Pick<RunSearchOptions, 'seconds' | 'seed' | 'maxRuns' | 'extent' | 'onRun'> {
   /** Called with the partial results if the search is aborted. The search's promise is rejected afterward. */
   onAborted?(partial: SearchResult): void;
 }

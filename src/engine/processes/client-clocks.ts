@@ -27,13 +27,13 @@ export class ClientClocks {
    * Waits until a process is between commands, and returns the milliseconds left on its first and last timers.
    * @param hold whether to keep its timers from firing until {@link advance} is called
    */
-  async settle(name: string, patience: number, hold: boolean): Promise<readonly number[]> {
+  async settle(name: string, maxWait: number, hold: boolean): Promise<readonly number[]> {
     const client = this.#clients.get(name);
     if (!client) return [];
     const id = this.#ids++;
     const response = new Promise<readonly number[]>((resolve) => this.#waiting.set(id, resolve));
-    client.send({ type: 'settle', id, patience, hold });
-    return within(patience + responseMargin, Promise.race([response, client.exited.then(() => [])]))
+    client.send({ type: 'settle', id, maxWait, hold });
+    return within(maxWait + responseMargin, Promise.race([response, client.exited.then(() => [])]))
       .catch(() => [])
       .finally(() => this.#waiting.delete(id));
   }

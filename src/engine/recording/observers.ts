@@ -56,7 +56,7 @@ export class Observers {
     const keys = this.#keys.get(id) ?? new Set();
     const missing = new Set(keys);
     this.#keys.set(id, keys);
-    const saw = (seen: ObservedState): void => {
+    const onState = (seen: ObservedState): void => {
       missing.delete(seen.key);
       if (seen.value === null) keys.delete(seen.key);
       else keys.add(seen.key);
@@ -65,7 +65,7 @@ export class Observers {
     const onConnection: ConnectionListener = (state) => (state === 'lost' ? this.#lost(id) : this.#endGap(id));
     const { service, node } = running;
     const observation = await service
-      .observe(node.endpoint, this.#options.watch, saw, onConnection)
+      .observe(node.endpoint, this.#options.watch, onState, onConnection)
       .catch((error: unknown) => {
         if (stoppedAgain()) return undefined;
         // Record a gap, because the run continues even if a user-requested restart fails.
@@ -73,7 +73,7 @@ export class Observers {
         throw error;
       });
     if (!observation || stoppedAgain()) return observation?.close();
-    for (const key of missing) saw({ key, value: null, left: null, cause: 'seen' });
+    for (const key of missing) onState({ key, value: null, left: null, cause: 'seen' });
     this.#observations.set(id, observation);
     this.#stopped.delete(id);
     // The user may heal a fault just as the run ends.
@@ -106,14 +106,14 @@ export class Observers {
 
   /** Records the current state of every server, except those that a fault has made unresponsive. */
   async refresh(isSilent: (id: string) => boolean): Promise<void> {
-    const looks = [...this.#observations].map(async ([id, observation]) => {
+    const refreshes = [...this.#observations].map(async ([id, observation]) => {
       if (isSilent(id)) return;
-      await this.#look(id).catch((error) => {
+      await this.#refresh(id).catch((error) => {
         // A fault may have been injected in the meantime.
         if (!isSilent(id) && this.#observations.get(id) === observation) throw error;
       });
     });
-    await Promise.all(looks);
+    await Promise.all(refreshes);
   }
 
   /**
@@ -122,7 +122,7 @@ export class Observers {
    */
   async catchUp(id: string): Promise<void> {
     if (this.#workloadEnded || this.#stopped.has(id) || this.#isEnsembleMember(id)) return;
-    await within(catchUpTimeoutMs, this.#look(id), () => new NoResponseError()).catch(() => {});
+    await within(catchUpTimeoutMs, this.#refresh(id), () => new NoResponseError()).catch(() => {});
   }
 
   /** Marks the end of the workload. Later disconnections do not affect the verdict. */
@@ -154,9 +154,9 @@ export class Observers {
     return stop;
   }
 
-  async #look(id: string): Promise<void> {
+  async #refresh(id: string): Promise<void> {
     const began = this.#recorder.now();
-    await this.#observations.get(id)?.look();
+    await this.#observations.get(id)?.refresh();
     this.#caughtUp.set(id, began);
   }
 

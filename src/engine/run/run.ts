@@ -193,10 +193,10 @@ export class Run {
         clocks: group.clocks,
         faults: this.#faults,
         recorder,
-        look: () => this.#look(),
+        refresh: () => this.#refresh(),
       });
       await unlessAborted(signal, this.#runWorkload(group, recorder, signal));
-      await unlessAborted(signal, this.#look());
+      await unlessAborted(signal, this.#refresh());
     } catch (error) {
       // A timeout may be the result of a blocked thread, whose watch names the source line or finds a stall.
       const isTimeout = !signal.aborted && ['hung', 'scene-stuck'].includes(reportOf(error).code);
@@ -246,7 +246,7 @@ export class Run {
       time: this.#time,
       recorder,
       signal,
-      look: () => this.#look(),
+      refresh: () => this.#refresh(),
       debugging: debug !== undefined,
       debugged: debug?.process,
     });
@@ -255,7 +255,7 @@ export class Run {
   }
 
   /** Records the current state of every server, except those that a fault has made unresponsive. */
-  async #look(): Promise<void> {
+  async #refresh(): Promise<void> {
     await this.#observers?.refresh((id) => this.#faults?.isSilenced(id) ?? false);
   }
 

@@ -58,7 +58,7 @@ export class RunScheduler {
    * run, which waits for the next free slot.
    */
   get width(): number {
-    return Math.min(this.#pool.most, Math.max(this.#pace.least, this.#running + 1));
+    return Math.min(this.#pool.capacity, Math.max(this.#pace.least, this.#running + 1));
   }
 
   /** Resolves when callers should check whether {@link width} has increased. */
@@ -148,9 +148,9 @@ export class RunScheduler {
   #next(idle = 0): void {
     const [next] = this.#waiting;
     const running = this.#running;
-    if (!next || this.#alone || running >= (next.alone ? 1 : this.#pool.most)) return;
+    if (!next || this.#alone || running >= (next.alone ? 1 : this.#pool.capacity)) return;
     if (!this.#pace.admits({ running, idle, hasServers: this.#pool.size > running })) {
-      this.#lookAgain();
+      this.#scheduleRecheck();
       return;
     }
     this.#waiting.shift();
@@ -163,7 +163,7 @@ export class RunScheduler {
     this.#next(idle - 2);
   }
 
-  #lookAgain(): void {
+  #scheduleRecheck(): void {
     if (this.#looking) return;
     const idle = this.#options.machine.idle();
     this.#looking = setTimeout(() => {

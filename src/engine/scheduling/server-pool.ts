@@ -28,7 +28,7 @@ export class ServerPool {
   #takers = 0;
   #freed = Promise.withResolvers<void>();
   /** The maximum number of server sets. This limit is lowered when a set fails to start. */
-  #most = Number.POSITIVE_INFINITY;
+  #capacity = Number.POSITIVE_INFINITY;
 
   constructor(options: ServerPoolOptions) {
     this.#options = options;
@@ -41,8 +41,8 @@ export class ServerPool {
   }
 
   /** The maximum number of server sets, which is 1 when external servers are used. */
-  get most(): number {
-    return this.#options.first.runtime?.kind === 'external' ? 1 : this.#most;
+  get capacity(): number {
+    return this.#options.first.runtime?.kind === 'external' ? 1 : this.#capacity;
   }
 
   /**
@@ -88,7 +88,7 @@ export class ServerPool {
 
   async #untilFreed(specs: readonly ServerSpec[], signal: AbortSignal): Promise<void> {
     this.#takers += 1;
-    if (this.#starts.size < this.#takers && this.size < this.most) {
+    if (this.#starts.size < this.#takers && this.size < this.capacity) {
       const start = this.#add(specs, this.#starting.signal).finally(() => this.#starts.delete(start));
       this.#starts.add(start);
     }
@@ -120,8 +120,8 @@ export class ServerPool {
       else await this.#drop(services);
       signal.throwIfAborted();
       if (services === first) throw error;
-      this.#most = this.size;
-      log(`Limiting parallel runs to ${this.#most}: ${error}`);
+      this.#capacity = this.size;
+      log(`Limiting parallel runs to ${this.#capacity}: ${error}`);
       return false;
     }
   }

@@ -45,14 +45,17 @@ export function describeFault(fault: PlannedFault): Text {
   if (!fault.until) return spaced(`${opening}.`, `${from['zh-cn']}时，${what['zh-cn']}。`);
   const { en, 'zh-cn': zh } = finalStep(fault);
   const lasting = fault.kind === 'kill' ? `${opening} and leave ${fault.also ? 'them' : 'it'} down` : opening;
-  const most = fault.until.most / 1000;
+  const maxSeconds = fault.until.most / 1000;
   if (!fault.until.moment) {
-    return spaced(`${lasting} for ${most} s${en}.`, `${from['zh-cn']}时，${what['zh-cn']}，持续${most}秒${zh}。`);
+    return spaced(
+      `${lasting} for ${maxSeconds} s${en}.`,
+      `${from['zh-cn']}时，${what['zh-cn']}，持续${maxSeconds}秒${zh}。`,
+    );
   }
   const until = describeTrigger(fault.until.moment);
   return spaced(
-    `${lasting} until ${until.en} (at most ${most} s)${en}.`,
-    `${from['zh-cn']}时，${what['zh-cn']}，直到${until['zh-cn']}（最长${most}秒）${zh}。`,
+    `${lasting} until ${until.en} (at most ${maxSeconds} s)${en}.`,
+    `${from['zh-cn']}时，${what['zh-cn']}，直到${until['zh-cn']}（最长${maxSeconds}秒）${zh}。`,
   );
 }
 

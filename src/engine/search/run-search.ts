@@ -40,7 +40,7 @@ export interface RunSearchOptions extends Pick<RunRequest, 'label' | 'signal'> {
   readonly seed: number;
   readonly seconds: number;
   /** The maximum number of schedules. */
-  readonly most?: number | undefined;
+  readonly maxRuns?: number | undefined;
   readonly extent?: SearchExtent | undefined;
   /** Collects the fault cases that ran at each injection point. */
   readonly map?: InjectionCoverage;
@@ -93,7 +93,7 @@ export async function runSearch(runner: Runner, options: RunSearchOptions): Prom
 }
 
 async function explore(runner: Runner, options: RunSearchOptions, pool?: ProcessPool): Promise<SearchReport> {
-  const { plan, label, seed, seconds, most, extent, signal, progress = () => {}, map = coverageFor(plan) } = options;
+  const { plan, label, seed, seconds, maxRuns, extent, signal, progress = () => {}, map = coverageFor(plan) } = options;
   const { space } = plan;
   /** Maps each failing verdict to the run that produced it. */
   const failedRuns = new Map<Verdict, RunResult>();
@@ -151,7 +151,7 @@ async function explore(runner: Runner, options: RunSearchOptions, pool?: Process
     isRelated: (failed, other) => map.areRelated(failed, other),
     seed,
     budget: seconds * 1000,
-    most,
+    maxRuns,
     extent,
     signal,
     progress,

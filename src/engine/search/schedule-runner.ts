@@ -17,7 +17,7 @@ export interface RunnerOptions<S> {
   /** The time budget in milliseconds. Runs in progress are allowed to finish. */
   readonly budget: number;
   /** The maximum number of schedules. By default, only the time budget applies. */
-  readonly most?: number | undefined;
+  readonly maxRuns?: number | undefined;
   /** Aborts the search, which then rejects with the signal's reason. */
   readonly signal: AbortSignal;
   readonly room: Capacity;
@@ -76,12 +76,12 @@ export class ScheduleRunner<S> {
     isDone: () => boolean = () => false,
     overtime = false,
   ): AsyncGenerator<FailedRun<S>, void> {
-    const { budget, most = Number.POSITIVE_INFINITY, room } = this.#options;
+    const { budget, maxRuns = Number.POSITIVE_INFINITY, room } = this.#options;
     // The search resumes only if the previous failure was not reproducible.
     this.#failure = undefined;
     const left = schedules[Symbol.iterator]();
     while (!isDone()) {
-      const isTime = this.#begun === 0 || (this.#begun < most && (overtime || this.ms < budget));
+      const isTime = this.#begun === 0 || (this.#begun < maxRuns && (overtime || this.ms < budget));
       const next = isTime && this.#underWay.size < room.width ? left.next() : undefined;
       if (next && !next.done) {
         this.#begin(next.value);

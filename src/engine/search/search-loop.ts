@@ -118,7 +118,7 @@ async function* findFailures<S>(
   tries: ScheduleRunner<S>,
   options: SearchStrategy<S>,
 ): AsyncGenerator<FailedRun<S>, void> {
-  const { faultFree, most, rounds = [], orders, extras, extent, complexity, isRelated = () => true } = options;
+  const { faultFree, maxRuns, rounds = [], orders, extras, extent, complexity, isRelated = () => true } = options;
   const overtime = extent === 'whole' || extent === 'complete';
   const interleavings = (function* (): Generator<S, void> {
     yield* orders?.() ?? [];
@@ -136,7 +136,7 @@ async function* findFailures<S>(
     function* filled(): Generator<S, void> {
       for (let one = upcoming(); one; one = upcoming()) if (queue.delete(one)) yield one;
       // If the number of runs is limited, the systematic rounds take priority.
-      while (broke.length === 0 && most === undefined) {
+      while (broke.length === 0 && maxRuns === undefined) {
         const { done, value } = interleavings.next();
         if (done) return;
         yield value;

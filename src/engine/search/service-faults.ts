@@ -29,8 +29,6 @@ export interface ServiceSystem<Request> extends Pick<FaultCasePlan, 'recovered' 
   readonly workload: Workload<Request>;
   /** The processes to inject faults into. Default: all that run the code under test, except the standby. */
   readonly faulted?: readonly string[];
-  /** Links on which the code does not have to tolerate faults. */
-  readonly reliable?: readonly string[];
   /** How long a network outage lasts, in milliseconds. It must exceed the timeouts in the system. Default: no outages. */
   readonly silence?: number;
   /** Additional fault cases, which are tested first. */
@@ -44,13 +42,12 @@ export function withServiceFaults<Request>(
   system: ServiceSystem<Request>,
 ): Pick<ServiceSystem<Request>, 'processes' | 'workload'> &
   Required<Pick<SearchSpace, 'faults' | 'faultCases' | 'partitions'>> {
-  const { processes, workload, reliable = [], silence, standby } = system;
+  const { processes, workload, silence, standby } = system;
   const faulted = system.faulted ?? processes.flatMap(({ name, file }) => (file || name === standby ? [] : name));
   const links = processes
     .flatMap(({ name, reaches = [], calls }) => [...reaches, ...calls].map((to) => [name, to]))
     .filter((ends) => ends.some((end) => faulted.includes(end)))
-    .map((ends) => ends.join('>'))
-    .filter((link) => !reliable.includes(link));
+    .map((ends) => ends.join('>'));
   const callers = [...new Set(links.map(sourceOf))].filter((process) => !faulted.includes(process));
   const from = [{ when: 'crash-point', upTo: boundaries }] as const;
   const targets = (names: readonly string[]): FaultRange['targets'] =>

@@ -28,7 +28,7 @@ export interface StageOptions {
   readonly recorder: Recorder;
   readonly signal: AbortSignal;
   /** Records the current state of every server. */
-  readonly look: () => Promise<void>;
+  readonly refresh: () => Promise<void>;
   /** Whether the run is being debugged, which disables wait timeouts. */
   readonly debugging: boolean;
   /** The name of the client being debugged. */
@@ -41,15 +41,15 @@ export class Stage {
   readonly debugged: string | undefined;
   readonly planned: PlannedFaults = new PlannedFaults();
   readonly #limit: number;
-  readonly #look: () => Promise<void>;
+  readonly #refresh: () => Promise<void>;
   readonly #recorder: Recorder;
   readonly #faults: ActiveFaults | undefined;
   readonly #group: ClientGroup;
   readonly #time: TimeSkipper | undefined;
   readonly #actors: ReadonlyMap<string, ClientHandle>;
 
-  constructor({ group, faults, time, recorder, signal, look, debugging, debugged }: StageOptions) {
-    this.#look = look;
+  constructor({ group, faults, time, recorder, signal, refresh, debugging, debugged }: StageOptions) {
+    this.#refresh = refresh;
     this.signal = signal;
     this.debugged = debugged;
     this.#limit = debugging ? debugTimeout : waitTimeout;
@@ -127,7 +127,7 @@ export class Stage {
    * Records the current state of every server. The promise resolves after listeners have received the resulting events.
    */
   refreshState(): Promise<void> {
-    return this.#look();
+    return this.#refresh();
   }
 
   /**
@@ -135,7 +135,7 @@ export class Stage {
    * servers report only existing keys.
    */
   async refreshKey(service: string, key: string): Promise<void> {
-    await this.#look();
+    await this.#refresh();
     if (this.latestValue(service, key) !== null) return;
     const seen = { key, value: null, left: null, cause: 'seen' };
     this.#recorder.record(stateEvent(service, seen, this.#recorder.now(), this.#group.owners));
@@ -181,7 +181,7 @@ export class Stage {
       if (over) this.planned.missResponse(pending.process, service);
       // Stop holding responses, so that later operations are unaffected.
       if (over) return this.heal('hold', target);
-      await this.#look();
+      await this.#refresh();
       if (isTarget()) break;
       link.releaseHeld('replies');
     }

@@ -20,13 +20,13 @@ import { ServerClocks } from './server-clocks.ts';
 /** How far a skip goes past the last deadline, in milliseconds. */
 const margin = 10;
 /** How long a command may take before it counts as blocked, in milliseconds. */
-const patience = { beforeSkip: 50, afterJump: 300 };
+const maxWait = { beforeSkip: 50, afterJump: 300 };
 /** A fast-forward ends after this many checks in a row, `interval` ms apart, find no timer. */
 const idle = { checks: 5, interval: 20 };
 
 export interface SkipOptions {
   /** The longest time to skip, in milliseconds. */
-  readonly most: number;
+  readonly maxSkip: number;
 }
 
 export interface FastForwardOptions extends SkipOptions {
@@ -42,7 +42,7 @@ interface TimeSkipperOptions {
   readonly faults: ActiveFaults;
   readonly recorder: Recorder;
   /** Records the current state of every server. */
-  look(): Promise<void>;
+  refresh(): Promise<void>;
 }
 
 export class TimeSkipper {
@@ -78,27 +78,27 @@ export class TimeSkipper {
   }
 
   /** Skips just past the last deadline that the code has set. Returns the milliseconds skipped. */
-  skip({ most }: SkipOptions): Promise<number> {
+  skip({ maxSkip }: SkipOptions): Promise<number> {
     return this.#recorded(async (jump) => {
-      const timers = await this.#settle(patience.beforeSkip, true);
-      const horizon = this.#hasHiddenDeadline() ? most : Math.max(await this.#servers.horizon(), ...timers);
-      if ((horizon === 0 && timers.length === 0) || this.#underTest.some((name) => this.#reliesOnLease(name, most)))
+      const timers = await this.#settle(maxWait.beforeSkip, true);
+      const horizon = this.#hasHiddenDeadline() ? maxSkip : Math.max(await this.#servers.horizon(), ...timers);
+      if ((horizon === 0 && timers.length === 0) || this.#underTest.some((name) => this.#reliesOnLease(name, maxSkip)))
         return;
-      await jump(Math.min(most, horizon + margin));
+      await jump(Math.min(maxSkip, horizon + margin));
     });
   }
 
   /** Jumps from one timer of the code under test to the next. Returns the milliseconds skipped. */
-  fastForward({ most, steps, until }: FastForwardOptions): Promise<number> {
+  fastForward({ maxSkip, steps, until }: FastForwardOptions): Promise<number> {
     let isDone = !this.canSkipTimers;
     const done = (): void => {
       isDone = true;
     };
     until?.then(done, done);
     return this.#recorded(async (jump) => {
-      let left = most;
+      let left = maxSkip;
       for (let step = 0, misses = 0; step < steps && left >= 1 && misses < idle.checks && !isDone; ) {
-        const timers = await this.#settle(patience.afterJump, true);
+        const timers = await this.#settle(maxWait.afterJump, true);
         if (isDone || !this.#isConsistent()) return;
         if (timers.length > 0) {
           left -= await jump(Math.min(left, Math.min(...timers) + 1));
@@ -126,7 +126,7 @@ export class TimeSkipper {
 
   /** Records all the jumps that `run` makes as one fault, and waits for the work that they trigger. */
   #recorded(run: (jump: (ms: number) => Promise<number>) => Promise<void>): Promise<number> {
-    const { plan, clocks, faults, recorder, look } = this.#options;
+    const { plan, clocks, faults, recorder, refresh } = this.#options;
     if (!plan.skipsTime) throw new Error('To skip time, set skipsTime in the test plan.');
     return this.#serially(async () => {
       if (!this.#isConsistent()) return 0;
@@ -151,8 +151,8 @@ export class TimeSkipper {
         if (id !== undefined)
           recorder.record({ ...fault, id, phase: 'end', time: recorder.now(), length: skipped * 1e6 });
       }
-      if (skipped > 0) await this.#settle(patience.afterJump, false);
-      if (this.#isStateStale && this.#isEnabled) await look();
+      if (skipped > 0) await this.#settle(maxWait.afterJump, false);
+      if (this.#isStateStale && this.#isEnabled) await refresh();
       this.#isStateStale = false;
       return skipped;
     });
@@ -184,7 +184,7 @@ export class TimeSkipper {
    * Returns whether a single jump would unfairly take a lease from the process. A running holder would have renewed its
    * lease in the meantime, and an external program cannot tell that time has passed.
    */
-  #reliesOnLease(name: string, most: number): boolean {
+  #reliesOnLease(name: string, maxSkip: number): boolean {
     const { faults, recorder } = this.#options;
     if (faults.isActive('kill', name) || (this.canSkipTimers && faults.isActive('freeze', name))) return false;
     const last = recorder.last(
@@ -193,7 +193,7 @@ export class TimeSkipper {
     if (last?.type === 'invoke') return !this.canSkipTimers && last.operation === 'acquire';
     const lease = last?.type === 'ok' ? (last.lease?.length ?? 0) / 1e6 : 0;
     // A jump of a tenth of the lease only delays a renewal slightly.
-    return lease > 0 && !(this.canSkipTimers && most <= lease / 10);
+    return lease > 0 && !(this.canSkipTimers && maxSkip <= lease / 10);
   }
 }
 

@@ -81,19 +81,19 @@ export async function runFaultCase(host: Host, argument: unknown): Promise<void>
 
 /** Prompts for the search's time limit. Returns undefined if the user cancels. */
 async function askSeconds(defaultSeconds: number): Promise<number | undefined> {
-  const { most } = searchSeconds;
+  const { max } = searchSeconds;
   const answer = await vscode.window.showInputBox({
     title: vscode.l10n.t('Break My Code'),
     prompt: vscode.l10n.t('Time limit for the fault search, in seconds'),
     value: String(defaultSeconds),
     validateInput: (value) =>
-      isDuration(value, most) ? undefined : vscode.l10n.t('Enter a whole number from 1 to {0}.', most),
+      isDuration(value, max) ? undefined : vscode.l10n.t('Enter a whole number from 1 to {0}.', max),
   });
   return answer === undefined ? undefined : Number(answer);
 }
 
-function isDuration(value: string, most: number): boolean {
-  return /^\d{1,5}$/.test(value) && Number(value) >= 1 && Number(value) <= most;
+function isDuration(value: string, max: number): boolean {
+  return /^\d{1,5}$/.test(value) && Number(value) >= 1 && Number(value) <= max;
 }
 
 function blamedBy(result: SearchResult): SourceLine | undefined {

@@ -26,7 +26,7 @@ const task = 400;
  */
 const refusalLimit = 1000;
 /** A client that has not acquired an available lock after this many milliseconds is declining to. */
-const patience = 5000;
+const maxWait = 5000;
 /** Number of commands to wait for: one lock request per master, plus the client's next command. */
 const roundOfCommands = masters.length + 1;
 
@@ -129,7 +129,7 @@ const votesLeft = lockScene({
 
 /** Returns whether the client acquires the lock. It may decline the votes of masters that started less than a lease ago. */
 async function enters(acquiring: Operation): Promise<boolean> {
-  const end = await Promise.race([acquiring.done, delay(patience, undefined, { ref: false })]);
+  const end = await Promise.race([acquiring.done, delay(maxWait, undefined, { ref: false })]);
   // An exception is the client's error, not a refusal.
   if (end?.type === 'info') await acquiring.ok();
   return end?.type === 'ok';

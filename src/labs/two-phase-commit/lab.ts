@@ -85,7 +85,7 @@ const inDoubt = orderScene({
   check: checker.atomicAndUnblocked,
 });
 
-const halfTold = orderScene({
+const partlyCommitted = orderScene({
   id: 'half-told',
   failing: ['naive'],
   async run(stage) {
@@ -121,7 +121,7 @@ export const twoPhaseCommit: Lab = defineLab({
     { id: 'logged', title: text('with a log', '加决定日志') },
     { ...referenceClient, pattern: 'two-phase-commit.ts' },
   ],
-  scenes: [allOrNone, halfPrepared, inDoubt, halfTold, slowCoordinator],
+  scenes: [allOrNone, halfPrepared, inDoubt, partlyCommitted, slowCoordinator],
   meanings: {
     money: ['amount', 'balance'],
     branches: ['orders', 'shipments', 'payments'].map((table) => ({ table, transaction: 'id', state: 'committed' })),

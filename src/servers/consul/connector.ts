@@ -30,7 +30,7 @@ export async function connect(link: ClientLink, tracer: Tracer, service: string)
         operation: `consul.${method.toLowerCase()}`,
         service,
         args: body === undefined ? [path] : [path, body],
-        told: (reply) => reply.body,
+        recorded: (reply) => reply.body,
         // Only these status codes prove that a write failed. After any other error, the write may have committed or may
         // still commit.
         refused: (error) => method === 'GET' || [400, 403, 404].includes((error as ConsulError).status ?? 0),

@@ -21,16 +21,16 @@ interface Registered {
 class CatalogObserver implements Observation {
   readonly #endpoint: Endpoint;
   readonly #prefixes: readonly string[];
-  readonly #saw: (seen: ObservedState) => void;
+  readonly #onState: (seen: ObservedState) => void;
   readonly #closing = new AbortController();
   /** Last reported addresses, by service name. */
   readonly #reported = new Map<string, string>();
   readonly #serially = serialQueue();
 
-  constructor(endpoint: Endpoint, prefixes: readonly string[], saw: (seen: ObservedState) => void) {
+  constructor(endpoint: Endpoint, prefixes: readonly string[], onState: (seen: ObservedState) => void) {
     this.#endpoint = endpoint;
     this.#prefixes = prefixes;
-    this.#saw = saw;
+    this.#onState = onState;
   }
 
   async start(onConnection: ConnectionListener | undefined): Promise<this> {
@@ -38,7 +38,7 @@ class CatalogObserver implements Observation {
     return this;
   }
 
-  async look(): Promise<void> {
+  async refresh(): Promise<void> {
     await readWithRetries(() => this.#read('seen'), this.#closing.signal);
   }
 
@@ -89,7 +89,7 @@ class CatalogObserver implements Observation {
     if (this.#closing.signal.aborted) return;
     if (value === null) this.#reported.delete(key);
     else this.#reported.set(key, value);
-    this.#saw({ key, value, left: null, cause });
+    this.#onState({ key, value, left: null, cause });
   }
 
   #request<Body>(path: string, limit?: number): Promise<Reply<Body>> {
@@ -110,12 +110,12 @@ function formatAddresses(registered: readonly Registered[]): string {
 
 /**
  * Observes the services whose names match the given prefixes. Each reported value is the service's 'host:port'. Changes
- * have the cause 'register' or 'deregister'. Values read by `look` have the cause 'seen'.
+ * have the cause 'register' or 'deregister'. Values read by `refresh` have the cause 'seen'.
  * The observer reports this server's local state, even while the server has no leader. If several changes occur within
  * one round trip, only the last change is reported. To observe the server's cluster role as well, include the prefix
  * 'standing'.
  */
 export const observeConsul: Observe = withClusterRole(
-  (endpoint, prefixes, saw, onConnection) => new CatalogObserver(endpoint, prefixes, saw).start(onConnection),
+  (endpoint, prefixes, onState, onConnection) => new CatalogObserver(endpoint, prefixes, onState).start(onConnection),
   readClusterRole,
 );

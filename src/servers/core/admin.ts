@@ -32,7 +32,7 @@ export interface ObservedState extends Omit<Unrecorded<ServerState>, 'type' | 't
 /** A running observer. */
 export interface Observation {
   /** Reads every watched key immediately, whether or not it has changed. */
-  look(): Promise<void>;
+  refresh(): Promise<void>;
   close(): Promise<void>;
 }
 
@@ -42,7 +42,7 @@ export type ConnectionListener = (state: 'lost' | 'restored') => void;
 export type Observe = (
   endpoint: Endpoint,
   prefixes: readonly string[],
-  saw: (seen: ObservedState) => void,
+  onState: (seen: ObservedState) => void,
   onConnection?: ConnectionListener,
 ) => Promise<Observation>;
 

@@ -13,10 +13,10 @@ const pollIntervalMs = 50;
 
 /** Extends an observer to report the server's role when {@link clusterRoleKey} is among the prefixes. */
 export function withClusterRole(observe: Observe, readRole: (endpoint: Endpoint) => Promise<ClusterRole>): Observe {
-  return async (endpoint, prefixes, saw, onConnection) => {
-    const data = await observe(endpoint, prefixes, saw, onConnection);
+  return async (endpoint, prefixes, onState, onConnection) => {
+    const data = await observe(endpoint, prefixes, onState, onConnection);
     if (!prefixes.includes(clusterRoleKey)) return data;
-    const role = observeRole(() => readRole(endpoint), saw);
+    const role = observeRole(() => readRole(endpoint), onState);
     return combineObservations(data, role);
   };
 }
@@ -24,21 +24,21 @@ export function withClusterRole(observe: Observe, readRole: (endpoint: Endpoint)
 /** Reports the role immediately and whenever it changes. An unresponsive server keeps its last reported role. */
 async function observeRole(
   readRole: () => Promise<ClusterRole>,
-  saw: (seen: ObservedState) => void,
+  onState: (seen: ObservedState) => void,
 ): Promise<Observation> {
   let last = '';
   const closing = new AbortController();
   const { signal } = closing;
-  const look = async (): Promise<void> => {
+  const refresh = async (): Promise<void> => {
     const { role } = await readRole();
     if (signal.aborted || role === last) return;
     last = role;
-    saw({ key: clusterRoleKey, value: role, left: null, cause: 'seen' });
+    onState({ key: clusterRoleKey, value: role, left: null, cause: 'seen' });
   };
-  await look();
-  void repeatUntilAborted(signal, pollIntervalMs, look);
+  await refresh();
+  void repeatUntilAborted(signal, pollIntervalMs, refresh);
   return {
-    look: () => readWithRetries(look, signal),
+    refresh: () => readWithRetries(refresh, signal),
     close: async () => closing.abort(),
   };
 }
@@ -47,7 +47,7 @@ async function observeRole(
 export async function combineObservations(one: Observation, second: Promise<Observation>): Promise<Observation> {
   const other = await closeOnError(second, () => one.close());
   return {
-    look: async () => void (await Promise.all([one.look(), other.look()])),
+    refresh: async () => void (await Promise.all([one.refresh(), other.refresh()])),
     close: async () => void (await Promise.all([one.close(), other.close()])),
   };
 }

@@ -52,7 +52,7 @@ export async function poll(
   const { signal } = closing;
   let last: Promise<unknown> = Promise.resolve();
   let failures = 0;
-  const look = (): Promise<void> => {
+  const refresh = (): Promise<void> => {
     const reading = last.then(() => read(signal));
     last = reading.then(
       () => {
@@ -65,10 +65,10 @@ export async function poll(
     );
     return reading;
   };
-  await look();
-  const following = repeatUntilAborted(signal, pause, look);
+  await refresh();
+  const following = repeatUntilAborted(signal, pause, refresh);
   return {
-    look: () => readWithRetries(look, signal),
+    refresh: () => readWithRetries(refresh, signal),
     async close() {
       closing.abort();
       await following;

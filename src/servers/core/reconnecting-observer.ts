@@ -9,7 +9,7 @@ import type { ConnectionListener, Endpoint, Observation, Observe, ObservedState 
 /**
  * Starts an observer on a new connection and reports the current state. Calls `onBroken` when the connection closes.
  */
-export type OpenObservation = (saw: (seen: ObservedState) => void, onBroken: () => void) => Promise<Observation>;
+export type OpenObservation = (onState: (seen: ObservedState) => void, onBroken: () => void) => Promise<Observation>;
 
 export interface ReconnectOptions {
   readonly onConnection?: ConnectionListener | undefined;
@@ -18,7 +18,7 @@ export interface ReconnectOptions {
 }
 
 export const reconnectPauseMs = 50;
-/** The maximum time that a call to `look` waits for a new connection. */
+/** The maximum time that a call to `refresh` waits for a new connection. */
 export const reconnectTimeoutMs = 4000;
 /** A driver can reject a query shortly before it reports that the connection has closed. */
 const closeReportMs = 250;
@@ -30,16 +30,16 @@ interface Connection {
 
 class ReconnectingObservation implements Observation {
   readonly #begin: OpenObservation;
-  readonly #saw: (seen: ObservedState) => void;
+  readonly #onState: (seen: ObservedState) => void;
   readonly #options: ReconnectOptions;
   /** The last reported state of each existing key. */
   readonly #known = new Map<string, ObservedState>();
   #current: Promise<Connection>;
   #closed = false;
 
-  constructor(begin: OpenObservation, saw: (seen: ObservedState) => void, options: ReconnectOptions) {
+  constructor(begin: OpenObservation, onState: (seen: ObservedState) => void, options: ReconnectOptions) {
     this.#begin = begin;
-    this.#saw = saw;
+    this.#onState = onState;
     this.#options = options;
     this.#current = this.#connect().then((connection) => this.#monitor(connection));
   }
@@ -49,11 +49,11 @@ class ReconnectingObservation implements Observation {
     return this;
   }
 
-  async look(): Promise<void> {
+  async refresh(): Promise<void> {
     let deadline: number | undefined;
     do {
       const { observation, broken } = await within(reconnectTimeoutMs, this.#current);
-      await observation.look().catch(async (error: unknown) => {
+      await observation.refresh().catch(async (error: unknown) => {
         await delay(closeReportMs, undefined, { signal: broken }).catch(() => {});
         if (!broken.aborted || this.#closed) throw error;
       });
@@ -90,7 +90,7 @@ class ReconnectingObservation implements Observation {
     if (this.#closed) return;
     if (seen.value === null) this.#known.delete(seen.key);
     else this.#known.set(seen.key, seen);
-    this.#saw(seen);
+    this.#onState(seen);
   }
 
   #monitor(connection: Connection): Connection {
@@ -124,10 +124,10 @@ class ReconnectingObservation implements Observation {
  */
 export function observeWithReconnect(
   begin: OpenObservation,
-  saw: (seen: ObservedState) => void,
+  onState: (seen: ObservedState) => void,
   options: ReconnectOptions = {},
 ): Promise<Observation> {
-  return new ReconnectingObservation(begin, saw, options).begun();
+  return new ReconnectingObservation(begin, onState, options).begun();
 }
 
 /** Adds automatic reconnection to an observer. See {@link observeWithReconnect}. */
@@ -139,6 +139,9 @@ export function reconnecting(
   ) => Promise<Observation>,
   options?: Pick<ReconnectOptions, 'removalOf'>,
 ): Observe {
-  return (endpoint, prefixes, saw, onConnection) =>
-    observeWithReconnect((...listeners) => open(endpoint, prefixes, ...listeners), saw, { ...options, onConnection });
+  return (endpoint, prefixes, onState, onConnection) =>
+    observeWithReconnect((...listeners) => open(endpoint, prefixes, ...listeners), onState, {
+      ...options,
+      onConnection,
+    });
 }

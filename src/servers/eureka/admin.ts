@@ -60,13 +60,13 @@ export const eurekaAdmin: ServerAdmin = {
     return createHash('sha256').update(JSON.stringify(all)).digest('hex');
   },
 
-  observe(endpoint, prefixes, saw, onConnection) {
+  observe(endpoint, prefixes, onState, onConnection) {
     let before = new Map<string, string>();
     return poll(async () => {
       const now = await contentOf(at(endpoint));
       for (const key of new Set([...before.keys(), ...now.keys()])) {
         if (now.get(key) === before.get(key) || !prefixes.some((prefix) => key.startsWith(prefix))) continue;
-        saw({ key, value: now.get(key) ?? null, left: null, cause: now.has(key) ? 'listed' : 'unlisted' });
+        onState({ key, value: now.get(key) ?? null, left: null, cause: now.has(key) ? 'listed' : 'unlisted' });
       }
       before = now;
     }, onConnection);

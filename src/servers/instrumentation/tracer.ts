@@ -36,7 +36,7 @@ export interface Command<T> {
    */
   readonly inOrder?: boolean;
   /** Converts the response to the value recorded in the history. Defaults to {@link toHistoryValue}. */
-  told?(reply: T): unknown;
+  recorded?(reply: T): unknown;
   /** Returns the ID of the client's current session on the server. */
   session?(): string;
   /**
@@ -222,7 +222,7 @@ export class Tracer {
       args,
       line,
       parent,
-      told = toHistoryValue,
+      recorded = toHistoryValue,
       session,
       refused = isRefusal,
     }: Command<T> & { readonly parent: number },
@@ -251,7 +251,7 @@ export class Tracer {
           type: 'ok',
           time: this.now(),
           ...fields,
-          value: told(reply),
+          value: recorded(reply),
           ...(session && { session: session() }),
         }),
       (error: Error) =>

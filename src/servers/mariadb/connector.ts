@@ -38,7 +38,7 @@ function runStatement<Row>(
   values: readonly unknown[] = [],
 ): Promise<StatementResult<Row>> {
   return tracer.command<StatementResult<Row>>(
-    { operation: 'mariadb.query', service, args: [statement, ...values], line, told: recordedRows },
+    { operation: 'mariadb.query', service, args: [statement, ...values], line, recorded: recordedRows },
     async () => {
       const tagged = clientTag(tracer.name) + withSkippedTime(statement);
       const [response] = await client.query<RowDataPacket[] | ResultSetHeader>(tagged, [...values] as string[]);

@@ -30,7 +30,7 @@ class MariaDbObserver implements Observation {
   readonly #waits: LockWaits;
   #journal: Journal | undefined;
   /**
-   * `#rows` contains the rows from the last call to `look`. `#transactions` contains the most recently reported XA
+   * `#rows` contains the rows from the last call to `refresh`. `#transactions` contains the most recently reported XA
    * branches and lock waits.
    */
   #rows: ReadonlyMap<string, ObservedState> = new Map();
@@ -49,11 +49,11 @@ class MariaDbObserver implements Observation {
     // Each query must see the latest committed data.
     await rowsOf(this.#client, 'SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED');
     this.#journal = await Journal.open(this.#client);
-    await this.look();
+    await this.refresh();
     void repeatUntilAborted(this.#closed.signal, pollIntervalMs, () => this.#serially(() => this.#poll(false)));
   }
 
-  look(): Promise<void> {
+  refresh(): Promise<void> {
     return this.#serially(async () => {
       await this.#poll(true);
       const rows = new Map((await readRows(this.#client, this.#prefixes)).map((seen) => [seen.key, seen]));
@@ -106,7 +106,7 @@ function without(
 }
 
 /**
- * Observes MariaDB by polling every 25 ms. Each call to `look` reports rows as JSON, keyed by table and primary key
+ * Observes MariaDB by polling every 25 ms. Each call to `refresh` reports rows as JSON, keyed by table and primary key
  * ('account/ann'). If the lab has a journal (`distributed_lab_journal`, written by triggers), every row change is also
  * reported, along with the client that made it.
  * Prepared branches are reported under 'prepared/<id>', and sessions waiting for a row lock under 'waiting/<client>'.

@@ -47,7 +47,7 @@ function runStatement<Row>(
   values: readonly unknown[] = [],
 ): Promise<StatementResult<Row>> {
   return tracer.command<StatementResult<Row>>(
-    { operation: 'postgres.query', service, args: [statement, ...values], line, told: recordedRows, refused },
+    { operation: 'postgres.query', service, args: [statement, ...values], line, recorded: recordedRows, refused },
     async () => {
       const response: QueryResult | QueryResult[] = await client.query(withSkippedTime(statement, client), [...values]);
       const results = [response].flat();

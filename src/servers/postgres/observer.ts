@@ -67,12 +67,12 @@ class PostgresObserver implements Observation {
     // By default, Postgres replans a named statement for each of its first five executions.
     await this.#client.query(`SET plan_cache_mode = force_generic_plan; LISTEN ${channel}`);
     this.#journal = await Journal.open(this.#client);
-    await this.look();
+    await this.refresh();
     if (this.#journal || this.#transactions)
       void repeatUntilAborted(this.#closed.signal, pollIntervalMs, () => this.#serially(() => this.#poll()));
   }
 
-  look(): Promise<void> {
+  refresh(): Promise<void> {
     return this.#serially(async () => {
       const { snapshot, transactions } = await this.#readActivity(true);
       if (snapshot === this.#lastRead?.snapshot) this.#report(...this.#lastRead.rows);
@@ -146,7 +146,7 @@ class PostgresObserver implements Observation {
   }
 
   /**
-   * Runs tasks one at a time. `look` opens a transaction on the shared connection, so a concurrent poll would read
+   * Runs tasks one at a time. `refresh` opens a transaction on the shared connection, so a concurrent poll would read
    * stale data from that transaction's snapshot.
    */
   #serially(task: () => Promise<void>): Promise<void> {
@@ -157,18 +157,18 @@ class PostgresObserver implements Observation {
 
 /**
  * Observes the tables whose names start with one of the prefixes. Postgres does not push row changes, so rows are read
- * at startup and on each call to `look`. In each report, `key` identifies the table and row ('accounts/alice'), and
+ * at startup and on each call to `refresh`. In each report, `key` identifies the table and row ('accounts/alice'), and
  * `cause` is 'seen'. `value` is the row as JSON, or null if the row has been deleted since the previous read. At most
  * 1,000 rows are read per table, and tables without a primary key are skipped.
  *
  * To observe every change, a lab must define triggers in its setup SQL. The triggers can work in either of two ways:
  * - Notify the `distributed_lab` channel with a JSON payload that contains `key`, `value` and `cause` ('insert',
  *   'update' or 'delete'). Postgres delivers notifications immediately and in commit order. Notifications for earlier
- *   commits are always reported before the rows that `look` reads. However, a transaction that sends a notification
+ *   commits are always reported before the rows that `refresh` reads. However, a transaction that sends a notification
  *   cannot be prepared.
  * - Insert a row into `distributed_lab.journal`, which is polled every 100 ms. See {@link Journal}.
  *
- * If the prefixes include 'owner/', `look` also reports table owners. For example, the key 'owner/accounts' might have
+ * If the prefixes include 'owner/', `refresh` also reports table owners. For example, the key 'owner/accounts' might have
  * the value 'bank'.
  *
  * If the prefixes include 'prepared/' or 'waiting/', transactions are also polled every 100 ms.

@@ -57,17 +57,17 @@ interface Watched extends LastRead {
 class RedisObserver implements Observation {
   readonly #redis: Redis;
   readonly #prefixes: readonly string[];
-  readonly #saw: (seen: ObservedState) => void;
+  readonly #onState: (seen: ObservedState) => void;
   /** The last observed state of each existing key, by reported name. */
   readonly #known = new Map<string, Watched>();
   #pending = new Map<string, string[]>();
   readonly #queue = serialQueue();
   #closed = false;
 
-  constructor(redis: Redis, prefixes: readonly string[], saw: (seen: ObservedState) => void) {
+  constructor(redis: Redis, prefixes: readonly string[], onState: (seen: ObservedState) => void) {
     this.#redis = redis;
     this.#prefixes = prefixes;
-    this.#saw = saw;
+    this.#onState = onState;
   }
 
   /** Queues a read of the key. Notifications that arrive together are handled in one round trip. */
@@ -79,13 +79,13 @@ class RedisObserver implements Observation {
       queueMicrotask(() => this.#serially(() => this.#readPending()).catch(() => {}));
   }
 
-  look(): Promise<void> {
-    return this.#lookAt(() => true);
+  refresh(): Promise<void> {
+    return this.#readKeys(() => true);
   }
 
   /** Reads all watched keys and reports only those that have changed. */
   lookForChanges(): Promise<void> {
-    return this.#lookAt((key, truth) => this.#hasChanged(key, truth));
+    return this.#readKeys((key, truth) => this.#hasChanged(key, truth));
   }
 
   #hasChanged(key: string, truth: KeyState): boolean {
@@ -106,7 +106,7 @@ class RedisObserver implements Observation {
     });
   }
 
-  #lookAt(shouldReport: (key: string, truth: KeyState) => boolean): Promise<void> {
+  #readKeys(shouldReport: (key: string, truth: KeyState) => boolean): Promise<void> {
     return this.#serially(async () => {
       const found = await Promise.all(patternsOf(this.#prefixes).map((pattern) => scanKeys(this.#redis, pattern)));
       const known = [...this.#known.values()].map(({ key }) => key);
@@ -194,8 +194,8 @@ class RedisObserver implements Observation {
     if (truth.value === null) this.#known.delete(name);
     else this.#known.set(name, { key, truth, at: performance.now(), leaseEnd });
     const { value, left, entries } = truth;
-    for (const seen of entryChanges(name, before?.truth.entries, entries, cause)) this.#saw(seen);
-    this.#saw({ key: name, value, left, cause });
+    for (const seen of entryChanges(name, before?.truth.entries, entries, cause)) this.#onState(seen);
+    this.#onState({ key: name, value, left, cause });
   }
 
   /**
@@ -226,7 +226,7 @@ function causeOf(events: readonly string[]): string {
  * Observes Redis keys by prefix. The observer also matches expiring keys by suffix. For example, with the prefix
  * 'lock:a', the key 'mutex:lock:a' is reported as 'lock:a'.
  *
- * `cause` is normally the Redis event name, such as 'set', 'del', 'expired', 'expire' or 'hset'. Reports from `look`
+ * `cause` is normally the Redis event name, such as 'set', 'del', 'expired', 'expire' or 'hset'. Reports from `refresh`
  * have the cause 'seen'. If the server rejects CONFIG, the observer polls every 25 ms and `cause` is always 'seen'.
  *
  * Strings are reported unchanged, and hashes are reported as JSON. A stream is reported as a JSON summary of its
@@ -237,10 +237,10 @@ function causeOf(events: readonly string[]): string {
  * If a value is deleted before it can be read, it is reported as an empty string with no owner. If a key is written
  * several times between reads, only the last value is reported. Removals are always reported.
  */
-export const observeRedis: Observe = reconnecting(async (endpoint, prefixes, saw, onBroken) => {
+export const observeRedis: Observe = reconnecting(async (endpoint, prefixes, onState, onBroken) => {
   const redis = await connectRedis(endpoint, true);
-  const observer = new RedisObserver(redis, prefixes, saw);
-  const replication = prefixes.includes(replicationKey) ? observeReplication(redis, saw) : undefined;
+  const observer = new RedisObserver(redis, prefixes, onState);
+  const replication = prefixes.includes(replicationKey) ? observeReplication(redis, onState) : undefined;
   let subscriber: Redis | undefined;
   const closing = new AbortController();
   const close = async (): Promise<void> => {
@@ -254,19 +254,19 @@ export const observeRedis: Observe = reconnecting(async (endpoint, prefixes, saw
     if (await turnOnNotifications(redis)) {
       subscriber = await subscribe(endpoint, prefixes, observer);
       subscriber.once('close', onBroken);
-      await observer.look();
+      await observer.refresh();
       void repeatUntilAborted(closing.signal, streamPollIntervalMs, () => observer.readStreams());
     } else {
-      await observer.look();
+      await observer.refresh();
       void repeatUntilAborted(closing.signal, pollIntervalMs, () => observer.lookForChanges());
     }
     return {
-      look: async () => {
+      refresh: async () => {
         // Send a PING to check the subscriber connection. By the time the reply arrives, all earlier notifications have
         // been received.
         await subscriber?.ping().catch(ignoreRefusal);
-        await observer.look();
-        await replication?.look();
+        await observer.refresh();
+        await replication?.refresh();
       },
       close,
     };

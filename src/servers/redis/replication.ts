@@ -58,21 +58,21 @@ export function promoteRedis(endpoint: Endpoint): Promise<void> {
 
 /**
  * Reports the replication status whenever it changes. When the connection closes, reporting stops and further calls to
- * `look` fail.
+ * `refresh` fail.
  */
-export function observeReplication(redis: Redis, saw: (seen: ObservedState) => void): Observation {
+export function observeReplication(redis: Redis, onState: (seen: ObservedState) => void): Observation {
   let last = '';
   let closed = false;
-  const look = async (): Promise<void> => {
+  const refresh = async (): Promise<void> => {
     const value = JSON.stringify(await replicationOf(redis));
     if (closed || value === last) return;
     last = value;
-    saw({ key: replicationKey, value, left: null, cause: 'seen' });
+    onState({ key: replicationKey, value, left: null, cause: 'seen' });
   };
   void (async () => {
     try {
       while (!closed) {
-        await look();
+        await refresh();
         await delay(pollIntervalMs);
       }
     } catch {
@@ -80,7 +80,7 @@ export function observeReplication(redis: Redis, saw: (seen: ObservedState) => v
     }
   })();
   return {
-    look,
+    refresh,
     close: async () => {
       closed = true;
     },

@@ -78,7 +78,7 @@ export const rocketMqAdmin: ServerAdmin = {
       .digest('hex');
   },
 
-  async observe(endpoint, prefixes, saw, onConnection) {
+  async observe(endpoint, prefixes, onState, onConnection) {
     const reported = new Map<string, Entry>();
     const read = reader();
     let broker = new Remoting(endpoint);
@@ -88,12 +88,12 @@ export const rocketMqAdmin: ServerAdmin = {
       for (const entry of await contentOf(broker, read)) {
         const { key, value, cause, gone } = entry;
         if (!prefixes.some((prefix) => key.startsWith(prefix))) continue;
-        if (reported.get(key)?.value !== value) saw({ key, value, left: null, cause });
-        if (gone && !reported.get(key)?.gone) saw({ key, value: null, left: null, cause: gone });
+        if (reported.get(key)?.value !== value) onState({ key, value, left: null, cause });
+        if (gone && !reported.get(key)?.gone) onState({ key, value: null, left: null, cause: gone });
         reported.set(key, entry);
       }
     }, onConnection);
-    const { look, close } = await closeOnError(polling, () => broker.close());
-    return { look, close: () => close().finally(() => broker.close()) };
+    const { refresh, close } = await closeOnError(polling, () => broker.close());
+    return { refresh, close: () => close().finally(() => broker.close()) };
   },
 };

@@ -74,7 +74,7 @@ export async function connect(link: ClientLink, tracer: Tracer, service: string)
 
   const traced = <T>(name: string, args: object, send: () => Promise<T>): Promise<T> =>
     tracer.command(
-      { operation: `rocketmq.${name}`, service, args, told: (reply) => (reply ? summarize(reply) : null) },
+      { operation: `rocketmq.${name}`, service, args, recorded: (reply) => (reply ? summarize(reply) : null) },
       send,
     );
 

@@ -29,7 +29,7 @@ function traced(client: ZooKeeper, tracer: Tracer, service: string): ZooKeeper {
     name: string,
     args: readonly unknown[],
     send: (onWatchEvent: WatchListener) => Promise<T>,
-    told?: (reply: T) => unknown,
+    recorded?: (reply: T) => unknown,
   ): Promise<T> =>
     tracer.command<T>(
       {
@@ -40,7 +40,7 @@ function traced(client: ZooKeeper, tracer: Tracer, service: string): ZooKeeper {
         args: args.filter((arg) => arg !== undefined),
         session: () => client.session,
         refused: (error) => !(error as ZooKeeperError).sent || (error as ZooKeeperError).answered,
-        ...(told ? { told } : {}),
+        ...(recorded ? { recorded } : {}),
       },
       send,
     );

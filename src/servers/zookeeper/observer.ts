@@ -35,7 +35,7 @@ const ignoreNoNode = ignoring('NO_NODE', undefined);
 class ZooKeeperObserver implements Observation {
   readonly #session: ZooKeeperSession;
   readonly #prefixes: readonly string[];
-  readonly #saw: (seen: ObservedState) => void;
+  readonly #onState: (seen: ObservedState) => void;
   readonly #isConnected: IsConnected;
   /** Watched nodes by path, where '' is the root. */
   readonly #watched = new Map<string, Watched>();
@@ -48,19 +48,19 @@ class ZooKeeperObserver implements Observation {
     session: ZooKeeperSession,
     prefixes: readonly string[],
     isConnected: IsConnected,
-    saw: (seen: ObservedState) => void,
+    onState: (seen: ObservedState) => void,
   ) {
     this.#session = session;
     this.#prefixes = prefixes;
     this.#isConnected = isConnected;
-    this.#saw = saw;
+    this.#onState = onState;
   }
 
   start(): Promise<void> {
     return this.#serially(() => this.#watch([''], 'seen'));
   }
 
-  async look(): Promise<void> {
+  async refresh(): Promise<void> {
     // Make one round trip to receive all pending watch events. Those events are then reported first, with their actual
     // causes.
     await this.#serially(async () => void (await this.#session.children('/')));
@@ -212,7 +212,7 @@ class ZooKeeperObserver implements Observation {
     } else {
       const { data: value = null, session } = node;
       const queue = above[0]?.path;
-      if (!this.#closed) this.#saw({ key: path, value, left: null, cause, session, ...(queue ? { queue } : {}) });
+      if (!this.#closed) this.#onState({ key: path, value, left: null, cause, session, ...(queue ? { queue } : {}) });
       for (const queue of above) queue.isQueue = true;
     }
     if (cause === 'seen') return;
@@ -230,7 +230,7 @@ class ZooKeeperObserver implements Observation {
     const isNew = reported === undefined || reported.value !== value || reported.session !== (first?.session ?? null);
     if (this.#closed || (!isNew && cause !== 'seen' && cause !== 'setData')) return;
     node.reported = { value, session: first?.session ?? null };
-    this.#saw({ key: path, ...node.reported, left: null, cause });
+    this.#onState({ key: path, ...node.reported, left: null, cause });
   }
 
   /** Returns a path's ancestors from the root down. Includes only ancestors that match the prefixes. */
@@ -246,7 +246,7 @@ class ZooKeeperObserver implements Observation {
 
 /**
  * Observes znodes by path prefix, using data and child watches. `cause` is normally 'create', 'setData' or 'delete'.
- * The cause is 'closeSession' when an ephemeral node is removed because its session ended. Reports from `look` have the
+ * The cause is 'closeSession' when an ephemeral node is removed because its session ended. Reports from `refresh` have the
  * cause 'seen'. Watch events do not include data, so if a node changes several times within one round trip, only the
  * last change is reported.
  *
@@ -266,7 +266,7 @@ export const observeZooKeeper: Observe = withClusterRole(
 async function observeSession(
   endpoint: Endpoint,
   prefixes: readonly string[],
-  saw: (seen: ObservedState) => void,
+  onState: (seen: ObservedState) => void,
   onBroken: () => void,
 ): Promise<Observation> {
   // This check fails fast if the server is down or not serving clients, whereas opening a session would wait for a
@@ -275,7 +275,7 @@ async function observeSession(
   if (stat.includes('not currently serving')) throw new Error(stat.trim());
   const isConnected = await connectionsOf(endpoint);
   const session = await ZooKeeperSession.open(endpoint);
-  const observer = new ZooKeeperObserver(session, prefixes, isConnected, saw);
+  const observer = new ZooKeeperObserver(session, prefixes, isConnected, onState);
   await closeOnError(observer.start(), () => observer.close());
   session.onBroken(onBroken);
   return observer;

@@ -161,7 +161,7 @@ export function ensembleContract(kind: EnsembleKind): void {
         await seen.next(({ key, value }) => key.endsWith('42') && value === null);
         await put(other.endpoint, 'B');
         await seen.next(({ value }) => value === 'B');
-        await observation.look();
+        await observation.refresh();
         await seen.next(({ value, cause }) => value === 'B' && cause === 'seen');
         await observation.close();
         const writer = await writing(ensemble);

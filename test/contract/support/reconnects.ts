@@ -39,7 +39,7 @@ export async function assertObserverReconnects(
     await seen.next(({ value }) => value?.includes(expected) ?? false);
     link.sever();
     await assert.doesNotReject(
-      observation.look(),
+      observation.refresh(),
       'a read on a broken connection should be retried on a new connection',
     );
   } finally {

@@ -90,7 +90,7 @@ describe('confirming a failure', () => {
       await runSearch(
         { run, scheduler: room },
         {
-          ...{ plan, label: { lab: 'lab', scene: 'break', client: 'mine' }, seed: 1, seconds: 60, most: 1 },
+          ...{ plan, label: { lab: 'lab', scene: 'break', client: 'mine' }, seed: 1, seconds: 60, maxRuns: 1 },
           signal: stop.signal,
           onRun: () => interrupts && stop.abort(),
           onAborted: keep,

@@ -23,7 +23,7 @@ describe('a reconnecting observer', () => {
       const connection = { close: onBroken };
       open.push(connection);
       return {
-        look,
+        refresh: look,
         close: async () => {
           const i = open.indexOf(connection);
           if (i < 0) return;
@@ -52,12 +52,12 @@ describe('a reconnecting observer', () => {
     disconnect();
     await once(tried, 'try');
     data = { b: '2' };
-    await observation.look();
+    await observation.refresh();
     assert.deepEqual(reported, ['b=2 seen', 'a=null seen', 'b=2 seen']);
     assert.equal(open.length, 1);
     reported = [];
     disconnect();
-    await observation.look();
+    await observation.refresh();
     assert.deepEqual(reported, ['b=2 seen', 'b=2 seen']);
     await observation.close();
   });

@@ -16,7 +16,7 @@ export interface Master {
   /** Whether the master restarted without its data and has not voted since. */
   readonly forgot: boolean;
   /** Active faults on the clients' links to this master. */
-  readonly unheard: readonly { readonly process: string; readonly kind: FaultKind }[];
+  readonly unreachable: readonly { readonly process: string; readonly kind: FaultKind }[];
 }
 
 export interface Candidate {
@@ -72,7 +72,7 @@ function masterAt(model: RunModel, lane: ServiceLane, key: string, t: number): M
     ballot,
     down: lane.down.findLast((stretch) => covers(stretch, t)),
     forgot: emptied !== undefined && (voted === undefined || voted.from < emptied.to),
-    unheard: model.clients.flatMap(({ process, links }) =>
+    unreachable: model.clients.flatMap(({ process, links }) =>
       links.flatMap(({ kind, target, ...stretch }) =>
         target === `${process}>${lane.service}` && covers(stretch, t) ? [{ process, kind }] : [],
       ),

@@ -22,7 +22,7 @@ interface Turn {
 }
 
 /** The skipped time in each of a long hold's two stages, and the lease that covers it, in milliseconds. */
-const longHold = { most: 300_000, lease: 3_600_000, steps: 120 };
+const longHold = { maxSkip: 300_000, lease: 3_600_000, steps: 120 };
 /** The part of a long hold that passes in real time if timers cannot be skipped, in milliseconds. */
 const minimumHold = 8000;
 /** A ZooKeeper driver can need several seconds to reconnect and then replace an expired session. */

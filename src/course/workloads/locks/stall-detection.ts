@@ -34,7 +34,7 @@ export class StallDetector {
       // If all clients are sleeping, only a new state event shows how long the lock has been free.
       if (!skips || (wakes && !stage.history().some(isDisruptive))) return stage.refreshKey(service, key).then(end);
       skips -= 1;
-      await stage.skipTime({ most: twelveHours / 8 });
+      await stage.skipTime({ maxSkip: twelveHours / 8 });
       return timer.refresh();
     };
     const timer = setTimeout(() => onQuiet().catch(end), quiet).unref();

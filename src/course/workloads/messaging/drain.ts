@@ -38,7 +38,7 @@ export async function drain(stage: Stage, remaining: () => number, options: Drai
     }
     const allowed = stage.canSkipTimers ? stallTimeout + 2 * longestBlock(stage.history()) : Number.POSITIVE_INFINITY;
     if (faults() > known || performance.now() - since > Math.min(allowed, stage.bounds.limit)) return false;
-    await stage.skipTime({ most: skip });
+    await stage.skipTime({ maxSkip: skip });
   }
   return true;
 }

@@ -57,7 +57,7 @@ export class ClientClock {
       this.skipTo(request.skipped);
       return SkippableTimer.release();
     }
-    await this.#settle(request.patience);
+    await this.#settle(request.maxWait);
     if (request.hold && this.#latest === request) SkippableTimer.hold();
     const left = SkippableTimer.timeLeft();
     this.#send({ type: 'timers', id: request.id, left: [...left.slice(0, 1), ...left.slice(-1)] });
@@ -70,13 +70,13 @@ export class ClientClock {
     SkippableTimer.reschedule();
   }
 
-  /** Waits for due timers and for commands. A command that is older than `patience` counts as blocked from then on. */
-  async #settle(patience: number): Promise<void> {
-    const deadline = realNow() + patience;
+  /** Waits for due timers and for commands. A command that is older than `maxWait` counts as blocked from then on. */
+  async #settle(maxWait: number): Promise<void> {
+    const deadline = realNow() + maxWait;
     do {
       await delay(1);
       await nextTurn();
-      for (const [work, began] of this.#inFlight) if (realNow() - began >= patience) this.#inFlight.delete(work);
+      for (const [work, began] of this.#inFlight) if (realNow() - began >= maxWait) this.#inFlight.delete(work);
     } while (realNow() < deadline && this.#inFlight.size > 0);
   }
 

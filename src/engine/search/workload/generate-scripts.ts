@@ -109,7 +109,7 @@ export function scriptOf(workload: Workload, steps: readonly ScriptStep[]): Scri
 export function randomScript(workload: Workload, random: Random): Script {
   const names = [...Object.keys(workload.inputs), ...(workload.repeatable ? [same] : [])];
   const first = Object.keys(workload.inputs).filter((name) => !workload.inputs[name]?.dependent);
-  const upTo = (most: number): unknown[] => times(1 + Math.floor(random() * most), 0);
+  const upTo = (max: number): unknown[] => times(1 + Math.floor(random() * max), 0);
   const step = (): ScriptStep =>
     random() < 0.25 ? pick<ScriptStep>(random, ['idle', 'redeliver']) : upTo(2).map(() => pick(random, names));
   const steps = [[pick(random, first)], ...upTo(3).map(step)];

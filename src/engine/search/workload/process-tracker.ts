@@ -102,11 +102,6 @@ export class ProcessTracker {
     return this.#gone.has(process);
   }
 
-  /** Waits until a process is up. */
-  async waitUntilUp(process: string): Promise<void> {
-    await this.#gone.get(process)?.promise;
-  }
-
   /** Waits until every process is up. */
   async allUp(): Promise<void> {
     await Promise.all([...this.#gone.values()].map(({ promise }) => promise));

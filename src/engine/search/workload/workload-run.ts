@@ -116,7 +116,7 @@ export class WorkloadRun implements Bystanders {
   }
 
   async fastForward(until: Promise<unknown>, steps: number): Promise<void> {
-    const skipped = await this.#stage.fastForward({ most: this.#timeLeft / 2, steps, until });
+    const skipped = await this.#stage.fastForward({ maxSkip: this.#timeLeft / 2, steps, until });
     this.#timeLeft -= skipped;
   }
 
@@ -223,11 +223,11 @@ export class WorkloadRun implements Bystanders {
 
   /** @param share The fraction of the remaining horizon that the skip may use. */
   async #skipTime(share: number): Promise<void> {
-    const most = Math.floor(this.#timeLeft * share);
-    if (most <= 0) return;
-    this.#timeLeft -= most;
-    const skipped = await this.#stage.skipTime({ most });
-    this.#timeLeft += most - skipped;
+    const maxSkip = Math.floor(this.#timeLeft * share);
+    if (maxSkip <= 0) return;
+    this.#timeLeft -= maxSkip;
+    const skipped = await this.#stage.skipTime({ maxSkip });
+    this.#timeLeft += maxSkip - skipped;
   }
 
   /** Waits for work. Abandoned transactions can block it, so recovery runs periodically, as it would in production. */

@@ -78,7 +78,7 @@ describe('faults on a group of servers', () => {
       { code: 'scene-stuck' },
     );
     const group = { clients: new Map([['A', {}]]), connects: () => healed } as unknown as ClientGroup;
-    const stage = new Stage({ group, faults, recorder, signal: wait.signal, look: noop, debugging: false });
+    const stage = new Stage({ group, faults, recorder, signal: wait.signal, refresh: noop, debugging: false });
     Object.defineProperty(stage, 'bounds', { value: wait });
     const connected = stage.client('A').connects('accounts');
     // Let the original timeout elapse. A separate recorder serves as the timer, because the restart does not extend its

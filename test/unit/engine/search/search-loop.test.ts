@@ -233,7 +233,7 @@ describe('the search loop', () => {
             tried.push(schedule);
             return verdict(schedule.faults === breaking?.faults ? 'violated' : 'holds');
           },
-          { rounds: [() => first], most: 6 },
+          { rounds: [() => first], maxRuns: 6 },
         ),
       );
       assert.deepEqual(tried[0]?.faults, []);
@@ -262,7 +262,7 @@ describe('the search loop', () => {
   it('stops at the schedule limit and still reports a one-off failure', async () => {
     for (const breaksAt of [3, undefined]) {
       let tried = 0;
-      const result = await search(options(() => verdict(++tried === breaksAt ? 'violated' : 'holds'), { most: 7 }));
+      const result = await search(options(() => verdict(++tried === breaksAt ? 'violated' : 'holds'), { maxRuns: 7 }));
       assert.equal(result.found, breaksAt !== undefined);
       assert.equal(result.tries, breaksAt ?? 7);
       if (!result.found) assert.equal(tried, 7);

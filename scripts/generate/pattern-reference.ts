@@ -37,7 +37,9 @@ export function moduleSection(module: Module): string {
 /** Formats a declaration as a list item. Fields without doc comments share a line. */
 function listItem({ signature, doc, members }: Declaration): string[] {
   const [summary, ...bullets] = prose(doc.description);
-  const plainFields = members.filter((member) => !member.doc.description && !member.signature.includes('('));
+  const plainFields = members.filter(
+    (member) => !member.doc.description && member.doc.tags.length === 0 && !member.signature.includes('('),
+  );
   const nested = [
     ...bullets,
     ...doc.tags.map((tag) => `- ${tagSentence(tag)}`),
@@ -48,6 +50,7 @@ function listItem({ signature, doc, members }: Declaration): string[] {
 }
 
 function tagSentence({ tag, parameter, text }: Doc['tags'][number]): string {
+  if (tag === 'deprecated') return `Deprecated. ${text}`;
   const label = parameter ? `${code(parameter)}:` : tag.charAt(0).toUpperCase() + tag.slice(1);
   return `${label} ${prose(text).join(' ').replace(/\.?$/, '.')}`;
 }

@@ -190,7 +190,7 @@ function countsAsFailure(tried: Try | undefined, error: unknown): boolean {
  * - 'early': the previous message with the same key has not been handled yet.
  */
 export type Disposition = 'handled' | 'again' | 'parked' | 'early';
-/** @deprecated Use `Disposition`. */
+/** An alias of `Disposition`. */
 export type Fate = Disposition;
 
 /**

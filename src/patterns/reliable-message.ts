@@ -85,7 +85,7 @@ export type TransactionState = 'committed' | 'rolled-back' | 'unknown';
  * {@link checkTransaction}. An error counts as 'unknown'.
  */
 export type StatusCheck = (transaction: string) => Promise<TransactionState>;
-/** @deprecated Use `StatusCheck`. */
+/** An alias of `StatusCheck`. */
 export type Ask = StatusCheck;
 
 /** Options for the broker's transaction status checks. */

@@ -8,7 +8,7 @@ describe('lessons linked from Inspector warnings and service findings', () => {
   it('name scenes and headings that exist in both guides', async () => {
     for (const [warning, { lab, scene, heading }] of [
       ...Object.entries(lessons),
-      ...Object.entries(remedies).map(([name, { lesson }]) => [name, lesson]),
+      ...Object.entries(remedies).flatMap(([name, { lesson }]) => (lesson ? [[name, lesson]] : [])),
     ]) {
       for (const language of ['en', 'zh-cn'] as const) {
         const guide = await readFile(new URL(`../../src/labs/${lab}/${guideFile(language)}`, import.meta.url), 'utf8');

@@ -48,6 +48,6 @@ describe('run-time imports of client code', () => {
 
   it('are reported when they reach a workload', async () => {
     const missing = (await loadedBy(['tcc/lab.ts'])).filter(isMissingFromBuild);
-    assert.ok(missing.some((path) => path.startsWith('workloads/')));
+    assert.ok(missing.some((path) => path.startsWith('course/workloads/')));
   });
 });

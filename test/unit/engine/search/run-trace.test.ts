@@ -23,11 +23,12 @@ describe('the outcome of a fault case in a passing run', () => {
 
   it('requires the code to receive the injected server error', () => {
     const faults = [{ kind: 'reject', target: 'A>redis', from, error: 'OOM' }] as const;
+    const sent = { type: 'invoke', op: 0, time: 0, process: 'A', operation: 'redis.set', service: 'redis' };
     const armed = began('reject', 'A>redis');
     assert.equal(outcome(faults, armed), 'unreached');
-    assert.equal(outcome(faults, armed, { type: 'fail', error: 'Connection is closed.' }), 'unreached');
+    assert.equal(outcome(faults, armed, sent, { ...sent, type: 'fail', error: 'Connection is closed.' }), 'unreached');
     const error = "OOM command not allowed when used memory > 'maxmemory'.";
-    assert.equal(outcome(faults, armed, { type: 'fail', error }), 'holds');
+    assert.equal(outcome(faults, armed, sent, { ...sent, type: 'fail', error }), 'holds');
   });
 
   it('requires a pause to occur at its own injection point', () => {

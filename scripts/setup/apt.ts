@@ -1,6 +1,7 @@
 /** Installs Debian and Ubuntu packages. */
 import { existsSync } from 'node:fs';
-import { isDebianLike, osRelease } from './os-release.ts';
+import { readFile } from 'node:fs/promises';
+import { isDebianLike } from './os-release.ts';
 import { type Detail, withoutSteps } from './progress.ts';
 import { run, succeeds } from './run-command.ts';
 
@@ -37,8 +38,7 @@ done
  * packages.
  */
 export async function mayInstall(): Promise<'root' | 'sudo' | undefined> {
-  const release = osRelease();
-  if (!release || !isDebianLike(release)) return undefined;
+  if (!isDebianLike(await readFile('/etc/os-release', 'utf8').catch(() => ''))) return undefined;
   if (process.getuid?.() === 0) return 'root';
   if (await succeeds('sudo', ['-n', 'true'])) return 'sudo';
   const canAsk = process.stdin.isTTY && existsSync('/usr/bin/sudo');

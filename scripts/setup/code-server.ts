@@ -4,6 +4,7 @@ import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { cacheFolder } from '../../src/common/platform/files/cache-folder.ts';
+import { isRunning } from '../../src/common/platform/processes/process-identity.ts';
 import { descendants, killTree, signal } from '../../src/common/platform/processes/process-tree.ts';
 import type { Language } from '../../src/common/protocol/text.ts';
 import { text } from '../../src/common/protocol/text.ts';
@@ -166,12 +167,4 @@ async function stopGracefully(pid: number | undefined, ended: Promise<void>): Pr
   await killTree(pid);
   for (const id of family.filter(isRunning)) signal(id, 'SIGKILL');
   await ended;
-}
-
-function isRunning(pid: number): boolean {
-  try {
-    return process.kill(pid, 0);
-  } catch {
-    return false;
-  }
 }

@@ -1,35 +1,7 @@
-/** Identifies a Linux distribution. Source: os-release(5). */
-import { readFileSync } from 'node:fs';
+import { parseEnv } from 'node:util';
 
-export interface OsRelease {
-  readonly id: string;
-  readonly like: readonly string[];
-}
-
-/** Parses the text of /etc/os-release. */
-export function parseOsRelease(content: string): OsRelease {
-  const value = (name: string): string => {
-    const line = content.split('\n').find((l) => l.startsWith(`${name}=`));
-    return (
-      line
-        ?.slice(name.length + 1)
-        .replace(/^(["'])(.*)\1$/, '$2')
-        .trim() ?? ''
-    );
-  };
-  return { id: value('ID'), like: value('ID_LIKE').split(/\s+/).filter(Boolean) };
-}
-
-/** Returns true for Debian, Ubuntu and their derivatives. */
-export function isDebianLike({ id, like }: OsRelease): boolean {
-  return [id, ...like].some((name) => name === 'debian' || name === 'ubuntu');
-}
-
-/** Returns this machine's distribution, or undefined if /etc/os-release cannot be read. */
-export function osRelease(): OsRelease | undefined {
-  try {
-    return parseOsRelease(readFileSync('/etc/os-release', 'utf8'));
-  } catch {
-    return undefined;
-  }
+/** Returns whether the text of /etc/os-release names Debian, Ubuntu or a derivative. Source: os-release(5). */
+export function isDebianLike(osRelease: string): boolean {
+  const { ID, ID_LIKE = '' } = parseEnv(osRelease);
+  return [ID, ...ID_LIKE.split(/\s+/)].some((name) => name === 'debian' || name === 'ubuntu');
 }

@@ -1,6 +1,5 @@
 /** UI strings specific to the Inspector panel and its shared page. */
-import { type Text, text } from '../../src/common/protocol/text.ts';
-import { counted } from '../strings/counted.ts';
+import { counted, type Text, text } from '../../src/common/protocol/text.ts';
 
 export const strings = {
   title: text('Inspector', '检查器'),

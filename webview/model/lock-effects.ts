@@ -1,7 +1,7 @@
 /** Determines what a lock client's `release` and `write` calls did on the servers. */
 import { isDatabase } from '../../src/common/protocol/server-kinds.ts';
 import type { RunOperation } from '../../src/common/run-model/model-types.ts';
-import { memoizeByRun } from './memoize.ts';
+import { cachedIndex } from '../../src/common/run-model/operations.ts';
 import type { RunModel } from './run-model.ts';
 
 export type LockEffect =
@@ -10,10 +10,6 @@ export type LockEffect =
 
 export function isLockRun({ clients }: RunModel): boolean {
   return clients.some(({ acquires }) => acquires.length > 0);
-}
-
-export function setsWatch({ args }: RunOperation): boolean {
-  return Array.isArray(args) && args.includes('watch');
 }
 
 /** Returns undefined if the call had its usual effect, or if its effect is unknown. */
@@ -35,7 +31,7 @@ export function lockEffect(
 }
 
 /** Maps each call that deleted a key to the key's owner. */
-const deletedOwners = memoizeByRun((model: RunModel): ReadonlyMap<number, string> => {
+const deletedOwners = cachedIndex((model: RunModel): ReadonlyMap<number, string> => {
   const owners = new Map<number, string>();
   for (const { owner, end } of model.services.flatMap(({ keys }) => keys.flatMap(({ spans }) => spans))) {
     if (!owner || end?.by?.parent === undefined) continue;

@@ -6,8 +6,8 @@ import { html, nothing, type TemplateResult } from 'lit';
 import { ref } from 'lit/directives/ref.js';
 import type { SourceLine } from '../../src/common/protocol/history.ts';
 import type { SharedFile } from '../../src/common/protocol/shared-run.ts';
+import { cachedIndex } from '../../src/common/run-model/operations.ts';
 import { fileName } from '../model/format.ts';
-import { memoizeByRun } from '../model/memoize.ts';
 import type { RunModel } from '../model/run-model.ts';
 import { type Frame, localize } from '../state/frame.ts';
 import { strings } from './strings.ts';
@@ -92,7 +92,7 @@ export class CodePane {
 }
 
 /** Returns the lines that started an operation during the run, grouped by file. */
-const linesOf = memoizeByRun((model): ReadonlyMap<string, ReadonlySet<number>> => {
+const linesOf = cachedIndex((model: RunModel): ReadonlyMap<string, ReadonlySet<number>> => {
   const lines = [...model.operations.values()].flatMap(({ line }) => line ?? []);
   return new Map(
     [...Map.groupBy(lines, ({ file }) => file)].map(([file, all]) => [file, new Set(all.map(({ line }) => line))]),

@@ -2,8 +2,8 @@
 import { serverName } from '../../src/common/protocol/server-kinds.ts';
 import { type Text, text } from '../../src/common/protocol/text.ts';
 import type { RunOperation } from '../../src/common/run-model/model-types.ts';
-import { succeeded } from '../../src/common/run-model/operations.ts';
-import { lockEffect, setsWatch } from '../model/lock-effects.ts';
+import { setsWatch, succeeded } from '../../src/common/run-model/operations.ts';
+import { lockEffect } from '../model/lock-effects.ts';
 import type { RunModel } from '../model/run-model.ts';
 import type { ClientLane } from '../model/run-types.ts';
 import { callStep, type StoryEvent, weights } from './story-event.ts';

@@ -2,8 +2,8 @@
 import type { HistoryEvent, ServerState } from '../../src/common/protocol/history.ts';
 import { isDatabase } from '../../src/common/protocol/server-kinds.ts';
 import { type Text, text } from '../../src/common/protocol/text.ts';
+import { setsWatch } from '../../src/common/run-model/operations.ts';
 import { commandName } from '../model/format.ts';
-import { setsWatch } from '../model/lock-effects.ts';
 import type { RunModel } from '../model/run-model.ts';
 import { describeOperation, rechecks, requests } from './lock-calls.ts';
 import { callStep, type StoryEvent, weights } from './story-event.ts';

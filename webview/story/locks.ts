@@ -2,8 +2,8 @@
 
 import { type Text, text } from '../../src/common/protocol/text.ts';
 import type { RunOperation } from '../../src/common/run-model/model-types.ts';
+import { setsWatch } from '../../src/common/run-model/operations.ts';
 import { commandName } from '../model/format.ts';
-import { setsWatch } from '../model/lock-effects.ts';
 import type { RunModel } from '../model/run-model.ts';
 import type { Hold, Span } from '../model/run-types.ts';
 import { acquireSteps, holderSteps, violationOf } from './lock-calls.ts';

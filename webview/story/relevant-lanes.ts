@@ -1,7 +1,7 @@
 /** Selects the lanes and rows that are relevant to a run's steps. */
 
+import { cachedIndex } from '../../src/common/run-model/operations.ts';
 import { isPreparedKey, isWaitKey } from '../model/database-lanes.ts';
-import { memoizeByRun } from '../model/memoize.ts';
 import type { RunModel } from '../model/run-model.ts';
 import type { ClientLane, KeyLane, ServiceLane } from '../model/run-types.ts';
 import { storyOf } from './story.ts';
@@ -27,7 +27,7 @@ const limits = { rows: 5, each: 2, listed: 4 } as const;
 const maxParticipants = 2;
 
 /** Returns the lanes involved in the steps, or undefined if there are no steps or they involve every lane. */
-export const storyLanes = memoizeByRun((model): LaneSelection | undefined => {
+export const storyLanes = cachedIndex((model: RunModel): LaneSelection | undefined => {
   const steps = storyOf(model);
   if (steps.length === 0) return undefined;
   const named = new Set(steps.flatMap(({ who }) => who.slice(0, maxParticipants)));

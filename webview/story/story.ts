@@ -5,12 +5,11 @@
  */
 import type { Verdict } from '../../src/common/protocol/history.ts';
 import type { RunOperation } from '../../src/common/run-model/model-types.ts';
-import { succeeded } from '../../src/common/run-model/operations.ts';
+import { cachedIndex, succeeded } from '../../src/common/run-model/operations.ts';
 import { analyzeCommand } from '../../src/common/sql/analyze.ts';
 import { statementPhrase } from '../../src/common/sql/predicates.ts';
 import { commandName } from '../model/format.ts';
 import { isLockRun } from '../model/lock-effects.ts';
-import { memoizeByRun } from '../model/memoize.ts';
 import type { RunModel } from '../model/run-model.ts';
 import { faultEvents } from './faults.ts';
 import { describeOperation } from './lock-calls.ts';
@@ -37,7 +36,7 @@ export function stepAt(steps: readonly StoryStep[], at: number): number {
 /** The slack at either end of the period that the steps cover, in nanoseconds. */
 const slack = 300e6;
 
-export const storyOf = memoizeByRun((model: RunModel): readonly StoryStep[] => {
+export const storyOf = cachedIndex((model: RunModel): readonly StoryStep[] => {
   const { verdict } = model;
   if (!verdict || verdict.outcome === 'aborted') return [];
   if (!isLockRun(model)) return sequenceSteps(model);

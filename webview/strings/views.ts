@@ -1,6 +1,5 @@
 /** Text for the comparison charts and the labs' own views. */
-import { text } from '../../src/common/protocol/text.ts';
-import { counted } from './counted.ts';
+import { counted, text } from '../../src/common/protocol/text.ts';
 import { byName } from './localize.ts';
 
 export const viewStrings = {

@@ -16,7 +16,7 @@ import {
   unreachedPoints,
 } from './injection-results.ts';
 import { unconfirmedFailure } from './scene-evidence.ts';
-import { type Text, text } from './text.ts';
+import { counted, type Text, text } from './text.ts';
 import { bilingual } from './text-schema.ts';
 
 const count = v.pipe(v.number(), v.integer(), v.minValue(0));
@@ -154,10 +154,6 @@ export function searchSummary(result: SearchResult): Text {
 /** Adds a final period if needed, because a verdict can end with an unpunctuated error message. */
 function terminated(sentence: string, period: string): string {
   return /[.!?。！？]$/.test(sentence) ? sentence : sentence + period;
-}
-
-function counted(amount: number, noun: string): string {
-  return `${amount} ${noun}${amount === 1 ? '' : 's'}`;
 }
 
 function randomSummary(tries: number, seconds: number): Text {

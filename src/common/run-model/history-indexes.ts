@@ -13,23 +13,12 @@ import {
   memoized,
 } from './interval-index.ts';
 import type { RunOperation } from './model-types.ts';
-import { type Operations, statesOf } from './operations.ts';
+import { cachedIndex, type Operations, statesOf } from './operations.ts';
 import { modelOf, runModelOf } from './run-model.ts';
 import { startTime } from './sorted-lists.ts';
 
 /** Caches one index per history. The index is rebuilt if events have been added to the history. */
-export function cachedByHistory<T>(
-  build: (events: readonly HistoryEvent[]) => T,
-): (events: readonly HistoryEvent[]) => T {
-  const cache = new WeakMap<readonly HistoryEvent[], { readonly length: number; readonly index: T }>();
-  return (events) => {
-    const known = cache.get(events);
-    if (known?.length === events.length) return known.index;
-    const index = build(events);
-    cache.set(events, { length: events.length, index });
-    return index;
-  };
-}
+export const cachedByHistory = <T>(build: (events: readonly HistoryEvent[]) => T): typeof build => cachedIndex(build);
 
 export function indexStates(events: readonly HistoryEvent[], key: string): IntervalIndex<ServerState> {
   return new IntervalIndex(statesOf(events, key), ({ time }) => time);

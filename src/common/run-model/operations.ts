@@ -62,18 +62,6 @@ export function lineOf(operations: Operations, op: number): SourceLine | undefin
   return undefined;
 }
 
-/** Caches one index per operations map. The index is rebuilt if operations have been added to the map. */
-export function cachedIndex<T>(build: (operations: Operations) => T): (operations: Operations) => T {
-  const cache = new WeakMap<Operations, { readonly size: number; readonly index: T }>();
-  return (operations) => {
-    const known = cache.get(operations);
-    if (known?.size === operations.size) return known.index;
-    const index = build(operations);
-    cache.set(operations, { size: operations.size, index });
-    return index;
-  };
-}
-
 /** Returns the operations that `op` issued, in order, or the top-level operations if `op` is undefined. */
 export function childrenOf(operations: Operations, op: number | undefined): readonly Operation[] {
   return op === undefined ? modelOf(operations).requests : modelOf(operations).childrenOf(op);
@@ -129,3 +117,23 @@ export function mentionsTransaction({ invoke }: Operation, prepared: string): bo
 }
 
 export const succeeded = ({ completion }: Operation): boolean => completion?.type === 'ok';
+
+/** Caches one index per run model, list of events or map of operations. The index is rebuilt if its source has grown. */
+export function cachedIndex<T, Source extends { size: number } | { length: number } = Operations>(
+  build: (source: Source) => T,
+): (source: Source) => T {
+  const cache = new WeakMap<Source, { readonly size: number; readonly index: T }>();
+  return (source) => {
+    const size = 'size' in source ? source.size : source.length;
+    const known = cache.get(source);
+    if (known?.size === size) return known.index;
+    const index = build(source);
+    cache.set(source, { size, index });
+    return index;
+  };
+}
+
+/** Returns whether a ZooKeeper command sets a watch. The history records the watcher argument as 'watch'. */
+export function setsWatch({ invoke }: Operation): boolean {
+  return Array.isArray(invoke.value) && invoke.value.includes('watch');
+}

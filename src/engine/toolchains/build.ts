@@ -1,10 +1,10 @@
 /** Downloads a library, builds its client and caches the result. */
 
 import { createHash } from 'node:crypto';
-import { existsSync } from 'node:fs';
-import { mkdir, mkdtemp, readdir, readFile, rename, rm, stat, utimes, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, readFile, rm, stat, utimes, writeFile } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { cacheFolder } from '../../common/platform/files/cache-folder.ts';
+import { createAtomically } from '../../common/platform/files/create-atomically.ts';
 import { commandFile } from '../../common/platform/programming-languages.ts';
 import { CompileError, type CompileProblem } from '../../common/protocol/errors.ts';
 import type { Library } from '../../common/protocol/library-list.ts';
@@ -66,10 +66,8 @@ export async function buildCached(
     .digest('hex');
   const all = join(cacheFolder(), 'libraries');
   const folder = join(all, `${id}-${digest.slice(0, 12)}`);
-  if (!existsSync(folder)) {
-    await mkdir(all, { recursive: true });
+  await createAtomically(folder, async (staging) => {
     await evictOldBuilds(all, id, kept);
-    const staging = await mkdtemp(join(all, 'new-'));
     try {
       for (const [file, content] of files) {
         await mkdir(dirname(join(staging, file)), { recursive: true });
@@ -81,16 +79,11 @@ export async function buildCached(
         join(staging, programRecord),
         await build({ folder: staging, home: folder, tool: tool?.path ?? '', run, signal }),
       );
-      await rename(staging, folder);
     } catch (error) {
       signal.throwIfAborted();
-      if (error instanceof CompileError) throw inOriginals(error, staging, originals);
-      // A concurrent build may have finished first.
-      if (!existsSync(folder)) throw error;
-    } finally {
-      await rm(staging, { recursive: true, force: true });
+      throw error instanceof CompileError ? inOriginals(error, staging, originals) : error;
     }
-  }
+  });
   // Mark the build as recently used, so that it is not evicted while the program is running. Errors can be ignored,
   // because nothing is evicted from a read-only cache.
   await utimes(folder, new Date(), new Date()).catch(() => {});

@@ -1,8 +1,9 @@
 /** Downloads, patches and compiles the `zookeeper` package for the running Node or Electron. */
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
-import { mkdir, mkdtemp, rename, rm, writeFile } from 'node:fs/promises';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { rm, writeFile } from 'node:fs/promises';
 import { availableParallelism } from 'node:os';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
+import { createAtomically } from '../../common/platform/files/create-atomically.ts';
 import { addonFolder, addonPackage, addonVersion } from '../../common/platform/node/zookeeper-addon.ts';
 import { HumanError } from '../../common/protocol/errors.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
@@ -27,17 +28,10 @@ export async function buildZooKeeperAddon(report: (message: Text) => void, signa
   }
   report(text(`Compiling ${name} (about a minute)`, `正在编译 ${name}（约一分钟）`));
   await rm(folder, { recursive: true, force: true });
-  await mkdir(dirname(folder), { recursive: true });
-  const staging = await mkdtemp(`${folder}-`);
-  try {
+  await createAtomically(folder, async (staging) => {
     await compileIn(staging, signal);
     await verifyAddon(staging, signal);
-    // A concurrent build may have finished first.
-    if (!existsSync(folder)) await rename(staging, folder);
-  } finally {
-    await rm(staging, { recursive: true, force: true, maxRetries: 5 });
-    signal.throwIfAborted();
-  }
+  }).finally(() => signal.throwIfAborted());
 }
 
 /** Loads the addon in a child process, because an incompatible addon can crash Node. */

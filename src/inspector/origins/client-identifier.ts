@@ -1,5 +1,6 @@
 /** Maps connections to the local processes that opened them, so that all connections of a program are one client. */
 import { setImmediate } from 'node:timers/promises';
+import { isRunning } from '../../common/platform/processes/process-identity.ts';
 import type { ClientIdentity } from '../traffic.ts';
 import { type FindOwners, type ProcessInfo, portPair } from './process-table.ts';
 import { findOwnersInProc } from './socket-owners-linux.ts';
@@ -16,14 +17,6 @@ type OwnerCallback = (owner?: ProcessInfo) => void;
 function platformFinder(): FindOwners {
   if (process.platform === 'linux') return findOwnersInProc;
   return process.platform === 'win32' ? windowsOwnerFinder() : findOwnersWithLsof;
-}
-
-export function isRunning(pid: number): boolean {
-  try {
-    return process.kill(pid, 0);
-  } catch {
-    return false;
-  }
 }
 
 export class ClientIdentifier {

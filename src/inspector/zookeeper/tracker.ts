@@ -1,4 +1,6 @@
 /** Derives the locks of a ZooKeeper server from its traffic and samples. */
+
+import { isRunning } from '../../common/platform/processes/process-identity.ts';
 import type { KeyPatterns } from '../../common/protocol/inspector/controls.ts';
 import type { LockRecord } from '../../common/protocol/inspector/records.ts';
 import type { Sample, SampledZnode, SampleScope } from '../../servers/core/sample-types.ts';
@@ -6,7 +8,6 @@ import { hasLockWord, overrideFor } from '../key-patterns.ts';
 import { type Actor, actorOf, Coverage, type GapReason, lockLimits, second } from '../locks/actors.ts';
 import { BoundedMap } from '../locks/bounded-map.ts';
 import { expiredWhileHeld, type Loss, lockWithoutExpiry, releasedByNonOwner } from '../locks/warning-messages.ts';
-import { isRunning } from '../origins/client-identifier.ts';
 import type { SampleTime, Tracker, TrackerContext } from '../tracker.ts';
 import type { ClientIdentity, Command, Connection, Reply } from '../traffic.ts';
 import { holderOf, type LockNode, type ZooKeeperLock } from './lock.ts';

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { isDebianLike, parseOsRelease } from '../../../scripts/setup/os-release.ts';
+import { isDebianLike } from '../../../scripts/setup/os-release.ts';
 
 const debian = `PRETTY_NAME="Debian GNU/Linux 12 (bookworm)"
 NAME="Debian GNU/Linux"
@@ -23,15 +23,8 @@ ID_LIKE="rhel centos fedora"
 `;
 
 describe('the os-release parser', () => {
-  it('reads quoted and unquoted values', () => {
-    assert.deepEqual(parseOsRelease(debian), { id: 'debian', like: [] });
-    assert.deepEqual(parseOsRelease(mint), { id: 'linuxmint', like: ['ubuntu', 'debian'] });
-    assert.deepEqual(parseOsRelease(rocky), { id: 'rocky', like: ['rhel', 'centos', 'fedora'] });
-    assert.deepEqual(parseOsRelease(''), { id: '', like: [] });
-  });
-
   it('identifies Debian-based distributions', () => {
-    for (const release of [debian, ubuntu, mint]) assert.equal(isDebianLike(parseOsRelease(release)), true);
-    for (const release of [fedora, rocky, '']) assert.equal(isDebianLike(parseOsRelease(release)), false);
+    for (const release of [debian, ubuntu, mint]) assert.equal(isDebianLike(release), true);
+    for (const release of [fedora, rocky, '']) assert.equal(isDebianLike(release), false);
   });
 });

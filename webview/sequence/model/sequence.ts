@@ -2,7 +2,7 @@
 import { isAppRun } from '../../../src/common/protocol/app/lab-info.ts';
 import type { SourceLine } from '../../../src/common/protocol/history.ts';
 import { type Text, text } from '../../../src/common/protocol/text.ts';
-import { memoizeByRun } from '../../model/memoize.ts';
+import { cachedIndex } from '../../../src/common/run-model/operations.ts';
 import type { RunModel } from '../../model/run-model.ts';
 import { appRows } from './app/rows.ts';
 import { callRows } from './call-rows.ts';
@@ -19,7 +19,7 @@ import type { Sequence, SequenceRow, StateChange } from './sequence-types.ts';
 import { unattributedRows } from './state-rows.ts';
 
 /** Returns a run's complete sequence diagram. The result is cached until the run has new events. */
-export const sequenceOf = memoizeByRun((model: RunModel): Sequence => {
+export const sequenceOf = cachedIndex((model: RunModel): Sequence => {
   const run = new RunIndex(model);
   run.select(model.events);
   if (isAppRun(model))

@@ -3,8 +3,8 @@
 import type { ServerState } from '../../../src/common/protocol/history.ts';
 import { parseRow } from '../../../src/common/run-model/json-rows.ts';
 import type { RunOperation } from '../../../src/common/run-model/model-types.ts';
+import { cachedIndex } from '../../../src/common/run-model/operations.ts';
 import { latestAt } from '../../../src/common/run-model/sorted-lists.ts';
-import { memoizeByRun } from '../../model/memoize.ts';
 import type { RunModel } from '../../model/run-model.ts';
 
 /** A version of the row that the store reported. Times are nanoseconds on the run's clock. */
@@ -58,7 +58,7 @@ export interface RowState {
   readonly writes: readonly WriteState[];
 }
 
-const modelOf = memoizeByRun(rowsOf);
+const modelOf = cachedIndex(rowsOf);
 
 /** Returns a run's protected rows at `t` nanoseconds. */
 export function rowsAt(model: RunModel, t: number): RowState[] {

@@ -1,6 +1,6 @@
 /** Derives znode queues, watches and expiring sessions from a history. */
 import type { ServerState } from '../../../src/common/protocol/history.ts';
-import { memoizeByRun } from '../../model/memoize.ts';
+import { cachedIndex } from '../../../src/common/run-model/operations.ts';
 import type { RunModel } from '../../model/run-model.ts';
 import { covers } from '../../model/state-at-time.ts';
 
@@ -46,7 +46,7 @@ export interface QueueState {
 /** Maximum delay between a change and its watch notifications, in nanoseconds. */
 const wave = 400e6;
 
-const modelOf = memoizeByRun(queuesOf);
+const modelOf = cachedIndex(queuesOf);
 
 /** Returns a run's queues at `t` nanoseconds. */
 export function queuesAt(model: RunModel, t: number): QueueState[] {

@@ -123,3 +123,11 @@ export const machine: string = createHash('sha256')
 
 /** The ID of the current boot, or an empty string if it is unavailable. */
 export const boot: string = readSystemFile('/proc/sys/kernel/random/boot_id');
+
+export function isRunning(pid: number): boolean {
+  try {
+    return process.kill(pid, 0);
+  } catch {
+    return false;
+  }
+}

@@ -1,8 +1,8 @@
 /** Installs the driver hooks for Python programs and adds them to PYTHONPATH. */
 import { createHash } from 'node:crypto';
-import { existsSync } from 'node:fs';
-import { mkdir, mkdtemp, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { delimiter, dirname, join } from 'node:path';
+import { createAtomically } from '../../../common/platform/files/create-atomically.ts';
 import { driverHooksFolder } from '../../../common/platform/package-paths.ts';
 
 const pythonHooksFolder = join(driverHooksFolder, 'python', 'site');
@@ -23,21 +23,12 @@ export async function installPythonHooks(folder: string): Promise<string> {
   cachedSources ??= await readSources();
   const digest = createHash('sha256').update(JSON.stringify(cachedSources)).digest('hex').slice(0, 12);
   const installed = join(folder, `python-hooks-${digest}`);
-  if (existsSync(installed)) return installed;
-  await mkdir(folder, { recursive: true });
-  const staging = await mkdtemp(`${installed}.`);
-  try {
-    for (const [path, code] of cachedSources) {
+  await createAtomically(installed, async (staging) => {
+    for (const [path, code] of cachedSources ?? []) {
       await mkdir(dirname(join(staging, path)), { recursive: true });
       await writeFile(join(staging, path), code);
     }
-    await rename(staging, installed);
-  } catch (error) {
-    // Another process may have finished its copy first.
-    if (!existsSync(installed)) throw error;
-  } finally {
-    await rm(staging, { recursive: true, force: true });
-  }
+  });
   return installed;
 }
 

@@ -1,8 +1,8 @@
 /** Explains how waiting clients took turns. */
 
 import { type Text, text } from '../../../../common/protocol/text.ts';
-import { succeeded, wasRefused } from '../../../../common/run-model/operations.ts';
-import { handoversOf, setsWatch } from '../../../../engine/checkers/locks/model/handovers.ts';
+import { setsWatch, succeeded, wasRefused } from '../../../../common/run-model/operations.ts';
+import { handoversOf } from '../../../../engine/checkers/locks/model/handovers.ts';
 import { queueOf } from '../../../../engine/checkers/locks/model/znode-queue.ts';
 import type { Explanation } from '../../../summarize-run.ts';
 import { acquiredEvent, type LockRun } from './lock-run.ts';

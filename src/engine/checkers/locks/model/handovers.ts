@@ -2,7 +2,7 @@
 
 import type { HistoryEvent, Invoke } from '../../../../common/protocol/history.ts';
 import { IntervalIndex, indexByTime } from '../../../../common/run-model/interval-index.ts';
-import { endOf, type Operation } from '../../../../common/run-model/operations.ts';
+import { endOf, setsWatch } from '../../../../common/run-model/operations.ts';
 import { runModelOf } from '../../../../common/run-model/run-model.ts';
 import { indexOperations } from '../../../../common/run-model/run-queries.ts';
 
@@ -67,9 +67,4 @@ export function handoversOf(events: readonly HistoryEvent[], key: string): Hando
       requests: sent.filter(({ parent }) => ops.has(parent ?? -1)).length,
     };
   });
-}
-
-/** Returns whether a ZooKeeper command sets a watch. The history records the watcher argument as 'watch'. */
-export function setsWatch({ invoke }: Operation): boolean {
-  return Array.isArray(invoke.value) && invoke.value.includes('watch');
 }

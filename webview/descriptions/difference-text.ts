@@ -10,7 +10,7 @@ import type { Strings } from '../strings/strings.ts';
 import { eventText } from './event-text.ts';
 
 export function differenceLabel(t: Strings, { isDecisive }: Difference): string {
-  return isDecisive ? t.story.say(text('Key difference:', '关键差异：')) : t.beside.first;
+  return isDecisive ? t.story.localize(text('Key difference:', '关键差异：')) : t.beside.first;
 }
 
 /** Uses the wording of the run's steps or sequence diagram, if the event appears there. */
@@ -30,9 +30,9 @@ function stepText(model: RunModel, t: Strings, event: HistoryEvent): string | un
 function rowText(model: RunModel, t: Strings, { index }: HistoryEvent): string | undefined {
   const row = sequenceOf(model).rows.findLast(({ events }) => events.includes(index));
   if (!row) return undefined;
-  const { say } = t.story;
-  const reply = row.reply ? say(row.reply) : ['unanswered', 'undelivered'].includes(row.status) && t.noReply;
-  const action = [say(row.label), reply].filter(Boolean).join(' → ');
+  const { localize } = t.story;
+  const reply = row.reply ? localize(row.reply) : ['unanswered', 'undelivered'].includes(row.status) && t.noReply;
+  const action = [localize(row.label), reply].filter(Boolean).join(' → ');
   const subject = [row.from, row.to.join(', ')].filter(Boolean).join(' → ');
-  return t.speaksOf(subject, [action, ...row.changes.map((change) => say(change.text))].join(' · '));
+  return t.speaksOf(subject, [action, ...row.changes.map((change) => localize(change.text))].join(' · '));
 }

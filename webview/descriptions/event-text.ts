@@ -42,7 +42,7 @@ export function whatHappened(model: RunModel, t: Strings, event: HistoryEvent): 
       if (!operation) return event.operation;
       const { name } = operation;
       const result = event.type === 'ok' ? lockResult(model, operation) : undefined;
-      if (result) return t.story.say(result);
+      if (result) return t.story.localize(result);
       if (
         (name === 'acquire' || name === 'release' || name === 'work') &&
         (event.type === 'invoke' || event.type === 'ok')
@@ -52,7 +52,7 @@ export function whatHappened(model: RunModel, t: Strings, event: HistoryEvent): 
       }
       const title = operationTitle(operation, t);
       if (event.type === 'invoke') return `${title} …`;
-      if (wasNotSent(operation)) return `${title} → ${t.story.say(notSentText)}`;
+      if (wasNotSent(operation)) return `${title} → ${t.story.localize(notSentText)}`;
       if (event.type === 'info') return `${title} → ${t.noReply}`;
       const reply = replyText(operation);
       return reply === undefined ? `${title} ✓` : `${title} → ${reply}`;
@@ -60,7 +60,7 @@ export function whatHappened(model: RunModel, t: Strings, event: HistoryEvent): 
     case 'watch':
       return t.watchTold(event.event, event.key);
     case 'fault': {
-      if (event.fault === 'time-skip') return t.story.say(describeTimeSkip(event.length));
+      if (event.fault === 'time-skip') return t.story.localize(describeTimeSkip(event.length));
       const words = event.target.includes('>') || model.client(event.target) ? t.linkFaults : t.serverFaults;
       const word = event.at ? stopLabel(t, event.at) : withErrorCode(words[event.fault], event);
       return event.phase === 'begin' ? word : t.over(word);
@@ -69,7 +69,7 @@ export function whatHappened(model: RunModel, t: Strings, event: HistoryEvent): 
       if (event.value === null) return `${event.key}: ${t.ends[event.cause] ?? t.free}`;
       if (model.holdsRows(event.service)) {
         const withoutColumns = isPreparedKey(event.key) ? strings.prepared : strings.exists;
-        return `${event.key}: ${rowText(event.key, event.value) || t.story.say(withoutColumns)}`;
+        return `${event.key}: ${rowText(event.key, event.value) || t.story.localize(withoutColumns)}`;
       }
       return `${event.key} = ${event.owner ?? shorten(event.value, 24)}${event.left === null ? '' : ` · ${formatDuration(event.left)}`}`;
     case 'life':

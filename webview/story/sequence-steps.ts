@@ -39,7 +39,7 @@ export function sequenceSteps(model: RunModel): StoryStep[] {
     did: row.line,
     who: row.involved,
     about: row.requestId,
-    describe: (t) => t.say(stepText(row)),
+    describe: (t) => t.localize(stepText(row)),
   }));
 }
 

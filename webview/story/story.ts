@@ -62,7 +62,7 @@ export const storyOf = cachedIndex((model: RunModel): readonly StoryStep[] => {
         who,
         about: '',
         describe: (t) =>
-          t.say(handoff && !chosen.some((step) => step.ops?.includes(handoff.op)) ? handoff.label : label),
+          t.localize(handoff && !chosen.some((step) => step.ops?.includes(handoff.op)) ? handoff.label : label),
       };
     });
 });

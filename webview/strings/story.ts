@@ -4,5 +4,5 @@ import { type Text, text } from '../../src/common/protocol/text.ts';
 export const storyStrings = {
   /** The accessible name of the list of steps. */
   title: text('Steps', '经过'),
-  say: (sentence: Text) => sentence,
+  localize: (sentence: Text) => sentence,
 };

@@ -41,6 +41,16 @@ export interface Suite {
 const minute = 60_000;
 export const defaultLimit: number = (isFullSuite ? 240 : 60) * minute;
 
+const oldestEditor: Suite = {
+  name: 'oldest-editor',
+  files: ['test/e2e/{first-lab,exercise,break,break-my-service,inspector}.test.ts'],
+  needs: ['servers', 'browser', 'oldest-vscode', 'package'],
+  env: { DISTRIBUTED_LAB_EDITOR: 'oldest' },
+  timeout: 120_000,
+  wide: '**',
+  after: 'containers',
+};
+
 const libraries: Suite = {
   name: 'libraries',
   files: ['test/libraries/**/*.test.ts'],
@@ -87,19 +97,7 @@ export const suites: readonly Suite[] = [
     // Chromium aborts its pending requests whenever a network is added or removed.
     after: 'e2e',
   },
-  {
-    name: 'oldest-editor',
-    files: [
-      isFullSuite
-        ? 'test/e2e/{first-lab,exercise,break,break-my-service,inspector}.test.ts'
-        : 'test/e2e/first-lab.test.ts',
-    ],
-    needs: ['servers', 'browser', 'oldest-vscode', 'package'],
-    env: { DISTRIBUTED_LAB_EDITOR: 'oldest' },
-    timeout: 120_000,
-    wide: '**',
-    after: 'containers',
-  },
+  ...(isFullSuite ? [oldestEditor] : []),
   // The contract tests spend most of their time waiting. Run them alongside the editor tests, which is much faster
   // overall than running them last.
   {
@@ -107,7 +105,8 @@ export const suites: readonly Suite[] = [
     files: ['test/contract/**/{zookeeper*,published-clients}.test.ts', 'test/contract/**/*.test.ts'],
     exhaustive: 'test/contract/patterns/conditions/**',
     needs: ['servers', 'addon', 'pip'],
-    processes: 'per-file',
+    // Loading the modules takes longer than running many of these files, so several files share a process.
+    processes: 12,
   },
   {
     name: 'labs',

@@ -11,7 +11,7 @@ import { redactedReport } from '../../src/common/redaction/error-reports.ts';
 import { readRevision } from '../../src/course/exercises/revision.ts';
 import { buildCached } from '../../src/engine/toolchains/build.ts';
 import { prepareProgram } from '../../src/engine/toolchains/user-program.ts';
-import { itInFullSuite } from '../support/full-suite.ts';
+import { itInFullSuite, quickSubset } from '../support/full-suite.ts';
 import { writeStarter } from '../support/starters.ts';
 
 const never = new AbortController().signal;
@@ -33,11 +33,11 @@ describe('an exercise project', function () {
   });
   after(() => rmSync(folder, { recursive: true }));
 
-  for (const [extension, right, wrong, message] of [
+  for (const [extension, right, wrong, message] of quickSubset([
     ['.java', 'client.del(key)', 'client.evl(key)', /^cannot find symbol: method evl\(String\)$/],
     ['.go', 'client.Del(', 'client.Evl(', /client\.Evl undefined/],
     ['.py', 'client.delete(key)', 'client.delete key', /invalid syntax/],
-  ] as const) {
+  ] as const)) {
     it(`reports a compile error at its line in the learner's ${extension} file`, async () => {
       const file = writeStarter(folder, 'redis-lock', extension, 'zh-cn');
       edit(file, right, wrong);

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { begin } from '../support/editor.ts';
 import { guideAt } from '../support/editor-position.ts';
+import { itInFullSuite } from '../support/full-suite.ts';
 import { redisCli } from '../support/inspector-editor.ts';
 import { PanelPage } from '../support/panel-page.ts';
 
@@ -65,7 +66,7 @@ describe('commands, trees and messages', function () {
     await window.page.locator('.part.sidebar').getByText('No services are running').waitFor();
   });
 
-  it('opens the guide at the current scene, in the first column', async () => {
+  itInFullSuite('opens the guide at the current scene, in the first column', async () => {
     const window = await begin();
     await window.command('Distributed Lab: Start Redis Lock');
     const lab = new PanelPage(window);

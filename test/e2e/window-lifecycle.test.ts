@@ -46,31 +46,28 @@ async function reloadAndWaitForExit(window: Window, minProcesses: number): Promi
 describe('the window lifecycle', function () {
   this.timeout(300_000);
 
-  itInFullSuite(
-    'announces the verdict while the panel is hidden or closed, and shows it when the panel reopens',
-    async () => {
-      const window = await begin(endless);
-      const panel = new PanelPage(window);
-      await window.openExercise();
-      const cover = async (): Promise<void> => {
-        await window.tab('Distributed Lab').click();
-        await window.command('File: New Untitled Text File');
-        await window.tab('Untitled-1').waitFor();
-      };
-      const close = async (): Promise<void> => {
-        const button = window.tab('Distributed Lab').getByRole('button', { name: /^Close/ });
-        await button.click();
-        await window.tab('Distributed Lab').waitFor({ state: 'detached' });
-      };
-      for (const hide of [cover, close]) {
-        await runEndless(window);
-        await hide();
-        await window.command('Distributed Lab: Stop Scene');
-        await window.page.getByRole('button', { name: 'Open Panel' }).click();
-        await panel.verdict('Aborted');
-      }
-    },
-  );
+  it('announces the verdict while the panel is hidden or closed, and shows it when the panel reopens', async () => {
+    const window = await begin(endless);
+    const panel = new PanelPage(window);
+    await window.openExercise();
+    const cover = async (): Promise<void> => {
+      await window.tab('Distributed Lab').click();
+      await window.command('File: New Untitled Text File');
+      await window.tab('Untitled-1').waitFor();
+    };
+    const close = async (): Promise<void> => {
+      const button = window.tab('Distributed Lab').getByRole('button', { name: /^Close/ });
+      await button.click();
+      await window.tab('Distributed Lab').waitFor({ state: 'detached' });
+    };
+    for (const hide of [cover, close]) {
+      await runEndless(window);
+      await hide();
+      await window.command('Distributed Lab: Stop Scene');
+      await window.page.getByRole('button', { name: 'Open Panel' }).click();
+      await panel.verdict('Aborted');
+    }
+  });
 
   itInFullSuite('opens the panel even if its first load is aborted, as it is by a network change', async () => {
     const window = await begin();
@@ -83,7 +80,7 @@ describe('the window lifecycle', function () {
     await window.page.unroute(page);
   });
 
-  it("stops the lab's processes on reload, and restores a working panel with its past runs", async () => {
+  itInFullSuite("stops the lab's processes on reload, and restores a working panel with its past runs", async () => {
     const window = await begin();
     const panel = new PanelPage(window);
     await window.command('Distributed Lab: Start Redis Lock');

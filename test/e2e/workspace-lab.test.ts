@@ -2,13 +2,14 @@ import { mkdir, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { withTypes } from '../support/code-server.ts';
 import { begin, theServer } from '../support/editor.ts';
+import { itInFullSuite } from '../support/full-suite.ts';
 import { PanelPage } from '../support/panel-page.ts';
 import { orderLab } from './order-lab.ts';
 
 describe('a workspace lab', function () {
   this.timeout(300_000);
 
-  it('appears in the tree with the built-in labs, runs, and is flagged if it is invalid', async () => {
+  itInFullSuite('appears in the tree with the built-in labs, runs, and is flagged if it is invalid', async () => {
     const window = await begin({ ...(await orderLab()), ...withTypes });
     const { workspace } = await theServer();
     await window.openView();

@@ -44,7 +44,7 @@ describe('an untrusted workspace', function () {
     await (await theServer()).setSettings({});
   });
 
-  it('starts the sandbox with the user settings only, and refuses its terminal', async () => {
+  itInFullSuite('starts the sandbox with the user settings only, and refuses its terminal', async () => {
     await window.status('Restricted Mode').waitFor();
     const inspector = new InspectorEditor(window);
     const page = await inspector.start();

@@ -160,7 +160,7 @@ describe('Break My Service', function () {
     assert.deepEqual([...new Set(result.places.map(({ during }) => during))], ['POST /spend']);
   });
 
-  it('lists a deadlock and its 5xx without failing', async () => {
+  itInFullSuite('lists a deadlock and its 5xx without failing', async () => {
     assertPassed(await search(swaps, { faults: ['pause'] }), ['5xx', 'deadlock']);
   });
 

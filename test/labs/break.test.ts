@@ -116,7 +116,7 @@ describe('dlab break', function () {
     return [code, ...lines.map((line) => JSON.parse(line))];
   }
 
-  it('starts a search with run --places unless a scene fails', async () => {
+  itInFullSuite('starts a search with run --places unless a scene fails', async () => {
     const file = join(folder, 'lonely.ts');
     await writeFile(file, overwritingLock);
     const [code, sceneResult, searched] = await runWithSearch('lost-reply', file);

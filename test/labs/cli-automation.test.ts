@@ -131,7 +131,7 @@ describe('dlab in scripts and CI', function () {
     }
   });
 
-  it('fails the search of a lock whose acquire always throws, and names the line', async () => {
+  itInFullSuite('fails the search of a lock whose acquire always throws, and names the line', async () => {
     const { code, out } = await dlab(`break redis-lock --client forge.ts --seconds 1 --json ${reported}`);
     const line = { file: join(folder, 'forge.ts'), line: 2 };
     assert.partialDeepStrictEqual(JSON.parse(out), { found: true, reason: 'threw', faults: [], line });

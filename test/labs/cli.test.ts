@@ -3,6 +3,7 @@ import { spawn } from 'node:child_process';
 import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { itInFullSuite } from '../support/full-suite.ts';
 
 const entry = join(import.meta.dirname, '../../bin/dlab.mjs');
 
@@ -126,7 +127,7 @@ describe('dlab', function () {
     assert.match(err, /^--html can save only one run\. Select it with --scene and --client/);
   });
 
-  it('passes a correct file that imports a package from its workspace', async () => {
+  itInFullSuite('passes a correct file that imports a package from its workspace', async () => {
     const solution = await readFile(join(import.meta.dirname, '../../src/labs/redis-lock/solution.ts'), 'utf8');
     const file = join(folder, 'right.ts');
     await mkdir(join(folder, 'node_modules', 'tokens'), { recursive: true });
@@ -145,7 +146,7 @@ describe('dlab', function () {
     assert.deepEqual([JSON.parse(out).verdict, JSON.parse(out).client], ['holds', file]);
   });
 
-  it('explains why a file cannot run', async () => {
+  itInFullSuite('explains why a file cannot run', async () => {
     const file = join(folder, 'broken.ts');
     await writeFile(file, `${naive}\nconst = 1;\n`);
     const args = ['--scene', 'crash', '--client', file, '--runtime', 'processes', '--json'];

@@ -13,7 +13,7 @@ import type { Lab } from '../../src/course/lab.ts';
 import type { LabSession, RunChoice } from '../../src/course/session/lab-session.ts';
 import { labs } from '../../src/labs/index.ts';
 import { redisLock } from '../../src/labs/redis-lock/lab.ts';
-import { isFullSuite } from '../support/full-suite.ts';
+import { isFullSuite, itInFullSuite } from '../support/full-suite.ts';
 import { testLabSession } from '../support/lab-session.ts';
 import { narrowSearch, onlyAt } from '../support/narrow-search.ts';
 import { treeOf } from '../support/processes.ts';
@@ -130,7 +130,7 @@ describe('a client process between runs', function () {
     assert.ok((await startsPerRun(check, 'clock-ahead', 'clock-behind')) < 3);
   });
 
-  it("reloads the learner's file for each run, so that a crash discards its module state", async () => {
+  itInFullSuite("reloads the learner's file for each run, so that a crash discards its module state", async () => {
     const check = `if (locks++ > 0) throw new Error('State leaked from another run.')`;
     assert.ok((await startsPerRun(check, 'dies')) < 3);
   });

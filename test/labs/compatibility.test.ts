@@ -13,7 +13,7 @@ import { callCli } from '../compatibility/cli-calls.ts';
 import { publicNames } from '../compatibility/public-names.ts';
 import { itInFullSuite } from '../support/full-suite.ts';
 
-const isSlow = (args: string[]) => args.includes('--places') || (args[0] === 'verify' && !args.includes('--seconds'));
+const isSlow = (args: string[]) => args.includes('--places') || args[0] === 'verify';
 const missing = (released: string[], current: string[]) => released.filter((name) => !current.includes(name));
 
 const snapshots = globSync(join(root, 'test/compatibility/releases/*.json')).sort();

@@ -45,8 +45,9 @@ describe('a misbehaving client file', function () {
     return descendants.filter(({ command }) => !command.includes('redis-server'));
   };
 
-  for (const [i, { name, code, verdict, line, further, ...more }] of hostileFiles.entries()) {
-    if (further && !isFullSuite) continue;
+  for (const [i, { name, code, verdict, line, ...more }] of hostileFiles.entries()) {
+    // The default suite tests one file for each verdict.
+    if (!isFullSuite && i !== hostileFiles.findIndex((one) => !one.further && one.verdict === verdict)) continue;
     // A violation requires concurrent clients. All other verdicts can be tested with a single client.
     const { scene = isFullSuite || verdict === 'violated' ? 'one-at-a-time' : alone } = more;
     it(`gets the expected verdict and leaves no processes behind: ${name}`, async () => {

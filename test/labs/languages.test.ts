@@ -56,17 +56,19 @@ describe('the exercise in another language', function () {
   }
 
   for (const [language, extension] of Object.entries({ python: 'py', java: 'java', go: 'go' })) {
-    const test = language === 'python' ? it : itInFullSuite;
-    test(`${language}: runs the project through the single-file path, and the file itself once it changes`, async () => {
-      const single = join('.distributed-lab', `redis-lock.${extension}`);
-      await rm(join(cwd, '.distributed-lab'), { recursive: true, force: true });
-      const project = basename(await create(language));
-      const blamed = async () => basename(JSON.parse((await run('--client', single)).split('\n')[0] ?? '').line.file);
-      assert.equal(await blamed(), project);
-      await appendFile(join(cwd, single), '\n');
-      assert.equal(await blamed(), basename(single));
-      await rm(join(cwd, single));
-    });
+    itInFullSuite(
+      `${language}: runs the project through the single-file path, and the file itself once it changes`,
+      async () => {
+        const single = join('.distributed-lab', `redis-lock.${extension}`);
+        await rm(join(cwd, '.distributed-lab'), { recursive: true, force: true });
+        const project = basename(await create(language));
+        const blamed = async () => basename(JSON.parse((await run('--client', single)).split('\n')[0] ?? '').line.file);
+        assert.equal(await blamed(), project);
+        await appendFile(join(cwd, single), '\n');
+        assert.equal(await blamed(), basename(single));
+        await rm(join(cwd, single));
+      },
+    );
   }
 
   it('runs with --command, which accepts quoted arguments', async () => {

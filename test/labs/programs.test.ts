@@ -89,7 +89,7 @@ describe('a lock implemented as a standalone program', function () {
     assert.match(verdict.diagnosis?.reaction.en ?? '', /Lines are inferred/);
   });
 
-  it('is searched at every injection point', async () => {
+  itInFullSuite('is searched at every injection point', async () => {
     const file = join(folder, 'forgetful.py');
     await writeFile(file, right.replace(' or client.get(key) == token', ''));
     const found = await session.search(

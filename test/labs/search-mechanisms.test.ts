@@ -21,7 +21,13 @@ const signal = new AbortController().signal;
 const limits = { seconds: 3600, seed: 1, extent: 'brief' } as const;
 
 /** These mechanisms need many runs, so only the full suite tests them on real servers. */
-const slow = ['long outages', 'an outage after a takeover', 'faults after a first fault'];
+const slow = [
+  'long outages',
+  'an outage after a takeover',
+  'faults after a first fault',
+  'partitions',
+  'generated workloads',
+];
 
 const labOf = (id: string): Lab => labs.find((lab) => lab.id === id) ?? assert.fail(`There is no lab '${id}'.`);
 

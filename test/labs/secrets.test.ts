@@ -8,6 +8,7 @@ import { temporaryFolder } from '../../src/common/platform/processes/owned-resou
 import { releaseAll } from '../../src/servers/runtimes/cleanup/sweep.ts';
 import { ProcessRuntime } from '../../src/servers/runtimes/processes/process-runtime.ts';
 import { startOptions, uniqueId } from '../contract/support/runtimes.ts';
+import { itInFullSuite } from '../support/full-suite.ts';
 
 const root = join(import.meta.dirname, '../..');
 const pythonLock = `
@@ -134,7 +135,7 @@ describe('secrets and untrusted text', function () {
     assert.ok(page.includes('// 中文注释 ***'));
   });
 
-  it('escapes control characters in dlab run, check and break', async () => {
+  itInFullSuite('escapes control characters in dlab run, check and break', async () => {
     await writeFile(join(home, 'unloadable.ts'), `throw new Error(${controlText});`);
     const code = ['--client', 'lock.ts', '--runtime', 'processes'];
     for (const args of [

@@ -83,19 +83,22 @@ describe('lab verification', function () {
     assert.deepEqual(others, []);
   });
 
-  it('detects sample solutions that are in the wrong folder, do not compile or do not apply as a patch', async () => {
-    const folder = await writeLab(workspace, 'misfiled', await fixtureWith('lost-reply'));
-    for (const kind of ['right', 'wrong']) await mkdir(join(folder, 'answers', kind), { recursive: true });
-    await copyFile(join(folder, 'naive.ts'), join(folder, 'answers/right/naive.ts'));
-    await copyFile(join(folder, 'solution.ts'), join(folder, 'answers/wrong/good.ts'));
-    await writeFile(join(folder, 'answers/wrong/old.diff'), '@@ -1 +1 @@\n-gone\n+new\n');
-    await writeFile(join(folder, 'answers/wrong/torn.ts'), 'export default ({;\n');
-    const claims = await verified((await readLab('misfiled', folder)).lab);
-    assert.deepEqual(
-      claims.filter(({ proven }) => !proven).map(({ client }) => client),
-      ['right/naive', 'wrong/good', 'wrong/old', 'wrong/torn'],
-    );
-  });
+  itInFullSuite(
+    'detects sample solutions that are in the wrong folder, do not compile or do not apply as a patch',
+    async () => {
+      const folder = await writeLab(workspace, 'misfiled', await fixtureWith('lost-reply'));
+      for (const kind of ['right', 'wrong']) await mkdir(join(folder, 'answers', kind), { recursive: true });
+      await copyFile(join(folder, 'naive.ts'), join(folder, 'answers/right/naive.ts'));
+      await copyFile(join(folder, 'solution.ts'), join(folder, 'answers/wrong/good.ts'));
+      await writeFile(join(folder, 'answers/wrong/old.diff'), '@@ -1 +1 @@\n-gone\n+new\n');
+      await writeFile(join(folder, 'answers/wrong/torn.ts'), 'export default ({;\n');
+      const claims = await verified((await readLab('misfiled', folder)).lab);
+      assert.deepEqual(
+        claims.filter(({ proven }) => !proven).map(({ client }) => client),
+        ['right/naive', 'wrong/good', 'wrong/old', 'wrong/torn'],
+      );
+    },
+  );
 
   itInFullSuite('detects starter code that already passes', async () => {
     const data = await fixtureWith('lost-reply');

@@ -59,6 +59,7 @@ export class App {
   #drawnAt: number | undefined;
   #mover: number | undefined;
   #receivedAt = Number.NEGATIVE_INFINITY;
+  #batchDrawnAt = Number.NEGATIVE_INFINITY;
   #generation = 0;
   #parkedFor: Verdict | undefined;
   /** Whether anything has changed since the last draw. */
@@ -125,8 +126,11 @@ export class App {
     else if (message.type !== 'scroll') this.#store.receive(message, performance.now());
     this.#receivedAt = performance.now();
     const isBatch = message.type === 'view' && message.message.type === 'batch';
-    // With reduced motion, the timer in #moveOn draws the events of a live run.
-    if (isBatch && wasLive && this.#store.live && this.#still.matches) return;
+    if (isBatch && wasLive && this.#store.live && this.#still.matches) {
+      // With reduced motion, the timer in #moveOn draws the batches that follow in quick succession.
+      if (this.#receivedAt - this.#batchDrawnAt < reducedMotionGap) return;
+      this.#batchDrawnAt = this.#receivedAt;
+    }
     // Draw live events as soon as they arrive. Postponing the work until the next frame would make that frame late.
     if (this.#store.live && !this.#awaitsFrame) this.#draw(performance.now());
     else this.schedule();

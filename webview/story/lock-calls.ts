@@ -37,9 +37,14 @@ export function acquireSteps(model: RunModel, acquire: RunOperation): StoryEvent
       : text(`${who} fails to acquire the lock`, `${who} 没拿到锁`);
   const woken = model.faults.length > 0 && model.events.find((event) => event.type === 'watch' && event.parent === op);
   const again = woken && model.childrenOf(op).find((sent) => sent.from > woken.time && setsWatch(sent));
+  // The cards show a key only once the observer has reported it, which can be after the call has failed.
+  const reported = (): number[] =>
+    model.childrenOf(op).flatMap((sent) => model.changesBy(sent).map(({ state }) => state.time));
   return [
     { ...callStep(acquire, weights.filler - 1, requests(who), from), isBeginning: true },
-    ...(outcome === 'fail' ? [callStep(acquire, weights.context, failure)] : []),
+    ...(outcome === 'fail'
+      ? [{ ...callStep(acquire, weights.context, failure), seen: Math.max(acquire.to ?? from, ...reported()) }]
+      : []),
     ...(again ? [callStep(again, weights.effect + 0.5, rechecks(who))] : []),
   ];
 }

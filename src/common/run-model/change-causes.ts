@@ -129,7 +129,9 @@ export class ChangeCauses {
     group.changes = group.states.flatMap((state) => this.changeOf(state) ?? []);
     const [first] = group.changes;
     const known = (command: Operation): Change[] => this.changesBy(command);
-    const cause = first && (this.#rows.find(first, known, group.states) ?? this.#keys.find(first, known));
+    const states = this.#states.get(group.states[0].key) ?? [];
+    const lastSeen = states[lastIndex(states, group.time - 1, timeOf)]?.time ?? Infinity;
+    const cause = first && (this.#rows.find(first, known, group.states) ?? this.#keys.find(first, known, lastSeen));
     if (!cause) return;
     // One COMMIT cannot commit two transactions, so the earlier write must have run on another connection.
     const earlier = this.#groupsByCommand.get(cause.command.op)?.findLast((one) => one.cause?.write);

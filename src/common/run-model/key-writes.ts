@@ -38,7 +38,8 @@ export class KeyWrites {
     if (writeCommand.test(command.name) && !wasRejected(command)) insertSorted(this.#commands, command, startTime);
   }
 
-  find(change: Change, known: KnownChanges): Cause | undefined {
+  /** @param lastSeen when the key's previous state was reported */
+  find(change: Change, known: KnownChanges, lastSeen: number): Cause | undefined {
     const { service, key, value, time, cause } = change.state;
     if (cause === 'expired' || cause === 'closeSession' || key === 'standing' || tableOf(key) === 'overdue')
       return undefined;
@@ -53,8 +54,10 @@ export class KeyWrites {
       const mismatch = mismatchOf(command, change, this.#entries, this.#run);
       return Number.isFinite(mismatch) && isTaken(command) ? mismatch + takenCost : mismatch;
     };
+    // If the observer missed a holder, the value that it last saw was removed by the first of several deletions.
+    const removals = value === null ? commands.filter(({ from, outcome }) => from > lastSeen && outcome === 'ok') : [];
     // A broker reports every message in order, whereas a poll of a key sees only the latest write.
-    const command = cheapest(brokerCommands.has(cause) ? commands : commands.reverse(), costOf);
+    const command = cheapest(brokerCommands.has(cause) ? commands : [...removals, ...commands.reverse()], costOf);
     return command && { command, isReliable: costOf(command) <= 1 };
   }
 

@@ -5,7 +5,7 @@ import { type Cause, cheapest, confirmedAt, type KnownChanges, maxCandidates, re
 import { argumentsOf, parseRow, rowIdOf, tableOf } from './json-rows.ts';
 import type { Change, RunOperation } from './model-types.ts';
 import { insertInto, recentAt, startTime } from './sorted-lists.ts';
-import { gidOf, sqlOf, writesOf, wroteRows } from './sql-commands.ts';
+import { gidOf, rowCountOf, sqlOf, writesOf, wroteRows } from './sql-commands.ts';
 import { commitsOf, SqlTransactions } from './sql-transactions.ts';
 
 /** How much later than the write a journal's timestamp usually is at most, in nanoseconds. */
@@ -18,6 +18,7 @@ const costs = {
   otherValues: 5e6,
   unconfirmed: 10e6,
   otherRow: 20e6,
+  moreRows: 20e6,
   otherTable: 150e6,
   noCommit: 300e6,
   taken: 500e6,
@@ -108,6 +109,7 @@ export class RowCommits {
         (writes ? 0 : costs.otherTable) +
         (values.some((value) => ids.has(value)) ? 0 : costs.otherRow) +
         (values.some((value) => inserted.includes(value)) ? 0 : costs.otherValues) +
+        (writes && sqlOf(one)?.hasRowCount && (rowCountOf(one) ?? 0) > group.length ? costs.moreRows : 0) +
         (commit ? 0 : costs.noCommit) +
         ((writes ? wroteRows(one) : one.outcome === 'ok') ? 0 : costs.unconfirmed) +
         (sqlOf(one)?.hasRowCount ? 0 : costs.noRowCount) +

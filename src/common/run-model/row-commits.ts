@@ -104,10 +104,12 @@ export class RowCommits {
       const [commit, writes, values] = [commitOf(one), writesTable(one), valuesIn(one)];
       const early = (this.transactions.of(one)?.statements[0] ?? one).from - since;
       const late = since - (one.to ?? one.from) - (writes ? journalSkew : 0);
+      const namesRow = values.some((value) => ids.has(value));
       return (
-        Math.max(0, early * 10, late) +
+        // A slow observer delays all timestamps, so lateness says less about a write that names the row.
+        Math.max(0, early * 10, writes && namesRow ? late / 2 : late) +
         (writes ? 0 : costs.otherTable) +
-        (values.some((value) => ids.has(value)) ? 0 : costs.otherRow) +
+        (namesRow ? 0 : costs.otherRow) +
         (values.some((value) => inserted.includes(value)) ? 0 : costs.otherValues) +
         (writes && sqlOf(one)?.hasRowCount && (rowCountOf(one) ?? 0) > group.length ? costs.moreRows : 0) +
         (commit ? 0 : costs.noCommit) +

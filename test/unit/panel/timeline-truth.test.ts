@@ -113,8 +113,10 @@ function* checkCommits(run: Run, { lane, pixel }: DrawnTimeline): Generator<stri
       const { by, since = 0, time, index } = change;
       // The journal's timestamp is late if the observer was slow to receive it.
       const earlier = writes.filter((write) => write.process === by && write.time <= since);
+      const id = change.key.split('/')[1]?.split(',')[0];
+      const named = earlier.findLast(({ value, result }) => value.includes(id) && result?.rowCount > 0);
       const own = earlier.filter(
-        (write) => write.to > since - 50e6 || (write === earlier.at(-1) && write.to > since - 250e6),
+        (write) => write.to > since - 50e6 || ([earlier.at(-1), named].includes(write) && write.to > since - 250e6),
       );
       const possible = own
         .flatMap((write) => {

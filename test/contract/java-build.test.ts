@@ -5,9 +5,7 @@ import { once } from 'node:events';
 import { mkdir, mkdtemp, open, readFile, realpath, rm, stat, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { pathToFileURL } from 'node:url';
 import { findJdk } from '../../src/common/platform/executables/find-java.ts';
-import { librariesFolder } from '../../src/common/platform/package-paths.ts';
 import { runCommand } from '../../src/common/platform/processes/run-command.ts';
 import { commandOf } from '../../src/common/platform/programming-languages.ts';
 import { CompileError } from '../../src/common/protocol/errors.ts';
@@ -138,7 +136,7 @@ describe('Java builds', function () {
 
     it('does not keep its parent alive, and exits with it', async () => {
       const { tool, servers } = await wrappedJava();
-      const module = pathToFileURL(join(librariesFolder, 'java', 'compile-server.ts'));
+      const module = import.meta.resolve('../../src/engine/toolchains/java/compile-server.ts');
       const script = `const { compileServer } = await import(${JSON.stringify(module)});
         const result = await compileServer.compile(process.argv[1], ['--version'], new AbortController().signal);
         process.exitCode = result.exitCode;`;

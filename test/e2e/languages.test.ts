@@ -76,6 +76,9 @@ describe('an exercise in another language', function () {
 
         // The hints and the solution are in the learner's language.
         const shown = await window.panel();
+        // Ctrl+Home reveals the first line, but not the lenses above it.
+        await window.line(release).hover({ position: { x: 5, y: 5 } });
+        await window.page.mouse.wheel(0, -500);
         await window.lens('Hint', shown.locator('.hints li').first());
         if ((await shown.locator('.hints li').count()) < 2) await (await panel.button('Next hint')).click();
         await shown.locator('.hints pre', { hasText: /client\.eval\(/i }).waitFor({ state: 'attached' });

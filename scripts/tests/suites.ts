@@ -78,6 +78,7 @@ export const suites: readonly Suite[] = [
     files: ['test/e2e/**/*.test.ts'],
     needs: ['servers', 'browser', 'vscode', 'package', ...(isFullSuite ? (['engine'] as const) : [])],
     timeout: 120_000,
+    exhaustive: 'test/e2e/privacy.test.ts',
     // These tests run both an editor and a browser.
     wide: '**',
   },
@@ -103,7 +104,7 @@ export const suites: readonly Suite[] = [
   {
     name: 'contract',
     files: ['test/contract/**/{zookeeper*,published-clients}.test.ts', 'test/contract/**/*.test.ts'],
-    exhaustive: 'test/contract/patterns/conditions/**',
+    exhaustive: 'test/contract/patterns/{conditions/**,published-clients.test.ts}',
     needs: ['servers', 'addon', 'pip'],
     // Loading the modules takes longer than running many of these files, so several files share a process.
     processes: 12,
@@ -117,6 +118,7 @@ export const suites: readonly Suite[] = [
     ],
     needs: ['servers', 'addon', 'package'],
     processes: 'per-file',
+    exhaustive: 'test/labs/{starters,concurrent-requests,late-fencing-token}.test.ts',
     // services.test.ts is CPU-intensive. It runs up to eight servers (including five JVMs) and proxies all of their
     // traffic in the test process.
     wide: '**/services.test.ts',

@@ -9,6 +9,7 @@ import { adminOf } from '../../src/servers/registry.ts';
 import { releaseAll } from '../../src/servers/runtimes/cleanup/sweep.ts';
 import { ProcessRuntime } from '../../src/servers/runtimes/processes/process-runtime.ts';
 import type { ServerNode } from '../../src/servers/runtimes/runtime.ts';
+import { itInFullSuite } from '../support/full-suite.ts';
 import { startOptions, uniqueId } from './support/runtimes.ts';
 import { postgres, serverOperations } from './support/server-operations.ts';
 import { foldersOf } from './support/system-probes.ts';
@@ -61,7 +62,7 @@ describe('the Postgres data directory', () => {
     return stdout;
   }
 
-  it('is initialized only once when two servers start concurrently', async () => {
+  itInFullSuite('is initialized only once when two servers start concurrently', async () => {
     const nodes = await Promise.all([start(), start()]);
     const [one, other] = nodes.map(({ endpoint }) => endpoint);
     assert.equal(one?.password, other?.password);

@@ -24,7 +24,7 @@ describe('commands, trees and messages', function () {
     assert.equal(await redisCli(await window.clipboard(address), 'PING'), 'PONG');
   });
 
-  it('runs, replays, switches clients, resets and stops from the Command Palette', async () => {
+  itInFullSuite('runs, replays, switches clients, resets and stops from the Command Palette', async () => {
     const window = await begin();
     const panel = new PanelPage(window);
     await window.command('Distributed Lab: Start Redis Lock');

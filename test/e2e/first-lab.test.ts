@@ -80,7 +80,7 @@ describe('the first minutes in a new workspace', function () {
     assert.deepEqual(window.violations, []);
   });
 
-  it('runs the failing scene from the walkthrough, and leaves the walkthrough in view', async () => {
+  itInFullSuite('runs the failing scene from the walkthrough, and leaves the walkthrough in view', async () => {
     await panel.scene(1);
     await window.tab('redis-lock.ts').click();
     await window.command('Welcome: Open Walkthrough...', 'Get Started with Distributed Lab');

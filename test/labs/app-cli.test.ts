@@ -3,6 +3,7 @@ import { execFile } from 'node:child_process';
 import { cp, readFile, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { root } from '../../scripts/setup/project-paths.ts';
+import { itInFullSuite } from '../support/full-suite.ts';
 import { junitCases } from '../support/junit.ts';
 import { scratchFolder } from '../support/scratch-folder.ts';
 
@@ -57,7 +58,7 @@ describe('dlab break --app', function () {
     assert.deepEqual(await statuses(), ['passed', 'passed', 'passed']);
   });
 
-  it('scaffolds a file, and rejects wrong input before it starts anything', async () => {
+  itInFullSuite('scaffolds a file, and rejects wrong input before it starts anything', async () => {
     const { file, created } = JSON.parse((await dlab('init', '--json')).out);
     assert.ok(created);
     await folder.write('wrong.json', '{\n  "start": 1\n}');

@@ -54,10 +54,10 @@ const bugs = {
     scenario: twice('locked'),
     config: { servers: ['redis'], faults: ['pause', 'skip-time'] },
   },
-  'a job that a worker loses': { ...lostJob, config: { workers: [[...serviceCommand, 'worker']], faults: ['crash'] } },
 };
 
 const moreBugs = {
+  'a job that a worker loses': { ...lostJob, config: { workers: [[...serviceCommand, 'worker']], faults: ['crash'] } },
   'a race at the end of a request of 50 commands': { ...race, scenario: twice('long') },
   'a race on Redis': {
     scenario: { ...twice('redis-race'), responses: { 'one winner': 'at most one 200' } },

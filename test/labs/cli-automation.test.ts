@@ -92,7 +92,7 @@ describe('dlab in scripts and CI', function () {
     assert.doesNotMatch(err, /qq|zz/);
   });
 
-  it('rejects a report path that is unusable or points to an unrelated file', async () => {
+  itInFullSuite('rejects a report path that is unusable or points to an unrelated file', async () => {
     for (const path of ['forge.ts', 'forge.ts/report.xml', '.']) {
       assert.partialDeepStrictEqual(await dlab(`run redis-lock ${reported} --junit ${path}`), { code: 2, out: '' });
     }
@@ -203,7 +203,7 @@ describe('dlab in scripts and CI', function () {
     },
   );
 
-  it('prints the seed and the results so far after Ctrl+C', async () => {
+  itInFullSuite('prints the seed and the results so far after Ctrl+C', async () => {
     const { code, out } = await dlab(`break redis-lock --client reference --seed 7 --seconds 300 ${reported}`, {
       interruptAt: /^No failure after [1-9]\d* runs?/m,
     });

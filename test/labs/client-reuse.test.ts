@@ -125,7 +125,7 @@ describe('a client process between runs', function () {
     }
   }
 
-  it("is reused within a search of a learner's file, with its clock restored", async () => {
+  itInFullSuite("is reused within a search of a learner's file, with its clock restored", async () => {
     const check = `if (Math.abs(Date.now() - performance.timeOrigin - performance.now()) > 60_000) throw new Error('The clock is wrong.');`;
     assert.ok((await startsPerRun(check, 'clock-ahead', 'clock-behind')) < 3);
   });

@@ -53,7 +53,7 @@ describe('scenes with code in other styles', function () {
     });
   });
 
-  it('accept a consumer without a consumer group', async () => {
+  itInFullSuite('accept a consumer without a consumer group', async () => {
     const lab = 'local-message-table';
     for (const scene of ['dies-before-acknowledging', 'poison']) {
       const { verdict } = await run(lab, scene, answer(lab, 'right/xread-without-group.ts'));

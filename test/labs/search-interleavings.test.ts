@@ -40,7 +40,7 @@ describe('the interleaving search with two clients', function () {
     assert.match(result.shrunk[0]?.en ?? '', /in this order: [AB] GET, [AB] GET, [AB] SET/);
   });
 
-  it('reports no interleaving if the code sends no commands', async () => {
+  itInFullSuite('reports no interleaving if the code sends no commands', async () => {
     const result = await searchFile('answers/wrong/memory-only.ts');
     assert.deepEqual(result.found && result.shrunk, []);
   });

@@ -27,6 +27,7 @@ const slow = [
   'faults after a first fault',
   'partitions',
   'generated workloads',
+  'operations during a pause',
 ];
 
 const labOf = (id: string): Lab => labs.find((lab) => lab.id === id) ?? assert.fail(`There is no lab '${id}'.`);

@@ -110,7 +110,7 @@ describe('secrets and untrusted text', function () {
     });
   }
 
-  it('masks a dictionary-word password in the HTML page without changing the verdict', async () => {
+  itInFullSuite('masks a dictionary-word password in the HTML page without changing the verdict', async () => {
     const { result, files } = await record(...python, ...(await external('sunshine')));
     assert.equal(files[1].match(/.{0,80}\bsunshine/), null);
     assert.ok(files[1].includes('["copy","***"]'));
@@ -149,7 +149,7 @@ describe('secrets and untrusted text', function () {
     }
   });
 
-  it('keeps passwords and the home folder out of error messages', async () => {
+  itInFullSuite('keeps passwords and the home folder out of error messages', async () => {
     await writeFile(join(home, 'bad.json'), JSON.stringify({ external: { redis: 'ftp://:madeup,/@:%pass7@' } }));
     for (const [args, expected] of [
       [['run', 'redis-lock', '--runtime', 'external', '--settings', 'bad.json'], 'ftp://:***@'],

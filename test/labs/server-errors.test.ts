@@ -19,7 +19,6 @@ import { labs } from '../../src/labs/index.ts';
 import { chooseRuntime } from '../../src/servers/runtimes/choose-runtime.ts';
 import { RunModel } from '../../webview/model/run-model.ts';
 import { faultEvents } from '../../webview/story/faults.ts';
-import { stringsOf } from '../../webview/strings/strings.ts';
 import { itInFullSuite } from '../support/full-suite.ts';
 import { withDebiansPython, writeProject } from '../support/starters.ts';
 
@@ -100,8 +99,8 @@ describe('the reject fault', function () {
 
       const model = new RunModel(header, events);
       const step = faultEvents(model).find(({ fault }) => fault?.startsWith('reject'));
-      assert.equal(step?.describe(stringsOf('en').story), 'db returns error 40P01 (deadlock detected) to bank');
-      assert.equal(step?.describe(stringsOf('zh-cn').story), 'db 向 bank 返回错误 40P01（检测到死锁）');
+      assert.equal(step?.label.en, 'db returns error 40P01 (deadlock detected) to bank');
+      assert.equal(step?.label['zh-cn'], 'db 向 bank 返回错误 40P01（检测到死锁）');
     });
   }
 

@@ -1,7 +1,4 @@
-/**
- * Tests the Go, Java and Python starter code. The default suite builds all of the shared boilerplate in
- * src/labs/frames. Only the full suite runs the starter code for every lab.
- */
+/** Tests every lab's Go, Java and Python starter code in the full suite. */
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
@@ -14,7 +11,6 @@ import { isFailure } from '../../src/common/protocol/scene-evidence.ts';
 import { isInExercise } from '../../src/course/lab.ts';
 import { prepareProgram } from '../../src/engine/toolchains/user-program.ts';
 import { labs } from '../../src/labs/index.ts';
-import { isFullSuite, itInFullSuite } from '../support/full-suite.ts';
 import { testLabSession } from '../support/lab-session.ts';
 import { writeStarter } from '../support/starters.ts';
 
@@ -33,12 +29,12 @@ describe('the starter code', function () {
     return prepareProgram(writeStarter(folder, lab, extension, 'zh-cn'), () => {}, never);
   }
 
-  itInFullSuite('compiles with the ZooKeeper and Postgres clients', async () => {
+  it('compiles with the ZooKeeper and Postgres clients', async () => {
     for (const extension of ['.go', '.java'])
       assert.ok(!(await built('zk-session-pause', extension)).startsWith(folder));
   });
 
-  itInFullSuite("does not record the JDBC driver's connection setup as a command of the exercise", async () => {
+  it("does not record the JDBC driver's connection setup as a command of the exercise", async () => {
     const session = await testLabSession(labs, { runtime: 'processes', historyFolder: folder });
     try {
       await session.open('tcc', never, () => {});
@@ -52,11 +48,9 @@ describe('the starter code', function () {
     }
   });
 
-  for (const lab of labs.filter((one) => (isFullSuite ? takesPrograms(one) : one.id === 'reliable-message'))) {
+  for (const lab of labs.filter(takesPrograms)) {
     it(`${lab.id}: gets a verdict in each language and fails at least one scene`, async () => {
-      const scenes = lab.scenes.filter((scene) =>
-        isFullSuite ? isInExercise(scene) : scene.id === 'dies-after-committing',
-      );
+      const scenes = lab.scenes.filter(isInExercise);
       const session = await testLabSession([lab], { runtime: 'processes', historyFolder: folder });
       try {
         await session.open(lab.id, never, () => {});

@@ -20,6 +20,7 @@ import { sharePage } from '../../src/course/sharing/run-page.ts';
 import { labs } from '../../src/labs/index.ts';
 import { AppHistory } from '../support/app-history.ts';
 import { findingsOf } from '../support/axe.ts';
+import { itInFullSuite } from '../support/full-suite.ts';
 import { bundled, startBrowser } from '../support/panel-browser.ts';
 import { recorded } from '../support/read-recording.ts';
 import { rechecked } from '../support/recheck-recording.ts';
@@ -132,7 +133,7 @@ describe('a shared run page', () => {
     await page.locator('h2', { hasText: /^Releasing another client's lock · naive$/ }).waitFor();
   });
 
-  it('passes axe in light and dark mode', async () => {
+  itInFullSuite('passes axe in light and dark mode', async () => {
     const page = await open(await share(run));
     for (const colorScheme of ['light', 'dark'] as const) {
       await page.emulateMedia({ colorScheme });
@@ -149,7 +150,7 @@ describe('a shared run page', () => {
     await page.locator('.lines .now.guilty code').waitFor();
   });
 
-  it('fits wide and narrow windows', async () => {
+  itInFullSuite('fits wide and narrow windows', async () => {
     const path = await share(run);
     for (const width of [1400, 900, 360]) {
       const page = await open(path, 'en-GB', width);

@@ -63,7 +63,10 @@ describe('the tutorial', function () {
   async function follow(locale: Locale): Promise<void> {
     const steps = readSteps(locale);
     assert.deepEqual(new Set(steps.map(({ kind }) => kind)), new Set(['console', 'ts', 'diff']));
-    for (const step of quickSubset(steps, (one) => !(one.kind === 'console' && one.args.includes('--places')))) {
+    for (const step of quickSubset(
+      steps,
+      (one) => !(one.kind === 'console' && (one.args[0] === 'break' || one.args.includes('--places'))),
+    )) {
       if (step.kind === 'console') await checkCommand(step, locale);
       else if (step.kind === 'ts') await folder.write(exercise, step.code);
       else await folder.write(exercise, applyDiff(readFileSync(folder.path(exercise), 'utf8'), step.code));

@@ -55,7 +55,7 @@ describe('Lock libraries in the sandbox', function () {
   it(title('redis-py'), () => handOver('redis-py', 'order:2'));
   it(title('Redisson'), () => handOver('redisson', 'order:3'));
   it(title('kazoo'), () => handOver('kazoo', '/orders/1'));
-  it(title('Curator'), () => handOver('curator', '/orders/2'));
+  itInFullSuite(title('Curator'), () => handOver('curator', '/orders/2'));
   itInFullSuite(title('redsync'), () => handOver('redsync', 'order:4'));
   itInFullSuite(title('redislock'), () => handOver('redislock', 'order:5'));
   itInFullSuite(title('redlock'), () => handOver('redlock', 'order:6'));

@@ -10,6 +10,7 @@ import { adminOf } from '../../../src/servers/registry.ts';
 import type { ServerNode } from '../../../src/servers/runtimes/runtime.ts';
 import { Commands } from '../../support/command-boundaries.ts';
 import { TestDatabase } from '../../support/databases.ts';
+import { quickSubset } from '../../support/full-suite.ts';
 import { type Bug, itOnMutant, mutantOf } from '../../support/mutants.ts';
 import { processesRuntime, startOptions, uniqueId } from '../support/runtimes.ts';
 
@@ -733,7 +734,7 @@ describe('two-phase commit', function () {
     await Promise.all(names.map((name) => adminOf('postgres').reset(nodes[name].endpoint)));
   });
 
-  for (const { name, bugs, run } of cases) {
+  for (const { name, bugs, run } of quickSubset(cases, ({ name }) => !name.includes('at any point of'))) {
     it(name, async () => run(await import('../../../src/patterns/two-phase-commit.ts')));
     bugs.forEach((bug, i) => {
       itOnMutant(`${name} (detects ${bugs.length > 1 ? `mutant ${i + 1}` : 'the mutant'})`, async () => {

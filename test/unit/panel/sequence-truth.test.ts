@@ -8,6 +8,7 @@ import { RunModel } from '../../../webview/model/run-model.ts';
 import { sequenceOf } from '../../../webview/sequence/model/sequence.ts';
 import { essential, type SequenceRow } from '../../../webview/sequence/model/sequence-types.ts';
 import { storyOf } from '../../../webview/story/story.ts';
+import { quickSubset } from '../../support/full-suite.ts';
 import { type SummarizedRun, summarizedRuns } from '../../support/summarized-runs.ts';
 
 const sqlText = ({ operation, value }: Invoke): string =>
@@ -266,7 +267,9 @@ for (const lab of labs.filter(({ track }) => track !== 'locks')) {
   describe(`the sequence diagram of each recorded run of ${lab.id}`, () => {
     let pictures: Picture[] = [];
     before(() => {
-      pictures = summarizedRuns(lab).map((run) => new Picture(run, lab.meanings));
+      pictures = quickSubset(summarizedRuns(lab), ({ isBuiltIn }) => isBuiltIn).map(
+        (run) => new Picture(run, lab.meanings),
+      );
       assert.ok(pictures.length > 0);
     });
 

@@ -48,7 +48,8 @@ describe('the fault search on a lock', function () {
       return;
     }
     for (const change of structuredClone(message.changes)) {
-      if (change.type === 'run') runs++;
+      // A replay that was starved of CPU time starts again, which does not make it another replay.
+      if (change.type === 'run' && (runs === 0 || view.run?.events.at(-1)?.reason !== 'starved')) runs++;
       view = applyChange(view, change);
     }
   }

@@ -7,7 +7,7 @@
 import { globSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { SessionContext } from '../src/cli/with-lab-session.ts';
-import { mine } from '../src/common/protocol/catalogue.ts';
+import { mine } from '../src/common/protocol/client-ids.ts';
 import { isFailure } from '../src/common/protocol/scene-evidence.ts';
 import type { Lab } from '../src/course/lab.ts';
 import { withAnswerFile } from '../src/course/verification/sample-answers.ts';

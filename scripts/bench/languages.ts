@@ -10,7 +10,8 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { labProcessEntry, labsFolder, typesFolder } from '../../src/common/platform/package-paths.ts';
 import { isModule } from '../../src/common/platform/programming-languages.ts';
-import { type LabInfo, mine } from '../../src/common/protocol/catalogue.ts';
+import type { LabInfo } from '../../src/common/protocol/catalogue.ts';
+import { mine } from '../../src/common/protocol/client-ids.ts';
 import {
   type ExerciseLanguage,
   exerciseLanguageIds,

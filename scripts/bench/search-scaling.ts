@@ -6,7 +6,7 @@ import { mkdtempDisposable, readFile, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { labsFolder } from '../../src/common/platform/package-paths.ts';
-import { mine } from '../../src/common/protocol/catalogue.ts';
+import { mine } from '../../src/common/protocol/client-ids.ts';
 import { countOutcomes } from '../../src/common/protocol/injection-results.ts';
 import { redisLock } from '../../src/labs/redis-lock/lab.ts';
 import { withLab } from '../../test/support/with-labs.ts';

@@ -4,7 +4,7 @@ import { realpath, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { exerciseFile, resolveSingleFilePath } from '../common/platform/files/exercise-paths.ts';
 import { userPath } from '../common/platform/files/user-path.ts';
-import { mine } from '../common/protocol/catalogue.ts';
+import { mine } from '../common/protocol/client-ids.ts';
 import { HumanError } from '../common/protocol/errors.ts';
 import { libraries } from '../common/protocol/library-list.ts';
 import type { Settings } from '../common/protocol/settings.ts';

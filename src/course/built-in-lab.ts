@@ -1,5 +1,6 @@
 /** Defines a built-in lab, whose files follow the naming conventions of `src/labs/<id>/`. */
 
+import { solutionClient } from '../common/protocol/client-ids.ts';
 import { type Text, text } from '../common/protocol/text.ts';
 import type { Lab, Scene } from './lab.ts';
 
@@ -24,6 +25,7 @@ interface BuiltInLab extends Omit<Lab, 'clients' | 'exercise' | 'scenes'> {
 
 export const naiveClient: BuiltInClient = { id: 'naive', title: text('naive', '朴素写法') };
 export const referenceClient: BuiltInClient = { id: 'reference', title: text('reference', '参考实现') };
+const solution: BuiltInClient = { id: solutionClient, title: text('solution', '参考答案') };
 
 interface SceneFactory<Shared extends keyof BuiltInScene> {
   (scene: Omit<BuiltInScene, Shared> & Partial<BuiltInScene>): BuiltInScene;
@@ -38,7 +40,7 @@ export function sceneFactory<Shared extends keyof BuiltInScene>(
 }
 
 export function defineLab(lab: BuiltInLab): Lab {
-  const clients = lab.clients.map(({ id, title, file = `${id}.ts`, pattern }) => ({
+  const clients = [...lab.clients, solution].map(({ id, title, file = `${id}.ts`, pattern }) => ({
     id,
     title,
     file: `${lab.id}/${file}`,
@@ -46,7 +48,9 @@ export function defineLab(lab: BuiltInLab): Lab {
   }));
   const scenes = lab.scenes.map(({ failing = [], ...scene }) => ({
     ...scene,
-    expect: Object.fromEntries(clients.map(({ id }) => [id, failing.includes(id) ? 'violated' : 'holds'] as const)),
+    expect: Object.fromEntries(
+      clients.map(({ id }) => [id, scene.beyond || failing.includes(id) ? 'violated' : 'holds'] as const),
+    ),
   }));
   return { ...lab, clients, scenes, exercise: { file: `${lab.id}/exercise.ts`, solution: `${lab.id}/solution.ts` } };
 }

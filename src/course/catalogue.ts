@@ -8,6 +8,7 @@ import { describeLanguages } from './exercises/describe-languages.ts';
 import { taskOf } from './exercises/task.ts';
 import { badGuide, type Guide, guideFile, readGuide } from './guides/parse-guide.ts';
 import type { Lab } from './lab.ts';
+import { readLesson } from './lessons/read-lesson.ts';
 
 /**
  * Combines the lab definitions with the text of their guides.
@@ -37,6 +38,7 @@ export async function describeLab(lab: Lab): Promise<LabInfo> {
       `${folder}：guide.md 有 ${hints} 条提示，guide.zh-cn.md 有 ${other} 条`,
     );
   }
+  const guided = await readLesson(lab);
   const task = (language: Language): string => taskOf(join(labsFolder, lab.exercise.file), labsFolder, language);
   return {
     id: lab.id,
@@ -60,6 +62,7 @@ export async function describeLab(lab: Lab): Promise<LabInfo> {
         processes: namesOf(processes),
         ...(a?.look ? { look: a.look } : {}),
         ...(beyond ? { beyond } : {}),
+        ...(guided?.scenes.has(id) && { lesson: guided.scenes.get(id) }),
       };
     }),
     exercise: {
@@ -69,6 +72,7 @@ export async function describeLab(lab: Lab): Promise<LabInfo> {
       hints: en.exercise.hints.map((hint, i) => text(hint, zh.exercise.hints[i] ?? '')),
       languages: await describeLanguages(lab.exercise, hints),
     },
+    ...(guided && { lesson: guided.lesson }),
     ...cardOf(lab, en, zh, folder),
     ...(lab.meanings ? { meanings: lab.meanings } : {}),
     ...(lab.search ? { searched: true } : {}),

@@ -3,7 +3,7 @@ import { relative, sep } from 'node:path';
 import { readUserFileSync } from '../common/platform/files/size-limits.ts';
 import { decodeSource } from '../common/platform/files/text-encoding.ts';
 import { labsFolder } from '../common/platform/package-paths.ts';
-import { mine } from '../common/protocol/catalogue.ts';
+import { mine } from '../common/protocol/client-ids.ts';
 import type { Replays } from '../common/protocol/diagnosis.ts';
 import { isFailure } from '../common/protocol/scene-evidence.ts';
 import { redactEvent } from '../common/redaction/events.ts';

@@ -1,7 +1,7 @@
 /** Turns a built-in or workspace lab into test plans for the engine. */
 import { resolve, sep } from 'node:path';
 import { labsFolder } from '../common/platform/package-paths.ts';
-import { mine } from '../common/protocol/catalogue.ts';
+import { mine } from '../common/protocol/client-ids.ts';
 import { libraryIn } from '../common/protocol/library-list.ts';
 import { isSearchScene, searchSceneId } from '../common/protocol/search-result.ts';
 import { runCheckers, type TestPlan } from '../engine/plan.ts';

@@ -2,7 +2,7 @@
 
 import { isAbsolute, resolve } from 'node:path';
 import { labsFolder } from '../common/platform/package-paths.ts';
-import { mine } from '../common/protocol/catalogue.ts';
+import { mine } from '../common/protocol/client-ids.ts';
 import { HumanError } from '../common/protocol/errors.ts';
 import { libraryIn } from '../common/protocol/library-list.ts';
 import { text } from '../common/protocol/text.ts';

@@ -21,6 +21,7 @@ import { ProgressTracker } from './exercises/progress-tracker.ts';
 import { LazyInspector } from './inspector/activation.ts';
 import { readCatalogue } from './labs/catalogue.ts';
 import { LabStarter } from './labs/lab-starter.ts';
+import { LearningStore } from './labs/learning-store.ts';
 import { SavedResults } from './labs/saved-results.ts';
 import { WindowSession } from './labs/window-session.ts';
 import { WorkspaceLabs } from './labs/workspace-labs.ts';
@@ -91,6 +92,7 @@ export function activate(context: vscode.ExtensionContext): void {
     exercises,
     compileErrors: new LineProblems('distributed-lab-compiler'),
     progress: new ProgressTracker(exercises, session, panel, log),
+    learning: new LearningStore(context.globalStorageUri.fsPath, (error) => log.error(String(error))),
     pastRuns: new PastRuns(session, panel, log),
     faultMap,
     coverage: new CoverageView(panel, faultMap),

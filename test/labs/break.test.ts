@@ -5,7 +5,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { clientEntry, labsFolder } from '../../src/common/platform/package-paths.ts';
-import { mine } from '../../src/common/protocol/catalogue.ts';
+import { mine } from '../../src/common/protocol/client-ids.ts';
 import type { HumanError } from '../../src/common/protocol/errors.ts';
 import { LabProcess } from '../../src/extension/processes/lab-process.ts';
 import { readSearchResult } from '../../src/extension/processes/message-validation.ts';

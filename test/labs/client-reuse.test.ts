@@ -7,7 +7,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { clientEntry, labsFolder } from '../../src/common/platform/package-paths.ts';
-import { mine } from '../../src/common/protocol/catalogue.ts';
+import { mine } from '../../src/common/protocol/client-ids.ts';
 import type { PublishedCaseName } from '../../src/common/protocol/published-faults.ts';
 import type { Lab } from '../../src/course/lab.ts';
 import type { LabSession, RunChoice } from '../../src/course/session/lab-session.ts';

@@ -8,7 +8,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { labsFolder } from '../../src/common/platform/package-paths.ts';
-import { mine } from '../../src/common/protocol/catalogue.ts';
+import { mine } from '../../src/common/protocol/client-ids.ts';
 import type { Scene } from '../../src/course/lab.ts';
 import type { LabSession } from '../../src/course/session/lab-session.ts';
 import { sourceOf } from '../../src/course/verification/sample-answers.ts';

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { mine } from '../../src/common/protocol/catalogue.ts';
+import { mine } from '../../src/common/protocol/client-ids.ts';
 import type { SourceLine, Verdict } from '../../src/common/protocol/history.ts';
 import type { LabSession } from '../../src/course/session/lab-session.ts';
 import { programOfCommand } from '../../src/engine/toolchains/build.ts';

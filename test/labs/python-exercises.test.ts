@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { mine } from '../../src/common/protocol/catalogue.ts';
+import { mine } from '../../src/common/protocol/client-ids.ts';
 import { labs } from '../../src/labs/index.ts';
 import { quickSubset } from '../support/full-suite.ts';
 import { testLabSession } from '../support/lab-session.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { labsFolder } from '../../src/common/platform/package-paths.ts';
-import { mine } from '../../src/common/protocol/catalogue.ts';
+import { mine } from '../../src/common/protocol/client-ids.ts';
 import type { Lab, Scene } from '../../src/course/lab.ts';
 import { EnsembleHarness } from '../../src/course/workloads/registry/ensemble-harness.ts';
 import { newAddress } from '../../src/course/workloads/registry/partition-scenes.ts';

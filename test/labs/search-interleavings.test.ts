@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { labFixturesFolder, labsFolder } from '../../src/common/platform/package-paths.ts';
-import { mine } from '../../src/common/protocol/catalogue.ts';
+import { mine } from '../../src/common/protocol/client-ids.ts';
 import type { SearchResult } from '../../src/common/protocol/search-result.ts';
 import { redisLock } from '../../src/labs/redis-lock/lab.ts';
 import { itInFullSuite } from '../support/full-suite.ts';

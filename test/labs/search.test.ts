@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { readHistory } from '../../src/common/history/read.ts';
 import { clientEntry, labsFolder } from '../../src/common/platform/package-paths.ts';
-import { mine } from '../../src/common/protocol/catalogue.ts';
+import { mine } from '../../src/common/protocol/client-ids.ts';
 import type { HumanError } from '../../src/common/protocol/errors.ts';
 import type { Verdict } from '../../src/common/protocol/history.ts';
 import type { PointResult } from '../../src/common/protocol/injection-results.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { join, resolve } from 'node:path';
 import { readHistory } from '../../src/common/history/read.ts';
 import { clientEntry, labFixturesFolder, labsFolder } from '../../src/common/platform/package-paths.ts';
-import { mine } from '../../src/common/protocol/catalogue.ts';
+import { mine } from '../../src/common/protocol/client-ids.ts';
 import type { HistoryEvent } from '../../src/common/protocol/history.ts';
 import type { Lab, Scene } from '../../src/course/lab.ts';
 import type { LabSession } from '../../src/course/session/lab-session.ts';

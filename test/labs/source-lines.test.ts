@@ -5,7 +5,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { readHistory } from '../../src/common/history/read.ts';
-import { mine } from '../../src/common/protocol/catalogue.ts';
+import { mine } from '../../src/common/protocol/client-ids.ts';
 import type { SourceLine } from '../../src/common/protocol/history.ts';
 import type { Lab } from '../../src/course/lab.ts';
 import type { CodeChoice, LabSession } from '../../src/course/session/lab-session.ts';

@@ -10,7 +10,7 @@ import type { Browser, BrowserContext, Page } from 'playwright-core';
 import { readHistory } from '../../src/common/history/read.ts';
 import { labsFolder } from '../../src/common/platform/package-paths.ts';
 import { appLabInfo } from '../../src/common/protocol/app/lab-info.ts';
-import { mine } from '../../src/common/protocol/catalogue.ts';
+import { mine } from '../../src/common/protocol/client-ids.ts';
 import type { History } from '../../src/common/protocol/history.ts';
 import { text } from '../../src/common/protocol/text.ts';
 import { describeLab } from '../../src/course/catalogue.ts';

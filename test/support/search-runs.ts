@@ -3,7 +3,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { SessionContext } from '../../src/cli/with-lab-session.ts';
 import { extensionOf, languages } from '../../src/common/platform/programming-languages.ts';
-import { mine } from '../../src/common/protocol/catalogue.ts';
+import { mine } from '../../src/common/protocol/client-ids.ts';
 import type { Verdict } from '../../src/common/protocol/history.ts';
 import { isFailure } from '../../src/common/protocol/scene-evidence.ts';
 import { type SearchResult, searchSummary } from '../../src/common/protocol/search-result.ts';

@@ -1,7 +1,7 @@
 /** The exercise card, with the task, progress and hints. It is shown while the learner's code is selected. */
 import { html, nothing, type TemplateResult } from 'lit';
 import type { LabInfo } from '../../src/common/protocol/catalogue.ts';
-import { mine } from '../../src/common/protocol/catalogue.ts';
+import { mine } from '../../src/common/protocol/client-ids.ts';
 import { hintsFor } from '../../src/common/protocol/exercise-hints.ts';
 import {
   asShownResult,

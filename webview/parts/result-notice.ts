@@ -1,6 +1,6 @@
 /** Notices for a verdict that does not reflect the state of the learner's current code. */
 import { html, nothing, type TemplateResult } from 'lit';
-import { mine } from '../../src/common/protocol/catalogue.ts';
+import { mine } from '../../src/common/protocol/client-ids.ts';
 import {
   failureRemains,
   isCurrentFailure,

@@ -1,7 +1,8 @@
 /** The selected scene's description and controls. */
 import { html, nothing, type TemplateResult } from 'lit';
-import { type LabInfo, mine, type SceneInfo } from '../../src/common/protocol/catalogue.ts';
+import type { LabInfo, SceneInfo } from '../../src/common/protocol/catalogue.ts';
 import { codeChoices } from '../../src/common/protocol/client-choices.ts';
+import { mine } from '../../src/common/protocol/client-ids.ts';
 import { questionIn } from '../descriptions/scene-question.ts';
 import { type Frame, localize } from '../state/frame.ts';
 import { icons } from './icons.ts';

@@ -2,7 +2,7 @@
 
 import { html, nothing, type TemplateResult } from 'lit';
 import { isAppRun } from '../../src/common/protocol/app/lab-info.ts';
-import { mine } from '../../src/common/protocol/catalogue.ts';
+import { mine } from '../../src/common/protocol/client-ids.ts';
 import { diagnosisRows } from '../../src/common/protocol/diagnosis.ts';
 import { headlineOf } from '../../src/common/protocol/headline.ts';
 import type { Verdict } from '../../src/common/protocol/history.ts';

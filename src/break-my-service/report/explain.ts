@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { newHistoryFile } from '../../common/history/history-folder.ts';
 import { HistoryWriter } from '../../common/history/write.ts';
 import { appLabId } from '../../common/protocol/app/evidence.ts';
-import { mine } from '../../common/protocol/catalogue.ts';
+import { mine } from '../../common/protocol/client-ids.ts';
 import type { Replays } from '../../common/protocol/diagnosis.ts';
 import type { RunHeader, Verdict } from '../../common/protocol/history.ts';
 import { type Text, text } from '../../common/protocol/text.ts';

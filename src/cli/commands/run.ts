@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import { mine } from '../../common/protocol/catalogue.ts';
+import { mine } from '../../common/protocol/client-ids.ts';
 import type { Verdict } from '../../common/protocol/history.ts';
 import { text } from '../../common/protocol/text.ts';
 import { maskableWords } from '../../course/check-stored-run.ts';

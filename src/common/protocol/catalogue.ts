@@ -2,6 +2,7 @@
 import * as v from 'valibot';
 import { projectLanguages } from './exercise-languages.ts';
 import { meanings } from './lab-data-annotations.ts';
+import { labLesson, sceneLesson } from './lab-lesson.ts';
 import type { Text } from './text.ts';
 import { text } from './text.ts';
 import { bilingual } from './text-schema.ts';
@@ -29,6 +30,7 @@ export const sceneInfo = v.object({
   look: v.optional(v.array(v.string())),
   /** Whether the scene shows a problem that client code cannot fix. Such scenes are excluded from the exercise. */
   beyond: v.optional(v.boolean()),
+  lesson: v.optional(sceneLesson),
 });
 export type SceneInfo = v.InferOutput<typeof sceneInfo>;
 
@@ -70,9 +72,6 @@ export const card = v.object({
 });
 export type InterviewCard = v.InferOutput<typeof card>;
 
-/** The ID of the client that runs the learner's code. */
-export const mine = 'mine';
-
 export const labInfo = v.object({
   id: v.string(),
   /** The absolute path of a workspace lab's folder. A workspace lab's file paths are also absolute. */
@@ -90,6 +89,7 @@ export const labInfo = v.object({
   /** The available client implementations. `file` is relative to the labs folder and uses '/' as the separator. */
   clients: v.array(v.object({ id: v.string(), title: bilingual, file: v.string() })),
   exercise,
+  lesson: v.optional(labLesson),
   /** The interview card, if the lab has one. */
   card: v.optional(card),
   meanings: v.optional(meanings),

@@ -2,7 +2,8 @@
  * Lists the client implementations available in a lab: built-in clients, the learner's exercise and third-party
  * libraries.
  */
-import { type LabInfo, mine } from './catalogue.ts';
+import type { LabInfo } from './catalogue.ts';
+import { mine } from './client-ids.ts';
 import { librariesIn, sourceOf } from './library-list.ts';
 import type { Text } from './text.ts';
 import { text } from './text.ts';

@@ -2,7 +2,7 @@
  * Decides which results apply to the learner's current code. A revision, such as `redis-lock.ts@3fa9c1d2e4b5`,
  * identifies one version of one exercise file.
  */
-import { mine } from './catalogue.ts';
+import { mine } from './client-ids.ts';
 import type { ExerciseProgress, ExerciseResult } from './panel-messages.ts';
 import type { View } from './panel-state.ts';
 import { text } from './text.ts';

@@ -1,8 +1,9 @@
 /** Exports a run as a single HTML file that opens offline, without Distributed Lab installed. */
 
 import { historyElement, jsonInPage } from '../../common/history/html-embedding.ts';
-import { type LabInfo, mine } from '../../common/protocol/catalogue.ts';
+import type { LabInfo } from '../../common/protocol/catalogue.ts';
 import { codeChoices } from '../../common/protocol/client-choices.ts';
+import { mine } from '../../common/protocol/client-ids.ts';
 import { headlineOf } from '../../common/protocol/headline.ts';
 import type { History } from '../../common/protocol/history.ts';
 import { sharedIds } from '../../common/protocol/shared-run.ts';

@@ -2,7 +2,8 @@
 
 import { resolve } from 'node:path';
 import { labsFolder } from '../../common/platform/package-paths.ts';
-import { type LabInfo, mine } from '../../common/protocol/catalogue.ts';
+import type { LabInfo } from '../../common/protocol/catalogue.ts';
+import { mine } from '../../common/protocol/client-ids.ts';
 import { headlineOf } from '../../common/protocol/headline.ts';
 import type { Verdict } from '../../common/protocol/history.ts';
 import { isFailure, isInconclusiveFromLoad, isUntested } from '../../common/protocol/scene-evidence.ts';

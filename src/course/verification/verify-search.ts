@@ -1,7 +1,7 @@
 /** Verifies a lab's fault search: correct code must pass, and the sample solutions in `answers/searched` must fail. */
 import { resolve } from 'node:path';
 import { labsFolder } from '../../common/platform/package-paths.ts';
-import { mine } from '../../common/protocol/catalogue.ts';
+import { mine } from '../../common/protocol/client-ids.ts';
 import { headlineOf } from '../../common/protocol/headline.ts';
 import {
   hasInconclusiveRuns,

@@ -1,7 +1,7 @@
 /** Break My Code: runs a fault search in the lab process and reports the result. */
 import * as v from 'valibot';
 import * as vscode from 'vscode';
-import { mine } from '../../common/protocol/catalogue.ts';
+import { mine } from '../../common/protocol/client-ids.ts';
 import { coverageToShow } from '../../common/protocol/code-coverage.ts';
 import { failureRemains, isCurrentFailure } from '../../common/protocol/exercise-results.ts';
 import type { SourceLine } from '../../common/protocol/history.ts';

@@ -3,7 +3,7 @@
  */
 import * as vscode from 'vscode';
 import { isModule } from '../../common/platform/programming-languages.ts';
-import { mine } from '../../common/protocol/catalogue.ts';
+import { mine } from '../../common/protocol/client-ids.ts';
 import { HumanError } from '../../common/protocol/errors.ts';
 import { text } from '../../common/protocol/text.ts';
 import { localize } from '../ui/notifications.ts';

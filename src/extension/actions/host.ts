@@ -7,6 +7,7 @@ import type { SourceFollower } from '../editor/source-follower.ts';
 import type { ExerciseFiles } from '../exercises/exercise-files.ts';
 import type { ProgressTracker } from '../exercises/progress-tracker.ts';
 import type { LabStarter } from '../labs/lab-starter.ts';
+import type { LearningStore } from '../labs/learning-store.ts';
 import type { WindowSession } from '../labs/window-session.ts';
 import type { LabPanel } from '../panel/lab-panel.ts';
 import type { PastRuns } from '../panel/past-runs.ts';
@@ -26,6 +27,7 @@ export interface Host {
   /** The errors from the last compilation of the learner's code. */
   readonly compileErrors: LineProblems;
   readonly progress: ProgressTracker;
+  readonly learning: LearningStore;
   readonly pastRuns: PastRuns;
   readonly faultMap: SearchDecorations;
   readonly coverage: CoverageView;

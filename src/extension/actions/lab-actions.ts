@@ -1,6 +1,7 @@
 /** Selects, starts, resets and stops labs. */
 import * as vscode from 'vscode';
-import { type LabInfo, mine, type SceneInfo } from '../../common/protocol/catalogue.ts';
+import type { LabInfo, SceneInfo } from '../../common/protocol/catalogue.ts';
+import { mine } from '../../common/protocol/client-ids.ts';
 import { HumanError } from '../../common/protocol/errors.ts';
 import type { Lesson } from '../../common/protocol/lesson.ts';
 import { text } from '../../common/protocol/text.ts';

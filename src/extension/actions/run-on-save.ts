@@ -1,6 +1,7 @@
 /** Watch mode, which reruns the selected scene whenever the learner saves their exercise. */
 import * as vscode from 'vscode';
-import { type LabInfo, mine } from '../../common/protocol/catalogue.ts';
+import type { LabInfo } from '../../common/protocol/catalogue.ts';
+import { mine } from '../../common/protocol/client-ids.ts';
 import { commands } from '../manifest-ids.ts';
 import { localize, showingErrors } from '../ui/notifications.ts';
 import { isDebugging } from './debug-scene.ts';

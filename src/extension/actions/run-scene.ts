@@ -1,7 +1,8 @@
 /** Builds the selected client's code and runs a scene with it. */
 import * as vscode from 'vscode';
 import { extensionOf, isModule } from '../../common/platform/programming-languages.ts';
-import { type LabInfo, mine } from '../../common/protocol/catalogue.ts';
+import type { LabInfo } from '../../common/protocol/catalogue.ts';
+import { mine } from '../../common/protocol/client-ids.ts';
 import { CompileError } from '../../common/protocol/errors.ts';
 import { headlineOf } from '../../common/protocol/headline.ts';
 import { libraryIn } from '../../common/protocol/library-list.ts';

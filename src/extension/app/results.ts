@@ -8,7 +8,7 @@ import type { AppCase } from '../../common/protocol/app/cases.ts';
 import { appLabInfo } from '../../common/protocol/app/lab-info.ts';
 import { type AppReport, lessonLabel } from '../../common/protocol/app/panel-report.ts';
 import type { AppReplayResult, AppSearchResult, AppWarning } from '../../common/protocol/app/results.ts';
-import { mine } from '../../common/protocol/catalogue.ts';
+import { mine } from '../../common/protocol/client-ids.ts';
 import type { SourceLine, Verdict } from '../../common/protocol/history.ts';
 import { emptyView } from '../../common/protocol/panel-state.ts';
 import { text } from '../../common/protocol/text.ts';

@@ -1,6 +1,6 @@
 /** Derives a source line and its messages from a verdict. `line-problems.ts` displays them in VS Code. */
 import { isAbsolute } from 'node:path';
-import { mine } from '../../common/protocol/catalogue.ts';
+import { mine } from '../../common/protocol/client-ids.ts';
 import { diagnosisLines } from '../../common/protocol/diagnosis.ts';
 import { detailLines, headlineOf } from '../../common/protocol/headline.ts';
 import type { RunHeader, SourceLine, Verdict } from '../../common/protocol/history.ts';

@@ -2,7 +2,8 @@
 import * as vscode from 'vscode';
 import { exerciseFile, labOfPath } from '../../common/platform/files/exercise-paths.ts';
 import { serialQueue } from '../../common/platform/serial-queue.ts';
-import { type LabInfo, mine } from '../../common/protocol/catalogue.ts';
+import type { LabInfo } from '../../common/protocol/catalogue.ts';
+import { mine } from '../../common/protocol/client-ids.ts';
 import type { LabProgress } from '../../course/exercises/progress.ts';
 import type { ProgressFile } from '../../course/exercises/progress-file.ts';
 import type { WindowSession } from '../labs/window-session.ts';

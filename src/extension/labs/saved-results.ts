@@ -33,11 +33,14 @@ export class SavedResults {
    * @throws if a file system operation fails.
    */
   write(results: Results): Promise<void> {
-    const temporary = `${this.#file}.${process.pid}`;
-    return this.#enqueue(async () => {
-      await mkdir(dirname(temporary), { recursive: true });
-      await writeFile(temporary, JSON.stringify(results));
-      await rename(temporary, this.#file);
-    });
+    return this.#enqueue(() => writeJson(this.#file, results));
   }
+}
+
+/** Replaces a file atomically. */
+export async function writeJson(file: string, value: unknown): Promise<void> {
+  const temporary = `${file}.${process.pid}`;
+  await mkdir(dirname(temporary), { recursive: true });
+  await writeFile(temporary, JSON.stringify(value));
+  await rename(temporary, file);
 }

@@ -1,7 +1,7 @@
 /** Reveals a source line's operations on the timeline when the user clicks the line or runs Show on Timeline. */
 import { posix } from 'node:path';
 import * as vscode from 'vscode';
-import { mine } from '../../common/protocol/catalogue.ts';
+import { mine } from '../../common/protocol/client-ids.ts';
 import type { SourceLine } from '../../common/protocol/history.ts';
 import type { WindowSession } from '../labs/window-session.ts';
 import { scheme } from '../manifest-ids.ts';

@@ -2,7 +2,8 @@
 import * as vscode from 'vscode';
 import { exerciseFile } from '../../common/platform/files/exercise-paths.ts';
 import { serialQueue } from '../../common/platform/serial-queue.ts';
-import { type LabInfo, mine } from '../../common/protocol/catalogue.ts';
+import type { LabInfo } from '../../common/protocol/catalogue.ts';
+import { mine } from '../../common/protocol/client-ids.ts';
 import { cancelledError } from '../../common/protocol/errors.ts';
 import { isCurrentFailure } from '../../common/protocol/exercise-results.ts';
 import { redactedReport } from '../../common/redaction/error-reports.ts';

@@ -2,7 +2,7 @@
  * Lookup tables over a run's whole history, and the selection of events for which rows are built. The tables grow with
  * the run, so the cost of building rows depends only on the size of the selection.
  */
-import { mine } from '../../../src/common/protocol/catalogue.ts';
+import { mine } from '../../../src/common/protocol/client-ids.ts';
 import type { HistoryEvent, ServerState } from '../../../src/common/protocol/history.ts';
 import { tableOf } from '../../../src/common/run-model/json-rows.ts';
 import type { RunOperation } from '../../../src/common/run-model/model-types.ts';

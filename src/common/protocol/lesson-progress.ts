@@ -1,0 +1,36 @@
+/** What a learner has done in the lessons and in interview practice. It belongs to the user, not to a workspace. */
+import * as v from 'valibot';
+
+const prediction = v.object({
+  /** The index of the chosen option. Absent if the question was skipped. */
+  chosen: v.optional(v.number()),
+  /** The index of the option that a run confirmed. Absent until a run has answered the question. */
+  answer: v.optional(v.number()),
+});
+export type Prediction = v.InferOutput<typeof prediction>;
+
+export const lessonProgress = v.looseObject({
+  /** The ID of the step at which the lesson continues. See `lesson-steps.ts`. */
+  step: v.optional(v.string()),
+  /** The IDs of the completed steps. */
+  done: v.optional(v.array(v.string())),
+  /** The latest prediction for each scene. */
+  predictions: v.optional(v.record(v.string(), prediction)),
+  /** The learner's mark on the lab's interview card. */
+  card: v.optional(v.picklist(['known', 'review'])),
+});
+export type LessonProgress = v.InferOutput<typeof lessonProgress>;
+
+export const learning = v.looseObject({
+  /** The lab that Continue opens. */
+  lastLab: v.optional(v.string()),
+  /** Whether the learner follows the core path, which determines the next lab. */
+  corePath: v.optional(v.boolean()),
+  labs: v.optional(v.record(v.string(), v.fallback(lessonProgress, {})), {}),
+});
+export type Learning = v.InferOutput<typeof learning>;
+
+/** @throws if the text is not a JSON object. */
+export function parseLearning(json: string): Learning {
+  return v.parse(learning, JSON.parse(json));
+}

@@ -1,0 +1,47 @@
+/** The order of a lesson: the idea, each scene followed by its fix, the exercise and the recap. */
+import type { LabInfo } from './catalogue.ts';
+import { mine, solutionClient } from './client-ids.ts';
+import type { Verdict } from './history.ts';
+import type { SceneLesson } from './lab-lesson.ts';
+import type { LessonProgress, Prediction } from './lesson-progress.ts';
+
+export interface LessonStep {
+  /** Stored in the learner's progress. */
+  readonly id: string;
+  readonly kind: 'idea' | 'scene' | 'fix' | 'exercise' | 'recap';
+  readonly scene?: string;
+  readonly client?: string;
+}
+
+/** Returns the lesson's steps, or an empty list if the lab has no lesson. */
+export function lessonSteps({ lesson, scenes }: LabInfo): LessonStep[] {
+  if (!lesson) return [];
+  const steps: LessonStep[] = [{ id: 'idea', kind: 'idea' }];
+  for (const { id: scene, lesson: part } of scenes) {
+    if (part) steps.push({ id: `scene:${scene}`, kind: 'scene', scene, client: part.client });
+    if (part?.fix) steps.push({ id: `fix:${scene}`, kind: 'fix', scene, client: solutionClient });
+  }
+  return [...steps, { id: 'exercise', kind: 'exercise', client: mine }, { id: 'recap', kind: 'recap' }];
+}
+
+/** Returns the IDs of the scenes whose steps are all complete. */
+export function learnedScenes(lab: LabInfo, { done = [] }: LessonProgress): string[] {
+  const steps = lessonSteps(lab);
+  return lab.scenes
+    .filter(({ id, lesson }) => lesson && steps.every((step) => step.scene !== id || done.includes(step.id)))
+    .map(({ id }) => id);
+}
+
+/** Returns the index of the option that a verdict confirms, or undefined if the run did not answer the question. */
+export function answerOf(
+  { options }: SceneLesson,
+  { outcome, name, incomplete }: Pick<Verdict, 'outcome' | 'name' | 'incomplete'>,
+): number | undefined {
+  const result = outcome === 'violated' ? name : outcome === 'holds' && !incomplete ? outcome : undefined;
+  const index = options.findIndex(({ when }) => result !== undefined && when?.includes(result));
+  return index < 0 ? undefined : index;
+}
+
+export function isWrong({ chosen, answer }: Prediction): boolean {
+  return chosen !== undefined && answer !== undefined && chosen !== answer;
+}

@@ -3,7 +3,13 @@
  * keeps a model of each run.
  */
 import type { HistoryEvent, RunHeader } from '../../src/common/protocol/history.ts';
-import type { ExerciseProgress, Interview, SearchCoverage, ToPanel } from '../../src/common/protocol/panel-messages.ts';
+import type {
+  ExerciseProgress,
+  Interview,
+  LessonState,
+  SearchCoverage,
+  ToPanel,
+} from '../../src/common/protocol/panel-messages.ts';
 import {
   applyChange,
   type Change,
@@ -22,6 +28,7 @@ export class Store {
   language: Language = 'en';
   interview: Interview | null = null;
   #exercise: ExerciseProgress | undefined;
+  #lesson: LessonState | undefined;
   #coverage: SearchCoverage | null = null;
   /** The displayed run: the latest run, or an earlier run of the selected scene and client. */
   model: RunModel | undefined;
@@ -49,6 +56,10 @@ export class Store {
     }
     if (message.type === 'exercise') {
       this.#exercise = message;
+      return;
+    }
+    if (message.type === 'learning') {
+      this.#lesson = message;
       return;
     }
     if (message.type === 'interview') {
@@ -83,6 +94,10 @@ export class Store {
   /** The learner's progress in the current lab. */
   get exercise(): ExerciseProgress | undefined {
     return this.#exercise?.lab === this.view.lab?.id ? this.#exercise : undefined;
+  }
+
+  get lesson(): LessonState | undefined {
+    return this.#lesson?.lab === this.view.lab?.id ? this.#lesson : undefined;
   }
 
   /** The code coverage of the last fault search, if that search tested the selected file. */
@@ -172,7 +187,7 @@ export class Store {
     const { lab, scene, client } = this.view;
     const isChosen = ({ header }: RunModel): boolean =>
       header.lab === lab?.id && header.scene === scene && header.client === client;
-    const chosen = this.#all.find(isChosen) ?? this.#latest;
+    const chosen = this.view.page ? undefined : (this.#all.find(isChosen) ?? this.#latest);
     if (chosen === this.model) return;
     this.model = chosen;
     this.generation++;

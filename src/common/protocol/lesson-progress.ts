@@ -2,7 +2,7 @@
 import * as v from 'valibot';
 
 const prediction = v.object({
-  /** The index of the chosen option. Absent if the question was skipped. */
+  /** The index of the chosen option. */
   chosen: v.optional(v.number()),
   /** The index of the option that a run confirmed. Absent until a run has answered the question. */
   answer: v.optional(v.number()),

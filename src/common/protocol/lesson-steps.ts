@@ -45,3 +45,9 @@ export function answerOf(
 export function isWrong({ chosen, answer }: Prediction): boolean {
   return chosen !== undefined && answer !== undefined && chosen !== answer;
 }
+
+/** Returns the lab after this one, on the core path or in the whole course. */
+export function nextLab(labs: readonly LabInfo[], lab: string, corePath = false): LabInfo | undefined {
+  const later = labs.slice(labs.findIndex(({ id }) => id === lab) + 1);
+  return later.find(({ lesson }) => corePath && lesson?.core) ?? later[0];
+}

@@ -4,9 +4,11 @@
 import * as v from 'valibot';
 import { card } from './catalogue.ts';
 import { coverageReport } from './code-coverage.ts';
+import { exerciseLanguageIds } from './exercise-languages.ts';
 import { sourceLine } from './history.ts';
 import { faultRequest } from './lab-process-messages.ts';
 import { lesson } from './lesson.ts';
+import { lessonProgress } from './lesson-progress.ts';
 import { chosen, run, viewMessage } from './panel-state.ts';
 import { bilingual } from './text-schema.ts';
 
@@ -26,6 +28,12 @@ export const fromPanel = v.variant('type', [
   /** Requests a snapshot, after the panel has loaded or missed a sequence number. */
   v.object({ type: v.literal('ready') }),
   v.object({ type: v.literal('choose'), scene: v.optional(name), client: v.optional(name) }),
+  /** Opens a step of a lab's lesson. Without `step`, the lesson continues where the learner left it. */
+  v.object({ type: v.literal('step'), lab: name, step: v.optional(name) }),
+  /** Answers the selected scene's question, and runs the scene. */
+  v.object({ type: v.literal('predict'), option: v.pipe(v.number(), v.integer(), v.minValue(0)) }),
+  /** Sets the programming language of fixes and new exercises. */
+  v.object({ type: v.literal('code-language'), language: v.picklist(exerciseLanguageIds) }),
   v.object({ type: v.literal('run') }),
   v.object({ type: v.literal('abort') }),
   v.object({ type: v.literal('reset') }),
@@ -98,6 +106,18 @@ const interview = v.object({
 });
 export type Interview = v.InferOutput<typeof interview>;
 
+const labLink = v.object({ id: v.string(), title: bilingual });
+/** The learner's position in the current lab's lesson and in the course. */
+const lessonState = v.object({
+  lab: v.string(),
+  progress: lessonProgress,
+  /** The language in which the solution runs. */
+  language: v.picklist(exerciseLanguageIds),
+  requires: v.array(labLink),
+  next: v.optional(labLink),
+});
+export type LessonState = v.InferOutput<typeof lessonState>;
+
 const scrollTarget = v.picklist(['hint', 'interview']);
 export type ScrollTarget = v.InferOutput<typeof scrollTarget>;
 
@@ -105,6 +125,7 @@ export const toPanel = v.variant('type', [
   v.object({ type: v.literal('hello'), language: v.picklist(['en', 'zh-cn']) }),
   v.object({ type: v.literal('view'), message: viewMessage }),
   v.object({ type: v.literal('chosen'), chosen }),
+  v.object({ type: v.literal('learning'), ...lessonState.entries }),
   v.object({ type: v.literal('exercise'), ...exerciseProgress.entries }),
   v.object({ type: v.literal('interview'), interview: v.nullable(interview) }),
   /** Scrolls the latest hint or the interview card into view. */

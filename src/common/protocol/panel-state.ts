@@ -52,6 +52,8 @@ export const chosen = v.object({
   client: v.string(),
   /** The absolute path of the learner's file, which the 'mine' client runs. */
   mine: v.nullable(v.string()),
+  /** The page of the lesson that is shown instead of a run. */
+  page: v.nullish(v.picklist(['idea', 'question', 'fix', 'recap'])),
 });
 export type RunSelection = v.InferOutput<typeof chosen>;
 

@@ -10,6 +10,7 @@ import type { Choice } from '../labs/window-session.ts';
 import { localize } from '../ui/notifications.ts';
 import { withProgress } from '../ui/progress-indicator.ts';
 import type { Host, Target } from './host.ts';
+import { enterStep, resumeLesson, stepOfScene } from './lesson-selection.ts';
 import { pickClient, pickLab } from './quick-picks.ts';
 
 export const lastLabKey = 'lab';
@@ -37,24 +38,31 @@ function currentLab({ session }: Host): LabInfo {
   throw new HumanError('no-lab', cause, text('Start a lab first.', '请先开始一个实验。'));
 }
 
-/** Shows a lab and starts its servers. Prompts for the lab if none is specified. */
-export async function startLab(host: Host, id?: string): Promise<void> {
+/**
+ * Shows a lab and starts its servers. Prompts for the lab if none is specified.
+ * @param at what to show. By default, the lesson continues where the learner left it.
+ */
+export async function startLab(host: Host, id?: string, at?: Choice): Promise<void> {
+  const { session, panel } = host;
   const labs = await host.catalogue();
-  const lab = id === undefined ? await pickLab(labs, host.session) : findLab(labs, id);
+  const lab = id === undefined ? await pickLab(labs, session) : findLab(labs, id);
   if (!lab) return;
   await host.workspaceState.update(lastLabKey, lab.id);
+  await host.learning.change((all) => ({ ...all, lastLab: lab.id }));
+  const choice = at ?? (await resumeLesson(host, lab));
+  if (session.state.lab?.id !== lab.id) session.preselect(lab.id, choice);
+  else if (session.state.phase !== 'running') setSelection(host, choice);
   await showLab(host, lab);
+  if (!session.live) panel.update(session.snapshot());
   await startServers(host, lab);
 }
 
 /** Starts a lab at the scene that explains a warning or a finding in the user's own program. */
 export async function openLesson(host: Host, { lab, scene, client, heading }: Lesson): Promise<void> {
-  await startLab(host, lab);
-  const current = host.session.state.lab;
+  const info = findLab(await host.catalogue(), lab);
+  await startLab(host, lab, { scene, client: client ?? info.clients[0]?.id });
   // The user may have chosen another lab while the servers were starting.
-  if (current?.id !== lab) return;
-  setSelection(host, { scene, ...(client && { client }) });
-  if (heading) await host.viewer.showGuide(current, heading);
+  if (heading && host.session.state.lab?.id === lab) await host.viewer.showGuide(info, heading);
 }
 
 /** Opens a lab's guide. If the panel shows that lab, the guide opens at the panel's scene. */
@@ -89,10 +97,12 @@ export async function resetLab(host: Host): Promise<void> {
   );
 }
 
-/** Selects the scene or client for the next run, and shows that client's code. */
-export async function selectAndShow(host: Host, choice: Omit<Choice, 'mine'>): Promise<void> {
+/** Selects the scene or client for the next run, and shows that client's code. A scene brings its lesson's client. */
+export async function selectAndShow(host: Host, wanted: Omit<Choice, 'mine'>): Promise<void> {
   const { session, exercises, panel } = host;
   const current = session.state.lab;
+  const step = current && !wanted.client && wanted.scene ? stepOfScene(host, current, wanted.scene) : undefined;
+  const choice = current && step ? await enterStep(host, current, step) : wanted;
   const own = current && choice.client === mine ? { mine: (await exercises.ensure(current)).fsPath } : {};
   setSelection(host, { ...choice, ...own });
   const { lab } = session.state;
@@ -153,8 +163,9 @@ export async function openPanel(host: Host): Promise<void> {
 /** Sends the panel a new snapshot. */
 export async function refreshPanel(host: Host): Promise<void> {
   await selectLastLab(host);
+  // Do not leave the panel empty while the lab process is loading.
+  if (!host.process.running || !host.session.live) host.panel.update(host.session.snapshot());
   if (host.process.running) await host.process.request({ method: 'snapshot' });
-  else host.panel.update(host.session.snapshot());
 }
 
 /** Ends a replay and shows the current lab again. Returns the replayed lab, scene and client. */
@@ -167,9 +178,11 @@ export async function leaveReplay(host: Host): Promise<Target> {
 }
 
 /** Ensures that a lab is selected. Defaults to the most recently used lab, then to the first lab in the catalog. */
-async function selectLastLab({ catalogue, session, workspaceState }: Host): Promise<void> {
+async function selectLastLab(host: Host): Promise<void> {
+  const { catalogue, session, workspaceState } = host;
   const labs = session.state.lab ? [] : await catalogue();
   const lab = labs.find(({ id }) => id === workspaceState.get(lastLabKey)) ?? labs[0];
+  const choice = lab && (await resumeLesson(host, lab));
   // A lab may have been opened while the catalog was loading.
-  if (lab && !session.state.lab) session.choose({ lab });
+  if (lab && !session.state.lab) session.choose({ lab, ...choice });
 }

@@ -5,6 +5,7 @@ import { markDone, openExercise, showHint, showSolution, startNextLab } from './
 import { changeLanguage } from './exercise-language.ts';
 import type { Host } from './host.ts';
 import { leaveReplay, openGuide, openLesson, refreshPanel, resetLab, selectAndShow } from './lab-actions.ts';
+import { openStep, predict, setCodeLanguage } from './lesson-actions.ts';
 import { abortScene, runScene } from './run-scene.ts';
 
 export async function handlePanelMessage(host: Host, message: FromPanel): Promise<unknown> {
@@ -17,6 +18,12 @@ export async function handlePanelMessage(host: Host, message: FromPanel): Promis
     case 'choose':
       await leaveReplay(host);
       return selectAndShow(host, { scene: message.scene, client: message.client });
+    case 'step':
+      return openStep(host, message.lab, message.step);
+    case 'predict':
+      return predict(host, message.option);
+    case 'code-language':
+      return setCodeLanguage(host, message.language);
     case 'run':
       return runScene(host, await leaveReplay(host));
     case 'abort':

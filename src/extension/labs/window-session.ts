@@ -9,7 +9,6 @@ import { type ShownResult, shownResults } from '../../common/protocol/exercise-r
 import type { HistoryEvent, RunHeader, Verdict } from '../../common/protocol/history.ts';
 import type { ExerciseProgress } from '../../common/protocol/panel-messages.ts';
 import type { LabState, RunSelection, ViewMessage } from '../../common/protocol/panel-state.ts';
-import { initialScene } from './walkthrough.ts';
 
 export type SceneResult = LabState['results'][number];
 
@@ -31,6 +30,7 @@ export interface Choice {
   readonly scene?: string | undefined;
   readonly client?: string | undefined;
   readonly mine?: string | undefined;
+  readonly page?: RunSelection['page'];
 }
 
 export class WindowSession {
@@ -40,6 +40,8 @@ export class WindowSession {
   #header: RunHeader | undefined;
   #verdict: Verdict | undefined;
   #live = false;
+  /** The selection for a lab that is about to become the current lab. */
+  #upcoming: (Choice & { readonly lab: string }) | undefined;
   readonly #results: Map<string, readonly SceneResult[]>;
   readonly #progress = new Map<string, ExerciseProgress>();
   readonly #save: (results: Results) => void;
@@ -110,8 +112,8 @@ export class WindowSession {
 
   /** The selection for the next run. */
   get chosen(): RunSelection {
-    const { scene, client, mine } = this.#state;
-    return { scene, client, mine };
+    const { scene, client, mine, page = null } = this.#state;
+    return { scene, client, mine, page };
   }
 
   /**
@@ -119,12 +121,19 @@ export class WindowSession {
    * used.
    */
   chosenIn(lab: LabInfo): RunSelection {
-    const { scene, client, mine } = this.#state.lab?.id === lab.id ? this.#state : emptyState;
-    return {
-      scene: idOrFirst(lab.scenes, scene || initialScene(lab.id, this.resultsOf(lab.id))),
-      client: idOrFirst(codeChoices(lab), client),
-      mine,
-    };
+    const upcoming: Choice = this.#upcoming?.lab === lab.id ? this.#upcoming : {};
+    const {
+      scene = '',
+      client = '',
+      mine = null,
+      page = null,
+    } = this.#state.lab?.id === lab.id ? this.#state : upcoming;
+    return { scene: idOrFirst(lab.scenes, scene), client: idOrFirst(codeChoices(lab), client), mine, page };
+  }
+
+  /** Sets the selection with which a lab other than the current one opens. */
+  preselect(lab: string, choice: Choice): void {
+    this.#upcoming = { ...choice, lab };
   }
 
   /**
@@ -165,7 +174,8 @@ export class WindowSession {
       ? { ...emptyState, ...this.chosenIn(lab), lab, services, results: [...this.resultsOf(lab.id)] }
       : this.#state;
     const { scene = before.scene, client = before.client, mine = before.mine } = choice;
-    this.#state = { ...before, scene, client, mine };
+    const page = choice.page ?? (choice.scene || choice.client ? null : before.page);
+    this.#state = { ...before, scene, client, mine, page };
     this.#changed();
   }
 
@@ -193,7 +203,7 @@ export class WindowSession {
 
   /** Selects the displayed run's scene and client, even if a fault search started the run rather than the user. */
   #follow(header: RunHeader): void {
-    this.#state = { ...this.#state, scene: header.scene, client: header.client };
+    this.#state = { ...this.#state, scene: header.scene, client: header.client, page: null };
     this.#begin(header);
   }
 
@@ -208,6 +218,7 @@ export class WindowSession {
 
   #changed(): void {
     const { lab, results } = this.#state;
+    if (this.#upcoming?.lab === lab?.id) this.#upcoming = undefined;
     // The panel displays a default lab before any is started. That does not count as a visit.
     const isVisited = lab && (this.open || results.length > 0 || this.#results.has(lab.id));
     if (isVisited && this.resultsOf(lab.id) !== results) {

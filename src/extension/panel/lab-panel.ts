@@ -118,10 +118,10 @@ export class LabPanel implements vscode.WebviewPanelSerializer {
   }
 
   /**
-   * Sends code coverage or earlier runs to the page. If the page is still loading, the message is dropped and the page
+   * Sends data that accompanies the view to the page. If the page is still loading, the message is dropped and the page
    * requests the data later.
    */
-  send(message: Extract<ToPanel, { type: 'coverage' | 'past' }>): void {
+  send(message: Extract<ToPanel, { type: 'coverage' | 'past' | 'learning' }>): void {
     if (this.page.listening) this.#post(message);
   }
 

@@ -1,0 +1,45 @@
+/** The actions that move a learner through a lesson. */
+import * as vscode from 'vscode';
+import type { ExerciseLanguage } from '../../common/protocol/exercise-languages.ts';
+import { lessonSteps } from '../../common/protocol/lesson-steps.ts';
+import { findLab } from '../labs/catalogue.ts';
+import { section } from '../manifest-ids.ts';
+import type { Host } from './host.ts';
+import { leaveReplay, selectAndShow, setSelection, startLab } from './lab-actions.ts';
+import { enterStep } from './lesson-selection.ts';
+import { runScene } from './run-scene.ts';
+
+/** Opens a step of a lesson, or else the step at which the learner left it. */
+export async function openStep(host: Host, labId: string, stepId?: string): Promise<void> {
+  const lab = findLab(await host.catalogue(), labId);
+  const step = lessonSteps(lab).find(({ id }) => id === stepId);
+  await leaveReplay(host);
+  const choice = step && (await enterStep(host, lab, step));
+  if (choice && host.session.state.lab?.id === labId) await selectAndShow(host, choice);
+  else await startLab(host, labId, choice);
+}
+
+/** Saves the learner's prediction, and starts the run that answers it. */
+export async function predict(host: Host, chosen: number): Promise<void> {
+  const { lab, scene, client, page } = host.session.state;
+  if (!lab || page !== 'question') return;
+  setSelection(host, { scene, client });
+  await host.learning.changeLab(lab.id, ({ predictions }) => ({
+    predictions: { ...predictions, [scene]: { ...predictions?.[scene], chosen } },
+  }));
+  await runScene(host, { lab: lab.id, scene, client });
+}
+
+/** Asks a scene's question again. */
+export async function retryPrediction(host: Host, lab: string, scene: string): Promise<void> {
+  const client = findLab(await host.catalogue(), lab).scenes.find(({ id }) => id === scene)?.lesson?.client;
+  if (client) await startLab(host, lab, { scene, client, page: 'question' });
+}
+
+export async function setCodeLanguage(host: Host, language: ExerciseLanguage): Promise<void> {
+  await vscode.workspace
+    .getConfiguration(section)
+    .update('exerciseLanguage', language, vscode.ConfigurationTarget.Global);
+  const { client, page } = host.session.state;
+  if (page === 'fix') await selectAndShow(host, { client, page });
+}

@@ -61,7 +61,7 @@ export function exerciseCard(frame: Frame, lab: LabInfo): TemplateResult | typeo
     ${codeCoverage(frame)}
     <div class="actions">
       ${isSolved ? html`<vscode-button @click=${ask('next')}>${t.nextLab} ›</vscode-button>` : nothing}
-      ${lab.searched ? html`<vscode-button appearance=${allHold && !isSolved ? 'primary' : 'secondary'} @click=${ask('break')}>${t.breakIt}</vscode-button>` : nothing}
+      ${lab.searched ? html`<vscode-button appearance=${allHold && !isSolved ? 'primary' : 'secondary'} @click=${ask('check')}>${t.breakIt}</vscode-button>` : nothing}
       <vscode-button appearance="secondary" @click=${ask('open')}>${t.openFile}</vscode-button>
       <vscode-button appearance="secondary" ?disabled=${taken === hints.length} @click=${ask('hint')}>${taken === 0 ? t.hint : t.nextHint}</vscode-button>
       <vscode-button appearance="secondary" @click=${ask('solution')}>${t.solution}</vscode-button>

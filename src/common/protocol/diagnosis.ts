@@ -41,6 +41,11 @@ export function diagnosisRows({ fault, reaction, advice, replays }: VerdictDiagn
   ];
 }
 
+/** Removes the advice, which would give away the answer to an exercise. */
+export function withoutAdvice(found: VerdictDiagnosis | undefined): VerdictDiagnosis | undefined {
+  return found && { ...found, advice: undefined };
+}
+
 /** Formats a diagnosis as lines of plain text. */
 export function diagnosisLines(found: VerdictDiagnosis | undefined): Text[] {
   return (found ? diagnosisRows(found) : []).map(({ label, value }) =>

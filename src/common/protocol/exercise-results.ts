@@ -2,9 +2,11 @@
  * Decides which results apply to the learner's current code. A revision, such as `redis-lock.ts@3fa9c1d2e4b5`,
  * identifies one version of one exercise file.
  */
+import type { LabInfo, SceneInfo } from './catalogue.ts';
 import { mine } from './client-ids.ts';
 import type { ExerciseProgress, ExerciseResult } from './panel-messages.ts';
 import type { View } from './panel-state.ts';
+import { isSearchScene, searchSceneId } from './search-scenes.ts';
 import { text } from './text.ts';
 
 type RunResult = View['results'][number];
@@ -23,6 +25,34 @@ export function fileOfRevision(revision: string): string {
 
 export function isCurrentFailure(saved: ExerciseResult | undefined): boolean {
   return saved?.outcome === 'failed' && !saved.stale;
+}
+
+/** Returns the scenes that the learner's code must pass. */
+export function exerciseScenes({ scenes }: LabInfo): SceneInfo[] {
+  return scenes.filter(({ id, beyond }) => !beyond && !isSearchScene(id));
+}
+
+/** Returns the outcome that the current code has earned in a scene or the fault search. */
+export function currentOutcome(
+  progress: ExerciseProgress | undefined,
+  scene: string,
+): ExerciseResult['outcome'] | undefined {
+  const saved = progress?.results?.[scene];
+  return saved?.stale ? undefined : saved?.outcome;
+}
+
+export function isChecking(progress: ExerciseProgress | undefined): boolean {
+  return progress?.check !== undefined && !progress.check.ended;
+}
+
+/**
+ * Returns whether the current code has passed every scene and a complete fault search. A scene whose fault the code does
+ * not trigger counts neither for nor against it. The answer is false while a check runs.
+ */
+export function isSolved(lab: LabInfo, progress: ExerciseProgress | undefined): boolean {
+  const scenes = exerciseScenes(lab).map(({ id }) => currentOutcome(progress, id));
+  if (isChecking(progress) || scenes.some((outcome) => outcome !== 'passed' && outcome !== 'untested')) return false;
+  return lab.searched ? currentOutcome(progress, searchSceneId) === 'passed' : scenes.includes('passed');
 }
 
 /** Returns whether a run used different code than the learner has now. */

@@ -18,12 +18,23 @@ export const errorReport = v.object({
   ),
 });
 
+export const progressCount = v.object({ done: v.number(), total: v.number() });
+export type ProgressCount = v.InferOutput<typeof progressCount>;
+
 /** Each request receives exactly one `result` or `error` message, which may be preceded by `progress` messages. */
 export const response = v.variant('type', [
   v.object({ type: v.literal('result'), id: requestId, result: v.optional(v.unknown()) }),
   v.object({ type: v.literal('error'), id: requestId, error: errorReport }),
   /** A progress update. `fraction` is the proportion of work completed, from 0 to 1. */
-  v.object({ type: v.literal('progress'), id: requestId, text: bilingual, fraction: v.optional(v.number()) }),
+  v.object({
+    type: v.literal('progress'),
+    id: requestId,
+    text: bilingual,
+    fraction: v.optional(v.number()),
+    count: v.optional(progressCount),
+  }),
+  /** What a canceled request had completed. The request's error follows. */
+  v.object({ type: v.literal('partial'), id: requestId, result: v.unknown() }),
   v.object({ type: v.literal('log'), level: v.picklist(['debug', 'info', 'warn', 'error']), text: v.string() }),
 ]);
 export type Response = v.InferOutput<typeof response>;

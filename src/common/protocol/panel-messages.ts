@@ -6,6 +6,7 @@ import { card } from './catalogue.ts';
 import { coverageReport } from './code-coverage.ts';
 import { exerciseLanguageIds } from './exercise-languages.ts';
 import { sourceLine } from './history.ts';
+import { errorReport, progressCount } from './ipc-responses.ts';
 import { faultRequest } from './lab-process-messages.ts';
 import { lesson } from './lesson.ts';
 import { lessonProgress } from './lesson-progress.ts';
@@ -43,7 +44,7 @@ export const fromPanel = v.variant('type', [
   /** A button on the exercise card was clicked. */
   v.object({
     type: v.literal('exercise'),
-    action: v.picklist(['open', 'hint', 'solution', 'language', 'done', 'break', 'next']),
+    action: v.picklist(['open', 'hint', 'solution', 'language', 'done', 'check', 'next']),
   }),
   /** Replays the run in which the learner's code failed a scene. */
   v.object({ type: v.literal('failure'), scene: name }),
@@ -72,6 +73,23 @@ export const exerciseResult = v.object({
 });
 export type ExerciseResult = v.InferOutput<typeof exerciseResult>;
 
+/** The state of Check My Code or Break My Code. */
+const exerciseCheck = v.object({
+  phase: v.picklist(['preparing', 'scenes', 'search']),
+  /** Absent while the check runs. */
+  ended: v.optional(v.picklist(['finished', 'canceled', 'error'])),
+  /** The revision under test. */
+  revision: v.optional(v.string()),
+  /** The phase's completed and planned runs. */
+  count: v.optional(progressCount),
+  /** The scenes that have no result yet. */
+  pending: v.optional(v.array(v.string())),
+  /** The current activity or, after the end, what the search covered or why the code does not compile. */
+  note: v.optional(bilingual),
+  problems: errorReport.entries.problems,
+});
+export type ExerciseCheck = v.InferOutput<typeof exerciseCheck>;
+
 /** The learner's progress in a lab, across all sessions. */
 export const exerciseProgress = v.object({
   lab: v.string(),
@@ -84,6 +102,8 @@ export const exerciseProgress = v.object({
   /** The number of hints revealed. */
   hints: v.pipe(v.number(), v.integer(), v.minValue(0)),
   solutionSeen: v.boolean(),
+  /** The check in progress, or this window's last check of the current code. */
+  check: v.optional(exerciseCheck),
 });
 export type ExerciseProgress = v.InferOutput<typeof exerciseProgress>;
 

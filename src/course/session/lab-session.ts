@@ -6,6 +6,7 @@ import { extensionOf, languages } from '../../common/platform/programming-langua
 import type { LabInfo, SceneInfo } from '../../common/protocol/catalogue.ts';
 import { HumanError } from '../../common/protocol/errors.ts';
 import type { FaultKind } from '../../common/protocol/faults.ts';
+import type { ProgressCount } from '../../common/protocol/ipc-responses.ts';
 import type { View, ViewMessage } from '../../common/protocol/panel-state.ts';
 import type { PublishedCaseName } from '../../common/protocol/published-faults.ts';
 import type { SearchResult } from '../../common/protocol/search-result.ts';
@@ -187,7 +188,7 @@ export class LabSession {
       if (!run.verdict.expected && !this.#shown) {
         this.#shown = true;
         this.#presenter.show(run);
-      }
+      } else this.#presenter.hideSuperseded(run);
       return {
         ...(await this.#presenter.save(run, choice.revision)),
         duration: run.duration,
@@ -207,7 +208,7 @@ export class LabSession {
     { client, mine, program = mine, revision }: CodeChoice,
     limits: SearchLimits,
     signal: AbortSignal,
-    progress: (message: Text, fraction: number) => void,
+    progress: (message: Text, fraction: number, count?: ProgressCount) => void,
   ): Promise<SearchResult> {
     await this.abort();
     const lab = this.#lab();

@@ -130,6 +130,12 @@ export class RunPresenter {
     this.#publisher.flush();
   }
 
+  /** Hides the displayed run if this background run is a newer result for the same scene and client. */
+  hideSuperseded({ header }: RunResult): void {
+    const shown = this.#publisher.view.run?.header;
+    if (shown?.scene === header.scene && shown.client === header.client) this.#publisher.update({ run: null });
+  }
+
   /** Returns the latest result for each scene and client, including this new result. */
   #results(
     { scene, client }: RunRequest['label'],

@@ -1,70 +1,81 @@
 /** Break My Code: runs a fault search in the lab process and reports the result. */
 import * as v from 'valibot';
 import * as vscode from 'vscode';
+import type { LabInfo } from '../../common/protocol/catalogue.ts';
 import { mine } from '../../common/protocol/client-ids.ts';
 import { coverageToShow } from '../../common/protocol/code-coverage.ts';
-import { failureRemains, isCurrentFailure } from '../../common/protocol/exercise-results.ts';
+import { isCurrentFailure } from '../../common/protocol/exercise-results.ts';
 import type { SourceLine } from '../../common/protocol/history.ts';
+import type { ExerciseCheck } from '../../common/protocol/panel-messages.ts';
 import { publishedCaseNames } from '../../common/protocol/published-faults.ts';
-import type { SearchResult } from '../../common/protocol/search-result.ts';
+import type { SearchExtent, SearchResult } from '../../common/protocol/search-result.ts';
 import {
   faultCaseSceneId,
   isComplete,
   searchSceneId,
   searchSeconds,
   searchSummary,
+  solvesExercise,
 } from '../../common/protocol/search-result.ts';
-import { commands, section } from '../manifest-ids.ts';
+import { section } from '../manifest-ids.ts';
+import { readSearchResult } from '../processes/message-validation.ts';
 import { withEditorPaths } from '../search/coverage-paths.ts';
-import { localize, showingErrors } from '../ui/notifications.ts';
-import { withProgress } from '../ui/progress-indicator.ts';
 import type { Host, Target } from './host.ts';
-import { resolveLab, selectExercise } from './lab-actions.ts';
-import { beginAttempt } from './record-attempt.ts';
-import { prepareExercise, runScene, setLatestHistory } from './run-scene.ts';
+import { resolveLab } from './lab-actions.ts';
+import { type Check, runCheck } from './run-check.ts';
+import { runScene, setLatestHistory } from './run-scene.ts';
 
-/**
- * Runs a fault search on the learner's code, and records the result.
- * @param ask whether to prompt for a time limit. If false, the search uses the configured limit but may run longer to
- * finish testing every injection point and interleaving.
- */
-export async function breakMyCode(host: Host, target: Target, ask: boolean): Promise<void> {
+/** Prompts for a time limit, and runs a fault search on the learner's code. */
+export async function breakMyCode(host: Host, target: Target, _ask?: boolean): Promise<void> {
   const lab = await resolveLab(host, target.lab);
   if (!lab) return;
   // Fail before prompting if the workspace is untrusted, because the code cannot run there.
   await host.exercises.ensure(lab);
-  const defaultSeconds = vscode.workspace.getConfiguration(section).get<number>('search.seconds', searchSeconds.usual);
-  const seconds = ask ? await askSeconds(defaultSeconds) : defaultSeconds;
-  if (seconds === undefined) return;
-  await selectExercise(host, lab);
-  await host.starter.open(lab);
-  using attempt = await beginAttempt(host, lab);
-  const exercise = await prepareExercise(host, attempt);
+  const seconds = await askSeconds(configuredSeconds());
+  if (seconds !== undefined) await runCheck(host, lab, (check) => searchForFaults(host, lab, check, { seconds }));
+}
+
+export function configuredSeconds(): number {
+  return vscode.workspace.getConfiguration(section).get<number>('search.seconds', searchSeconds.usual);
+}
+
+/** Runs the search of a check, records its result and marks the tested lines. A canceled search can fail, but not pass. */
+export async function searchForFaults(
+  host: Host,
+  lab: LabInfo,
+  { attempt, code, signal, show }: Check,
+  limits: { readonly seconds: number; readonly extent?: SearchExtent },
+): Promise<void> {
+  const keep = async (result: SearchResult, finished: boolean): Promise<void> => {
+    if (finished || result.found) await attempt.recordSearch(result);
+    // After an edit, the line numbers may no longer match.
+    const isCurrent = host.session.progressOf(lab.id)?.revision === attempt.revision;
+    host.faultMap.show([code.mine], (isCurrent && result.places) || [], blamedBy(result));
+    if (finished) await showCoverage(host, result, code.mine);
+    if (result.found) await setLatestHistory(host, result.file);
+  };
   host.coverage.beginSearch();
-  const title = vscode.l10n.t('Searching for faults');
-  const answer = await withProgress(title, vscode.ProgressLocation.Notification, (options) =>
-    host.process.request(
-      { method: 'search', client: mine, ...exercise, seconds, extent: ask ? undefined : 'whole' },
-      options,
-    ),
-  );
-  const result = (await import('../processes/message-validation.ts')).readSearchResult(answer);
-  await attempt.recordSearch(result);
-  const progress = host.session.progressOf(lab.id);
-  // After an edit, the line numbers may no longer match.
-  const isCurrent = progress?.revision === attempt.revision;
-  host.faultMap.show([exercise.mine], (isCurrent && result.places) || [], blamedBy(result));
-  await showCoverage(host, result, exercise.mine);
-  if (result.found) await setLatestHistory(host, result.file);
-  if (!result.found && isCurrentFailure(progress?.results?.[searchSceneId])) {
-    void vscode.window.showWarningMessage(vscode.l10n.t('This search found no failure. {0}', localize(failureRemains)));
-  } else if (!result.found && !isCurrent) {
-    void vscode.window.showWarningMessage(
-      vscode.l10n.t('The search found no failure, but your code changed while it ran. Run it again.'),
-    );
-  } else {
-    showResult(result, host);
-  }
+  show({ phase: 'search' });
+  let partial: unknown;
+  const options = {
+    signal,
+    progress: (note: ExerciseCheck['note'], _fraction: unknown, count?: ExerciseCheck['count']) =>
+      show({ phase: 'search', count, note: count && count.done < count.total ? undefined : note }),
+    partial: (result: unknown) => {
+      partial = result;
+    },
+  };
+  const answer = await host.process
+    .request({ method: 'search', client: mine, ...code, ...limits }, options)
+    .catch(async (error: unknown) => {
+      if (partial) await keep(readSearchResult(partial), false);
+      throw error;
+    });
+  const result = readSearchResult(answer);
+  await keep(result, true);
+  // The verdict reports a failure, and a pass does not clear an earlier failure of the same code.
+  const hasFailed = result.found || isCurrentFailure(host.session.progressOf(lab.id)?.results?.[searchSceneId]);
+  show({ phase: 'search', note: hasFailed ? undefined : searchSummary(result, solvesExercise(result)) });
 }
 
 const caseArgument = v.object({ place: v.number(), trial: v.picklist(publishedCaseNames) });
@@ -103,21 +114,4 @@ function blamedBy(result: SearchResult): SourceLine | undefined {
 async function showCoverage({ coverage }: Host, result: SearchResult, file: string): Promise<void> {
   const report = coverageToShow(result);
   if (report) coverage.show({ mine: file, complete: isComplete(result), report: await withEditorPaths(report, file) });
-}
-
-function showResult(result: SearchResult, { viewer, session, log }: Host): void {
-  const summary = localize(searchSummary(result));
-  if (!result.found) {
-    void vscode.window.showInformationMessage(summary);
-    return;
-  }
-  const open = vscode.l10n.t('Open Panel');
-  const show = vscode.l10n.t('Show Line');
-  const line = blamedBy(result);
-  void vscode.window.showWarningMessage(summary, open, ...(line ? [show] : [])).then((chosen) =>
-    showingErrors(log, async () => {
-      if (chosen === open) await vscode.commands.executeCommand(commands.openPanel);
-      if (chosen === show && line) await viewer.showLine(line, session.state.mine);
-    }),
-  );
 }

@@ -63,6 +63,6 @@ const exerciseActions = {
   solution: showSolution,
   language: changeLanguage,
   done: markDone,
-  break: async (host: Host): Promise<void> => (await import('./break-my-code.ts')).breakMyCode(host, {}, false),
+  check: async (host: Host): Promise<void> => (await import('./check-my-code.ts')).checkMyCode(host),
   next: startNextLab,
 };

@@ -4,6 +4,8 @@ import { exerciseFile, labOfPath } from '../../common/platform/files/exercise-pa
 import { serialQueue } from '../../common/platform/serial-queue.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
 import { mine } from '../../common/protocol/client-ids.ts';
+import { cancelledError } from '../../common/protocol/errors.ts';
+import type { ExerciseCheck, ExerciseProgress } from '../../common/protocol/panel-messages.ts';
 import type { LabProgress } from '../../course/exercises/progress.ts';
 import type { ProgressFile } from '../../course/exercises/progress-file.ts';
 import type { WindowSession } from '../labs/window-session.ts';
@@ -31,6 +33,9 @@ export class ProgressTracker {
   readonly #sources = new Map<string, ReadonlySet<string>>();
   readonly #timers = new Map<string, NodeJS.Timeout>();
   readonly #enqueue = serialQueue();
+  readonly #checks = new Map<string, ExerciseCheck>();
+  readonly #enqueueCheck = serialQueue();
+  #checking: AbortController | undefined;
   #shown: string | undefined;
 
   constructor(exercises: ExerciseFiles, session: WindowSession, panel: LabPanel, log: vscode.LogOutputChannel) {
@@ -81,15 +86,38 @@ export class ProgressTracker {
    * @throws HumanError in the same cases as {@link change}.
    */
   async forget(lab: LabInfo): Promise<void> {
+    if (this.#shown === lab.id) await this.cancelCheck();
+    this.#checks.delete(lab.id);
     await (await this.#file(lab))?.forget(lab.id);
     this.#loaded.delete(lab.id);
     await this.#publish(lab.id);
+  }
+
+  /** Runs a check of the current lab, after canceling the check in progress. Switching labs aborts the signal. */
+  startCheck(work: (signal: AbortSignal) => Promise<void>): Promise<void> {
+    this.#checking?.abort(cancelledError());
+    this.#checking = new AbortController();
+    const { signal } = this.#checking;
+    return this.#enqueueCheck(() => work(signal));
+  }
+
+  /** Cancels the check in progress, and waits until it has ended. */
+  cancelCheck(): Promise<void> {
+    return this.startCheck(async () => {});
+  }
+
+  /** Publishes the state of a lab's check, without reading the code again. */
+  showCheck({ id }: Lab, check: ExerciseCheck): void {
+    this.#checks.set(id, check);
+    const progress = this.#session.progressOf(id);
+    if (progress) this.#show(progress);
   }
 
   async #sync(): Promise<void> {
     const { lab } = this.#session.state;
     if (lab && lab.id !== this.#shown) {
       this.#shown = lab.id;
+      void this.cancelCheck();
       await this.refresh();
     }
   }
@@ -127,9 +155,14 @@ export class ProgressTracker {
       ]);
       const revision = workspace ? await readRevision(exerciseFile(workspace, lab), unsavedText) : undefined;
       this.#sources.set(lab, revision?.files ?? new Set());
-      const progress = { lab, ...progressAt(this.#loaded.get(lab) ?? untouched, revision?.id) };
-      this.#session.setProgress(progress);
-      if (this.#session.state.lab?.id === lab) this.#panel.setProgress(progress);
+      this.#show({ lab, ...progressAt(this.#loaded.get(lab) ?? untouched, revision?.id) });
     });
+  }
+
+  #show(saved: ExerciseProgress): void {
+    const check = this.#checks.get(saved.lab);
+    const progress = { ...saved, check: check?.ended && check.revision !== saved.revision ? undefined : check };
+    this.#session.setProgress(progress);
+    if (this.#session.state.lab?.id === saved.lab) this.#panel.setProgress(progress);
   }
 }

@@ -1,0 +1,67 @@
+/** Prepares the learner's code for Check My Code and Break My Code, and shows their progress in the panel. */
+import * as vscode from 'vscode';
+import { unlessAborted } from '../../common/platform/timeouts.ts';
+import type { LabInfo } from '../../common/protocol/catalogue.ts';
+import { checkStatus } from '../../common/protocol/check-status.ts';
+import { mine } from '../../common/protocol/client-ids.ts';
+import { reportOf } from '../../common/protocol/errors.ts';
+import { exerciseScenes } from '../../common/protocol/exercise-results.ts';
+import type { ExerciseCheck } from '../../common/protocol/panel-messages.ts';
+import { commands } from '../manifest-ids.ts';
+import { localize, offerCommand } from '../ui/notifications.ts';
+import type { Host } from './host.ts';
+import { lastLabKey, selectExercise, setSelection, startServers } from './lab-actions.ts';
+import { type Attempt, beginAttempt } from './record-attempt.ts';
+import { prepareExercise } from './run-scene.ts';
+
+export interface Check {
+  readonly attempt: Attempt;
+  readonly code: Awaited<ReturnType<typeof prepareExercise>>;
+  readonly signal: AbortSignal;
+  /** Replaces the state that the panel shows. The last state stays after the check ends. */
+  show(state: ExerciseCheck): void;
+}
+
+/**
+ * Opens the exercise, compiles it, starts the servers and runs `work`.
+ * @throws HumanError if the check cannot run. A cancellation or a compile error is shown in the panel instead.
+ */
+export async function runCheck(host: Host, lab: LabInfo, work: (check: Check) => Promise<void>): Promise<void> {
+  const { progress, session } = host;
+  await selectExercise(host, lab);
+  await host.workspaceState.update(lastLabKey, lab.id);
+  await progress.startCheck(async (signal) => {
+    if (signal.aborted || session.state.lab?.id !== lab.id) return;
+    // An earlier search's failure must not stay on screen under the new result.
+    const scenes = exerciseScenes(lab).map(({ id }) => id);
+    if (!scenes.includes(session.state.scene)) setSelection(host, { scene: scenes[0] });
+    using attempt = await beginAttempt(host, lab);
+    let state: ExerciseCheck = { phase: 'preparing' };
+    const show = (next: ExerciseCheck): void => {
+      state = next;
+      progress.showCheck(lab, { ...next, revision: attempt.revision });
+    };
+    try {
+      show(state);
+      const code = await prepareExercise(host, attempt);
+      signal.throwIfAborted();
+      await unlessAborted(signal, startServers(host, lab));
+      await work({ attempt, code, signal, show });
+      show({ ...state, ended: 'finished' });
+    } catch (error) {
+      const { code, text, problems = [] } = reportOf(error);
+      if (signal.aborted || code === 'cancelled') return show({ ...state, ended: 'canceled', note: undefined });
+      const compilation = code === 'does-not-compile' && { note: text, problems: [...problems] };
+      show({ phase: state.phase, ended: 'error', ...compilation });
+      if (!compilation) throw error;
+    }
+    notifyIfHidden(host, lab);
+  });
+}
+
+function notifyIfHidden({ panel, session }: Host, lab: LabInfo): void {
+  if (panel.page.visible && session.state.client === mine && !session.state.page) return;
+  const { label } = checkStatus(lab, session.progressOf(lab.id));
+  const message = `${localize(lab.title)} · ${localize(label)}`;
+  offerCommand(message, vscode.l10n.t('Open Panel'), commands.openExercise, { lab: lab.id });
+}

@@ -11,6 +11,7 @@ export const commands = {
   runScene: 'distributedLab.runScene',
   runThisScene: 'distributedLab.runThisScene',
   stopScene: 'distributedLab.stopScene',
+  checkMyCode: 'distributedLab.checkMyCode',
   breakMyCode: 'distributedLab.breakMyCode',
   watchTrial: 'distributedLab.watchTrial',
   chooseClient: 'distributedLab.chooseClient',

@@ -3,7 +3,7 @@ import type { ChildProcess } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { within } from '../../common/platform/timeouts.ts';
 import { errorOf, HumanError } from '../../common/protocol/errors.ts';
-import type { CancelRequest, LogLevel, Response } from '../../common/protocol/ipc-responses.ts';
+import type { CancelRequest, LogLevel, ProgressCount, Response } from '../../common/protocol/ipc-responses.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
 import { redact, registerPasswordsIn } from '../../common/redaction/process-secrets.ts';
 
@@ -11,7 +11,9 @@ import { redact, registerPasswordsIn } from '../../common/redaction/process-secr
 export type WithoutId<Request> = Request extends { id: number } ? Omit<Request, 'id'> : never;
 
 export interface RequestOptions {
-  readonly progress?: (text: Text, fraction: number | undefined) => void;
+  readonly progress?: (text: Text, fraction: number | undefined, count?: ProgressCount) => void;
+  /** Receives the unvalidated result so far. */
+  readonly partial?: (result: unknown) => void;
   /** A signal that cancels the request, which then fails with the error 'cancelled'. */
   readonly signal?: AbortSignal;
 }
@@ -146,7 +148,9 @@ export class RequestProcess<
       case 'log':
         return log(response.level, response.text);
       case 'progress':
-        return this.#pending.get(response.id)?.options?.progress?.(response.text, response.fraction);
+        return this.#pending.get(response.id)?.options?.progress?.(response.text, response.fraction, response.count);
+      case 'partial':
+        return this.#pending.get(response.id)?.options?.partial?.(response.result);
       case 'result':
         return this.#settle(response.id)?.resolve(response.result);
       case 'error':

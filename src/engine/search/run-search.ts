@@ -3,10 +3,11 @@
 import { isProven } from '../../common/protocol/failure-kinds.ts';
 import type { HistoryEvent, Verdict } from '../../common/protocol/history.ts';
 import { withoutFailures } from '../../common/protocol/injection-results.ts';
+import type { ProgressCount } from '../../common/protocol/ipc-responses.ts';
 import { toPublishedFault } from '../../common/protocol/published-faults.ts';
 import { isFailure } from '../../common/protocol/scene-evidence.ts';
 import type { SearchExtent, SearchResult } from '../../common/protocol/search-result.ts';
-import type { Text } from '../../common/protocol/text.ts';
+import { type Text, text } from '../../common/protocol/text.ts';
 import { CodeCoverage } from '../coverage/code-coverage.ts';
 import { PassingRuns } from '../diagnosis/passing-runs.ts';
 import { killOrphanProcesses } from '../processes/orphan-processes.ts';
@@ -14,6 +15,7 @@ import { ProcessPool } from '../processes/process-pool.ts';
 import { isReloadableFile } from '../processes/reloadable-code.ts';
 import type { PlanRunner, RunResult } from '../run/plan-runner.ts';
 import type { RunRequest } from '../run/run.ts';
+import { countCases } from './case-count.ts';
 import { describeInterleaving, describeSchedule } from './descriptions.ts';
 import { casesForFile } from './fault-case-plan.ts';
 import type { Schedule } from './fault-schedule.ts';
@@ -44,7 +46,11 @@ export interface RunSearchOptions extends Pick<RunRequest, 'label' | 'signal'> {
   readonly extent?: SearchExtent | undefined;
   /** Collects the fault cases that ran at each injection point. */
   readonly map?: InjectionCoverage;
-  progress?(message: Text, fraction: number): void;
+  /**
+   * @param fraction The fraction of the time budget that has been used.
+   * @param count The cases of a complete search, known after the first run. The total grows as points are discovered.
+   */
+  progress?(message: Text, fraction: number, count?: ProgressCount): void;
   onRun?(run: RunResult, schedule: Schedule): void;
   /**
    * Called with partial results when the search is aborted, before its promise rejects. A failing schedule in these
@@ -108,6 +114,11 @@ async function explore(runner: Runner, options: RunSearchOptions, pool?: Process
     }));
   /** The scenarios, generated scripts and partitions that have not run to a conclusion. */
   const untried = new Set<Schedule>();
+  let required = 0;
+  const addRequired = (schedules: readonly Schedule[]): void => {
+    for (const schedule of schedules) untried.add(schedule);
+    required += schedules.length;
+  };
   let outageBatchSize = -1;
   /** Returns the long outages, unless they have already run with a workload that exceeds the current batch size. */
   const outages = (): Schedule[] => {
@@ -122,7 +133,7 @@ async function explore(runner: Runner, options: RunSearchOptions, pool?: Process
       ...(generates ? systematicScripts(plan.workload, batchSize) : []).map((script) => ({ script })),
     ].map((one) => ({ seed: seedAt(seed, 0), faults: [], ...one }));
     const cuts = partitions().slice(0, systematicCount(space.partitions));
-    for (const schedule of [...workloads, ...cuts]) untried.add(schedule);
+    addRequired([...workloads, ...cuts]);
     // A quorum hides most single faults, so its partitions run early.
     const [early, late] = space.partitions?.quorum ? [[...cuts, ...workloads], []] : [workloads, cuts];
     return [...spreadAmong(early, map.schedules(seed, byPriority)), ...late];
@@ -131,18 +142,26 @@ async function explore(runner: Runner, options: RunSearchOptions, pool?: Process
   const lastRound = (): readonly Schedule[] => {
     const crashes = batchSize < capacityOf(plan.workload) ? map.crashBeyond(batchSize) : [];
     const schedules = [...crashes, ...outages()];
-    for (const schedule of schedules) untried.add(schedule);
+    addRequired(schedules);
     return schedules;
   };
   let timeNotSkipped = false;
   const began = performance.now();
   let runs = 0;
   let firstFailure: Found<Schedule> | undefined;
+  let hasRunAllRounds = false;
+  const count = (): ProgressCount | undefined => {
+    const coverage = { ...map.result, ...orders?.result };
+    if (!coverage.places && required === 0) return undefined;
+    const others = { done: required - untried.size, total: required };
+    return countCases(coverage, others, hasRunAllRounds && failedRuns.size === 0);
+  };
   const strategy: SearchOptions = {
     faults: space.faults,
     rounds: [firstRound, ...map.followUps(seed), lastRound],
     orders: () => orders?.schedules(seed) ?? [],
     *extras() {
+      hasRunAllRounds = true;
       const cuts = partitions().slice(systematicCount(space.partitions));
       for (const pair of map.pairs(seed)) yield* [pair, ...cuts.splice(0, 1)];
     },
@@ -154,7 +173,7 @@ async function explore(runner: Runner, options: RunSearchOptions, pool?: Process
     maxRuns,
     extent,
     signal,
-    progress,
+    progress: (message, fraction) => progress(message, fraction, count()),
     room: runner.scheduler,
     async tryOut(schedule, ends) {
       const request = { plan: scheduledPlan(plan, schedule), label, signal: ends, coverage: true };
@@ -235,7 +254,10 @@ async function explore(runner: Runner, options: RunSearchOptions, pool?: Process
     };
   };
   try {
-    return reportOf(await search(strategy));
+    const outcome = await search(strategy);
+    hasRunAllRounds = true;
+    if (!outcome.found) progress(text('The search has ended.', '搜索已结束。'), 1, count());
+    return reportOf(outcome);
   } catch (error) {
     const partial: SearchOutcome<Schedule> = firstFailure ?? {
       found: false,

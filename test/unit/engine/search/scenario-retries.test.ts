@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import type { HistoryEvent } from '../../../../src/common/protocol/history.ts';
+import type { ProgressCount } from '../../../../src/common/protocol/ipc-responses.ts';
 import { searchSummary } from '../../../../src/common/protocol/search-result.ts';
 import type { Text } from '../../../../src/common/protocol/text.ts';
 import { searchPlanOf } from '../../../../src/course/lab-plan.ts';
@@ -42,7 +43,8 @@ async function searchedWith(
   ms: number,
   outcome = 'holds',
   first: (nth: number) => readonly object[] = () => [],
-): Promise<{ modes: Parallelism[]; summary: Text; missedWindows: number | undefined }> {
+): Promise<{ modes: Parallelism[]; summary: Text; missedWindows: number | undefined; counts: ProgressCount[] }> {
+  const counts: ProgressCount[] = [];
   const modes: Parallelism[] = [];
   const runner = {
     scheduler: { width: 1, widened: () => new Promise<void>(() => {}) },
@@ -54,11 +56,12 @@ async function searchedWith(
   };
   const result = await runSearch(runner, {
     plan: searchPlanOf(lab, { ...consul, scenarios: [twoLeaders] }, { id: 'mine', file: '/mine.ts' }),
+    progress: (_message, _fraction, count) => count && counts.push(count),
     label: { lab: lab.id, scene: 'search', client: 'mine' },
     ...{ seed: 1, seconds: 60, extent: 'brief', signal: new AbortController().signal, map: new InjectionCoverage() },
   });
   assert.ok(!result.found);
-  return { modes, summary: searchSummary(result), missedWindows: result.missedWindows };
+  return { modes, summary: searchSummary(result), missedWindows: result.missedWindows, counts };
 }
 
 describe('the Consul scenario with two leaders', () => {
@@ -70,6 +73,13 @@ describe('the Consul scenario with two leaders', () => {
     for (const ms of [5, 25, 80]) {
       assert.deepEqual((await searchedWith(ms)).modes, ['beside-others', 'beside-others', 'alone']);
     }
+  });
+
+  it('completes the progress count only after it ran as intended', async () => {
+    const shown = async (outcome: string): Promise<string[]> =>
+      (await searchedWith(600, outcome)).counts.map(({ done, total }) => `${done} of ${total}`);
+    assert.deepEqual(await shown('holds'), ['0 of 2', '2 of 2']);
+    assert.deepEqual(await shown('aborted'), ['0 of 2', '1 of 2']);
   });
 
   it('counts as a missed window only if it passed', async () => {

@@ -52,9 +52,8 @@ describe('the exercise in the panel', () => {
     const shown = await open();
     const { page } = shown;
     await shown.snapshot(viewOf(run, { lab }));
-    assert.deepEqual(await page.getByRole('radio').allTextContents(), ['naive', 'reference', 'mine']);
     assert.equal(await page.locator('.exercise').count(), 0);
-    await page.getByRole('radio', { name: 'mine' }).click();
+    await page.getByRole('combobox').selectOption('mine');
     assert.deepEqual(await shown.posted(), [{ type: 'choose', client: 'mine' }]);
     await shown.batch([{ type: 'standing', standing: { client: 'mine' } }]);
     assert.match(await page.locator('.exercise .prose').innerText(), /all four scenes pass/);
@@ -74,23 +73,23 @@ describe('the exercise in the panel', () => {
     await shown.snapshot(viewOf({ ...own, events }, { lab, client: 'mine', results: [latest] }));
     await shown.send({ ...progress, results: saved('untested', untested) });
     await page.locator('.verdict.unknown').getByText('No COMMIT.').waitFor();
-    await page.getByText('does not trigger every planned fault').waitFor();
+    await page.getByText('did not trigger the planned fault').waitFor();
     assert.equal(await page.locator('.passes .untested').count(), lab.scenes.length);
-    const next = page.locator('.exercise').getByRole('button', { name: 'Next lab' });
+    const next = page.locator('.check-status.solved');
     assert.equal(await next.count(), 0);
-    await shown.send({ ...progress, results: { ...saved('untested', untested), ...saved('passed', ['break']) } });
+    await shown.send({ ...progress, results: { ...saved('untested', sceneIds), ...saved('passed', ['break']) } });
     await next.waitFor();
   });
 
   it('posts the matching action for each button', async () => {
     const shown = await open();
     await shown.snapshot(mine);
-    for (const name of ['Break my code', 'Open file', 'Hint', 'Solution', 'Mark as done']) {
+    for (const name of ['Check My Code', 'redis-lock.ts', 'Hint', 'Solution', 'Mark as done']) {
       await shown.page.getByRole('button', { name, exact: true }).click();
     }
     assert.deepEqual(
       await shown.posted(),
-      ['break', 'open', 'hint', 'solution', 'done'].map((action) => ({ type: 'exercise', action })),
+      ['check', 'open', 'hint', 'solution', 'done'].map((action) => ({ type: 'exercise', action })),
     );
   });
 
@@ -129,17 +128,18 @@ describe('the exercise in the panel', () => {
       results: saved('passed', ['wrong-release', 'crash']),
     });
     assert.deepEqual(await states(), ['passed', 'failed', 'passed', 'marked as done', 'not run yet']);
-    assert.equal(await shown.page.locator('.all-hold').count(), 0);
+    assert.equal(await shown.page.locator('.solved').count(), 0);
     const passed = (scene: string): View['results'][number] => {
       return { scene, client: 'mine', outcome: 'holds', expected: true };
     };
     const all = lab.scenes.map(({ id }) => passed(id));
     await shown.batch([{ type: 'standing', standing: { results: all } }]);
-    const next = shown.page.locator('.all-hold');
-    assert.match(await next.innerText(), /every scene\. Next, test it with faults injected/);
-    await shown.send({ ...progress, results: saved('passed', ['break']) });
+    const status = shown.page.locator('.check-status');
+    assert.equal(await status.innerText(), 'Not fully checked yet');
+    await shown.send({ ...progress, results: saved('passed', [...sceneIds, 'break']) });
     assert.equal((await states()).at(-1), 'passed');
-    assert.match(await next.innerText(), /every scene\.$/);
+    assert.equal(await status.innerText(), 'Solved');
+    await shown.page.getByText('passed 4 scenes and the fault search. Other faults').waitFor();
     await shown.posted();
     await shown.page.getByRole('button', { name: 'Next lab' }).click();
     assert.deepEqual(await shown.posted(), [{ type: 'exercise', action: 'next' }]);
@@ -149,18 +149,18 @@ describe('the exercise in the panel', () => {
     const shown = await open();
     const counts = (): Promise<number[]> =>
       Promise.all(
-        ['.passes .stale', '.dot.stale', '.dot.holds', '.verdict .stale', '.all-hold'].map((part) =>
+        ['.passes .stale', '.passes .holds', '.verdict .stale', '.solved'].map((part) =>
           shown.page.locator(part).count(),
         ),
       );
     await shown.snapshot(passing);
-    await shown.send({ ...progress, revision, results: saved('passed', sceneIds) });
-    assert.deepEqual(await counts(), [0, 0, 1, 0, 1]);
+    await shown.send({ ...progress, revision, results: saved('passed', [...sceneIds, 'break']) });
+    assert.deepEqual(await counts(), [0, 5, 0, 1]);
     await shown.send({ ...progress, revision: 'redis-lock.java@1' });
-    assert.deepEqual(await counts(), [0, 0, 0, 1, 0]);
+    assert.deepEqual(await counts(), [0, 0, 1, 0]);
     await shown.page.getByText('This run used redis-lock.ts').waitFor();
     await shown.send({ ...progress, revision: 'redis-lock.ts@2', results: saved('passed', sceneIds, true) });
-    assert.deepEqual(await counts(), [4, 1, 0, 1, 0]);
+    assert.deepEqual(await counts(), [4, 0, 1, 0]);
     await assertFits(shown, 'exercise-stale');
     await assertReadable(shown);
   });
@@ -174,14 +174,14 @@ describe('the exercise in the panel', () => {
         revision,
         results: { ...saved('passed', sceneIds), ...saved('failed', [failed]) },
       });
-      const parts = ['.passes .violated', '.verdict .failure', '.all-hold'];
+      const parts = ['.passes .violated', '.verdict .failure', '.solved'];
       assert.deepEqual(await Promise.all(parts.map((part) => shown.page.locator(part).count())), [1, 1, 0]);
     }
     await shown.page.getByRole('link', { name: 'Show the failure' }).click();
     assert.deepEqual((await shown.posted()).at(-1), { type: 'failure', scene: 'wrong-release' });
   });
 
-  it('scrolls a requested hint into view, even if the run above it loads later', async () => {
+  it('scrolls a requested hint into view, even if the run loads later', async () => {
     const shown = await open({ width: 330, height: 605 });
     await shown.send({ ...progress, hints: 2 }, { type: 'scroll', target: 'hint' });
     await shown.snapshot({ ...mine, run: null });
@@ -192,6 +192,36 @@ describe('the exercise in the panel', () => {
     await hint.locator('summary').click();
     await shown.send({ ...progress, hints: 2 });
     assert.equal(await hint.getAttribute('open'), null);
+  });
+
+  it("shows a check's progress, keeps it after a stop, and opens a scene from the checklist", async () => {
+    const shown = await open();
+    const status = shown.page.locator('.check-status');
+    const check = { phase: 'search', revision, count: { done: 54, total: 90 } } as const;
+    const passed = { ...progress, revision, results: saved('passed', sceneIds) };
+    await shown.snapshot(passing);
+    await shown.send({ ...passed, check });
+    assert.equal(await status.innerText(), 'Searching for faults: 54 of 90');
+    assert.deepEqual(await findingsOf(shown.page), []);
+    await shown.send({ ...passed, check: { ...check, ended: 'canceled' } });
+    assert.equal(await status.innerText(), 'Stopped after 54 of 90 search runs');
+    await shown.page.locator('.passes .holds button').nth(2).click();
+    assert.deepEqual((await shown.posted()).at(-1), { type: 'choose', scene: 'crash' });
+  });
+
+  it('keeps the suggestion behind a hint in each new run', async () => {
+    const shown = await open();
+    const [fault, advice] = [text('A is frozen.', 'A 被冻结。'), text('Use one script.', '使用一段脚本。')];
+    const diagnosis = { fault, reaction: fault, advice, replays: { of: 0, failed: 0 } };
+    const events = own.events.map((event) => (event.type === 'verdict' ? { ...event, diagnosis } : event));
+    for (const id of ['first', 'second']) {
+      await shown.snapshot({ ...mine, run: { header: { ...own.header, run: id }, events } });
+      const report = shown.page.locator('.verdict');
+      assert.match(await report.innerText(), /A is frozen/);
+      assert.doesNotMatch(await report.innerText(), /Use one script/);
+      await report.getByText('Hint: how to fix this').click();
+      assert.match(await report.innerText(), /Use one script/);
+    }
   });
 
   it('ignores progress for another lab', async () => {
@@ -207,7 +237,7 @@ describe('the exercise in the panel', () => {
     await shown.send({ ...progress, hints: 1 });
     assert.equal(await shown.page.locator('.hints li').count(), 1);
     assert.equal(await shown.page.locator('.hints code').first().textContent(), 'DEL');
-    await shown.send({ ...progress, hints: 7 });
+    await shown.send({ ...progress, hints: 7 }, { type: 'scroll', target: 'hint' });
     const code = shown.page.locator('.hints pre');
     assert.equal(
       await code.textContent(),
@@ -219,14 +249,14 @@ describe('the exercise in the panel', () => {
     assert.ok(await shown.page.getByRole('button', { name: 'Solution' }).isEnabled());
   });
 
-  it('can mark a scene as not done, and disables marking once the scene has passed', async () => {
+  it('can mark a scene as not done, and does not offer marking once the scene has passed', async () => {
     const shown = await open();
     await shown.snapshot(mine);
     await shown.send({ ...progress, scenes: { 'wrong-release': 'marked' } });
     await shown.page.getByRole('button', { name: 'Mark as not done' }).click();
     assert.deepEqual(await shown.posted(), [{ type: 'exercise', action: 'done' }]);
     await shown.send({ ...progress, scenes: { 'wrong-release': 'passed' } });
-    assert.ok(await shown.page.getByRole('button', { name: 'Mark as done' }).isDisabled());
+    assert.equal(await shown.page.getByRole('button', { name: 'Mark as done' }).count(), 0);
   });
 
   it('is reachable with the Tab key and has accessible names', async () => {
@@ -238,7 +268,7 @@ describe('the exercise in the panel', () => {
       await shown.page.keyboard.press('Tab');
       reached.push(await shown.page.evaluate<string>('host.focused()'));
     }
-    const order = ['Reset', 'Run scene', 'mine', 'Open file', 'Next hint', 'Solution', 'Mark as done'];
+    const order = ['Check My Code', 'Run scene', 'redis-lock.ts', 'Next hint', 'Solution', 'Mark as done'];
     const places = order.map((name) => reached.indexOf(name));
     assert.ok(!places.includes(-1), reached.join(' | '));
     assert.deepEqual(

@@ -45,12 +45,21 @@ describe('the interview card', () => {
   it('works with the keyboard, fits the panel and is readable in every theme', async () => {
     await show({ revealed: true });
     await shown.page.locator('.interview .fold').focus();
-    for (let control = 0; control < 7; control++)
+    for (let control = 0; control < 9; control++)
       for (const key of ['Enter', 'Tab']) await shown.page.keyboard.press(key);
-    assert.deepEqual(await actions(), ['toggle', 'close', 'draft', 'reveal', 'next', 'demonstrate']);
+    assert.deepEqual(await actions(), ['toggle', 'close', 'draft', 'reveal', 'next', 'known', 'review', 'demonstrate']);
     assert.deepEqual(await findingsOf(shown.page), []);
     await assertFits(shown, 'interview');
     await assertReadable(shown);
+  });
+
+  it('offers to retry a wrong prediction, and to go on while the card is collapsed', async () => {
+    const missed = { ...question, card: undefined, scene: 'crash', setup: card.answer, prediction: followUp.question };
+    await show({ question: missed });
+    await shown.page.getByRole('button', { name: 'Predict again' }).click();
+    await show({ question: missed, collapsed: true });
+    await shown.page.getByRole('button', { name: 'Next question' }).click();
+    assert.deepEqual(await actions(), ['retry', 'next']);
   });
 
   it('offers to start a lab if none has been visited', async () => {

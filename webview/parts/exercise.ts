@@ -1,90 +1,132 @@
 /** The exercise card, with the task, progress and hints. It is shown while the learner's code is selected. */
 import { html, nothing, type TemplateResult } from 'lit';
+import { keyed } from 'lit/directives/keyed.js';
 import type { LabInfo } from '../../src/common/protocol/catalogue.ts';
+import { type CheckStatus, checkStatus } from '../../src/common/protocol/check-status.ts';
 import { mine } from '../../src/common/protocol/client-ids.ts';
 import { hintsFor } from '../../src/common/protocol/exercise-hints.ts';
 import {
   asShownResult,
+  currentOutcome,
+  exerciseScenes,
   fileOfRevision,
+  isChecking,
   type ShownResult,
   shownResults,
   staleLabel,
 } from '../../src/common/protocol/exercise-results.ts';
 import type { FromPanel } from '../../src/common/protocol/panel-messages.ts';
-import { isSearchScene, searchSceneId } from '../../src/common/protocol/search-result.ts';
+import { isSearchScene, searchSceneId } from '../../src/common/protocol/search-scenes.ts';
 import type { Text } from '../../src/common/protocol/text.ts';
 import { type Frame, localize } from '../state/frame.ts';
-import { fullTask, resultStrings } from '../strings/exercise.ts';
+import { fullTask, checkStrings as strings } from '../strings/exercise.ts';
 import { codeCoverage } from './code-coverage.ts';
 import { icons, outcomeIcons } from './icons.ts';
+import { sourceLink } from './links.ts';
 import { richText } from './markdown.ts';
-import { failureNotice } from './result-notice.ts';
+import { sceneOfFailure } from './result-notice.ts';
 
 type Action = Extract<FromPanel, { type: 'exercise' }>['action'];
 /** The learner's result for a scene. It comes from the latest run, or from saved progress if there is no run. */
-type State = 'holds' | 'violated' | 'unknown' | 'aborted' | 'untested' | 'marked' | 'none';
+type State = 'holds' | 'violated' | 'unknown' | 'aborted' | 'untested' | 'marked' | 'running' | 'none';
 type Status = { readonly state: State; readonly stale: boolean };
 
 const signs = {
   ...outcomeIcons,
   marked: icons.check,
   untested: outcomeIcons.unknown,
+  running: icons.play,
   none: icons.dash,
 };
 
+const statusSigns: Partial<Record<CheckStatus['state'], TemplateResult>> = { solved: icons.check, failed: icons.cross };
+
 export function exerciseCard(frame: Frame, lab: LabInfo): TemplateResult | typeof nothing {
-  const { t, view, act } = frame;
+  const { t, view, exercise, act } = frame;
   if (view.client !== mine) return nothing;
-  const { text, task, languages = [] } = lab.exercise;
-  const file = frame.exercise?.revision ? fileOfRevision(frame.exercise.revision) : `${lab.id}.ts`;
+  const file = exercise?.revision ? fileOfRevision(exercise.revision) : `${lab.id}.ts`;
   const hints = hintsFor(lab.exercise, file);
-  const taken = Math.min(hints.length, frame.exercise?.hints ?? 0);
-  const scenes = lab.scenes
-    .filter(({ id, beyond }) => !beyond && !isSearchScene(id))
-    .map((scene) => ({ ...scene, ...sceneStatus(frame, scene.id) }));
-  const search = statusOf(savedResult(frame, searchSceneId));
-  const searchState = search.stale ? 'none' : search.state;
-  const done = frame.exercise?.scenes[view.scene];
-  const allHold =
-    searchState !== 'violated' &&
-    scenes.every(({ state, stale }) => !stale && (state === 'holds' || state === 'untested'));
-  const isSolved = allHold && (!lab.searched || searchState === 'holds');
-  const ask = (action: Action) => () => act.post({ type: 'exercise', action });
-  return html`<section class="exercise card" aria-labelledby="exercise-title">
-    <h3 id="exercise-title">${t.exercise}<span class="dim">${file}</span></h3>
-    <div class="prose">${richText(localize(frame, text))}</div>
-    ${task ? html`<details class="task"><summary>${localize(frame, fullTask)}</summary><pre tabindex="0">${localize(frame, task)}</pre></details>` : nothing}
-    <ol class="passes" aria-label=${t.exerciseScenes}>${scenes.map((scene) => resultItem(frame, scene.id, localize(frame, scene.title), scene))}${lab.searched ? resultItem(frame, searchSceneId, t.everyPlace, search) : nothing}</ol>
-    ${allHold ? html`<p class="all-hold">${scenes.some(({ state }) => state === 'untested') ? t.noneFails : t.allHold}${isSolved ? nothing : ` ${t.tryPlaces}`}</p>` : nothing}
-    ${searchState === 'violated' ? failureNotice(frame, searchSceneId) : nothing}
-    ${[...scenes, search].some(({ stale }) => stale) ? html`<p class="stale-results dim">${localize(frame, resultStrings.staleResults)}</p>` : nothing}
-    ${codeCoverage(frame)}
-    <div class="actions">
-      ${isSolved ? html`<vscode-button @click=${ask('next')}>${t.nextLab} ›</vscode-button>` : nothing}
-      ${lab.searched ? html`<vscode-button appearance=${allHold && !isSolved ? 'primary' : 'secondary'} @click=${ask('check')}>${t.breakIt}</vscode-button>` : nothing}
-      <vscode-button appearance="secondary" @click=${ask('open')}>${t.openFile}</vscode-button>
-      <vscode-button appearance="secondary" ?disabled=${taken === hints.length} @click=${ask('hint')}>${taken === 0 ? t.hint : t.nextHint}</vscode-button>
-      <vscode-button appearance="secondary" @click=${ask('solution')}>${t.solution}</vscode-button>
-      <vscode-button appearance="secondary" ?disabled=${done === 'passed' || isSearchScene(view.scene)} @click=${ask('done')}>${done === 'marked' ? t.takeMarkBack : t.markDone}</vscode-button>
-      ${languages.length > 0 ? html`<vscode-button appearance="secondary" @click=${ask('language')}>${t.changeLanguage}</vscode-button>` : nothing}
+  const taken = Math.min(hints.length, exercise?.hints ?? 0);
+  const done = exercise?.scenes[view.scene];
+  const { state, label } = checkStatus(lab, exercise);
+  const action = (id: Action, title: string, disabled = false): TemplateResult =>
+    html`<button class="quiet" ?disabled=${disabled} @click=${() => act.post({ type: 'exercise', action: id })}>${title}</button>`;
+  const items = exerciseScenes(lab).map(({ id, title }) => resultItem(frame, id, localize(frame, title)));
+  return html`<section class="exercise card" aria-label=${localize(frame, strings.card)}>
+    <div id="exercise-title">
+      <p class="check-status ${state}" role="status" aria-busy=${state === 'checking' && Boolean(exercise?.check?.count?.done)}>${statusSigns[state]}${localize(frame, label)}</p>
+      <button class="quiet" title=${t.openFile} @click=${() => act.post({ type: 'exercise', action: 'open' })}>${file}</button>
+    </div>
+    ${state === 'checking' ? activity(frame, label) : outcome(frame, lab, state === 'solved')}
+    <ol class="passes" aria-label=${t.exerciseScenes}>${items}${lab.searched ? resultItem(frame, searchSceneId, t.everyPlace) : nothing}</ol>
+    <div class="exercise-links">
+      ${taskText(frame, lab)}
+      ${action('hint', taken === 0 ? t.hint : t.nextHint, taken === hints.length)}
+      ${action('solution', t.solution)}
+      ${lab.exercise.languages?.length ? action('language', t.changeLanguage) : nothing}
+      ${done === 'passed' || isSearchScene(view.scene) ? nothing : action('done', done === 'marked' ? t.takeMarkBack : t.markDone)}
     </div>
     <ol class="hints" aria-live="polite">${hints.slice(0, taken).map((hint, i) => hintLine(frame, hint, i, taken))}</ol>
   </section>`;
 }
 
-/** Renders a hint. Only the latest hint is expanded, which leaves room for the timeline. */
-function hintLine(frame: Frame, hint: Text, i: number, taken: number): TemplateResult {
-  const length = frame.view.lab?.exercise.hints.length ?? 0;
-  return html`<li><details ?open=${i === taken - 1}>
-    <summary>${frame.t.hintNumber(i + 1, length)}</summary>${richText(localize(frame, hint))}
-  </details></li>`;
+/** Returns whether the card must leave room for a run or a check's result. */
+function isCompact({ model, view, exercise }: Frame): boolean {
+  return exercise?.check !== undefined || (model?.header.client === mine && model.header.scene === view.scene);
 }
 
-function resultItem(frame: Frame, scene: string, title: string, { state, stale }: Status): TemplateResult {
-  const label = frame.t.sceneStates[state];
+function taskText(frame: Frame, { exercise: { text, task } }: LabInfo): TemplateResult {
+  return html`<details ?open=${!isCompact(frame)}><summary>${localize(frame, strings.task)}</summary>
+    <div class="prose">${richText(localize(frame, text))}</div>
+    ${task ? html`<details class="task"><summary>${localize(frame, fullTask)}</summary><pre tabindex="0">${localize(frame, task)}</pre></details>` : nothing}
+  </details>`;
+}
+
+function activity(frame: Frame, label: Text): TemplateResult {
+  const { count, note, revision } = frame.exercise?.check ?? {};
+  return html`${count ? html`<progress aria-label=${localize(frame, label)} max=${count.total} value=${count.done}></progress>` : nothing}
+    ${noteLine(frame, revision === frame.exercise?.revision ? note : strings.edited)}`;
+}
+
+/** Says what the last check did and did not test, or why the code does not compile. */
+function outcome(frame: Frame, lab: LabInfo, solved: boolean): TemplateResult {
+  const { note, problems = [] } = frame.exercise?.check ?? {};
+  if (problems.length > 0) {
+    return html`${problems.slice(0, 3).map(({ message, ...line }) => html`<p class="check-note">${sourceLink(frame, line)} ${message}</p>`)}`;
+  }
+  const scenes = exerciseScenes(lab);
+  const untested = scenes.filter(({ id }) => currentOutcome(frame.exercise, id) === 'untested').length;
+  const search = html`${noteLine(frame, note)}${codeCoverage(frame)}`;
+  return html`${solved ? noteLine(frame, strings.passed(scenes.length - untested, Boolean(lab.searched))) : nothing}
+    ${untested > 0 ? noteLine(frame, strings.untested(untested)) : nothing}
+    ${solved && note ? html`<details class="search-details"><summary>${localize(frame, strings.searchDetails)}</summary>${search}</details>` : search}`;
+}
+
+function noteLine(frame: Frame, note: Text | undefined): TemplateResult | typeof nothing {
+  return note ? html`<p class="check-note dim">${localize(frame, note)}</p>` : nothing;
+}
+
+/** Renders a hint. The latest hint is expanded while there is room, or when the learner requests it. */
+function hintLine(frame: Frame, hint: Text, i: number, taken: number): TemplateResult {
+  const length = frame.view.lab?.exercise.hints.length ?? 0;
+  return html`<li>${keyed(
+    `${taken} ${frame.model?.header.run}`,
+    html`<details ?open=${i === taken - 1 && !isCompact(frame)}>
+    <summary>${frame.t.hintNumber(i + 1, length)}</summary>${richText(localize(frame, hint))}
+  </details>`,
+  )}</li>`;
+}
+
+/** Renders a checklist item, which opens its failure or else its scene. */
+function resultItem(frame: Frame, scene: string, title: string): TemplateResult {
+  const { state, stale } = sceneStatus(frame, scene);
+  const label = state === 'running' ? localize(frame, strings.running) : frame.t.sceneStates[state];
+  const failed = state === 'violated' ? sceneOfFailure(frame, scene) : undefined;
+  const open = (): void => frame.act.post(failed ? { type: 'failure', scene: failed } : { type: 'choose', scene });
+  const content = html`<span class="sign" role="img" aria-label=${label}>${signs[state]}</span>${title}
+    ${stale ? html`<span class="stale-label">${localize(frame, staleLabel)}</span>` : nothing}`;
   return html`<li class=${stale ? 'stale' : state} aria-current=${scene === frame.view.scene ? 'step' : 'false'} title=${label}>
-    <span class="sign" role="img" aria-label=${label}>${signs[state]}</span>${title}
-    ${stale ? html`<span class="stale-label">${localize(frame, staleLabel)}</span>` : nothing}</li>`;
+    ${failed || scene !== searchSceneId ? html`<button ?disabled=${frame.live} @click=${open}>${content}</button>` : content}</li>`;
 }
 
 function savedResult({ exercise }: Frame, scene: string): ShownResult | undefined {
@@ -98,6 +140,11 @@ function statusOf(result: ShownResult | undefined): Status {
 
 function sceneStatus(frame: Frame, scene: string): Status {
   const { view, exercise } = frame;
+  const check = isChecking(exercise) ? exercise?.check : undefined;
+  const isSearch = scene === searchSceneId;
+  if (isSearch ? check?.phase === 'search' : check?.pending?.includes(scene)) return { state: 'running', stale: false };
+  // A replay that passes is not a result of the search.
+  if (isSearch) return statusOf(savedResult(frame, scene));
   const latest = shownResults(view.results, exercise).find((one) => one.scene === scene && one.client === mine);
   const result = latest ?? savedResult(frame, scene);
   const isMarked = exercise?.scenes[scene] === 'marked' && (!result || result.stale);

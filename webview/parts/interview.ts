@@ -22,35 +22,46 @@ export function interviewCard(frame: Frame): TemplateResult | typeof nothing {
     <div class="interview-head">
       <button class="fold" aria-expanded=${!collapsed} @click=${() => post(frame, { action: 'toggle' })}>${icons.fold}<span
         class="card-title">${title}</span><span class="card-now">${question ? localize(frame, question.title) : nothing}</span></button>
+      ${collapsed && question?.hasNext ? html`<button class="quiet" @click=${() => post(frame, { action: 'next' })}>${localize(frame, strings.next)}</button>` : nothing}
       <vscode-button appearance="icon" title=${close} aria-label=${close} @click=${() => post(frame, { action: 'close' })}>${icons.cross}</vscode-button>
     </div>
     <div ?hidden=${collapsed}>${body(frame, interview)}</div>
   </section>`;
 }
 
-function body(frame: Frame, { question, draft, revealed }: Interview): TemplateResult {
+function body(frame: Frame, { question, draft, revealed, mark }: Interview): TemplateResult {
   if (!question) {
     return html`<p>${localize(frame, strings.noLabs)}</p>
       <div class="actions"><vscode-button @click=${() => post(frame, { action: 'start' })}>${localize(frame, strings.start)}</vscode-button></div>`;
   }
-  const { lab, card, hasNext } = question;
+  const next = question.hasNext
+    ? html`<vscode-button appearance=${revealed && mark ? 'primary' : 'secondary'} @click=${() => post(frame, { action: 'next' })}>${localize(frame, strings.next)}</vscode-button>`
+    : html`<span class="dim">${localize(frame, strings.noMore)}</span>`;
+  if ('scene' in question) {
+    return html`<p class="dim">${localize(frame, strings.missed)}</p>${richText(localize(frame, question.setup))}
+      <h2 aria-live="polite">${inline(localize(frame, question.prediction))}</h2>
+      <div class="actions"><vscode-button @click=${() => post(frame, { action: 'retry' })}>${localize(frame, strings.retry)}</vscode-button>${next}</div>`;
+  }
+  const { lab, card } = question;
   // `defaultValue` restores the draft in a new page, but never overwrites what the user has typed since.
   const input = html`<textarea rows="5" maxlength=${maxDraftLength} .defaultValue=${draft}
     aria-label=${localize(frame, strings.yourAnswer)} placeholder=${localize(frame, strings.placeholder)}
     @input=${(e: Event) => post(frame, { action: 'draft', text: (e.target as HTMLTextAreaElement).value.slice(0, maxDraftLength) })}></textarea>`;
-  const next = hasNext
-    ? html`<vscode-button appearance="secondary" @click=${() => post(frame, { action: 'next' })}>${localize(frame, strings.next)}</vscode-button>`
-    : html`<span class="dim">${localize(frame, strings.noMore)}</span>`;
   return html`<h2 aria-live="polite">${inline(localize(frame, card.question))}</h2>
+    ${mark === 'review' && !revealed ? html`<p class="dim">${localize(frame, strings.markedForReview)}</p>` : nothing}
     ${keyed(lab, input)}
     <div class="actions">
       <vscode-button appearance=${revealed ? 'secondary' : 'primary'} @click=${() => post(frame, { action: 'reveal' })}>${localize(frame, revealed ? strings.hide : strings.reveal)}</vscode-button>
       ${next}
     </div>
-    <div aria-live="polite">${revealed ? modelAnswer(frame, card) : nothing}</div>`;
+    <div aria-live="polite">${revealed ? modelAnswer(frame, card, mark) : nothing}</div>`;
 }
 
-function modelAnswer(frame: Frame, { answer, next }: InterviewCard): TemplateResult {
+function modelAnswer(frame: Frame, { answer, next }: InterviewCard, mark: Interview['mark']): TemplateResult {
+  const marks = (['known', 'review'] as const).map(
+    (action) => html`<button aria-pressed=${mark === action}
+    @click=${() => post(frame, { action })}>${mark === action ? icons.check : nothing}${localize(frame, strings[action])}</button>`,
+  );
   const label = localize(frame, strings.demonstrate);
   const followUps = next.map((one, followUp) => {
     const question = localize(frame, one.question);
@@ -58,5 +69,6 @@ function modelAnswer(frame: Frame, { answer, next }: InterviewCard): TemplateRes
       ${link(label, `${label}: ${question}`, () => post(frame, { action: 'demonstrate', followUp }))}</li>`;
   });
   return html`<h3>${localize(frame, strings.modelAnswer)}</h3>${richText(localize(frame, answer))}
+    <div class="actions card-marks" role="group" aria-label=${localize(frame, strings.marks)}>${marks}</div>
     ${next.length > 0 ? html`<h3>${localize(frame, strings.followUps)}</h3><ul>${followUps}</ul>` : nothing}`;
 }

@@ -28,13 +28,18 @@ export function resultNotice(frame: Frame): TemplateResult | typeof nothing {
   return failed === undefined ? nothing : failureNotice(frame, failed);
 }
 
-/** Reports the current code's failure in a scene or the fault search, with a link to the run if it is available. */
-export function failureNotice(frame: Frame, failed: string): TemplateResult {
-  const { view, exercise, act } = frame;
-  const isSearch = failed === searchSceneId;
-  const scene = (isSearch ? [failed, faultCaseSceneId] : [failed]).find((id) =>
+/** Returns the scene whose saved run shows the current code's failure in a scene or the fault search. */
+export function sceneOfFailure({ view, exercise }: Frame, failed: string): string | undefined {
+  return (failed === searchSceneId ? [failed, faultCaseSceneId] : [failed]).find((id) =>
     view.results.some((result) => result.scene === id && result.failure && !isStale(result, exercise)),
   );
+}
+
+/** Reports the current code's failure, with a link to the run if it is available. */
+function failureNotice(frame: Frame, failed: string): TemplateResult {
+  const { view, act } = frame;
+  const isSearch = failed === searchSceneId;
+  const scene = sceneOfFailure(frame, failed);
   const label = localize(frame, strings.showFailure);
   return html`<div class="result-notice failure">${localize(frame, isSearch ? strings.searchFailed : failureRemains)}
     ${scene && view.phase !== 'running' ? link(label, label, () => act.post({ type: 'failure', scene })) : nothing}</div>`;

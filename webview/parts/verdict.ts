@@ -1,9 +1,10 @@
 /** The verdict card, which shows what happened, the source line responsible, and whether the outcome was expected. */
 
 import { html, nothing, type TemplateResult } from 'lit';
+import { keyed } from 'lit/directives/keyed.js';
 import { isAppRun } from '../../src/common/protocol/app/lab-info.ts';
 import { mine } from '../../src/common/protocol/client-ids.ts';
-import { diagnosisRows } from '../../src/common/protocol/diagnosis.ts';
+import { diagnosisRows, withoutAdvice } from '../../src/common/protocol/diagnosis.ts';
 import { headlineOf } from '../../src/common/protocol/headline.ts';
 import type { Verdict } from '../../src/common/protocol/history.ts';
 import { libraryIn } from '../../src/common/protocol/library-list.ts';
@@ -11,6 +12,7 @@ import { isUntested } from '../../src/common/protocol/scene-evidence.ts';
 import { findingEvidence, lessonLink } from '../app-run/finding.ts';
 import { type Frame, localize } from '../state/frame.ts';
 import { storyOf } from '../story/story.ts';
+import { checkStrings } from '../strings/exercise.ts';
 import { outcomeIcons } from './icons.ts';
 import { link, sourceLink } from './links.ts';
 import { inline } from './markdown.ts';
@@ -51,12 +53,28 @@ export function verdictCard(frame: Frame, verdict: Verdict | undefined): Templat
       &ensp;<div class="verdict-links">${links(frame, verdict)}${lessonLink(frame, verdict.finding?.lesson)}${remark ? html`<span class="remark">${remark}</span>` : nothing}${details.length > 0 ? toggle : nothing}</div>
       ${verdict.finding ? findingEvidence(frame, verdict.finding) : nothing}
       ${definitionList([...diagnosis.shown, ...(showsDetails ? details : [])], format)}
+      ${suggestion(frame, verdict)}
     </div>
   </section>`;
 }
 
+function isExercise({ model }: Frame): boolean {
+  return model?.header.client === mine && !isAppRun(model);
+}
+
+/** Keeps an exercise's advice closed until the learner asks for it in this run. */
+function suggestion(frame: Frame, { diagnosis }: Verdict): unknown {
+  if (!diagnosis?.advice || !isExercise(frame)) return nothing;
+  return keyed(
+    frame.model?.header.run,
+    html`<details class="suggestion"><summary>${localize(frame, checkStrings.suggestion)}</summary>
+    ${inline(localize(frame, diagnosis.advice))}</details>`,
+  );
+}
+
 /** The diagram of a user's service shows the fault and the reaction, so only the advice is expanded. */
-function diagnosisOf(frame: Frame, { diagnosis }: Verdict): Record<'shown' | 'collapsed', Definition[]> {
+function diagnosisOf(frame: Frame, verdict: Verdict): Record<'shown' | 'collapsed', Definition[]> {
+  const diagnosis = isExercise(frame) ? withoutAdvice(verdict.diagnosis) : verdict.diagnosis;
   const parts: ReturnType<typeof diagnosisOf> = { shown: [], collapsed: [] };
   for (const { label, value } of diagnosis ? diagnosisRows(diagnosis) : []) {
     const isCollapsed = isAppRun(frame.model) && value !== diagnosis?.advice;

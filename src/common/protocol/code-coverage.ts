@@ -79,8 +79,10 @@ export function describeCoverage(report: CoverageReport, complete: boolean): Tex
   const en = `The search executed ${executed} of ${total} executable ${total === 1 ? 'line' : 'lines'}.`;
   const zh = `搜索执行了 ${total} 行可执行代码中的 ${executed} 行。`;
   if (coverageGaps(report).length === 0) return text(en, zh);
-  const advice = complete
-    ? text('Review the untested code yourself.', '未测试到的代码需要你自行检查。')
-    : incompleteCoverage;
+  const review =
+    executed === total
+      ? text('Some of their branches never ran.', '其中有些分支从未执行。')
+      : text('Review the untested code yourself.', '未测试到的代码需要你自行检查。');
+  const advice = complete ? review : incompleteCoverage;
   return text(`${en} ${advice.en}`, zh + advice['zh-cn']);
 }

@@ -2,7 +2,9 @@
 
 import type { InterviewCard, LabInfo } from './catalogue.ts';
 import { byTrack, trackTitles } from './catalogue.ts';
+import type { Learning } from './lesson-progress.ts';
 import type { Interview } from './panel-messages.ts';
+import { type PracticeItem, reviewList } from './review-list.ts';
 import type { Language } from './text.ts';
 import { text } from './text.ts';
 
@@ -46,18 +48,47 @@ function sceneOf({ lab: id, scene, client }: Next, labs: readonly LabInfo[], lan
 }
 
 /**
- * Returns the question of the `wanted` lab, or else of a visited lab. The first question is random. Later questions
- * follow `previous` in course order, so none repeats before all have been asked.
+ * Returns the card of the `wanted` lab, or else the next question of a round. A round asks the review list, then the
+ * unmarked cards of visited labs, and then the known cards.
  */
 export function nextQuestion(
   labs: readonly LabInfo[],
   visited: readonly string[],
-  { wanted, previous }: { readonly wanted?: string | undefined; readonly previous?: string | undefined },
-): Interview['question'] {
-  const candidates = labs.filter(({ id, card }) => card && visited.includes(id));
-  const last = candidates.findIndex(({ id }) => id === previous);
-  const next = last < 0 ? Math.floor(Math.random() * candidates.length) : (last + 1) % candidates.length;
-  const lab = labs.find(({ id, card }) => card && id === wanted) ?? candidates[next];
-  if (!lab?.card) return null;
-  return { lab: lab.id, title: lab.title, card: lab.card, hasNext: candidates.some((other) => other !== lab) };
+  learning: Learning,
+  { wanted, asked = [] }: { readonly wanted?: string | undefined; readonly asked?: readonly string[] | undefined },
+): Interview {
+  const cards = labs.filter(({ card }) => card).map((lab): PracticeItem => ({ lab }));
+  const marked = (mark: 'known' | undefined): PracticeItem[] =>
+    cards.filter(({ lab: { id } }) => (learning.labs[id] || visited.includes(id)) && learning.labs[id]?.card === mark);
+  const round = [
+    ...reviewList(labs, learning),
+    ...fromRandomStart(marked(undefined)),
+    ...fromRandomStart(marked('known')),
+  ];
+  const unasked = round.find((one) => !asked.includes(keyOf(one)));
+  const item =
+    cards.find(({ lab }) => lab.id === wanted) ??
+    unasked ??
+    round.find((one) => keyOf(one) !== asked.at(-1)) ??
+    round[0];
+  const empty: Interview = { question: null, draft: '', revealed: false, collapsed: false };
+  if (!item) return empty;
+  const { lab, scene } = item;
+  const common = { lab: lab.id, title: lab.title, hasNext: round.some((one) => keyOf(one) !== keyOf(item)) };
+  const state = { ...empty, asked: [...(unasked ? asked : []), keyOf(item)] };
+  if (scene?.lesson) {
+    const { setup, question: prediction } = scene.lesson;
+    return { ...state, question: { ...common, scene: scene.id, setup, prediction } };
+  }
+  const { card: mark, cardAnswer: draft = '' } = learning.labs[lab.id] ?? {};
+  return { ...state, question: lab.card ? { ...common, card: lab.card } : null, mark, draft };
+}
+
+function keyOf({ lab, scene }: PracticeItem): string {
+  return `${lab.id}/${scene?.id ?? ''}`;
+}
+
+function fromRandomStart<T>(items: readonly T[]): T[] {
+  const start = Math.floor(Math.random() * items.length);
+  return [...items.slice(start), ...items.slice(0, start)];
 }

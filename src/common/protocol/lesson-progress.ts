@@ -18,6 +18,8 @@ export const lessonProgress = v.looseObject({
   predictions: v.optional(v.record(v.string(), prediction)),
   /** The learner's mark on the lab's interview card. */
   card: v.optional(v.picklist(['known', 'review'])),
+  /** The learner's last answer to the card's question. */
+  cardAnswer: v.optional(v.string()),
 });
 export type LessonProgress = v.InferOutput<typeof lessonProgress>;
 

@@ -19,7 +19,7 @@ const name = v.pipe(v.string(), v.maxLength(200));
 export const maxDraftLength = 20_000;
 
 const interviewRequest = v.variant('action', [
-  v.object({ action: v.picklist(['reveal', 'toggle', 'next', 'close', 'start']) }),
+  v.object({ action: v.picklist(['reveal', 'toggle', 'next', 'close', 'start', 'known', 'review', 'retry']) }),
   v.object({ action: v.literal('draft'), text: v.pipe(v.string(), v.maxLength(maxDraftLength)) }),
   v.object({ action: v.literal('demonstrate'), followUp: v.pipe(v.number(), v.integer(), v.minValue(0)) }),
 ]);
@@ -115,10 +115,20 @@ const searchCoverage = v.object({
 });
 export type SearchCoverage = v.InferOutput<typeof searchCoverage>;
 
+const practiceQuestion = { lab: v.string(), title: bilingual, hasNext: v.boolean() };
+
 /** The interview card's state. The host keeps it, because VS Code unloads a hidden panel. */
 const interview = v.object({
   /** Null if the user has not visited a lab with a question. `hasNext` tells whether there is another question. */
-  question: v.nullable(v.object({ lab: v.string(), title: bilingual, card, hasNext: v.boolean() })),
+  question: v.nullable(
+    v.union([
+      v.object({ ...practiceQuestion, card }),
+      v.object({ ...practiceQuestion, scene: v.string(), setup: bilingual, prediction: bilingual }),
+    ]),
+  ),
+  mark: lessonProgress.entries.card,
+  /** The keys of the questions that this round has asked. */
+  asked: v.optional(v.array(v.string())),
   /** The user's answer. */
   draft: v.string(),
   revealed: v.boolean(),

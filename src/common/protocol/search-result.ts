@@ -22,6 +22,7 @@ import { bilingual } from './text-schema.ts';
 
 const count = v.pipe(v.number(), v.integer(), v.minValue(0));
 
+// biome-ignore lint/performance/noBarrelFile: this module uses the IDs itself, so exporting them loads nothing more.
 export { faultCaseSceneId, isSearchScene, searchSceneId } from './search-scenes.ts';
 
 /** The maximum and default time budgets for a search, in seconds. */
@@ -111,11 +112,17 @@ export function solvesExercise(result: SearchResult): boolean {
   return isComplete({ ...result, untriedSituations: [] });
 }
 
-/**
- * Summarizes a search in a few sentences. If the search found a failure, its headline comes first.
- * @param passed whether a search without a failure counts as passed
- */
-export function searchSummary(result: SearchResult, passed = isComplete(result)): Text {
+/** Summarizes a search in a few sentences. If the search found a failure, its headline comes first. */
+export function searchSummary(result: SearchResult): Text {
+  return summarize(result, isComplete(result));
+}
+
+/** Like {@link searchSummary}, but a search passes if it solves the exercise. */
+export function exerciseSearchSummary(result: SearchResult): Text {
+  return summarize(result, solvesExercise(result));
+}
+
+function summarize(result: SearchResult, passed: boolean): Text {
   const { tries } = result;
   const seconds = Math.round(result.ms / 1000);
   if (!result.found) {
@@ -212,7 +219,7 @@ function coverageSummary(places: readonly PointResult[], result: SearchResult, s
         '长时间延迟未经测试：使用外部服务器，或代码读取了某些服务器时钟时，无法跳过时间。',
       )
     : text('', '');
-  const status = passed ? text('Passed', '守住了') : text('Incomplete', '搜索未完成');
+  const status = passed ? text('Passed', '通过') : text('Incomplete', '搜索未完成');
   return text(
     `${status.en}: no failure in ${cases} at ${where}${additional.en}. Faults tested: ${kinds.en}.${open.en}${missed.en}${ordered.en}${timeless.en}`,
     `${status['zh-cn']}：在 ${count} 个注入点测试了 ${trials} 个故障用例${additional['zh-cn']}，都没有攻破。测试的故障：${kinds['zh-cn']}。${open['zh-cn']}${missed['zh-cn']}${ordered['zh-cn']}${timeless['zh-cn']}`,

@@ -10,12 +10,11 @@ import type { ExerciseCheck } from '../../common/protocol/panel-messages.ts';
 import { publishedCaseNames } from '../../common/protocol/published-faults.ts';
 import type { SearchExtent, SearchResult } from '../../common/protocol/search-result.ts';
 import {
+  exerciseSearchSummary,
   faultCaseSceneId,
   isComplete,
   searchSceneId,
   searchSeconds,
-  searchSummary,
-  solvesExercise,
 } from '../../common/protocol/search-result.ts';
 import { section } from '../manifest-ids.ts';
 import { readSearchResult } from '../processes/message-validation.ts';
@@ -75,7 +74,7 @@ export async function searchForFaults(
   await keep(result, true);
   // The verdict reports a failure, and a pass does not clear an earlier failure of the same code.
   const hasFailed = result.found || isCurrentFailure(host.session.progressOf(lab.id)?.results?.[searchSceneId]);
-  show({ phase: 'search', note: hasFailed ? undefined : searchSummary(result, solvesExercise(result)) });
+  show({ phase: 'search', note: hasFailed ? undefined : exerciseSearchSummary(result) });
 }
 
 const caseArgument = v.object({ place: v.number(), trial: v.picklist(publishedCaseNames) });

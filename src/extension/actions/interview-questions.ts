@@ -6,21 +6,34 @@ import { findLab } from '../labs/catalogue.ts';
 import { displayLanguage } from '../ui/display-language.ts';
 import type { Host, Target } from './host.ts';
 import { openPanel, showLab, startLab } from './lab-actions.ts';
+import { retryPrediction } from './lesson-actions.ts';
 import { runScene } from './run-scene.ts';
 
 export async function showQuestions({ catalogue, viewer }: Host): Promise<void> {
   await viewer.showMarkdown('Interview.md', questionsPage(await catalogue(), displayLanguage()));
 }
 
-/** Shows a lab's interview question in the panel. If no lab is specified, chooses one that the user has visited. */
-export async function askQuestion(host: Host, { lab: id }: Target): Promise<void> {
-  const { panel, session } = host;
-  const question = nextQuestion(await host.catalogue(), session.visitedLabs, {
-    wanted: id,
-    previous: panel.interview?.question?.lab,
-  });
-  const draft = question && panel.interview?.question?.lab === question.lab ? panel.interview.draft : '';
-  panel.setInterview({ question, draft, revealed: false, collapsed: false });
+/** How long typing is collected before the answer is saved. */
+const saveDelayMs = 500;
+let unsaved: { readonly lab: string; readonly cardAnswer: string } | undefined;
+
+async function saveAnswer({ learning }: Host): Promise<void> {
+  if (!unsaved) return;
+  const { lab, cardAnswer } = unsaved;
+  unsaved = undefined;
+  await learning.changeLab(lab, () => ({ cardAnswer }));
+}
+
+/**
+ * Shows a lab's interview question in the panel. If no lab is specified, the review list comes first.
+ * @param asked the questions to skip, because this round has asked them
+ */
+export async function askQuestion(host: Host, { lab: wanted }: Target, asked?: readonly string[]): Promise<void> {
+  const { panel, session, learning } = host;
+  await saveAnswer(host);
+  panel.setInterview(
+    nextQuestion(await host.catalogue(), session.visitedLabs, await learning.read(), { wanted, asked }),
+  );
   await openPanel(host);
   panel.scrollTo('interview');
 }
@@ -32,22 +45,38 @@ export async function handleInterviewMessage(
   const { panel } = host;
   const { interview } = panel;
   if (!interview) return;
+  const { question } = interview;
+  const card = question && 'card' in question ? question : undefined;
   switch (request.action) {
+    case 'known':
+    case 'review': {
+      if (!card) return;
+      const mark = request.action;
+      await host.learning.changeLab(card.lab, () => ({ card: mark, cardAnswer: interview.draft }));
+      return panel.interview?.question === card && panel.setInterview({ ...panel.interview, mark });
+    }
+    case 'retry':
+      if (!question || !('scene' in question)) return;
+      panel.setInterview({ ...interview, collapsed: true });
+      return retryPrediction(host, question.lab, question.scene);
     case 'draft':
+      if (!card) return;
+      if (!unsaved) setTimeout(() => void saveAnswer(host), saveDelayMs);
+      unsaved = { lab: card.lab, cardAnswer: request.text };
       return panel.setInterview({ ...interview, draft: request.text });
     case 'reveal':
       return panel.setInterview({ ...interview, revealed: !interview.revealed });
     case 'toggle':
       return panel.setInterview({ ...interview, collapsed: !interview.collapsed });
     case 'next':
-      return askQuestion(host, {});
+      return askQuestion(host, {}, interview.asked);
     case 'close':
       return panel.setInterview(null);
     case 'start':
       panel.setInterview(null);
       return startLab(host);
     case 'demonstrate': {
-      const followUp = interview.question?.card.next[request.followUp];
+      const followUp = card?.card.next[request.followUp];
       if (!followUp) return;
       // Collapse the card so that the run is visible.
       panel.setInterview({ ...interview, collapsed: true });

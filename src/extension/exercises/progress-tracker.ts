@@ -3,7 +3,6 @@ import * as vscode from 'vscode';
 import { exerciseFile, labOfPath } from '../../common/platform/files/exercise-paths.ts';
 import { serialQueue } from '../../common/platform/serial-queue.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
-import { mine } from '../../common/protocol/client-ids.ts';
 import { cancelledError } from '../../common/protocol/errors.ts';
 import type { ExerciseCheck, ExerciseProgress } from '../../common/protocol/panel-messages.ts';
 import type { LabProgress } from '../../course/exercises/progress.ts';
@@ -47,11 +46,6 @@ export class ProgressTracker {
 
   /** Publishes the progress whenever the current lab or the learner's code changes. */
   follow(): vscode.Disposable {
-    // The Labs view also shows results from earlier windows, and the code may have changed since then.
-    for (const id of this.#session.visitedLabs) {
-      if (!this.#session.resultsOf(id).some(({ client }) => client === mine)) continue;
-      this.change({ id }, (before) => before).catch((error) => this.#log.error(error));
-    }
     return vscode.Disposable.from(
       { dispose: this.#session.onChange(() => void showingErrors(this.#log, () => this.#sync())) },
       onSourceChange((path) => this.#sourceChanged(path)),

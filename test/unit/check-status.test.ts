@@ -1,0 +1,29 @@
+import assert from 'node:assert/strict';
+import { checkStatus } from '../../src/common/protocol/check-status.ts';
+import { isSolved } from '../../src/common/protocol/exercise-results.ts';
+import { redisLockInfo as lab } from '../support/panel-views.ts';
+
+describe("an exercise's status", () => {
+  const ids = [...lab.scenes.map(({ id }) => id), 'break'];
+  const all = (outcome: string) => Object.fromEntries(ids.map((id) => [id, { outcome, stale: false }]));
+  const solved = { lab: lab.id, scenes: {}, hints: 0, solutionSeen: false, results: all('passed') };
+
+  it('is solved only if the current code has passed every scene and the search', () => {
+    assert.equal(checkStatus(lab, solved).label.en, 'Solved');
+    for (const id of ids) {
+      for (const result of [undefined, { outcome: 'passed', stale: true }, { outcome: 'failed', stale: false }]) {
+        assert.ok(
+          !isSolved(lab, { ...solved, scenes: { [id]: 'marked' }, results: { ...solved.results, [id]: result } }),
+          id,
+        );
+      }
+    }
+    assert.ok(!isSolved(lab, undefined));
+    assert.ok(!isSolved(lab, { ...solved, check: { phase: 'search' } }));
+  });
+
+  it('needs a passed scene in a lab without a search', () => {
+    assert.ok(isSolved({ ...lab, searched: false }, solved));
+    assert.ok(!isSolved({ ...lab, searched: false }, { ...solved, results: all('untested') }));
+  });
+});

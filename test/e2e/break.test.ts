@@ -52,11 +52,10 @@ describe('Break My Code in VS Code', function () {
     await input.fill('3600');
     await window.screenshot('break-asked');
     await window.page.keyboard.press('Enter');
-    const message = window.message('Found after');
-    await message.waitFor({ timeout: 240_000 });
+    await (await window.panel()).locator('.check-status.failed').waitFor({ timeout: 240_000 });
     panel = new PanelPage(window);
     sentence = await panel.verdict('Failed');
-    assert.ok(((await message.textContent()) ?? '').includes(sentence.replace(/\.$/, '')), sentence);
+    assert.equal(await window.message(sentence).count(), 0, 'no notification should repeat the panel');
     await (await window.panel()).locator('#scene-title').filter({ hasText: 'What broke it' }).waitFor();
     await window.screenshot('break-found');
 
@@ -76,7 +75,7 @@ describe('Break My Code in VS Code', function () {
       .getByText(/^A crashes (before|after) DEL in release/)
       .first()
       .waitFor();
-    await shown.getByRole('button', { name: /What broke it/ }).waitFor();
+    await shown.getByRole('button', { name: 'failed Fault search' }).waitFor();
     await shown.locator('.verdict .result-notice.failure').waitFor();
     await window.page.locator('.squiggly-error').first().waitFor();
     await window.screenshot('break-trial');
@@ -87,7 +86,7 @@ describe('Break My Code in VS Code', function () {
     await window.openExercise();
     const shown = await window.panel();
     await shown.locator('.passes li.violated', { hasText: 'Fault search' }).waitFor();
-    await shown.locator('.exercise').getByRole('link', { name: 'Show the failure' }).click();
+    await shown.locator('.exercise').getByRole('button', { name: 'failed Fault search' }).click();
     assert.equal(await panel.verdict('Failed'), sentence);
 
     const coverage = shown.locator('.code-coverage');
@@ -105,5 +104,49 @@ describe('Break My Code in VS Code', function () {
     await window.page.keyboard.type(' ');
     await coverage.waitFor({ state: 'detached' });
     await window.save();
+  });
+});
+
+describe('Check My Code in VS Code', function () {
+  this.timeout(400_000);
+
+  itInFullSuite('ends at a failed scene, and keeps its results when it is stopped during the search', async () => {
+    const window = await begin({ '.distributed-lab/redis-lock.ts': deletes });
+    const panel = new PanelPage(window);
+    await window.openExercise();
+    const shown = await window.panel();
+    const status = (text: RegExp): Promise<void> =>
+      shown.locator('.check-status', { hasText: text }).waitFor({ timeout: 120_000 });
+    await status(/Not checked yet/);
+    await window.screenshot('check-before');
+    await window.lens('Check My Code', shown.locator('.check-status.checking'));
+    await status(/of 4 scenes failed/);
+    await panel.verdict('Failed');
+    await shown.locator('.passes li.none', { hasText: 'Fault search' }).waitFor();
+    await window.screenshot('check-failed');
+
+    await window.replaceText('redis-lock.ts', withDeadCode);
+    await (await panel.button('Check My Code')).click();
+    await status(/Searching for faults: ([5-9]|\d\d) of \d+/);
+    await window.status('Searching for faults').waitFor();
+    await panel.verdict('Passed');
+    await window.screenshot('check-searching');
+    await (await panel.button('Stop')).click();
+    await status(/Stopped after \d+ of \d+ search runs/);
+    assert.equal(await shown.locator('.passes li.holds').count(), 4);
+    await window.page.locator('.glyph-margin-widgets [class*="TextEditorDecorationType"]').first().waitFor();
+    await window.screenshot('check-stopped');
+  });
+
+  itInFullSuite('stops during compilation, and lists compile errors in the panel', async () => {
+    const window = await begin({ '.distributed-lab/redis-lock.java': 'class Main { int broken = missing; }\n' });
+    const panel = new PanelPage(window);
+    await window.command('Distributed Lab: Check My Code');
+    const shown = await window.panel();
+    await (await panel.button('Stop')).click();
+    await shown.locator('.check-status', { hasText: /Stopped$/ }).waitFor();
+    await (await panel.button('Check My Code')).click();
+    await shown.locator('.exercise').getByText('redis-lock.java:1').waitFor({ timeout: 120_000 });
+    await window.screenshot('check-compile-error');
   });
 });

@@ -69,7 +69,10 @@ describe('the exercise in VS Code', function () {
     assert.ok(code && beside && beside.x >= code.x + code.width, 'the panel should be beside the file');
     const lens = window.page.locator('.codelens-decoration');
     await lens.getByText('Run scene').waitFor();
-    assert.match((await lens.first().innerText()).replace(/\s+/g, ' '), /Run scene \| Debug scene \| Hint/);
+    assert.match(
+      (await lens.first().innerText()).replace(/\s+/g, ' '),
+      /Check My Code \| Run scene \| Debug scene \| Hint/,
+    );
     await panel.scene(2);
     await window.screenshot('exercise-begin');
 
@@ -131,7 +134,7 @@ describe('the exercise in VS Code', function () {
     await window.treeRow(/Releasing another client's lock.*✓ mine/).waitFor();
 
     const untilStale = async (stale: boolean): Promise<void> => {
-      await frame.locator(`.dot.${stale ? 'stale' : 'holds'}[aria-current=step]`).waitFor();
+      await frame.locator(`.passes .${stale ? 'stale' : 'holds'}[aria-current=step]`).waitFor();
       await frame.locator('.verdict .stale').waitFor({ state: stale ? 'visible' : 'detached' });
       await window.treeRow(stale ? /✓ mine \(stale\)/ : /✓ mine(?! \(stale)/).waitFor();
     };
@@ -225,11 +228,12 @@ describe('the exercise in VS Code', function () {
     const panel = new PanelPage(window);
     await window.openView();
     const question = window.treeRow(/How do you implement a distributed lock with Redis/);
-    await window.insist(() => window.treeRow('Interview questions').click(), question, 3_000);
+    await window.expand(window.treeRow('Interview practice'));
     await question.click();
     await (await window.panel()).getByRole('textbox', { name: 'Your answer' }).fill('With *SETNX*\nand a lease');
     await (await panel.button('Show model answer')).click();
-    await (await panel.button('Hide model answer')).waitFor();
+    await (await panel.button('Review again')).click();
+    await (await window.panel()).getByRole('button', { name: 'Review again', pressed: true }).waitFor();
     await window.tab('Distributed Lab').click({ button: 'middle' });
     await window.command('Distributed Lab: Open Panel');
     let frame = await window.panel();
@@ -242,11 +246,11 @@ describe('the exercise in VS Code', function () {
     await frame.locator('.verdict h3').waitFor();
     await window.screenshot('interview-follow-up');
     await window.command('Distributed Lab: Ask Me an Interview Question');
-    await frame.locator('.interview textarea').waitFor();
+    await frame.getByText('You marked this question for review').waitFor();
     await (await panel.button('Close the interview question')).click();
     await frame.locator('.interview').waitFor({ state: 'detached' });
     // Collapse the interview questions, so that they do not push the labs out of view in later tests.
-    await window.treeRow('Interview questions').click();
+    await window.treeRow('Interview practice').locator('.monaco-tl-twistie').click();
     await question.waitFor({ state: 'detached' });
   });
 

@@ -6,7 +6,6 @@ import { mine } from '../../common/protocol/client-ids.ts';
 import { coverageToShow } from '../../common/protocol/code-coverage.ts';
 import { isCurrentFailure } from '../../common/protocol/exercise-results.ts';
 import type { SourceLine } from '../../common/protocol/history.ts';
-import type { ExerciseCheck } from '../../common/protocol/panel-messages.ts';
 import { publishedCaseNames } from '../../common/protocol/published-faults.ts';
 import type { SearchExtent, SearchResult } from '../../common/protocol/search-result.ts';
 import {
@@ -17,6 +16,7 @@ import {
   searchSeconds,
 } from '../../common/protocol/search-result.ts';
 import { section } from '../manifest-ids.ts';
+import type { LabRequestOptions } from '../processes/lab-process.ts';
 import { readSearchResult } from '../processes/message-validation.ts';
 import { withEditorPaths } from '../search/coverage-paths.ts';
 import type { Host, Target } from './host.ts';
@@ -25,7 +25,7 @@ import { type Check, runCheck } from './run-check.ts';
 import { runScene, setLatestHistory } from './run-scene.ts';
 
 /** Prompts for a time limit, and runs a fault search on the learner's code. */
-export async function breakMyCode(host: Host, target: Target, _ask?: boolean): Promise<void> {
+export async function breakMyCode(host: Host, target: Target): Promise<void> {
   const lab = await resolveLab(host, target.lab);
   if (!lab) return;
   // Fail before prompting if the workspace is untrusted, because the code cannot run there.
@@ -56,11 +56,11 @@ export async function searchForFaults(
   host.coverage.beginSearch();
   show({ phase: 'search' });
   let partial: unknown;
-  const options = {
+  const options: LabRequestOptions = {
     signal,
-    progress: (note: ExerciseCheck['note'], _fraction: unknown, count?: ExerciseCheck['count']) =>
+    progress: (note, _fraction, count) =>
       show({ phase: 'search', count, note: count && count.done < count.total ? undefined : note }),
-    partial: (result: unknown) => {
+    partial: (result) => {
       partial = result;
     },
   };

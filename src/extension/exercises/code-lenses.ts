@@ -1,9 +1,11 @@
-/** The Run, Debug, Hint and Language code lenses in an exercise. */
+/** The Check, Run, Debug, Hint and Language code lenses in an exercise. */
 import * as vscode from 'vscode';
 import { folderName, legacyFolderName } from '../../common/platform/files/exercise-paths.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
 import { exerciseLanguages, languageOfFile } from '../../common/protocol/exercise-languages.ts';
+import { text } from '../../common/protocol/text.ts';
 import { commands } from '../manifest-ids.ts';
+import { localize } from '../ui/notifications.ts';
 import type { ExerciseFiles } from './exercise-files.ts';
 import { languagesOf } from './language-choice.ts';
 import { lensLine } from './lens-line.ts';
@@ -26,6 +28,7 @@ export function registerLenses(
         new vscode.CodeLens(range, { title, command, arguments: [{ lab: lab.id }] });
       const languageTitle = `$(code) ${vscode.l10n.t('Language: {0}', exerciseLanguages[language].name)}`;
       return [
+        lens(`$(checklist) ${localize(text('Check My Code', '检查我的代码'))}`, commands.checkMyCode),
         lens(`$(play) ${vscode.l10n.t('Run scene')}`, commands.runExercise),
         ...(language === 'typescript'
           ? [lens(`$(debug-alt) ${vscode.l10n.t('Debug scene')}`, commands.debugScene)]

@@ -2,7 +2,7 @@
 
 import { isAbsolute, resolve } from 'node:path';
 import { labsFolder } from '../common/platform/package-paths.ts';
-import { mine } from '../common/protocol/client-ids.ts';
+import { mine, solutionClient } from '../common/protocol/client-ids.ts';
 import { HumanError } from '../common/protocol/errors.ts';
 import { libraryIn } from '../common/protocol/library-list.ts';
 import { text } from '../common/protocol/text.ts';
@@ -32,11 +32,12 @@ export function findById<T extends { id: string }>(what: keyof typeof chinese, a
 
 /**
  * Returns the code that a client runs.
- * @param own the learner's file for the client 'mine', or the built program for a library client
+ * @param own the learner's file for the client 'mine', or the built program for a library client or the solution
  * @throws HumanError 'unknown-client' or 'no-file'
  */
 export function codeOf(lab: Lab, client: string, own: string | undefined, source?: string): Code {
-  if (client !== mine && !libraryIn(lab.id, client))
+  const isBuiltSolution = client === solutionClient && own !== source;
+  if (client !== mine && !isBuiltSolution && !libraryIn(lab.id, client))
     return { id: client, file: resolve(labsFolder, findById('client', lab.clients, client).file) };
   if (own && isAbsolute(own)) return { id: client, file: own, source };
   throw new HumanError(
@@ -72,7 +73,7 @@ export function noLab(): HumanError {
 export function notReady(): HumanError {
   return new HumanError(
     'not-ready',
-    text("This lab's services are not running.", '这个实验的服务没有在运行。'),
+    text("This lab's servers are not running.", '这个实验的服务器没有在运行。'),
     text('Start the lab again.', '请重新开始实验。'),
   );
 }

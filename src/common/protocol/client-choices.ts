@@ -3,7 +3,8 @@
  * libraries.
  */
 import type { LabInfo } from './catalogue.ts';
-import { mine } from './client-ids.ts';
+import { mine, solutionClient } from './client-ids.ts';
+import type { ExerciseLanguage } from './exercise-languages.ts';
 import { librariesIn, sourceOf } from './library-list.ts';
 import type { Text } from './text.ts';
 import { text } from './text.ts';
@@ -26,4 +27,19 @@ export function codeChoices(lab: Pick<LabInfo, 'id' | 'clients'>): readonly Code
       return { id: library.id, title: text(name, name), whose: 'library', file: sourceOf(library) };
     }),
   ];
+}
+
+/** Returns the choices for a picker. A client that is another name for the solution is listed only while it is selected. */
+export function offeredChoices(lab: Pick<LabInfo, 'id' | 'clients'>, selected?: string): readonly CodeChoice[] {
+  const solution = lab.clients.find(({ id }) => id === solutionClient);
+  return codeChoices(lab).filter(
+    ({ id, file }) => !solution || file !== solution.file || id === solution.id || id === selected,
+  );
+}
+
+/** Returns the file to display for a client. Only the solution exists in several languages. */
+export function clientFile(lab: LabInfo, client: string, language: ExerciseLanguage): string | undefined {
+  const variant =
+    client === solutionClient ? lab.exercise.languages?.find((one) => one.language === language) : undefined;
+  return variant?.solution ?? codeChoices(lab).find(({ id }) => id === client)?.file;
 }

@@ -1,6 +1,7 @@
 /** Messages that the editor or CLI exchanges with the lab process over Node's IPC channel. */
 import * as v from 'valibot';
 import { catalogue } from './catalogue.ts';
+import { projectLanguages } from './exercise-languages.ts';
 import { faultKind } from './history.ts';
 import { cancelRequest, errorReport, requestId as id, response } from './ipc-responses.ts';
 import { result, viewMessage } from './panel-state.ts';
@@ -15,7 +16,7 @@ const choice = {
   client: v.string(),
   /** The absolute path of the learner's file, which the 'mine' client runs. */
   mine: v.optional(v.string()),
-  /** The program returned by `compile` for the learner's file, or by `build` for a library. */
+  /** The program returned by `compile` for the learner's file, or by `build` for a library or a solution. */
   program: v.optional(v.string()),
   revision: result.entries.revision,
 };
@@ -56,6 +57,8 @@ export const request = v.variant('method', [
   v.object({ id, method: v.literal('compile'), mine: v.string(), python }),
   /** Downloads a library and builds its client on first use. Returns the path of the program to run. */
   v.object({ id, method: v.literal('build'), library: v.string(), python }),
+  /** Builds a built-in lab's solution on first use. Returns the path of the program to run. */
+  v.object({ id, method: v.literal('build'), solution: v.string(), language: v.picklist(projectLanguages), python }),
   /**
    * Runs a scene and returns its verdict event. If `debug` is set, the client with that name waits for a debugger to
    * attach. If `aside` is set, the scene runs in the background, in parallel with other background scenes.

@@ -14,6 +14,7 @@ import {
 } from '../../common/protocol/lab-process-messages.ts';
 import { libraries } from '../../common/protocol/library-list.ts';
 import { parseSettings, type Settings } from '../../common/protocol/settings.ts';
+import type { Text } from '../../common/protocol/text.ts';
 import { registerPasswordsIn } from '../../common/redaction/process-secrets.ts';
 import { newSeed } from '../../engine/search/random.ts';
 import { buildLibraryClient } from '../../engine/toolchains/build.ts';
@@ -24,6 +25,7 @@ import { releaseAll, sweep } from '../../servers/runtimes/cleanup/sweep.ts';
 import { diagnose } from '../../servers/runtimes/doctor.ts';
 import type { Progress } from '../../servers/runtimes/runtime.ts';
 import { maskableWords } from '../check-stored-run.ts';
+import { buildSolution } from '../exercises/build-solution.ts';
 import type { Lab } from '../lab.ts';
 import { findById, idOf } from '../lookup.ts';
 import { LabSession } from '../session/lab-session.ts';
@@ -89,9 +91,12 @@ export async function serve(labs: readonly Lab[], catalogue: readonly LabInfo[])
     },
     compile: ({ id, mine, python }, signal) =>
       prepareProgram(mine, (text) => send({ type: 'progress', id, text }), signal, withSetting(python)),
-    build: ({ id, library: wanted, python }, signal) => {
-      const library = findById('client', libraries, wanted);
-      return buildLibraryClient(library, (text) => send({ type: 'progress', id, text }), signal, withSetting(python));
+    build: (wanted, signal) => {
+      const report = (text: Text): void => send({ type: 'progress', id: wanted.id, text });
+      const python = withSetting(wanted.python);
+      return 'library' in wanted
+        ? buildLibraryClient(findById('client', libraries, wanted.library), report, signal, python)
+        : buildSolution(findById('lab', labs, wanted.solution), wanted.language, report, signal, python);
     },
     run: async ({ id, debug, aside, ...choice }, signal) => {
       await refresh(session.current);
@@ -106,8 +111,11 @@ export async function serve(labs: readonly Lab[], catalogue: readonly LabInfo[])
     },
     search: async ({ id, client, mine, program, revision, seconds, extent, seed = newSeed() }, signal) => {
       await refresh(session.current);
-      return session.search({ client, mine, program, revision }, { seconds, extent, seed }, signal, (text, fraction) =>
-        send({ type: 'progress', id, text, fraction }),
+      return session.search(
+        { client, mine, program, revision },
+        { seconds, extent, seed, onAborted: (result) => send({ type: 'partial', id, result }) },
+        signal,
+        (text, fraction, count) => send({ type: 'progress', id, text, fraction, count }),
       );
     },
     take: ({ place, trial }) => session.selectFaultCase(place, trial),

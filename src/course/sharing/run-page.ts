@@ -43,9 +43,11 @@ export async function sharePage(history: History, page: string, sharing: ShareOp
 async function withFiles(history: History, sharing: ShareOptions): Promise<WholeRun> {
   const { scene, client } = history.header;
   const { folder, card, exercise, ...lab } = sharing.lab;
-  const main = client === mine ? sharing.mine : codeChoices(lab).find(({ id }) => id === client)?.file;
+  const cited = filesNamed(history);
+  const ported = cited.find((file) => exercise.languages?.some(({ solution }) => solution === file));
+  const main = client === mine ? sharing.mine : (ported ?? codeChoices(lab).find(({ id }) => id === client)?.file);
   // List the client's main source file first.
-  const named = [...new Set([...(main === undefined ? [] : [main]), ...filesNamed(history)])];
+  const named = [...new Set([...(main === undefined ? [] : [main]), ...cited])];
   const files = await readFiles(named, history.header.startedAt, sharing);
   const scenes = lab.scenes.filter(({ id }) => id === scene);
   const whole: WholeRun = {

@@ -2,21 +2,26 @@
 import * as vscode from 'vscode';
 import { extensionOf, isModule } from '../../common/platform/programming-languages.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
-import { mine } from '../../common/protocol/client-ids.ts';
-import { CompileError } from '../../common/protocol/errors.ts';
+import { mine, solutionClient } from '../../common/protocol/client-ids.ts';
+import { CompileError, cancelledError, reportOf } from '../../common/protocol/errors.ts';
+import { exerciseLanguages } from '../../common/protocol/exercise-languages.ts';
 import { headlineOf } from '../../common/protocol/headline.ts';
 import { libraryIn } from '../../common/protocol/library-list.ts';
 import { text } from '../../common/protocol/text.ts';
+import { preferLanguage, solutionLanguage } from '../editor/solution-language.ts';
 import { commands, contexts } from '../manifest-ids.ts';
 import type { LabRequest, LabRequestOptions } from '../processes/lab-process.ts';
 import type { RunResponse } from '../processes/message-validation.ts';
 import { editorPython } from '../settings/python-interpreter.ts';
-import { localize, offerCommand } from '../ui/notifications.ts';
+import { errorSentences, localize, offerCommand } from '../ui/notifications.ts';
 import { withProgress } from '../ui/progress-indicator.ts';
 import type { Host, Target } from './host.ts';
 import { lastLabKey, leaveReplay, resolveLab, setSelection, showLab, startServers } from './lab-actions.ts';
 import { pickScene } from './quick-picks.ts';
 import type { Attempt } from './record-attempt.ts';
+
+/** The errors of a missing, outdated or misconfigured toolchain, and of a failed download. */
+const toolchainErrors = new Set(['no-builder', 'bad-setting', 'not-built', 'not-fetched', 'does-not-compile']);
 
 export interface SceneOptions {
   /** Whether to prompt for the scene if none is specified. */
@@ -45,7 +50,7 @@ export async function runScene(host: Host, target: Target, options: SceneOptions
   if (scene === undefined) return undefined;
   const client = target.client ?? chosen.client;
   using attempt = client === mine ? await (await import('./record-attempt.ts')).beginAttempt(host, lab) : undefined;
-  const code = await (attempt ? prepareExercise(host, attempt) : prepareLibrary(host, lab, client));
+  const code = await (attempt ? prepareExercise(host, attempt) : prepareClient(host, lab, client));
   await leaveReplay(host);
   await host.workspaceState.update(lastLabKey, lab.id);
   if (!quiet && (!panel.page.visible || session.state.lab?.id !== lab.id)) await showLab(host, lab, client);
@@ -64,7 +69,8 @@ export async function runScene(host: Host, target: Target, options: SceneOptions
   return { ...result, revision: attempt?.revision };
 }
 
-export async function abortScene({ session, process }: Host): Promise<void> {
+export async function abortScene({ session, process, progress }: Host): Promise<void> {
+  await progress.cancelCheck();
   if (session.live) await process.request({ method: 'abort' });
 }
 
@@ -75,26 +81,33 @@ export async function setLatestHistory({ session }: Host, file: string): Promise
 
 /**
  * Compiles the learner's file if necessary.
+ * @param options set by callers that show the progress themselves
  * @throws HumanError if compilation fails.
  */
 export async function prepareExercise(
   host: Host,
   { file, revision }: Attempt,
+  options?: LabRequestOptions,
 ): Promise<{ mine: string; revision: string; program?: string }> {
   return isModule(file)
     ? { mine: file, revision }
-    : { mine: file, revision, program: await compileExercise(host, file) };
+    : { mine: file, revision, program: await compileExercise(host, file, options) };
 }
 
 /**
  * Returns the program for a learner's file that is not TypeScript. Compile errors are also listed in the Problems view.
  * @throws HumanError if compilation fails.
  */
-export async function compileExercise(host: Host, file: string): Promise<string> {
-  const program = await build(host, vscode.l10n.t('Preparing your code'), async () => {
-    const python = extensionOf(file) === '.py' ? await editorPython(vscode.Uri.file(file)) : undefined;
-    return { method: 'compile', mine: file, python };
-  }).catch(async (error: unknown) => {
+export async function compileExercise(host: Host, file: string, options?: LabRequestOptions): Promise<string> {
+  const program = await build(
+    host,
+    vscode.l10n.t('Preparing your code'),
+    async () => {
+      const python = extensionOf(file) === '.py' ? await editorPython(vscode.Uri.file(file)) : undefined;
+      return { method: 'compile', mine: file, python };
+    },
+    options,
+  ).catch(async (error: unknown) => {
     if (!(error instanceof CompileError)) throw error;
     host.compileErrors.clear();
     await host.compileErrors.add(
@@ -106,8 +119,9 @@ export async function compileExercise(host: Host, file: string): Promise<string>
   return program;
 }
 
-/** Builds a client that uses a third-party library. Does nothing for other clients. */
-async function prepareLibrary(host: Host, lab: LabInfo, client: string): Promise<{ mine?: string; program?: string }> {
+/** Builds the solution or a client that uses a third-party library. Does nothing for other clients. */
+async function prepareClient(host: Host, lab: LabInfo, client: string): Promise<{ mine?: string; program?: string }> {
+  if (client === solutionClient) return prepareSolution(host, lab);
   const library = libraryIn(lab.id, client);
   if (!library) return {};
   const program = await build(host, vscode.l10n.t('Preparing the library'), async () => {
@@ -117,9 +131,45 @@ async function prepareLibrary(host: Host, lab: LabInfo, client: string): Promise
   return { program };
 }
 
-async function build({ starter, process }: Host, title: string, request: () => Promise<LabRequest>): Promise<string> {
+/**
+ * Builds the solution in the learner's language. If that fails, offers the TypeScript solution, which needs no tools.
+ * @throws HumanError 'cancelled'
+ */
+async function prepareSolution(host: Host, lab: LabInfo): Promise<{ program?: string }> {
+  const language = solutionLanguage(lab);
+  if (language === 'typescript') return {};
+  const { name } = exerciseLanguages[language];
+  try {
+    const title = localize(text(`Preparing the ${name} solution`, `正在准备 ${name} 参考答案`));
+    const program = await build(host, title, async () => {
+      const python = language === 'python' ? await editorPython() : undefined;
+      return { method: 'build', solution: lab.id, language, python };
+    });
+    return { program };
+  } catch (error) {
+    const report = reportOf(error);
+    if (!toolchainErrors.has(report.code)) throw error;
+    host.log.error(`${report.code}: ${report.text.en}`);
+    const accepted = await vscode.window.showWarningMessage(
+      localize(text(`The ${name} solution cannot be built.`, `无法构建 ${name} 参考答案。`)),
+      { modal: true, detail: errorSentences(report) },
+      localize(text('Continue in TypeScript', '改用 TypeScript 继续')),
+    );
+    if (!accepted) throw cancelledError();
+    await preferLanguage('typescript');
+    await host.viewer.showClient(lab, solutionClient);
+    return {};
+  }
+}
+
+async function build(
+  { starter, process }: Host,
+  title: string,
+  request: () => Promise<LabRequest>,
+  options?: LabRequestOptions,
+): Promise<string> {
   await starter.configure();
-  return withProgress(title, vscode.ProgressLocation.Notification, async (options) =>
-    String(await process.request(await request(), options)),
-  );
+  const send = async (using: LabRequestOptions): Promise<string> =>
+    String(await process.request(await request(), using));
+  return options ? send(options) : withProgress(title, vscode.ProgressLocation.Notification, send);
 }

@@ -5,15 +5,18 @@ import * as vscode from 'vscode';
 import { isReadable } from '../../common/platform/programming-languages.ts';
 import { serialQueue } from '../../common/platform/serial-queue.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
-import { codeChoices } from '../../common/protocol/client-choices.ts';
+import { clientFile } from '../../common/protocol/client-choices.ts';
 import type { SourceLine } from '../../common/protocol/history.ts';
+import type { FixDiff } from '../../common/protocol/lab-lesson.ts';
 import type { SharedFile } from '../../common/protocol/shared-run.ts';
 import { documentPath, readDocument, unknownFile } from '../../course/documents/read-document.ts';
 import { scheme } from '../manifest-ids.ts';
 import { displayLanguage } from '../ui/display-language.ts';
+import { FixMarks } from './fix-marks.ts';
 import { headingFragment, withAnchors } from './guide-anchors.ts';
 import { implementationLine } from './implementation-line.ts';
 import { LineHighlight } from './line-highlight.ts';
+import { solutionLanguage } from './solution-language.ts';
 
 /** A client opens at the top if its implementation starts within this many lines. */
 const shortHeaderLines = 15;
@@ -24,6 +27,7 @@ export class DocumentViewer implements vscode.TextDocumentContentProvider, vscod
   readonly #generated = new Map<string, string>();
   readonly #changed = new vscode.EventEmitter<vscode.Uri>();
   readonly highlight = new LineHighlight();
+  readonly #marks = new FixMarks();
   /** Runs editor changes in order, so that a slow file cannot replace one that was requested later. */
   readonly enqueue = serialQueue();
   readonly #disposables: vscode.Disposable;
@@ -35,6 +39,7 @@ export class DocumentViewer implements vscode.TextDocumentContentProvider, vscod
     this.#disposables = vscode.Disposable.from(
       this.#changed,
       this.highlight,
+      this.#marks,
       vscode.workspace.registerTextDocumentContentProvider(scheme, this),
     );
   }
@@ -46,17 +51,32 @@ export class DocumentViewer implements vscode.TextDocumentContentProvider, vscod
 
   /** Shows a client's implementation without moving the focus. Does nothing if the lab has no such client. */
   async showClient(lab: LabInfo, client: string): Promise<void> {
-    const file = codeChoices(lab).find(({ id }) => id === client)?.file;
+    const file = clientFile(lab, client, solutionLanguage(lab));
     if (!file) return;
-    const editor = await this.#show(documentUri(file), { preserveFocus: true });
+    const uri = documentUri(file);
+    if (!this.#marks.areIn(uri)) this.#marks.clear();
+    const editor = await this.#show(uri, { preserveFocus: true });
     const line = implementationLine(editor.document.getText());
     const isScrolled = (editor.visibleRanges[0]?.start.line ?? 0) > 0;
-    if (line < shortHeaderLines || isScrolled || this.highlight.rangeIn(editor.document)) return;
+    if (line < shortHeaderLines || isScrolled || this.#marks.areIn(uri) || this.highlight.rangeIn(editor.document))
+      return;
+    editor.revealRange(new vscode.Range(line, 0, line, 0), vscode.TextEditorRevealType.AtTop);
+  }
+
+  /** Shows a fix in the solution without moving the focus. Its lines stay marked until another client is shown. */
+  async showFix(diff: FixDiff): Promise<void> {
+    const uri = documentUri(diff.after);
+    const hunks = diff.hunks[displayLanguage()];
+    this.highlight.set(undefined);
+    this.#marks.set(uri, hunks);
+    const editor = await this.#show(uri, { preserveFocus: true });
+    const line = (hunks[0]?.line ?? 1) - 1;
     editor.revealRange(new vscode.Range(line, 0, line, 0), vscode.TextEditorRevealType.AtTop);
   }
 
   /** Opens the learner's file in a non-preview tab without moving the focus. */
   async showFile(uri: vscode.Uri): Promise<void> {
+    this.#marks.clear();
     await this.#show(uri, { preserveFocus: true, preview: false });
   }
 

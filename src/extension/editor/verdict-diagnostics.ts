@@ -1,5 +1,6 @@
 /** Highlights and annotates the line that caused a failure in the learner's file, and lists it in the Problems view. */
 import * as vscode from 'vscode';
+import { withoutAdvice } from '../../common/protocol/diagnosis.ts';
 import { isCurrentFailure, isStale, resultOfRun } from '../../common/protocol/exercise-results.ts';
 import type { WindowSession } from '../labs/window-session.ts';
 import { blamedLineOf } from './blamed-line.ts';
@@ -23,7 +24,8 @@ export function registerVerdictDiagnostics(session: WindowSession): vscode.Dispo
     // A run of edited code is not marked unless the edit is undone, because its line numbers may no longer match.
     if (isStale(result, progress)) return;
     run = header.run;
-    const mark = blamedLineOf(header, verdict);
+    // The advice would give the answer away.
+    const mark = blamedLineOf(header, { ...verdict, diagnosis: withoutAdvice(verdict.diagnosis) });
     // A run that passes does not clear a failure of the same code.
     const hasFailure = Object.values(progress?.results ?? {}).some(isCurrentFailure);
     if (!mark && hasFailure && revision === progress?.revision) return;

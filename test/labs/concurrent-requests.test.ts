@@ -20,7 +20,7 @@ describe('a coordinator that stores the current order in a module variable', fun
     const [solution, mixed] = [join(labsFolder, 'saga', 'solution.ts'), join(folder, 'saga.ts')];
     const code = (await readFile(solution, 'utf8'))
       .replace('async order(order: Order) {', '$& current = order;')
-      .replace('>(service, operation, order)', '>(service, operation, current ?? order)');
+      .replaceAll("', order)", "', current ?? order)");
     await writeFile(mixed, `let current: unknown;\n${code}`);
     const session = await testLabSession([narrowSearch(saga, 'scripts')], {
       runtime: 'processes',

@@ -43,20 +43,12 @@ type Saga struct {
 
 var database = connectPostgres("POSTGRES")
 
-// Reserve before charging, so that a sold-out item never causes a visible charge and refund.
-// zh-cn 先预留再扣款，这样商品售罄时，客户不会看到先扣款再退款。
-var steps = []struct{ service, operation, compensation string }{
-	{"order-service", "open", "reject"},
-	{"stock-service", "reserve", "unreserve"},
-	{"account-service", "charge", "refund"},
-}
-
-// ask retries with backoff. If it returns an error, the operation may or may not have taken effect.
-// zh-cn ask 会退避重试。返回错误时，操作可能已经生效，也可能没有。
-func ask(ctx context.Context, service, operation string, order Order, maxAttempts int) (Outcome, error) {
+// retry repeats a call with backoff. If it returns an error, the operation may or may not have taken effect.
+// zh-cn retry 会退避重试。返回错误时，操作可能已经生效，也可能没有。
+func retry(maxAttempts int, send func() (Outcome, error)) (Outcome, error) {
 	backoff := firstBackoff
 	for attempts := 1; ; attempts++ {
-		outcome, err := call[Outcome](ctx, service, operation, order)
+		outcome, err := send()
 		if err == nil || attempts == maxAttempts {
 			return outcome, err
 		}
@@ -65,6 +57,13 @@ func ask(ctx context.Context, service, operation string, order Order, maxAttempt
 			backoff = maxBackoff
 		}
 	}
+}
+
+func succeeds(step func() (Outcome, error)) bool {
+	// hint 2
+	outcome, err := retry(maxStepAttempts, step)
+	return err == nil && outcome.State == "done"
+	// end hint 2
 }
 
 // advance changes the state only if no other coordinator has changed it. It returns the stored state.
@@ -81,23 +80,19 @@ func advance(order Order, from, to State) State {
 // runSteps runs every step from the start. Steps that already ran return their earlier result.
 // zh-cn runSteps 从头执行所有步骤。已经执行过的步骤会返回上次的结果。
 func runSteps(ctx context.Context, order Order) bool {
-	// hint 2
-	for _, step := range steps {
-		outcome, err := ask(ctx, step.service, step.operation, order, maxStepAttempts)
-		if err != nil || outcome.State != "done" {
-			return false
-		}
-	}
-	// end hint 2
-	return true
+	// Reserve before charging, so that a sold-out item never causes a visible charge and refund.
+	// zh-cn 先预留再扣款，这样商品售罄时，客户不会看到先扣款再退款。
+	return succeeds(func() (Outcome, error) { return call[Outcome](ctx, "order-service", "open", order) }) &&
+		succeeds(func() (Outcome, error) { return call[Outcome](ctx, "stock-service", "reserve", order) }) &&
+		succeeds(func() (Outcome, error) { return call[Outcome](ctx, "account-service", "charge", order) })
 }
 
 // compensate undoes all steps in reverse order, because even an unacknowledged step can take effect.
 // zh-cn compensate 按相反的顺序补偿所有步骤，因为没有收到响应的步骤也可能生效。
 func compensate(ctx context.Context, order Order) {
-	for i := len(steps) - 1; i >= 0; i-- {
-		must(ask(ctx, steps[i].service, steps[i].compensation, order, unlimited))
-	}
+	must(retry(unlimited, func() (Outcome, error) { return call[Outcome](ctx, "account-service", "refund", order) }))
+	must(retry(unlimited, func() (Outcome, error) { return call[Outcome](ctx, "stock-service", "unreserve", order) }))
+	must(retry(unlimited, func() (Outcome, error) { return call[Outcome](ctx, "order-service", "reject", order) }))
 }
 
 // drive logs the decision before acting on it. The first decision is final, and every coordinator follows it.
@@ -111,7 +106,7 @@ func drive(ctx context.Context, order Order, state State) State {
 		state = advance(order, running, decision)
 	}
 	if state == approving {
-		must(ask(ctx, "order-service", "approve", order, unlimited))
+		must(retry(unlimited, func() (Outcome, error) { return call[Outcome](ctx, "order-service", "approve", order) }))
 		state = advance(order, approving, approved)
 	}
 	if state == compensating {

@@ -5,7 +5,6 @@ import static exercise.Lab.serve;
 
 import exercise.Lab.Database;
 import java.io.IOException;
-import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import org.json.JSONObject;
@@ -32,23 +31,17 @@ class Exercise {
         }
     }
 
-    record Step(String service, String operation, String compensation) {}
-
-    // Reserve before charging, so that a sold-out item never causes a visible charge and refund.
-    // zh-cn 先预留再扣款，这样商品售罄时，客户不会看到先扣款再退款。
-    static final List<Step> STEPS = List.of(
-        new Step("order-service", "open", "reject"),
-        new Step("stock-service", "reserve", "unreserve"),
-        new Step("account-service", "charge", "refund"));
+    interface Request {
+        Object send() throws IOException;
+    }
 
     // Retries with backoff. Returns UNKNOWN if every attempt fails.
     // zh-cn 退避重试。所有尝试都失败时返回 UNKNOWN。
-    static Outcome ask(String service, String operation, JSONObject order, long maxAttempts)
-            throws InterruptedException {
+    static Outcome retry(long maxAttempts, Request request) throws InterruptedException {
         long backoff = FIRST_BACKOFF_MS;
         for (long attempt = 1; ; attempt++) {
             try {
-                var response = (JSONObject) call(service, operation, order);
+                var response = (JSONObject) request.send();
                 return Outcome.valueOf(response.getString("state").toUpperCase(Locale.ROOT));
             } catch (IOException error) {
                 if (attempt == maxAttempts) {
@@ -59,6 +52,12 @@ class Exercise {
             backoff = Math.min(2 * backoff, MAX_BACKOFF_MS);
         }
     }
+
+    // hint 2
+    static boolean succeeds(Request step) throws InterruptedException {
+        return retry(MAX_STEP_ATTEMPTS, step) == Outcome.DONE;
+    }
+    // end hint 2
 
     // Changes the state only if no other coordinator has changed it. Returns the stored state.
     // zh-cn 只在其他协调者还没有修改状态时才修改它，并返回日志中的状态。
@@ -74,23 +73,19 @@ class Exercise {
     // Runs every step from the start. Steps that already ran return their earlier result.
     // zh-cn 从头执行所有步骤。已经执行过的步骤会返回上次的结果。
     static boolean runSteps(JSONObject order) throws InterruptedException {
-        // hint 2
-        for (var step : STEPS) {
-            if (ask(step.service(), step.operation(), order, MAX_STEP_ATTEMPTS) != Outcome.DONE) {
-                return false;
-            }
-        }
-        // end hint 2
-        return true;
+        // Reserve before charging, so that a sold-out item never causes a visible charge and refund.
+        // zh-cn 先预留再扣款，这样商品售罄时，客户不会看到先扣款再退款。
+        return succeeds(() -> call("order-service", "open", order))
+            && succeeds(() -> call("stock-service", "reserve", order))
+            && succeeds(() -> call("account-service", "charge", order));
     }
 
     // Compensates all steps in reverse order, because even an unacknowledged step can take effect.
     // zh-cn 按相反的顺序补偿所有步骤，因为没有收到响应的步骤也可能生效。
     static void compensate(JSONObject order) throws InterruptedException {
-        for (int i = STEPS.size() - 1; i >= 0; i--) {
-            var step = STEPS.get(i);
-            ask(step.service(), step.compensation(), order, UNLIMITED);
-        }
+        retry(UNLIMITED, () -> call("account-service", "refund", order));
+        retry(UNLIMITED, () -> call("stock-service", "unreserve", order));
+        retry(UNLIMITED, () -> call("order-service", "reject", order));
     }
 
     // Logs the decision before acting on it. The first decision is final, and every coordinator follows it.
@@ -102,7 +97,7 @@ class Exercise {
             state = advance(order, State.RUNNING, decision);
         }
         if (state == State.APPROVING) {
-            ask("order-service", "approve", order, UNLIMITED);
+            retry(UNLIMITED, () -> call("order-service", "approve", order));
             state = advance(order, State.APPROVING, State.APPROVED);
         }
         if (state == State.COMPENSATING) {

@@ -2,7 +2,8 @@ from __future__ import annotations
 
 import math
 import time
-from typing import Any, Literal, NamedTuple
+from collections.abc import Callable
+from typing import Any, Literal
 from urllib.error import URLError
 
 from psycopg.types.json import Jsonb
@@ -17,32 +18,17 @@ MAX_STEP_ATTEMPTS = 4
 FIRST_BACKOFF_SECONDS = 0.04
 MAX_BACKOFF_SECONDS = 0.2
 
-
-class Step(NamedTuple):
-    service: str
-    operation: str
-    compensation: str
-
-
-# Reserve before charging, so that a sold-out item never causes a visible charge and refund.
-# zh-cn 先预留再扣款，这样商品售罄时，客户不会看到先扣款再退款。
-STEPS = [
-    Step("order-service", "open", "reject"),
-    Step("stock-service", "reserve", "unreserve"),
-    Step("account-service", "charge", "refund"),
-]
-
 database = Database("POSTGRES")
 
 
 # Retries with backoff. Returns "unknown" if every attempt fails.
 # zh-cn 退避重试。所有尝试都失败时返回 "unknown"。
-def ask(service: str, operation: str, order: Order, max_attempts: float) -> Outcome:
+def retry(max_attempts: float, send: Callable[[], Any]) -> Outcome:
     failures = 0
     backoff = FIRST_BACKOFF_SECONDS
     while True:
         try:
-            outcome: Outcome = call(service, operation, order)["state"]
+            outcome: Outcome = send()["state"]
         except URLError:
             failures += 1
             if failures >= max_attempts:
@@ -51,6 +37,12 @@ def ask(service: str, operation: str, order: Order, max_attempts: float) -> Outc
             backoff = min(2 * backoff, MAX_BACKOFF_SECONDS)
         else:
             return outcome
+
+
+# hint 2
+def succeeds(step: Callable[[], Any]) -> bool:
+    return retry(MAX_STEP_ATTEMPTS, step) == "done"
+    # end hint 2
 
 
 # Changes the state only if no other coordinator has changed it. Returns the stored state.
@@ -66,19 +58,21 @@ def advance(order: Order, expected: State, target: State) -> State:
 # Runs every step from the start. Steps that already ran return their earlier result.
 # zh-cn 从头执行所有步骤。已经执行过的步骤会返回上次的结果。
 def run_steps(order: Order) -> bool:
-    # hint 2
-    for service, operation, _ in STEPS:
-        if ask(service, operation, order, MAX_STEP_ATTEMPTS) != "done":
-            return False
-    # end hint 2
-    return True
+    # Reserve before charging, so that a sold-out item never causes a visible charge and refund.
+    # zh-cn 先预留再扣款，这样商品售罄时，客户不会看到先扣款再退款。
+    return (
+        succeeds(lambda: call("order-service", "open", order))
+        and succeeds(lambda: call("stock-service", "reserve", order))
+        and succeeds(lambda: call("account-service", "charge", order))
+    )
 
 
 # Compensates all steps in reverse order, because even an unacknowledged step can take effect.
 # zh-cn 按相反的顺序补偿所有步骤，因为没有收到响应的步骤也可能生效。
 def compensate(order: Order) -> None:
-    for service, _, compensation in reversed(STEPS):
-        ask(service, compensation, order, math.inf)
+    retry(math.inf, lambda: call("account-service", "refund", order))
+    retry(math.inf, lambda: call("stock-service", "unreserve", order))
+    retry(math.inf, lambda: call("order-service", "reject", order))
 
 
 # Logs the decision before acting on it. The first decision is final, and every coordinator follows it.
@@ -88,7 +82,7 @@ def drive(order: Order, state: State) -> State:
         decision: State = "approving" if run_steps(order) else "compensating"
         state = advance(order, "running", decision)
     if state == "approving":
-        ask("order-service", "approve", order, math.inf)
+        retry(math.inf, lambda: call("order-service", "approve", order))
         state = advance(order, "approving", "approved")
     if state == "compensating":
         compensate(order)

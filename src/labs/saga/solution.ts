@@ -11,30 +11,24 @@ interface Outcome {
 
 type State = 'running' | 'approving' | 'compensating' | 'approved' | 'rejected';
 
-interface Step {
-  readonly service: string;
-  readonly operation: string;
-  readonly compensation: string;
-}
-
-// Reserve before charging, so that a sold-out item never causes a visible charge and refund.
-const steps: readonly Step[] = [
-  { service: 'order-service', operation: 'open', compensation: 'reject' },
-  { service: 'stock-service', operation: 'reserve', compensation: 'unreserve' },
-  { service: 'account-service', operation: 'charge', compensation: 'refund' },
-];
+const forever = Number.POSITIVE_INFINITY;
 
 export const coordinator = ({ database, call, pause }: ServiceTools) => {
   /** Retries with backoff. Returns 'unknown' if none of the `tries` attempts gets a response. */
-  async function ask(service: string, operation: string, order: Order, tries: number): Promise<Outcome> {
+  async function retry(tries: number, send: () => Promise<Outcome>): Promise<Outcome> {
     for (let attempt = 1; ; attempt += 1) {
       try {
-        return await call<Outcome>(service, operation, order);
+        return await send();
       } catch (error) {
         if (attempt >= tries) return { state: 'unknown', reason: String(error) };
         await pause(Math.min(20 * 2 ** attempt, 200));
       }
     }
+  }
+
+  async function succeeds(step: () => Promise<Outcome>): Promise<boolean> {
+    const { state } = await retry(4, step);
+    return state === 'done';
   }
 
   /** Changes the state only if it is still `from`, because another coordinator may be ahead. Returns the stored state. */
@@ -48,18 +42,19 @@ export const coordinator = ({ database, call, pause }: ServiceTools) => {
 
   /** Runs every step from the start. Steps that already ran return their earlier result. */
   async function runSteps(order: Order): Promise<boolean> {
-    for (const { service, operation } of steps) {
-      const { state } = await ask(service, operation, order, 4);
-      if (state !== 'done') return false;
-    }
-    return true;
+    // Reserve before charging, so that a sold-out item never causes a visible charge and refund.
+    return (
+      (await succeeds(() => call('order-service', 'open', order))) &&
+      (await succeeds(() => call('stock-service', 'reserve', order))) &&
+      (await succeeds(() => call('account-service', 'charge', order)))
+    );
   }
 
   /** Compensates all steps in reverse order, since even unacknowledged steps can take effect. */
   async function compensate(order: Order): Promise<void> {
-    for (const { service, compensation } of steps.toReversed()) {
-      await ask(service, compensation, order, Number.POSITIVE_INFINITY);
-    }
+    await retry(forever, () => call('account-service', 'refund', order));
+    await retry(forever, () => call('stock-service', 'unreserve', order));
+    await retry(forever, () => call('order-service', 'reject', order));
   }
 
   /** Logs the decision before acting on it. The first decision is final, and every coordinator follows it. */
@@ -70,7 +65,7 @@ export const coordinator = ({ database, call, pause }: ServiceTools) => {
       state = await advance(order, 'running', decision);
     }
     if (state === 'approving') {
-      await ask('order-service', 'approve', order, Number.POSITIVE_INFINITY);
+      await retry(forever, () => call('order-service', 'approve', order));
       state = await advance(order, 'approving', 'approved');
     }
     if (state === 'compensating') {

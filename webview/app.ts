@@ -1,8 +1,10 @@
 /** The lab panel's render loop. It draws at most once per frame, and only after a change or during an animation. */
 import { render, type TemplateResult } from 'lit';
+import { isAppRun } from '../src/common/protocol/app/lab-info.ts';
 import type { SourceLine, Verdict } from '../src/common/protocol/history.ts';
 import type { FromPanel, ToPanel } from '../src/common/protocol/panel-messages.ts';
 import type { RunModel } from './model/run-model.ts';
+import { keepFocus } from './parts/action-bar.ts';
 import { comparedRun } from './parts/run-comparison.ts';
 import { lineAt } from './source/line-at-time.ts';
 import type { Folds } from './state/collapsed-cards.ts';
@@ -183,7 +185,9 @@ export class App {
     this.#due = false;
     const elapsed = this.#drawnAt === undefined ? 0 : Math.max(0, time - this.#drawnAt);
     const frame = this.#frame(elapsed);
+    const focused = document.activeElement;
     render(this.#page(frame), this.#root);
+    keepFocus(this.#root, focused);
     const fit = this.#fit;
     while (!frame.live && frame.model && fit.adjust(this.#root))
       render(this.#page({ ...frame, lanes: fit.lanes, diagramHeight: fit.diagramHeight }), this.#root);
@@ -241,6 +245,7 @@ export class App {
       language,
       view,
       exercise,
+      lesson: store.lesson,
       interview: store.interview,
       coverage,
       model,
@@ -278,7 +283,10 @@ export class App {
     this.#parkedFor = model.verdict;
     const { time, line } = openingSelection(model, defaultTab(this.#store.view.lab) === 'sequence');
     this.#playback.seek(time);
-    this.#source.select(line ?? lineAt(model, time), 'run');
+    // A run that is not displayed must not replace the code in the editor.
+    const { scene, client } = this.#store.view;
+    const isShown = isAppRun(model) || (model.header.scene === scene && model.header.client === client);
+    this.#source.select(isShown ? (line ?? lineAt(model, time)) : undefined, 'run');
   }
 }
 

@@ -3,14 +3,22 @@
 import { html, nothing, type TemplateResult } from 'lit';
 import { guard } from 'lit/directives/guard.js';
 import { isAppRun } from '../src/common/protocol/app/lab-info.ts';
+import type { LabInfo, SceneInfo } from '../src/common/protocol/catalogue.ts';
+import { mine } from '../src/common/protocol/client-ids.ts';
+import { lessonSteps } from '../src/common/protocol/lesson-steps.ts';
 import { appPage } from './app-run/page.ts';
+import { fixPage } from './lesson/fix.ts';
+import { ideaPage, recapPage } from './lesson/idea-and-recap.ts';
+import { answerNote, questionCard } from './lesson/prediction.ts';
+import { actionBar } from './parts/action-bar.ts';
 import { inCard } from './parts/card.ts';
 import { emptyPage, failureNote } from './parts/empty-state.ts';
 import { exerciseCard } from './parts/exercise.ts';
 import { panelHeader, statusLine } from './parts/header.ts';
 import { interviewCard } from './parts/interview.ts';
+import { link } from './parts/links.ts';
 import { runPlaceholder } from './parts/run-placeholder.ts';
-import { sceneCard } from './parts/scene-and-client-controls.ts';
+import { sceneCard } from './parts/scene.ts';
 import { tooltip } from './parts/tooltip.ts';
 import { run } from './run-view.ts';
 import type { Frame } from './state/frame.ts';
@@ -28,14 +36,42 @@ function labPage(frame: Frame): TemplateResult {
   const isChosen = model?.header.scene === scene.id && model.header.client === view.client;
   const shown = model?.header.lab === view.lab.id && isChosen ? model : undefined;
   const { lab } = view;
-  const hasRun = shown?.verdict !== undefined;
-  // Avoid rendering the scene's text and buttons in every frame of a live run.
-  const shownBy = [lab, scene, view.client, view.phase, view.results, frame.exercise, frame.language, hasRun];
-  const description = guard([...shownBy, frame.folds.isOpen('scene')], () => sceneCard(frame, lab, scene, hasRun));
-  const exercise = guard([...shownBy, frame.coverage], () => exerciseCard(frame, lab));
-  // After a run, place the exercise card below the timeline so that the learner sees the result first.
-  const facts = statusLine(frame, lab, shown);
-  return html`${panelHeader(frame, lab)} ${hasRun ? nothing : facts} ${description} ${hasRun ? nothing : exercise} ${failureNote(frame)}
-    ${shown ? run(frame, shown, hasRun ? exercise : nothing) : html`<section class="card picture">${runPlaceholder(inCard(frame), lab, scene)}</section>`}
-    ${hasRun ? facts : nothing} ${tooltip(frame)}`;
+  const verdict = shown?.verdict;
+  // Avoid rendering text and buttons in every frame of a live run.
+  const shownBy = [
+    lab,
+    scene,
+    view.client,
+    view.page,
+    view.phase,
+    view.results,
+    frame.exercise,
+    frame.lesson,
+    frame.language,
+    verdict,
+  ];
+  const top = (): TemplateResult => html`${panelHeader(frame, lab)} ${actionBar(frame, lab, scene, verdict)}
+    <div aria-live=${view.page ? 'polite' : 'off'}>${introduction(frame, lab, scene, verdict !== undefined)}</div>`;
+  const placeholder = (): unknown =>
+    view.page ? nothing : html`<section class="card picture">${runPlaceholder(inCard(frame), lab, scene)}</section>`;
+  return html`${guard(frame.live ? shownBy : [frame], top)} ${failureNote(frame)}
+    ${shown ? run(frame, shown, nothing, verdict, verdict && answerNote(frame, scene, verdict)) : placeholder()}
+    ${statusLine(frame, lab, shown)} ${tooltip(frame)}`;
+}
+
+/** Renders a page of the lesson, or the text above a run. */
+function introduction(frame: Frame, lab: LabInfo, scene: SceneInfo, hasRun: boolean): TemplateResult {
+  const { page } = frame.view;
+  if (lab.lesson && page === 'idea') return ideaPage(frame, lab.lesson);
+  if (lab.lesson && page === 'recap') return recapPage(frame, lab, lab.lesson);
+  return html`${backLink(frame, lab)} ${exerciseCard(frame, lab)} ${sceneCard(frame, lab, scene, hasRun)}
+    ${scene.lesson && page === 'question' ? questionCard(frame, scene.lesson) : nothing}
+    ${scene.lesson?.fix && page === 'fix' ? fixPage(frame, lab, scene.lesson.fix) : nothing}`;
+}
+
+/** A learner who tries a fix first can return to the scene that they left. */
+function backLink({ t, act, view, lesson }: Frame, lab: LabInfo): TemplateResult | typeof nothing {
+  const step = lessonSteps(lab).find(({ id }) => id === lesson?.progress.step);
+  if (view.client !== mine || !step?.scene) return nothing;
+  return link(`‹ ${t.lesson.back}`, t.lesson.back, () => act.post({ type: 'step', lab: lab.id, step: step.id }));
 }

@@ -24,8 +24,15 @@ import { cardsOf } from './views/views.ts';
  * the other cards collapse when the run ends.
  * @param between content to show directly below the selected tab
  * @param verdict the verdict to show, if it covers more than this run
+ * @param note content to show directly below the verdict
  */
-export function run(frame: Frame, model: RunModel, between: unknown, verdict = model.verdict): TemplateResult {
+export function run(
+  frame: Frame,
+  model: RunModel,
+  between: unknown,
+  verdict = model.verdict,
+  note?: unknown,
+): TemplateResult {
   // The cards show server state, which the history of a user's service does not record.
   const cards = isAppRun(model) ? [] : [...cardsOf(frame, model), currentStateCard(frame, model)];
   const isLive = model.verdict === undefined;
@@ -33,7 +40,7 @@ export function run(frame: Frame, model: RunModel, between: unknown, verdict = m
   const hasSequence = defaultTab(frame.view.lab) === 'sequence';
   const aboveTimeline = frame.tab === 'timeline' && !hasSequence ? featured : undefined;
   const showsSequence = hasSequence && (frame.tab === 'sequence' || frame.tab === 'compare');
-  return html`<div role="status" aria-live="polite">${verdictCard(frame, verdict)}</div>
+  return html`<div role="status" aria-live="polite">${verdictCard(frame, verdict)}${note}</div>
     ${runTabs(frame, showsSequence ? allRowsToggle(frame, model) : nothing, tabContent(frame, model, aboveTimeline))} ${between}
     ${cards.filter((card) => card !== aboveTimeline).map((card) => drawCard(frame, card, isLive || card === featured))}`;
 }

@@ -3,7 +3,7 @@ import type { Locator } from 'playwright-core';
 import type { Language } from '../../src/common/protocol/text.ts';
 import type { Window } from './vscode.ts';
 
-const runs = { en: 'Run scene', 'zh-cn': '运行场景' } as const;
+const runs = { en: /run/i, 'zh-cn': /运行/ } as const;
 
 export class PanelPage {
   readonly #window: Window;
@@ -18,10 +18,15 @@ export class PanelPage {
     return (await this.#window.panel()).getByRole('button', { name, exact: true });
   }
 
-  /** Clicks Run scene once the button is enabled. */
+  /** Runs the selected scene, skipping its question. */
   async run(): Promise<void> {
     const panel = await this.#window.panel();
     await panel.locator('vscode-button.run:not([disabled])', { hasText: runs[this.#language] }).click();
+  }
+
+  /** Takes the offered action once it has this label. */
+  async next(label: string): Promise<void> {
+    await (await this.#window.panel()).locator('.action-bar .next', { hasText: label }).click();
   }
 
   /** Waits for a run that is starting to end. Until it starts, the panel still shows the previous run's verdict. */
@@ -32,18 +37,20 @@ export class PanelPage {
   }
 
   async choose(client: string): Promise<void> {
-    await (await this.#window.panel()).getByRole('radio', { name: client }).click();
+    await (await this.#window.panel()).locator('select.client-choice').selectOption({ label: client });
   }
 
   async chosenClient(client: string): Promise<void> {
-    await (await this.#window.panel()).locator(`[role=radio][aria-checked=true]:text-is("${client}")`).waitFor();
+    await (await this.#window.panel())
+      .locator(`.client-choice option[selected]:text-is("${client}")`)
+      .waitFor({ state: 'attached' });
   }
 
   /** Selects a scene by its number, starting at 1. */
   async scene(number: number): Promise<void> {
     const panel = await this.#window.panel();
     await panel
-      .locator('.dots button')
+      .locator('.dots .dot')
       .nth(number - 1)
       .click();
     await panel.locator(`#scene-title .number:text-is("${number}")`).waitFor();

@@ -1,14 +1,17 @@
-/** The panel's header, with the lab's title, scene results and servers. */
+/** The panel's header, with the lab's title, steps and servers. */
 
-import { html, type TemplateResult } from 'lit';
+import { html, nothing, type TemplateResult } from 'lit';
 import { isAppRun } from '../../src/common/protocol/app/lab-info.ts';
-import type { LabInfo, SceneInfo } from '../../src/common/protocol/catalogue.ts';
+import { type LabInfo, type SceneInfo, trackTitles } from '../../src/common/protocol/catalogue.ts';
 import { codeChoices } from '../../src/common/protocol/client-choices.ts';
+import { mine } from '../../src/common/protocol/client-ids.ts';
 import { formatDuration } from '../../src/common/protocol/duration.ts';
-import { type ShownResult, shownResults, staleLabel } from '../../src/common/protocol/exercise-results.ts';
-import type { LabServerStatus, View } from '../../src/common/protocol/panel-state.ts';
+import { isSolved, type ShownResult, shownResults, staleLabel } from '../../src/common/protocol/exercise-results.ts';
+import { learnedScenes } from '../../src/common/protocol/lesson-steps.ts';
+import type { LabServerStatus } from '../../src/common/protocol/panel-state.ts';
 import { shownOutcome } from '../../src/common/protocol/scene-evidence.ts';
 import { serverName } from '../../src/common/protocol/server-kinds.ts';
+import { isBusy } from '../lesson/next-action.ts';
 import type { RunModel } from '../model/run-model.ts';
 import { clientTitle, type Frame, localize } from '../state/frame.ts';
 import type { Strings } from '../strings/strings.ts';
@@ -17,8 +20,9 @@ import { outcomeIcons } from './icons.ts';
 export function panelHeader(frame: Frame, lab: LabInfo): TemplateResult {
   return html`<header class="head">
     <div class="title-line">
-      <h1><span class="dim">${frame.t.tracks[lab.track]}</span><span class="dim separator" aria-hidden="true">›</span>${localize(frame, lab.title)}</h1>
-      <ol class="dots" aria-label=${frame.t.scenes}>${lab.scenes.map((scene, i) => dot(frame, lab, scene, i))}</ol>
+      <h1><span class="dim">${localize(frame, trackTitles[lab.track])}</span><span class="dim separator" aria-hidden="true">›</span>${localize(frame, lab.title)}</h1>
+      <ol class="dots" aria-label=${frame.t.lesson.steps}>${namedStep(frame, lab, 'idea')}${lab.scenes.map((scene, i) => dot(frame, lab, scene, i))}
+        ${namedStep(frame, lab, 'exercise')}${namedStep(frame, lab, 'recap')}</ol>
     </div>
   </header>`;
 }
@@ -35,31 +39,33 @@ export function statusLine(frame: Frame, lab: LabInfo, run: RunModel | undefined
   </div>`;
 }
 
-function dot(frame: Frame, lab: LabInfo, scene: SceneInfo, index: number): TemplateResult {
+function namedStep(frame: Frame, lab: LabInfo, step: 'idea' | 'exercise' | 'recap'): TemplateResult | typeof nothing {
+  if (!lab.lesson) return nothing;
   const { view, t, act } = frame;
-  const current = scene.id === view.scene;
-  const choices = codeChoices(lab).filter(
-    ({ id, whose }) => whose === 'lab' || (whose === 'learner' ? shownAtAll(view, id) : id === view.client),
-  );
-  const all = shownResults(view.results, frame.exercise);
-  const results = choices.map((client) => all.find((r) => r.scene === scene.id && r.client === client.id));
-  const shown = all.find((r) => r.scene === scene.id && r.client === view.client);
-  const summaries = choices.map((client, i) => `${localize(frame, client.title)}: ${resultText(frame, results[i])}`);
-  const label = `${index + 1} · ${localize(frame, scene.title)}\n${summaries.join('\n')}`;
-  return html`<li>
-    <button class="dot ${resultClass(shown)}" aria-current=${current ? 'step' : 'false'} title=${label}
-      aria-label=${`${t.scenes} ${label.replaceAll('\n', '. ')}`} ?disabled=${view.phase === 'running' || view.phase === 'stopping'}
-      @click=${() => act.post({ type: 'choose', scene: scene.id })}>${shown ? outcomeIcons[shownOutcome(shown)] : index + 1}</button>
-    <span class="pips" aria-hidden="true">${results.map((r) => html`<i class=${resultClass(r)}></i>`)}</span>
-  </li>`;
+  const isCurrent = step === (view.page ?? (view.client === mine ? 'exercise' : undefined));
+  const isDone = step === 'exercise' ? isSolved(lab, frame.exercise) : frame.lesson?.progress.done?.includes(step);
+  return html`<li><button class="named-step ${isDone ? 'done' : ''}" aria-current=${isCurrent ? 'step' : 'false'} ?disabled=${isBusy(frame)}
+    @click=${() => act.post({ type: 'step', lab: lab.id, step })}>${t.lesson[step === 'exercise' ? 'yourTurn' : step]}</button></li>`;
 }
 
-/**
- * Returns whether to show a result marker for the learner's code. The marker appears once the code is selected or has
- * been run.
- */
-function shownAtAll({ client, results }: View, id: string): boolean {
-  return client === id || results.some((result) => result.client === id);
+/** In a lesson, a scene's dot shows whether the scene has been completed. Otherwise it shows the selected code's result. */
+function dot(frame: Frame, lab: LabInfo, scene: SceneInfo, index: number): TemplateResult {
+  const { view, t, act, lesson } = frame;
+  const current = scene.id === view.scene && view.page !== 'idea' && view.page !== 'recap';
+  const results = shownResults(view.results, frame.exercise).filter((result) => result.scene === scene.id);
+  const inLesson = lesson && (view.page || lab.clients.some(({ id }) => id === view.client));
+  const isDone = inLesson && learnedScenes(lab, lesson.progress).includes(scene.id);
+  const shown = inLesson ? undefined : results.find(({ client }) => client === view.client);
+  const summaries = codeChoices(lab).flatMap(({ id, title }) => {
+    const result = results.find(({ client }) => client === id);
+    return result || id === view.client ? `${localize(frame, title)}: ${resultText(frame, result)}` : [];
+  });
+  const label = `${index + 1} · ${localize(frame, scene.title)}\n${summaries.join('\n')}`;
+  return html`<li>
+    <button class="dot ${isDone ? 'done' : resultClass(shown)}" aria-current=${current ? 'step' : 'false'} title=${label}
+      aria-label=${`${t.scenes} ${label.replaceAll('\n', '. ')}`} ?disabled=${isBusy(frame)}
+      @click=${() => act.post({ type: 'choose', scene: scene.id })}>${shown ? outcomeIcons[shownOutcome(shown)] : index + 1}</button>
+  </li>`;
 }
 
 function resultClass(result: ShownResult | undefined): string {
@@ -74,7 +80,7 @@ function resultText({ t, language }: Frame, result: ShownResult | undefined): st
   return `${t.sceneStates[result.outcome]}, ${result.expected ? t.asExpected : t.notAsExpected}`;
 }
 
-/** Renders the lab's servers on a single line, so that the buttons below do not move while the servers are starting. */
+/** Renders the lab's servers on a single line. */
 function servicesLine({ view, t }: Frame, lab: LabInfo): TemplateResult {
   // Servers from a previously opened lab may still be running.
   const services = lab.services.flatMap(({ id }) => view.services.filter((service) => service.id === id));

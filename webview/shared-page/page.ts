@@ -2,9 +2,10 @@
 
 import { html, type TemplateResult } from 'lit';
 import { isAppRun } from '../../src/common/protocol/app/lab-info.ts';
+import { trackTitles } from '../../src/common/protocol/catalogue.ts';
 import type { Language } from '../../src/common/protocol/text.ts';
 import { statusLine } from '../parts/header.ts';
-import { prose } from '../parts/scene-and-client-controls.ts';
+import { prose } from '../parts/scene.ts';
 import { tooltip } from '../parts/tooltip.ts';
 import { run } from '../run-view.ts';
 import { clientTitle, type Frame, localize } from '../state/frame.ts';
@@ -21,7 +22,7 @@ const beside = { from: 980, code: 500 } as const;
 export function sharedPage(whole: Frame, code: CodePane, setLanguage: (language: Language) => void): TemplateResult {
   const isWide = whole.width >= beside.from;
   const frame = { ...whole, isShared: true, width: whole.width - (isWide ? beside.code : 0) };
-  const { view, model, language, t } = frame;
+  const { view, model, language } = frame;
   const [scene] = view.lab?.scenes ?? [];
   if (!view.lab || !scene || !model) return html``;
   document.documentElement.lang = language;
@@ -32,7 +33,7 @@ export function sharedPage(whole: Frame, code: CodePane, setLanguage: (language:
   return html`<div class=${isWide ? 'columns' : ''}>
     <article>
       <header class="title-line">
-        <h1><span class="dim">${isAppRun(model) ? 'Distributed Lab' : t.tracks[view.lab.track]}</span><span class="dim separator" aria-hidden="true">›</span>${localize(frame, view.lab.title)}</h1>
+        <h1><span class="dim">${isAppRun(model) ? 'Distributed Lab' : localize(frame, trackTitles[view.lab.track])}</span><span class="dim separator" aria-hidden="true">›</span>${localize(frame, view.lab.title)}</h1>
         ${languageChoice(language, setLanguage)}
       </header>
       <h2>${localize(frame, scene.title)} ${isAppRun(model) ? '' : html`<span class="dim">· ${clientTitle(frame, model)}</span>`}</h2>

@@ -45,7 +45,10 @@ export class Fit {
   adjust(root: Element): boolean {
     const picture = root.querySelector('.picture');
     if (!picture || this.#isMeasured) return false;
-    const topOf = (part: string): number => (root.querySelector(part)?.getBoundingClientRect().top ?? 0) + scrollY;
+    const covered = root.querySelector('.action-bar')?.clientHeight ?? 0;
+    /** Returns how far the page can scroll before the action bar covers a part. */
+    const topOf = (part: string): number =>
+      (root.querySelector(part)?.getBoundingClientRect().top ?? 0) + scrollY - covered;
     // A comparison repeats the headline of each verdict, so it can use the whole window.
     const isComparison = picture.matches('.compared-runs');
     const bottom = picture.getBoundingClientRect().bottom + scrollY;

@@ -6,6 +6,7 @@ import type {
   ExerciseProgress,
   FromPanel,
   Interview,
+  LessonState,
   SearchCoverage,
 } from '../../src/common/protocol/panel-messages.ts';
 import type { View } from '../../src/common/protocol/panel-state.ts';
@@ -60,6 +61,8 @@ export interface Frame {
   readonly isShared?: boolean;
   /** The learner's progress in the current lab, or undefined until the host sends it. */
   readonly exercise: ExerciseProgress | undefined;
+  /** Undefined if the lab has no lesson, or until the host sends it. */
+  readonly lesson: LessonState | undefined;
   /** The interview card, or null if it is closed. */
   readonly interview: Interview | null;
   readonly coverage: SearchCoverage | undefined;

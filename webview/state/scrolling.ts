@@ -1,17 +1,28 @@
 /** Scrolls the important parts of a finished run into view. It scrolls only after a change, so the user can scroll away. */
+
+import { mine } from '../../src/common/protocol/client-ids.ts';
+import { isChecking } from '../../src/common/protocol/exercise-results.ts';
 import type { Frame } from './frame.ts';
 
 export class Scrolling {
   #shown: Pick<Frame, 'model' | 'tab'> | undefined;
+  #step: string | undefined;
   /** The selected row of each sequence diagram, and that row's position. */
   readonly #rows = new WeakMap<Element, string>();
 
   /** @param needsScroll whether the view does not fit below the scene's description */
-  update(root: Element, { model, tab, live }: Frame, needsScroll: boolean): void {
+  update(root: Element, { model, tab, live, view, exercise }: Frame, needsScroll: boolean): void {
+    const step = [view.lab?.id, view.scene, view.client, view.page, isChecking(exercise)].join();
+    if (step !== this.#step) {
+      if (this.#step !== undefined && root.querySelector('.action-bar')) scrollTo(0, 0);
+      this.#step = step;
+      this.#shown = undefined;
+    }
     if (live) return;
     for (const list of root.querySelectorAll('.sequence-rows')) this.#revealRow(list);
     if (model !== this.#shown?.model || tab !== this.#shown?.tab) this.#shown = undefined;
-    if (this.#shown || !needsScroll) return;
+    // The exercise's status is above the run, and matters more than the diagram.
+    if (this.#shown || !needsScroll || (view.client === mine && tab !== 'compare')) return;
     this.#shown = { model, tab };
     for (const part of [
       tab === 'timeline' ? '.picture .lanes' : '.picture',

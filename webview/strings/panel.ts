@@ -2,6 +2,7 @@
 import { faultLabels } from '../../src/common/protocol/faults.ts';
 import type { CommandBoundary } from '../../src/common/protocol/history.ts';
 import { text } from '../../src/common/protocol/text.ts';
+import { lessonStrings } from './lesson.ts';
 import { byName } from './localize.ts';
 import { storyStrings } from './story.ts';
 import { viewStrings } from './views.ts';
@@ -12,11 +13,7 @@ export const panelStrings = {
   story: storyStrings,
   /** Violation labels by verdict name. `violation` is the fallback. */
   findings,
-  tracks: {
-    locks: text('Locks', '锁'),
-    transactions: text('Transactions', '事务'),
-    services: text('Services', '服务'),
-  },
+  lesson: lessonStrings,
   emptyTitle: text('Start a lab', '开始一个实验'),
   emptyText: text(
     'Run a scene against real servers, with injected faults, and compare each client’s view with the actual server state.',
@@ -41,7 +38,6 @@ export const panelStrings = {
   reset: text('Reset', '重置'),
   guide: text('Guide', '指南'),
   share: text('Share this run', '分享本次运行'),
-  next: text('Next', '下一个'),
   nextScene: text('Next scene', '下一个场景'),
   code: text('Code that the clients run', '客户端运行的代码'),
   exercise: text('Your code', '你的代码'),
@@ -64,10 +60,7 @@ export const panelStrings = {
   tryPlaces: text('Next, test it with faults injected between its commands.', '接下来，在各条命令之间注入故障试试。'),
   breakIt: text('Break my code', '攻破我的代码'),
   nextLab: text('Next lab', '下一个实验'),
-  /** Placeholder text for the library dropdown. */
-  library: text('library', '开源库'),
-  whichLibrary: text('Run this scene with a third-party library', '换成开源库会怎样？'),
-  yourCode: text('Your code', '写自己的'),
+  libraries: text('Third-party libraries', '开源库'),
   everyPlace: text('Fault search', '故障搜索'),
   openFile: text('Open file', '打开文件'),
   changeLanguage: text('Change language', '切换语言'),
@@ -77,7 +70,7 @@ export const panelStrings = {
   solution: text('Solution', '参考答案'),
   markDone: text('Mark as done', '标记为完成'),
   takeMarkBack: text('Mark as not done', '取消标记'),
-  startingServices: text('Starting services…', '正在启动服务…'),
+  startingServices: text('Starting servers…', '正在启动服务器…'),
   serviceFailed: (service: string) =>
     text(
       `${service} did not start. Run “Distributed Lab: Doctor” to see why.`,

@@ -1,0 +1,46 @@
+/** The lines that fix a scene, as a diff. */
+import { html, nothing, type TemplateResult } from 'lit';
+import { styleMap } from 'lit/directives/style-map.js';
+import type { LabInfo } from '../../src/common/protocol/catalogue.ts';
+import type { Hunk, SceneLesson } from '../../src/common/protocol/lab-lesson.ts';
+import { fileName } from '../model/format.ts';
+import { link, sourceLink } from '../parts/links.ts';
+import { inline } from '../parts/markdown.ts';
+import { type Frame, localize } from '../state/frame.ts';
+
+export function fixPage(frame: Frame, lab: LabInfo, { text, diffs }: NonNullable<SceneLesson['fix']>): TemplateResult {
+  const { lesson: t } = frame.t;
+  const diff = diffs.find(({ language }) => language === frame.lesson?.language) ?? diffs[0];
+  const hunks = diff?.hunks[frame.language].map(
+    (
+      hunk,
+    ) => html`<p class="diff-files dim">${fileName(diff.before)} → ${sourceLink(frame, { file: diff.after, line: hunk.line })}</p>
+      ${diffLines(frame, hunk)}`,
+  );
+  return html`<section class="lesson fix">
+    <h3>${t.fix}</h3><p>${inline(localize(frame, text))}</p>
+    <div class="diff">${hunks}</div>
+    <p class="dim">${t.wholeSolution} ${productionLink(frame, lab)}</p>
+  </section>`;
+}
+
+function diffLines({ t }: Frame, { lines }: Hunk): TemplateResult[] {
+  return lines.map((line) => {
+    const kind = line.startsWith('+') ? 'added' : line.startsWith('-') ? 'removed' : undefined;
+    const code = line.slice(1).trimStart();
+    // The indentation is a margin, so that a wrapped line keeps it.
+    const indent = { marginLeft: `${(line.length - 1 - code.length) / 2}ch` };
+    return html`<div class="diff-line ${kind ?? ''}"><span role=${kind ? 'img' : nothing} aria-label=${kind ? t.lesson[kind] : nothing}>${line[0]}</span>
+      <code class=${/^(\/[/*]|\*|#)/.test(code) ? 'diff-comment' : ''} style=${styleMap(indent)}>${code}</code></div>`;
+  });
+}
+
+/** Links to the reference client, or else to a pattern that the lab uses. Some labs have only their solution. */
+export function productionLink({ t, act }: Frame, { clients, exercise }: LabInfo): TemplateResult | typeof nothing {
+  const client =
+    clients.find(({ id }) => id === 'reference') ?? clients.findLast(({ file }) => file.includes('patterns/'));
+  if (!client || client.file === exercise.solution) return nothing;
+  return link(t.lesson.production, t.lesson.production, () =>
+    act.post({ type: 'goto', line: { file: client.file, line: 1 } }),
+  );
+}

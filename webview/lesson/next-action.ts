@@ -1,0 +1,51 @@
+/** Decides the one action that the panel offers. Taking it every time leads from a lab's idea to the next lab. */
+import type { LabInfo, SceneInfo } from '../../src/common/protocol/catalogue.ts';
+import { mine, solutionClient } from '../../src/common/protocol/client-ids.ts';
+import { isChecking, isSolved } from '../../src/common/protocol/exercise-results.ts';
+import type { Verdict } from '../../src/common/protocol/history.ts';
+import type { FromPanel } from '../../src/common/protocol/panel-messages.ts';
+import { isSearchScene } from '../../src/common/protocol/search-result.ts';
+import type { Frame } from '../state/frame.ts';
+
+export interface NextAction {
+  readonly label: string;
+  readonly message: FromPanel;
+}
+type State = Pick<Frame, 't' | 'language' | 'view' | 'exercise' | 'lesson'>;
+
+export function isBusy({ view, exercise }: State): boolean {
+  return view.phase === 'running' || view.phase === 'stopping' || isChecking(exercise);
+}
+
+/** @param verdict the verdict of the displayed run */
+export function nextAction(state: State, lab: LabInfo, scene: SceneInfo, verdict: Verdict | undefined): NextAction {
+  const { t, view, exercise, lesson, language } = state;
+  const toStep = (label: string, step: string): NextAction => ({ label, message: { type: 'step', lab: lab.id, step } });
+  const run = (label: string): NextAction => ({ label, message: { type: 'run' } });
+  const anotherLab = (label: string): NextAction => ({ label, message: { type: 'exercise', action: 'next' } });
+  if (isBusy(state)) return { label: view.phase === 'stopping' ? t.stopping : t.stop, message: { type: 'abort' } };
+  switch (view.page) {
+    case 'idea':
+      return toStep(t.lesson.begin, `scene:${lab.scenes[0]?.id}`);
+    case 'question':
+      return run(t.lesson.skip);
+    case 'fix':
+      return run(t.lesson.runFix);
+    case 'recap':
+      if (!lesson?.next) return anotherLab(t.lesson.anotherLab);
+      return { label: t.lesson.nextLab(lesson.next.title[language]), message: { type: 'step', lab: lesson.next.id } };
+  }
+  if (view.client === mine) {
+    if (!isSolved(lab, exercise)) return { label: t.lesson.check, message: { type: 'exercise', action: 'check' } };
+    return lab.lesson ? toStep(t.lesson.recap, 'recap') : anotherLab(t.nextLab);
+  }
+  // A built-in client with an unexpected result has not shown the scene's point.
+  const isBuiltIn = lab.clients.some(({ id }) => id === view.client);
+  if (!verdict || verdict.outcome === 'aborted' || (isBuiltIn && !verdict.expected)) return run(t.run);
+  if (verdict.outcome === 'violated' && scene.lesson?.fix && view.client !== solutionClient)
+    return toStep(t.lesson.showFix, `fix:${scene.id}`);
+  const next = lab.scenes[lab.scenes.indexOf(scene) + 1];
+  if (next && !isSearchScene(next.id)) return { label: t.nextScene, message: { type: 'choose', scene: next.id } };
+  if (lab.lesson) return toStep(t.lesson.yourTurn, 'exercise');
+  return { label: t.lesson.yourTurn, message: { type: 'choose', client: mine } };
+}

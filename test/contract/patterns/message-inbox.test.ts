@@ -206,7 +206,7 @@ const cases: readonly Case[] = [
       'stream-consumer',
       [
         'const now = performance.now();',
-        'const now = performance.now();\n    if (this.#inHand.size > 0) await this.#streams.xack(stream, group, ...this.#inHand);',
+        'const now = performance.now();\n    if (this.#buffered.size > 0) await this.#streams.xack(stream, group, ...this.#buffered);',
       ],
     ],
     run: everyBoundary,

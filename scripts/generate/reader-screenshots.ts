@@ -33,10 +33,9 @@ async function capture(window: Window, lab: Lab, outcome: 'holds' | 'violated'):
   if (!chosen) throw new Error(`${lab.id} has no scene with the outcome '${outcome}'.`);
   const [controls, panel] = [new PanelPage(window), await window.panel()];
   const runButton = panel.locator('vscode-button.run:not(.stop, [disabled])');
-  await runButton.waitFor({ timeout });
-  await panel.getByRole('radio', { name: chosen.client, exact: true }).click();
-  await controls.chosenClient(chosen.client);
   await controls.scene(chosen.index + 1);
+  await controls.choose(chosen.client);
+  await controls.chosenClient(chosen.client);
   await controls.run();
   const actual = await panel.locator('.verdict .sign').getAttribute('aria-label', { timeout });
   await runButton.waitFor({ timeout });

@@ -36,9 +36,9 @@ describe('the labs in VS Code', function () {
       await window.command('Distributed Lab: Start a Lab…', title.en);
       await (await window.panel()).locator('.head').getByText(title.en).waitFor();
       const { number, client } = expectedFailure(lab);
+      await panel.scene(number);
       await panel.choose(client);
       await panel.chosenClient(client);
-      await panel.scene(number);
       await panel.run();
       assert.ok(await panel.verdict('Failed'));
       await window.screenshot(`lab-${lab.id}`);

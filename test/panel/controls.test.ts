@@ -3,7 +3,7 @@ import { beforeEach, describe, it } from 'mocha';
 import type { HistoryEvent } from '../../src/common/protocol/history.ts';
 import type { PanelUnderTest } from '../support/panel-browser.ts';
 import { readyRedis, viewOf } from '../support/panel-views.ts';
-import { oneAtATime, wrongRelease } from '../support/redis-lock-histories.ts';
+import { lostReply, oneAtATime, wrongRelease } from '../support/redis-lock-histories.ts';
 import { onePanel } from './panel-fixture.ts';
 
 const ms = 1e6;
@@ -28,7 +28,7 @@ describe("the panel's controls", () => {
     await press('Share this run');
     await press('Next scene');
     await panel.page.locator('.dots button').first().click();
-    await panel.page.getByRole('radio', { name: 'reference' }).click();
+    await panel.page.getByRole('combobox').selectOption('reference');
     assert.deepEqual(await panel.posted(), [
       { type: 'run' },
       { type: 'reset' },
@@ -40,40 +40,41 @@ describe("the panel's controls", () => {
     ]);
   });
 
-  it("offer the lab's libraries, and keep the other clients reachable by keyboard", async () => {
+  it("offer the lab's libraries, and show a client only once the host has selected it", async () => {
     await panel.snapshot(viewOf(run));
-    const library = panel.page.getByRole('combobox', { name: 'Run this scene with a third-party library' });
-    await library.selectOption({ label: 'Redisson' });
+    const clients = panel.page.getByRole('combobox');
+    await clients.selectOption({ label: 'Redisson' });
     assert.deepEqual(await panel.posted(), [{ type: 'choose', client: 'redisson' }]);
-    await panel.batch([{ type: 'standing', standing: { client: 'redisson' } }]);
-    await library.press('Shift+Tab');
-    assert.equal(await panel.page.evaluate('document.activeElement.textContent'), 'naive');
-    await panel.batch([{ type: 'standing', standing: { client: 'naive' } }]);
-    assert.equal(await library.inputValue(), '');
+    assert.equal(await clients.inputValue(), 'naive');
+    for (const client of ['redisson', 'naive']) {
+      await panel.batch([{ type: 'standing', standing: { client } }]);
+      assert.equal(await clients.inputValue(), client);
+    }
   });
 
-  it('offer the learner’s code after the last scene', async () => {
-    await panel.snapshot(viewOf(undefined, { scene: 'lost-reply' }));
-    await press('Your code');
-    assert.deepEqual(await panel.posted(), [{ type: 'choose', client: 'mine' }]);
+  it('offer the learner’s code after the last scene of a lab without a lesson', async () => {
+    await panel.snapshot(viewOf(lostReply()));
+    await press('Your turn');
     await panel.batch([{ type: 'standing', standing: { client: 'mine' } }]);
-    assert.equal(await panel.page.locator('.next').count(), 0);
+    await press('Check my code');
+    assert.deepEqual(await panel.posted(), [
+      { type: 'choose', client: 'mine' },
+      { type: 'exercise', action: 'check' },
+    ]);
   });
 
-  it('select a client with the arrow keys, and ignore a click on the selected client', async () => {
+  it('select a client with the arrow keys', async () => {
     await panel.snapshot(viewOf(run));
-    await panel.page.getByRole('radio', { name: 'naive' }).click();
-    await panel.page.keyboard.press('ArrowRight');
+    await panel.page.getByRole('combobox').press('ArrowDown');
     assert.deepEqual(await panel.posted(), [{ type: 'choose', client: 'reference' }]);
-    assert.equal(await panel.page.evaluate('document.activeElement.textContent'), 'reference');
   });
 
   it('can stop a run, but cannot reset or switch scenes or clients during it', async () => {
     await panel.snapshot(viewOf({ ...run, events: run.events.slice(0, 40) }, { phase: 'running' }), 600 * ms);
-    for (const name of ['Reset', 'Next scene']) {
-      assert.ok(await panel.page.getByRole('button', { name, exact: true }).isDisabled(), name);
+    for (const name of ['Reset', /^Scenes 3/]) {
+      assert.ok(await panel.page.getByRole('button', { name, exact: true }).isDisabled(), String(name));
     }
-    assert.ok(await panel.page.getByRole('radio', { name: 'reference' }).isDisabled());
+    assert.ok(await panel.page.getByRole('combobox').isDisabled());
     await press('Stop');
     assert.deepEqual(await panel.posted(), [{ type: 'abort' }]);
     await panel.batch([{ type: 'standing', standing: { phase: 'stopping' } }], 700 * ms);
@@ -241,14 +242,13 @@ describe("the panel's controls", () => {
       'Scenes 2',
       'Scenes 3',
       'Scenes 4',
+      'Next scene',
+      'Run scene',
+      'Code that the clients run',
       'Share this run',
       'Guide',
       'Reset',
-      'Next scene',
       'Show the full description',
-      'Run scene',
-      'naive',
-      'Run this scene with a third-party library',
     ];
     const then = [
       'Open naive.ts:18',

@@ -48,7 +48,7 @@ describe('a lab whose servers are starting', () => {
       for (const lab of await Promise.all(labs.map(describeLab))) {
         await open(panel, lab);
         const top = (): Promise<number> =>
-          panel.page.evaluate(`document.querySelector('.choice').getBoundingClientRect().top`);
+          panel.page.evaluate(`document.querySelector('.action-bar').getBoundingClientRect().top`);
         const positions = [await top()];
         for (const services of statusUpdates(lab)) {
           await panel.batch([{ type: 'standing', standing: { services } }]);
@@ -66,11 +66,11 @@ describe('a lab whose servers are starting', () => {
     await open(panel, lab);
     const [first, second] = statusUpdates(lab);
     await panel.batch([{ type: 'standing', standing: { services: first ?? [] } }]);
-    await panel.page.getByRole('radio', { name: 'reference' }).hover();
+    await panel.page.getByRole('button', { name: 'Run scene' }).hover();
     await panel.page.mouse.down();
     await panel.batch([{ type: 'standing', standing: { services: second ?? [] } }]);
     await panel.page.mouse.up();
-    assert.deepEqual(await panel.posted(), [{ type: 'choose', client: 'reference' }]);
+    assert.deepEqual(await panel.posted(), [{ type: 'run' }]);
   });
 
   it("does not show details of the previous lab's run", async () => {

@@ -1,6 +1,5 @@
 /** The lines that fix a scene, as a diff. */
 import { html, nothing, type TemplateResult } from 'lit';
-import { styleMap } from 'lit/directives/style-map.js';
 import type { LabInfo } from '../../src/common/protocol/catalogue.ts';
 import type { Hunk, SceneLesson } from '../../src/common/protocol/lab-lesson.ts';
 import { fileName } from '../model/format.ts';
@@ -29,9 +28,9 @@ function diffLines({ t }: Frame, { lines }: Hunk): TemplateResult[] {
     const kind = line.startsWith('+') ? 'added' : line.startsWith('-') ? 'removed' : undefined;
     const code = line.slice(1).trimStart();
     // The indentation is a margin, so that a wrapped line keeps it.
-    const indent = { marginLeft: `${(line.length - 1 - code.length) / 2}ch` };
+    const indent = `margin-left: ${(line.length - 1 - code.length) / 2}ch`;
     return html`<div class="diff-line ${kind ?? ''}"><span role=${kind ? 'img' : nothing} aria-label=${kind ? t.lesson[kind] : nothing}>${line[0]}</span>
-      <code class=${/^(\/[/*]|\*|#)/.test(code) ? 'diff-comment' : ''} style=${styleMap(indent)}>${code}</code></div>`;
+      <code class=${/^(\/[/*]|\*|#)/.test(code) ? 'diff-comment' : ''} .style=${indent}>${code}</code></div>`;
   });
 }
 

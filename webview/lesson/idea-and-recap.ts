@@ -1,6 +1,5 @@
 /** The first and last pages of a lesson. Neither needs a server. */
 import { html, nothing, type TemplateResult } from 'lit';
-import { styleMap } from 'lit/directives/style-map.js';
 import type { LabInfo } from '../../src/common/protocol/catalogue.ts';
 import { isSolved } from '../../src/common/protocol/exercise-results.ts';
 import type { LabLesson, LessonDiagram } from '../../src/common/protocol/lab-lesson.ts';
@@ -57,12 +56,12 @@ function normalRun(frame: Frame, { participants, steps }: LessonDiagram): Templa
     const side = left - 1 === end - right ? 'center' : left - 1 < end - right ? 'start' : 'end';
     const overhang = a === b ? 1 : 0;
     const columns = { center: '1 / -1', start: `${left - overhang} / -1`, end: `1 / ${right + overhang}` }[side];
-    const arrow = html`<i class=${a < b ? 'rightward' : 'leftward'} style=${styleMap({ gridColumn: `${left} / ${right}` })}></i>`;
+    const arrow = html`<i class=${a < b ? 'rightward' : 'leftward'} .style=${`grid-column: ${left} / ${right}`}></i>`;
     return html`<li><span class="spoken">${to ? `${from} → ${to}` : from}: </span>
-      <span class=${a === b ? `own-step c${participants.indexOf(from)}` : 'sent-step'} style=${styleMap({ gridColumn: columns, justifySelf: side })}>${inline(localize(frame, label))}</span>
+      <span class=${a === b ? `own-step c${participants.indexOf(from)}` : 'sent-step'} .style=${`grid-column: ${columns}; justify-self: ${side}`}>${inline(localize(frame, label))}</span>
       ${a === b ? nothing : arrow}</li>`;
   });
-  return html`<div class="normal-run" style=${styleMap({ '--participants': participants.length })}>
+  return html`<div class="normal-run" .style=${`--participants: ${participants.length}`}>
     <div aria-hidden="true">${participants.map((name, i) => html`<b class="c${i}">${name}</b>`)}</div><ol>${rows}</ol>
   </div>`;
 }

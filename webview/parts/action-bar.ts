@@ -31,8 +31,14 @@ function clientChoice(frame: Frame, lab: LabInfo): TemplateResult {
   const choices = Map.groupBy(codeChoices(lab), ({ whose }) => whose === 'library');
   const options = (ofLibraries: boolean): TemplateResult[] | undefined =>
     choices.get(ofLibraries)?.map(({ id, title }) => option(id, localize(frame, title), view.client));
+  const choose = (e: Event): void => {
+    const select = e.target as HTMLSelectElement;
+    act.post({ type: 'choose', client: select.value });
+    // The host may refuse the choice, for example if the exercise needs a folder.
+    select.value = view.client;
+  };
   return html`<label><span>${t.lesson.code}</span><select class="client-choice" aria-label=${t.code} ?disabled=${isBusy(frame)}
-    @change=${(e: Event) => act.post({ type: 'choose', client: (e.target as HTMLSelectElement).value })}>
+    @change=${choose}>
     ${options(false)}${choices.has(true) ? html`<optgroup label=${t.libraries}>${options(true)}</optgroup>` : nothing}
   </select></label>`;
 }

@@ -1,0 +1,66 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'mocha';
+import { answerOf } from '../../src/common/protocol/lesson-steps.ts';
+import { findingsOf } from '../support/axe.ts';
+import { recordedView } from '../support/recorded-view.ts';
+import { assertFits, assertReadable, onePanel } from './panel-fixture.ts';
+
+describe('a lesson in the panel', () => {
+  const open = onePanel();
+  const state = { type: 'learning', lab: 'tcc', language: 'java', requires: [], progress: {} };
+
+  async function show(more, progress = {}) {
+    const view = { ...(await recordedView('tcc/recorded/late-try')), ...more };
+    const panel = await open({ width: 480 });
+    await panel.snapshot(view);
+    await panel.send({ ...state, progress });
+    return { panel, view, lesson: view.lab.scenes[1].lesson };
+  }
+
+  for (const page of ['idea', 'question', 'fix', 'recap']) {
+    it(`shows an accessible ${page} page instead of the run, while the servers start`, async () => {
+      const { panel } = await show({ page, phase: 'starting' });
+      assert.equal(await panel.page.locator('.verdict, .action-bar [disabled]').count(), 0);
+      assert.deepEqual(await findingsOf(panel.page), []);
+      await assertReadable(panel);
+      await assertFits(panel, `lesson-${page}`);
+    });
+  }
+
+  it("shows the fix in the learner's language, one link away from the production pattern", async () => {
+    const { panel } = await show({ page: 'fix' });
+    assert.match(await panel.page.locator('.diff').innerText(), /solution\.java:\d+.*INSERT INTO tcc_fence/s);
+    await panel.page.getByRole('link', { name: 'Production version' }).click();
+    assert.equal((await panel.posted())[0].line.file, '../patterns/tcc-participant.ts');
+  });
+
+  it('moves the focus from an answer to the next action', async () => {
+    const { panel } = await show({ page: 'question' });
+    await panel.page.locator('.prediction button').nth(1).press('Enter');
+    await panel.batch([{ type: 'standing', standing: { page: null } }]);
+    await panel.page.keyboard.press('Enter');
+    assert.deepEqual(await panel.posted(), [
+      { type: 'predict', option: 1 },
+      { type: 'step', lab: 'tcc', step: 'fix:late-try' },
+    ]);
+  });
+
+  it('grades a prediction by the displayed run, and not at all if that run was aborted', async () => {
+    const { panel, view, lesson } = await show({});
+    const verdict = view.run.events.at(-1);
+    const answer = answerOf(lesson, verdict);
+    const note = panel.page.locator('.answer-note');
+    assert.match(await note.innerText(), /^Why:/);
+    for (const [chosen, expected] of [
+      [(answer + 1) % 3, /^Not what you predicted/],
+      [answer, /^You predicted it/],
+    ]) {
+      await panel.send({ ...state, progress: { predictions: { 'late-try': { chosen, answer } } } });
+      assert.match(await note.innerText(), expected);
+    }
+    const events = view.run.events.with(-1, { ...verdict, outcome: 'aborted', expected: false });
+    await panel.snapshot({ ...view, run: { ...view.run, events } });
+    assert.equal(await note.innerText(), 'This run does not answer the question.');
+    assert.equal(await panel.page.locator('.action-bar .next').innerText(), 'Run scene');
+  });
+});

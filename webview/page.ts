@@ -5,6 +5,7 @@ import { guard } from 'lit/directives/guard.js';
 import { isAppRun } from '../src/common/protocol/app/lab-info.ts';
 import type { LabInfo, SceneInfo } from '../src/common/protocol/catalogue.ts';
 import { mine } from '../src/common/protocol/client-ids.ts';
+import { isChecking } from '../src/common/protocol/exercise-results.ts';
 import { lessonSteps } from '../src/common/protocol/lesson-steps.ts';
 import { appPage } from './app-run/page.ts';
 import { fixPage } from './lesson/fix.ts';
@@ -48,12 +49,14 @@ function labPage(frame: Frame): TemplateResult {
     frame.exercise,
     frame.lesson,
     frame.language,
-    verdict,
+    shown,
   ];
   const top = (): TemplateResult => html`${panelHeader(frame, lab)} ${actionBar(frame, lab, scene, verdict)}
     <div aria-live=${view.page ? 'polite' : 'off'}>${introduction(frame, lab, scene, verdict !== undefined)}</div>`;
   const placeholder = (): unknown =>
-    view.page ? nothing : html`<section class="card picture">${runPlaceholder(inCard(frame), lab, scene)}</section>`;
+    view.page || isChecking(frame.exercise)
+      ? nothing
+      : html`<section class="card picture">${runPlaceholder(inCard(frame), lab, scene)}</section>`;
   return html`${guard(frame.live ? shownBy : [frame], top)} ${failureNote(frame)}
     ${shown ? run(frame, shown, nothing, verdict, verdict && answerNote(frame, scene, verdict)) : placeholder()}
     ${statusLine(frame, lab, shown)} ${tooltip(frame)}`;

@@ -32,7 +32,7 @@ const labels = {
   scene: text('Scene', '场景'),
   verdict: text('Verdict', '结论'),
   verdicts: text('Verdicts', '结论原文'),
-  failures: text('Failing fault cases', '没守住的故障用例'),
+  failures: text('Failing fault cases', '失败的故障用例'),
 } as const;
 
 /** Writes a lab's tables to its generated section in both pages. */

@@ -2,7 +2,7 @@
 import type { ChildProcess } from 'node:child_process';
 import { execFile, spawn } from 'node:child_process';
 import { globSync } from 'node:fs';
-import { mkdir, mkdtemp, readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
+import { glob, mkdir, mkdtemp, readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -155,6 +155,12 @@ export class CodeServer {
   /** Returns the absolute path of a named test folder. */
   folder(name: string): string {
     return join(this.#home, 'folders', name);
+  }
+
+  /** Clears the progress in lessons, which all windows share. */
+  async forgetLessons(): Promise<void> {
+    for await (const file of glob(join(settingsFolder(this.#home), 'globalStorage', '*', 'learning.json')))
+      await rm(file);
   }
 
   /** Replaces a folder's contents with the given files. */

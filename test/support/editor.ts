@@ -73,6 +73,7 @@ export async function begin(files: Files = {}): Promise<Window> {
     await shared.page.keyboard.press(chores.resetLab.key);
     await shared.lab.filter({ hasText: / · ready$/ }).waitFor();
   }
+  await server.forgetLessons();
   await server.fill(server.workspace, files);
   return shared;
 }
@@ -81,6 +82,7 @@ export async function begin(files: Files = {}): Promise<Window> {
 export async function open(folder: string | undefined, files?: Files): Promise<Window> {
   const { server, context } = await started();
   if (folder !== undefined && files) await server.fill(folder, files);
+  await server.forgetLessons();
   const window = await Window.open(context, server.urlOf(folder));
   windows.add(window);
   window.page.once('close', () => windows.delete(window));

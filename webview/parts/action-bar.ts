@@ -2,7 +2,7 @@
 import { html, nothing, type TemplateResult } from 'lit';
 import { live } from 'lit/directives/live.js';
 import type { LabInfo, SceneInfo } from '../../src/common/protocol/catalogue.ts';
-import { codeChoices } from '../../src/common/protocol/client-choices.ts';
+import { offeredChoices } from '../../src/common/protocol/client-choices.ts';
 import { exerciseLanguages, isExerciseLanguage } from '../../src/common/protocol/exercise-languages.ts';
 import type { Verdict } from '../../src/common/protocol/history.ts';
 import { isBusy, nextAction } from '../lesson/next-action.ts';
@@ -28,7 +28,7 @@ export function actionBar(frame: Frame, lab: LabInfo, scene: SceneInfo, verdict:
 
 function clientChoice(frame: Frame, lab: LabInfo): TemplateResult {
   const { view, t, act } = frame;
-  const choices = Map.groupBy(codeChoices(lab), ({ whose }) => whose === 'library');
+  const choices = Map.groupBy(offeredChoices(lab, view.client), ({ whose }) => whose === 'library');
   const options = (ofLibraries: boolean): TemplateResult[] | undefined =>
     choices.get(ofLibraries)?.map(({ id, title }) => option(id, localize(frame, title), view.client));
   const choose = (e: Event): void => {

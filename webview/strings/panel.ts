@@ -40,25 +40,16 @@ export const panelStrings = {
   share: text('Share this run', '分享本次运行'),
   nextScene: text('Next scene', '下一个场景'),
   code: text('Code that the clients run', '客户端运行的代码'),
-  exercise: text('Your code', '你的代码'),
   exerciseScenes: text('Scene results for your code', '你的代码在各场景中的结果'),
   sceneStates: {
-    holds: text('passed', '守住了'),
-    violated: text('failed', '没守住'),
+    holds: text('passed', '通过'),
+    violated: text('failed', '失败'),
     unknown: text('inconclusive', '无法证明'),
     aborted: text('aborted', '未判定'),
     untested: text('fault not injected', '故障未触发'),
     marked: text('marked as done', '已标记为完成'),
     none: text('not run yet', '尚未运行'),
   },
-  noneFails: text(
-    'Your code fails no scene, but it does not trigger every planned fault.',
-    '你的代码没有在任何场景中失败，但有些预定的故障没有触发。',
-  ),
-  allHold: text('Your code passes every scene.', '你的代码在所有场景中都守住了。'),
-  /** The suggested next step after every scene passes. */
-  tryPlaces: text('Next, test it with faults injected between its commands.', '接下来，在各条命令之间注入故障试试。'),
-  breakIt: text('Break my code', '攻破我的代码'),
   nextLab: text('Next lab', '下一个实验'),
   libraries: text('Third-party libraries', '开源库'),
   everyPlace: text('Fault search', '故障搜索'),
@@ -104,7 +95,7 @@ export const panelStrings = {
   notRunYet: text('Run the scene to see what happens', '运行场景，看看会发生什么'),
   runningAside: text(
     'Runs are in progress in the background. If one fails, it will appear here.',
-    '正在后台一次次地运行，哪次没守住就显示在这里。',
+    '正在后台一次次地运行，哪次失败就显示在这里。',
   ),
   waitingForEvents: text('Starting clients…', '客户端正在启动…'),
   timeline: (scene: string) => text(`Timeline of ${scene}`, `“${scene}”的时间线`),
@@ -182,8 +173,8 @@ export const panelStrings = {
   faultsOfRun: text('You can inject faults while a scene is running', '场景运行时才能注入故障'),
   judging: text('Recording. The verdict will appear when the scene ends.', '正在记录，场景结束后给出判定。'),
   outcomes: {
-    holds: text('Passed', '守住了'),
-    violated: text('Failed', '没守住'),
+    holds: text('Passed', '通过'),
+    violated: text('Failed', '失败'),
     unknown: text('Inconclusive', '无法证明'),
     aborted: text('Aborted', '未判定'),
   },
@@ -201,10 +192,10 @@ export const panelStrings = {
     commands: text('Commands', '命令'),
     compare: text('Compare', '对比'),
   },
-  unexpectedViolation: text('this client should have passed', '这个客户端本该守住'),
+  unexpectedViolation: text('this client should have passed', '这个客户端本该通过'),
   unexpectedHold: text('this client was expected to fail', '本实验预期这个客户端会失败'),
   /** Remarks shown with a verdict on the learner's code. */
-  ownViolation: text('your code does not pass yet', '你的代码在这里还没守住'),
+  ownViolation: text('your code does not pass yet', '你的代码在这里还未通过'),
   ownHold: text('passed', '通过'),
   abortReasons: byName({
     'service-down': text(

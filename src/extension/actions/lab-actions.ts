@@ -1,10 +1,12 @@
 /** Selects, starts, resets and stops labs. */
 import * as vscode from 'vscode';
 import type { LabInfo, SceneInfo } from '../../common/protocol/catalogue.ts';
-import { mine } from '../../common/protocol/client-ids.ts';
+import { mine, solutionClient } from '../../common/protocol/client-ids.ts';
 import { HumanError } from '../../common/protocol/errors.ts';
 import type { Lesson } from '../../common/protocol/lesson.ts';
 import { text } from '../../common/protocol/text.ts';
+import { makeRoomForLesson } from '../editor/make-room.ts';
+import { solutionLanguage } from '../editor/solution-language.ts';
 import { findLab } from '../labs/catalogue.ts';
 import type { Choice } from '../labs/window-session.ts';
 import { localize } from '../ui/notifications.ts';
@@ -54,7 +56,7 @@ export async function startLab(host: Host, id?: string, at?: Choice): Promise<vo
   else if (session.state.phase !== 'running') setSelection(host, choice);
   await showLab(host, lab);
   if (!session.live) panel.update(session.snapshot());
-  await startServers(host, lab);
+  await Promise.all([startServers(host, lab), makeRoomForLesson()]);
 }
 
 /** Starts a lab at the scene that explains a warning or a finding in the user's own program. */
@@ -84,7 +86,7 @@ export async function startServers({ starter, panel }: Host, lab: LabInfo): Prom
 
 export async function stopServers({ process }: Host): Promise<void> {
   if (!process.running) return;
-  await withProgress(vscode.l10n.t('Stopping the services'), vscode.ProgressLocation.Window, (options) =>
+  await withProgress(vscode.l10n.t('Stopping the servers'), vscode.ProgressLocation.Window, (options) =>
     process.request({ method: 'close' }, options),
   );
 }
@@ -150,8 +152,12 @@ export async function showLab(host: Host, lab: LabInfo, client = host.session.ch
   host.panel.page.show();
 }
 
-async function showCode({ viewer, exercises }: Host, lab: LabInfo, client: string): Promise<void> {
+async function showCode({ viewer, exercises, session }: Host, lab: LabInfo, client: string): Promise<void> {
+  const { scene } = session.chosenIn(lab);
+  const fix = lab.scenes.find(({ id }) => id === scene)?.lesson?.fix;
+  const diff = fix?.diffs.find(({ language }) => language === solutionLanguage(lab));
   if (client === mine) await viewer.showFile(await exercises.ensure(lab));
+  else if (client === solutionClient && diff) await viewer.showFix(diff);
   else await viewer.showClient(lab, client);
 }
 

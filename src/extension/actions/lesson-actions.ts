@@ -1,9 +1,8 @@
 /** The actions that move a learner through a lesson. */
-import * as vscode from 'vscode';
 import type { ExerciseLanguage } from '../../common/protocol/exercise-languages.ts';
 import { lessonSteps } from '../../common/protocol/lesson-steps.ts';
+import { preferLanguage } from '../editor/solution-language.ts';
 import { findLab } from '../labs/catalogue.ts';
-import { section } from '../manifest-ids.ts';
 import type { Host } from './host.ts';
 import { leaveReplay, selectAndShow, setSelection, startLab } from './lab-actions.ts';
 import { enterStep } from './lesson-selection.ts';
@@ -37,9 +36,7 @@ export async function retryPrediction(host: Host, lab: string, scene: string): P
 }
 
 export async function setCodeLanguage(host: Host, language: ExerciseLanguage): Promise<void> {
-  await vscode.workspace
-    .getConfiguration(section)
-    .update('exerciseLanguage', language, vscode.ConfigurationTarget.Global);
+  await preferLanguage(language);
   const { client, page } = host.session.state;
   if (page === 'fix') await selectAndShow(host, { client, page });
 }

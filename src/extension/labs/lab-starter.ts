@@ -3,6 +3,7 @@ import * as vscode from 'vscode';
 import { serialQueue } from '../../common/platform/serial-queue.ts';
 import { sameServers } from '../../common/platform/server-settings.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
+import { cancelledError } from '../../common/protocol/errors.ts';
 import { section } from '../manifest-ids.ts';
 import type { LabProcess } from '../processes/lab-process.ts';
 import { currentProxy, currentSettings, trustedFolder } from '../settings/current-settings.ts';
@@ -19,7 +20,7 @@ export class LabStarter {
   readonly #enqueue = serialQueue();
   /** The settings that were in effect the last time a lab started. */
   #applied: Record<string, unknown> | undefined;
-  #current: { readonly lab: string; readonly done: Promise<void> } | undefined;
+  #current: { readonly lab: string; readonly done: Promise<void>; readonly abort: AbortController } | undefined;
 
   constructor(session: WindowSession, process: LabProcess, workspace: WorkspaceLabs) {
     this.#session = session;
@@ -43,12 +44,14 @@ export class LabStarter {
 
   /**
    * Starts a lab's servers and makes it the current lab. Calls are serialized, and concurrent calls for the same lab
-   * share one startup.
+   * share one startup. A call for another lab cancels it, so that the new lab appears at once.
    */
   async open(lab: LabInfo): Promise<void> {
     if (this.#isOpen(lab) && !this.outdated) return;
     if (this.#current?.lab !== lab.id) {
-      const opening = { lab: lab.id, done: this.#enqueue(() => this.#start(lab)) };
+      this.#current?.abort.abort(cancelledError());
+      const abort = new AbortController();
+      const opening = { lab: lab.id, abort, done: this.#enqueue(() => this.#start(lab, abort.signal)) };
       this.#current = opening;
       const onSettled = (): void => {
         if (this.#current === opening) this.#current = undefined;
@@ -83,7 +86,7 @@ export class LabStarter {
     return settled && current?.id === lab.id && lab.services.every(({ id }) => isReady(id));
   }
 
-  async #start(lab: LabInfo): Promise<void> {
+  async #start(lab: LabInfo, replaced: AbortSignal): Promise<void> {
     const title = vscode.l10n.t('Starting {0}', localize(lab.title));
     await withProgress(title, vscode.ProgressLocation.Notification, async (options) => {
       const settings = currentSettings();
@@ -91,7 +94,7 @@ export class LabStarter {
       await this.#workspace.prepare(lab);
       await this.#process.request(
         { method: 'open', lab: lab.id, results: [...this.#session.resultsOf(lab.id)] },
-        options,
+        { ...options, signal: AbortSignal.any([replaced, options.signal ?? replaced]) },
       );
       this.#applied = settings;
     });

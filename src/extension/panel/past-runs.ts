@@ -31,8 +31,9 @@ export class PastRuns {
   async #sync(): Promise<void> {
     const files = this.#files();
     const wanted = files.join('\n');
-    // Avoid competing for CPU time with a run in progress.
-    if (this.#session.state.phase === 'running' || wanted === this.#reported) return;
+    // Avoid competing for CPU time with a live run.
+    const { phase, aside } = this.#session.state;
+    if ((phase === 'running' && !aside) || wanted === this.#reported) return;
     this.#reported = wanted;
     const runs = await Promise.all(files.map((file) => this.#read(file)));
     if (this.#reported === wanted) this.#panel.send({ type: 'past', runs: runs.filter((run) => run !== undefined) });

@@ -132,7 +132,7 @@ describe('Check My Code in VS Code', function () {
     await panel.verdict('Passed');
     await window.screenshot('check-searching');
     await (await panel.button('Stop')).click();
-    await status(/Stopped after \d+ of \d+ search runs/);
+    await status(/Stopped after \d+ of \d+ cases/);
     assert.equal(await shown.locator('.passes li.holds').count(), 4);
     await window.page.locator('.glyph-margin-widgets [class*="TextEditorDecorationType"]').first().waitFor();
     await window.screenshot('check-stopped');

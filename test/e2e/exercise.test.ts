@@ -134,7 +134,7 @@ describe('the exercise in VS Code', function () {
     await window.treeRow(/Releasing another client's lock.*✓ mine/).waitFor();
 
     const untilStale = async (stale: boolean): Promise<void> => {
-      await frame.locator(`.passes .${stale ? 'stale' : 'holds'}[aria-current=step]`).waitFor();
+      await frame.locator(`.dot.${stale ? 'stale' : 'holds'}[aria-current=step]`).waitFor();
       await frame.locator('.verdict .stale').waitFor({ state: stale ? 'visible' : 'detached' });
       await window.treeRow(stale ? /✓ mine \(stale\)/ : /✓ mine(?! \(stale)/).waitFor();
     };

@@ -149,18 +149,18 @@ describe('the exercise in the panel', () => {
     const shown = await open();
     const counts = (): Promise<number[]> =>
       Promise.all(
-        ['.passes .stale', '.passes .holds', '.verdict .stale', '.solved'].map((part) =>
+        ['.passes .stale', '.dot.stale', '.dot.holds', '.verdict .stale', '.solved'].map((part) =>
           shown.page.locator(part).count(),
         ),
       );
     await shown.snapshot(passing);
     await shown.send({ ...progress, revision, results: saved('passed', [...sceneIds, 'break']) });
-    assert.deepEqual(await counts(), [0, 5, 0, 1]);
+    assert.deepEqual(await counts(), [0, 0, 1, 0, 1]);
     await shown.send({ ...progress, revision: 'redis-lock.java@1' });
-    assert.deepEqual(await counts(), [0, 0, 1, 0]);
+    assert.deepEqual(await counts(), [0, 0, 0, 1, 0]);
     await shown.page.getByText('This run used redis-lock.ts').waitFor();
     await shown.send({ ...progress, revision: 'redis-lock.ts@2', results: saved('passed', sceneIds, true) });
-    assert.deepEqual(await counts(), [4, 0, 1, 0]);
+    assert.deepEqual(await counts(), [4, 1, 0, 1, 0]);
     await assertFits(shown, 'exercise-stale');
     await assertReadable(shown);
   });
@@ -204,7 +204,7 @@ describe('the exercise in the panel', () => {
     assert.equal(await status.innerText(), 'Searching for faults: 54 of 90');
     assert.deepEqual(await findingsOf(shown.page), []);
     await shown.send({ ...passed, check: { ...check, ended: 'canceled' } });
-    assert.equal(await status.innerText(), 'Stopped after 54 of 90 search runs');
+    assert.equal(await status.innerText(), 'Stopped after 54 of 90 cases');
     await shown.page.locator('.passes .holds button').nth(2).click();
     assert.deepEqual((await shown.posted()).at(-1), { type: 'choose', scene: 'crash' });
   });

@@ -56,7 +56,7 @@ function incompleteLabel({ ended, phase, count }: ExerciseCheck): Text {
   if (ended === 'error') return text('The check could not finish', '检查未能完成');
   if (ended === 'finished') return text('Not fully checked yet', '尚未完整检查');
   if (!count) return text('Stopped', '已停止');
-  const [en, zh] = phase === 'scenes' ? (['scene', '个场景'] as const) : (['search run', '次搜索运行'] as const);
+  const [en, zh] = phase === 'scenes' ? (['scene', '个场景'] as const) : (['case', '个用例'] as const);
   return text(
     `Stopped after ${count.done} of ${counted(count.total, en)}`,
     `已停止，完成了 ${count.done}/${count.total} ${zh}`,

@@ -80,7 +80,7 @@ const exerciseCheck = v.object({
   ended: v.optional(v.picklist(['finished', 'canceled', 'error'])),
   /** The revision under test. */
   revision: v.optional(v.string()),
-  /** The phase's completed and planned runs. */
+  /** The phase's completed and planned scenes or cases. */
   count: v.optional(progressCount),
   /** The scenes that have no result yet. */
   pending: v.optional(v.array(v.string())),

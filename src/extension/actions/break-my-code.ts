@@ -15,6 +15,7 @@ import {
   searchSceneId,
   searchSeconds,
 } from '../../common/protocol/search-result.ts';
+import { text } from '../../common/protocol/text.ts';
 import { section } from '../manifest-ids.ts';
 import type { LabRequestOptions } from '../processes/lab-process.ts';
 import { readSearchResult } from '../processes/message-validation.ts';
@@ -23,6 +24,11 @@ import type { Host, Target } from './host.ts';
 import { resolveLab } from './lab-actions.ts';
 import { type Check, runCheck } from './run-check.ts';
 import { runScene, setLatestHistory } from './run-scene.ts';
+
+const randomPhase = text(
+  'Every planned case passed. Random faults run until the time limit.',
+  '计划中的用例已全部通过。正在测试随机故障，直到达到时间上限。',
+);
 
 /** Prompts for a time limit, and runs a fault search on the learner's code. */
 export async function breakMyCode(host: Host, target: Target): Promise<void> {
@@ -59,7 +65,7 @@ export async function searchForFaults(
   const options: LabRequestOptions = {
     signal,
     progress: (note, _fraction, count) =>
-      show({ phase: 'search', count, note: count && count.done < count.total ? undefined : note }),
+      show({ phase: 'search', count, note: count && count.done === count.total ? randomPhase : note }),
     partial: (result) => {
       partial = result;
     },

@@ -43,8 +43,12 @@ export async function runCheck(host: Host, lab: LabInfo, work: (check: Check) =>
     };
     try {
       show(state);
-      const code = await prepareExercise(host, attempt);
+      const code = await prepareExercise(host, attempt, {
+        signal,
+        progress: (note) => show({ phase: 'preparing', note }),
+      });
       signal.throwIfAborted();
+      show({ phase: 'preparing' });
       await unlessAborted(signal, startServers(host, lab));
       await work({ attempt, code, signal, show });
       show({ ...state, ended: 'finished' });

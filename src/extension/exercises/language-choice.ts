@@ -61,7 +61,7 @@ export async function pickLanguage(lab: LabInfo, workspace: string): Promise<Exe
     ignoreFocusOut: true,
   });
   if (!chosen) throw cancelledError();
-  await remember(chosen.language);
+  await preferLanguage(chosen.language);
   return chosen.language;
 }
 
@@ -76,11 +76,4 @@ function requirementOf(language: ExerciseLanguage): string {
     case 'go':
       return vscode.l10n.t('A Go module. Requires Go 1.18 or later');
   }
-}
-
-async function remember(language: ExerciseLanguage): Promise<void> {
-  const configuration = vscode.workspace.getConfiguration(section);
-  // Workspace settings may be shared with other people, so the preference goes into the user's settings. If that file
-  // cannot be written, VS Code explains why, and the choice still applies to this exercise.
-  await configuration.update(setting, language, vscode.ConfigurationTarget.Global).then(undefined, () => undefined);
 }

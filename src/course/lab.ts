@@ -1,6 +1,7 @@
 /** The definition of a lab and its scenes. `planOf` turns a scene into a test plan for the engine. */
 
 import type { Track } from '../common/protocol/catalogue.ts';
+import { solutionClient } from '../common/protocol/client-ids.ts';
 import type { HistoryEvent, RunHeader, Verdict } from '../common/protocol/history.ts';
 import type { DataAnnotations } from '../common/protocol/lab-data-annotations.ts';
 import type { Text } from '../common/protocol/text.ts';
@@ -89,4 +90,9 @@ export function hardestFirst({ scenes }: Lab): Scene[] {
 
 export function isInExercise({ beyond = false }: Pick<Scene, 'beyond'>): boolean {
   return !beyond;
+}
+
+/** Returns the clients that a lab defines, from the least to the most robust, without the solution that `defineLab` adds. */
+export function declaredClients({ clients, folder }: Pick<Lab, 'clients' | 'folder'>): Lab['clients'] {
+  return clients.filter(({ id }) => folder !== undefined || id !== solutionClient);
 }

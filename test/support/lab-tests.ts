@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { readHistory } from '../../src/common/history/read.ts';
 import { describeLab } from '../../src/course/catalogue.ts';
-import type { Lab } from '../../src/course/lab.ts';
+import { declaredClients, type Lab } from '../../src/course/lab.ts';
 import type { LabSession, RunChoice } from '../../src/course/session/lab-session.ts';
 import type { Claim } from '../../src/course/verification/claim.ts';
 import { verifyLab } from '../../src/course/verification/verify-lab.ts';
@@ -59,7 +59,10 @@ export function defineLabTests(labs: readonly Lab[], driver = 'zookeeper'): void
         for await (const claim of verifyLab(lab, await describeLab(lab), withRetries(session), never, 0))
           claims.push(claim);
         assert.deepEqual(failedClaims(claims), []);
-        assert.equal(claims.filter(({ claim }) => claim === 'outcome').length, lab.scenes.length * lab.clients.length);
+        assert.equal(
+          claims.filter(({ claim }) => claim === 'outcome').length,
+          lab.scenes.length * declaredClients(lab).length,
+        );
       });
 
       it(`has a reference that passes ${schedules} seeded fault schedules`, async () => {
@@ -93,8 +96,9 @@ function withRetries(session: LabSession): Parameters<typeof verifyLab>[2] {
  * Pairs each scene with the most robust client that is expected to fail it. The failure proves that the scene's fault
  * takes effect. If no client is expected to fail, the scene is paired with the lab's most robust client.
  */
-function runsOf({ scenes, clients }: Lab): RunChoice[] {
-  return scenes.map(({ id: scene, expect }) => ({
+function runsOf(lab: Lab): RunChoice[] {
+  const clients = declaredClients(lab);
+  return lab.scenes.map(({ id: scene, expect }) => ({
     scene,
     client: (clients.findLast(({ id }) => expect[id] === 'violated') ?? clients.at(-1))?.id ?? '',
   }));
@@ -118,7 +122,7 @@ function faultsOf({ id, services }: Lab, { scene, client }: RunChoice): string[]
 function representativeRuns(lab: Lab): RunChoice[] {
   const earlier = all.slice(0, all.indexOf(lab));
   const known = new Set(earlier.flatMap((one) => runsOf(one).flatMap((run) => faultsOf(one, run))));
-  const best = lab.clients.at(-1)?.id ?? '';
+  const best = declaredClients(lab).at(-1)?.id ?? '';
   const breaks = ({ client }: RunChoice): boolean => client !== best;
   const novel = runsOf(lab).filter((run) => {
     const before = known.size;

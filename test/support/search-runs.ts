@@ -8,7 +8,7 @@ import type { Verdict } from '../../src/common/protocol/history.ts';
 import { isFailure } from '../../src/common/protocol/scene-evidence.ts';
 import { type SearchResult, searchSummary } from '../../src/common/protocol/search-result.ts';
 import type { Text } from '../../src/common/protocol/text.ts';
-import type { Lab } from '../../src/course/lab.ts';
+import { declaredClients, type Lab } from '../../src/course/lab.ts';
 import type { SearchLimits } from '../../src/course/session/break-my-code.ts';
 import type { CodeChoice } from '../../src/course/session/lab-session.ts';
 import { withAnswerFile } from '../../src/course/verification/sample-answers.ts';
@@ -96,7 +96,7 @@ export async function runSchedules(
   { count, seed }: { readonly count: number; readonly seed: number },
   progress?: (message: Text) => void,
 ): Promise<{ readonly passed: boolean; readonly report: string }> {
-  const client: SearchCase = { id: lab.clients.at(-1)?.id ?? '', kind: 'right' };
+  const client: SearchCase = { id: declaredClients(lab).at(-1)?.id ?? '', kind: 'right' };
   const limits = { seed, seconds: 6 * 3600, maxRuns: count };
   const { result, inconclusive, lines } = await runSearch(open, lab, client, limits, progress);
   const aborted = inconclusive.some((verdict) => verdict.outcome === 'aborted' && !isInfrastructureFailure(verdict));

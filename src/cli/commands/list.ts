@@ -1,4 +1,5 @@
 import { text } from '../../common/protocol/text.ts';
+import { declaredClients } from '../../course/lab.ts';
 import { idOf } from '../../course/lookup.ts';
 import { language } from '../arguments/language-and-usage-error.ts';
 import { allLabs } from '../find-labs.ts';
@@ -14,7 +15,7 @@ export async function list(): Promise<number> {
     const services = lab.services.map(idOf);
     const scenes = lab.scenes.map((scene) => ({ id: scene.id, title: scene.title[language] }));
     printResult(
-      { lab: lab.id, title, services, scenes, clients: lab.clients.map(idOf), workspace: Boolean(lab.folder) },
+      { lab: lab.id, title, services, scenes, clients: declaredClients(lab).map(idOf), workspace: Boolean(lab.folder) },
       [
         `${lab.id}  ${title} (${services.join(', ')})${lab.folder ? workspaceSuffix[language] : ''}`,
         ...scenes.map((scene) => `  ${scene.id}  ${scene.title}`),

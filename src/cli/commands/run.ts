@@ -3,7 +3,7 @@ import { mine } from '../../common/protocol/client-ids.ts';
 import type { Verdict } from '../../common/protocol/history.ts';
 import { text } from '../../common/protocol/text.ts';
 import { maskableWords } from '../../course/check-stored-run.ts';
-import { isInExercise, type Scene } from '../../course/lab.ts';
+import { declaredClients, isInExercise, type Scene } from '../../course/lab.ts';
 import { findScene, idOf, noSearch } from '../../course/lookup.ts';
 import type { CodeChoice } from '../../course/session/lab-session.ts';
 import type { SavedRun } from '../../course/session/run-presenter.ts';
@@ -33,7 +33,7 @@ export function run({ values, positionals: [id = ''] }: Arguments<'run'>): Promi
     if (values.scene && !scenes.includes(values.scene)) throw unknownName('scene', values.scene, scenes);
     const label = clientLabel(values);
     const code = label ? await resolveClient(lab, values, settings) : undefined;
-    const clients = code ? [code] : lab.clients.map((client) => ({ client: client.id }));
+    const clients = code ? [code] : declaredClients(lab).map((client) => ({ client: client.id }));
     const planned = (values.scene ? [values.scene] : scenes).flatMap((scene) =>
       clients.map((client) => ({ scene, ...client })),
     );

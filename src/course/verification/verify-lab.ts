@@ -9,7 +9,7 @@ import type { Verdict } from '../../common/protocol/history.ts';
 import { isFailure, isInconclusiveFromLoad, isUntested } from '../../common/protocol/scene-evidence.ts';
 import type { Text } from '../../common/protocol/text.ts';
 import { text } from '../../common/protocol/text.ts';
-import { hardestFirst, isInExercise, type Lab, type Scene } from '../lab.ts';
+import { declaredClients, hardestFirst, isInExercise, type Lab, type Scene } from '../lab.ts';
 import type { SearchLimits } from '../session/break-my-code.ts';
 import type { LabSession } from '../session/lab-session.ts';
 import type { SavedRun } from '../session/run-presenter.ts';
@@ -70,7 +70,7 @@ export async function* verifyLab(
     }
     // Run one more scene so that the reset has some data to remove. No other run is in progress, so the scene uses the
     // servers that were fingerprinted above.
-    const [scene, client] = [lab.scenes.at(-1), lab.clients.at(-1)];
+    const [scene, client] = [lab.scenes.at(-1), declaredClients(lab).at(-1)];
     if (scene && client) await run(scene, { client: client.id });
   } finally {
     cancellation.abort();
@@ -121,7 +121,7 @@ function claimsOf(
     .filter(isInExercise)
     .map((scene) => verify(async (runScene) => solution(scene, await runScene(scene, own(lab.exercise.solution)))));
   const outcomes = lab.scenes.flatMap((scene) =>
-    lab.clients.flatMap(({ id: client }) => {
+    declaredClients(lab).flatMap(({ id: client }) => {
       const expected = scene.expect[client];
       if (expected === undefined) return [];
       const withFaults = verify(async (runScene) =>

@@ -1,7 +1,8 @@
 /** Help text, generated from the command definitions. */
+
+import { wrap } from '../../common/platform/wrap-text.ts';
 import { libraries } from '../../common/protocol/library-list.ts';
 import { type Language, type Text, text } from '../../common/protocol/text.ts';
-import { wrap } from '../wrap-text.ts';
 import { type Command, type CommandName, commandNames, commands } from './command-definitions.ts';
 import { globalOptions, type Options } from './shared-options.ts';
 

@@ -2,11 +2,12 @@
  * Redacts, escapes and prints all `dlab` output. Results go to stdout, and progress, warnings and errors go to stderr.
  * Callers pass each line separately, so a line break in user-supplied text can never start a new output line.
  */
+
+import { wrap } from '../../common/platform/wrap-text.ts';
 import type { Text } from '../../common/protocol/text.ts';
 import { printable, printableLines } from '../../common/redaction/control-characters.ts';
 import { processRedactor, redact } from '../../common/redaction/process-secrets.ts';
 import { language } from '../arguments/language-and-usage-error.ts';
-import { wrap } from '../wrap-text.ts';
 import type { Failure } from './errors-and-exit-codes.ts';
 
 /**

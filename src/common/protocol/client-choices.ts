@@ -5,6 +5,7 @@
 import type { LabInfo } from './catalogue.ts';
 import { mine, solutionClient } from './client-ids.ts';
 import type { ExerciseLanguage } from './exercise-languages.ts';
+import type { HistoryEvent } from './history.ts';
 import { librariesIn, sourceOf } from './library-list.ts';
 import type { Text } from './text.ts';
 import { text } from './text.ts';
@@ -42,4 +43,10 @@ export function clientFile(lab: LabInfo, client: string, language: ExerciseLangu
   const variant =
     client === solutionClient ? lab.exercise.languages?.find((one) => one.language === language) : undefined;
   return variant?.solution ?? codeChoices(lab).find(({ id }) => id === client)?.file;
+}
+
+/** Returns the language of the solution that a run cites. */
+export function languageOfRun({ exercise }: LabInfo, events: readonly HistoryEvent[]): ExerciseLanguage {
+  const cited = new Set(events.flatMap((event) => ('line' in event && event.line ? event.line.file : [])));
+  return exercise.languages?.find(({ solution = '' }) => cited.has(solution))?.language ?? 'typescript';
 }

@@ -2,7 +2,7 @@
 
 import { historyElement, jsonInPage } from '../../common/history/html-embedding.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
-import { codeChoices } from '../../common/protocol/client-choices.ts';
+import { clientFile, languageOfRun } from '../../common/protocol/client-choices.ts';
 import { mine } from '../../common/protocol/client-ids.ts';
 import { headlineOf } from '../../common/protocol/headline.ts';
 import type { History } from '../../common/protocol/history.ts';
@@ -43,11 +43,10 @@ export async function sharePage(history: History, page: string, sharing: ShareOp
 async function withFiles(history: History, sharing: ShareOptions): Promise<WholeRun> {
   const { scene, client } = history.header;
   const { folder, card, exercise, ...lab } = sharing.lab;
-  const cited = filesNamed(history);
-  const ported = cited.find((file) => exercise.languages?.some(({ solution }) => solution === file));
-  const main = client === mine ? sharing.mine : (ported ?? codeChoices(lab).find(({ id }) => id === client)?.file);
+  const main =
+    client === mine ? sharing.mine : clientFile(sharing.lab, client, languageOfRun(sharing.lab, history.events));
   // List the client's main source file first.
-  const named = [...new Set([...(main === undefined ? [] : [main]), ...cited])];
+  const named = [...new Set([...(main === undefined ? [] : [main]), ...filesNamed(history)])];
   const files = await readFiles(named, history.header.startedAt, sharing);
   const scenes = lab.scenes.filter(({ id }) => id === scene);
   const whole: WholeRun = {

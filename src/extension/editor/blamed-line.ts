@@ -1,5 +1,6 @@
 /** Derives a source line and its messages from a verdict. `line-problems.ts` displays them in VS Code. */
 import { isAbsolute } from 'node:path';
+import { wrap } from '../../common/platform/wrap-text.ts';
 import { mine } from '../../common/protocol/client-ids.ts';
 import { diagnosisLines } from '../../common/protocol/diagnosis.ts';
 import { detailLines, headlineOf } from '../../common/protocol/headline.ts';
@@ -11,14 +12,21 @@ export interface BlamedLine {
   readonly line: SourceLine;
   /** The verdict's headline, its details and its diagnosis. */
   readonly message: Text;
-  /** A short annotation for the end of the line. */
+  /** The reason to show at the line. */
   readonly short: Text;
   /** The process and source line of each related operation. */
   readonly related: readonly { readonly process: string; readonly line: SourceLine }[];
 }
 
-/** The maximum length of an end-of-line annotation, in characters. */
-const maxAnnotationLength = 90;
+/** In the font of code lenses, a row of this many characters fits in 45 columns of indented code. */
+const rowWidth = 50;
+const maxRows = 3;
+
+/** Breaks a short reason into rows. Rows after the first start with an ellipsis, because code appears between them. */
+export function reasonRows(reason: string): string[] {
+  const rows = wrap(reason.replace(/\s+/g, ' '), rowWidth).map((row, i) => (i > 0 ? '… ' : '') + row.trim());
+  return rows.slice(0, maxRows).map((row, i) => (i < rows.length - 1 ? `${row} …` : row));
+}
 
 /**
  * Returns the line that caused the learner's code to fail or abort. Returns undefined for other outcomes or if the line
@@ -51,8 +59,7 @@ function shortOf(full: Text, clauses: RegExp | undefined): Text {
       .replace(/ at [^\s:]+:\d+|（[^（）:]+:\d+）/, '')
       .replace(/ at [\d.]+ (?:ms|s|min)\b|在 [\d.]+ (?:ms|s|min) /, '')
       .replace(/[.。]$/, '');
-    const clause = (clauses ? here.split(clauses)[0] : here) ?? here;
-    return clause.length > maxAnnotationLength ? `${clause.slice(0, maxAnnotationLength - 1).trimEnd()}…` : clause;
+    return (clauses ? here.split(clauses)[0] : here) ?? here;
   };
   return text(short('en'), short('zh-cn'));
 }

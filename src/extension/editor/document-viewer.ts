@@ -17,6 +17,7 @@ import { headingFragment, withAnchors } from './guide-anchors.ts';
 import { implementationLine } from './implementation-line.ts';
 import { LineHighlight } from './line-highlight.ts';
 import { solutionLanguage } from './solution-language.ts';
+import { wrapExercise, wrapLabDocuments } from './word-wrap.ts';
 
 /** A client opens at the top if its implementation starts within this many lines. */
 const shortHeaderLines = 15;
@@ -40,6 +41,7 @@ export class DocumentViewer implements vscode.TextDocumentContentProvider, vscod
       this.#changed,
       this.highlight,
       this.#marks,
+      wrapLabDocuments(),
       vscode.workspace.registerTextDocumentContentProvider(scheme, this),
     );
   }
@@ -50,8 +52,8 @@ export class DocumentViewer implements vscode.TextDocumentContentProvider, vscod
   }
 
   /** Shows a client's implementation without moving the focus. Does nothing if the lab has no such client. */
-  async showClient(lab: LabInfo, client: string): Promise<void> {
-    const file = clientFile(lab, client, solutionLanguage(lab));
+  async showClient(lab: LabInfo, client: string, language = solutionLanguage(lab)): Promise<void> {
+    const file = clientFile(lab, client, language);
     if (!file) return;
     const uri = documentUri(file);
     if (!this.#marks.areIn(uri)) this.#marks.clear();
@@ -77,7 +79,8 @@ export class DocumentViewer implements vscode.TextDocumentContentProvider, vscod
   /** Opens the learner's file in a non-preview tab without moving the focus. */
   async showFile(uri: vscode.Uri): Promise<void> {
     this.#marks.clear();
-    await this.#show(uri, { preserveFocus: true, preview: false });
+    const editor = await this.#show(uri, { preserveFocus: true, preview: false });
+    await this.enqueue(() => wrapExercise(editor));
   }
 
   /**

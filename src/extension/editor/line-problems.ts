@@ -1,7 +1,7 @@
 /** Lists problems in the Problems view, highlights the lines that caused failures, and follows edits to those lines. */
 import * as vscode from 'vscode';
 import { localize } from '../ui/notifications.ts';
-import type { BlamedLine } from './blamed-line.ts';
+import { type BlamedLine, reasonRows } from './blamed-line.ts';
 import { lineAfter } from './line-tracking.ts';
 
 /** A problem's line is highlighted only if it has a `short` annotation. The default severity is Error. */
@@ -22,9 +22,11 @@ export class LineProblems implements vscode.Disposable {
   readonly #highlight = vscode.window.createTextEditorDecorationType({
     isWholeLine: true,
     backgroundColor: new vscode.ThemeColor('editorMarkerNavigationError.headerBackground'),
-    after: { color: new vscode.ThemeColor('editorError.foreground'), fontStyle: 'italic', margin: '0 0 0 2em' },
   });
   readonly #disposables: vscode.Disposable;
+  readonly #changed = new vscode.EventEmitter<void>();
+  /** Registered with the first reason, because VS Code then asks for the lenses of every file. */
+  #lenses: vscode.Disposable | undefined;
   #shown: readonly Shown[] = [];
   /** A generation counter that prevents a slow file open from applying outdated problems. */
   #generation = 0;
@@ -34,12 +36,14 @@ export class LineProblems implements vscode.Disposable {
     this.#disposables = vscode.Disposable.from(
       this.#collection,
       this.#highlight,
+      this.#changed,
       vscode.workspace.onDidChangeTextDocument((change) => this.#edited(change)),
       vscode.window.onDidChangeVisibleTextEditors(() => this.#paint()),
     );
   }
 
   dispose(): void {
+    this.#lenses?.dispose();
     this.#disposables.dispose();
   }
 
@@ -63,6 +67,15 @@ export class LineProblems implements vscode.Disposable {
     this.#collection.clear();
     this.#collection.set(shown.map((one) => [one.uri, [diagnosticOf(one)]]));
     this.#paint();
+    this.#changed.fire();
+    if (!shown.some(({ problem }) => problem.short)) return;
+    this.#lenses ??= vscode.languages.registerCodeLensProvider(
+      { scheme: 'file' },
+      {
+        onDidChangeCodeLenses: this.#changed.event,
+        provideCodeLenses: (document) => this.#blamedIn(document).flatMap((one) => reasonLenses(one, document)),
+      },
+    );
   }
 
   /** Moves each problem along with its line, or removes it if the line itself was edited. */
@@ -78,15 +91,35 @@ export class LineProblems implements vscode.Disposable {
   }
 
   #paint(): void {
-    for (const editor of vscode.window.visibleTextEditors) {
-      const decorations = this.#shown
-        .filter((one) => isIn(one, editor.document))
-        .flatMap(({ problem: { short }, line: { range } }) =>
-          short ? { range, renderOptions: { after: { contentText: `← ${localize(short)}` } } } : [],
-        );
-      editor.setDecorations(this.#highlight, decorations);
-    }
+    for (const editor of vscode.window.visibleTextEditors)
+      editor.setDecorations(
+        this.#highlight,
+        this.#blamedIn(editor.document).map(({ line }) => line.range),
+      );
   }
+
+  /** Returns the first problem with a reason on each line. */
+  #blamedIn(document: vscode.TextDocument): Shown[] {
+    const blamed = this.#shown.filter((one) => one.problem.short && isIn(one, document));
+    return blamed.filter((one) => one === blamed.find(({ line }) => line.lineNumber === one.line.lineNumber));
+  }
+}
+
+/** Decorations do not wrap, and each line has one row of lenses, so a reason starts above its line and continues below. */
+function reasonLenses(
+  { problem: { message, short = message }, line }: Shown,
+  { lineCount }: vscode.TextDocument,
+): vscode.CodeLens[] {
+  const rows = reasonRows(localize(short));
+  const first = Math.max(0, Math.min(line.lineNumber, lineCount - rows.length));
+  return rows.map(
+    (row, i) =>
+      new vscode.CodeLens(new vscode.Range(first + i, 0, first + i, 0), {
+        title: i === 0 ? `$(error) ${row}` : row,
+        tooltip: localize(message),
+        command: 'workbench.actions.view.problems',
+      }),
+  );
 }
 
 /** Returns nothing if the file has been deleted since the run. */

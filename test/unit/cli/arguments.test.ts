@@ -4,7 +4,7 @@ import { commandNames, commands } from '../../../src/cli/arguments/command-defin
 import { helpLines } from '../../../src/cli/arguments/help.ts';
 import { parse, requestOf } from '../../../src/cli/arguments/parse.ts';
 import { globalOptions } from '../../../src/cli/arguments/shared-options.ts';
-import { widthOf } from '../../../src/cli/wrap-text.ts';
+import { widthOf } from '../../../src/common/platform/wrap-text.ts';
 import { HumanError } from '../../../src/common/protocol/errors.ts';
 
 function read(line: string | string[]): object {

@@ -7,7 +7,7 @@ import { splitAtSeparator } from '../../../src/cli/arguments/separator.ts';
 import { maxReleasesPerReport } from '../../../src/cli/inspector/changes.ts';
 import { jsonDisplay, logDisplay, terminalDisplay } from '../../../src/cli/inspector/displays.ts';
 import { Reporter } from '../../../src/cli/inspector/reporter.ts';
-import { wrap } from '../../../src/cli/wrap-text.ts';
+import { wrap } from '../../../src/common/platform/wrap-text.ts';
 import {
   inspectionReport,
   type ReportInput,

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { resolve } from 'node:path';
 import type { RunHeader, Verdict } from '../../../src/common/protocol/history.ts';
 import { text } from '../../../src/common/protocol/text.ts';
-import { blamedLineOf } from '../../../src/extension/editor/blamed-line.ts';
+import { blamedLineOf, reasonRows } from '../../../src/extension/editor/blamed-line.ts';
 import { afterEdit } from '../../../src/extension/editor/line-tracking.ts';
 import { outputOf, testOutcome } from '../../../src/extension/test-explorer/test-outcome.ts';
 
@@ -93,9 +93,21 @@ describe('the line that a verdict blames', () => {
     );
   });
 
-  it('has a label that fits on one line, however long the error is', () => {
+  it('has a label that fits in three short rows, however long the error is', () => {
     const long = text(`A's code threw an error: ${'x '.repeat(400)}`, 'A 的代码抛出了异常');
-    assert.ok((blamedLineOf(header, { ...threw, sentence: long })?.short.en.length ?? 999) <= 90);
+    const rows = reasonRows(blamedLineOf(header, { ...threw, sentence: long }).short.en);
+    assert.deepEqual(
+      rows.map((row) => row.length <= 52),
+      [true, true, true],
+    );
+  });
+
+  it('has a label that wraps without losing text', () => {
+    assert.deepEqual(reasonRows("A's write carried no fencing token, so the store could not reject it"), [
+      "A's write carried no fencing token, so the store …",
+      '… could not reject it',
+    ]);
+    assert.deepEqual(reasonRows('锁'.repeat(26)), [`${'锁'.repeat(25)} …`, '… 锁']);
   });
 });
 

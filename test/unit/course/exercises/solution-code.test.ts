@@ -49,7 +49,9 @@ describe('solutions in Go, Java and Python', () => {
         const [english, chinese] = [await read('en'), await read('zh-cn')];
         assert.doesNotMatch(english, /zh-cn|\p{Script=Han}|hint \d/u);
         for (const block of chinese.match(comments) ?? []) assert.match(block, /\p{Script=Han}/u);
-        assert.equal(chinese.replace(comments, ''), english.replace(comments, ''));
+        // A history's line numbers apply to both texts.
+        const codeOf = (shown) => shown.replace(comments, (block) => block.replace(/.+/g, ''));
+        assert.equal(codeOf(chinese), codeOf(english));
         assert.deepEqual(
           examples.map((example) => example !== null),
           exercise.hints.map(({ en }) => en.includes('```ts')),

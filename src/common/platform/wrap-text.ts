@@ -1,4 +1,4 @@
-/** Measures and wraps text for a terminal. */
+/** Measures and wraps text by its width in columns. */
 
 /** Returns the display width. Characters from the CJK blocks onward count as two columns. */
 export function widthOf(part: string): number {

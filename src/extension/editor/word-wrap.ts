@@ -1,0 +1,34 @@
+/** Wraps long lines in lab code and exercises without changing a setting. VS Code has no API for one editor's wrapping. */
+import * as vscode from 'vscode';
+import { isExerciseLanguage } from '../../common/protocol/exercise-languages.ts';
+import { scheme } from '../manifest-ids.ts';
+
+/** Gives read-only code a language of its own, for which package.json turns wrapping on and the minimap off. */
+export function wrapLabDocuments(): vscode.Disposable {
+  return vscode.workspace.onDidOpenTextDocument((document) => {
+    if (document.uri.scheme === scheme && isExerciseLanguage(document.languageId))
+      void vscode.languages.setTextDocumentLanguage(document, `distributed-lab-${document.languageId}`);
+  });
+}
+
+/** VS Code remembers Toggle Word Wrap until it closes the document, so a second toggle would undo the first. */
+const toggled = new WeakSet<vscode.TextDocument>();
+
+/**
+ * Runs Toggle Word Wrap on an exercise, which must keep its language for completion to work. The command applies to
+ * the focused editor, so the focus leaves the panel for a moment.
+ */
+export async function wrapExercise(editor: vscode.TextEditor): Promise<void> {
+  const { document, viewColumn } = editor;
+  if (viewColumn !== vscode.ViewColumn.One || !vscode.window.visibleTextEditors.includes(editor)) return;
+  if (toggled.has(document) || vscode.workspace.getConfiguration('editor', document).get('wordWrap') !== 'off') return;
+  const wasBeside = vscode.window.tabGroups.activeTabGroup.viewColumn === vscode.ViewColumn.Two;
+  toggled.add(document);
+  // One request, so that nothing can take the focus between the commands.
+  const commands = [
+    'workbench.action.focusFirstEditorGroup',
+    'editor.action.toggleWordWrap',
+    ...(wasBeside ? ['workbench.action.focusSecondEditorGroup'] : []),
+  ];
+  await vscode.commands.executeCommand('runCommands', { commands });
+}

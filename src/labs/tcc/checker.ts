@@ -136,7 +136,7 @@ export function checkOrders(events: readonly HistoryEvent[]): CheckResult {
  */
 export function checkOrderCompleted(events: readonly HistoryEvent[], id: string): CheckResult {
   const sentence = text(
-    `${id} was canceled even though it could have been fulfilled.`,
+    `${id} was rolled back even though it could have been fulfilled.`,
     `${id} 本可以完成，却被取消了。`,
   );
   return requireCompleted(checkOrders(events), transactionOutcomes(events, transactions), id, sentence);

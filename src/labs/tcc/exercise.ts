@@ -1,7 +1,7 @@
 import type { ServiceTools, Session } from 'distributed-lab';
 
 // Write the account service for a TCC transaction. A confirmed order must be paid exactly once, and a
-// canceled order must cost nothing and leave no money reserved.
+// rolled-back order must cost nothing and leave no money reserved.
 //
 //   try      Reserves the order's amount, so that no other order can spend it, and returns
 //            { state: 'tried' }. Any other result, such as { state: 'refused', reason }, cancels the

@@ -166,7 +166,7 @@ function cancelledBefore(run: RunModel, by: Operation): Proof {
   }
   return {
     cause: text(
-      `${process}'s '${operation}' operation reserved money for a canceled order, ${branch}. The cancellation was acknowledged at ${at}, so the money will never be released.`,
+      `${process}'s '${operation}' operation reserved money for a rolled-back order, ${branch}. The cancellation was acknowledged at ${at}, so the money will never be released.`,
       `这是 ${branch} 的 ${operation} 预留的，可 ${process} 在 ${at} 就已返回 ${branch} 取消成功，这笔钱再也不会被释放。`,
     ),
   };

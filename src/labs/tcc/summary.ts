@@ -22,7 +22,8 @@ import { failureRules } from './summary/failures.ts';
 import { protections } from './summary/protections.ts';
 import { isAccountChange, type TccOrder, type TccRun, tccOrders } from './summary/tcc-run.ts';
 
-const names: OutcomeNames = { done: text('placed', '已成交'), refused: text('canceled', '已取消') };
+/** The English text avoids "canceled", because it appears next to the stored value `cancelled`. */
+const names: OutcomeNames = { done: text('placed', '已成交'), refused: text('rolled back', '已取消') };
 
 export const summarize: Summarizer = orderSummarizer<TccOrder>({
   names,
@@ -70,7 +71,7 @@ function describeDamage(run: TccRun, order: TccOrder): Claim | undefined {
 function unresolved(run: TccRun, order: Order): Unresolved | undefined {
   const { state } = JSON.parse(run.model.statesOf(`tcc_log/${order.id}`).at(-1)?.value ?? '{}');
   if (state === 'confirm') return { state: text('still confirming', '仍在确认'), due: 'done' };
-  if (state === 'cancel') return { state: text('still canceling', '仍在取消'), due: 'refused' };
+  if (state === 'cancel') return { state: text('still rolling back', '仍在取消'), due: 'refused' };
   return order.status === 'pending' ? { state: pending } : undefined;
 }
 

@@ -8,6 +8,7 @@ import { analyzeCommand, type Statement } from '../../../common/sql/analyze.ts';
 import { statementPhrase } from '../../../common/sql/predicates.ts';
 import type { CheckedRun, Rule } from '../../../course/summarize-run.ts';
 import { faultOn, faultSentence } from '../../../course/workloads/messaging/summaries/faults.ts';
+import { firstSkippedWrite, firstWriteTo } from '../../../course/workloads/summaries/guarding-writes.ts';
 import { formatCount } from '../../../engine/checkers/core/message-formatting.ts';
 import { receiver, sender } from '../harness.ts';
 import { attemptsOf } from '../retry-checker.ts';
@@ -28,7 +29,7 @@ const reconciled: PaymentRule = (run, { appliedBy, attempts, queries, updates, r
     `${receiver} caught up by querying the payment's state (reconciliation).`,
     `${receiver} 主动查询付款状态（对账），补上了这次变更。`,
   );
-  return { reason: [failure, failure && gaveUp, queried], decisive: update, evidence: [row, first, query] };
+  return { reason: [failure, failure && gaveUp, queried], decisive: query, evidence: [row, first, update] };
 };
 
 const staleIgnored: PaymentRule = (run, { id, status, calls, attempts, updates, shipments }) => {
@@ -45,7 +46,8 @@ const staleIgnored: PaymentRule = (run, { id, status, calls, attempts, updates, 
       `迟到的 \`paid\` 通知在更新的 \`refunded\` 通知之后才处理。${receiver} 认出它已过时，没有改动订单。`,
     );
     const fault = faultOn(run.model.faults, receiver, handler.invoke.time, handler.completion.time);
-    return { reason: ignored, decisive: handler.completion, evidence: [call, fault, attempts[0], refund] };
+    const decisive = firstSkippedWrite(run.model.childrenOf(handler)) ?? handler.completion;
+    return { reason: ignored, decisive, evidence: [call, fault, attempts[0], refund, handler.completion] };
   }
   return undefined;
 };
@@ -71,7 +73,8 @@ const unacknowledged: PaymentRule = (run, { attempts, appliedBy, updates, stored
         `${sender} retried. ${receiver} is idempotent, so it acknowledged the duplicate without applying it again.`,
         `${sender} 重试了。${receiver} 是幂等的，只确认了重复通知，没有再处理一遍。`,
       );
-  return retry && { reason: [sentence, result], decisive: retry, evidence };
+  const guard = applied ? undefined : firstSkippedWrite(run.model.childrenOf(run.model.childrenOf(retry)[0]));
+  return retry && { reason: [sentence, result], decisive: guard ?? retry, evidence: [...evidence, retry] };
 };
 
 const sentAfterRestart: PaymentRule = (run, { row, stored, attempts: [first], updates }) => {
@@ -84,8 +87,8 @@ const sentAfterRestart: PaymentRule = (run, { row, stored, attempts: [first], up
   );
   return {
     reason: [faultSentence(fault, text('before notifying', '发出通知之前')), survived],
-    decisive: first,
-    evidence: [row, saved, fault, updates.at(-1)],
+    decisive: firstWriteTo('notification', run.model.childrenOf(operationOf(run.model.operations, saved))) ?? first,
+    evidence: [row, saved, fault, first, updates.at(-1)],
   };
 };
 

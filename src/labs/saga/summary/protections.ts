@@ -51,12 +51,12 @@ const blockedLateStep =
         `The \`${step.name}\` step ${failure.en}, so the coordinator compensated it with \`${nameOf(compensation)}\` without knowing its outcome. The compensation's record acted as a barrier: the delayed \`${step.name}\` found it and changed nothing.`,
         `\`${step.name}\` ${failure['zh-cn']}，结果未知，协调者仍用 \`${nameOf(compensation)}\` 补偿了它。补偿记录起到了屏障的作用：迟到的 \`${step.name}\` 读到记录，没有做任何改动。`,
       ),
-      decisive: late.completion,
+      decisive: compensation,
       evidence: [
         call,
         pauseDuring(run, late),
         call.completion,
-        compensation,
+        late.completion,
         recordOf(run, order, step, 'compensated'),
         callsOf(order, 'reject').find(succeeded),
       ],
@@ -68,7 +68,8 @@ const resumedFromLog: SagaRule = (run, order) => {
   const last = calls.at(-1);
   const recovery = run.model.parentOf(last);
   if (!crash || !last || recovery?.invoke.operation !== 'recover') return undefined;
-  if (!run.model.childrenOf(recovery).some(sqlOf)) return undefined;
+  const logRead = run.model.childrenOf(recovery).find((command) => sqlOf(command) && !sqlOf(command)?.step);
+  if (!logRead) return undefined;
   const action = isPlaced(order) ? text('ran it to completion', '把它执行完') : text('compensated it', '完成了补偿');
   const charges = callsOf(order, charge.name).filter((call) => resultField(call, 'state') === 'done');
   const resumed = text(
@@ -81,8 +82,8 @@ const resumedFromLog: SagaRule = (run, order) => {
   );
   return {
     reason: [resumed, charges.length > 1 ? idempotent : undefined],
-    decisive: last,
-    evidence: [calls.findLast(({ invoke }) => invoke.time < crash.time), crash, recovery, charges[1]],
+    decisive: logRead,
+    evidence: [calls.findLast(({ invoke }) => invoke.time < crash.time), crash, recovery, charges[1], last],
   };
 };
 

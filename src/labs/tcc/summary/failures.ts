@@ -109,7 +109,7 @@ const recordedWithoutPaying: TccRule = (run, order) => {
 const refusedTry: TccRule = (_, order) => {
   const attempt = requestsOf(order, 'Try').find((one) => resultField(one, 'state') === 'refused');
   const reason = text(
-    'The account service refused the Try, so the coordinator canceled the order.',
+    'The account service refused the Try, so the coordinator rolled back the order.',
     '账户服务拒绝了 Try，协调者只好取消订单。',
   );
   return attempt && { reason, decisive: attempt.call.completion, evidence: [order.request.completion] };

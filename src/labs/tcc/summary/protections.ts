@@ -19,8 +19,8 @@ const blockedLateTry: TccRule = (run, order) => {
       'Cancel overtook a delayed Try. It had nothing to release, but left a tombstone in `tcc_fence`. The tombstone acted as a barrier, so the late Try reserved nothing.',
       'Cancel 赶在了迟到的 Try 前面。它无钱可退，但在 `tcc_fence` 中留下了墓碑。墓碑起到了屏障的作用，迟到的 Try 没有预留任何钱。',
     ),
-    decisive: attempt.completion,
-    evidence: [...raceEvidence(run, attempt, cancel), cancel.record],
+    decisive: cancel.guard ?? attempt.completion,
+    evidence: [...raceEvidence(run, attempt, cancel), cancel.record, attempt.completion],
   };
 };
 
@@ -33,13 +33,14 @@ const concurrentCancel: TccRule = (run, order) => {
   const [attempt, cancel] = ['Try', 'Cancel'].map((phase) => requestsOf(order, phase).find(({ effect }) => effect));
   if (!attempt || !cancel || endOf(attempt) < cancel.invoke.time) return undefined;
   const [wait] = lockWaits(run, cancel.invoke.process, cancel.invoke.time, endOf(cancel));
-  const events = { decisive: cancel.effect, evidence: [...raceEvidence(run, attempt, cancel), wait, attempt.effect] };
+  const evidence = [...raceEvidence(run, attempt, cancel), wait, attempt.effect];
   if (wait) {
     const reason = text(
       "Cancel arrived before the Try had committed, and waited for the Try's database lock. It therefore saw the committed reservation and released it.",
       'Cancel 到达时 Try 还没有提交，于是等待 Try 持有的数据库锁。等 Try 提交后，它看到了预留并将其释放。',
     );
-    return { ...events, reason };
+    const blocked = run.model.childrenOf(cancel).findLast(({ from }) => from < wait.time);
+    return { reason, decisive: blocked ?? cancel.effect, evidence: [...evidence, cancel.effect] };
   }
   const commands = run.model.childrenOf(cancel);
   const isBlind = commands.length <= 1 && commands.every(updatesAccount);
@@ -48,7 +49,7 @@ const concurrentCancel: TccRule = (run, order) => {
     'Cancel raced with the Try, which happened to commit first. Cancel checks no branch record in the database, so in the opposite order it could release money that was never reserved.',
     'Cancel 与 Try 并发执行，Try 碰巧先提交。Cancel 不检查数据库中的分支记录，顺序一旦反过来，就可能释放从未预留的钱。',
   );
-  return { ...events, reason, lucky: true };
+  return { reason, decisive: cancel.effect, evidence, lucky: true };
 };
 
 const ignoredDuplicate =
@@ -65,7 +66,11 @@ const ignoredDuplicate =
           `\`tcc_fence\` 中的分支记录保证了 ${phase} 幂等，重复的请求没有再次划款。`,
         )
       : text('The account service moved no money for the duplicate.', '账户服务没有为重复的请求再次划款。');
-    return { reason: [explainRepeat(run, order, first, second), protection], decisive: second.call.completion };
+    return {
+      reason: [explainRepeat(run, order, first, second), protection],
+      decisive: second.guard ?? second.call.completion,
+      evidence: [second.call.completion],
+    };
   };
 
 const emptyRollback: TccRule = (run, order) => {
@@ -80,8 +85,8 @@ const emptyRollback: TccRule = (run, order) => {
       `The Try for ${order.id} was refused, but the coordinator still sent Cancel. The account service treated it as an empty rollback and released nothing, so no other order lost its reservation.`,
       `${order.id} 的 Try 被拒绝，协调者仍然发来了 Cancel。账户服务按空回滚处理，没有释放任何钱，其他订单的预留不受影响。`,
     ),
-    decisive: cancel.call.completion,
-    evidence: [earlier?.effect, attempt.call.completion, cancel.call],
+    decisive: cancel.guard ?? cancel.call.completion,
+    evidence: [earlier?.effect, attempt.call.completion, cancel.call, cancel.record ?? cancel.call.completion],
   };
 };
 

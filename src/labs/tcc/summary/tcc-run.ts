@@ -13,6 +13,7 @@ import {
   pauseDuring,
 } from '../../../course/workloads/orders/summary/order-run.ts';
 import { rowOf } from '../../../course/workloads/services/table-rows.ts';
+import { firstWriteTo } from '../../../course/workloads/summaries/guarding-writes.ts';
 import { transactions } from '../checker.ts';
 import { branchOf, reservedBy } from '../reservation-checker.ts';
 
@@ -26,6 +27,8 @@ export interface Request extends Operation {
   readonly effect: ServerState | undefined;
   /** The last change that the request made to the branch's row in `tcc_fence`, if any. */
   readonly record: ServerState | undefined;
+  /** The request's first attempt to write to `tcc_fence`, if any. */
+  readonly guard: Operation | undefined;
 }
 
 export interface TccOrder extends Order {
@@ -57,6 +60,7 @@ export function tccOrders(run: CheckedRun): TccOrder[] {
       call: model.parentOf(handler) ?? handler,
       effect: madeBy.get(handler)?.find((change) => isAccountChange(change) && reservedBy(change) !== 0)?.state,
       record: madeBy.get(handler)?.findLast(({ state }) => state.key.startsWith('tcc_fence/'))?.state,
+      guard: firstWriteTo('tcc_fence', model.childrenOf(handler)),
     })),
   }));
 }

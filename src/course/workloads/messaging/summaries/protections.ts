@@ -2,13 +2,20 @@
 
 import { type Text, text } from '../../../../common/protocol/text.ts';
 import { inSameTransaction, writtenAt } from '../../../../common/run-model/row-changes.ts';
-import type { Explanation } from '../../../summarize-run.ts';
+import { sqlOf } from '../../../../common/run-model/sql-commands.ts';
+import type { Evidence, Explanation } from '../../../summarize-run.ts';
 import { rowOf } from '../../services/table-rows.ts';
+import { firstSkippedWrite, firstWriteTo } from '../../summaries/guarding-writes.ts';
 import { inboxRowOf } from './consumer-flaws.ts';
 import { faultClause, faultOn, faultSentence } from './faults.ts';
 import { fragileConsumer } from './lucky-passes.ts';
 import { consumer, isBeforeCommit, type OrderTrace, producer, type TracedRun } from './order-traces.ts';
+import type { Decision } from './status-checks.ts';
 import { duplicateOf, interruption } from './triggers.ts';
+
+/** Returns the statement with which a status check read the outcome, or else the decision itself. */
+const lookupOf = ({ check, event }: Decision): Evidence =>
+  check?.statements.findLast((statement) => sqlOf(statement)?.reads.length) ?? event;
 
 export function resumedChecks(run: TracedRun, order: OrderTrace): Explanation | undefined {
   const { givenUp, decisions, checks, row, withdrawals } = order;
@@ -29,8 +36,8 @@ export function resumedChecks(run: TracedRun, order: OrderTrace): Explanation | 
     `It was ${decision.commits ? 'delivered' : 'discarded'} only after ${who.en} resumed the checks.`,
     `直到${who['zh-cn']}恢复回查，消息才被${decision.commits ? '投递' : '丢弃'}。`,
   );
-  const evidence = [row, fault, checks[0]?.event, givenUp, resume, withdrawals[0]];
-  return { reason: [parked, resumed], decisive: decision.event, evidence };
+  const evidence = [row, fault, checks[0]?.event, givenUp, resume, decision.event, withdrawals[0]];
+  return { reason: [parked, resumed], decisive: lookupOf(decision), evidence };
 }
 
 export function undecidedCheck(run: TracedRun, order: OrderTrace): Explanation | undefined {
@@ -50,8 +57,8 @@ export function undecidedCheck(run: TracedRun, order: OrderTrace): Explanation |
       : text('The message was delivered after the commit.', '订单提交之后，消息才投递。');
   return {
     reason: [waited, result, skippedCopy(run, order)],
-    decisive: check.event,
-    evidence: [fault, row, decision.check?.event, decision.event, withdrawals[0]],
+    decisive: check.statements.find(({ outcome }) => outcome === 'fail') ?? check.event,
+    evidence: [check.event, fault, row, decision.check?.event, decision.event, withdrawals[0]],
   };
 }
 
@@ -66,8 +73,8 @@ export function deliveredByCheck(run: TracedRun, order: OrderTrace): Explanation
   );
   return {
     reason: [interruption(order), checked, skippedCopy(run, order)],
-    decisive: decision.event,
-    evidence: [prepares[0], row, decision.check.event, withdrawals[0]],
+    decisive: lookupOf(decision),
+    evidence: [prepares[0], row, decision.check.event, decision.event, withdrawals[0]],
   };
 }
 
@@ -89,8 +96,8 @@ export function discardedByCheck(_: TracedRun, order: OrderTrace): Explanation |
   const blocked = text('That record stopped the order from committing late.', '这条记录挡住了迟到的订单提交。');
   return {
     reason: [interruption(order), checked, wasRunning ? blocked : undefined],
-    decisive: decision.event,
-    evidence: [prepares[0], fault, decision.check.event, record],
+    decisive: firstWriteTo('message_transaction', decision.check.statements) ?? lookupOf(decision),
+    evidence: [prepares[0], fault, decision.check.event, decision.event, record],
   };
 }
 
@@ -108,7 +115,16 @@ export function deduplicated(run: TracedRun, order: OrderTrace): Explanation | u
         `${consumer} 扣库存时已在同一个事务里把消息记入防重表，所以跳过了重复消息。`,
       )
     : text(`${consumer} skipped the duplicate.`, `${consumer} 跳过了重复消息。`);
-  return fragileConsumer(run, order) ?? { reason: [duplicate, skipped], decisive: order.deliveries.at(-1) };
+  const delivery = order.deliveries.at(-1);
+  const later = run.model.commands.filter(({ process, from }) => process === consumer && from > (delivery?.time ?? 0));
+  // An inbox write need not name its order, so it is ambiguous if another order was also redelivered.
+  const isAmbiguous = run.orders.some((other) => other !== order && other.deliveries.length > 1);
+  const guard = isAmbiguous
+    ? undefined
+    : firstSkippedWrite(later.filter((command) => sqlOf(command)?.table === 'inbox'));
+  return (
+    fragileConsumer(run, order) ?? { reason: [duplicate, skipped], decisive: guard ?? delivery, evidence: [delivery] }
+  );
 }
 
 export function redelivered(run: TracedRun, order: OrderTrace): Explanation | undefined {
@@ -123,7 +139,7 @@ export function redelivered(run: TracedRun, order: OrderTrace): Explanation | un
   return fragileConsumer(run, order) ?? { reason, decisive: again, evidence: [first, fault, applied] };
 }
 
-export function relayed(_: TracedRun, order: OrderTrace): Explanation | undefined {
+export function relayed({ model }: TracedRun, order: OrderTrace): Explanation | undefined {
   const { row, outbox, sends, withdrawals } = order;
   const send = sends.find(({ process, outcome }) => process === 'relay' && outcome === 'ok');
   if (!row || !outbox || !send || !withdrawals[0] || !inSameTransaction(row, outbox)) return undefined;
@@ -131,7 +147,8 @@ export function relayed(_: TracedRun, order: OrderTrace): Explanation | undefine
     'The message was saved in the outbox table in the same transaction as the order, and the relay sent it from there.',
     '消息和订单在同一个事务里写入了本地消息表，随后由 relay 发出。',
   );
-  return { reason: [interruption(order), stored], decisive: send, evidence: [row, outbox, withdrawals[0]] };
+  const decisive = firstWriteTo('outbox', model.childrenOf(order.request)) ?? send;
+  return { reason: [interruption(order), stored], decisive, evidence: [row, outbox, send, withdrawals[0]] };
 }
 
 export function rolledBack({ orders }: TracedRun, order: OrderTrace): Explanation | undefined {

@@ -68,7 +68,7 @@ const recoveredAfterCrash: TwoPhaseRule = (run, order) => {
   return {
     lucky: guessed,
     reason: [describeCrash(order), guessed ? guess : logged],
-    decisive: ending,
+    decisive: isCommit && usedLog ? decision?.state : ending,
     evidence: [...before, crash, blocked?.event, ...recovered],
   };
 };

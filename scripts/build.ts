@@ -11,6 +11,7 @@ import type { BuildOptions, BuildResult, Metafile, Plugin } from 'esbuild';
 import * as esbuild from 'esbuild';
 import { sampleServices } from '../src/extension/app/samples.ts';
 import { preloadBundle } from '../src/servers/driver-hooks/node/bundle-options.ts';
+import { extensionBundle } from './generate/extension-bundle.ts';
 import { typePackageManifests, writeTypes } from './generate/learner-types.ts';
 import { noticesFile, noticesFor } from './generate/license-notices.ts';
 import { writeLibrary } from './generate/npm-library.ts';
@@ -167,19 +168,7 @@ const mySqlApart: Plugin = {
   },
 };
 
-/** VS Code loads an extension with `require`. */
-const extension: BuildOptions = {
-  ...common,
-  entryPoints: { extension: 'src/extension/main.ts' },
-  outdir: 'dist',
-  outExtension: { '.js': '.cjs' },
-  format: 'cjs',
-  platform: 'node',
-  // The Node version that ships with VS Code 1.104.
-  target: 'node22.18',
-  external: ['vscode'],
-  define: { 'import.meta.dirname': '__dirname', 'import.meta.filename': '__filename' },
-};
+const extension: BuildOptions = { ...common, ...extensionBundle };
 
 /**
  * Build options for the extension host's child processes, the CLI and their supporting scripts. Shared code is split
@@ -300,7 +289,7 @@ async function writeCatalogue(): Promise<void> {
 async function removeStale(results: readonly BuildResult[]): Promise<void> {
   const made = new Set(results.flatMap(({ metafile }) => Object.keys(metafile?.outputs ?? {})));
   for await (const file of glob('dist/{*.*js,*.map,webview/*}', { cwd: root })) {
-    if (!made.has(file.replaceAll(sep, '/'))) await rm(join(root, file));
+    if (!made.has(file.replaceAll(sep, '/').replace(/\.map$/, ''))) await rm(join(root, file));
   }
 }
 

@@ -31,6 +31,7 @@ const open: Readonly<Record<string, (id: number) => void>> = {
 
 process.on('message', (request: Request) => {
   if (request.method === 'open') return open[request.lab]?.(request.id);
+  if (request.method === 'snapshot') return send({ type: 'result', id: request.id, result: 'loaded' });
   if (request.method === 'cancel' && waiting.has(request.request)) {
     send({ type: 'error', id: request.request, error: { code: 'cancelled', text: text('Canceled.', '已取消。') } });
   }

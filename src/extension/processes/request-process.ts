@@ -22,13 +22,15 @@ export interface RequestOptions {
 export interface Limits {
   /** The timeout for ordinary requests and for canceling a long-running request. */
   readonly answer: number;
+  /** The timeout for ordinary requests to a process that is still loading, which is slow on a busy machine. */
+  readonly start: number;
   /** The maximum time that {@link RequestProcess.dispose} waits for the process to exit. */
   readonly dispose: number;
   /** How long a disconnected process has to clean up before it is killed. */
   readonly exit: number;
 }
 
-export const defaultLimits: Limits = { answer: 30_000, dispose: 3_000, exit: 15_000 };
+export const defaultLimits: Limits = { answer: 30_000, start: 180_000, dispose: 3_000, exit: 15_000 };
 
 export interface ProcessDefinition<Method, Notification, Options> {
   /** The prefix of the process's error codes. */
@@ -68,6 +70,8 @@ export class RequestProcess<
   readonly #limits: Limits;
   readonly #pending = new Map<number, Pending<Options>>();
   #child: ChildProcess | undefined;
+  /** The processes that have sent a message. */
+  readonly #loaded = new WeakSet<ChildProcess>();
   #nextId = 1;
 
   constructor(definition: ProcessDefinition<Request['method'], Notification, Options>, limits: Limits = defaultLimits) {
@@ -91,17 +95,19 @@ export class RequestProcess<
     const id = this.#nextId++;
     const { promise, resolve, reject } = Promise.withResolvers<unknown>();
     this.#pending.set(id, { options, resolve, reject });
+    const { answer, start } = this.#limits;
     let limit: NodeJS.Timeout | undefined;
-    const expectResponse = (): void => {
-      limit ??= setTimeout(() => this.#abandon(child), this.#limits.answer);
+    const expectResponse = (ms: number): void => {
+      clearTimeout(limit);
+      limit = setTimeout(() => this.#abandon(child), ms);
     };
     const cancel = (): void => {
-      expectResponse();
+      expectResponse(answer);
       // Sending fails only if the process is gone, which its 'exit' listener handles.
       child.send({ id: this.#nextId++, method: 'cancel', request: id } satisfies CancelRequest, () => {});
     };
     options?.signal?.addEventListener('abort', cancel, { once: true });
-    if (!this.#definition.longRequests.includes(request.method)) expectResponse();
+    if (!this.#definition.longRequests.includes(request.method)) expectResponse(this.#loaded.has(child) ? answer : start);
     child.send({ ...request, id }, (error) => {
       if (error) this.#settle(id)?.reject(this.#died(error.message));
     });
@@ -127,6 +133,7 @@ export class RequestProcess<
     const { fork, log, name, up } = this.#definition;
     const child = fork();
     this.#child = child;
+    child.once('message', () => this.#loaded.add(child));
     child.on('message', (message) => void this.#receive(message));
     child.on('error', (error) => this.#ended(child, error.message));
     child.on('exit', (code, signal) => this.#ended(child, signal ?? `exit code ${code}`));

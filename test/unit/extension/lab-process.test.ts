@@ -132,10 +132,16 @@ describe("the host's connection to the lab process", () => {
   });
 
   it('abandons a process that responds to neither a request nor a cancellation', async () => {
-    begin({ answer: 50, dispose: 3_000, exit: 1_000 });
+    begin({ answer: 50, start: 50, dispose: 3_000, exit: 1_000 });
     await assert.rejects(lab.request({ method: 'abort' }), { code: 'lab-process-silent' });
     assert.equal(lab.running, false);
     assert.equal(children.length, 1);
+  });
+
+  it('does not count the time that the process takes to load against the timeout for a response', async () => {
+    begin({ answer: 1, start: 180_000, dispose: 3_000, exit: 1_000 });
+    assert.equal(await lab.request({ method: 'snapshot' }), 'loaded');
+    await assert.rejects(lab.request({ method: 'abort' }), { code: 'lab-process-silent' });
   });
 
   it('logs and ignores invalid messages', async () => {

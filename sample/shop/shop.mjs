@@ -1,7 +1,7 @@
 // Two worker processes sell the same product. A Redis lock keeps them from overwriting each other's stock update.
 // 两个工作进程销售同一件商品，用 Redis 锁防止库存更新互相覆盖。
 //
-// Run "Distributed Lab: Start Services", then in the sandbox terminal / 启动服务后，在沙箱终端中运行：
+// Run "Distributed Lab: Start Sandbox", then in the sandbox terminal / 启动沙箱后，在沙箱终端中运行：
 //   node shop/shop.mjs
 //   node shop/shop.mjs --unlock-early
 import { fork } from 'node:child_process';
@@ -81,8 +81,8 @@ async function runShop(db) {
 // Outside the sandbox, DATABASE_URL could point to a real database.
 // 在沙箱之外，DATABASE_URL 可能指向真实的数据库。
 if (!process.env.DISTRIBUTED_LAB_SOURCE_LINES || !process.env.REDIS_URL || !process.env.DATABASE_URL) {
-  console.error('Run "Distributed Lab: Start Services", then start this program in the sandbox terminal.');
-  console.error('请先运行“Distributed Lab: 启动服务”，再在沙箱终端中运行本程序。');
+  console.error('Run "Distributed Lab: Start Sandbox", then start this program in the sandbox terminal.');
+  console.error('请先运行“Distributed Lab: 启动沙箱”，再在沙箱终端中运行本程序。');
   process.exit(1);
 }
 

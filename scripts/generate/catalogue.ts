@@ -3,17 +3,22 @@
  * Usage: `node scripts/generate/catalogue.ts <file>`
  */
 
-import { writeFile } from 'node:fs/promises';
+import { rename, writeFile } from 'node:fs/promises';
 import { catalogueOf } from '../../src/course/catalogue.ts';
 import { labs } from '../../src/labs/index.ts';
 import { replaceSection, updateFile } from './generated-sections.ts';
 import { listings } from './lab-listings.ts';
 import { operationsTable } from './operations-table.ts';
+import * as v from 'valibot';
+import { catalogue as schema } from '../../src/common/protocol/catalogue.ts';
 
 const file = process.argv[2];
 if (!file) throw new Error('usage: node scripts/generate/catalogue.ts <file>');
 const catalogue = await catalogueOf(labs);
-await writeFile(file, `${JSON.stringify(catalogue, null, 2)}\n`);
+v.assert(schema, catalogue);
+// Programs that start during a build must not read half a file.
+await writeFile(`${file}.${process.pid}`, JSON.stringify(catalogue));
+await rename(`${file}.${process.pid}`, file);
 for (const [page, list] of Object.entries(listings)) updateFile(page, (content) => list(content, catalogue));
 updateFile('docs/programs.md', (page) => replaceSection(page, 'operations', operationsTable(labs, 'en')));
 updateFile('docs/programs.zh-cn.md', (page) => replaceSection(page, 'operations', operationsTable(labs, 'zh-cn')));

@@ -10,10 +10,11 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { Browser } from 'playwright-core';
 import { labsFolder } from '../../src/common/platform/package-paths.ts';
-import { byTrack, type LabInfo, trackTitles } from '../../src/common/protocol/catalogue.ts';
+import type { LabInfo } from '../../src/common/protocol/catalogue.ts';
 import { headlineOf } from '../../src/common/protocol/headline.ts';
 import type { History, Verdict } from '../../src/common/protocol/history.ts';
 import type { Language } from '../../src/common/protocol/text.ts';
+import { byTrack, trackTitles } from '../../src/common/protocol/tracks.ts';
 import { describeLab } from '../../src/course/catalogue.ts';
 import type { Lab, Scene } from '../../src/course/lab.ts';
 import { findById, findScene } from '../../src/course/lookup.ts';
@@ -159,7 +160,7 @@ async function takeWalkthrough(photographer: Photographer): Promise<void> {
   const scene = findScene(redisLock, 'wrong-release');
   for (const [step, client] of [
     ['break', 'naive'],
-    ['hold', 'reference'],
+    ['hold', 'solution'],
   ] as const) {
     const shown = await shownOf(redisLock, client, scene);
     for (const language of languages) {
@@ -198,9 +199,9 @@ async function arrangeEditor(server: CodeServer, browser: Browser, language: Lan
   await panel.scene(2);
   await panel.run();
   await panel.runEnded();
-  await panel.verdict(language === 'en' ? 'Failed' : '没守住');
-  await window.status(language === 'en' ? / · failed$/ : / · 没守住$/).waitFor();
-  await window.page.keyboard.press('Control+b');
+  await panel.verdict(language === 'en' ? 'Failed' : '失败');
+  await window.status(language === 'en' ? / · failed$/ : / · 失败$/).waitFor();
+  if (await window.page.locator('.part.sidebar').isVisible()) await window.page.keyboard.press('Control+b');
   return window;
 }
 
@@ -210,7 +211,7 @@ async function arrangeInspector(server: CodeServer, browser: Browser, language: 
   const url = server.urlOf(sampleWorkspace(home, home, language));
   const window = await Window.open(browser, url, { width: 1500, height: 860 });
   await window.ready();
-  await window.command(language === 'en' ? 'Distributed Lab: Start Services' : 'Distributed Lab: 启动服务');
+  await window.command(language === 'en' ? 'Distributed Lab: Start Sandbox' : 'Distributed Lab: 启动沙箱');
   const editor = new InspectorEditor(window);
   await editor.runInTerminal('node shop/shop.mjs --orders 20 --step-ms 3000');
   await window.page.keyboard.press('Control+j');

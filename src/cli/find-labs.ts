@@ -3,7 +3,7 @@
 import type { LabInfo } from '../common/protocol/catalogue.ts';
 import { errorOf, HumanError } from '../common/protocol/errors.ts';
 import type { InvalidLab } from '../common/protocol/lab-process-messages.ts';
-import { catalogueOf } from '../course/catalogue.ts';
+import { builtInCatalogue } from '../course/catalogue.ts';
 import type { Lab } from '../course/lab.ts';
 import { idOf, unknownId } from '../course/lookup.ts';
 import { type FoundLabs, findLabs, findWorkspaceRoot, infosOf } from '../course/workspace-labs/find.ts';
@@ -24,7 +24,7 @@ export async function allLabs(): Promise<AllLabs> {
   const found = workspace === undefined ? noLabs : await findLabs([workspace], taken);
   return {
     labs: [...builtInLabs, ...found.labs.map(({ lab }) => lab)],
-    catalogue: [...(await catalogueOf(builtInLabs)), ...infosOf(found)],
+    catalogue: [...(await builtInCatalogue(builtInLabs)), ...infosOf(found)],
     broken: found.broken,
   };
 }

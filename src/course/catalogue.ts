@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { labsFolder } from '../common/platform/package-paths.ts';
+import { catalogueFile, labsFolder } from '../common/platform/package-paths.ts';
 import type { InterviewCard, LabInfo, SceneInfo } from '../common/protocol/catalogue.ts';
 import { type Language, text } from '../common/protocol/text.ts';
 import { namesOf } from '../engine/processes/process-spec.ts';
@@ -9,6 +9,8 @@ import { taskOf } from './exercises/task.ts';
 import { badGuide, type Guide, guideFile, readGuide } from './guides/parse-guide.ts';
 import type { Lab } from './lab.ts';
 import { readLesson } from './lessons/read-lesson.ts';
+import { readFile } from 'node:fs/promises';
+import type { SceneLesson } from '../common/protocol/lab-lesson.ts';
 
 /**
  * Combines the lab definitions with the text of their guides.
@@ -16,6 +18,11 @@ import { readLesson } from './lessons/read-lesson.ts';
  */
 export function catalogueOf(labs: readonly Lab[]): Promise<LabInfo[]> {
   return Promise.all(labs.map(describeLab));
+}
+
+/** Returns the catalog of all built-in labs. A package reads the one from its build, which is much faster. */
+export async function builtInCatalogue(labs: readonly Lab[]): Promise<LabInfo[]> {
+  return catalogueFile ? JSON.parse(await readFile(catalogueFile, 'utf8')) : catalogueOf(labs);
 }
 
 /**
@@ -47,7 +54,7 @@ export async function describeLab(lab: Lab): Promise<LabInfo> {
     title: text(en.title, zh.title),
     summary: text(en.summary, zh.summary),
     ...(en.why && zh.why ? { why: text(en.why, zh.why) } : {}),
-    minutes: minutesOf(en, lab.scenes.length),
+    minutes: Math.max(5, 5 * Math.round((guided ? lessonMinutes(guided) : guideMinutes(en, lab)) / 5)),
     services: lab.services.map(({ id, kind, version = oldestVersions[kind] }) => ({
       id,
       kind,
@@ -81,11 +88,16 @@ export async function describeLab(lab: Lab): Promise<LabInfo> {
 }
 
 /**
- * Estimates a lab's duration to the nearest five minutes. The estimate assumes a reading speed of 200 words per minute.
- * Each scene adds two minutes, because it runs with two clients.
+ * Allows three minutes for the idea and the recap, two to predict, run and understand each scene, and one and a half to
+ * read and run each fix.
  */
-function minutesOf({ words }: Guide, scenes: number): number {
-  return Math.max(5, 5 * Math.round((words / 200 + 2 * scenes) / 5));
+function lessonMinutes({ scenes }: { readonly scenes: ReadonlyMap<string, SceneLesson> }): number {
+  return [...scenes.values()].reduce((sum, { fix }) => sum + 2 + (fix ? 1.5 : 0), 3);
+}
+
+/** Without a lesson, the learner reads the guide at 200 words per minute, and spends two minutes on each scene. */
+function guideMinutes({ words }: Guide, { scenes }: Lab): number {
+  return words / 200 + 2 * scenes.length;
 }
 
 /**

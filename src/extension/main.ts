@@ -37,9 +37,9 @@ import { onLanguageChange } from './ui/display-language.ts';
 import { showError, showingErrors } from './ui/notifications.ts';
 import { createLog } from './ui/output-channel.ts';
 import { addCliToTerminalPath } from './ui/terminal-path.ts';
-import { LabsTree } from './views/labs-tree.ts';
-import { ServicesTree } from './views/services-tree.ts';
-import { registerStatusBar, syncContextKeys } from './views/status-bar-and-context-keys.ts';
+import { HomeTree } from './views/home-tree.ts';
+import { ServersTree } from './views/servers-tree.ts';
+import { followActiveExercise, registerStatusBar, syncContextKeys } from './views/status-bar-and-context-keys.ts';
 
 let labProcess: LabProcess | undefined;
 let inspector: LazyInspector | undefined;
@@ -102,7 +102,9 @@ export function activate(context: vscode.ExtensionContext): void {
   };
   inspector = new LazyInspector({ context, log, code, dist, openLesson: (lesson) => openLesson(host, lesson) });
   appTesting = new LazyAppTesting(host, context);
+  const home = new HomeTree(host, workspace);
   context.subscriptions.push(
+    home,
     log,
     code,
     workspace,
@@ -112,6 +114,7 @@ export function activate(context: vscode.ExtensionContext): void {
     addCliToTerminalPath(context),
     registerStatusBar(session),
     syncContextKeys(session),
+    followActiveExercise(host),
     registerVerdictDiagnostics(session),
     host.compileErrors,
     exercises.onDidSelect(({ file, created }) => created && showingErrors(log, () => setUpProject(host, file))),
@@ -122,8 +125,8 @@ export function activate(context: vscode.ExtensionContext): void {
     host.pastRuns.follow(),
     onLanguageChange(() => panel.sendLanguage()),
     registerLenses(exercises, catalogue),
-    vscode.window.registerTreeDataProvider(views.labs, new LabsTree(catalogue, session, workspace)),
-    vscode.window.registerTreeDataProvider(views.services, new ServicesTree(session, inspector)),
+    vscode.window.registerTreeDataProvider(views.labs, home),
+    vscode.window.registerTreeDataProvider(views.services, new ServersTree(session, inspector)),
     vscode.window.registerWebviewPanelSerializer(panelType, panel),
   );
 }

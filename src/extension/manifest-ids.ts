@@ -89,6 +89,10 @@ export const inspectorPanelTypes = {
 
 /** Context keys, for `when` clauses and the walkthrough's progress. */
 export const contexts = {
+  /** Whether the window has a current lab, even if its servers are stopped. */
+  labSelected: 'distributedLab.labSelected',
+  /** Whether the active editor shows an exercise. */
+  exerciseActive: 'distributedLab.exerciseActive',
   /** Whether a lab's servers are running or starting. */
   labOpen: 'distributedLab.labOpen',
   /** One of `closed`, `starting`, `ready`, `running` or `stopping`. */
@@ -102,10 +106,12 @@ export const contexts = {
   /** Whether Break My Service has finished a search in this window. */
   hasServiceResult: 'distributedLab.hasServiceResult',
   /**
-   * Walkthrough milestones in this window: a scene failed, a scene passed, and the user opened a verdict's source line.
+   * Walkthrough milestones in this window: a scene failed, its fix passed, and the user opened an exercise or a
+   * verdict's source line.
    */
   sawViolation: 'distributedLab.sawViolation',
   sawHold: 'distributedLab.sawHold',
+  sawExercise: 'distributedLab.sawExercise',
   sawLine: 'distributedLab.sawLine',
 } as const;
 

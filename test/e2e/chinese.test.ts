@@ -56,9 +56,9 @@ describe('the editor in Simplified Chinese', function () {
     await window.command('Distributed Lab: 开始实验…', 'Redis 锁');
     await panel.scene(4);
     await panel.run();
-    await panel.verdict('没守住');
-    await window.status(/Redis 锁 · .* · 没守住/).waitFor();
-    await window.openView();
+    await panel.verdict('失败');
+    await window.status(/Redis 锁 · .* · 失败/).waitFor();
+    await window.showScenes('Redis 锁');
     await window.treeRow('✗ 朴素写法').waitFor();
     await window.screenshot('chinese');
     assert.deepEqual(await englishIn(window), []);

@@ -13,6 +13,8 @@ describe('commands, trees and messages', function () {
     await window.openView();
     await window.startFromTree(window.labRow('Redis lock'));
     await new PanelPage(window).choose('naive');
+    await window.lab.filter({ hasText: /Redis lock.* · ready$/ }).waitFor();
+    await window.showScenes();
     await window.runFromTree('4 Lost response');
     await window.treeRow(/4 Lost response.*✗ naive/).waitFor();
     const service = window.treeRow(/^redis.*127\.0\.0\.1:\d+/);
@@ -60,10 +62,10 @@ describe('commands, trees and messages', function () {
     await panel.scene(1);
     await window.command('Distributed Lab: Next Scene');
     await window.status("Redis lock · Releasing another client's lock").waitFor();
-    await window.command('Distributed Lab: Stop Services');
+    await window.command('Distributed Lab: Stop Servers');
     await window.lab.waitFor({ state: 'hidden' });
     await window.openView();
-    await window.page.locator('.part.sidebar').getByText('No services are running').waitFor();
+    await window.page.locator('.part.sidebar').getByText('No servers are running').waitFor();
   });
 
   itInFullSuite('opens the guide at the current scene, in the first column', async () => {
@@ -90,7 +92,7 @@ describe('commands, trees and messages', function () {
     await window.command('Welcome: Open Walkthrough...', 'Get Started with Distributed Lab');
     const steps = window.page.locator('.getting-started-step');
     await steps.first().waitFor();
-    assert.equal(await steps.count(), 7);
+    assert.equal(await steps.count(), 8);
     await window.frameWith('Choose how to run the servers');
     await window.screenshot('walkthrough');
     await steps.getByRole('button', { name: 'Check This Machine' }).click();

@@ -55,7 +55,7 @@ describe('external servers in the editor', function () {
     const panel = new PanelPage(editor);
     await panel.run();
     await panel.verdict('Failed');
-    await editor.command('Distributed Lab: Stop Services');
+    await editor.command('Distributed Lab: Stop Servers');
     await redisRow.waitFor({ state: 'detached' });
     for (const kind of ['redis', 'postgres'] as const)
       assert.equal(await serverOperations[kind].get(servers[kind]), 'precious');

@@ -37,9 +37,9 @@ describe('the Inspector', function () {
 
   after(() => window.close());
 
-  it('starts three servers from the Services view and copies their URLs', async () => {
+  it('starts three servers from the Home view and copies their URLs', async () => {
     await window.openView();
-    await window.page.locator('.welcome-view').getByRole('button', { name: 'Start Services' }).click();
+    await window.treeRow('Start Sandbox').click();
     page = await window.inspector('sandbox');
     for (const server of ['redis', 'zookeeper', 'postgres']) {
       await page.locator(`[data-server=${server}][data-state=connected]`).waitFor();
@@ -73,7 +73,7 @@ describe('the Inspector', function () {
     await page.getByText('阻塞源头').first().waitFor();
     await editor.note('redis.set', /^持有 lock:order，剩余/);
     await window.tab('检查器').waitFor();
-    await window.treeRow('沙箱').waitFor();
+    await window.treeRow(/^沙箱/).waitFor();
     await window.screenshot('inspector-chinese');
     await changeSettings({ 'distributedLab.language': 'en' });
     await window.tab('Inspector').waitFor();
@@ -147,12 +147,12 @@ describe('the Inspector', function () {
     await editor.prompt.locator('input[type=password]').press('Escape');
   });
 
-  it('opens the lab for a warning; Stop Services stops the lab and asks before discarding the sandbox', async () => {
+  it('opens the lab for a warning; Stop Servers stops the lab and asks before discarding the sandbox', async () => {
     await window.status('Sandbox').click();
     await redisCli(redisUrl, 'DEL', 'lock:order');
     await page.locator('[data-warning=released-by-non-owner] [data-action=learn]').click();
     await window.status(/Redis lock · Releasing another client's lock · ready/).waitFor();
-    await window.command('Distributed Lab: Stop Services');
+    await window.command('Distributed Lab: Stop Servers');
     await editor.stopDialog.getByRole('button', { name: 'Cancel' }).click();
     await window.lab.waitFor({ state: 'hidden' });
     assert.equal(await redisCli(redisUrl, 'GET', 'kept'), 'yes');

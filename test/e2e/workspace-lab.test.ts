@@ -13,7 +13,7 @@ describe('a workspace lab', function () {
     const window = await begin({ ...(await orderLab()), ...withTypes });
     const { workspace } = await theServer();
     await window.openView();
-    const row = window.treeRow(/^Order lock\s*redis · workspace$/);
+    const row = window.labRow('Order lock');
     await row.waitFor();
     await window.startFromTree(row);
     // The panel may still show the previous test's lab.
@@ -35,6 +35,7 @@ describe('a workspace lab', function () {
     await mkdir(`${folder}.new`);
     await writeFile(join(`${folder}.new`, 'lab.json'), '{\n  "track": "lox"\n}\n');
     await rename(`${folder}.new`, folder);
+    await window.openView();
     const torn = window.treeRow(/^torn\s*cannot be read$/);
     await torn.waitFor();
     await torn.click();

@@ -58,20 +58,21 @@ describe('an untrusted workspace', function () {
 
   itInFullSuite('does not add dlab to terminals', async () => {
     await window.openView();
-    await window.treeRow(/^Redis lock\s*redis$/).waitFor();
+    await window.labRow('Redis lock').waitFor();
     await runInNewTerminal(window, 'echo "found=$(echo "$PATH" | grep -c bin/terminal)"', /found=0/);
   });
 
   it('runs built-in labs with only the user settings, and hides workspace labs', async () => {
     await window.status('Restricted Mode').waitFor();
     await window.openView();
-    await window.treeRow(/^Redis lock\s*redis$/).waitFor();
+    await window.labRow('Redis lock').waitFor();
     assert.equal(await window.treeRow('Order lock').count(), 0);
     const panel = new PanelPage(window);
     await window.command('Distributed Lab: Start Redis Lock');
     await panel.scene(1);
     await panel.run();
     await panel.verdict('Passed');
+    await window.openView();
     await window.treeRow(/^redis.*127\.0\.0\.1:\d{4,5}/).waitFor();
   });
 
@@ -119,7 +120,7 @@ describe('an untrusted workspace', function () {
     await trusted.waitFor({ state: 'hidden' });
     await window.openView();
     await window.treeRow('Order lock').waitFor();
-    await window.command('Distributed Lab: Stop Services');
+    await window.command('Distributed Lab: Stop Servers');
     await window.lab.waitFor({ state: 'hidden' });
     await window.command('Distributed Lab: Start Redis Lock');
     await window.message('Cannot connect to redis at 127.0.0.1:1').waitFor();

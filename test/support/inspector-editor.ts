@@ -25,7 +25,7 @@ export class InspectorEditor {
   }
 
   async start(): Promise<Frame> {
-    await this.#window.command('Distributed Lab: Start Services');
+    await this.#window.command('Distributed Lab: Start Sandbox');
     return this.#window.inspector('sandbox');
   }
 

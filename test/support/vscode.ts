@@ -321,12 +321,12 @@ export class Window {
 
   /** Locates a lab's row by its accessible name, because a recycled row briefly keeps its old text. */
   labRow(title: string): Locator {
-    return this.page.locator(`.part.sidebar .monaco-list-row[aria-label^="${title} "]`);
+    return this.page.locator(`.part.sidebar .monaco-list-row[aria-label^="${title} ·"]`).first();
   }
 
   /** Opens the extension's view container. */
   async openView(): Promise<void> {
-    const view = this.page.locator('.part.sidebar .pane-header').filter({ hasText: /^(Labs|实验)/ });
+    const view = this.page.locator('.part.sidebar .pane-header').filter({ hasText: /^(Home|主页)/ });
     const flask = this.page.locator('.activitybar [aria-label^="Distributed Lab"]').first();
     // If the view was already opening, the click closes it again. Retry until the view is visible.
     await this.insist(async () => void ((await view.isVisible()) || (await flask.click())), view, 3_000);
@@ -355,9 +355,23 @@ export class Window {
     await this.page.mouse.wheel(0, below > 0 ? below : -above);
   }
 
-  /** Clicks a lab's Start Lab button in the tree. */
+  /** Expands a tree row without running its command. */
+  async expand(row: Locator): Promise<void> {
+    const expanded = row.and(this.page.locator('[aria-expanded=true]'));
+    const twistie = row.locator('.monaco-tl-twistie');
+    await row.waitFor();
+    await this.insist(async () => void ((await expanded.isVisible()) || (await twistie.click())), expanded, 3_000);
+  }
+
+  /** Opens the Home view, which a lesson may have closed, and lists a lab's scenes. */
+  async showScenes(lab = 'Redis lock'): Promise<void> {
+    await this.openView();
+    await this.expand(this.labRow(lab));
+  }
+
+  /** Clicks a lab's row in the Home view. */
   async startFromTree(row: Locator): Promise<void> {
-    await this.press(row, 'Start Lab');
+    await row.locator('.label-name').click();
   }
 
   /** Clicks a scene's Run This Scene button in the tree. */
@@ -367,7 +381,7 @@ export class Window {
 
   /** Opens the Redis lock exercise beside the panel with 'mine' selected, regardless of which lab is open. */
   async openExercise(): Promise<void> {
-    await this.openView();
+    await this.showScenes();
     await this.press(this.labRow('Redis lock'), 'Open Exercise');
     await this.tab('redis-lock.ts').waitFor();
   }

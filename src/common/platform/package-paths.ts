@@ -14,6 +14,8 @@ const clients = bundled ? here : process.env.DISTRIBUTED_LAB_CLIENTS === 'built'
 
 /** The built-in labs, one subfolder per lab. */
 export const labsFolder: string = /* @__PURE__ */ join(/* @__PURE__ */ outsideNodeModules(here), 'labs');
+/** The catalog of the built-in labs that the build generates. Undefined when running from source. */
+export const catalogueFile: string | undefined = bundled ? join(here, 'catalogue.json') : undefined;
 /** Sample solutions and recordings for the built-in labs, one subfolder per lab. They are not packaged. */
 export const labFixturesFolder: string = join(here, bundled ? '.' : '..', 'test', 'fixtures', 'labs');
 /** The library clients, one subfolder per library. */

@@ -3,19 +3,10 @@ import * as v from 'valibot';
 import { projectLanguages } from './exercise-languages.ts';
 import { meanings } from './lab-data-annotations.ts';
 import { labLesson, sceneLesson } from './lab-lesson.ts';
-import type { Text } from './text.ts';
-import { text } from './text.ts';
 import { bilingual } from './text-schema.ts';
 
 export const track = v.picklist(['locks', 'transactions', 'services']);
 export type Track = v.InferOutput<typeof track>;
-
-/** Track titles, in display order. */
-export const trackTitles: Readonly<Record<Track, Text>> = {
-  locks: text('Locks', '锁'),
-  transactions: text('Transactions', '事务'),
-  services: text('Services', '服务'),
-};
 
 export const sceneInfo = v.object({
   id: v.string(),
@@ -81,7 +72,7 @@ export const labInfo = v.object({
   summary: bilingual,
   /** An explanation of why the reference client passes. */
   why: v.optional(bilingual),
-  /** The estimated time to read the guide and run the scenes. */
+  /** The estimated duration of the lesson, without the exercise. */
   minutes: v.optional(v.number()),
   /** The required servers. `version` is the minimum version, if there is one. */
   services: v.array(v.object({ id: v.string(), kind: v.string(), version: v.optional(v.string()) })),
@@ -100,9 +91,4 @@ export type LabInfo = v.InferOutput<typeof labInfo>;
 
 export const catalogue = v.array(labInfo);
 
-/** Groups labs by track, in display order. Omits empty tracks. */
-export function byTrack(labs: readonly LabInfo[]): { track: Track; labs: LabInfo[] }[] {
-  return (Object.keys(trackTitles) as Track[])
-    .map((track) => ({ track, labs: labs.filter((lab) => lab.track === track) }))
-    .filter((group) => group.labs.length > 0);
-}
+export { byTrack, trackTitles } from './tracks.ts';

@@ -2,8 +2,8 @@
 
 import { labs } from '../../labs/index.ts';
 import { cleanUpWhenKilled } from '../../servers/runtimes/cleanup/sweep.ts';
-import { catalogueOf } from '../catalogue.ts';
+import { builtInCatalogue } from '../catalogue.ts';
 import { serve } from './serve.ts';
 
 cleanUpWhenKilled();
-await serve(labs, await catalogueOf(labs));
+await serve(labs, await builtInCatalogue(labs));

@@ -2,27 +2,34 @@
 import { relative } from 'node:path';
 import * as vscode from 'vscode';
 import { exerciseFile } from '../../common/platform/files/exercise-paths.ts';
-import { byTrack, type LabInfo, type SceneInfo, trackTitles } from '../../common/protocol/catalogue.ts';
-import { codeChoices } from '../../common/protocol/client-choices.ts';
-import type { Text } from '../../common/protocol/text.ts';
+import type { LabInfo, SceneInfo } from '../../common/protocol/catalogue.ts';
+import { offeredChoices } from '../../common/protocol/client-choices.ts';
+import type { Learning } from '../../common/protocol/lesson-progress.ts';
+import { type Text, text } from '../../common/protocol/text.ts';
+import { byTrack, trackTitles } from '../../common/protocol/tracks.ts';
 import type { SceneResult, WindowSession } from '../labs/window-session.ts';
 import { localize } from '../ui/notifications.ts';
-import { courseLine, sceneLine } from '../views/labels-and-icons.ts';
-import { iconOf } from '../views/labs-tree.ts';
+import { courseLine, joined } from '../views/course-progress.ts';
+import { sceneLine } from '../views/labels-and-icons.ts';
+import { iconOf } from '../views/theme-icon.ts';
 
 interface Item<T> extends vscode.QuickPickItem {
   readonly value?: T;
 }
 
 /** Lists the labs in course order, each with its interview question and the user's progress. */
-export async function pickLab(labs: readonly LabInfo[], session: WindowSession): Promise<LabInfo | undefined> {
+export async function pickLab(
+  labs: readonly LabInfo[],
+  session: WindowSession,
+  learning?: Learning,
+): Promise<LabInfo | undefined> {
   const items = byTrack(labs).flatMap(({ track, labs }): Item<LabInfo>[] => [
     { label: localize(trackTitles[track]), kind: vscode.QuickPickItemKind.Separator },
     ...labs.map((lab) => {
-      const { icon, description } = courseLine(lab, session.resultsOf(lab.id));
+      const { icon, description } = courseLine(lab, session.resultsOf(lab.id), learning?.labs[lab.id]);
       return {
         label: localize(lab.title),
-        description: localize(description),
+        description: localize(joined([description, lab.folder !== undefined && text('workspace', '工作区')])),
         detail: plain(lab.card?.question ?? lab.summary),
         iconPath: iconOf(icon),
         value: lab,
@@ -39,7 +46,7 @@ export function pickScene(lab: LabInfo, results: readonly SceneResult[], chosen:
     return {
       label: `${i + 1} ${localize(scene.title)}`,
       description: localize(description),
-      detail: plain(scene.text),
+      detail: plain(scene.lesson?.setup ?? scene.text),
       iconPath: new vscode.ThemeIcon(icon.id),
       picked: scene.id === chosen,
       value: scene.id,
@@ -52,7 +59,7 @@ export function pickScene(lab: LabInfo, results: readonly SceneResult[], chosen:
 export function pickClient(lab: LabInfo, chosen: string): Promise<string | undefined> {
   const workspace = vscode.workspace.workspaceFolders?.[0]?.uri.fsPath ?? '';
   const own = relative(workspace, exerciseFile(workspace, lab.id));
-  const items = codeChoices(lab).map(({ id, title, file }) => ({
+  const items = offeredChoices(lab, chosen).map(({ id, title, file }) => ({
     label: localize(title),
     description: id === chosen ? vscode.l10n.t('selected') : '',
     detail: file ?? own,
@@ -78,6 +85,6 @@ export async function pick<T>(items: Item<T>[], placeHolder: string): Promise<T 
 }
 
 // Quick picks do not render Markdown.
-function plain(text: Text): string {
-  return localize(text).replace(/[`*]/g, '');
+function plain(markdown: Text): string {
+  return localize(markdown).replace(/[`*]/g, '');
 }

@@ -6,7 +6,7 @@ import { commands, startPrefix } from '../manifest-ids.ts';
 import { ShowOnTimeline } from '../panel/show-on-timeline.ts';
 import { copySecret } from '../ui/clipboard.ts';
 import { showingErrors } from '../ui/notifications.ts';
-import type { LabNode } from '../views/labs-tree.ts';
+import type { RowTarget } from '../views/home-rows.ts';
 import type { DebugTarget } from './debug-scene.ts';
 import { markDone, openExercise, resetExercise, runExercise, showHint, showSolution } from './exercise-actions.ts';
 import { changeLanguage } from './exercise-language.ts';
@@ -29,7 +29,11 @@ export function registerCommands(
   const reveal = new ShowOnTimeline(host.session, host.panel);
   const all: Readonly<Record<string, (argument?: unknown) => unknown>> = {
     [commands.start]: () => startLab(host),
-    [commands.startThisLab]: (node) => startLab(host, target(node).lab),
+    [commands.startThisLab]: async (node) => {
+      const corePath = (node as RowTarget | undefined)?.corePath;
+      if (typeof corePath === 'boolean') await host.learning.change((all) => ({ ...all, corePath }));
+      await startLab(host, target(node).lab);
+    },
     [commands.runScene]: () => runScene(host, {}, { ask: true }),
     [commands.runThisScene]: (node) => runScene(host, target(node)),
     [commands.stopScene]: () => abortScene(host),
@@ -78,12 +82,11 @@ export function registerCommands(
  */
 function target(node: unknown): DebugTarget {
   if (typeof node !== 'object' || node === null) return {};
-  const { lab, scene, client, process } = node as Partial<Extract<LabNode, { type: 'scene' }>> &
-    Pick<DebugTarget, 'client' | 'process'>;
+  const { lab, scene, client, process } = node as Record<string, unknown>;
   return {
     ...(typeof client === 'string' ? { client } : {}),
     ...(typeof process === 'string' ? { process } : {}),
-    ...(lab ? { lab: typeof lab === 'string' ? lab : lab.id } : {}),
-    ...(scene ? { scene: typeof scene === 'string' ? scene : scene.id } : {}),
+    ...(lab && typeof lab === 'string' ? { lab } : {}),
+    ...(scene && typeof scene === 'string' ? { scene } : {}),
   };
 }

@@ -38,7 +38,7 @@ export interface InspectorParts {
   readonly dist: string;
 }
 
-/** The argument that a command receives from a group or server in the Services view. */
+/** The argument that a command receives from a group or server in the Servers view. */
 const serviceNode = v.object({ mode: inspectionHeader.entries.mode, id: v.optional(v.string()) });
 const activeContexts = { sandbox: contexts.sandboxRunning, attach: contexts.attached } as const;
 

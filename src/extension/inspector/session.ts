@@ -27,7 +27,7 @@ interface SessionEvents {
 }
 
 const restartHints = {
-  sandbox: text('Run Start Services to start an empty sandbox.', '请运行“启动服务”，启动一个空的沙箱。'),
+  sandbox: text('Run Start Sandbox to start an empty sandbox.', '请运行“启动沙箱”，启动一个空的沙箱。'),
   attach: text('Run Inspect a Server… to connect again.', '请运行“检查服务器…”重新连接。'),
 } as const;
 

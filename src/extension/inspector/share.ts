@@ -15,7 +15,7 @@ export async function shareInspection(inspection: Inspection | undefined, dist: 
     throw new HumanError(
       'inspector-stopped',
       text('The Inspector has not recorded anything yet.', '检查器还没有任何记录。'),
-      text('Run Start Services or Inspect a Server… first.', '请先运行“启动服务”或“检查服务器…”。'),
+      text('Run Start Sandbox or Inspect a Server… first.', '请先运行“启动沙箱”或“检查服务器…”。'),
     );
   }
   const title = localize(text('Share the timeline', '分享时间线'));

@@ -8,8 +8,6 @@ import { text } from '../../common/protocol/text.ts';
  * @throws HumanError 'no-catalogue' if the installation is corrupted.
  */
 export async function readCatalogue(file: string): Promise<readonly LabInfo[]> {
-  // Imported here so that activation does not build the message schemas.
-  const { readLabs } = await import('../processes/message-validation.ts');
   try {
     return readLabs(await readFile(file, 'utf8'));
   } catch (error) {
@@ -20,6 +18,16 @@ export async function readCatalogue(file: string): Promise<readonly LabInfo[]> {
       { cause: error },
     );
   }
+}
+
+/**
+ * Parses the catalog file. The build has validated its fields.
+ * @throws if the file is not a list of labs.
+ */
+export function readLabs(json: string): readonly LabInfo[] {
+  const labs: LabInfo[] = JSON.parse(json);
+  if (!labs.every(({ scenes }) => Array.isArray(scenes))) throw new Error('A lab in the catalog has no scenes.');
+  return labs;
 }
 
 /** @throws HumanError 'unknown-lab' if no lab has this ID. */

@@ -1,15 +1,12 @@
-/** The scene that the walkthrough and the sample workspace's README use to introduce the extension. */
+/** The milestones that complete steps of the walkthrough. */
+import { solutionClient } from '../../common/protocol/client-ids.ts';
 import type { LabState } from '../../common/protocol/panel-state.ts';
 
-export const walkthroughScene = { lab: 'redis-lock', scene: 'wrong-release' } as const;
-
-/** Returns the scene at which a lab starts until it has been run, or '' if the lab starts at its first scene. */
-export function initialScene(lab: string, results: Readonly<LabState['results']>): string {
-  return lab === walkthroughScene.lab && results.length === 0 ? walkthroughScene.scene : '';
-}
-
-/** Returns whether the reference client has passed the walkthrough's scene. */
-export function referencePassed({ lab, results }: Pick<LabState, 'lab' | 'results'>): boolean {
-  const result = results.find(({ scene, client }) => scene === walkthroughScene.scene && client === 'reference');
-  return lab?.id === walkthroughScene.lab && result?.outcome === 'holds';
+/** Returns whether a correct client has passed a scene that another client failed. */
+export function fixPassed(results: Readonly<LabState['results']>): boolean {
+  const failed = results.filter(({ outcome }) => outcome === 'violated').map(({ scene }) => scene);
+  return results.some(
+    ({ scene, client, outcome }) =>
+      outcome === 'holds' && [solutionClient, 'reference'].includes(client) && failed.includes(scene),
+  );
 }

@@ -1,10 +1,8 @@
 /**
- * Validates data from the lab process, the panel and the catalog. This is a separate module so that activation does not
+ * Validates data from the lab process and the panel. This is a separate module so that activation does not
  * build the message schemas.
  */
 import * as v from 'valibot';
-import type { LabInfo } from '../../common/protocol/catalogue.ts';
-import { catalogue } from '../../common/protocol/catalogue.ts';
 import type { HistoryEvent } from '../../common/protocol/history.ts';
 import { logLine, runHeader, verdict } from '../../common/protocol/history.ts';
 import type { LabProcessMessage, WorkspaceLabs } from '../../common/protocol/lab-process-messages.ts';
@@ -56,14 +54,6 @@ export function readSearchResult(result: unknown): SearchResult {
 export function readFromPanel(message: unknown): FromPanel | undefined {
   const parsed = v.safeParse(fromPanel, message);
   return parsed.success ? parsed.output : undefined;
-}
-
-/**
- * Parses the contents of the catalog file.
- * @throws if the catalog is invalid.
- */
-export function readLabs(json: string): readonly LabInfo[] {
-  return v.parse(catalogue, JSON.parse(json));
 }
 
 /**

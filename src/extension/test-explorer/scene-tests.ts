@@ -15,6 +15,7 @@ import { displayLanguage } from '../ui/display-language.ts';
 import { localize } from '../ui/notifications.ts';
 import { ReportedResults } from './reported-results.ts';
 import { outputOf, testOutcome } from './test-outcome.ts';
+import { labsWithExercise } from '../labs/started-exercises.ts';
 
 type Kind = 'run' | 'debug';
 
@@ -32,18 +33,20 @@ export class SceneTests {
     host.session.onChange(() => this.#reported.update());
   }
 
-  /** Lists the labs and their scenes. */
+  /** Lists the scenes of the workspace's own labs and exercises. Other labs have nothing to test here. */
   async resolve(): Promise<void> {
     const labs = await this.#host.catalogue();
-    this.#controller.items.replace(await Promise.all(labs.map((lab, i) => this.#itemOf(lab, i))));
+    const started = labsWithExercise(labs);
+    const listed = labs.filter((lab) => lab.folder !== undefined || started.includes(lab));
+    this.#controller.items.replace(await Promise.all(listed.map((lab) => this.#itemOf(lab, labs.indexOf(lab)))));
   }
 
-  /** Recreates a lab's test item when its exercise is created or changes language, so that the item links to the new file. */
-  async opened({ uri }: vscode.TextDocument): Promise<void> {
+  /** Adds a lab's test item when its exercise is created, or links the item to the file in another language. */
+  async opened(uri: vscode.Uri): Promise<void> {
     const labs = await this.#host.catalogue();
     const lab = this.#host.exercises.labOf(uri, labs);
-    const item = lab && this.#controller.items.get(lab.id);
-    if (item && item.uri?.fsPath !== uri.fsPath) this.#controller.items.add(await this.#itemOf(lab, labs.indexOf(lab)));
+    const { items } = this.#controller;
+    if (lab && items.get(lab.id)?.uri?.fsPath !== uri.fsPath) items.add(await this.#itemOf(lab, labs.indexOf(lab)));
   }
 
   /**

@@ -28,7 +28,9 @@ export function registerTests(host: Host, changed: vscode.Event<void>): vscode.D
     async (request, token) => (await tests()).run(request, token, 'debug'),
     true,
   );
-  const opened = vscode.workspace.onDidOpenTextDocument(async (document) => (await loaded)?.opened(document));
+  const opened = vscode.window.onDidChangeVisibleTextEditors(async (editors) => {
+    for (const { document } of editors) await (await loaded)?.opened(document.uri);
+  });
   const renewed = changed(async () => (await loaded)?.resolve());
   return vscode.Disposable.from(controller, opened, renewed);
 }

@@ -8,15 +8,9 @@ import { shownOutcome } from '../../common/protocol/scene-evidence.ts';
 import type { Language, Text } from '../../common/protocol/text.ts';
 import { text } from '../../common/protocol/text.ts';
 import type { SceneResult } from '../labs/window-session.ts';
-
-/**
- * Returns the description shown beside a lab's title. The description lists the lab's servers and indicates whether the
- * lab comes from the workspace.
- */
-export function labDescription({ services, folder }: LabInfo): Text {
-  const ids = services.map(({ id }) => id).join(', ');
-  return folder === undefined ? text(ids, ids) : text(`${ids} · workspace`, `${ids} · 工作区`);
-}
+import { checkStatus } from '../../common/protocol/check-status.ts';
+import { mine } from '../../common/protocol/client-ids.ts';
+import type { ExerciseProgress } from '../../common/protocol/panel-messages.ts';
 
 export interface Icon {
   readonly id: string;
@@ -24,8 +18,8 @@ export interface Icon {
 }
 
 const outcomes: Readonly<Record<SceneResult['outcome'], { icon: Icon; label: Text; sign: string }>> = {
-  holds: { icon: { id: 'pass', color: 'testing.iconPassed' }, label: text('passed', '守住了'), sign: '✓' },
-  violated: { icon: { id: 'error', color: 'testing.iconFailed' }, label: text('failed', '没守住'), sign: '✗' },
+  holds: { icon: { id: 'pass', color: 'testing.iconPassed' }, label: text('passed', '通过'), sign: '✓' },
+  violated: { icon: { id: 'error', color: 'testing.iconFailed' }, label: text('failed', '失败'), sign: '✗' },
   unknown: {
     icon: { id: 'question', color: 'testing.iconQueued' },
     label: text('inconclusive', '无法证明'),
@@ -79,31 +73,6 @@ export function sceneLine(lab: LabInfo, scene: string, results: readonly ShownRe
   };
 }
 
-/**
- * Returns a lab's icon and description for the course list. The description shows the lab's servers and the user's
- * progress. If no scene has run yet, it shows the estimated duration instead of the progress.
- */
-export function courseLine(
-  lab: LabInfo,
-  results: readonly SceneResult[],
-): { readonly icon: Icon; readonly description: Text } {
-  const scenes = lab.scenes.filter(({ beyond }) => !beyond);
-  const seen = scenes.filter(({ id }) => results.some(({ scene }) => scene === id)).length;
-  const about = labDescription(lab);
-  const also = (en: string, zhCn: string): Text => text(`${about.en} · ${en}`, `${about['zh-cn']} · ${zhCn}`);
-  if (seen > 0) {
-    return {
-      icon: seen === scenes.length ? outcomeIcon('holds') : { id: 'circle-filled' },
-      description: also(`${seen}/${scenes.length} scenes run`, `已运行 ${seen}/${scenes.length} 个场景`),
-    };
-  }
-  const { minutes } = lab;
-  return {
-    icon: outcomeIcon(undefined),
-    description: minutes === undefined ? about : also(`${minutes} min`, `约 ${minutes} 分钟`),
-  };
-}
-
 export const stateIcons: Readonly<Record<LabServerStatus['state'], Icon>> = {
   stopped: { id: 'circle-outline' },
   starting: { id: 'sync~spin' },
@@ -120,16 +89,21 @@ export const stateLabels: Readonly<Record<LabServerStatus['state'], Text>> = {
 
 const phaseLabels: Readonly<Record<LabState['phase'], Text>> = {
   closed: text('closed', '未启动'),
-  starting: text('starting services', '正在启动服务'),
+  starting: text('starting servers', '正在启动服务器'),
   ready: text('ready', '就绪'),
   running: text('running', '运行中'),
   stopping: text('stopping', '正在停止'),
 };
 
 /** Returns the status bar content: the lab, the scene, and the current phase or outcome. */
-export function statusLine(labState: LabState, language: Language): { icon: string; text: string } | undefined {
+export function statusLine(labState: LabState, language: Language, progress?: ExerciseProgress): { icon: string; text: string } | undefined {
   const { lab, phase } = labState;
-  if (!lab || phase === 'closed') return undefined;
+  if (!lab) return undefined;
+  const check = checkStatus(lab, progress);
+  const checkText = `${lab.title[language]} · ${check.label[language]}`;
+  if (check.state === 'checking') return { icon: 'sync~spin', text: checkText };
+  if (phase === 'closed') return undefined;
+  if (check.state === 'solved' && phase === 'ready' && labState.client === mine) return { icon: 'pass', text: checkText };
   const scene = lab.scenes.find(({ id }) => id === labState.scene);
   const result = labState.results.findLast((r) => r.scene === labState.scene && r.client === labState.client);
   const settled = phase === 'ready' && result;

@@ -1,6 +1,9 @@
 /** Keeps the status bar item and the context keys for `when` clauses in sync with the session. */
 import * as vscode from 'vscode';
-import { referencePassed } from '../labs/walkthrough.ts';
+import { legacyFolderName } from '../../common/platform/files/exercise-paths.ts';
+import { isChecking } from '../../common/protocol/exercise-results.ts';
+import type { Host } from '../actions/host.ts';
+import { fixPassed } from '../labs/walkthrough.ts';
 import type { WindowSession } from '../labs/window-session.ts';
 import { commands, contexts } from '../manifest-ids.ts';
 import { displayLanguage } from '../ui/display-language.ts';
@@ -13,8 +16,9 @@ export function registerStatusBar(session: WindowSession): vscode.Disposable {
   item.command = commands.openPanel;
   item.tooltip = vscode.l10n.t('Open the Distributed Lab panel');
   const end = session.onChange(() => {
-    const results = session.shownResultsOf(session.state.lab?.id ?? '');
-    const line = statusLine({ ...session.state, results }, displayLanguage());
+    const lab = session.state.lab?.id ?? '';
+    const results = session.shownResultsOf(lab);
+    const line = statusLine({ ...session.state, results }, displayLanguage(), session.progressOf(lab));
     if (!line) return item.hide();
     item.text = `$(${line.icon}) ${line.text}`;
     item.show();
@@ -31,16 +35,35 @@ export function syncContextKeys(session: WindowSession): vscode.Disposable {
     void vscode.commands.executeCommand('setContext', key, value);
   };
   const end = session.onChange(() => {
-    const { phase, services, results } = session.state;
+    const { lab, phase, services, results } = session.state;
+    const progress = session.progressOf(lab?.id ?? '');
+    set(contexts.labSelected, lab !== null);
     set(contexts.labOpen, session.open);
-    set(contexts.phase, phase);
+    set(contexts.phase, isChecking(progress) ? 'running' : phase);
     set(
       contexts.servicesRunning,
       services.some(({ state }) => state === 'ready' || state === 'starting'),
     );
     // These keys are never cleared, so completed walkthrough steps stay completed.
     if (results.some(({ outcome }) => outcome === 'violated')) set(contexts.sawViolation, true);
-    if (referencePassed(session.state)) set(contexts.sawHold, true);
+    if (session.state.mine) set(contexts.sawExercise, true);
+    if (fixPassed(results)) set(contexts.sawHold, true);
   });
   return { dispose: end };
+}
+
+/** Offers the exercise commands in the Command Palette while an exercise is being edited, even if no lab is selected. */
+export function followActiveExercise({ exercises, catalogue }: Host): vscode.Disposable {
+  let shown = false;
+  const update = async (): Promise<void> => {
+    const uri = vscode.window.activeTextEditor?.document.uri;
+    // Both names of the exercise folder contain the legacy name. Other files must not load the catalog.
+    const labs = uri?.path.includes(legacyFolderName) ? await catalogue().catch(() => []) : undefined;
+    const active = Boolean(uri && labs && exercises.labOf(uri, labs, true));
+    if (active === shown || uri !== vscode.window.activeTextEditor?.document.uri) return;
+    shown = active;
+    await vscode.commands.executeCommand('setContext', contexts.exerciseActive, active);
+  };
+  void update();
+  return vscode.window.onDidChangeActiveTextEditor(update);
 }

@@ -112,7 +112,7 @@ describe('source lines of Node programs', function () {
     });
 
     it('refuses to run outside the sandbox', async () => {
-      await assert.rejects(promisify(execFile)(process.execPath, [shop], { env: sandbox.variables }), /Start Services/);
+      await assert.rejects(promisify(execFile)(process.execPath, [shop], { env: sandbox.variables }), /Start Sandbox/);
     });
   });
 

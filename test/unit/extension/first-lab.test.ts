@@ -7,33 +7,23 @@ import { readDocument } from '../../../src/course/documents/read-document.ts';
 import { guideFile } from '../../../src/course/guides/parse-guide.ts';
 import { headingFragment, withAnchors } from '../../../src/extension/editor/guide-anchors.ts';
 import { implementationLine } from '../../../src/extension/editor/implementation-line.ts';
-import { initialScene, referencePassed, walkthroughScene } from '../../../src/extension/labs/walkthrough.ts';
+import { fixPassed } from '../../../src/extension/labs/walkthrough.ts';
 import { labs } from '../../../src/labs/index.ts';
-import { redisLockInfo } from '../../support/panel-views.ts';
 
 describe('the walkthrough', () => {
-  const pass = { scene: 'wrong-release', client: 'reference', outcome: 'holds', expected: true } as const;
-
-  it('starts the Redis lock lab at its failing scene until the lab has been run', () => {
-    assert.equal(initialScene('redis-lock', []), 'wrong-release');
-    assert.equal(initialScene('redis-lock', [pass]), '');
-    assert.equal(initialScene('saga', []), '');
-  });
-
-  it('completes the reference step only when the reference passes that scene', () => {
-    assert.ok(referencePassed({ lab: redisLockInfo, results: [pass] }));
+  it('completes the fix step only when a correct client passes a scene that failed', () => {
+    const pass = { scene: 'wrong-release', client: 'solution', outcome: 'holds', expected: true } as const;
+    const failure = { ...pass, client: 'naive', outcome: 'violated' } as const;
+    assert.ok(fixPassed([failure, pass]));
     for (const other of [{ client: 'mine' }, { scene: 'one-at-a-time' }, { outcome: 'aborted' }] as const) {
-      assert.ok(!referencePassed({ lab: redisLockInfo, results: [{ ...pass, ...other }] }));
+      assert.ok(!fixPassed([failure, { ...pass, ...other }]));
     }
   });
 
-  it('links to that scene in both languages', () => {
+  it('starts the first lab on the core path in both languages', () => {
     for (const file of ['package.nls.json', 'package.nls.zh-cn.json']) {
-      const links = readFileSync(file, 'utf8').match(/(?<=command:distributedLab\.runThisScene\?)[^)]+/g);
-      assert.deepEqual(
-        links?.flatMap((link) => JSON.parse(decodeURIComponent(link))),
-        ['naive', 'reference'].map((client) => ({ ...walkthroughScene, client })),
-      );
+      const link = /(?<=command:distributedLab\.startThisLab\?)[^)]+/.exec(readFileSync(file, 'utf8'))?.[0] ?? '';
+      assert.deepEqual(JSON.parse(decodeURIComponent(link)), [{ lab: labs[0]?.id, corePath: true }]);
     }
   });
 });

@@ -1,4 +1,4 @@
-/** The Services view: sandbox servers, attached servers and the servers of the current lab. */
+/** The Servers view: sandbox servers, attached servers and the servers of the current lab. */
 import * as vscode from 'vscode';
 import { serverStates } from '../../common/protocol/inspector/labels.ts';
 import type { ServerRecord } from '../../common/protocol/inspector/records.ts';
@@ -12,15 +12,15 @@ import { inspectorCommands } from '../manifest-ids.ts';
 import { onLanguageChange } from '../ui/display-language.ts';
 import { localize } from '../ui/notifications.ts';
 import { stateIcons, stateLabels } from './labels-and-icons.ts';
-import { iconOf } from './labs-tree.ts';
+import { iconOf } from './theme-icon.ts';
 
 type InspectedServer = ServerRecord & { readonly mode: Mode };
 interface Group {
   readonly mode: Mode | 'lab';
   readonly busy: boolean;
-  readonly children: ServiceNode[];
+  readonly children: ServerNode[];
 }
-type ServiceNode = Group | InspectedServer | LabServerStatus;
+type ServerNode = Group | InspectedServer | LabServerStatus;
 
 const groupTitles = {
   sandbox: text('Sandbox', '沙箱'),
@@ -28,7 +28,7 @@ const groupTitles = {
   lab: text('Lab', '实验'),
 } as const;
 
-export class ServicesTree implements vscode.TreeDataProvider<ServiceNode> {
+export class ServersTree implements vscode.TreeDataProvider<ServerNode> {
   readonly #session: WindowSession;
   readonly #inspector: LazyInspector;
   readonly #changed = new vscode.EventEmitter<void>();
@@ -48,7 +48,7 @@ export class ServicesTree implements vscode.TreeDataProvider<ServiceNode> {
     onLanguageChange(refresh);
   }
 
-  getChildren(node?: ServiceNode): ServiceNode[] {
+  getChildren(node?: ServerNode): ServerNode[] {
     if (node) return 'children' in node ? node.children : [];
     const lab = this.#session.state.services.filter(({ state }) => state !== 'stopped');
     const groups = this.#inspector.activeSessions.map(
@@ -62,7 +62,7 @@ export class ServicesTree implements vscode.TreeDataProvider<ServiceNode> {
     return lab.length === 0 ? groups : [...groups, { mode: 'lab', busy: false, children: lab }];
   }
 
-  getTreeItem(node: ServiceNode): vscode.TreeItem {
+  getTreeItem(node: ServerNode): vscode.TreeItem {
     if ('children' in node) return groupItem(node);
     return 'mode' in node ? inspectedItem(node) : labItem(node);
   }

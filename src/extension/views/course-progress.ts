@@ -1,0 +1,48 @@
+/** Describes a learner's progress in a lab, for the Home view and the lab picker. */
+import type { LabInfo } from '../../common/protocol/catalogue.ts';
+import type { LessonProgress } from '../../common/protocol/lesson-progress.ts';
+import { learnedScenes } from '../../common/protocol/lesson-steps.ts';
+import { type Text, text } from '../../common/protocol/text.ts';
+import type { SceneResult } from '../labs/window-session.ts';
+import { type Icon, outcomeIcon } from './labels-and-icons.ts';
+
+export interface CourseLine {
+  readonly complete: boolean;
+  readonly icon: Icon;
+  /** The progress and the duration, short enough for a row in the sidebar. */
+  readonly description: Text;
+  /** The same in full words. */
+  readonly spoken: Text;
+}
+
+/** Joins the parts that are present. */
+export function joined(parts: readonly (Text | false | undefined)[], separator = ' · '): Text {
+  const present = parts.flatMap((part) => part || []);
+  return text(present.map(({ en }) => en).join(separator), present.map((part) => part['zh-cn']).join(separator));
+}
+
+/** Scenes that ran outside a lesson count too. Workspace labs and earlier releases have no other progress. */
+export function courseLine(lab: LabInfo, results: readonly SceneResult[], progress: LessonProgress = {}): CourseLine {
+  const { scenes, minutes } = lab;
+  const learned = learnedScenes(lab, progress);
+  const seen = scenes.filter(
+    ({ id }) => learned.includes(id) || results.some(({ scene, outcome }) => scene === id && outcome !== 'aborted'),
+  );
+  const inLesson = progress.step !== undefined && learned.length < scenes.length && !progress.done?.includes('recap');
+  const complete = !inLesson && seen.length > 0 && scenes.every((scene) => scene.beyond || seen.includes(scene));
+  const count = `${seen.length}/${scenes.length}`;
+  const done = complete && text('done', '已学完');
+  const begun = seen.length > 0 || inLesson;
+  return {
+    complete,
+    icon: complete ? outcomeIcon('holds') : begun ? { id: 'circle-filled' } : outcomeIcon(undefined),
+    description: joined([
+      done || (begun && text(count, count)),
+      minutes !== undefined && text(`${minutes} min`, `${minutes} 分钟`),
+    ]),
+    spoken: joined([
+      done || text(`${seen.length} of ${scenes.length} scenes run`, `已运行 ${count} 个场景`),
+      minutes !== undefined && text(`about ${minutes} minutes without the exercise`, `约 ${minutes} 分钟（不含练习）`),
+    ]),
+  };
+}

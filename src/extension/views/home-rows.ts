@@ -1,0 +1,290 @@
+/** The rows of the Home view, as plain data. */
+import type { LabInfo } from '../../common/protocol/catalogue.ts';
+import { type CheckStatus, checkStatus } from '../../common/protocol/check-status.ts';
+import { isSolved } from '../../common/protocol/exercise-results.ts';
+import type { InvalidLab } from '../../common/protocol/lab-process-messages.ts';
+import type { Learning } from '../../common/protocol/lesson-progress.ts';
+import { reviewList } from '../../common/protocol/review-list.ts';
+import { type Text, text } from '../../common/protocol/text.ts';
+import { byTrack, trackTitles } from '../../common/protocol/tracks.ts';
+import type { WindowSession } from '../labs/window-session.ts';
+import { appCommands, commands, inspectorCommands } from '../manifest-ids.ts';
+import { type CourseLine, courseLine, joined } from './course-progress.ts';
+import { type Icon, outcomeIcon, sceneLine } from './labels-and-icons.ts';
+
+export interface HomeState {
+  readonly labs: readonly LabInfo[];
+  /** The labs whose exercise exists in the workspace. */
+  readonly started: readonly LabInfo[];
+  readonly broken: readonly InvalidLab[];
+  readonly learning: Learning;
+  readonly session: WindowSession;
+}
+
+/** The argument of a row's commands. */
+export interface RowTarget {
+  readonly lab?: string;
+  readonly scene?: string;
+  /** Whether starting the lab puts the learner on the core path or takes them off it. */
+  readonly corePath?: boolean;
+}
+
+export interface Row {
+  readonly id: string;
+  readonly label: Text;
+  readonly description?: Text | undefined;
+  /** What a screen reader says instead of the label and the description. */
+  readonly spoken?: Text;
+  readonly tooltip?: Text;
+  readonly icon?: Icon;
+  /** The `viewItem` in the menus of package.json. */
+  readonly menu?: 'lab' | 'scene' | 'exercise' | 'questions';
+  /** The command that a click or Enter runs. */
+  readonly command?: string;
+  readonly target?: RowTarget;
+  /** The position that a click or Enter opens. */
+  readonly location?: Pick<InvalidLab, 'file' | 'line' | 'column'>;
+  readonly children?: () => Row[];
+  readonly expanded?: boolean;
+}
+
+export function homeRows(state: HomeState): Row[] {
+  return [...firstRow(state), ...state.broken.map(brokenRow), learn(state), practice(state), inspect, testMyService];
+}
+
+function firstRow({ labs, learning }: HomeState): Row[] {
+  const last = labs.find(({ id }) => id === learning.lastLab);
+  const lab = last ?? labs[0];
+  if (!lab) return [];
+  return [
+    {
+      id: 'first',
+      label: last ? text('Continue', '继续学习') : text('Start here', '从这里开始'),
+      description: lab.title,
+      icon: { id: 'play-circle', color: 'textLink.foreground' },
+      command: commands.startThisLab,
+      target: { lab: lab.id, ...(!last && { corePath: true }) },
+    },
+  ];
+}
+
+function learn(state: HomeState): Row {
+  const own = state.labs.filter(({ folder }) => folder !== undefined);
+  const course = state.labs.filter(({ folder }) => folder === undefined);
+  const core = course.filter(({ lesson }) => lesson?.core);
+  const group = (id: string, label: Text, labs: readonly LabInfo[], order = labs): Row => {
+    const count = `${labs.filter((lab) => lineOf(state, lab).complete).length}/${labs.length}`;
+    const hours = Math.round(labs.reduce((sum, { minutes = 0 }) => sum + minutes, 0) / 30) / 2;
+    return {
+      id,
+      label,
+      description: joined([
+        text(`${count} done`, `已学完 ${count}`),
+        hours > 0 && text(`about ${hours} h`, `约 ${hours} 小时`),
+      ]),
+      expanded: true,
+      children: () => labs.map((lab) => labRow(state, id, lab, order)),
+    };
+  };
+  return {
+    id: 'learn',
+    label: text('Learn', '学习'),
+    icon: { id: 'mortar-board' },
+    expanded: true,
+    children: () => [
+      group('core', text('Core path', '核心路线'), core),
+      {
+        ...group('all', text('All labs', '全部实验'), course),
+        expanded: false,
+        children: () => byTrack(course).map(({ track, labs }) => group(track, trackTitles[track], labs, course)),
+      },
+      ...(own.length > 0 ? [group('workspace', text('Workspace labs', '工作区实验'), own)] : []),
+    ],
+  };
+}
+
+function lineOf({ session, learning }: HomeState, lab: LabInfo): CourseLine {
+  return courseLine(lab, session.resultsOf(lab.id), learning.labs[lab.id]);
+}
+
+/** Omits a title's explanation in parentheses, which would push the description out of the sidebar. */
+function numbered(number: number, title: Text): Text {
+  return text(`${number}. ${title.en.replace(/ \(.*\)$/, '')}`, `${number}. ${title['zh-cn']}`);
+}
+
+/** @param order the list whose positions number the lab and its prerequisites */
+function labRow(state: HomeState, group: string, lab: LabInfo, order: readonly LabInfo[]): Row {
+  const { icon, description, spoken } = lineOf(state, lab);
+  const required = order.filter(({ id }) => lab.lesson?.requires.includes(id));
+  const numbers = required.map((other) => order.indexOf(other) + 1);
+  const titles = required.map(({ title }) => title);
+  const prerequisites =
+    required.length > 0 && text(`Take first: ${joined(titles, ', ').en}`, `先学：${joined(titles, '、')['zh-cn']}`);
+  const id = `${group}/${lab.id}`;
+  return {
+    id,
+    label: numbered(order.indexOf(lab) + 1, lab.title),
+    description: joined([
+      description,
+      prerequisites && text(`after ${numbers.join(', ')}`, `先学 ${numbers.join('、')}`),
+    ]),
+    spoken: joined([lab.title, spoken, prerequisites]),
+    tooltip: joined([lab.title, lab.summary, spoken, prerequisites], '\n\n'),
+    icon,
+    menu: 'lab',
+    command: commands.startThisLab,
+    target: { lab: lab.id, corePath: group === 'core' },
+    children: () => sceneRows(state, id, lab),
+  };
+}
+
+function sceneRows({ session }: HomeState, parent: string, lab: LabInfo): Row[] {
+  const results = session.shownResultsOf(lab.id);
+  return lab.scenes.map((scene, i) => {
+    const line = sceneLine(lab, scene.id, results);
+    const label = text(`${i + 1} ${scene.title.en}`, `${i + 1} ${scene.title['zh-cn']}`);
+    return {
+      ...line,
+      id: `${parent}/${scene.id}`,
+      label,
+      spoken: joined([label, line.spoken], ', '),
+      // The guide's text would give away the answer to the scene's question.
+      tooltip: scene.lesson?.setup ?? scene.text,
+      menu: 'scene',
+      target: { lab: lab.id, scene: scene.id },
+    };
+  });
+}
+
+function practice(state: HomeState): Row {
+  const { labs, session, learning } = state;
+  const solved = `${labs.filter((lab) => isSolved(lab, session.progressOf(lab.id))).length}/${labs.length}`;
+  const due = reviewList(labs, learning).length;
+  return {
+    id: 'practice',
+    label: text('Practice', '练习'),
+    icon: { id: 'edit' },
+    expanded: true,
+    children: () => [
+      {
+        id: 'exercises',
+        label: text('Exercises', '编程练习'),
+        description: text(`${solved} solved`, `已完成 ${solved}`),
+        children: () => labs.map((lab) => exerciseRow(state, lab)),
+      },
+      {
+        id: 'questions',
+        label: text('Interview practice', '面试练习'),
+        description: due > 0 ? text(`${due} to review`, `${due} 项待复习`) : undefined,
+        menu: 'questions',
+        command: commands.askQuestion,
+        children: () => labs.flatMap((lab) => questionRow(state, lab)),
+      },
+    ],
+  };
+}
+
+const inProgress = { icon: { id: 'circle-filled' }, description: text('in progress', '进行中') };
+const exerciseStates: Readonly<Record<CheckStatus['state'], Pick<Row, 'icon' | 'description'>>> = {
+  checking: { icon: { id: 'sync~spin' }, description: text('checking', '检查中') },
+  solved: { icon: outcomeIcon('holds'), description: text('solved', '已完成') },
+  failed: { icon: outcomeIcon('violated'), description: text('failed', '失败') },
+  incomplete: inProgress,
+  unchecked: inProgress,
+};
+
+function exerciseRow({ labs, started, session }: HomeState, lab: LabInfo): Row {
+  const { state } = checkStatus(lab, session.progressOf(lab.id));
+  return {
+    id: `exercises/${lab.id}`,
+    label: numbered(labs.indexOf(lab) + 1, lab.title),
+    ...(state !== 'unchecked' || started.includes(lab) ? exerciseStates[state] : { icon: outcomeIcon(undefined) }),
+    tooltip: lab.exercise.text,
+    menu: 'exercise',
+    command: commands.openExercise,
+    target: { lab: lab.id },
+  };
+}
+
+const cardMarks = {
+  known: { icon: outcomeIcon('holds'), description: text('known', '已掌握') },
+  review: { icon: { id: 'history' }, description: text('to review', '待复习') },
+} as const;
+
+function questionRow({ learning }: HomeState, { id, title, card }: LabInfo): Row | [] {
+  if (!card) return [];
+  const mark = learning.labs[id]?.card;
+  return {
+    id: `questions/${id}`,
+    label: card.question,
+    ...(mark ? cardMarks[mark] : { icon: { id: 'question' } }),
+    tooltip: joined([card.question, title], '\n\n'),
+    command: commands.askQuestion,
+    target: { lab: id },
+  };
+}
+
+function brokenRow({ id, error, ...location }: InvalidLab): Row {
+  return {
+    id: `broken/${location.file}`,
+    label: text(id, id),
+    description: text('cannot be read', '无法读取'),
+    spoken: joined([text(id, id), error.text], ', '),
+    tooltip: joined([error.text, error.next], '\n'),
+    icon: { id: 'warning', color: 'list.warningForeground' },
+    location,
+  };
+}
+
+function action(command: string, icon: string, label: Text, tooltip: Text): Row {
+  return { id: command, command, icon: { id: icon }, label, tooltip };
+}
+
+const inspect: Row = {
+  id: 'inspect',
+  label: text('Inspect', '检查'),
+  description: text('live locks and transactions', '实时查看锁和事务'),
+  icon: { id: 'eye' },
+  expanded: true,
+  children: () => [
+    action(
+      inspectorCommands.startServices,
+      'play',
+      text('Start Sandbox', '启动沙箱'),
+      text(
+        'Start disposable servers for your own program, and watch them in the Inspector.',
+        '为你自己的程序启动临时服务器，并在检查器中观察。',
+      ),
+    ),
+    action(
+      inspectorCommands.inspectServer,
+      'plug',
+      text('Inspect a Server…', '检查服务器…'),
+      text('Attach the Inspector to an existing server, read-only.', '让检查器以只读方式连接已有的服务器。'),
+    ),
+  ],
+};
+
+const testMyService: Row = {
+  id: 'service',
+  label: text('Test My Service', '测试我的服务'),
+  icon: { id: 'beaker' },
+  expanded: true,
+  children: () => [
+    action(
+      appCommands.breakMyService,
+      'flame',
+      text('Break My Service', '攻破我的服务'),
+      text(
+        'Send concurrent requests to your HTTP service, inject faults and check your invariants.',
+        '向你的 HTTP 服务发送并发请求、注入故障，并检查你定义的不变量。',
+      ),
+    ),
+    action(
+      appCommands.addSampleService,
+      'add',
+      text('Add a Sample Service…', '添加示例服务…'),
+      text('Copy a small shop with known bugs into the workspace.', '把一个带有已知缺陷的小商店复制到工作区。'),
+    ),
+  ],
+};

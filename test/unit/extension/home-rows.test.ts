@@ -1,0 +1,57 @@
+import assert from 'node:assert/strict';
+import type { Learning } from '../../../src/common/protocol/lesson-progress.ts';
+import { lessonSteps } from '../../../src/common/protocol/lesson-steps.ts';
+import { catalogueOf } from '../../../src/course/catalogue.ts';
+import { type SceneResult, WindowSession } from '../../../src/extension/labs/window-session.ts';
+import { homeRows, type Row } from '../../../src/extension/views/home-rows.ts';
+import { labs as definitions } from '../../../src/labs/index.ts';
+
+const labs = await catalogueOf(definitions);
+const [redisLock] = labs;
+const scenes = redisLock.scenes.map(({ id }) => id);
+
+function row(id: string, learning: Partial<Learning> = {}, run: readonly string[] = []): Row {
+  const results = run.map((scene): SceneResult => ({ scene, client: 'naive', outcome: 'violated', expected: true }));
+  const session = new WindowSession({ 'redis-lock': results });
+  const flat = (rows: Row[]): Row[] => rows.flatMap((one) => [one, ...flat(one.children?.() ?? [])]);
+  const all = flat(homeRows({ labs, started: [], broken: [], session, learning: { labs: {}, ...learning } }));
+  assert.equal(new Set(all.map((one) => one.id)).size, all.length, 'row IDs must be unique');
+  return all.find((one) => one.id === id) ?? assert.fail(`no row ${id}`);
+}
+
+describe('the rows of the Home view', () => {
+  it('start a new learner on the core path, and continue without changing the path', () => {
+    assert.deepEqual(row('first').target, { lab: 'redis-lock', corePath: true });
+    assert.deepEqual(row('first', { lastLab: 'saga' }).target, { lab: 'saga' });
+    assert.equal(row('first', { lastLab: 'deleted' }).label.en, 'Start here');
+    assert.equal(row('core/saga').target?.corePath, true);
+    assert.equal(row('transactions/saga').target?.corePath, false);
+  });
+
+  it("show the core path's duration, and a lab's order and prerequisites", () => {
+    assert.equal(row('core').description?.en, '0/6 done · about 2 h');
+    const { label, description, spoken } = row('core/lease-pause');
+    assert.match(`${label.en} ${description?.en}`, /^2\. Fencing tokens \d+ min · after 1$/);
+    assert.match(spoken?.en ?? '', /Take first: Redis lock$/);
+  });
+
+  it('count each scene that ran outside a lesson once', () => {
+    assert.equal(row('core/redis-lock').icon?.id, 'circle-outline');
+    assert.match(row('core/redis-lock', {}, [scenes[0], scenes[0]]).description?.['zh-cn'] ?? '', /^1\/4 · \d+ 分钟$/);
+    assert.equal(row('core/redis-lock', {}, scenes).icon?.id, 'pass');
+  });
+
+  it('complete a lesson after its last fix, but not after a jump to the recap', () => {
+    const icon = (done: string[], run: string[]): string | undefined =>
+      row('core/redis-lock', { labs: { 'redis-lock': { step: 'idea', done } } }, run).icon?.id;
+    const steps = lessonSteps(redisLock).flatMap(({ id, scene }) => (scene ? id : []));
+    assert.equal(icon(steps, []), 'pass');
+    assert.equal(icon(steps.slice(0, -1), scenes), 'circle-filled');
+    assert.equal(icon(['recap'], []), 'circle-filled');
+  });
+
+  it('count the cards and wrong predictions to review', () => {
+    const progress = { card: 'review', predictions: { 'wrong-release': { chosen: 0, answer: 1 } } } as const;
+    assert.equal(row('questions', { labs: { 'redis-lock': progress } }).description?.en, '2 to review');
+  });
+});

@@ -22,6 +22,7 @@ import { LazyInspector } from './inspector/activation.ts';
 import { readCatalogue } from './labs/catalogue.ts';
 import { LabStarter } from './labs/lab-starter.ts';
 import { LearningStore } from './labs/learning-store.ts';
+import { trackLessons } from './labs/lesson-tracker.ts';
 import { SavedResults } from './labs/saved-results.ts';
 import { WindowSession } from './labs/window-session.ts';
 import { WorkspaceLabs } from './labs/workspace-labs.ts';
@@ -105,6 +106,7 @@ export function activate(context: vscode.ExtensionContext): void {
   const home = new HomeTree(host, workspace);
   context.subscriptions.push(
     home,
+    trackLessons(host),
     log,
     code,
     workspace,

@@ -32,17 +32,17 @@ describe('the list of steps in the panel', () => {
     await panel.page.locator('.story .cause [aria-current=step]', { hasText: 'A’s DEL deletes B’s lock' }).waitFor();
   });
 
-  it('appears below the verdict and above the timeline and the exercise', async () => {
+  it('appears below the exercise and the verdict, and above the timeline', async () => {
     const panel = await open({ width: 521, height: 798 });
     const mine = { ...run, header: { ...run.header, client: 'mine' } };
     await panel.snapshot(viewOf(mine));
     const top = async (what: string): Promise<number> => (await panel.page.locator(what).boundingBox())?.y ?? -1;
-    const tops = [await top('.verdict'), await top('.story'), await top('.picture'), await top('.exercise')];
+    const tops = [await top('.exercise'), await top('.verdict'), await top('.story'), await top('.picture')];
     assert.deepEqual(
       tops,
       [...tops].sort((a, b) => a - b),
     );
-    assert.ok((tops[0] ?? -1) > 0 && (tops[2] ?? 798) < 600, tops.join());
+    assert.ok((tops[0] ?? -1) > 0 && (tops[3] ?? 798) < 600, tops.join());
     // Before the first run, the exercise card appears above the timeline.
     await panel.snapshot(viewOf(undefined, { client: 'mine' }));
     assert.ok((await top('.exercise')) < (await top('.picture')));

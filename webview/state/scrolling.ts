@@ -21,8 +21,10 @@ export class Scrolling {
     if (live) return;
     for (const list of root.querySelectorAll('.sequence-rows')) this.#revealRow(list);
     if (model !== this.#shown?.model || tab !== this.#shown?.tab) this.#shown = undefined;
-    // The exercise's status is above the run, and matters more than the diagram.
-    if (this.#shown || !needsScroll || (view.client === mine && tab !== 'compare')) return;
+    // A check's status is above the run, and matters more than any run except the failure that the check found.
+    const showsCheck =
+      view.client === mine && exercise?.check && (isChecking(exercise) || model?.verdict?.outcome !== 'violated');
+    if (this.#shown || !needsScroll || (showsCheck && tab !== 'compare')) return;
     this.#shown = { model, tab };
     for (const part of [
       tab === 'timeline' ? '.picture .lanes' : '.picture',

@@ -10,6 +10,7 @@ import {
   exerciseLanguages,
   isExerciseLanguage,
 } from '../../common/protocol/exercise-languages.ts';
+import { preferLanguage } from '../editor/solution-language.ts';
 import { commands, section } from '../manifest-ids.ts';
 import { localize, offerCommand } from '../ui/notifications.ts';
 

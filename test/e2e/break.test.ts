@@ -126,7 +126,7 @@ describe('Check My Code in VS Code', function () {
     await window.screenshot('check-failed');
 
     await window.replaceText('redis-lock.ts', withDeadCode);
-    await (await panel.button('Check My Code')).click();
+    await (await panel.button('Check my code')).click();
     await status(/Searching for faults: ([5-9]|\d\d) of \d+/);
     await window.status('Searching for faults').waitFor();
     await panel.verdict('Passed');
@@ -145,7 +145,7 @@ describe('Check My Code in VS Code', function () {
     const shown = await window.panel();
     await (await panel.button('Stop')).click();
     await shown.locator('.check-status', { hasText: /Stopped$/ }).waitFor();
-    await (await panel.button('Check My Code')).click();
+    await (await panel.button('Check my code')).click();
     await shown.locator('.exercise').getByText('redis-lock.java:1').waitFor({ timeout: 120_000 });
     await window.screenshot('check-compile-error');
   });

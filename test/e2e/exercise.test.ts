@@ -19,10 +19,9 @@ async function written(name: string): Promise<string> {
 
 const progress = async (): Promise<{ labs: Record<string, unknown> }> => JSON.parse(await written('progress.json'));
 
-/** Waits until the inline failure annotation appears or disappears. VS Code renders it as CSS generated content. */
+/** Waits until the inline failure annotation appears or disappears. */
 async function untilBlamed(window: Window, blamed: boolean): Promise<void> {
-  const drawn = `[...document.querySelectorAll('.view-line span')].some((span) => getComputedStyle(span, '::after').content.includes('←'))`;
-  await window.page.waitForFunction(`${drawn} === ${blamed}`);
+  await window.page.locator('.codelens-decoration .codicon-error').waitFor({ state: blamed ? 'visible' : 'hidden' });
 }
 
 /** Waits until a hint lies within the panel's viewport. */
@@ -250,6 +249,7 @@ describe('the exercise in VS Code', function () {
     await (await panel.button('Close the interview question')).click();
     await frame.locator('.interview').waitFor({ state: 'detached' });
     // Collapse the interview questions, so that they do not push the labs out of view in later tests.
+    await window.openView();
     await window.treeRow('Interview practice').locator('.monaco-tl-twistie').click();
     await question.waitFor({ state: 'detached' });
   });

@@ -1,0 +1,48 @@
+import assert from 'node:assert/strict';
+import { CodeServer } from '../support/code-server.ts';
+import { itInFullSuite } from '../support/full-suite.ts';
+import { PanelPage } from '../support/panel-page.ts';
+import { launchWithProfile, Window } from '../support/vscode.ts';
+
+describe('interview practice in VS Code', function () {
+  this.timeout(300_000);
+
+  itInFullSuite('brings back a card to review and a wrong prediction after a reload', async () => {
+    // Progress belongs to the user, so the shared server would include the predictions of other tests.
+    await using stack = new AsyncDisposableStack();
+    const server = stack.adopt(await CodeServer.start({}), (one) => one.close());
+    const context = stack.adopt(await launchWithProfile(), (one) => one.close());
+    const window = await Window.open(context, server.urlOf(server.workspace));
+    await window.ready();
+    const panel = new PanelPage(window);
+    const click = async (name: string): Promise<void> => (await panel.button(name)).click();
+    const ask = (): Promise<void> => window.command('Distributed Lab: Ask Me an Interview Question');
+    await window.openView();
+    await window.startFromTree(window.labRow('Redis lock'));
+    await panel.scene(2);
+    await click('After B has released it');
+    let frame = await window.panel();
+    await frame.locator('.answer-note .warn').waitFor({ timeout: 120_000 });
+    await ask();
+    await click('Next question');
+    await frame.getByRole('textbox', { name: 'Your answer' }).fill('With a token');
+    await click('Show model answer');
+    await click('Review again');
+    await frame.getByRole('button', { name: 'Review again', pressed: true }).waitFor();
+    await window.screenshot('practice-marked');
+
+    await window.reload();
+    await ask();
+    frame = await window.panel();
+    await frame.getByText('You marked this question for review').waitFor();
+    assert.equal(await frame.locator('.interview textarea').inputValue(), 'With a token');
+    await click('Next question');
+    await click('Predict again');
+    await frame.locator('.prediction').waitFor();
+    await window.screenshot('practice-retry');
+    await click('While B is still working');
+    await frame.locator('.answer-note .right').waitFor({ timeout: 120_000 });
+    await click('Next question');
+    await frame.getByText('Start another lab to get more questions').waitFor();
+  });
+});

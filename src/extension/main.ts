@@ -5,10 +5,7 @@ import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import * as vscode from 'vscode';
 import type { LabInfo } from '../common/protocol/catalogue.ts';
-import { setUpProject } from './actions/exercise-language.ts';
 import type { Host } from './actions/host.ts';
-import { openLesson } from './actions/lab-actions.ts';
-import { handlePanelMessage } from './actions/panel-message-handler.ts';
 import { registerCommands } from './actions/register-commands.ts';
 import { LazyAppTesting } from './app/activation.ts';
 import { DocumentViewer } from './editor/document-viewer.ts';
@@ -26,7 +23,7 @@ import { trackLessons } from './labs/lesson-tracker.ts';
 import { SavedResults } from './labs/saved-results.ts';
 import { WindowSession } from './labs/window-session.ts';
 import { WorkspaceLabs } from './labs/workspace-labs.ts';
-import { panelType, startPrefix, views } from './manifest-ids.ts';
+import { panelType, views } from './manifest-ids.ts';
 import { LabPanel } from './panel/lab-panel.ts';
 import { PastRuns } from './panel/past-runs.ts';
 import { forkOptions } from './processes/fork-options.ts';
@@ -101,7 +98,13 @@ export function activate(context: vscode.ExtensionContext): void {
     dist,
     workspaceState: context.workspaceState,
   };
-  inspector = new LazyInspector({ context, log, code, dist, openLesson: (lesson) => openLesson(host, lesson) });
+  inspector = new LazyInspector({
+    context,
+    log,
+    code,
+    dist,
+    openLesson: async (lesson) => (await import('./actions/lab-actions.ts')).openLesson(host, lesson),
+  });
   appTesting = new LazyAppTesting(host, context);
   const home = new HomeTree(host, workspace);
   context.subscriptions.push(
@@ -111,15 +114,23 @@ export function activate(context: vscode.ExtensionContext): void {
     code,
     workspace,
     starter,
-    panel.onMessage((message) => showingErrors(log, () => handlePanelMessage(host, message))),
-    registerCommands(host, inspector, labCommands(context)),
+    panel.onMessage((message) =>
+      showingErrors(log, async () =>
+        (await import('./actions/panel-message-handler.ts')).handlePanelMessage(host, message),
+      ),
+    ),
+    registerCommands(host, inspector, context),
     addCliToTerminalPath(context),
     registerStatusBar(session),
     syncContextKeys(session),
     followActiveExercise(host),
     registerVerdictDiagnostics(session),
     host.compileErrors,
-    exercises.onDidSelect(({ file, created }) => created && showingErrors(log, () => setUpProject(host, file))),
+    exercises.onDidSelect(
+      ({ file, created }) =>
+        created &&
+        showingErrors(log, async () => (await import('./actions/exercise-language.ts')).setUpProject(host, file)),
+    ),
     faultMap,
     host.coverage,
     registerTests(host, workspace.onDidChange),
@@ -147,9 +158,4 @@ export async function deactivate(): Promise<void> {
 function forkFrom(dist: string): () => ReturnType<typeof fork> {
   const window = randomUUID();
   return () => fork(join(dist, 'lab-process.mjs'), [], forkOptions(dist, window));
-}
-
-function labCommands(context: vscode.ExtensionContext): string[] {
-  const { contributes } = context.extension.packageJSON as { contributes: { commands: { command: string }[] } };
-  return contributes.commands.map(({ command }) => command).filter((command) => command.startsWith(startPrefix));
 }

@@ -12,8 +12,8 @@ describe('commands, trees and messages', function () {
     const window = await begin();
     await window.openView();
     await window.startFromTree(window.labRow('Redis lock'));
-    await new PanelPage(window).choose('naive');
     await window.lab.filter({ hasText: /Redis lock.* · ready$/ }).waitFor();
+    await new PanelPage(window).scene(4);
     await window.showScenes();
     await window.runFromTree('4 Lost response');
     await window.treeRow(/4 Lost response.*✗ naive/).waitFor();
@@ -30,6 +30,7 @@ describe('commands, trees and messages', function () {
     const window = await begin();
     const panel = new PanelPage(window);
     await window.command('Distributed Lab: Start Redis Lock');
+    await panel.scene(1);
     await panel.choose('naive');
     await panel.chosenClient('naive');
     await window.command('Distributed Lab: Run Scene…', '4 Lost response');

@@ -34,7 +34,6 @@ describe('external servers in the editor', function () {
     const start = (): Promise<void> => editor.command('Distributed Lab: Start Fencing Tokens');
     const redisRow = editor.treeRow(/^redis.*127\.0\.0\.1:\d+/);
     const externalPort = `:${servers.redis.port}`;
-    await editor.openView();
     await start();
     await editor.status(/ · ready$/).waitFor();
 
@@ -45,14 +44,22 @@ describe('external servers in the editor', function () {
     await start();
     await editor.status(/ · ready$/).waitFor();
     await failure.waitFor({ state: 'detached' });
+    await editor.openView();
     await redisRow.filter({ hasText: externalPort }).waitFor();
 
     for (const kind of ['redis', 'postgres'] as const) await serverOperations[kind].put(servers[kind], 'precious');
     await writeFile(join(folder, '.vscode', 'settings.json'), settings('processes'));
     // VS Code does not indicate when it has read the changed file.
-    await editor.insist(start, redisRow.filter({ hasNotText: externalPort }), 4000);
+    const restart = async (): Promise<void> => {
+      await start();
+      // Starting a lab closes the sidebar in a window of this size.
+      await editor.page.locator('.part.sidebar').waitFor({ state: 'hidden' });
+      await editor.openView();
+    };
+    await editor.insist(restart, redisRow.filter({ hasNotText: externalPort }), 4000);
     await editor.status(/ · ready$/).waitFor();
     const panel = new PanelPage(editor);
+    await panel.scene(1);
     await panel.run();
     await panel.verdict('Failed');
     await editor.command('Distributed Lab: Stop Servers');

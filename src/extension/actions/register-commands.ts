@@ -1,92 +1,32 @@
-/** Binds the commands declared in package.json to their handlers. */
+/** Registers the commands declared in package.json. Their handlers are loaded when the first one runs. */
 import * as vscode from 'vscode';
-import type { LabServerStatus } from '../../common/protocol/panel-state.ts';
 import type { LazyInspector } from '../inspector/activation.ts';
 import { commands, startPrefix } from '../manifest-ids.ts';
 import { ShowOnTimeline } from '../panel/show-on-timeline.ts';
-import { copySecret } from '../ui/clipboard.ts';
 import { showingErrors } from '../ui/notifications.ts';
-import type { RowTarget } from '../views/home-rows.ts';
-import type { DebugTarget } from './debug-scene.ts';
-import { markDone, openExercise, resetExercise, runExercise, showHint, showSolution } from './exercise-actions.ts';
-import { changeLanguage } from './exercise-language.ts';
+import type { CommandHandlers } from './command-handlers.ts';
 import type { Host } from './host.ts';
-import { chooseClient, nextScene, openGuide, openPanel, resetLab, startLab, stopServers } from './lab-actions.ts';
-import { RunOnSave } from './run-on-save.ts';
-import { abortScene, runScene } from './run-scene.ts';
 
-/**
- * Registers every command. Errors thrown by a handler are shown to the user.
- * @param labCommands the IDs of the per-lab start commands
- */
+/** Registers every command. Errors thrown by a handler are shown to the user. */
 export function registerCommands(
   host: Host,
   inspector: LazyInspector,
-  labCommands: readonly string[],
+  { extension, subscriptions }: vscode.ExtensionContext,
 ): vscode.Disposable {
-  const { log } = host;
-  const watch = new RunOnSave(host);
   const reveal = new ShowOnTimeline(host.session, host.panel);
-  const all: Readonly<Record<string, (argument?: unknown) => unknown>> = {
-    [commands.start]: () => startLab(host),
-    [commands.startThisLab]: async (node) => {
-      const corePath = (node as RowTarget | undefined)?.corePath;
-      if (typeof corePath === 'boolean') await host.learning.change((all) => ({ ...all, corePath }));
-      await startLab(host, target(node).lab);
-    },
-    [commands.runScene]: () => runScene(host, {}, { ask: true }),
-    [commands.runThisScene]: (node) => runScene(host, target(node)),
-    [commands.stopScene]: () => abortScene(host),
-    [commands.checkMyCode]: async (node) => (await import('./check-my-code.ts')).checkMyCode(host, target(node)),
-    [commands.breakMyCode]: async (node) => (await import('./break-my-code.ts')).breakMyCode(host, target(node)),
-    [commands.watchTrial]: async (faultCase) => (await import('./break-my-code.ts')).runFaultCase(host, faultCase),
-    [commands.chooseClient]: () => chooseClient(host),
-    [commands.nextScene]: () => nextScene(host),
-    [commands.resetLab]: () => resetLab(host),
-    [commands.openPanel]: () => openPanel(host),
-    [commands.openGuide]: (node) => openGuide(host, target(node).lab),
-    [commands.stopServices]: () => Promise.all([stopServers(host), inspector.offerToStopSandbox()]),
-    [commands.copyAddress]: async (service) =>
-      copySecret(String(await host.process.request({ method: 'url', service: (service as LabServerStatus).id }))),
-    [commands.doctor]: async () => (await import('./doctor.ts')).runDoctor(host),
-    [commands.openHistory]: async () => (await import('./replay-and-share.ts')).openHistory(host),
-    [commands.replayHistory]: async () => (await import('./replay-and-share.ts')).replayHistory(host),
-    [commands.shareRun]: async () => (await import('./replay-and-share.ts')).shareRun(host),
-    [commands.showLog]: () => log.show(),
-    [commands.debugScene]: async (node) => (await import('./debug-scene.ts')).debugScene(host, target(node)),
-    [commands.showOnTimeline]: () => reveal.show(),
-    [commands.watch]: (node) => watch.toggle(target(node)),
-    [commands.openExercise]: (node) => openExercise(host, target(node)),
-    [commands.runExercise]: (node) => runExercise(host, target(node)),
-    [commands.hint]: (node) => showHint(host, target(node)),
-    [commands.showSolution]: (node) => showSolution(host, target(node)),
-    [commands.markDone]: (node) => markDone(host, target(node)),
-    [commands.resetExercise]: (node) => resetExercise(host, target(node)),
-    [commands.changeLanguage]: (node) => changeLanguage(host, target(node)),
-    [commands.questions]: async () => (await import('./interview-questions.ts')).showQuestions(host),
-    [commands.askQuestion]: async (node) => (await import('./interview-questions.ts')).askQuestion(host, target(node)),
-  };
-  const perLab = labCommands.map((id) => [id, () => startLab(host, id.slice(startPrefix.length))] as const);
+  let handlers: CommandHandlers | undefined;
+  const run = (id: keyof CommandHandlers, argument: unknown): Promise<void> =>
+    showingErrors(host.log, async () => {
+      const { commandHandlers } = await import('./command-handlers.ts');
+      handlers ??= commandHandlers(host, inspector, reveal, subscriptions);
+      await handlers[id](argument);
+    });
+  const { contributes } = extension.packageJSON as { contributes: { commands: { command: string }[] } };
+  const perLab = contributes.commands.map(({ command }) => command).filter((id) => id.startsWith(startPrefix));
+  const { registerCommand } = vscode.commands;
   return vscode.Disposable.from(
-    watch,
     reveal,
-    ...[...Object.entries(all), ...perLab].map(([id, run]) =>
-      vscode.commands.registerCommand(id, (argument?: unknown) => showingErrors(log, () => run(argument))),
-    ),
+    ...Object.values(commands).map((id) => registerCommand(id, (argument?: unknown) => run(id, argument))),
+    ...perLab.map((id) => registerCommand(id, () => run(commands.startThisLab, { lab: id.slice(startPrefix.length) }))),
   );
-}
-
-/**
- * Extracts the target from a tree node or a keybinding's `{lab, scene, client}` argument. Returns an empty target for
- * any other value. The argument may also name the `process` to debug.
- */
-function target(node: unknown): DebugTarget {
-  if (typeof node !== 'object' || node === null) return {};
-  const { lab, scene, client, process } = node as Record<string, unknown>;
-  return {
-    ...(typeof client === 'string' ? { client } : {}),
-    ...(typeof process === 'string' ? { process } : {}),
-    ...(lab && typeof lab === 'string' ? { lab } : {}),
-    ...(scene && typeof scene === 'string' ? { scene } : {}),
-  };
 }

@@ -2,7 +2,7 @@
 import * as vscode from 'vscode';
 import { reportOf } from '../../common/protocol/errors.ts';
 import type { Host } from '../actions/host.ts';
-import { lastLabKey } from '../actions/lab-actions.ts';
+import { lastLabKey } from '../labs/catalogue.ts';
 import { labsWithExercise } from '../labs/started-exercises.ts';
 import type { WorkspaceLabs } from '../labs/workspace-labs.ts';
 import { commands } from '../manifest-ids.ts';

@@ -1,6 +1,5 @@
 /** The Servers view: sandbox servers, attached servers and the servers of the current lab. */
 import * as vscode from 'vscode';
-import { serverStates } from '../../common/protocol/inspector/labels.ts';
 import type { ServerRecord } from '../../common/protocol/inspector/records.ts';
 import type { LabServerStatus } from '../../common/protocol/panel-state.ts';
 import { isDatabase } from '../../common/protocol/server-kinds.ts';
@@ -62,7 +61,7 @@ export class ServersTree implements vscode.TreeDataProvider<ServerNode> {
     return lab.length === 0 ? groups : [...groups, { mode: 'lab', busy: false, children: lab }];
   }
 
-  getTreeItem(node: ServerNode): vscode.TreeItem {
+  getTreeItem(node: ServerNode): vscode.TreeItem | Promise<vscode.TreeItem> {
     if ('children' in node) return groupItem(node);
     return 'mode' in node ? inspectedItem(node) : labItem(node);
   }
@@ -76,7 +75,16 @@ function groupItem({ mode, busy }: Group): vscode.TreeItem {
   return item;
 }
 
-function inspectedItem({ id, mode, kind, state, version, address, error }: InspectedServer): vscode.TreeItem {
+async function inspectedItem({
+  id,
+  mode,
+  kind,
+  state,
+  version,
+  address,
+  error,
+}: InspectedServer): Promise<vscode.TreeItem> {
+  const { serverStates } = await import('../../common/protocol/inspector/labels.ts');
   const item = new vscode.TreeItem(id);
   const connected = state === 'connected';
   item.id = `${mode}/${id}`;

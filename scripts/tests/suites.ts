@@ -43,7 +43,7 @@ export const defaultLimit: number = (isFullSuite ? 240 : 60) * minute;
 
 const oldestEditor: Suite = {
   name: 'oldest-editor',
-  files: ['test/e2e/{first-lab,exercise,break,break-my-service,inspector}.test.ts'],
+  files: ['test/e2e/{first-lab,lesson,exercise,break,break-my-service,inspector}.test.ts'],
   needs: ['servers', 'browser', 'oldest-vscode', 'package'],
   env: { DISTRIBUTED_LAB_EDITOR: 'oldest' },
   timeout: 120_000,
@@ -78,7 +78,7 @@ export const suites: readonly Suite[] = [
     files: ['test/e2e/**/*.test.ts'],
     needs: ['servers', 'browser', 'vscode', 'package', ...(isFullSuite ? (['engine'] as const) : [])],
     timeout: 120_000,
-    exhaustive: 'test/e2e/privacy.test.ts',
+    exhaustive: 'test/e2e/{first-lab,privacy}.test.ts',
     // These tests run both an editor and a browser.
     wide: '**',
   },

@@ -26,13 +26,14 @@ describe('the first minutes in a new workspace', function () {
     await frame.locator('.command-row', { hasText: text }).first().click();
   }
 
-  it("follows the sample workspace's README to a failure and its line", async () => {
+  itInFullSuite('opens the source line of each step, in the naive and the reference client', async () => {
     await window.command('Distributed Lab: Start a Lab…');
     await window.row('Redis lock').waitFor();
     await window.screenshot('choose-lab');
     const row = window.page.locator('.quick-input-list .monaco-list-row').first();
     assert.equal(await row.getAttribute('aria-setsize'), String(labs.length), 'the list should include every lab');
     await window.pick('Redis lock');
+    await panel.scene(2);
     await window.status("Redis lock · Releasing another client's lock · ready").waitFor();
     await window.tab('naive.ts').waitFor();
     const [code, beside] = await Promise.all([
@@ -82,7 +83,7 @@ describe('the first minutes in a new workspace', function () {
 
   itInFullSuite('runs the failing scene from the walkthrough, and leaves the walkthrough in view', async () => {
     await panel.scene(1);
-    await window.tab('redis-lock.ts').click();
+    await window.tab('naive.ts').click();
     await window.command('Welcome: Open Walkthrough...', 'Get Started with Distributed Lab');
     const step = window.page.locator('.getting-started-step', { hasText: 'Watch the naive lock fail' });
     const button = step.getByText('Run the Naive Client');

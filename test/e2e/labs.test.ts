@@ -8,7 +8,7 @@ import { isFullSuite } from '../support/full-suite.ts';
 import { PanelPage } from '../support/panel-page.ts';
 
 /**
- * The default suite runs one lab with Postgres-backed services. `first-lab.test.ts` covers Redis.
+ * The default suite runs one lab with Postgres-backed services. `lesson.test.ts` covers Redis.
  * All other lab behavior is tested outside the editor.
  */
 const usual = new Set(['best-effort-notification']);

@@ -20,7 +20,7 @@ export function actionBar(frame: Frame, lab: LabInfo, scene: SceneInfo, verdict:
   return html`<div class="action-bar">
     <vscode-button class="next ${icon ? 'run' : ''} ${stops ? 'stop' : ''}" appearance=${view.page === 'question' ? 'secondary' : 'primary'}
       ?disabled=${view.phase === 'stopping'} @click=${() => act.post(message)}>
-      <span class="action-label">${icon ?? nothing}${label}${icon ? nothing : icons.fold}</span></vscode-button>
+      <div class="action-label">${icon ?? nothing}${label}${icon ? nothing : icons.fold}</div></vscode-button>
     ${icon || view.page ? nothing : rerun}
     ${view.page === 'recap' ? nothing : view.page === 'idea' || view.page === 'fix' ? languageChoice(frame, lab) : clientChoice(frame, lab)}
   </div>`;

@@ -4,6 +4,7 @@
  */
 import { html, nothing, svg, type TemplateResult } from 'lit';
 import { codeChoices } from '../../src/common/protocol/client-choices.ts';
+import { solutionClient } from '../../src/common/protocol/client-ids.ts';
 import { formatDuration } from '../../src/common/protocol/duration.ts';
 import type { RunModel } from '../model/run-model.ts';
 import type { Card } from '../parts/card.ts';
@@ -73,8 +74,8 @@ function rowsOf(frame: Frame, { header, verdict }: RunModel): Row[] {
     const measured = results.filter(({ client }) => client === id).map(({ figures }) => figures ?? {});
     const figures = Object.assign({}, ...measured, current ? verdict?.figures : {}) as Figures;
     const any = Object.keys(figures).length > 0;
-    // The learner's code and libraries are listed only once they have measurements.
-    return any || lab.clients.some((client) => client.id === id)
+    // The learner's code, the solution and libraries are listed only once they have measurements.
+    return any || lab.clients.some((client) => client.id === id && id !== solutionClient)
       ? [{ title: localize(frame, title), current, figures: any ? figures : undefined }]
       : [];
   });

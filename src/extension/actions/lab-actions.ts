@@ -79,8 +79,8 @@ export async function openGuide(host: Host, id?: string): Promise<void> {
 }
 
 export async function startServers({ starter, panel }: Host, lab: LabInfo): Promise<void> {
-  // In a browser, starting a container aborts the loading of the panel.
-  if (starter.mayUseContainers) await panel.page.loaded();
+  // Starting servers would delay the lesson's first page. In a browser, starting a container even aborts its loading.
+  await panel.page.loaded();
   await starter.open(lab);
 }
 

@@ -6,6 +6,7 @@ import { containsHistory } from '../../common/history/html-embedding.ts';
 import { readHistory } from '../../common/history/read.ts';
 import { appLabInfo, isAppRun } from '../../common/protocol/app/lab-info.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
+import { languageOfRun } from '../../common/protocol/client-choices.ts';
 import { HumanError } from '../../common/protocol/errors.ts';
 import type { RunHeader } from '../../common/protocol/history.ts';
 import { emptyView } from '../../common/protocol/panel-state.ts';
@@ -49,7 +50,7 @@ export async function replayHistory({ catalogue, panel, viewer }: Host): Promise
   // shared page.
   const lab = labOf(header, shared && !labs.some(({ id }) => id === shared.lab.id) ? [shared.lab] : labs);
   if (shared) viewer.addSharedFiles(shared.files);
-  await viewer.showClient(lab, client);
+  await viewer.showClient(lab, client, languageOfRun(lab, events));
   panel.replay(file, { ...emptyView, lab, scene, client, run: { header, events: [...events] } });
   panel.page.show();
 }

@@ -61,11 +61,6 @@ export class LabStarter {
     await this.#current.done;
   }
 
-  get mayUseContainers(): boolean {
-    const runtime = vscode.workspace.getConfiguration(section).get<string>('runtime');
-    return runtime !== 'processes' && runtime !== 'external';
-  }
-
   /**
    * Sends the current settings to the lab process.
    * @throws HumanError 'bad-setting' if a setting is invalid.

@@ -1,0 +1,69 @@
+import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { labsFolder } from '../../src/common/platform/package-paths.ts';
+import { open, theServer } from '../support/editor.ts';
+import { highlightAt } from '../support/editor-position.ts';
+import { PanelPage } from '../support/panel-page.ts';
+
+describe('a lesson in VS Code', function () {
+  this.timeout(900_000);
+  let window;
+
+  // The shared window has the results of earlier tests, so it cannot show what a first-time user sees.
+  before(async () => {
+    const settings = { '.vscode/settings.json': '{ "distributedLab.search.seconds": 1 }' };
+    window = await open((await theServer()).folder('lesson'), settings);
+  });
+  after(() => window?.close());
+
+  it('leads from the home view to “Solved” and the next lab, through the offered actions', async () => {
+    const panel = new PanelPage(window);
+    await window.openView();
+    await window.treeRow('Start here').click();
+    const frame = await window.panel();
+    await frame.locator('.idea .normal-run').waitFor();
+    await window.screenshot('lesson-idea');
+    await panel.next('First scene');
+    await panel.next('Skip and run');
+    await panel.verdict('Passed');
+
+    await panel.next('Next scene');
+    await frame.getByRole('button', { name: 'After B has released it' }).click();
+    await panel.verdict('Failed');
+    await frame.locator('.answer-note', { hasText: /Not what you predicted.*While B is still working/s }).waitFor();
+    await highlightAt(window, '.del(');
+    await frame.locator('.story button').first().click();
+    await highlightAt(window, '.set(');
+    await panel.next('Show the fix');
+    await frame.locator('.diff-line.removed', { hasText: 'redis.del(key)' }).waitFor();
+    await window.tab('solution.ts').waitFor();
+    await panel.next('Run with the fix');
+    await panel.verdict('Passed');
+    await highlightAt(window, '.eval(');
+
+    for (const action of [
+      'Next scene',
+      'Skip and run',
+      'Next scene',
+      'Skip and run',
+      'Show the fix',
+      'Run with the fix',
+      'Your turn',
+    ])
+      await panel.next(action);
+    await window.replaceText('redis-lock.ts', await readFile(join(labsFolder, 'redis-lock', 'solution.ts'), 'utf8'));
+    await panel.next('Check my code');
+    await frame.locator('.check-status.checking', { hasText: /\d+ of \d\d/ }).waitFor({ timeout: 120_000 });
+    assert.equal(await frame.locator('.check-status:not(.checking)').innerText({ timeout: 600_000 }), 'Solved');
+    await window.screenshot('lesson-solved');
+
+    await panel.next('Recap');
+    await frame.locator('.recap', { hasText: /Exercise: solved\.\s+Predictions: 0 of 1 right/ }).waitFor();
+    await panel.next('Next lab: Fencing tokens');
+    await frame.locator('.idea').waitFor();
+    await window.openView();
+    await window.treeRow(/Continue.*Fencing tokens/).waitFor();
+    assert.deepEqual(window.violations, []);
+  });
+});

@@ -81,23 +81,21 @@ describe('the first minutes in a new workspace', function () {
     assert.deepEqual(window.violations, []);
   });
 
-  itInFullSuite('runs the failing scene from the walkthrough, and leaves the walkthrough in view', async () => {
-    await panel.scene(1);
+  itInFullSuite('continues the lesson from the walkthrough', async () => {
+    await panel.scene(4);
     await window.tab('naive.ts').click();
     await window.command('Welcome: Open Walkthrough...', 'Get Started with Distributed Lab');
-    const step = window.page.locator('.getting-started-step', { hasText: 'Watch the naive lock fail' });
-    const button = step.getByText('Run the Naive Client');
+    const step = window.page.locator('.getting-started-step', { hasText: 'Start your first lab' });
+    const button = step.getByText('Start Redis Lock');
     await window.insist(() => step.locator('.step-title').click(), button);
     await button.click();
-    await panel.runEnded();
-    await panel.verdict('Failed');
-    await window.screenshot('walkthrough');
-    assert.ok(await step.isVisible());
-    await selectCommand('DEL');
-    await highlightAt(window, '.del(');
+    await window.page.locator('.tab.active', { hasText: 'naive.ts' }).waitFor();
+    await panel.run();
+    await window.status('Redis lock · Lost response · failed').waitFor();
   });
 
   itInFullSuite("scrolls the learner's file only on request, and only while it matches the run", async () => {
+    await panel.scene(2);
     await panel.choose('mine');
     await window.line('My lock').waitFor();
     await panel.run();

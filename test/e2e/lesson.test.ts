@@ -5,10 +5,11 @@ import { labsFolder } from '../../src/common/platform/package-paths.ts';
 import { open, theServer } from '../support/editor.ts';
 import { highlightAt } from '../support/editor-position.ts';
 import { PanelPage } from '../support/panel-page.ts';
+import type { Window } from '../support/vscode.ts';
 
 describe('a lesson in VS Code', function () {
   this.timeout(900_000);
-  let window;
+  let window: Window;
 
   // The shared window has the results of earlier tests, so it cannot show what a first-time user sees.
   before(async () => {

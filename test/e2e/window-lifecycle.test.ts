@@ -75,7 +75,7 @@ describe('the window lifecycle', function () {
     const page = /\/webview\/.*\/index[^/]*\.html/;
     await window.page.route(page, (route) => (requests++ === 0 ? route.abort('connectionaborted') : route.continue()));
     await window.command('Distributed Lab: Start a Lab…', 'Redis lock');
-    await (await new PanelPage(window).button('Guide')).waitFor();
+    await (await new PanelPage(window).button('First scene')).waitFor();
     assert.ok(requests > 1, 'the page should have been requested again');
     await window.page.unroute(page);
   });
@@ -84,7 +84,6 @@ describe('the window lifecycle', function () {
     const window = await begin();
     const panel = new PanelPage(window);
     await window.command('Distributed Lab: Start Redis Lock');
-    await panel.choose('naive');
     await panel.scene(4);
     await panel.run();
     const sentence = await panel.verdict('Failed');
@@ -102,7 +101,6 @@ describe('the window lifecycle', function () {
     await runEndless(window);
     await reloadAndWaitForExit(window, 3);
     const panel = new PanelPage(window);
-    await panel.chosenClient('naive');
     await panel.scene(1);
     await panel.run();
     await panel.verdict('Passed');
@@ -115,7 +113,6 @@ describe('the window lifecycle', function () {
     const window = await begin();
     const first = new PanelPage(window);
     await window.command('Distributed Lab: Start Redis Lock');
-    await first.choose('naive');
     await first.scene(4);
     await window.status('Redis lock · Lost response').waitFor();
     const before = server.extensionHosts().map(({ pid }) => pid);

@@ -7,7 +7,7 @@ import type { Lesson } from '../../common/protocol/lesson.ts';
 import { text } from '../../common/protocol/text.ts';
 import { makeRoomForLesson } from '../editor/make-room.ts';
 import { solutionLanguage } from '../editor/solution-language.ts';
-import { findLab } from '../labs/catalogue.ts';
+import { findLab, lastLabKey } from '../labs/catalogue.ts';
 import type { Choice } from '../labs/window-session.ts';
 import { localize } from '../ui/notifications.ts';
 import { withProgress } from '../ui/progress-indicator.ts';
@@ -15,12 +15,13 @@ import type { Host, Target } from './host.ts';
 import { enterStep, resumeLesson, stepOfScene } from './lesson-selection.ts';
 import { pickClient, pickLab } from './quick-picks.ts';
 
-export const lastLabKey = 'lab';
-
 /** Returns the specified or current lab, prompting for one if necessary. Returns undefined if the user cancels. */
-export async function resolveLab({ catalogue, session }: Host, id: string | undefined): Promise<LabInfo | undefined> {
+export async function resolveLab(
+  { catalogue, session, learning }: Host,
+  id: string | undefined,
+): Promise<LabInfo | undefined> {
   const labs = await catalogue();
-  return id === undefined ? (session.state.lab ?? pickLab(labs, session)) : findLab(labs, id);
+  return id === undefined ? (session.state.lab ?? pickLab(labs, session, await learning.read())) : findLab(labs, id);
 }
 
 /** Resolves a lab as {@link resolveLab} does, along with the specified or selected scene. */
@@ -47,7 +48,7 @@ function currentLab({ session }: Host): LabInfo {
 export async function startLab(host: Host, id?: string, at?: Choice): Promise<void> {
   const { session, panel } = host;
   const labs = await host.catalogue();
-  const lab = id === undefined ? await pickLab(labs, session) : findLab(labs, id);
+  const lab = id === undefined ? await pickLab(labs, session, await host.learning.read()) : findLab(labs, id);
   if (!lab) return;
   await host.workspaceState.update(lastLabKey, lab.id);
   await host.learning.change((all) => ({ ...all, lastLab: lab.id }));

@@ -9,6 +9,7 @@ import { headlineOf } from '../../common/protocol/headline.ts';
 import { libraryIn } from '../../common/protocol/library-list.ts';
 import { text } from '../../common/protocol/text.ts';
 import { preferLanguage, solutionLanguage } from '../editor/solution-language.ts';
+import { lastLabKey } from '../labs/catalogue.ts';
 import { commands, contexts } from '../manifest-ids.ts';
 import type { LabRequest, LabRequestOptions } from '../processes/lab-process.ts';
 import type { RunResponse } from '../processes/message-validation.ts';
@@ -16,7 +17,7 @@ import { editorPython } from '../settings/python-interpreter.ts';
 import { errorSentences, localize, offerCommand } from '../ui/notifications.ts';
 import { withProgress } from '../ui/progress-indicator.ts';
 import type { Host, Target } from './host.ts';
-import { lastLabKey, leaveReplay, resolveLab, setSelection, showLab, startServers } from './lab-actions.ts';
+import { leaveReplay, resolveLab, setSelection, showLab, startServers } from './lab-actions.ts';
 import { pickScene } from './quick-picks.ts';
 import type { Attempt } from './record-attempt.ts';
 

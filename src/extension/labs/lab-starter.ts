@@ -65,13 +65,16 @@ export class LabStarter {
    * Sends the current settings to the lab process.
    * @throws HumanError 'bad-setting' if a setting is invalid.
    */
-  async configure(): Promise<void> {
-    await this.#process.request({
-      method: 'configure',
-      settings: currentSettings(),
-      workspace: trustedFolder(),
-      proxy: currentProxy(),
-    });
+  async configure(signal?: AbortSignal): Promise<void> {
+    await this.#process.request(
+      {
+        method: 'configure',
+        settings: currentSettings(),
+        workspace: trustedFolder(),
+        proxy: currentProxy(),
+      },
+      { signal },
+    );
   }
 
   #isOpen(lab: LabInfo): boolean {
@@ -85,11 +88,12 @@ export class LabStarter {
     const title = vscode.l10n.t('Starting {0}', localize(lab.title));
     await withProgress(title, vscode.ProgressLocation.Notification, async (options) => {
       const settings = currentSettings();
-      await this.configure();
+      const signal = AbortSignal.any([replaced, options.signal ?? replaced]);
+      await this.configure(signal);
       await this.#workspace.prepare(lab);
       await this.#process.request(
         { method: 'open', lab: lab.id, results: [...this.#session.resultsOf(lab.id)] },
-        { ...options, signal: AbortSignal.any([replaced, options.signal ?? replaced]) },
+        { ...options, signal },
       );
       this.#applied = settings;
     });

@@ -95,12 +95,9 @@ export class WebviewPage {
     for (const check of this.#waiting) check();
   }
 
-  /**
-   * In a browser, waits up to a few seconds for the page to load. Starting a container any earlier could abort the page
-   * load.
-   */
+  /** Waits up to a few seconds for the page to load. */
   async loaded(): Promise<void> {
-    if (losesPages()) await this.until(() => this.#ready, headStartMs);
+    await this.until(() => this.#ready, headStartMs);
   }
 
   /** Resolves when the condition is true or the timeout expires, or immediately if the page is hidden. */

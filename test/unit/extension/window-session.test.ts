@@ -109,15 +109,15 @@ describe('the window session', () => {
   it('falls back to the first option when the selected one is removed or the lab changes', () => {
     session.choose({ lab, scene: 'two', client: 'mine', mine: '/w/mine.ts' });
     session.receive(batch({ type: 'standing', standing: { lab: { ...lab, scenes: lab.scenes.slice(0, 1) } } }));
-    assert.deepEqual(session.chosen, { scene: 'one', client: 'mine', mine: '/w/mine.ts' });
+    assert.deepEqual(session.chosen, { scene: 'one', client: 'mine', mine: '/w/mine.ts', page: null });
     session.receive(batch({ type: 'standing', standing: { lab: { ...lab, id: 'other' } } }));
-    assert.deepEqual(session.chosen, { scene: 'one', client: 'naive', mine: null });
+    assert.deepEqual(session.chosen, { scene: 'one', client: 'naive', mine: null, page: null });
   });
 
   it('selects the scene and client of a new run, but does not reselect them on a snapshot', () => {
     const header = { run: 'r1', scene: 'two', client: 'reference' } as RunHeader;
     session.receive(batch(opened, { type: 'run', header }));
-    assert.deepEqual(session.chosen, { scene: 'two', client: 'reference', mine: null });
+    assert.deepEqual(session.chosen, { scene: 'two', client: 'reference', mine: null, page: null });
     session.choose({ scene: 'one' });
     session.receive({ type: 'snapshot', seq, now: -1, view: { ...emptyView, lab, run: { header, events: [] } } });
     assert.equal(session.chosen.scene, 'one');

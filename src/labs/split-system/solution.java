@@ -39,15 +39,16 @@ class Exercise {
         }
     }
 
+    interface Batch {
+        Object send() throws IOException;
+    }
+
     // Fetches a service's records in one batch. Each call handles its own failure, so that the others still count.
     // zh-cn 一次批量取回一个服务的记录。每个调用各自处理失败，不影响其他调用的结果。
-    static CompletableFuture<Records> fetch(String service, String operation, List<Integer> ids) {
+    static CompletableFuture<Records> fetch(Batch batch) {
         return CompletableFuture.supplyAsync(() -> {
             try {
-                // hint 2
-                var found = (JSONArray) call(service, operation, Map.of("ids", ids));
-                // end hint 2
-                return index(found);
+                return index((JSONArray) batch.send());
             } catch (IOException error) {
                 return Records.UNAVAILABLE;
             }
@@ -56,6 +57,8 @@ class Exercise {
 
     static Records index(JSONArray found) {
         // hint 2
+        // `found` is the response to call("stock", "inStock", Map.of("ids", ids)), for example.
+        // zh-cn `found` 是一次批量调用的响应，例如 call("stock", "inStock", Map.of("ids", ids))。
         var byId = new HashMap<Integer, JSONObject>();
         for (int i = 0; i < found.length(); i++) {
             var entity = found.getJSONObject(i);
@@ -73,10 +76,10 @@ class Exercise {
         // Start all calls before waiting for any, so that the report takes only as long as the slowest one.
         // zh-cn 先发出所有调用再等待，报表的耗时就只取决于最慢的那一个。
         var productIds = idsOf(lines, "product");
-        var customers = fetch("users", "customers", idsOf(lines, "customer"));
-        var products = fetch("goods", "products", productIds);
-        var stock = fetch("stock", "inStock", productIds);
-        var purchases = fetch("purchasing", "arriving", productIds);
+        var customers = fetch(() -> call("users", "customers", Map.of("ids", idsOf(lines, "customer"))));
+        var products = fetch(() -> call("goods", "products", Map.of("ids", productIds)));
+        var stock = fetch(() -> call("stock", "inStock", Map.of("ids", productIds)));
+        var purchases = fetch(() -> call("purchasing", "arriving", Map.of("ids", productIds)));
         return lines.stream().map(line -> {
             int customer = line.getInt("customer");
             int product = line.getInt("product");
@@ -100,7 +103,7 @@ class Exercise {
 
     static Object roundTwo(JSONObject nothing) throws Exception {
         var lines = database.query(OWN_LINES);
-        return enrich(lines, fetch("price", "prices", idsOf(lines, "product")));
+        return enrich(lines, fetch(() -> call("price", "prices", Map.of("ids", idsOf(lines, "product")))));
     }
 
     public static void main(String[] args) {

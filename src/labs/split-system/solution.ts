@@ -20,41 +20,37 @@ interface LocalLine {
   readonly quantity: number;
 }
 
-interface Entity {
-  readonly id: number;
-}
+type Customer = { id: number; name: string; city: string };
+type Product = { id: number; title: string };
+type Quantity = { id: number; quantity: number };
+type Price = { id: number; amount: number };
 
 const ownLines = `
 SELECT o.id AS "order", o.customer_id AS customer, l.product_id AS product, l.quantity
 FROM orders o JOIN order_line l ON l.order_id = o.id ORDER BY o.id`;
 
-/** Fetches a service's records in one batch, keyed by ID. Returns null if the call fails. */
-async function fetchByIds<T extends Entity>(
-  call: Call,
-  owner: string,
-  operation: string,
-  ids: readonly number[],
-): Promise<Map<number, T> | null> {
+function idsOf(lines: readonly LocalLine[], field: 'customer' | 'product'): number[] {
+  return [...new Set(lines.map((line) => line[field]))];
+}
+
+/** Indexes a service's records by ID. Returns null if the call fails. */
+async function byId<T extends { id: number }>(response: Promise<T[]>): Promise<Map<number, T> | null> {
   try {
-    const records = await call<T[]>(owner, operation, { ids: [...new Set(ids)] });
+    const records = await response;
     return new Map(records.map((record) => [record.id, record]));
   } catch {
     return null;
   }
 }
 
-async function enrich(call: Call, lines: readonly LocalLine[], prices: Map<number, number> | null): Promise<Line[]> {
-  const products = lines.map(({ product }) => product);
+async function enrich(call: Call, lines: readonly LocalLine[], prices: Map<number, Price> | null): Promise<Line[]> {
+  // Call each service once, with the IDs from all lines.
+  const ids = idsOf(lines, 'product');
   const [customers, titles, stock, purchases] = await Promise.all([
-    fetchByIds<Entity & { name: string; city: string }>(
-      call,
-      'users',
-      'customers',
-      lines.map(({ customer }) => customer),
-    ),
-    fetchByIds<Entity & { title: string }>(call, 'goods', 'products', products),
-    fetchByIds<Entity & { quantity: number }>(call, 'stock', 'inStock', products),
-    fetchByIds<Entity & { quantity: number }>(call, 'purchasing', 'arriving', products),
+    byId<Customer>(call('users', 'customers', { ids: idsOf(lines, 'customer') })),
+    byId<Product>(call('goods', 'products', { ids })),
+    byId<Quantity>(call('stock', 'inStock', { ids })),
+    byId<Quantity>(call('purchasing', 'arriving', { ids })),
   ]);
   return lines.map(({ order, customer, product, quantity }) => ({
     order,
@@ -62,7 +58,7 @@ async function enrich(call: Call, lines: readonly LocalLine[], prices: Map<numbe
     city: customers?.get(customer)?.city ?? null,
     title: titles?.get(product)?.title ?? null,
     quantity,
-    price: prices?.get(product) ?? null,
+    price: prices?.get(product)?.amount ?? null,
     // A missing record means 0. A failed call means that the quantity is unknown (null).
     inStock: stock && (stock.get(product)?.quantity ?? 0),
     arriving: purchases && (purchases.get(product)?.quantity ?? 0),
@@ -72,16 +68,15 @@ async function enrich(call: Call, lines: readonly LocalLine[], prices: Map<numbe
 export const roundOne = ({ database, call }: ServiceTools) => ({
   async report() {
     const { rows: lines } = await database.query<LocalLine>(ownLines);
-    const { rows } = await database.query<{ id: number; amount: number }>('SELECT product_id AS id, amount FROM price');
-    return enrich(call, lines, new Map(rows.map(({ id, amount }) => [id, amount])));
+    const { rows } = await database.query<Price>('SELECT product_id AS id, amount FROM price');
+    return enrich(call, lines, new Map(rows.map((price) => [price.id, price])));
   },
 });
 
 export const roundTwo = ({ database, call }: ServiceTools) => ({
   async report() {
     const { rows: lines } = await database.query<LocalLine>(ownLines);
-    const ids = lines.map(({ product }) => product);
-    const prices = await fetchByIds<Entity & { amount: number }>(call, 'price', 'prices', ids);
-    return enrich(call, lines, prices && new Map([...prices].map(([id, { amount }]) => [id, amount])));
+    const prices = await byId<Price>(call('price', 'prices', { ids: idsOf(lines, 'product') }));
+    return enrich(call, lines, prices);
   },
 });

@@ -138,15 +138,16 @@ describe('Check My Code in VS Code', function () {
     await window.screenshot('check-stopped');
   });
 
-  itInFullSuite('stops during compilation, and lists compile errors in the panel', async () => {
-    const window = await begin({ '.distributed-lab/redis-lock.java': 'class Main { int broken = missing; }\n' });
+  itInFullSuite('lists compile errors in the panel', async () => {
+    const window = await begin({
+      '.distributed-lab/java/redis-lock/src/main/java/exercise/Exercise.java':
+        'class Exercise { int broken = missing; }\n',
+    });
+    await window.openView();
+    await window.press(window.labRow('Redis lock'), 'Open Exercise');
     const panel = new PanelPage(window);
-    await window.command('Distributed Lab: Check My Code');
-    const shown = await window.panel();
-    await (await panel.button('Stop')).click();
-    await shown.locator('.check-status', { hasText: /Stopped$/ }).waitFor();
     await (await panel.button('Check my code')).click();
-    await shown.locator('.exercise').getByText('redis-lock.java:1').waitFor({ timeout: 120_000 });
+    await (await window.panel()).locator('.exercise').getByText('Exercise.java:1').waitFor({ timeout: 120_000 });
     await window.screenshot('check-compile-error');
   });
 });

@@ -8,7 +8,7 @@
 
 import * as v from 'valibot';
 import { appFinding } from './app/evidence.ts';
-import { diagnosis } from './diagnosis.ts';
+import { diagnosis } from './diagnosis-schema.ts';
 import { faultKinds } from './faults.ts';
 import { runSummary } from './run-summary.ts';
 import { serverErrorCodes } from './server-errors.ts';

@@ -1,12 +1,12 @@
 /** Chooses among the labs' interview cards, and renders them as Markdown. */
 
 import type { InterviewCard, LabInfo } from './catalogue.ts';
-import { byTrack, trackTitles } from './catalogue.ts';
 import type { Learning } from './lesson-progress.ts';
 import type { Interview } from './panel-messages.ts';
 import { type PracticeItem, reviewList } from './review-list.ts';
 import type { Language } from './text.ts';
 import { text } from './text.ts';
+import { byTrack, trackTitles } from './tracks.ts';
 
 const title = text('Interview questions', '面试题');
 const intro = text(

@@ -20,6 +20,8 @@ import { section } from '../manifest-ids.ts';
 import type { LabRequestOptions } from '../processes/lab-process.ts';
 import { readSearchResult } from '../processes/message-validation.ts';
 import { withEditorPaths } from '../search/coverage-paths.ts';
+import { CoverageView } from '../search/coverage-view.ts';
+import { SearchDecorations } from '../search/gutter-decorations.ts';
 import type { Host, Target } from './host.ts';
 import { resolveLab } from './lab-actions.ts';
 import { type Check, runCheck } from './run-check.ts';
@@ -29,6 +31,15 @@ const randomPhase = text(
   'Every planned case passed. Random faults run until the time limit.',
   '计划中的用例已全部通过。正在测试随机故障，直到达到时间上限。',
 );
+
+type Marks = { readonly faultMap: SearchDecorations; readonly coverage: CoverageView };
+/** The marks in the editor's gutter. They are created at the first search and last until the window closes. */
+let marks: Marks | undefined;
+
+function createMarks({ panel }: Host): Marks {
+  const faultMap = new SearchDecorations();
+  return { faultMap, coverage: new CoverageView(panel, faultMap) };
+}
 
 /** Prompts for a time limit, and runs a fault search on the learner's code. */
 export async function breakMyCode(host: Host, target: Target): Promise<void> {
@@ -51,15 +62,17 @@ export async function searchForFaults(
   { attempt, code, signal, show }: Check,
   limits: { readonly seconds: number; readonly extent?: SearchExtent },
 ): Promise<void> {
+  marks ??= createMarks(host);
+  const { faultMap, coverage } = marks;
   const keep = async (result: SearchResult, finished: boolean): Promise<void> => {
     if (finished || result.found) await attempt.recordSearch(result);
     // After an edit, the line numbers may no longer match.
     const isCurrent = host.session.progressOf(lab.id)?.revision === attempt.revision;
-    host.faultMap.show([code.mine], (isCurrent && result.places) || [], blamedBy(result));
-    if (finished) await showCoverage(host, result, code.mine);
+    faultMap.show([code.mine], (isCurrent && result.places) || [], blamedBy(result));
+    if (finished) await showCoverage(coverage, result, code.mine);
     if (result.found) await setLatestHistory(host, result.file);
   };
-  host.coverage.beginSearch();
+  coverage.beginSearch();
   show({ phase: 'search' });
   let partial: unknown;
   const options: LabRequestOptions = {
@@ -116,7 +129,7 @@ function blamedBy(result: SearchResult): SourceLine | undefined {
   return result.found ? (result.verdict.line ?? result.verdict.places?.[0]?.line) : undefined;
 }
 
-async function showCoverage({ coverage }: Host, result: SearchResult, file: string): Promise<void> {
+async function showCoverage(coverage: CoverageView, result: SearchResult, file: string): Promise<void> {
   const report = coverageToShow(result);
   if (report) coverage.show({ mine: file, complete: isComplete(result), report: await withEditorPaths(report, file) });
 }

@@ -4,8 +4,10 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { labsFolder } from '../../src/common/platform/package-paths.ts';
 import { solutionCode } from '../../src/course/exercises/solution-code.ts';
+import { lensLine } from '../../src/extension/exercises/lens-line.ts';
 import { begin, theServer } from '../support/editor.ts';
 import { itInFullSuite } from '../support/full-suite.ts';
+import { lineWith } from '../support/learner-code.ts';
 import { PanelPage } from '../support/panel-page.ts';
 
 const setting = 'distributedLab.exerciseLanguage';
@@ -33,7 +35,7 @@ describe('an exercise in another language', function () {
         await server.setSettings({ [setting]: 'ask' });
         await window.reload();
 
-        await window.openView();
+        await window.showScenes();
         await window.press(window.labRow('Redis lock'), 'Open Exercise');
         await window.row(name).waitFor();
         await window.screenshot(`${id}-choose`);
@@ -43,6 +45,13 @@ describe('an exercise in another language', function () {
         await window.message(`install the ${name} extension`).waitFor({ timeout: 180_000 });
         const folder = join(server.workspace, '.distributed-lab', id, 'redis-lock');
         const starter = readFileSync(join(folder, name === 'Java' ? 'src/main/java/exercise' : '', file), 'utf8');
+
+        await window.command('View: Toggle Primary Side Bar Visibility');
+        const goTo = async (code, snippet) => {
+          await window.tab(file).click();
+          await window.type(`:${lineWith(code, snippet)}`);
+          await window.page.keyboard.press('Enter');
+        };
 
         // A compile error appears at its line.
         const squiggle = window.page.locator('.editor-instance .squiggly-error').first();
@@ -57,7 +66,7 @@ describe('an exercise in another language', function () {
         const panel = new PanelPage(window);
         await panel.scene(2);
         await window.replaceText(file, starter.replace(release, typo));
-        await window.page.keyboard.press('Control+Home');
+        await goTo(starter, release);
         await panel.run();
         await window.message(error).getByRole('button', { name: 'Show Problems' }).click();
         await window.page.locator('.markers-panel .monaco-list-row', { hasText: error }).waitFor();
@@ -67,7 +76,7 @@ describe('an exercise in another language', function () {
 
         // The failure is blamed on the release.
         await window.replaceText(file, starter);
-        await window.page.keyboard.press('Control+Home');
+        await goTo(starter, release);
         await squiggle.waitFor({ state: 'detached' });
         await panel.run();
         await panel.verdict('Failed');
@@ -76,9 +85,7 @@ describe('an exercise in another language', function () {
 
         // The hints and the solution are in the learner's language.
         const shown = await window.panel();
-        // Ctrl+Home reveals the first line, but not the lenses above it.
-        await window.line(release).hover({ position: { x: 5, y: 5 } });
-        await window.page.mouse.wheel(0, -500);
+        await goTo(starter, starter.split('\n')[lensLine(starter, id)]);
         await window.lens('Hint', shown.locator('.hints li').first());
         if ((await shown.locator('.hints li').count()) < 2) await (await panel.button('Next hint')).click();
         await shown.locator('.hints pre', { hasText: /client\.eval\(/i }).waitFor({ state: 'attached' });

@@ -10,7 +10,7 @@ const highlightedLines = `[...document.querySelectorAll('.editor-instance .view-
 })`;
 
 export async function highlightAt(window: Window, snippet: string): Promise<void> {
-  await window.until(`${highlightedLines}.some((line) => line.includes(${JSON.stringify(snippet)}))`);
+  await window.until(`${highlightedLines}.map((row) => row.trimStart()).join('').includes(${JSON.stringify(snippet)})`);
 }
 
 export async function noHighlight(window: Window): Promise<void> {

@@ -36,6 +36,6 @@ export async function buildSolution(
     if (language === 'python') await prepareProgram(join(folder, exercise), report, signal, python);
     return exercise;
   };
-  const file = await buildCached({ id: solutionBuildId(lab.id), name, files, kept: 3, build }, report, signal);
+  const file = await buildCached({ id: solutionBuildId(lab.id), name, files, kept: 3, build }, () => {}, signal);
   return prepareProgram(file, report, signal, python);
 }

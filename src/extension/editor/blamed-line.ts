@@ -19,8 +19,8 @@ export interface BlamedLine {
 }
 
 /** In the font of code lenses, a row of this many characters fits in 45 columns of indented code. */
-const rowWidth = 50;
-const maxRows = 3;
+const rowWidth = 42;
+const maxRows = 4;
 
 /** Breaks a short reason into rows. Rows after the first start with an ellipsis, because code appears between them. */
 export function reasonRows(reason: string): string[] {

@@ -21,6 +21,8 @@ import { wrapExercise, wrapLabDocuments } from './word-wrap.ts';
 
 /** A client opens at the top if its implementation starts within this many lines. */
 const shortHeaderLines = 15;
+/** The number of lines that stay visible above a fix. */
+const contextLines = 4;
 
 export class DocumentViewer implements vscode.TextDocumentContentProvider, vscode.Disposable {
   readonly #dist: string;
@@ -72,7 +74,7 @@ export class DocumentViewer implements vscode.TextDocumentContentProvider, vscod
     this.highlight.set(undefined);
     this.#marks.set(uri, hunks);
     const editor = await this.#show(uri, { preserveFocus: true });
-    const line = (hunks[0]?.line ?? 1) - 1;
+    const line = Math.max(0, (hunks[0]?.line ?? 1) - 1 - contextLines);
     editor.revealRange(new vscode.Range(line, 0, line, 0), vscode.TextEditorRevealType.AtTop);
   }
 

@@ -115,7 +115,7 @@ function reasonLenses(
   return rows.map(
     (row, i) =>
       new vscode.CodeLens(new vscode.Range(first + i, 0, first + i, 0), {
-        title: i === 0 ? `$(error) ${row}` : row,
+        title: i === 0 ? `$(error)\u00a0${row}` : row,
         tooltip: localize(message),
         command: 'workbench.actions.view.problems',
       }),

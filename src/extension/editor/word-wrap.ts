@@ -2,6 +2,7 @@
 import * as vscode from 'vscode';
 import { isExerciseLanguage } from '../../common/protocol/exercise-languages.ts';
 import { scheme } from '../manifest-ids.ts';
+import { implementationLine } from './implementation-line.ts';
 
 /** Gives read-only code a language of its own, for which package.json turns wrapping on and the minimap off. */
 export function wrapLabDocuments(): vscode.Disposable {
@@ -31,4 +32,8 @@ export async function wrapExercise(editor: vscode.TextEditor): Promise<void> {
     ...(wasBeside ? ['workbench.action.focusSecondEditorGroup'] : []),
   ];
   await vscode.commands.executeCommand('runCommands', { commands });
+  if (editor.selection.active.line > 0) return;
+  // The wrapped task can fill a small editor.
+  const line = implementationLine(document.getText());
+  editor.revealRange(new vscode.Range(line, 0, line, 0), vscode.TextEditorRevealType.InCenter);
 }

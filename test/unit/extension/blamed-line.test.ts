@@ -93,21 +93,21 @@ describe('the line that a verdict blames', () => {
     );
   });
 
-  it('has a label that fits in three short rows, however long the error is', () => {
+  it('has a label that fits in four short rows, however long the error is', () => {
     const long = text(`A's code threw an error: ${'x '.repeat(400)}`, 'A 的代码抛出了异常');
     const rows = reasonRows(blamedLineOf(header, { ...threw, sentence: long }).short.en);
     assert.deepEqual(
-      rows.map((row) => row.length <= 52),
-      [true, true, true],
+      rows.map((row) => row.length <= 44),
+      [true, true, true, true],
     );
   });
 
   it('has a label that wraps without losing text', () => {
     assert.deepEqual(reasonRows("A's write carried no fencing token, so the store could not reject it"), [
-      "A's write carried no fencing token, so the store …",
-      '… could not reject it',
+      "A's write carried no fencing token, so the …",
+      '… store could not reject it',
     ]);
-    assert.deepEqual(reasonRows('锁'.repeat(26)), [`${'锁'.repeat(25)} …`, '… 锁']);
+    assert.deepEqual(reasonRows('锁'.repeat(22)), [`${'锁'.repeat(21)} …`, '… 锁']);
   });
 });
 

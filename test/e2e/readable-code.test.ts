@@ -1,0 +1,98 @@
+/** Checks the code beside the panel in a small window. */
+import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { open, theServer } from '../support/editor.ts';
+import { highlightAt } from '../support/editor-position.ts';
+import { itInFullSuite } from '../support/full-suite.ts';
+import { PanelPage } from '../support/panel-page.ts';
+import type { Window } from '../support/vscode.ts';
+
+const setting = 'distributedLab.exerciseLanguage';
+
+/** Waits until no line of code or reason reaches the minimap or the scroll bar. */
+async function untilNothingIsCut(window: Window): Promise<void> {
+  await window.until(`(() => {
+    const editor = document.querySelector('.editor-instance .monaco-editor');
+    const edge = editor.getBoundingClientRect().right - editor.querySelector('.minimap').offsetWidth;
+    const rows = editor.querySelectorAll('.view-line > span, .codelens-decoration:has(.codicon-error)');
+    return rows.length > 0 && [...rows].every((row) => row.getBoundingClientRect().right < edge);
+  })()`);
+}
+
+describe('code beside the panel at 1280×720', function () {
+  this.timeout(400_000);
+  let window: Window;
+
+  async function startLab(settings: Record<string, unknown>, folder?: string): Promise<PanelPage> {
+    await (await theServer()).setSettings({ 'editor.minimap.enabled': true, ...settings });
+    window = await open(folder, {});
+    await window.page.setViewportSize({ width: 1280, height: 720 });
+    await window.openView();
+    await window.command('Distributed Lab: Start Redis Lock');
+    await window.page.locator('.part.sidebar').waitFor({ state: 'hidden' });
+    const panel = new PanelPage(window);
+    await panel.scene(2);
+    await window.tab('naive.ts').waitFor();
+    await untilNothingIsCut(window);
+    return panel;
+  }
+
+  afterEach(async () => {
+    await window?.screenshot('readable-last');
+    await window?.close();
+    await (await theServer()).setSettings({});
+  });
+
+  it('wraps, and follows a run of the Java solution', async () => {
+    const folder = (await theServer()).folder('java-solution');
+    const panel = await startLab({ [setting]: 'java' }, folder);
+    await panel.choose('solution');
+    await window.tab('solution.java').waitFor();
+    await untilNothingIsCut(window);
+    await window.screenshot('readable-fix');
+    await panel.run();
+    await panel.verdict('Passed');
+    await highlightAt(window, 'client.eval(');
+    await window.screenshot('readable-solution');
+    assert.ok(!existsSync(join(folder, '.distributed-lab', 'java')));
+  });
+
+  itInFullSuite('continues in TypeScript without a folder if the toolchain is missing', async () => {
+    const server = await theServer();
+    const panel = await startLab({ [setting]: 'python', 'distributedLab.pythonPath': server.folder('no-python') });
+    await panel.choose('solution');
+    await window.tab('solution.py').waitFor();
+    await panel.run();
+    const dialog = window.page.locator('.monaco-dialog-box', { hasText: 'no-python' });
+    await dialog.waitFor();
+    await window.screenshot('readable-no-toolchain');
+    await dialog.getByRole('button', { name: 'Continue in TypeScript' }).click();
+    await panel.verdict('Passed');
+    await window.tab('solution.ts').waitFor();
+    await server.untilSetting(setting, 'typescript');
+    await window.screenshot('readable-typescript');
+  });
+
+  for (const language of ['typescript', 'java']) {
+    itInFullSuite(`shows a whole ${language} exercise and its reason, even with the side bar open`, async () => {
+      const panel = await startLab({ [setting]: language }, (await theServer()).folder(`wrapped-${language}`));
+      await panel.choose('mine');
+      await panel.chosenClient('mine');
+      await panel.scene(4);
+      await window.command('Distributed Lab: Run Scene on My Code');
+      await panel.verdict('Aborted');
+      await (await window.panel())
+        .locator('.verdict')
+        .getByText(/^[\w-]+\.(ts|java):\d+$/)
+        .first()
+        .click();
+      await window.page.locator('.codelens-decoration .codicon-error').waitFor();
+      await untilNothingIsCut(window);
+      await window.screenshot(`readable-${language}-reason`);
+      await window.openView();
+      await window.screenshot(`readable-${language}-narrow`);
+      await untilNothingIsCut(window);
+    });
+  }
+});

@@ -97,7 +97,8 @@ export function preventedWrite(run: LockRun): Explanation | undefined {
       const consequence = sentWrite(run, write)
         ? text(`The store rejected ${a}'s stale write.`, `存储拒绝了 ${a} 的过期写入。`)
         : skipped;
-      return { decisive, consequence, reason: [cause, compareTokens(run, previous, decisive.time)] };
+      const reason = [cause, describeCanceledWork(run, previous), compareTokens(run, previous, decisive.time)];
+      return { decisive, consequence, reason };
     }
     const lucky = isUnfenced(run);
     const check = text(`${a} detected the loss before sending its write.`, `${a} 在发出写入之前发现锁已丢失。`);
@@ -109,6 +110,12 @@ export function preventedWrite(run: LockRun): Explanation | undefined {
     return { decisive, lucky, consequence: skipped, reason: [cause, check, lucky ? flaw : undefined] };
   }
   return undefined;
+}
+
+function describeCanceledWork({ model, key }: LockRun, { name, completion, until }: Holder): Text | undefined {
+  const workOf = operationsByProcess(model.operations, 'work', key);
+  const canceled = workOf(name).find({ from: completion.time, to: until }, (work) => work.completion?.value === false);
+  return canceled && text(`${name}'s \`lost\` signal canceled its work.`, `${name} 的 \`lost\` 信号取消了它的业务。`);
 }
 
 function compareTokens(run: LockRun, holder: Holder, time: number): Text {

@@ -28,8 +28,6 @@ import { LabPanel } from './panel/lab-panel.ts';
 import { PastRuns } from './panel/past-runs.ts';
 import { forkOptions } from './processes/fork-options.ts';
 import { LabProcess } from './processes/lab-process.ts';
-import { CoverageView } from './search/coverage-view.ts';
-import { SearchDecorations } from './search/gutter-decorations.ts';
 import { registerTests } from './test-explorer/test-controller.ts';
 import { onLanguageChange } from './ui/display-language.ts';
 import { showError, showingErrors } from './ui/notifications.ts';
@@ -78,7 +76,6 @@ export function activate(context: vscode.ExtensionContext): void {
   };
   const starter = new LabStarter(session, labProcess, workspace);
   const exercises = new ExerciseFiles(dist);
-  const faultMap = new SearchDecorations();
   const host: Host = {
     catalogue,
     session,
@@ -92,8 +89,6 @@ export function activate(context: vscode.ExtensionContext): void {
     progress: new ProgressTracker(exercises, session, panel, log),
     learning: new LearningStore(context.globalStorageUri.fsPath, (error) => log.error(String(error))),
     pastRuns: new PastRuns(session, panel, log),
-    faultMap,
-    coverage: new CoverageView(panel, faultMap),
     log,
     dist,
     workspaceState: context.workspaceState,
@@ -131,8 +126,6 @@ export function activate(context: vscode.ExtensionContext): void {
         created &&
         showingErrors(log, async () => (await import('./actions/exercise-language.ts')).setUpProject(host, file)),
     ),
-    faultMap,
-    host.coverage,
     registerTests(host, workspace.onDidChange),
     host.progress.follow(),
     host.pastRuns.follow(),

@@ -14,7 +14,7 @@ describe('the Home view', function () {
     const { page } = window;
     await page.setViewportSize({ width: 1280, height: 720 });
     await window.openView();
-    await window.labRow('Idempotency').waitFor();
+    await window.labRow('Fencing tokens').waitFor();
     await window.screenshot('home');
     const last = await window.treeRow('Add a Sample Service').boundingBox();
     const servers = await page.locator('.pane-header', { hasText: 'Servers' }).boundingBox();

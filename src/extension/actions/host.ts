@@ -12,8 +12,6 @@ import type { WindowSession } from '../labs/window-session.ts';
 import type { LabPanel } from '../panel/lab-panel.ts';
 import type { PastRuns } from '../panel/past-runs.ts';
 import type { LabProcess } from '../processes/lab-process.ts';
-import type { CoverageView } from '../search/coverage-view.ts';
-import type { SearchDecorations } from '../search/gutter-decorations.ts';
 
 export interface Host {
   readonly catalogue: () => Promise<readonly LabInfo[]>;
@@ -29,8 +27,6 @@ export interface Host {
   readonly progress: ProgressTracker;
   readonly learning: LearningStore;
   readonly pastRuns: PastRuns;
-  readonly faultMap: SearchDecorations;
-  readonly coverage: CoverageView;
   readonly log: vscode.LogOutputChannel;
   /** The package's dist folder. */
   readonly dist: string;

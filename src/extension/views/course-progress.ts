@@ -1,5 +1,6 @@
 /** Describes a learner's progress in a lab, for the Home view and the lab picker. */
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
+import { mine } from '../../common/protocol/client-ids.ts';
 import type { LessonProgress } from '../../common/protocol/lesson-progress.ts';
 import { learnedScenes } from '../../common/protocol/lesson-steps.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
@@ -25,14 +26,16 @@ export function joined(parts: readonly (Text | false | undefined)[], separator =
 export function courseLine(lab: LabInfo, results: readonly SceneResult[], progress: LessonProgress = {}): CourseLine {
   const { scenes, minutes } = lab;
   const learned = learnedScenes(lab, progress);
-  const seen = scenes.filter(
-    ({ id }) => learned.includes(id) || results.some(({ scene, outcome }) => scene === id && outcome !== 'aborted'),
+  // A failure of the learner's own code is not progress.
+  const shown = results.filter(({ client, outcome }) =>
+    client === mine ? outcome === 'holds' : outcome !== 'aborted',
   );
+  const seen = scenes.filter(({ id }) => learned.includes(id) || shown.some(({ scene }) => scene === id));
   const inLesson = progress.step !== undefined && learned.length < scenes.length && !progress.done?.includes('recap');
   const complete = !inLesson && seen.length > 0 && scenes.every((scene) => scene.beyond || seen.includes(scene));
   const count = `${seen.length}/${scenes.length}`;
   const done = complete && text('done', '已学完');
-  const begun = seen.length > 0 || inLesson;
+  const begun = seen.length > 0 || progress.step !== undefined;
   return {
     complete,
     icon: complete ? outcomeIcon('holds') : begun ? { id: 'circle-filled' } : outcomeIcon(undefined),

@@ -10,8 +10,8 @@ const labs = await catalogueOf(definitions);
 const [redisLock] = labs;
 const scenes = redisLock.scenes.map(({ id }) => id);
 
-function row(id: string, learning: Partial<Learning> = {}, run: readonly string[] = []): Row {
-  const results = run.map((scene): SceneResult => ({ scene, client: 'naive', outcome: 'violated', expected: true }));
+function row(id: string, learning: Partial<Learning> = {}, run: readonly string[] = [], client = 'naive'): Row {
+  const results = run.map((scene): SceneResult => ({ scene, client, outcome: 'violated', expected: true }));
   const session = new WindowSession({ 'redis-lock': results });
   const flat = (rows: Row[]): Row[] => rows.flatMap((one) => [one, ...flat(one.children?.() ?? [])]);
   const all = flat(homeRows({ labs, started: [], broken: [], session, learning: { labs: {}, ...learning } }));
@@ -39,6 +39,7 @@ describe('the rows of the Home view', () => {
     assert.equal(row('core/redis-lock').icon?.id, 'circle-outline');
     assert.match(row('core/redis-lock', {}, [scenes[0], scenes[0]]).description?.['zh-cn'] ?? '', /^1\/4 · \d+ 分钟$/);
     assert.equal(row('core/redis-lock', {}, scenes).icon?.id, 'pass');
+    assert.equal(row('core/redis-lock', {}, scenes, 'mine').icon?.id, 'circle-outline');
   });
 
   it('complete a lesson after its last fix, but not after a jump to the recap', () => {

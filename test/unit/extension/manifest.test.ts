@@ -98,7 +98,7 @@ describe('package.json', () => {
   });
 
   it('refers only to context keys that the code sets', () => {
-    const known = new Set<string>([...Object.values(contexts), ...commandIds, ...Object.values(views)]);
+    const known = new Set<string>([...Object.values(contexts), ...commandIds, ...Object.values(views), panelType]);
     const text = JSON.stringify([
       contributes.menus,
       contributes.commands.map((command) => ({ ...command, command: '' })),

@@ -1,10 +1,12 @@
 /** Explains what kept the stock correct in a run that passed. */
 
 import { text } from '../../common/protocol/text.ts';
-import { type Operation, statesOf, wasRefused } from '../../common/run-model/operations.ts';
+import { type Operation, statesOf, succeeded, wasRefused } from '../../common/run-model/operations.ts';
+import { runModelOf } from '../../common/run-model/run-model.ts';
+import { sqlOf } from '../../common/run-model/sql-commands.ts';
 import { claim, type Explanation, firstMatch } from '../../course/summarize-run.ts';
 import { waitsOf } from '../../engine/checkers/transactions/row-lock-waits.ts';
-import { changedNoRows, type Request, readsStock, type Sales, writesStock } from './sales-history.ts';
+import { changedNoRows, isCommit, type Request, readsStock, type Sales, writesStock } from './sales-history.ts';
 import { earlyUnlock } from './violation-causes.ts';
 
 export function explainPass(sales: Sales): Explanation {
@@ -32,7 +34,7 @@ function conditionalUpdate(_: Sales, { invoke, commands }: Request): Explanation
   return { reason: [rejected, reread && claim(retried, reread)], decisive: update };
 }
 
-function failedStatement({ orders }: Sales, { commands, purchase }: Request): Explanation | undefined {
+function failedStatement({ events, orders }: Sales, { commands, purchase }: Request): Explanation | undefined {
   const failed = commands.find(({ service, outcome }) => service === 'postgres' && outcome === 'fail');
   if (!failed) return undefined;
   const [{ process }, { order }] = [failed.invoke, purchase];
@@ -46,7 +48,11 @@ function failedStatement({ orders }: Sales, { commands, purchase }: Request): Ex
     `A statement for ${order} failed on ${process}.`,
     `${process} 处理 ${order} 时有一条语句失败。`,
   );
-  return { reason: [sentence, result], decisive: failed };
+  const statements = runModelOf(events).transactionOf(failed)?.statements.filter(succeeded) ?? [];
+  const lock = statements.find((one) => sqlOf(one)?.lock === 'update');
+  const rollback = statements.find((one) => sqlOf(one)?.ends === 'rollback');
+  const released = text('The rollback released its row lock.', '回滚释放了它的行锁。');
+  return { reason: [sentence, lock && rollback && claim(released, lock, rollback), result], decisive: failed };
 }
 
 function databaseLock({ events, requests }: Sales): Explanation | undefined {
@@ -62,7 +68,8 @@ function databaseLock({ events, requests }: Sales): Explanation | undefined {
   const blocked = requests
     .flatMap(({ commands }) => commands)
     .findLast(({ invoke }) => invoke.process === process && invoke.time <= (report?.time ?? 0));
-  return { reason: claim(sentence, report), decisive: blocked };
+  const commit = requests.find(({ invoke }) => invoke.process === behind[0])?.commands.findLast(isCommit);
+  return { reason: claim(sentence, report, commit?.invoke, blocked?.completion), decisive: blocked };
 }
 
 function redisLock({ requests }: Sales): Explanation | undefined {

@@ -83,11 +83,12 @@ function lostUpdate(sales: Sales, { updates }: Product): Cause | undefined {
       `${writer} read a stock of ${basis} before ${victim} committed ${missed.after}, then overwrote the stock with ${update.after}.`,
       `${writer} 在 ${victim} 提交库存 ${missed.after} 之前读到了 ${basis}，随后用 ${update.after} 覆盖了这次更新。`,
     );
+    const overwritten = [readsStock, writesStock].map((matches) => other.commands.findLast(matches)?.invoke);
     const gap = unlockedBeforeRead(other, read) ?? lostLock(sales, request, other);
     return {
       text: joinSentences(gap ? [gap.text, overwrite] : [overwrite]),
       command: gap?.command ?? request.commands.findLast(writesStock),
-      evidence: [...(gap?.evidence ?? []), read.invoke, missed.state, update.state],
+      evidence: [...(gap?.evidence ?? []), ...overwritten, read.invoke, missed.state, update.state],
     };
   }
   return undefined;

@@ -73,11 +73,11 @@ function containedChange({ events, verdict }: CheckedRun, report: ComparedReport
   const parts = formatList([...new Set(after.broken.map(({ process }) => process))].filter((name) => name !== owner));
   const including = parts.en ? text(` (which includes ${parts.en})`, `（包括 ${parts['zh-cn']}）`) : text('', ' ');
   const contained = text(
-    `After the split, only ${owner}${including.en} reads that table, and other services use its API. ${formatCount(length, 'dependent operation')} will work again once ${owner} is fixed, with no code changes.`,
-    `拆分后只有 ${owner}${including['zh-cn']}读这张表，其他服务都走它的接口。依赖它的 ${length} 个操作不用改代码，等 ${owner} 修好就能恢复。`,
+    `After the split, only ${owner}${including.en} reads the price table, and other services use its API. ${formatCount(length, 'dependent operation')} will work again once ${owner} is fixed, with no code changes.`,
+    `拆分后只有 ${owner}${including['zh-cn']}读价格表，其他服务都走它的接口。依赖它的 ${length} 个操作不用改代码，等 ${owner} 修好就能恢复。`,
   );
   const reason = [
-    before && claim(baseline, before.change, before.errors[0]),
+    before ? claim(baseline, before.change, before.errors[0]) : describeFetching(report),
     claim(contained, splitBefore(events, report), after.change, ...after.errors.slice(0, 3)),
   ];
   return {

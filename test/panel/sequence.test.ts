@@ -37,6 +37,27 @@ describe('the sequence diagram', () => {
     await page.locator('.verdict dd', { hasText: 'partially committed' }).waitFor();
   });
 
+  it('shows both halves of a lost update in a small panel', async () => {
+    const { page } = await show('locks-and-transactions/unlock-first/unlock-before-commit', {
+      width: 420,
+      height: 600,
+    });
+    assert.match(
+      await page.locator('.sequence-rows').innerText(),
+      /SELECT.*stock 10.*UPDATE product.*release lock:book.*SELECT.*stock 10.*10 → 8.*8 → 7/s,
+    );
+  });
+
+  it('marks the leader, and fits a cluster and its clients under one line of headings', async () => {
+    const { page } = await show('cap/naive/cut-follower', { width: 420, height: 600 });
+    assert.match(await page.locator('.sequence .row').first().innerText(), /is the leader/);
+    assert.equal(await page.locator('.row.is-damage .leading').count(), 1);
+    await page.locator('.all-rows input').check();
+    await page.locator('.participant', { hasText: 'client-*' }).waitFor();
+    assert.equal(await page.locator('.participants > div').count(), 1);
+    assert.match(await page.locator('.row.is-damage').innerText(), /client-\d: read payments/);
+  });
+
   it('labels a pass that depended on luck', async () => {
     const { page } = await show('rocketmq/naive/slow-transaction');
     assert.equal(await page.locator('.verdict.lucky .remark').innerText(), 'passed by luck');

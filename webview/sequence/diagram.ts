@@ -50,7 +50,7 @@ export function emptySequence(frame: Frame, model: RunModel): TemplateResult {
 }
 
 function lifelines({ columns }: DiagramLayout): TemplateResult[] {
-  return [...columns.values()].map((x) => html`<span class="lifeline" .style=${`left:${x}px`}></span>`);
+  return [...new Set(columns.values())].map((x) => html`<span class="lifeline" .style=${`left:${x}px`}></span>`);
 }
 
 /** Renders the button that shows the rows that did not fit. */

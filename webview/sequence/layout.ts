@@ -1,6 +1,7 @@
 /** Computes the columns of a sequence diagram and the position of each label. The sizes match sequence.css. */
 import type { Language } from '../../src/common/protocol/text.ts';
 import { type LabelBox, placeLabels } from './label-placement.ts';
+import { withColon } from './model/phrases.ts';
 import type { Participant, SequenceRow } from './model/sequence-types.ts';
 import { statusLabels, strings } from './strings.ts';
 
@@ -46,22 +47,43 @@ export function layoutOf(
   rows: readonly SequenceRow[],
   options: LayoutOptions,
 ): DiagramLayout {
-  const { width, measure } = options;
+  const { width } = options;
   const used = new Set(rows.flatMap(({ from, to, changes }) => [from, ...to, ...changes.map(({ at }) => at)]));
   const participants = rows.length === 0 ? all : all.filter(({ id }) => used.has(id));
-  const spacing = (width - gutter) / participants.length;
-  const columns = new Map(participants.map(({ id }, i) => [id, Math.round(gutter + (i + 0.5) * spacing)]));
-  const headings = placeLabels(
-    participants.map((participant): Heading => {
-      const [x, size] = [columns.get(participant.id) ?? 0, Math.ceil(measure(participant.id, false)) + labelPadding];
-      return { participant, width: size, left: x - size / 2, anchor: [x + size / 5, x - size / 5] };
-    }),
-    0,
-    width,
-  );
-  const laidOut = rows.map((row) => ({ row, lines: placeLabels(labelsOf(row, columns, options), gutter, width) }));
+  const separate = placeColumns(participants, [], options);
+  const hasPeers = ({ id, peerGroup }: Participant): boolean =>
+    peerGroup !== undefined && participants.some((other) => other.id !== id && other.peerGroup === peerGroup);
+  const sharing = separate.headings.length > 1 ? participants.filter(hasPeers) : [];
+  const { columns, headings } = sharing.length > 0 ? placeColumns(participants, sharing, options) : separate;
+  const laidOut = rows.map((row) => {
+    // A shared column does not tell which process took part, so the label names it.
+    const subject = sharing.find(({ id }) => id === row.from || row.to.includes(id));
+    const named = subject ? { ...row, label: withColon(subject.id, row.label) } : row;
+    return { row, lines: placeLabels(labelsOf(named, columns, options), gutter, width) };
+  });
   const height = laidOut.reduce((sum, row) => sum + heightOf(row, width), headings.length * heights.heading);
   return { columns, headings, rows: laidOut, height };
+}
+
+/** @param sharing the participants that use the column of their peer group, which comes first */
+function placeColumns(
+  participants: readonly Participant[],
+  sharing: readonly Participant[],
+  { width, measure }: LayoutOptions,
+): Pick<DiagramLayout, 'columns' | 'headings'> {
+  const groups = Map.groupBy(
+    new Set([...sharing, ...participants]),
+    (one) => (sharing.includes(one) && one.peerGroup) || one.id,
+  );
+  const spacing = (width - gutter) / groups.size;
+  const columns = new Map<string, number>();
+  const headings = [...groups].map(([id, members], i): Heading => {
+    const [x, size] = [Math.round(gutter + (i + 0.5) * spacing), Math.ceil(measure(id, false)) + labelPadding];
+    for (const member of members) columns.set(member.id, x);
+    const participant = { isServer: false, stores: [], ...members[0], id };
+    return { participant, width: size, left: x - size / 2, anchor: [x + size / 5, x - size / 5] };
+  });
+  return { columns, headings: placeLabels(headings, 0, width) };
 }
 
 function labelsOf(

@@ -29,6 +29,7 @@ export function drawRow(frame: Frame, { columns }: DiagramLayout, layout: RowLay
       tabindex=${state.isTabStop ? 0 : -1} @click=${state.select}
       @dblclick=${() => row.line && frame.act.post({ type: 'goto', line: row.line })}>
       ${state.impaired.map((id) => html`<span class="impaired" .style=${`left:${columns.get(id)}px`}></span>`)}
+      ${row.leaders.filter((id) => columns.has(id)).map((id) => html`<span class="leading" .style=${`left:${columns.get(id)}px`}></span>`)}
       <i>${state.number}</i>${labelLine(first)}${arrow(row, columns)}${others.map(labelLine)}
       ${row.to.length === 0 ? html`<span class="note-pin" .style=${`left:${columns.get(row.from)}px`}></span>` : nothing}
     </button></li>`;

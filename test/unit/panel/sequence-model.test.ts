@@ -60,6 +60,17 @@ describe('the sequence diagram model', () => {
     ],
     ['a pause that never ends as a hang', 'xa/naive/coordinator-hangs', /^order-1 request hangs after XA PREPARE$/m],
     ['which server stored a change', 'cap-compared/naive/same-question', /payments on eureka-1: 10\.0\.0\.1/],
+    [
+      'an unlock script',
+      'locks-and-transactions/unlock-first/lost-update',
+      /^release lock:book \| lock:book: removed$/m,
+    ],
+    [
+      'an unlock that came too late',
+      'locks-and-transactions/commit-first/lost-lock',
+      /^release lock:book \| not held$/m,
+    ],
+    ['other scripts by their command', 'idempotency/redis/lost-answer', /^EVAL idempotency:key-1 \| .*201/m],
     ['a Consul read mode', 'cap-consul/naive/cut-leader', /read payments \(stale mode\)/],
     [
       'the amount in a stored response',
@@ -78,6 +89,27 @@ describe('the sequence diagram model', () => {
   ] as const) {
     it(`shows ${what}`, () => assert.match(rowsText(modelOf(name)), pattern));
   }
+
+  it('highlights the statement that handled a call from one of the lab’s own services', () => {
+    const { rows } = sequenceOf(modelOf('reliable-message/table/dies-after-committing'));
+    const check = rows.find(({ kind, label }) => kind === 'message' && /check/.test(label.en));
+    assert.equal(check.line.file, 'reliable-message/table.ts');
+  });
+
+  it('does not attribute a result to a command that was sent after it', () => {
+    const { rows } = sequenceOf(modelOf('cap/solution/cut-follower'));
+    const lineOf = (pattern: RegExp): number => rows.find(({ label }) => pattern.test(label.en)).line.line;
+    assert.equal(lineOf(/returns “unknown”/), lineOf(/^set services/));
+  });
+
+  it('marks the leaders of a cluster from the first row, including both during a split brain', () => {
+    const { rows } = sequenceOf(modelOf('cap/sync/deposed-leader'));
+    const elections = rows.filter(({ label, priority }) => label.en === 'is the leader' && priority === essential);
+    const [old, next] = elections.map(({ from }) => from);
+    assert.deepEqual(rows[0].leaders, [old]);
+    assert.deepEqual(rows.find(({ role }) => role === 'damage').leaders, [old, next]);
+    assert.deepEqual(rows.at(-1).leaders, [next]);
+  });
 
   it('does not draw a command as delivered over a link that is cut', () => {
     const { rows } = sequenceOf(modelOf('eureka/reference/no-registry'));

@@ -124,7 +124,7 @@ function resultRows(run: RunIndex, request: RunOperation, origin: DraftRow): Dra
       reply: result.en ? result : undefined,
       status: statusOf(run, request),
       events: run.endOf(request),
-      line: run.model.childrenOf(request).at(-1)?.line,
+      line: run.model.childrenOf(request).findLast(({ from }) => from <= (request.to ?? Infinity))?.line,
       weight: outcome !== 'ok' ? weights.problem : result.en ? weights.result : weights.detail,
       origin,
     }),

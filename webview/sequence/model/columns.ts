@@ -51,12 +51,15 @@ export function columnsOf(model: RunModel): Columns {
     const next = isBroker ? users.at(-1) : isCoordinated ? order.filter((name) => targets.has(name))[1] : undefined;
     order.splice(dedicated ? order.indexOf(dedicated) + 1 : next ? order.indexOf(next) : order.length, 0, id);
   }
+  const isMemberClient = (name: string): boolean =>
+    targetsOf(name).length === 1 && model.service(targetsOf(name)[0] ?? '')?.grouped === true;
   const ids = new Set([...order.filter((name) => !shared.has(name)), ...shared.values()]);
   return {
     participants: [...ids].map((id) => ({
       id,
       isServer: !targets.has(id),
       stores: targetsOf(id).filter((to) => stores.includes(to)),
+      peerGroup: isMemberClient(id) ? id.replace(/\d+$/, '*') : undefined,
     })),
     of: (name, user = '') => (stores.includes(name) && targets.has(user) ? user : (shared.get(name) ?? name)),
     targetsOf,

@@ -90,10 +90,31 @@ function streamLabel(run: RunIndex, command: RunOperation, verb: string): Comman
   return messages.length > 0 ? delivery(run, messages, command) : { label, reply: text('no messages', '没有消息') };
 }
 
+/** Returns the commands that a Lua script names, such as GET and DEL. */
+export function commandsInScript(script: unknown): string[] {
+  const calls = String(script).matchAll(/redis\.p?call\(\s*['"](\w+)/g);
+  return [...new Set(Array.from(calls, ([, called = '']) => called.toUpperCase()))];
+}
+
+/** Returns whether a script deletes a key and is given the token that its process stored there with SET NX. */
+function isRelease({ model }: RunIndex, script: RunOperation): boolean {
+  const [source, , key, ...values] = argumentsOf(script);
+  // A script that is called by its hash is known only by its effect.
+  const deletes =
+    /^GET,(DEL|UNLINK)$/.test(commandsInScript(source).join()) ||
+    model.changesBy(script).some(({ state }) => state.key === key && state.value === null);
+  const acquires = (set: RunOperation): boolean => {
+    const [target, token, ...options] = argumentsOf(set);
+    return target === key && values.includes(token) && options.some((one) => /^nx$/i.test(String(one)));
+  };
+  return deletes && model.named('redis.set').some((set) => set.process === script.process && acquires(set));
+}
+
 function redisLabel(run: RunIndex, command: RunOperation, verb: string): CommandLabel {
   const { name, reply, op } = command;
   const args = argumentsOf(command);
-  const key = args[/^(eval|fcall)/.test(verb) ? 2 : 0];
+  const isScript = /^(eval|fcall)/.test(verb);
+  const key = args[isScript ? 2 : 0];
   if (run.isHalfMessage(key)) {
     const decision = args.includes('commit')
       ? text('commit message', '提交消息')
@@ -104,6 +125,13 @@ function redisLabel(run: RunIndex, command: RunOperation, verb: string): Command
   }
   const isConditional = args.includes('NX');
   const isRoutine = isPreparation(name) || isBackground(run.model.parentOf(command)) || verb === 'hgetall';
+  if (isScript && isRelease(run, command)) {
+    return {
+      label: phrase(text('release', '释放'), keyName(key)),
+      reply: reply === 0 ? text('not held', '未持有') : undefined,
+      weight: isRoutine ? undefined : weights.bookkeeping,
+    };
+  }
   return {
     label: phrase(commandName(name), keyName(key), isConditional && 'NX'),
     reply:

@@ -1,5 +1,6 @@
 /** Ranks rows by how much they help to explain the verdict. */
 import { type DraftRow, rowFor, weights } from './draft-row.ts';
+import { beginsLeadership } from './leaders.ts';
 import { probeEvents } from './probes.ts';
 import type { RunIndex } from './run-index.ts';
 import { essential } from './sequence-types.ts';
@@ -47,12 +48,16 @@ export function prioritiesOf(run: RunIndex, rows: readonly DraftRow[]): Map<Draf
   const probes = probeEvents(run, testedProcesses);
   for (const row of rows) if (!cited.has(row) && probes.has(row.events[0] ?? -1)) priorities.set(row, 0);
 
+  // These rows explain the mark on a leader's lifeline.
+  const elections = new Set(run.states.filter((state) => beginsLeadership(run, state)).map(({ index }) => index));
+  for (const row of rows) if (elections.has(row.events[0] ?? -1)) priorities.set(row, essential);
+
   const columns = new Set<string>();
   for (const row of rows.filter(priorityOf).sort((a, b) => priorityOf(b) - priorityOf(a))) {
     const added = new Set(
       [row.from, ...row.to].map((name) => run.columns.of(name, row.from)).filter((id) => !columns.has(id)),
     );
-    if (cited.has(row) || added.size === 0 || columns.size + added.size <= maxColumns)
+    if (priorityOf(row) === essential || added.size === 0 || columns.size + added.size <= maxColumns)
       for (const id of added) columns.add(id);
     else priorities.set(row, Math.max(1, Math.round(priorityOf(row) / 10)));
   }

@@ -9,6 +9,8 @@ export interface Participant {
   readonly isServer: boolean;
   /** Servers that share this process's column, because they are its private storage. */
   readonly stores: readonly string[];
+  /** The heading of the column that this process shares with its peers if the diagram is too narrow, such as 'client-*'. */
+  readonly peerGroup?: string | undefined;
 }
 
 /** A committed change, such as 'ann: balance 100.00 → 75.00'. */
@@ -53,6 +55,8 @@ export interface SequenceRow {
   readonly requestId: string;
   /** The processes and servers involved, including those that have no column of their own. */
   readonly involved: readonly string[];
+  /** The servers that consider themselves the leader of their cluster, as of this row. */
+  readonly leaders: readonly string[];
   /** 'cause' marks the blamed command. 'damage' and 'protection' mark the run's decisive event. */
   readonly role?: 'cause' | 'damage' | 'protection' | undefined;
   /**

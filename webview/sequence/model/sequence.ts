@@ -2,7 +2,8 @@
 import { isAppRun } from '../../../src/common/protocol/app/lab-info.ts';
 import type { SourceLine } from '../../../src/common/protocol/history.ts';
 import { type Text, text } from '../../../src/common/protocol/text.ts';
-import { cachedIndex } from '../../../src/common/run-model/operations.ts';
+import { cachedIndex, isCall } from '../../../src/common/run-model/operations.ts';
+import { sqlOf } from '../../../src/common/run-model/sql-commands.ts';
 import type { RunModel } from '../../model/run-model.ts';
 import { appRows } from './app/rows.ts';
 import { callRows } from './call-rows.ts';
@@ -11,6 +12,7 @@ import { citedRows, withMissingCalls } from './cited-rows.ts';
 import { commandRows } from './command-rows.ts';
 import type { DraftRow } from './draft-row.ts';
 import { faultRows } from './fault-rows.ts';
+import { leadersAt } from './leaders.ts';
 import { mergeDrafts, mergeRepeats } from './merge-rows.ts';
 import { listOf, phrase, withColon } from './phrases.ts';
 import { prioritiesOf } from './priorities.ts';
@@ -62,6 +64,7 @@ export function finishRows(
       line: (isBlamed && line) || lineOf(run, draft),
       requestId,
       involved: [draft.from, ...draft.to],
+      leaders: leadersAt(run, time).map(({ service }) => service),
       role: isDecisive ? (outcome === 'holds' ? 'protection' : 'damage') : isBlamed ? 'cause' : undefined,
       priority: priorities?.get(draft) ?? draft.weight,
     };
@@ -135,5 +138,21 @@ function lineOf(run: RunIndex, { events, line, origin }: DraftRow): SourceLine |
   const invoked = events
     .map((index) => run.model.eventAt(index))
     .map((event) => (event?.type === 'invoke' ? event.line : undefined));
-  return [line, ...invoked, origin?.line].find((one) => one && one.file === run.testedFile) ?? line;
+  return (
+    [line, ...invoked, origin?.line].find((one) => one && one.file === run.testedFile) ??
+    handlerLine(run, events) ??
+    line
+  );
+}
+
+/** Returns the line of the first write, or else the first query, with which the code under test handled a call. */
+function handlerLine({ model, testedFile }: RunIndex, events: readonly number[]): SourceLine | undefined {
+  const call = events.map((index) => model.operationOf(model.eventAt(index))).find((one) => one && isCall(one));
+  if (!call) return undefined;
+  const commands = model
+    .childrenOf(call)
+    .flatMap((handler) => model.childrenOf(handler))
+    .filter(({ line }) => line && line.file === testedFile);
+  const write = commands.find((one) => sqlOf(one)?.writes.length);
+  return (write ?? commands.find((one) => sqlOf(one)?.kind === 'query') ?? commands[0])?.line;
 }

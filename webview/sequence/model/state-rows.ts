@@ -7,6 +7,7 @@ import { fieldOf, isStreamSummary, parseRow, rowIdOf, tableOf } from '../../../s
 import type { Change } from '../../../src/common/run-model/model-types.ts';
 import { changeText, weightOfChange } from './change-text.ts';
 import { type DraftRow, draftRow, weights } from './draft-row.ts';
+import { beginsLeadership } from './leaders.ts';
 import { phrase, scalarText, withColon } from './phrases.ts';
 import type { RunIndex } from './run-index.ts';
 
@@ -107,7 +108,11 @@ function waitText(value: string, isStillWaiting: boolean): Text {
  * a write that another member accepted, the event is added to that write's row instead.
  */
 export function unattributedRows(run: RunIndex, commands: readonly DraftRow[]): DraftRow[] {
-  const changes = run.states.flatMap((state) => (!run.model.causeOf(state) && run.model.changeOf(state)) || []);
+  const changes = run.states.flatMap((state) =>
+    beginsLeadership(run, state)
+      ? { state, before: null }
+      : (!run.model.causeOf(state) && run.model.changeOf(state)) || [],
+  );
   const valueId = ({ service, key, value }: ServerState): string =>
     `${run.model.service(service)?.kind} ${key} ${value}`;
   const clusterMembers = new Set(run.model.statesOf('standing').map(({ service }) => service));

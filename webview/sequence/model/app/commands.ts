@@ -8,6 +8,7 @@ import { type SqlCommand, sqlOf, wroteRows } from '../../../../src/common/run-mo
 import type { Statement } from '../../../../src/common/sql/analyze.ts';
 import { lockFunctionOf } from '../../../../src/common/sql/predicates.ts';
 import { commandName, truncate } from '../../../model/format.ts';
+import { commandsInScript } from '../command-labels.ts';
 import { phrase, reasonText, rowCount, verbatim } from '../phrases.ts';
 import { fieldsText, valueText } from './values.ts';
 
@@ -102,8 +103,7 @@ function describeKeyCommand(command: RunOperation): AppCommand {
   const all = argumentsOf(command);
   const isScript = /\.(?:eval|fcall)/.test(name);
   const args = (isScript ? all.slice(2) : all).filter((one) => one !== '');
-  const calls = isScript ? String(all[0]).matchAll(/redis\.p?call\(\s*['"](\w+)/g) : [];
-  const script = [...new Set(Array.from(calls, ([, called = '']) => called.toUpperCase()))].join(', ');
+  const script = isScript ? commandsInScript(all[0]).join(', ') : '';
   const isConditional = name === 'redis.setnx' || args.some((one) => /^nx$/i.test(String(one)));
   const isLock = isConditional || isScript || (isZnodeCommand(name) && /ephemeral/i.test(args.join()));
   const isSetup = isPreparation(name) || error?.includes('NOSCRIPT') || /\.(?:info|select|p?unsubscribe)$/.test(name);

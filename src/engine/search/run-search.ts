@@ -256,7 +256,8 @@ async function explore(runner: Runner, options: RunSearchOptions, pool?: Process
   try {
     const outcome = await search(strategy);
     hasRunAllRounds = true;
-    if (!outcome.found) progress(text('The search has ended.', '搜索已结束。'), 1, count());
+    const last = count();
+    if (last && last.done === last.total) progress(text('The search is complete.', '搜索已完成。'), 1, last);
     return reportOf(outcome);
   } catch (error) {
     const partial: SearchOutcome<Schedule> = firstFailure ?? {

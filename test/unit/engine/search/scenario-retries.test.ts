@@ -79,7 +79,7 @@ describe('the Consul scenario with two leaders', () => {
     const shown = async (outcome: string): Promise<string[]> =>
       (await searchedWith(600, outcome)).counts.map(({ done, total }) => `${done} of ${total}`);
     assert.deepEqual(await shown('holds'), ['0 of 2', '2 of 2']);
-    assert.deepEqual(await shown('aborted'), ['0 of 2', '1 of 2']);
+    assert.deepEqual(await shown('aborted'), ['0 of 2']);
   });
 
   it('counts as a missed window only if it passed', async () => {

@@ -46,6 +46,8 @@ export interface InjectionPoint {
   readonly concurrent?: true;
   /** Set if the command is known not to write. */
   readonly effect?: 'none' | 'reads';
+  /** Set if the point lies between a read and the same operation's write of that key or table. */
+  readonly checkThenAct?: true;
   /** The numbers of the later executions whose arguments, result or preceding command were of a new kind. */
   readonly variants?: readonly number[];
   /** The errors that a real server can return for the command. */
@@ -80,6 +82,7 @@ export function findPoints(
   const usual = new Set<string>();
   const commands = commandsOf(events, visited);
   const executions = Map.groupBy(commands, ({ point }) => pointKey(point));
+  const operations = Map.groupBy(commands, ({ parent }) => parent);
   const results = new Map(events.flatMap((event) => (event.type === 'ok' ? [[event.op, event.value]] : [])));
   for (const [i, { point: after, invoke, parent, afterNoScript }] of commands.entries()) {
     const operation = `${after.process} ${after.during}`;
@@ -95,11 +98,29 @@ export function findPoints(
         earlier.map((one) => one.invoke),
       );
       const variants = variantsOf(executions.get(name) ?? [], results);
-      points.set(name, { ...point, ...(errors.length > 0 && { errors }), ...(variants.length > 0 && { variants }) });
+      const checkThenAct = executions.get(name)?.some((one) => isActedOn(one, operations.get(one.parent) ?? []));
+      points.set(name, {
+        ...point,
+        ...(errors.length > 0 && { errors }),
+        ...(variants.length > 0 && { variants }),
+        ...(checkThenAct && { checkThenAct }),
+      });
     }
     begun.add(operation);
   }
   return [...points].map(([name, point]) => (usual.has(name) ? point : { ...point, scriptUnknown: true }));
+}
+
+/** Returns whether a command is a read, and its operation's next write on that server changes what it read. */
+function isActedOn(read: SentCommand, operation: readonly SentCommand[]): boolean {
+  if (read.point.effect !== 'reads') return false;
+  const write = operation.find(
+    ({ point, invoke }) => invoke.op > read.invoke.op && point.service === read.point.service && !point.effect,
+  );
+  if (!write) return false;
+  if (!isStatement(read.invoke.operation)) return read.invoke.key !== undefined && read.invoke.key === write.invoke.key;
+  const { reads } = analyzeCommand(read.invoke);
+  return analyzeCommand(write.invoke).writes.some(({ table }) => reads.includes(table));
 }
 
 const maxVariants = 2;

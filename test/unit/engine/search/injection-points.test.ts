@@ -463,3 +463,25 @@ describe('injection points', () => {
     assert.notDeepEqual([...map.pairs(2)], pairs);
   });
 });
+
+describe('a point between a read and a dependent write', () => {
+  /** Each command is an operation with a key or a statement. */
+  function marked(...commands: [string, string][]): string[] {
+    const sent = commands.map(([name, word], line): [string, number, unknown] => [name, line + 1, [word]]);
+    const events = invocation('A', 'act', ...sent).map((event, i) => ({ ...event, key: commands[i - 1]?.[1] }));
+    return findPoints(events, [{ process: 'A' }]).flatMap((point) => (point.checkThenAct ? label(point) : []));
+  }
+
+  it('requires a later write of the same key', () => {
+    assert.deepEqual(marked(['redis.get', 'a'], ['redis.del', 'a']), ['A act after GET']);
+    assert.deepEqual(marked(['redis.get', 'a'], ['redis.del', 'b']), []);
+    assert.deepEqual(marked(['redis.del', 'a'], ['redis.get', 'a']), []);
+  });
+
+  it('requires a write of the same table, and a read that takes no lock', () => {
+    const after = (read: string): number =>
+      marked(['postgres.query', read], ['postgres.query', 'UPDATE stock SET n = 1']).length;
+    const reads = ['SELECT n FROM stock', 'SELECT n FROM orders', 'SELECT n FROM stock FOR UPDATE'];
+    assert.deepEqual(reads.map(after), [1, 0, 0]);
+  });
+});

@@ -23,6 +23,17 @@ describe('the order of runs', () => {
     assert.deepEqual(byPriority([read, first, repeated, commit]), [first, commit, read, repeated]);
   });
 
+  it('starts with one pause between each read and its dependent write', () => {
+    const all = ['kill', 'freeze:long'].flatMap((id) => [
+      injection(id, 'SET'),
+      ...['A', 'B'].map((process) => injection(id, 'GET', { process, effect: 'reads', checkThenAct: true })),
+    ]);
+    assert.deepEqual(
+      byPriority(all).map((one) => all.indexOf(one)),
+      [4, 0, 3, 1, 2, 5],
+    );
+  });
+
   it('runs more faults after a long workload than after a lockstep script', () => {
     const [short, long] = [{ script: { lockstep: true } }, { script: {} }];
     assert.deepEqual(spreadAmong([short, long, short], [1, 2, 3, 4, 5, 6, 7, 8, 9]), [

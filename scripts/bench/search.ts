@@ -1,4 +1,7 @@
-/** `npm run bench:search` measures the search's runs per minute and CPU time per run, then runs `search-scaling.ts`. */
+/**
+ * `npm run bench:search` runs `search-languages.ts`, measures the search's runs per minute and CPU time per run, then
+ * runs `search-scaling.ts`. With `--languages`, it stops after the first.
+ */
 import { execFileSync } from 'node:child_process';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
@@ -32,14 +35,22 @@ function measure(lab: string, client: string, seconds: number): Measured {
   return { rate: (tries * 60_000) / ms, cost: used.reduce((sum, each) => sum + each, 0) / tries };
 }
 
-const usage = 'bench:search -- [lab…] [--seconds 10]';
+function runScript(name: string): void {
+  const env = { ...process.env, DISTRIBUTED_LAB_CLIENTS: 'built' };
+  execFileSync(process.execPath, [join(import.meta.dirname, name)], { env, stdio: 'inherit' });
+}
+
+const usage = 'bench:search -- [lab…] [--seconds 10] [--languages]';
 const { values, positionals } = parseArgs({
   allowPositionals: true,
-  options: { seconds: { type: 'string', default: '10' } },
+  options: { seconds: { type: 'string', default: '10' }, languages: { type: 'boolean' } },
 });
 const seconds = countArgument(values.seconds, usage);
 const ids = positionals.length > 0 ? positionals : ['redis-lock', 'saga', 'zk-sequential-lock'];
 if (!ids.every((id) => labs.some((lab) => lab.id === id))) exitWithUsage(usage, labs);
+
+runScript('search-languages.ts');
+if (values.languages) process.exit();
 
 const rows = ids.flatMap((lab) =>
   Object.entries({ reference: 'reference', solution: `src/labs/${lab}/solution.ts` }).map(([name, client]) => {
@@ -48,5 +59,4 @@ const rows = ids.flatMap((lab) =>
   }),
 );
 printTable([`${availableParallelism()} cores`, 'code', 'runs per minute', 'CPU seconds per run'], rows);
-const env = { ...process.env, DISTRIBUTED_LAB_CLIENTS: 'built' };
-execFileSync(process.execPath, [join(import.meta.dirname, 'search-scaling.ts')], { env, stdio: 'inherit' });
+runScript('search-scaling.ts');

@@ -17,6 +17,9 @@ import { isFullSuite, itInFullSuite } from '../support/full-suite.ts';
 import { testLabSession } from '../support/lab-session.ts';
 import { narrowSearch, onlyAt } from '../support/narrow-search.ts';
 import { treeOf } from '../support/processes.ts';
+import { scratchFolder } from '../support/scratch-folder.ts';
+import { runSearch } from '../support/search-runs.ts';
+import { writeStarter } from '../support/starters.ts';
 
 const never = new AbortController().signal;
 /**
@@ -31,6 +34,7 @@ const clients = (): number[] =>
 describe('a client process between runs', function () {
   this.timeout(120_000);
   let session: LabSession | undefined;
+  const scratch = scratchFolder();
   afterEach(() => session?.close());
 
   /**
@@ -133,6 +137,32 @@ describe('a client process between runs', function () {
   itInFullSuite("reloads the learner's file for each run, so that a crash discards its module state", async () => {
     const check = `if (locks++ > 0) throw new Error('State leaked from another run.')`;
     assert.ok((await startsPerRun(check, 'dies')) < 3);
+  });
+
+  itInFullSuite("is reused as a program's adapter, but the program and its descendants end with each run", async () => {
+    const [file, log] = [writeStarter(scratch.path('.'), redisLock.id, '.py'), scratch.path('starts.txt')];
+    // The channels of a run share a folder, which is removed after the run's processes have been killed.
+    const prelude = `import json, os, subprocess
+with open(${JSON.stringify(log)}, "a+") as log:
+    log.seek(0)
+    ended = [pid for _, run, *pids in map(json.loads, log) if not os.path.exists(run) for pid in pids]
+    states = subprocess.run(["ps", "-o", "state=", "-p", ",".join(map(str, ended))], capture_output=True).stdout
+    assert not states.replace(b"Z", b"").strip(), "A process outlived its run."
+    child = subprocess.Popen(["sleep", "120"], start_new_session=True)
+    log.write(json.dumps([os.getppid(), os.environ["DISTRIBUTED_LAB_SOURCE_LINES"], os.getpid(), child.pid]) + "\\n")
+`;
+    await writeFile(file, prelude + (await readFile(join(labsFolder, redisLock.id, 'solution.py'), 'utf8')));
+    const lab = onlyAt(narrowSearch(redisLock, 'dies'), { process: 'A' });
+    session = await testLabSession([lab], { runtime: 'processes', historyFolder: scratch.path('histories') });
+    await session.open(lab.id, never, () => {});
+    const limits = { seconds: 3600, seed: 1, extent: 'brief' } as const;
+    const code = { id: 'python', kind: 'right', file } as const;
+    const { result, lines } = await runSearch({ session, signal: never }, lab, code, limits);
+    assert.ok(!result.found && !result.unconfirmed, lines.join('\n'));
+    const starts = (await readFile(log, 'utf8')).trim().split('\n');
+    assert.ok(starts.length >= 3 * result.tries);
+    assert.ok(new Set(starts.map((line) => JSON.parse(line)[0])).size < starts.length);
+    assert.deepEqual(clients(), []);
   });
 
   it("is replaced for each run of a search if the learner's file leaves global state behind", async () => {

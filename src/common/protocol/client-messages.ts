@@ -98,6 +98,8 @@ export type ToClient =
       readonly instrumented?: InstrumentedSources | undefined;
       /** Present if the code is a program that should report its source lines. */
       readonly hooks?: ProgramHooks | undefined;
+      /** Additional environment variables for a program. */
+      readonly environment?: Readonly<Record<string, string>>;
     }
   /** Starts the run. `epoch` is time zero: the lab process's `process.hrtime.bigint()` as a decimal string. */
   | { readonly type: 'begin'; readonly epoch: string }

@@ -51,6 +51,8 @@ if (process.argv.includes(watchdogFlags.inside)) {
 const isWatched = Object.values(watchdogFlags).some((how) => process.argv.includes(how));
 /** Number of clients that this process has loaded across all runs. */
 let loads = 0;
+/** Number of clients that are still loading. */
+let loading = 0;
 
 /** The clients in this process, by name. There is usually only one. */
 const members = new Map<string, { readonly tracer: Tracer; role: Role }>();
@@ -108,6 +110,7 @@ async function load(message: Extract<ToClient, { type: 'load' }>): Promise<void>
   const before = isWatched ? loads++ : members.size;
   const instance = before === 0 ? '' : `?${before}`;
   members.set(name, member);
+  loading++;
   try {
     prepared ??= prepare(links);
     await prepared;
@@ -131,6 +134,8 @@ async function load(message: Extract<ToClient, { type: 'load' }>): Promise<void>
   } catch (error) {
     const why = error instanceof InvalidClientError ? 'shape' : isCompileError(error) ? 'compile' : 'threw';
     send({ type: 'unfit', client: name, why, ...describe(error) });
+  } finally {
+    loading--;
   }
 }
 
@@ -185,6 +190,8 @@ function freeze(): void {
 
 /** Cleans up after a run and notifies the lab process, which can then load new clients. */
 async function leave(): Promise<void> {
+  // An unfinished load could report its result to the next run.
+  if (loading > 0) exit();
   for (const { tracer } of members.values()) tracer.end();
   members.clear();
   lagMonitor?.end();

@@ -195,7 +195,7 @@ export class ClientGroup {
     const { log } = this.#options;
     const names = namesOf(participants);
     const [first = ''] = names;
-    const forked = this.#processes.take(participants);
+    const { client: forked, environment } = this.#processes.take(participants);
     forked.join({
       message: (message) => {
         // Ignore late messages from a process that has been replaced.
@@ -224,7 +224,7 @@ export class ClientGroup {
       const firstCommand = this.#operations.nextCommand(name);
       const skipped = this.#options.plan.skipsTime ? this.clocks.skipped : undefined;
       const message = loadMessage(participant, this.#options, { token: this.#token, firstCommand });
-      forked.send({ ...message, skipped, hooks: this.#hooks.of(participant) });
+      forked.send({ ...message, skipped, environment, hooks: this.#hooks.of(participant) });
     }
   }
 

@@ -4,11 +4,11 @@ import { randomBytes } from 'node:crypto';
 import { isModule } from '../../common/platform/programming-languages.ts';
 import type { LoadOptions } from './client-config.ts';
 import { ClientProcess } from './client-process.ts';
-import { killOrphanProcesses } from './orphan-processes.ts';
+import { killOrphanProcesses, markVariable } from './orphan-processes.ts';
 import type { ProcessPool } from './process-pool.ts';
 import type { ProcessSpec } from './process-spec.ts';
 
-export interface ProcessOptions extends Pick<LoadOptions, 'plan' | 'debug'> {
+export interface ProcessOptions extends Pick<LoadOptions, 'debug'> {
   /**
    * Pools of reusable processes. `trusted` is for built-in code, and `searched` is for the code under test in a fault
    * search. All other code runs in a newly forked process.
@@ -25,7 +25,7 @@ export class ProcessAllocator {
   /** Maps each process in the run to its pool, or to undefined if the process is not reusable. */
   readonly #all = new Map<ClientProcess, ProcessPool | undefined>();
   /**
-   * Whether this run has started untrusted code or an external program outside a pool. Such code may leave child
+   * Whether this run has started an external program, or untrusted code outside a pool. Such code may leave child
    * processes behind.
    */
   #mayHaveOrphans = false;
@@ -35,21 +35,24 @@ export class ProcessAllocator {
     this.#options = options;
   }
 
-  /** Returns a pooled or newly forked process for these clients. */
-  take(participants: readonly ProcessSpec[]): ClientProcess {
-    const { plan, debug, kept } = this.#options;
+  /**
+   * Returns a pooled or newly forked process for these clients, and the environment for any program that it starts. A
+   * program carries the mark of this run even if its adapter is pooled, so its descendants never outlive the run.
+   */
+  take(participants: readonly ProcessSpec[]): { client: ClientProcess; environment: Record<string, string> } {
+    const { debug, kept } = this.#options;
     const watchdog = debug !== undefined || participants.some(({ trusted }) => !trusted);
-    const isProgram = plan.processes.some(({ file }) => !isModule(file));
+    const isProgram = participants.some(({ file }) => !isModule(file));
     const isUnderTest = participants.every(({ fixture }) => !fixture);
     const pool = watchdog ? (isUnderTest ? kept?.searched : undefined) : isProgram ? undefined : kept?.trusted;
-    const mark = pool?.mark ?? this.#mark + randomBytes(4).toString('hex');
-    const taken = pool?.take() ?? new ClientProcess(mark, watchdog);
+    const mark = this.#mark + randomBytes(4).toString('hex');
+    const taken = pool?.take() ?? new ClientProcess(pool?.mark ?? mark, watchdog);
     this.#all.set(taken, pool);
-    this.#mayHaveOrphans ||= !pool && (watchdog || isProgram);
+    this.#mayHaveOrphans ||= isProgram || (!pool && watchdog);
     // When a client exits, kill the external program that it started. Any remaining processes are killed at the end of
     // the run.
     if (isProgram) taken.exited.then(() => (this.#isOver ? undefined : killOrphanProcesses(mark))).catch(() => {});
-    return taken;
+    return { client: taken, environment: { [markVariable]: mark } };
   }
 
   /**

@@ -27,11 +27,12 @@ export function isReloadable(source: string): boolean {
 }
 
 /**
- * Applies {@link isReloadable} to a file. Returns false for programs in other languages and for unreadable files. The
- * run itself reports any read error.
+ * Applies {@link isReloadable} to a file. Returns false for unreadable files, and the run itself reports the error. A
+ * program in another language starts anew for each client, so it leaves no state in its adapter's process.
  */
 export async function isReloadableFile(file: string): Promise<boolean> {
-  if (!isModule(file)) return false;
+  // Windows offers no way to find a program's descendants by their mark, so the adapter must exit.
+  if (!isModule(file)) return process.platform !== 'win32';
   return readUserFile(file)
     .then((saved) => isReloadable(decodeSource(saved)))
     .catch(() => false);

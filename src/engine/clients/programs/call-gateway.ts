@@ -6,7 +6,7 @@ import { randomBytes } from 'node:crypto';
 import type { Socket } from 'node:net';
 import type { Call, CallFailure } from '../../../common/learner-api/api.ts';
 import type { SourceLine } from '../../../common/protocol/history.ts';
-import { describeThrown } from '../../../servers/instrumentation/tracer.ts';
+import { describeThrown, type Tracer } from '../../../servers/instrumentation/tracer.ts';
 import type { LineAt } from '../../../servers/instrumentation/wire/tracing-relay.ts';
 import { listenOnLoopback } from '../../../servers/network/listen.ts';
 import { readJson } from '../json-body.ts';
@@ -22,11 +22,13 @@ interface Connection {
 /**
  * Starts the gateway and returns its secret URL, to which the program appends `/<process>/<operation>?id=<request ID>`.
  * @param callFrom returns the function that makes a call on behalf of a source line
+ * @param run closes the gateway when it ends
  */
 export async function startCallGateway(
   callFrom: (line: SourceLine | undefined) => Call,
   tasks: OperationTracker,
   lines: ProgramLines | undefined,
+  run?: Pick<Tracer, 'onEnd'>,
 ): Promise<string> {
   const secret = randomBytes(24).toString('base64url');
   const connections = new WeakMap<Socket, Connection>();
@@ -51,6 +53,7 @@ export async function startCallGateway(
     }
   });
   const port = await listenOnLoopback(server.unref());
+  run?.onEnd(() => server.close().closeAllConnections());
   lines?.listen(port);
   return `http://127.0.0.1:${port}/${secret}`;
 }

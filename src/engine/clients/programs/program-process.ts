@@ -97,6 +97,12 @@ export class ProgramProcess {
     }
   }
 
+  /** Kills the program and discards its unread output, which must not appear in a later run. */
+  close(): void {
+    this.#end(new Error('The run has ended.'));
+    for (const stream of this.#child.stdio) stream?.destroy();
+  }
+
   #read(stream: Readable, onLine: (line: string) => void): void {
     let pendingBytes = 0;
     stream.on('data', (bytes: Buffer) => {

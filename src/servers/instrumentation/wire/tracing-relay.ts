@@ -34,9 +34,10 @@ export async function openTracingRelay(relaying: RelayOptions): Promise<number> 
   // Watch listeners, keyed by path. All connections share this map, because a watch remains active after the client
   // reconnects.
   const watches = new Map<string, WatchListener>();
-  return listenOnLoopback(
-    createServer((program) => new RelayConnection(program, tracing(program, watches, relaying))).unref(),
-  );
+  const server = createServer((program) => new RelayConnection(program, tracing(program, watches, relaying)));
+  const port = await listenOnLoopback(server.unref());
+  relaying.tracer.onEnd(() => server.close());
+  return port;
 }
 
 class Refused extends Error {}

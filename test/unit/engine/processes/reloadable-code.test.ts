@@ -37,8 +37,11 @@ describe('the check for reloadable code', () => {
     for (const { exercise } of labs) assert.ok(await isReloadableFile(join(labsFolder, exercise.file)), exercise.file);
   });
 
-  it('rejects a file that is missing or is not a module', async () => {
-    for (const file of ['cap/guide.md', 'cap/nothing.ts'])
-      assert.equal(await isReloadableFile(join(labsFolder, file)), false);
+  it('rejects a file that is missing', async () => {
+    assert.equal(await isReloadableFile(join(labsFolder, 'cap/nothing.ts')), false);
+  });
+
+  it('accepts a program, except on Windows', async () => {
+    assert.equal(await isReloadableFile(join(labsFolder, 'redis-lock/solution.py')), process.platform !== 'win32');
   });
 });

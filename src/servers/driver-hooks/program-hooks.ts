@@ -1,7 +1,7 @@
 /** Installs the hooks that a lab's program needs. Go programs need none, because their projects include the hook. */
 import type { ProgramHooks } from '../../common/protocol/client-messages.ts';
 import { openHooksFolder } from './hooks-folder.ts';
-import { installJavaAgent, javaAgentOption, withJavaAgent } from './java/install.ts';
+import { classPathAgentOption, installJavaAgent, withJavaAgent } from './java/install.ts';
 import { isJava, startsJava } from './java-launchers.ts';
 import { installPythonHooks, withPythonHooks } from './python/install.ts';
 
@@ -48,6 +48,6 @@ export async function installProgramHooks(
   // Prefer the argument, because Java prints a notice when it reads the variable. In a sandbox terminal, the variable
   // already loads the agent.
   if (isJava(executable) && options !== JAVA_TOOL_OPTIONS)
-    return { arguments: [javaAgentOption(jar)], environment: {} };
+    return { arguments: [classPathAgentOption(jar)], environment: {} };
   return { arguments: [], environment: { JAVA_TOOL_OPTIONS: options } };
 }

@@ -121,6 +121,15 @@ export function javaAgentOption(jar: string): string {
   return `-javaagent:${jar}`;
 }
 
+/**
+ * Like {@link javaAgentOption}, for a program on the class path. `-javaagent` loads the same library, but also adds the
+ * module `java.instrument`. Such a program already has that module, and adding one makes the JVM resolve all modules at
+ * startup.
+ */
+export function classPathAgentOption(jar: string): string {
+  return `-agentlib:instrument=${jar}`;
+}
+
 /** Adds the agent at the start of JAVA_TOOL_OPTIONS, because another agent may load the classes that it patches. */
 export function withJavaAgent(javaToolOptions: string | undefined, jar: string): string {
   // The JVM supports no escape character here, but it joins adjacent quoted strings.

@@ -4,6 +4,8 @@ import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { delimiter, dirname, join } from 'node:path';
 import { createAtomically } from '../../../common/platform/files/create-atomically.ts';
 import { driverHooksFolder } from '../../../common/platform/package-paths.ts';
+import { runCommand } from '../../../common/platform/processes/run-command.ts';
+import { openHooksFolder } from '../hooks-folder.ts';
 
 const pythonHooksFolder = join(driverHooksFolder, 'python', 'site');
 
@@ -30,6 +32,25 @@ export async function installPythonHooks(folder: string): Promise<string> {
     }
   });
   return installed;
+}
+
+const compiledBy = new Set<string>();
+
+/**
+ * Writes the hooks' bytecode, once for each interpreter. A program that runs with `-B` would otherwise compile the hooks
+ * at every start.
+ * @throws the signal's abort reason.
+ */
+export async function compilePythonHooks(python: string, signal: AbortSignal): Promise<void> {
+  if (compiledBy.has(python)) return;
+  try {
+    const args = ['-I', '-S', '-m', 'compileall', '-q', await installPythonHooks(await openHooksFolder())];
+    await runCommand(python, args, { signal, timeout: 30_000, windowsHide: true });
+  } catch {
+    // The bytecode is optional.
+    signal.throwIfAborted();
+  }
+  compiledBy.add(python);
 }
 
 /**

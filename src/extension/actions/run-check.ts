@@ -7,10 +7,11 @@ import { mine } from '../../common/protocol/client-ids.ts';
 import { reportOf } from '../../common/protocol/errors.ts';
 import { exerciseScenes } from '../../common/protocol/exercise-results.ts';
 import type { ExerciseCheck } from '../../common/protocol/panel-messages.ts';
+import { lastLabKey } from '../labs/catalogue.ts';
 import { commands } from '../manifest-ids.ts';
 import { localize, offerCommand } from '../ui/notifications.ts';
 import type { Host } from './host.ts';
-import { lastLabKey, selectExercise, setSelection, startServers } from './lab-actions.ts';
+import { selectExercise, setSelection, startServers } from './lab-actions.ts';
 import { type Attempt, beginAttempt } from './record-attempt.ts';
 import { prepareExercise } from './run-scene.ts';
 

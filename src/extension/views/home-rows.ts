@@ -89,7 +89,6 @@ function learn(state: HomeState): Row {
   return {
     id: 'learn',
     label: text('Learn', '学习'),
-    icon: { id: 'mortar-board' },
     expanded: true,
     children: () => [
       group('core', text('Core path', '核心路线'), core),
@@ -163,7 +162,6 @@ function practice(state: HomeState): Row {
   return {
     id: 'practice',
     label: text('Practice', '练习'),
-    icon: { id: 'edit' },
     expanded: true,
     children: () => [
       {
@@ -244,7 +242,6 @@ const inspect: Row = {
   id: 'inspect',
   label: text('Inspect', '检查'),
   description: text('live locks and transactions', '实时查看锁和事务'),
-  icon: { id: 'eye' },
   expanded: true,
   children: () => [
     action(
@@ -268,7 +265,6 @@ const inspect: Row = {
 const testMyService: Row = {
   id: 'service',
   label: text('Test My Service', '测试我的服务'),
-  icon: { id: 'beaker' },
   expanded: true,
   children: () => [
     action(

@@ -193,9 +193,8 @@ describe('Break My Service in VS Code', function () {
     await window.command('Testing: Focus on Test Explorer View');
     const row = (hasText: string): Locator =>
       window.page.locator('.test-explorer .monaco-list-row', { hasText }).first();
-    for (const parent of [row('Break My Service'), row('damaged.json')]) {
-      if ((await parent.getAttribute('aria-expanded')) !== 'true') await parent.locator('.monaco-tl-twistie').click();
-    }
+    await window.expand(row('damaged.json'));
+    assert.equal(await row('Distributed Lab').count(), 0, "a service's workspace should list no labs");
     await row('damaged.json:1:').waitFor();
     const test = row('two sales: every sale counts');
     await window.press(test, /^Run Test/);

@@ -90,3 +90,5 @@ export const labInfo = v.object({
 export type LabInfo = v.InferOutput<typeof labInfo>;
 
 export const catalogue = v.array(labInfo);
+
+export { trackTitles } from './tracks.ts';

@@ -3,6 +3,7 @@ import { mkdirSync, mkdtempSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { join, sep } from 'node:path';
 import { cacheFolder } from '../../../common/platform/files/cache-folder.ts';
+import { solutionCopiedTo } from '../../../common/platform/files/solution-copies.ts';
 import { clientSourceFile } from '../../../common/platform/node/stack-trace.ts';
 import { channelVariable } from '../../../servers/driver-hooks/channel.ts';
 import { OriginReader } from '../../../servers/driver-hooks/origin-reader.ts';
@@ -40,6 +41,8 @@ export class ProgramLines {
     socket.once('close', () => reader.close());
     return (offset, statements) => {
       const reported = reader.originAt(offset, statements)?.line;
+      const solution = reported && solutionCopiedTo(reported.file);
+      if (solution) return { file: solution, line: reported.line };
       // A file in the cache is a copy that was made for a build, not a file that the user edits.
       if (!reported || reported.file.startsWith(this.#cache)) return undefined;
       const file = clientSourceFile(reported.file, this.#labs);

@@ -107,17 +107,18 @@ export class ServerSet {
   }
 
   /**
-   * Prepares for the next plan by clearing earlier failures. Also releases any external servers that the plan does not
-   * list, because the plan's own servers may use the same addresses.
+   * Prepares for the next plan by clearing earlier failures. Also stops the servers that the plan does not list, so
+   * that they do not accumulate. The plan's own external servers may also use the same addresses.
    */
   async prepareFor(wanted: readonly ServerSpec[]): Promise<void> {
-    for (const status of [...this.#status.values()]) {
+    const stops = [...this.#status.values()].map(async (status) => {
       const isWanted = wanted.some(({ id, kind }) => id === status.id && kind === status.kind);
-      const isSpare = status.state === 'ready' && status.runtime === 'external' && !isWanted;
-      if (status.state !== 'failed' && !isSpare) continue;
+      const isSpare = status.state === 'ready' && !isWanted;
+      if (status.state !== 'failed' && !isSpare) return;
       await this.#stop(status.id);
       this.#set({ ...status, state: 'stopped', address: '' });
-    }
+    });
+    await Promise.all(stops);
   }
 
   /** Stops all servers. Idempotent and safe to call at any time. */

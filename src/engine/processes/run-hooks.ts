@@ -23,7 +23,7 @@ export class RunHooks {
   ): Promise<void> {
     for (const file of new Set(processes.filter(needsHooks).map((process) => process.file))) {
       try {
-        const hooks = await installProgramHooks(commandOf(file)[0], signal);
+        const hooks = await installProgramHooks(commandOf(file), signal);
         this.#folder ??= await temporaryFolder('lines');
         this.#byFile.set(file, { ...hooks, folder: this.#folder });
       } catch (error) {

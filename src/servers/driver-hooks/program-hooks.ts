@@ -3,7 +3,7 @@ import type { ProgramHooks } from '../../common/protocol/client-messages.ts';
 import { openHooksFolder } from './hooks-folder.ts';
 import { classPathAgentOption, installJavaAgent, withJavaAgent } from './java/install.ts';
 import { isJava, startsJava } from './java-launchers.ts';
-import { installPythonHooks, withPythonHooks } from './python/install.ts';
+import { compilePythonHooks, installPythonHooks, withPythonHooks } from './python/install.ts';
 
 /** The time allowed for building the Java agent, in milliseconds. It counts toward the time limit of the first run. */
 const agentTimeout = 30_000;
@@ -30,16 +30,17 @@ function javaAgentIn(folder: string, signal: AbortSignal): Promise<string | unde
  * @throws Error if the hooks cannot be installed, or the signal's abort reason.
  */
 export async function installProgramHooks(
-  executable: string,
+  [executable, option]: readonly [string, ...string[]],
   signal: AbortSignal,
 ): Promise<Omit<ProgramHooks, 'folder'>> {
   const folder = await openHooksFolder();
   const { JAVA_TOOL_OPTIONS, PYTHONPATH } = process.env;
-  if (!startsJava(executable))
-    return {
-      arguments: [],
-      environment: { PYTHONPATH: withPythonHooks(PYTHONPATH, await installPythonHooks(folder)) },
-    };
+  if (!startsJava(executable)) {
+    const hooks = await installPythonHooks(folder);
+    // Python exercise projects run with this option.
+    if (option === '-B') await compilePythonHooks(executable, hooks, signal);
+    return { arguments: [], environment: { PYTHONPATH: withPythonHooks(PYTHONPATH, hooks) } };
+  }
   const jar = await javaAgentIn(folder, signal);
   signal.throwIfAborted();
   if (!jar)

@@ -1,7 +1,6 @@
 /** Prepares a Python exercise project. */
 import { join } from 'node:path';
 import { projectLayouts } from '../../../common/platform/files/exercise-projects.ts';
-import { compilePythonHooks } from '../../../servers/driver-hooks/python/install.ts';
 import { programOfCommand } from '../build.ts';
 import { runIn } from '../run-build-tool.ts';
 import { checkPythonEncoding } from '../source-files.ts';
@@ -31,7 +30,6 @@ export async function preparePythonProject(build: ProjectBuild): Promise<string>
   const python = await provideEnvironment(build);
   const run = runIn(folder, exercise, () => {}, signal);
   await run(python, '-I', '-S', '-X', 'utf8', '-c', checkSyntax, ...sources.map(([path]) => join(folder, path)));
-  await compilePythonHooks(python, signal);
   // Without -B, Python could reuse the bytecode of a module that was edited within the same second.
   return programOfCommand([python, '-B', join(folder, exercise)], signal);
 }

@@ -5,7 +5,6 @@ import { delimiter, dirname, join } from 'node:path';
 import { createAtomically } from '../../../common/platform/files/create-atomically.ts';
 import { driverHooksFolder } from '../../../common/platform/package-paths.ts';
 import { runCommand } from '../../../common/platform/processes/run-command.ts';
-import { openHooksFolder } from '../hooks-folder.ts';
 
 const pythonHooksFolder = join(driverHooksFolder, 'python', 'site');
 
@@ -41,16 +40,16 @@ const compiledBy = new Set<string>();
  * at every start.
  * @throws the signal's abort reason.
  */
-export async function compilePythonHooks(python: string, signal: AbortSignal): Promise<void> {
+export async function compilePythonHooks(python: string, hooks: string, signal: AbortSignal): Promise<void> {
   if (compiledBy.has(python)) return;
+  compiledBy.add(python);
   try {
-    const args = ['-I', '-S', '-m', 'compileall', '-q', await installPythonHooks(await openHooksFolder())];
+    const args = ['-I', '-S', '-m', 'compileall', '-q', hooks];
     await runCommand(python, args, { signal, timeout: 30_000, windowsHide: true });
   } catch {
     // The bytecode is optional.
     signal.throwIfAborted();
   }
-  compiledBy.add(python);
 }
 
 /**

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { language } from '../../src/cli/arguments/language-and-usage-error.ts';
 import { formatSearch } from '../../src/cli/output/search-result.ts';
-import { isFullyTested, type PointResult } from '../../src/common/protocol/injection-results.ts';
+import { isFullyTested, listFaultGroups, type PointResult } from '../../src/common/protocol/injection-results.ts';
 import type { PublishedCaseName } from '../../src/common/protocol/published-faults.ts';
 import { type SearchResult, searchSummary, solvesExercise } from '../../src/common/protocol/search-result.ts';
 import { text } from '../../src/common/protocol/text.ts';
@@ -45,6 +45,12 @@ describe('the summary of a search that found no failure', () => {
       assert.match(summary['zh-cn'], /^搜索未完成：/);
     }
     assert.match(summaryOf('holds', 'unknown'), /Faults tested: crashes\. 1 case was inconclusive\.$/);
+  });
+
+  it('lists the faults in an order that does not depend on the runs', () => {
+    const trials = (['outage', 'dies', 'silence'] as const).map((name) => ({ name, outcome: 'holds' as const }));
+    for (const order of [trials, trials.toReversed()])
+      assert.equal(listFaultGroups(order).en, 'crashes, network outages and server outages');
   });
 
   it('reports partial coverage when the time limit was reached', () => {

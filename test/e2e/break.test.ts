@@ -141,13 +141,16 @@ describe('Check My Code in VS Code', function () {
   itInFullSuite('lists compile errors in the panel', async () => {
     const window = await begin({
       '.distributed-lab/java/redis-lock/src/main/java/exercise/Exercise.java':
-        'class Exercise { int broken = missing; }\n',
+        'package exercise; class Exercise { int broken = missing; }\n',
     });
     await window.openView();
     await window.press(window.labRow('Redis lock'), 'Open Exercise');
     const panel = new PanelPage(window);
     await (await panel.button('Check my code')).click();
-    await (await window.panel()).locator('.exercise').getByText('Exercise.java:1').waitFor({ timeout: 120_000 });
+    await (await window.panel())
+      .locator('.exercise')
+      .getByText('Exercise.java:1 cannot find')
+      .waitFor({ timeout: 120_000 });
     await window.screenshot('check-compile-error');
   });
 });

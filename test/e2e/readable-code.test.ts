@@ -84,7 +84,7 @@ describe('code beside the panel at 1280×720', function () {
       await panel.verdict('Aborted');
       await (await window.panel())
         .locator('.verdict')
-        .getByText(/^[\w-]+\.(ts|java):\d+$/)
+        .getByText(/^\s*[\w-]+\.(ts|java):\d+\s*$/)
         .first()
         .click();
       await window.page.locator('.codelens-decoration .codicon-error').waitFor();

@@ -51,13 +51,14 @@ export function blamedLineOf(header: Pick<RunHeader, 'client'>, verdict: Verdict
 
 /**
  * Shortens a message, keeping only the first clause if a separator is given. Removes the source location and time,
- * which the editor and timeline already show.
+ * which the editor and timeline already show, and the package of an exception.
  */
 function shortOf(full: Text, clauses: RegExp | undefined): Text {
   const short = (language: Language): string => {
     const here = full[language]
       .replace(/ at [^\s:]+:\d+|（[^（）:]+:\d+）/, '')
       .replace(/ at [\d.]+ (?:ms|s|min)\b|在 [\d.]+ (?:ms|s|min) /, '')
+      .replace(/\b(?:[a-z]\w*\.)+(?=\w*(?:Exception|Error)\b)/g, '')
       .replace(/[.。]$/, '');
     return (clauses ? here.split(clauses)[0] : here) ?? here;
   };

@@ -69,6 +69,14 @@ describe('the line that a verdict blames', () => {
     assert.equal(mark?.short['zh-cn'], 'A 的 acquire 抛出了异常：Connection is closed');
   });
 
+  it("omits an exception's package from the label", () => {
+    const sentence = text('A threw java.sql.SQLException: closed', 'A 抛出了 java.sql.SQLException');
+    assert.deepEqual(
+      blamedLineOf(header, { ...threw, sentence }).short,
+      text('A threw SQLException: closed', 'A 抛出了 SQLException'),
+    );
+  });
+
   it('falls back to the last operation in the evidence when none is blamed', () => {
     const { line: _, guilty: __, ...unblamed } = violated;
     const mark = blamedLineOf(header, unblamed);

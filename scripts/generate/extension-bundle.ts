@@ -13,7 +13,7 @@ const main = 'src/extension/main.ts';
 const requireOnce: Plugin = {
   name: 'require-once',
   setup(build) {
-    build.onResolve({ filter: /^(vscode|node:(path|fs|fs\/promises))$/ }, ({ path, kind }) =>
+    build.onResolve({ filter: /^(vscode|node:(crypto|path|fs|fs\/promises))$/ }, ({ path, kind }) =>
       kind === 'import-statement' ? { path, namespace: 'once' } : { path, external: true },
     );
     build.onLoad({ filter: /.*/, namespace: 'once' }, ({ path }) => ({

@@ -11,7 +11,6 @@ import { LazyAppTesting } from './app/activation.ts';
 import { DocumentViewer } from './editor/document-viewer.ts';
 import { LineProblems } from './editor/line-problems.ts';
 import { SourceFollower } from './editor/source-follower.ts';
-import { registerVerdictDiagnostics } from './editor/verdict-diagnostics.ts';
 import { registerLenses } from './exercises/code-lenses.ts';
 import { ExerciseFiles } from './exercises/exercise-files.ts';
 import { ProgressTracker } from './exercises/progress-tracker.ts';
@@ -76,6 +75,7 @@ export function activate(context: vscode.ExtensionContext): void {
   };
   const starter = new LabStarter(session, labProcess, workspace);
   const exercises = new ExerciseFiles(dist);
+  let compileErrors: LineProblems | undefined;
   const host: Host = {
     catalogue,
     session,
@@ -85,7 +85,10 @@ export function activate(context: vscode.ExtensionContext): void {
     viewer: code,
     source: new SourceFollower(code, session, panel),
     exercises,
-    compileErrors: new LineProblems('distributed-lab-compiler'),
+    get compileErrors(): LineProblems {
+      compileErrors ??= new LineProblems('distributed-lab-compiler');
+      return compileErrors;
+    },
     progress: new ProgressTracker(exercises, session, panel, log),
     learning: new LearningStore(context.globalStorageUri.fsPath, (error) => log.error(String(error))),
     pastRuns: new PastRuns(session, panel, log),
@@ -116,25 +119,27 @@ export function activate(context: vscode.ExtensionContext): void {
     ),
     registerCommands(host, inspector, context),
     addCliToTerminalPath(context),
-    registerStatusBar(session),
     syncContextKeys(session),
     followActiveExercise(host),
-    registerVerdictDiagnostics(session),
-    host.compileErrors,
+    { dispose: () => compileErrors?.dispose() },
     exercises.onDidSelect(
       ({ file, created }) =>
         created &&
         showingErrors(log, async () => (await import('./actions/exercise-language.ts')).setUpProject(host, file)),
     ),
     registerTests(host, workspace.onDidChange),
-    host.progress.follow(),
-    host.pastRuns.follow(),
     onLanguageChange(() => panel.sendLanguage()),
     registerLenses(exercises, catalogue),
     vscode.window.registerTreeDataProvider(views.labs, home),
     vscode.window.registerTreeDataProvider(views.services, new ServersTree(session, inspector)),
     vscode.window.registerWebviewPanelSerializer(panelType, panel),
   );
+  // A window that uses no lab needs none of these. Listeners that are added during a change also receive that change.
+  const stopWaiting = session.onChange(async () => {
+    stopWaiting();
+    context.subscriptions.push(registerStatusBar(session), host.progress.follow(), host.pastRuns.follow());
+    context.subscriptions.push((await import('./editor/verdict-diagnostics.ts')).registerVerdictDiagnostics(session));
+  });
 }
 
 /**

@@ -12,6 +12,9 @@ export function wrapLabDocuments(): vscode.Disposable {
   });
 }
 
+/** The number of lines in an editor at a window height of 720 pixels. */
+const screenLines = 35;
+
 /** VS Code remembers Toggle Word Wrap until it closes the document, so a second toggle would undo the first. */
 const toggled = new WeakSet<vscode.TextDocument>();
 
@@ -32,8 +35,8 @@ export async function wrapExercise(editor: vscode.TextEditor): Promise<void> {
     ...(wasBeside ? ['workbench.action.focusSecondEditorGroup'] : []),
   ];
   await vscode.commands.executeCommand('runCommands', { commands });
-  if (editor.selection.active.line > 0) return;
-  // The wrapped task can fill a small editor.
+  // Wrapping the task must not push the code off the first screen.
   const line = implementationLine(document.getText());
+  if (editor.selection.active.line > 0 || line > screenLines) return;
   editor.revealRange(new vscode.Range(line, 0, line, 0), vscode.TextEditorRevealType.InCenter);
 }

@@ -26,7 +26,10 @@ for (const id of exerciseLanguageIds) {
   const { result, lines } = await withLab(redisLock, (open) =>
     runSearch(open, redisLock, { id, kind: 'right', file }, limits),
   );
-  if (result.found || !isComplete(result)) throw new Error(`The ${name} solution did not pass. ${lines.join('\n')}`);
+  if (result.found || !isComplete(result)) {
+    console.error(`The ${name} solution did not pass, so its time is not comparable. ${lines.join('\n')}`);
+    process.exitCode = 1;
+  }
   baseline ??= result.ms;
   rows.push([name, String(result.tries), digits(result.ms / 1000, 1), digits(result.ms / baseline, 2)]);
 }

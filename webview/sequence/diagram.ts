@@ -124,8 +124,8 @@ function headings(frame: Frame, model: RunModel, layout: DiagramLayout): Templat
   return html`<div class="participants" aria-hidden="true">${layout.headings.map(
     (line) =>
       html`<div>${line.map(
-        ({ participant: { id, isServer, stores } }, i) =>
-          html`<span class="participant ${isServer ? 'is-server' : colourClass(model, id)}" .style=${positionOf(line, i)}
+        ({ participant: { id, isServer, stores }, isCompact }, i) =>
+          html`<span class="participant ${isServer ? 'is-server' : colourClass(model, id)} ${isCompact ? 'is-compact' : ''}" .style=${positionOf(line, i)}
             title=${stores.length > 0 ? localize(frame, strings.storage(stores)) : nothing}>${id}</span>`,
       )}</div>`,
   )}</div>`;

@@ -26,6 +26,7 @@ export interface RowLayout {
 
 export interface Heading extends LabelBox {
   readonly participant: Participant;
+  readonly isCompact: boolean;
 }
 
 export interface DiagramLayout {
@@ -39,6 +40,8 @@ export interface DiagramLayout {
 /** The width of the row numbers. */
 const gutter = 22;
 const labelPadding = 10;
+/** The relative font size of headings that would otherwise need a second line. */
+const compactScale = 10 / 12;
 export const heights = { line: 17, arrow: 6, rowPadding: 3, heading: 21 } as const;
 
 /** Lays out the rows. Participants that take no part in them get no column. */
@@ -76,14 +79,21 @@ function placeColumns(
     (one) => (sharing.includes(one) && one.peerGroup) || one.id,
   );
   const spacing = (width - gutter) / groups.size;
-  const columns = new Map<string, number>();
-  const headings = [...groups].map(([id, members], i): Heading => {
-    const [x, size] = [Math.round(gutter + (i + 0.5) * spacing), Math.ceil(measure(id, false)) + labelPadding];
-    for (const member of members) columns.set(member.id, x);
-    const participant = { isServer: false, stores: [], ...members[0], id };
-    return { participant, width: size, left: x - size / 2, anchor: [x + size / 5, x - size / 5] };
-  });
-  return { columns, headings: placeLabels(headings, 0, width) };
+  const centerOf = (i: number): number => Math.round(gutter + (i + 0.5) * spacing);
+  const columns = new Map(
+    [...groups.values()].flatMap((members, i) => members.map(({ id }) => [id, centerOf(i)] as const)),
+  );
+  const placeHeadings = (isCompact: boolean): Heading[][] => {
+    const boxes = [...groups].map(([id, members], i): Heading => {
+      const [x, size] = [centerOf(i), Math.ceil((measure(id, false) + labelPadding) * (isCompact ? compactScale : 1))];
+      const participant = { isServer: false, stores: [], ...members[0], id };
+      return { participant, isCompact, width: size, left: x - size / 2, anchor: [x + size / 5, x - size / 5] };
+    });
+    return placeLabels(boxes, 0, width);
+  };
+  const regular = placeHeadings(false);
+  const compact = regular.length > 1 ? placeHeadings(true) : regular;
+  return { columns, headings: compact.length === 1 ? compact : regular };
 }
 
 function labelsOf(

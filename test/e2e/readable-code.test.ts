@@ -83,8 +83,7 @@ describe('code beside the panel at 1280×720', function () {
       await window.command('Distributed Lab: Run Scene on My Code');
       await panel.verdict('Aborted');
       await (await window.panel())
-        .locator('.verdict')
-        .getByText(/^\s*[\w-]+\.(ts|java):\d+\s*$/)
+        .locator('.verdict vscode-link', { hasText: /\.(ts|java):\d+/ })
         .first()
         .click();
       await window.page.locator('.codelens-decoration .codicon-error').waitFor();

@@ -126,7 +126,7 @@ describe('Check My Code in VS Code', function () {
     await window.screenshot('check-failed');
 
     await window.replaceText('redis-lock.ts', withDeadCode);
-    await (await panel.button('Check my code')).click();
+    await (await panel.button('Check My Code')).click();
     await status(/Searching for faults: ([5-9]|\d\d) of \d+/);
     await window.status('Searching for faults').waitFor();
     await panel.verdict('Passed');
@@ -146,7 +146,7 @@ describe('Check My Code in VS Code', function () {
     await window.openView();
     await window.press(window.labRow('Redis lock'), 'Open Exercise');
     const panel = new PanelPage(window);
-    await (await panel.button('Check my code')).click();
+    await (await panel.button('Check My Code')).click();
     await (await window.panel())
       .locator('.exercise')
       .getByText('Exercise.java:1 cannot find')

@@ -54,7 +54,7 @@ describe('a lesson in VS Code', function () {
     ])
       await panel.next(action);
     await window.replaceText('redis-lock.ts', await readFile(join(labsFolder, 'redis-lock', 'solution.ts'), 'utf8'));
-    await panel.next('Check my code');
+    await panel.next('Check My Code');
     await frame.locator('.check-status.checking', { hasText: /\d+ of \d\d/ }).waitFor({ timeout: 120_000 });
     assert.equal(await frame.locator('.check-status:not(.checking)').innerText({ timeout: 600_000 }), 'Solved');
     await window.screenshot('lesson-solved');

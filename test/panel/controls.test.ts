@@ -56,7 +56,7 @@ describe("the panel's controls", () => {
     await panel.snapshot(viewOf(lostReply()));
     await press('Your turn');
     await panel.batch([{ type: 'standing', standing: { client: 'mine' } }]);
-    await press('Check my code');
+    await press('Check My Code');
     assert.deepEqual(await panel.posted(), [
       { type: 'choose', client: 'mine' },
       { type: 'exercise', action: 'check' },

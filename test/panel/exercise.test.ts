@@ -84,7 +84,7 @@ describe('the exercise in the panel', () => {
   it('posts the matching action for each button', async () => {
     const shown = await open();
     await shown.snapshot(mine);
-    for (const name of ['Check my code', 'redis-lock.ts', 'Hint', 'Solution', 'Mark as done']) {
+    for (const name of ['Check My Code', 'redis-lock.ts', 'Hint', 'Solution', 'Mark as done']) {
       await shown.page.getByRole('button', { name, exact: true }).click();
     }
     assert.deepEqual(
@@ -268,7 +268,7 @@ describe('the exercise in the panel', () => {
       await shown.page.keyboard.press('Tab');
       reached.push(await shown.page.evaluate<string>('host.focused()'));
     }
-    const order = ['Check my code', 'Run scene', 'redis-lock.ts', 'Next hint', 'Solution', 'Mark as done'];
+    const order = ['Check My Code', 'Run scene', 'redis-lock.ts', 'Next hint', 'Solution', 'Mark as done'];
     const places = order.map((name) => reached.indexOf(name));
     assert.ok(!places.includes(-1), reached.join(' | '));
     assert.deepEqual(

@@ -2,7 +2,7 @@
 
 import { html, nothing, type TemplateResult } from 'lit';
 import { isAppRun } from '../../src/common/protocol/app/lab-info.ts';
-import { type LabInfo, type SceneInfo, trackTitles } from '../../src/common/protocol/catalogue.ts';
+import type { LabInfo, SceneInfo } from '../../src/common/protocol/catalogue.ts';
 import { codeChoices } from '../../src/common/protocol/client-choices.ts';
 import { mine } from '../../src/common/protocol/client-ids.ts';
 import { formatDuration } from '../../src/common/protocol/duration.ts';
@@ -11,6 +11,7 @@ import { learnedScenes } from '../../src/common/protocol/lesson-steps.ts';
 import type { LabServerStatus } from '../../src/common/protocol/panel-state.ts';
 import { shownOutcome } from '../../src/common/protocol/scene-evidence.ts';
 import { serverName } from '../../src/common/protocol/server-kinds.ts';
+import { trackTitles } from '../../src/common/protocol/tracks.ts';
 import { isBusy } from '../lesson/next-action.ts';
 import type { RunModel } from '../model/run-model.ts';
 import { clientTitle, type Frame, localize } from '../state/frame.ts';

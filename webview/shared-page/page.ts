@@ -2,8 +2,8 @@
 
 import { html, type TemplateResult } from 'lit';
 import { isAppRun } from '../../src/common/protocol/app/lab-info.ts';
-import { trackTitles } from '../../src/common/protocol/catalogue.ts';
 import type { Language } from '../../src/common/protocol/text.ts';
+import { trackTitles } from '../../src/common/protocol/tracks.ts';
 import { statusLine } from '../parts/header.ts';
 import { prose } from '../parts/scene.ts';
 import { tooltip } from '../parts/tooltip.ts';

@@ -21,9 +21,8 @@ export class Scrolling {
     if (live) return;
     for (const list of root.querySelectorAll('.sequence-rows')) this.#revealRow(list);
     if (model !== this.#shown?.model || tab !== this.#shown?.tab) this.#shown = undefined;
-    // A check's status is above the run, and matters more than any run except the failure that the check found.
-    const showsCheck =
-      view.client === mine && exercise?.check && (isChecking(exercise) || model?.verdict?.outcome !== 'violated');
+    // A check's status and hints are above the run, and must stay in view.
+    const showsCheck = view.client === mine && exercise?.check;
     if (this.#shown || !needsScroll || (showsCheck && tab !== 'compare')) return;
     this.#shown = { model, tab };
     for (const part of [

@@ -33,7 +33,7 @@ export const lessonStrings = {
   ),
   added: text('added', '新增'),
   removed: text('removed', '删除'),
-  check: text('Check my code', '检查我的代码'),
+  check: text('Check My Code', '检查我的代码'),
   back: text('Back to the lesson', '返回课程'),
   guarantees: text('What it guarantees', '它保证什么'),
   costs: text('What it costs', '它的代价'),

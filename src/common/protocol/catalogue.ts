@@ -90,5 +90,3 @@ export const labInfo = v.object({
 export type LabInfo = v.InferOutput<typeof labInfo>;
 
 export const catalogue = v.array(labInfo);
-
-export { trackTitles } from './tracks.ts';

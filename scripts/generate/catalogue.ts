@@ -4,13 +4,13 @@
  */
 
 import { rename, writeFile } from 'node:fs/promises';
+import * as v from 'valibot';
+import { catalogue as schema } from '../../src/common/protocol/catalogue.ts';
 import { catalogueOf } from '../../src/course/catalogue.ts';
 import { labs } from '../../src/labs/index.ts';
 import { replaceSection, updateFile } from './generated-sections.ts';
 import { listings } from './lab-listings.ts';
 import { operationsTable } from './operations-table.ts';
-import * as v from 'valibot';
-import { catalogue as schema } from '../../src/common/protocol/catalogue.ts';
 
 const file = process.argv[2];
 if (!file) throw new Error('usage: node scripts/generate/catalogue.ts <file>');

@@ -6,9 +6,9 @@
 import type { LabInfo } from '../../src/common/protocol/catalogue.ts';
 import { allKinds, type ServerKind, serverKindInfo } from '../../src/common/protocol/server-kinds.ts';
 import { type Language, type Text, text } from '../../src/common/protocol/text.ts';
+import { byTrack, trackTitles } from '../../src/common/protocol/tracks.ts';
 import { section, settingKeys, startPrefix } from '../../src/extension/manifest-ids.ts';
 import { replaceSection } from './generated-sections.ts';
-import { byTrack, trackTitles } from '../../src/common/protocol/tracks.ts';
 
 /** Returns a file's content, updated to list exactly the given labs. */
 type Listing = (content: string, catalogue: readonly LabInfo[]) => string;

@@ -43,7 +43,7 @@ export const defaultLimit: number = (isFullSuite ? 240 : 60) * minute;
 
 const oldestEditor: Suite = {
   name: 'oldest-editor',
-  files: ['test/e2e/{first-lab,lesson,exercise,break,break-my-service,inspector}.test.ts'],
+  files: ['test/e2e/{first-lab,exercise,break,break-my-service,inspector}.test.ts'],
   needs: ['servers', 'browser', 'oldest-vscode', 'package'],
   env: { DISTRIBUTED_LAB_EDITOR: 'oldest' },
   timeout: 120_000,
@@ -127,7 +127,7 @@ export const suites: readonly Suite[] = [
   {
     name: 'search',
     files: ['test/search/**/*.test.ts'],
-    needs: ['servers', 'addon', 'package'],
+    needs: ['servers', 'addon', 'browser', 'vscode', 'package'],
     limit: 2 * defaultLimit,
     exclusive: true,
   },

@@ -1,6 +1,8 @@
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { catalogueFile, labsFolder } from '../common/platform/package-paths.ts';
 import type { InterviewCard, LabInfo, SceneInfo } from '../common/protocol/catalogue.ts';
+import type { SceneLesson } from '../common/protocol/lab-lesson.ts';
 import { type Language, text } from '../common/protocol/text.ts';
 import { namesOf } from '../engine/processes/process-spec.ts';
 import { oldestVersions } from '../servers/core/versions.ts';
@@ -9,8 +11,6 @@ import { taskOf } from './exercises/task.ts';
 import { badGuide, type Guide, guideFile, readGuide } from './guides/parse-guide.ts';
 import type { Lab } from './lab.ts';
 import { readLesson } from './lessons/read-lesson.ts';
-import { readFile } from 'node:fs/promises';
-import type { SceneLesson } from '../common/protocol/lab-lesson.ts';
 
 /**
  * Combines the lab definitions with the text of their guides.

@@ -17,7 +17,14 @@ describe('the VSIX and the tarball', function () {
     const pack = ['pack', '--dry-run', '--json', '--silent', '--ignore-scripts'];
     const [{ files }] = JSON.parse(await run('npm', pack, { cwd: root }));
     const tarball = files.map(({ path }: { path: string }) => path);
-    for (const file of ['LICENSE', noticesFile, 'bin/dlab.mjs', 'dist/catalogue.json', 'dist/cleanup.mjs', 'dist/client-typescript.mjs']) {
+    for (const file of [
+      'LICENSE',
+      noticesFile,
+      'bin/dlab.mjs',
+      'dist/catalogue.json',
+      'dist/cleanup.mjs',
+      'dist/client-typescript.mjs',
+    ]) {
       assert.ok(vsix.includes(file), `the VSIX lacks ${file}`);
       assert.ok(tarball.includes(file), `the tarball lacks ${file}`);
     }

@@ -107,7 +107,8 @@ export class RequestProcess<
       child.send({ id: this.#nextId++, method: 'cancel', request: id } satisfies CancelRequest, () => {});
     };
     options?.signal?.addEventListener('abort', cancel, { once: true });
-    if (!this.#definition.longRequests.includes(request.method)) expectResponse(this.#loaded.has(child) ? answer : start);
+    if (!this.#definition.longRequests.includes(request.method))
+      expectResponse(this.#loaded.has(child) ? answer : start);
     child.send({ ...request, id }, (error) => {
       if (error) this.#settle(id)?.reject(this.#died(error.message));
     });

@@ -11,11 +11,11 @@ import { debugScene } from '../actions/debug-scene.ts';
 import type { Host } from '../actions/host.ts';
 import { onExerciseSaved } from '../actions/run-on-save.ts';
 import { runScene } from '../actions/run-scene.ts';
+import { labsWithExercise } from '../labs/started-exercises.ts';
 import { displayLanguage } from '../ui/display-language.ts';
 import { localize } from '../ui/notifications.ts';
 import { ReportedResults } from './reported-results.ts';
 import { outputOf, testOutcome } from './test-outcome.ts';
-import { labsWithExercise } from '../labs/started-exercises.ts';
 
 type Kind = 'run' | 'debug';
 

@@ -1,16 +1,16 @@
 /** Builds labels and icons as plain data for the tree views, quick picks and status bar. */
 
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
+import { checkStatus } from '../../common/protocol/check-status.ts';
 import { codeChoices } from '../../common/protocol/client-choices.ts';
+import { mine } from '../../common/protocol/client-ids.ts';
 import { type ShownResult, staleLabel } from '../../common/protocol/exercise-results.ts';
+import type { ExerciseProgress } from '../../common/protocol/panel-messages.ts';
 import type { LabServerStatus, LabState } from '../../common/protocol/panel-state.ts';
 import { shownOutcome } from '../../common/protocol/scene-evidence.ts';
 import type { Language, Text } from '../../common/protocol/text.ts';
 import { text } from '../../common/protocol/text.ts';
 import type { SceneResult } from '../labs/window-session.ts';
-import { checkStatus } from '../../common/protocol/check-status.ts';
-import { mine } from '../../common/protocol/client-ids.ts';
-import type { ExerciseProgress } from '../../common/protocol/panel-messages.ts';
 
 export interface Icon {
   readonly id: string;
@@ -96,14 +96,19 @@ const phaseLabels: Readonly<Record<LabState['phase'], Text>> = {
 };
 
 /** Returns the status bar content: the lab, the scene, and the current phase or outcome. */
-export function statusLine(labState: LabState, language: Language, progress?: ExerciseProgress): { icon: string; text: string } | undefined {
+export function statusLine(
+  labState: LabState,
+  language: Language,
+  progress?: ExerciseProgress,
+): { icon: string; text: string } | undefined {
   const { lab, phase } = labState;
   if (!lab) return undefined;
   const check = checkStatus(lab, progress);
   const checkText = `${lab.title[language]} · ${check.label[language]}`;
   if (check.state === 'checking') return { icon: 'sync~spin', text: checkText };
   if (phase === 'closed') return undefined;
-  if (check.state === 'solved' && phase === 'ready' && labState.client === mine) return { icon: 'pass', text: checkText };
+  if (check.state === 'solved' && phase === 'ready' && labState.client === mine)
+    return { icon: 'pass', text: checkText };
   const scene = lab.scenes.find(({ id }) => id === labState.scene);
   const result = labState.results.findLast((r) => r.scene === labState.scene && r.client === labState.client);
   const settled = phase === 'ready' && result;

@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import { text } from '../../../src/common/protocol/text.ts';
 import { documentPath, readDocument } from '../../../src/course/documents/read-document.ts';
 import { doctorPage } from '../../../src/extension/actions/doctor-page.ts';
+import { readLabs } from '../../../src/extension/labs/catalogue.ts';
 import { panelHtml } from '../../../src/extension/panel/webview-html.ts';
 import { readFromPanel } from '../../../src/extension/processes/message-validation.ts';
 import { rawSettings } from '../../../src/extension/settings/raw-settings.ts';
-import { readLabs } from '../../../src/extension/labs/catalogue.ts';
 
 describe('editor settings', () => {
   const levels = {

@@ -1,3 +1,4 @@
+/** This editor test is in the `search` suite, which runs alone, because load can leave a complete search inconclusive. */
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -7,7 +8,7 @@ import { highlightAt } from '../support/editor-position.ts';
 import { PanelPage } from '../support/panel-page.ts';
 import type { Window } from '../support/vscode.ts';
 
-describe('a lesson in VS Code', function () {
+describe('the redis-lock lesson in VS Code', function () {
   this.timeout(900_000);
   let window: Window;
 

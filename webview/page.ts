@@ -51,7 +51,7 @@ function labPage(frame: Frame): TemplateResult {
     frame.language,
     shown,
   ];
-  const top = (): TemplateResult => html`${panelHeader(frame, lab)} ${actionBar(frame, lab, scene, verdict)}
+  const top = (): TemplateResult => html`${actionBar(frame, lab, scene, verdict)} ${panelHeader(frame, lab)}
     <div aria-live=${view.page ? 'polite' : 'off'}>${introduction(frame, lab, scene, verdict !== undefined)}</div>`;
   const placeholder = (): unknown =>
     view.page || isChecking(frame.exercise)

@@ -238,13 +238,13 @@ describe("the panel's controls", () => {
       reached.push(await panel.page.evaluate<string>('host.focused()'));
     }
     const order = [
+      'Next scene',
+      'Run scene',
+      'Code that the clients run',
       'Scenes 1',
       'Scenes 2',
       'Scenes 3',
       'Scenes 4',
-      'Next scene',
-      'Run scene',
-      'Code that the clients run',
       'Share this run',
       'Guide',
       'Reset',

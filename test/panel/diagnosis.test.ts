@@ -27,8 +27,12 @@ describe('the diagnosis in the verdict card', () => {
       const expected = [found.fault, found.reaction, found.advice].map((part) =>
         part?.[layout.language].replaceAll('`', ''),
       );
-      assert.deepEqual(rows.slice(0, 3), expected);
-      assert.match(rows[3] ?? '', /3.*3/);
+      assert.deepEqual(rows.slice(0, 2), expected.slice(0, 2));
+      const hint = panel.page.locator('.suggestion');
+      assert.ok(!(await hint.innerText()).includes(expected[2]), 'the advice should be behind a hint');
+      await hint.locator('summary').click();
+      assert.ok((await hint.innerText()).includes(expected[2]));
+      assert.match(rows[2] ?? '', /3.*3/);
       await panel.screenshot(`diagnosis-${layout.width}-${layout.language}`);
       await assertFits(panel);
       await assertReadable(panel);

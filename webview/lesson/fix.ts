@@ -13,7 +13,7 @@ export function fixPage(frame: Frame, lab: LabInfo, { text, diffs }: NonNullable
   const hunks = diff?.hunks[frame.language].map(
     (
       hunk,
-    ) => html`<p class="diff-files dim">${fileName(diff.before)} → ${sourceLink(frame, { file: diff.after, line: hunk.line })}</p>
+    ) => html`<p class="diff-files dim">${diff.language === 'typescript' ? fileName(diff.before) : t.starter} → ${sourceLink(frame, { file: diff.after, line: hunk.line })}</p>
       ${diffLines(frame, hunk)}`,
   );
   return html`<section class="lesson fix">

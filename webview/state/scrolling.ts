@@ -23,7 +23,7 @@ export class Scrolling {
     if (model !== this.#shown?.model || tab !== this.#shown?.tab) this.#shown = undefined;
     // A check's status and hints are above the run, and must stay in view.
     const showsCheck = view.client === mine && exercise?.check;
-    if (this.#shown || !needsScroll || (showsCheck && tab !== 'compare')) return;
+    if (this.#shown || !needsScroll || !root.querySelector('.verdict') || (showsCheck && tab !== 'compare')) return;
     this.#shown = { model, tab };
     for (const part of [
       tab === 'timeline' ? '.picture .lanes' : '.picture',

@@ -16,6 +16,8 @@ export async function openStep(host: Host, labId: string, stepId?: string): Prom
   const choice = step && (await enterStep(host, lab, step));
   if (choice && host.session.state.lab?.id === labId) await selectAndShow(host, choice);
   else await startLab(host, labId, choice);
+  // The panel shows the task, which is also the file's header.
+  if (step?.kind === 'exercise') await host.viewer.showImplementation(await host.exercises.ensure(lab));
 }
 
 /** Saves the learner's prediction, and starts the run that answers it. */

@@ -59,6 +59,11 @@ export class DocumentViewer implements vscode.TextDocumentContentProvider, vscod
     if (!file) return;
     const uri = documentUri(file);
     if (!this.#marks.areIn(uri)) this.#marks.clear();
+    await this.showImplementation(uri);
+  }
+
+  /** Shows a file below its header, unless the user or a run has already chosen a position in it. */
+  async showImplementation(uri: vscode.Uri): Promise<void> {
     const editor = await this.#show(uri, { preserveFocus: true });
     const line = implementationLine(editor.document.getText());
     const isScrolled = (editor.visibleRanges[0]?.start.line ?? 0) > 0;

@@ -31,6 +31,10 @@ describe("the learner's file in the editor", function () {
   it('fails in the Test Explorer with an explanation, and passes once it is fixed and saved', async () => {
     const window = await begin({ [file]: wrongLock });
     await window.openExercise();
+    // VS Code restores the scroll position of an earlier test's longer file, which would hide the inline message.
+    await window.tab('redis-lock.ts').click();
+    await window.page.locator('.monaco-editor.focused').waitFor();
+    await window.page.keyboard.press('Control+Home');
     const rows = await explorer(window);
     const scene = rows.filter({ hasText: "2 Releasing another client's lock" });
     await window.press(scene, /^Run Test/);

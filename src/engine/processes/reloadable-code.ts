@@ -28,7 +28,7 @@ export function isReloadable(source: string): boolean {
 
 /**
  * Applies {@link isReloadable} to a file. Returns false for unreadable files, and the run itself reports the error. A
- * program in another language starts anew for each client, so it leaves no state in its adapter's process.
+ * program in another language restarts for each client, so it leaves no state in its adapter's process.
  */
 export async function isReloadableFile(file: string): Promise<boolean> {
   // Windows offers no way to find a program's descendants by their mark, so the adapter must exit.

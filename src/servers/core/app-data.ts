@@ -15,6 +15,19 @@ export interface TableStamps {
   readonly derived: readonly string[];
 }
 
+export interface Column {
+  /** The table's name, quoted and qualified as needed for use in SQL. */
+  readonly table: string;
+  readonly name: string;
+  /** The name, quoted only if needed. */
+  readonly quoted: string;
+  readonly type: 'integer' | 'decimal' | 'float' | 'text' | 'boolean' | 'time' | 'other';
+  /** A column that is in both kinds of key is 'primary'. */
+  readonly key: 'primary' | 'foreign' | undefined;
+  /** Whether a counter supplies the values, as in an auto-increment, serial or identity column. */
+  readonly generated: boolean;
+}
+
 export interface AppData {
   /** Configures the server before the application connects. */
   configure?(): Promise<void>;
@@ -32,6 +45,11 @@ export interface AppData {
   escape?(value: string): string;
   /** Describes the current content of the tables that {@link query} can read. */
   stamps?(): Promise<TableStamps>;
+  /**
+   * Lists a table's columns in order. If several schemas have such a table, the default schema's comes first.
+   * @param table a name from {@link stamps}, in lowercase
+   */
+  columns?(table: string): Promise<Column[]>;
   /** Runs a SQL script. */
   execute?(sql: string): Promise<void>;
   /** Returns whether a SQL session is waiting for a lock. */

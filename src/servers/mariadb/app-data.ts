@@ -1,7 +1,7 @@
 /** Resets an application's MariaDB data by deleting and refilling the tables whose checksums changed. */
 import type { Connection, FieldPacket } from 'mysql2/promise';
 import type { Endpoint } from '../core/admin.ts';
-import { type AppData, dataTimeout, type QueryResult, type TableStamps } from '../core/app-data.ts';
+import { type AppData, type Column, dataTimeout, type QueryResult, type TableStamps } from '../core/app-data.ts';
 import { systemDatabases } from './admin.ts';
 import { connectMariaDb, disconnect, withMariaDb } from './connection.ts';
 import { rollBackPrepared } from './xa-branches.ts';
@@ -10,6 +10,20 @@ const setup = `SET foreign_key_checks = 0, innodb_lock_wait_timeout = 3, lock_wa
   sql_mode = CONCAT(@@sql_mode, ',NO_AUTO_VALUE_ON_ZERO')`;
 /** Backslashes must escape, whichever SQL mode the application has made the default. */
 const readOnly = `SET SESSION TRANSACTION READ ONLY; SET sql_mode = REPLACE(@@sql_mode, 'NO_BACKSLASH_ESCAPES', '')`;
+
+const columnsQuery = `
+SELECT NULLIF(table_schema, DATABASE()), table_name, column_name,
+  CASE WHEN column_type LIKE 'tinyint(1)%' OR column_type = 'bit(1)' THEN 'boolean'
+    WHEN data_type IN ('tinyint', 'smallint', 'mediumint', 'int', 'bigint') THEN 'integer'
+    WHEN data_type = 'decimal' THEN 'decimal' WHEN data_type IN ('float', 'double') THEN 'float'
+    WHEN data_type IN ('date', 'time', 'datetime', 'timestamp', 'year') THEN 'time'
+    WHEN character_set_name IS NOT NULL THEN 'text' ELSE 'other' END,
+  CASE WHEN column_key = 'PRI' THEN 'primary' WHEN (table_schema, table_name, column_name) IN (
+    SELECT table_schema, table_name, column_name FROM information_schema.key_column_usage
+    WHERE referenced_table_name IS NOT NULL) THEN 'foreign' END,
+  extra LIKE '%auto_increment%'
+FROM information_schema.columns WHERE table_schema NOT IN ${systemDatabases} AND LOWER(table_name) = ?
+ORDER BY 1, 2, ordinal_position`;
 
 interface Table {
   readonly schema: string;
@@ -57,10 +71,16 @@ async function columnsOf(client: Connection, { schema, name }: Table, condition 
   const [rows] = await run(
     client,
     `SELECT column_name FROM information_schema.columns
-     WHERE table_schema = ? AND table_name = ? AND is_generated = 'NEVER' AND ${condition}`,
+     WHERE table_schema = ? AND table_name = ? AND COALESCE(generation_expression, '') = '' AND ${condition}`,
     [schema, name],
   );
   return rows.map(([column = '']) => client.escapeId(column));
+}
+
+/** Asks the server, because the reserved words differ between versions. */
+async function quoteIfNeeded(client: Connection, name: string): Promise<string> {
+  const isPlain = /^[a-z_]\w*$/i.test(name) && (await run(client, `SELECT 1 AS ${name}`).catch(() => false));
+  return isPlain ? name : client.escapeId(name);
 }
 
 /** Runs statements in one transaction. MariaDB cannot disable triggers, so they are dropped and then recreated. */
@@ -152,6 +172,22 @@ export class MariaDbData implements AppData {
     );
     const tables = (await tablesOf(client)).map(({ name, id, checksum }) => ({ name, stamp: `${id} ${checksum}` }));
     return { tables, derived: derived.flat() };
+  }
+
+  async columns(table: string): Promise<Column[]> {
+    const client = await this.#connect(readOnly);
+    const [rows] = await run(client, columnsQuery, [table]);
+    const quote = (name: string): Promise<string> => quoteIfNeeded(client, name);
+    return Promise.all(
+      rows.map(async ([schema, owner = '', name = '', type, key, generated]) => ({
+        table: `${schema ? `${await quote(schema)}.` : ''}${await quote(owner)}`,
+        name,
+        quoted: await quote(name),
+        type: type as Column['type'],
+        key: (key ?? undefined) as Column['key'],
+        generated: generated === '1',
+      })),
+    );
   }
 
   async execute(sql: string): Promise<void> {

@@ -4,7 +4,7 @@
  */
 import type { Client, QueryArrayConfig, QueryArrayResult } from 'pg';
 import type { Endpoint } from '../core/admin.ts';
-import { type AppData, dataTimeout, type QueryResult, type TableStamps } from '../core/app-data.ts';
+import { type AppData, type Column, dataTimeout, type QueryResult, type TableStamps } from '../core/app-data.ts';
 import { connectPostgres, disconnect, withPostgres } from './connection.ts';
 import { ownSchemas } from './stored-data.ts';
 import { ageRows } from './time-skip.ts';
@@ -28,6 +28,20 @@ const namesQuery = `
 SELECT relname, CASE WHEN relkind = 'r' AND NOT relhassubclass THEN format('%I.%I', nspname, relname) END
 FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace WHERE relkind IN ('r', 'p', 'v', 'm', 'f') AND ${ownSchemas}
 UNION ALL SELECT proname, NULL FROM pg_proc JOIN pg_namespace n ON n.oid = pronamespace WHERE ${ownSchemas}`;
+
+const columnsQuery = (table: string): string => `
+SELECT json_strip_nulls(json_build_object('table', c.oid::regclass, 'name', attname, 'quoted', quote_ident(attname),
+  'type', CASE WHEN base IN ('smallint', 'integer', 'bigint') THEN 'integer' WHEN base = 'numeric' THEN 'decimal'
+    WHEN base IN ('real', 'double precision') THEN 'float' WHEN typcategory IN ('S', 'E') THEN 'text'
+    WHEN typcategory = 'B' THEN 'boolean' WHEN typcategory = 'D' THEN 'time' ELSE 'other' END,
+  'key', (SELECT max(CASE contype WHEN 'p' THEN 'primary' WHEN 'f' THEN 'foreign' END)
+    FROM pg_constraint WHERE conrelid = c.oid AND attnum = ANY (conkey)),
+  'generated', attidentity <> '' OR EXISTS (SELECT FROM pg_attrdef
+    WHERE adrelid = c.oid AND adnum = attnum AND pg_get_expr(adbin, adrelid) LIKE 'nextval(%')))
+FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace JOIN pg_attribute ON attrelid = c.oid
+JOIN pg_type t ON t.oid = atttypid, format_type(coalesce(nullif(typbasetype, 0), t.oid), NULL) base
+WHERE relkind = 'r' AND ${ownSchemas} AND attnum > 0 AND NOT attisdropped AND lower(relname) = '${table}'
+ORDER BY NOT pg_table_is_visible(c.oid), c.oid, attnum`;
 
 /** Any write changes a table's stamp, including a write by a trigger, a function or a cascade. */
 const stampOf = (table: string): string => `(SELECT concat(count(*), ' ', sum(xmin::text::bigint)) FROM ONLY ${table})`;
@@ -150,6 +164,11 @@ export class PostgresData implements AppData {
     for (const [name, id] of rows)
       if (name && id) tables.push({ name, stamp: `${id} ${(await this.query(`SELECT ${stampOf(id)}`)).rows}` });
     return { tables, derived: rows.flatMap(([name, id]) => (name && !id ? name : [])) };
+  }
+
+  async columns(table: string): Promise<Column[]> {
+    const { rows } = await this.query(columnsQuery(this.escape(table)));
+    return rows.map(([json]) => ({ key: undefined, ...JSON.parse(json ?? '') }));
   }
 
   async execute(sql: string): Promise<void> {

@@ -55,9 +55,9 @@ export async function searchResultOf(
     return { ...result, scope: scopeOf(runner, map), search: { found: false, ...common, ...untried, ...doubts } };
   }
   const { injected } = run.stage;
-  const test = await saveTest(app.root, {
+  const test = await saveTest(app.home, {
     format: 1,
-    app: portablePath(app.root, app.file),
+    app: portablePath(app.home, app.path),
     invariant: verdict.finding?.invariant ?? '',
     description: credentials.json(verdict.diagnosis?.fault ?? verdict.sentence),
     ...run.planned,

@@ -1,5 +1,8 @@
 /** Reads and validates a service file. */
+import { stat } from 'node:fs/promises';
+import { basename, dirname, resolve } from 'node:path';
 import { repeatedKeys } from '../../common/history/json-position.ts';
+import { folderName } from '../../common/platform/files/exercise-paths.ts';
 import type { InspectedKind } from '../../common/protocol/inspector/records.ts';
 import { text } from '../../common/protocol/text.ts';
 import { AppFileError, type JsonSource } from './app-file-error.ts';
@@ -11,12 +14,22 @@ import { type AppConfig, appFile } from './schema.ts';
 export interface App extends JsonSource {
   /** The absolute path of the folder that commands and paths are relative to. */
   readonly root: string;
+  /** The absolute path of the service file. */
+  readonly path: string;
+  /** The absolute path of the folder whose `.distributed-lab` holds the regression tests. */
+  readonly home: string;
   readonly config: AppConfig;
   readonly servers: readonly InspectedKind[];
 }
 
+/** Returns the folder that contains a service file, or that contains its `.distributed-lab` folder. */
+export function ownFolder(path: string): string {
+  const parent = dirname(path);
+  return basename(parent) === folderName ? dirname(parent) : parent;
+}
+
 /** @throws AppFileError */
-export function parseApp(root: string, original: JsonSource): App {
+export function parseApp(workspace: string, original: JsonSource): App {
   const source = toPlainJson(original);
   validate(appFile, source);
   requireUniqueNames(source);
@@ -24,7 +37,9 @@ export function parseApp(root: string, original: JsonSource): App {
   const config = parseExact(source.json) as AppConfig;
   const problem = problemsIn(config).next().value;
   if (problem) throw new AppFileError(source, ...problem);
-  return { ...source, root, config, servers: serversOf(config) };
+  const path = resolve(workspace, source.file);
+  const [root, home] = config.root ? [resolve(dirname(path), config.root), ownFolder(path)] : [workspace, workspace];
+  return { ...source, root, path, home, config, servers: serversOf(config) };
 }
 
 /** A repeated name would silently drop a scenario, its requests or an invariant. */
@@ -44,13 +59,23 @@ function requireUniqueNames(source: JsonSource): void {
 }
 
 /**
- * @param file an absolute path, or a path relative to `root`
+ * @param file an absolute path, or a path relative to `workspace`
  * @throws AppFileError, or HumanError if the file cannot be read.
  */
-export async function readApp(root: string, file: string): Promise<App> {
+export async function readApp(workspace: string, file: string): Promise<App> {
   const next = text(
     'Check the path, or create a service file with dlab init.',
     '请检查路径，或用 dlab init 创建服务文件。',
   );
-  return parseApp(root, await readJsonSource(root, file, next));
+  const app = parseApp(workspace, await readJsonSource(workspace, file, next));
+  if ((await stat(app.root).catch(() => undefined))?.isDirectory()) return app;
+  throw new AppFileError(
+    app,
+    ['root'],
+    text(`${app.root} is not a folder`, `${app.root} 不是文件夹`),
+    text(
+      'Set "root" to the folder of the service, relative to this file.',
+      '请把 "root" 设为服务所在的文件夹（相对于本文件）。',
+    ),
+  );
 }

@@ -128,6 +128,11 @@ const scenario = v.strictObject({
 
 export const appFile = v.strictObject({
   $schema: v.optional(v.string()),
+  root: optional(
+    filled,
+    'The folder that commands run in and paths start from, relative to this file. Default: the workspace root, or the current folder in a terminal.',
+    '命令的运行目录，也是各路径的起点，相对于本文件。默认为工作区根目录；在终端中则为当前目录。',
+  ),
   start: v.pipe(
     command,
     about(

@@ -1,0 +1,119 @@
+/** Changes values in a user's JSON file. `modify` of jsonc-parser would reformat their neighbors and drop comments. */
+import { writeFile } from 'node:fs/promises';
+import { findNodeAtLocation, type Node, parseTree } from 'jsonc-parser';
+import * as v from 'valibot';
+import type { JsonPath } from '../../common/history/json-position.ts';
+import { maxBytes, readUserFile } from '../../common/platform/files/size-limits.ts';
+import { decodeText, encodingOf } from '../../common/platform/files/text-encoding.ts';
+import { errorMessage, HumanError } from '../../common/protocol/errors.ts';
+import { text } from '../../common/protocol/text.ts';
+import { LongInteger, stringifyExact } from './exact-json.ts';
+import { toPlainJson, validate } from './json-file.ts';
+
+export interface JsonEdit {
+  /** Missing objects are created. An index past the end of an array appends to it. */
+  readonly path: JsonPath;
+  /** Undefined removes the value. */
+  readonly value: unknown;
+  /** The property that a new property precedes. By default, it is added last. */
+  readonly before?: string;
+}
+
+const maxWidth = 100;
+const endOf = ({ offset, length }: Node): number => offset + length;
+const splice = (json: string, from: number, to: number, part = ''): string =>
+  json.slice(0, from) + part + json.slice(to);
+const lineBefore = (json: string, offset: number): string => json.slice(json.lastIndexOf('\n', offset) + 1, offset);
+const indentAt = (json: string, { offset }: Node): string => /^[ \t]*/.exec(lineBefore(json, offset))?.[0] ?? '';
+
+/**
+ * Formats a value with each short object or array on one line.
+ * @param indent the indentation of the line on which the value starts
+ */
+export function formatJson(value: unknown, indent = '', unit = '  '): string {
+  if (typeof value !== 'object' || value === null || value instanceof LongInteger) return stringifyExact(value);
+  const isArray = Array.isArray(value);
+  const items = Object.entries(value)
+    .filter(([, item]) => item !== undefined)
+    .map(([key, item]) => (isArray ? '' : `${JSON.stringify(key)}: `) + formatJson(item, indent + unit, unit));
+  const [open, close] = isArray ? '[]' : '{}';
+  const line = items.join(', ');
+  if (line && (line.includes('\n') || indent.length + line.length > maxWidth))
+    return `${open}\n${items.map((item) => indent + unit + item).join(',\n')}\n${indent}${close}`;
+  return isArray || !line ? `${open}${line}${close}` : `{ ${line} }`;
+}
+
+/** Applies edits, in order, to valid JSON that may have comments and trailing commas. */
+export function editJson(json: string, edits: readonly JsonEdit[]): string {
+  return edits.reduce(applyEdit, json);
+}
+
+/**
+ * Edits the file as it is now on disk, and keeps its encoding and line endings.
+ * @throws AppFileError if the file is not JSON, or HumanError 'not-writable', 'not-unicode' or 'file-too-large'
+ */
+export async function editJsonFile(file: string, edits: readonly JsonEdit[]): Promise<void> {
+  try {
+    const bytes = await readUserFile(file, maxBytes.lab);
+    validate(v.object({}), toPlainJson({ file, json: decodeText(bytes, file) }));
+    const encoding = encodingOf(bytes);
+    const json = editJson(new TextDecoder(encoding, { ignoreBOM: true }).decode(bytes), edits);
+    const encoded = Buffer.from(json, encoding === 'utf-8' ? 'utf8' : 'utf16le');
+    await writeFile(file, encoding === 'utf-16be' ? encoded.swap16() : encoded);
+  } catch (cause) {
+    if (cause instanceof HumanError) throw cause;
+    throw new HumanError(
+      'not-writable',
+      text(`Cannot change ${file}: ${errorMessage(cause)}.`, `无法修改 ${file}：${errorMessage(cause)}。`),
+      text('Make the file writable and try again.', '请确认该文件可写，然后重试。'),
+      { cause },
+    );
+  }
+}
+
+function applyEdit(json: string, { path, value, before }: JsonEdit): string {
+  const tree = parseTree(json.replace(/^\ufeff/, ' '), [], { allowTrailingComma: true });
+  const find = (at: JsonPath): Node | undefined => tree && findNodeAtLocation(tree, [...at]);
+  const [node, parentPath, key = ''] = [find(path), path.slice(0, -1), path.at(-1)];
+  if (value === undefined) return node ? remove(json, node.parent?.type === 'property' ? node.parent : node) : json;
+  const eol = json.includes('\r\n') ? '\r\n' : '\n';
+  const unit = /^[ \t]+(?=")/m.exec(json)?.[0] ?? '  ';
+  const format = (indent: string): string => formatJson(value, indent, unit).replaceAll('\n', eol);
+  if (node) return splice(json, node.offset, endOf(node), format(indentAt(json, node)));
+
+  const parent = find(parentPath);
+  const isIndex = typeof key === 'number';
+  if (!parent?.children || /^.\s*.$/.test(json.slice(parent.offset, endOf(parent))))
+    return applyEdit(json, { path: parentPath, value: isIndex ? [value] : { [key]: value } });
+  const next = before === undefined ? undefined : find([...parentPath, before])?.parent;
+  const previous = parent.children[(next ? parent.children.indexOf(next) : parent.children.length) - 1];
+  const sibling = next ?? previous;
+  const indent = sibling ? indentAt(json, sibling) : indentAt(json, parent) + unit;
+  const isInline = sibling && lineBefore(json, sibling.offset).trim() !== '';
+  const end = previous ? endOf(previous) : parent.offset + 1;
+  const comma = commaAfter(json, end);
+  const from = comma === undefined ? end : comma + 1;
+  // A comment at the end of a line stays with the value on that line.
+  const at = from + (isInline ? 0 : (/^(?:[ \t]*(?:\/\/.*|\/\*.*?\*\/))*/.exec(json.slice(from))?.[0].length ?? 0));
+  const entry = (isInline ? ' ' : eol + indent) + (isIndex ? '' : `${JSON.stringify(key)}: `) + format(indent);
+  const added = splice(json, at, at, next || comma !== undefined ? `${entry},` : entry);
+  return previous && comma === undefined ? splice(added, end, end, ',') : added;
+}
+
+function commaAfter(json: string, offset: number): number | undefined {
+  for (const { 0: token, index } of json.slice(offset).matchAll(/\/\/.*|\/\*[\s\S]*?\*\/|\S/g))
+    if (token.length === 1) return token === ',' ? offset + index : undefined;
+  return undefined;
+}
+
+function remove(json: string, node: Node): string {
+  const own = commaAfter(json, endOf(node));
+  const previous = node.parent?.children?.at(-2);
+  const earlier = own === undefined && previous ? commaAfter(json, endOf(previous)) : undefined;
+  const head = json.slice(0, node.offset);
+  const tail = (own === undefined ? json : splice(json, own, own + 1)).slice(endOf(node));
+  const rest = /^[ \t]*\r?\n/.test(tail)
+    ? head.replace(/(?:\r?\n)?[ \t]*$/, '') + tail
+    : head + tail.replace(/^[ \t]+/, '');
+  return earlier === undefined ? rest : splice(rest, earlier, earlier + 1);
+}

@@ -1,6 +1,6 @@
 /** Types for the traffic that the sandbox proxy reports. Times are in nanoseconds on the inspection's clock. */
 
-import type { SourceLine } from '../common/protocol/history.ts';
+import type { CallSite } from '../common/protocol/call-stack.ts';
 import type { InspectedKind } from '../common/protocol/inspector/records.ts';
 import type { StatementPosition } from '../common/protocol/statement-position.ts';
 
@@ -37,7 +37,7 @@ export interface Command {
   /** For Postgres, the same position counted in statements. */
   readonly statements?: StatementPosition | undefined;
   /** Set by SourceLines before the trackers receive the command. */
-  origin?: { readonly line?: SourceLine; readonly task?: string };
+  origin?: CallSite & { readonly task?: string };
 }
 
 export interface Reply {

@@ -1,8 +1,11 @@
 /** Links that run an action instead of navigating. */
+
 import { html, nothing, type TemplateResult } from 'lit';
+import type { CallSite } from '../../src/common/protocol/call-stack.ts';
 import type { SourceLine } from '../../src/common/protocol/history.ts';
 import { sourceLineText } from '../model/format.ts';
-import type { Frame } from '../state/frame.ts';
+import { type Frame, localize } from '../state/frame.ts';
+import { stackList } from './call-stack.ts';
 
 export function link(text: string, label: string, open: () => void, style?: string): TemplateResult {
   return html`<vscode-link href="#" class=${style ?? nothing} aria-label=${label} @click=${(e: Event) => {
@@ -16,4 +19,9 @@ export function link(text: string, label: string, open: () => void, style?: stri
 /** Renders a link that opens a source line in the editor. */
 export function sourceLink({ t, act }: Frame, line: SourceLine, style?: string): TemplateResult {
   return link(sourceLineText(line), t.goTo(sourceLineText(line)), () => act.post({ type: 'goto', line }), style);
+}
+
+/** Renders a command's call stack with one link per frame. */
+export function callStack(frame: Frame, site: CallSite | undefined): TemplateResult | typeof nothing {
+  return stackList({ localize: (text) => localize(frame, text), link: (line) => sourceLink(frame, line) }, site);
 }

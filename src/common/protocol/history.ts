@@ -29,6 +29,16 @@ export const sourceLine = v.object({ file: v.string(), line: v.pipe(v.number(), 
  */
 export type SourceLine = v.InferOutput<typeof sourceLine>;
 
+const stackFrame = v.object({
+  ...sourceLine.entries,
+  /** The function's name, such as `"OrderService.submit"`. Absent for anonymous functions and top-level code. */
+  name: v.optional(v.string()),
+  /** Set for a frame of an installed package. If its source is not on disk, `file` is only a file name. */
+  library: v.optional(v.literal(true)),
+});
+export type StackFrame = v.InferOutput<typeof stackFrame>;
+export const callStack = v.array(stackFrame);
+
 const json = v.custom<unknown>(() => true);
 
 export const runService = v.object({
@@ -115,7 +125,15 @@ const operationFields = {
   line: v.optional(sourceLine),
 };
 
-export const invoke = v.object({ type: v.literal('invoke'), ...operationFields });
+export const invoke = v.object({
+  type: v.literal('invoke'),
+  ...operationFields,
+  /**
+   * The calls that led to a command, innermost first, each with a `file`, a `line` and usually a function `name`. The
+   * first frame is at `line`. If only an installed package was involved, `line` is absent and the frames have `library`.
+   */
+  stack: v.optional(callStack),
+});
 export const completion = v.object({
   type: v.picklist(['ok', 'fail', 'info']),
   ...operationFields,

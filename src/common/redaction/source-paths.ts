@@ -5,7 +5,7 @@
 import { realpathSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { posix, sep } from 'node:path';
-import type { HistoryEvent, SourceLine } from '../protocol/history.ts';
+import type { HistoryEvent } from '../protocol/history.ts';
 
 /** A prefix of stored paths, and the folder that it stands for. Both end with a slash. */
 type Home = readonly [stored: string, absolute: string];
@@ -34,11 +34,18 @@ function isInside(file: string, folder: string): boolean {
   return sep === '/' ? file.startsWith(folder) : withSlashes(file).toLowerCase().startsWith(folder.toLowerCase());
 }
 
-function mapFiles(event: HistoryEvent, change: (file: string) => string): HistoryEvent {
-  const mapped = <T extends { line?: SourceLine | undefined }>(item: T): T =>
-    item.line ? { ...item, line: { ...item.line, file: change(item.line.file) } } : item;
-  if (event.type === 'verdict' && event.places) return mapped({ ...event, places: event.places.map(mapped) });
-  return 'line' in event ? mapped(event) : event;
+/** Changes the path of every source line and stack frame. `value` and `rows` are application data. */
+function mapFiles<T>(item: T, change: (file: string) => string): T {
+  if (typeof item !== 'object' || item === null) return item;
+  if ('file' in item && typeof item.file === 'string' && 'line' in item) return { ...item, file: change(item.file) };
+  let copy: T | undefined;
+  for (const field in item) {
+    const mapped = field === 'value' || field === 'rows' ? item[field] : mapFiles(item[field], change);
+    if (mapped === item[field]) continue;
+    copy ??= (Array.isArray(item) ? [...item] : { ...item }) as T;
+    copy[field] = mapped;
+  }
+  return copy ?? item;
 }
 
 export class SourcePaths {

@@ -8,32 +8,39 @@ import { type CheckResult, passed } from '../../engine/checkers/core/check-resul
 
 export interface Violation extends Omit<AppFinding, 'lesson'> {
   /** The field of the service file that states the requirement. */
-  readonly kind: 'noRows' | 'responses' | 'commands' | 'failOn';
+  readonly kind: 'noRows' | 'responses' | 'commands' | 'after' | 'failOn';
+  /** The SQL of a 'noRows' invariant. */
+  readonly query?: string;
+  readonly proposed?: true | undefined;
   /** A clause that describes the violation. For 'failOn', it is the warning's message. */
   readonly observed: Text;
 }
 
 const prefix = 'invariant/';
-const recorded = v.pipe(v.string(), v.parseJson(), v.object({ kind: v.string(), observed: bilingual }));
+const recorded = v.pipe(
+  v.string(),
+  v.parseJson(),
+  v.object({ kind: v.string(), observed: bilingual, proposed: v.optional(v.boolean()) }),
+);
 
 export function violationEvent(
-  { invariant, kind, observed }: Violation,
+  { invariant, kind, observed, proposed }: Violation,
   service: string,
   time: number,
 ): Unrecorded<ServerState> {
-  const value = JSON.stringify({ kind, observed });
+  const value = JSON.stringify({ kind, observed, proposed });
   return { type: 'state', time, service, key: prefix + invariant, value, owner: null, left: null, cause: 'seen' };
 }
 
 export function checkInvariants(events: readonly HistoryEvent[]): CheckResult {
   const event = events.find((one): one is ServerState => one.type === 'state' && one.key.startsWith(prefix));
   if (!event) return passed('invariants-hold', text('All invariants hold.', '所有不变量都成立。'));
-  const { kind, observed } = v.parse(recorded, event.value);
+  const { kind, observed, proposed } = v.parse(recorded, event.value);
   if (kind === 'failOn') return { outcome: 'violated', name: 'forbidden-warning', sentence: observed, operations: [] };
   const name = event.key.slice(prefix.length);
   const sentence = text(
-    `The invariant "${name}" was violated: ${observed.en}.`,
-    `违反了不变量“${name}”：${observed['zh-cn']}。`,
+    `The ${proposed ? 'proposed ' : ''}invariant "${name}" was violated: ${observed.en}.`,
+    `违反了${proposed ? '建议的' : ''}不变量“${name}”：${observed['zh-cn']}。`,
   );
   return { outcome: 'violated', name: 'invariant-violated', sentence, operations: [] };
 }

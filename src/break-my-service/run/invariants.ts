@@ -1,5 +1,6 @@
 /** Evaluates a scenario's invariants against the servers and the responses. */
 
+import type { JsonPath } from '../../common/history/json-position.ts';
 import type { OffendingRows } from '../../common/protocol/app/evidence.ts';
 import { errorMessage } from '../../common/protocol/errors.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
@@ -10,20 +11,20 @@ import { stringifyExact } from '../service-file/exact-json.ts';
 import type { AppScenario } from '../service-file/schema.ts';
 import { matchesStatus, parseCondition, type ResponseCondition } from '../service-file/syntax.ts';
 import { countVariable, expand, type Variables, variablesIn } from '../service-file/variables.ts';
-import { launchOf } from '../system/environment.ts';
 import { parsedBody } from '../system/http.ts';
 import { databaseOf } from '../system/sandbox.ts';
-import { startProgram } from '../system/start-program.ts';
+import { runScript } from '../system/steps.ts';
 import type { Violation } from './checker.ts';
+import { runAfter } from './setup.ts';
 import type { AppStage } from './stage.ts';
 import type { Attempt } from './trace.ts';
 
-const limits = { rows: 20, valueLength: 200, commandSeconds: 60, bodyForCommands: 4000 } as const;
+const limits = { rows: 20, valueLength: 200, bodyForCommands: 4000 } as const;
 
 interface Context {
   readonly stage: AppStage;
-  readonly name: string;
-  readonly scenario: AppScenario;
+  readonly path: JsonPath;
+  readonly scenario: Pick<AppScenario, 'noRows' | 'responses' | 'commands'>;
   readonly variables: Variables;
   /** The last attempt of each request, in the order of `together`. */
   readonly attempts: readonly Attempt[];
@@ -48,12 +49,17 @@ export async function evaluateInvariants(
 ): Promise<Violation | undefined> {
   const attempts = finalAttempts(stage);
   const variables: Record<string, unknown> = { ...saved, port: stage.deployment.named('A').port };
-  for (const variable of variablesIn(JSON.stringify([scenario.noRows, scenario.commands]))) {
+  for (const variable of variablesIn(JSON.stringify(scenario))) {
     const status = countVariable.exec(variable)?.[1];
     if (status) variables[variable] = attempts.filter(({ response }) => matchesStatus(status, response?.status)).length;
   }
-  const context = { stage, name, scenario, variables, attempts };
-  return (await queries(context)) ?? conditions(context) ?? (await commands(context));
+  const check = async (context: Context): Promise<Violation | undefined> =>
+    (await queries(context)) ?? conditions(context) ?? (await commands(context));
+  const context = { stage, path: ['scenarios', name], scenario, variables, attempts };
+  const violation = (await runAfter(stage, name, variables)) ?? (await check(context));
+  if (violation || !scenario.proposed || !stage.behavior.checksProposals) return violation;
+  const difference = await check({ ...context, path: [...context.path, 'proposed'], scenario: scenario.proposed });
+  return difference && { ...difference, proposed: true };
 }
 
 function tableOf({ columns, rows }: QueryResult): OffendingRows {
@@ -67,12 +73,11 @@ function tableOf({ columns, rows }: QueryResult): OffendingRows {
   return { columns, values: rows.slice(0, limits.rows).map((row) => row.map(cell)), total: rows.length };
 }
 
-async function queries({ stage, name, scenario, variables }: Context): Promise<Violation | undefined> {
+async function queries({ stage, path, scenario, variables }: Context): Promise<Violation | undefined> {
   const { sandbox } = stage.deployment;
   for (const [invariant, entry] of Object.entries(scenario.noRows ?? {})) {
     const { query, server } = typeof entry === 'string' ? { query: entry, server: undefined } : entry;
-    const invalid = (why: Text): AppFileError =>
-      new AppFileError(sandbox.app, ['scenarios', name, 'noRows', invariant], why);
+    const invalid = (why: Text): AppFileError => new AppFileError(sandbox.app, [...path, 'noRows', invariant], why);
     const database = databaseOf(sandbox, server);
     const sql = expand(query, variables, database?.escape);
     const result = await database?.query?.(sql).catch((error: unknown) => {
@@ -94,7 +99,7 @@ async function queries({ stage, name, scenario, variables }: Context): Promise<V
     }
     if (count === 0) continue;
     const observed = text(`the query returned ${count} ${count === 1 ? 'row' : 'rows'}`, `查询返回了 ${count} 行`);
-    return { kind: 'noRows', invariant, observed, rows: tableOf(result) };
+    return { kind: 'noRows', invariant, query, observed, rows: tableOf(result) };
   }
   return undefined;
 }
@@ -133,12 +138,11 @@ function conditions({ stage: { isDisrupted }, scenario, attempts }: Context): Vi
 
 async function commands({
   stage: { deployment },
-  name,
+  path,
   scenario,
   variables,
   attempts,
 }: Context): Promise<Violation | undefined> {
-  const { app, endpoints, signal } = deployment.sandbox;
   for (const [invariant, command] of Object.entries(scenario.commands ?? {})) {
     const responses = attempts.map(({ response }) =>
       response?.status
@@ -148,20 +152,13 @@ async function commands({
           }
         : { status: null, body: null },
     );
-    const launch = launchOf(deployment.sandbox, command, endpoints, { ...variables, port: deployment.named('A').port });
-    const env = { ...launch.env, DLAB_RESPONSES: stringifyExact(responses) };
-    const who = text(`The command "${invariant}"`, `命令“${invariant}”`);
-    const program = startProgram(deployment.sandbox, { ...launch, env }, endpoints, () => {}, who);
-    const seconds = limits.commandSeconds;
-    const timeout = new AbortController();
-    const timer = setTimeout(() => {
-      const why = text(
-        `the command "${invariant}" did not exit within ${seconds} s`,
-        `命令“${invariant}”在 ${seconds} 秒内没有退出`,
-      );
-      timeout.abort(new AppFileError(app, ['scenarios', name, 'commands', invariant], why));
-    }, seconds * 1000);
-    const ending = await program.finish(AbortSignal.any([signal, timeout.signal])).finally(() => clearTimeout(timer));
+    const { program, ending } = await runScript(deployment.sandbox, {
+      name: invariant,
+      command,
+      path: [...path, 'commands', invariant],
+      variables: { ...variables, port: deployment.named('A').port },
+      env: { DLAB_RESPONSES: stringifyExact(responses) },
+    });
     if (program.succeeded) continue;
     return {
       kind: 'commands',

@@ -94,8 +94,9 @@ export class Requests {
   async #ended(attempt: Attempt, response: HttpResponse, instance: ServiceProcess): Promise<void> {
     const stage = this.#stage;
     const { request } = attempt;
-    const { send, retry, mayRefuse } = this.#definitions[request - 1] as AppRequest;
+    const { retry, mayRefuse } = this.#definitions[request - 1] as AppRequest;
     const { status } = response;
+    const { operation } = attempt.invoke;
     this.#open.delete(attempt);
     const hasFailedCommand = stage.hasFailedCommand(attempt);
     if ((hasFailedCommand || status === undefined) && !instance.isStopped) await this.#untilRecovered(instance);
@@ -114,7 +115,10 @@ export class Requests {
           : text('with no fault injected', '在未注入故障时');
       stage.warnings.add({
         name: status === undefined ? 'no-response' : '5xx',
-        message: text(`${send} failed ${when.en} (${result}).`, `${send} ${when['zh-cn']}失败（${result}）。`),
+        message: text(
+          `${operation} failed ${when.en} (${result}).`,
+          `${operation} ${when['zh-cn']}失败（${result}）。`,
+        ),
         line: failed?.invoke?.line,
       });
     }

@@ -77,8 +77,10 @@ export function runCase(
     }
     for (const instance of workload.requests.stuck) await instance.stop();
     const forbidden = warnings.find(({ name }) => app.config.failOn?.some((one) => one === name || one === 'warnings'));
-    const violation =
-      workload.violation ?? (forbidden && { kind: 'failOn', invariant: forbidden.name, observed: forbidden.message });
+    const violation: Violation | undefined =
+      forbidden && (!workload.violation || workload.violation.proposed)
+        ? { kind: 'failOn', invariant: forbidden.name, observed: forbidden.message }
+        : workload.violation;
     const { trace } = stage;
     if (violation) trace.record(violationEvent(violation, app.servers[0] ?? '', trace.now()));
     const result = runCheckers(plan.checkers, trace.events);

@@ -1,63 +1,167 @@
-/** Runs a scenario's `before` steps. */
+/** Runs a scenario's `before` and `after` steps. */
 import { randomBytes } from 'node:crypto';
+import type { JsonPath } from '../../common/history/json-position.ts';
 import { unlessAborted } from '../../common/platform/timeouts.ts';
-import { text } from '../../common/protocol/text.ts';
+import { type Text, text } from '../../common/protocol/text.ts';
+import { abbreviateText } from '../../inspector/abbreviate.ts';
 import { AppFileError } from '../service-file/app-file-error.ts';
-import { parseDuration } from '../service-file/syntax.ts';
-import type { Variables } from '../service-file/variables.ts';
+import { stringifyExact } from '../service-file/exact-json.ts';
+import type { AppRequest, ScenarioStep } from '../service-file/schema.ts';
+import { parseDuration, splitCommand } from '../service-file/syntax.ts';
+import { expandJson, type Variables } from '../service-file/variables.ts';
 import type { Deployment } from '../system/deployment.ts';
-import { describeResponse, select, send } from '../system/http.ts';
-import { withOutcome } from '../system/outcome.ts';
+import { describeResponse, type HttpResponse, select, send } from '../system/http.ts';
+import { matches, withOutcome } from '../system/outcome.ts';
 import { runSqlFile } from '../system/prepare.ts';
+import { runRedis, runScript } from '../system/steps.ts';
+import type { Violation } from './checker.ts';
 import { defaultRequestTimeout } from './requests.ts';
+import type { AppStage } from './stage.ts';
 
-/** A `before` request failed. After a fault, the cause may be a connection that the service has not reopened. */
+/** A `before` step failed. After a fault, the cause may be a connection that the service has not reopened. */
 export class SetupError extends AppFileError {}
+
+type Saved = Record<string, unknown>;
+
+interface Failure {
+  readonly why: Text;
+  readonly next?: Text | undefined;
+  readonly field?: JsonPath;
+  readonly output?: string;
+}
+
+interface StepResult {
+  read(selector: string): unknown;
+  /** A short form of the result for messages. Scripts and Redis replies have none, because they may be a bare secret. */
+  readonly shown?: string;
+  readonly failure?: Failure | undefined;
+}
+
+/** A connection that a fault closed may fail once more when the service next takes it from its pool. */
+const attemptsAfterFault = 3;
 
 /**
  * Returns the variables for the rest of the run.
  * @throws AppFileError if a step fails.
  */
 export async function runSetup(deployment: Deployment, scenario: string): Promise<Variables> {
-  const { app, signal } = deployment.sandbox;
-  const variables: Record<string, unknown> = { run: randomBytes(6).toString('hex') };
+  const { app } = deployment.sandbox;
+  const variables: Saved = { run: randomBytes(6).toString('hex') };
   for (const [i, step] of (app.config.scenarios[scenario]?.before ?? []).entries()) {
     const path = ['scenarios', scenario, 'before', i];
     if ('sql' in step) {
       await runSqlFile(deployment.sandbox, step, path);
       continue;
     }
-    const instance = deployment.named('A');
-    const limit = parseDuration(app.config.requestTimeout ?? defaultRequestTimeout);
-    const response = withOutcome(
-      await unlessAborted(signal, send(instance, step, limit, variables)),
-      app.config.outcome,
-    );
-    const { status } = response;
-    if (status === undefined || (status >= 400 && !step.mayRefuse?.includes(status))) {
-      const result = describeResponse(response);
-      const next = text(
-        'Correct the request, or add the data that it needs to "prepare".',
-        '请修正该请求，或在 "prepare" 中准备它需要的数据。',
-      );
-      const hasDetails = (status ?? 500) >= 500 && instance.program.output;
-      throw new SetupError(
-        app,
-        path,
-        text(`${step.send} failed (${result})`, `${step.send} 失败（${result}）`),
-        hasDetails ? instance.program.withOutput(next) : next,
-      );
-    }
-    for (const [name, selector] of Object.entries(step.save ?? {})) {
-      variables[name] = select(response, selector);
-      deployment.sandbox.credentials.saved(name, selector, variables[name]);
-      if (variables[name] !== undefined) continue;
-      const why = text(
-        `the response to ${step.send} has no ${selector} (${describeResponse(response)})`,
-        `${step.send} 的响应中没有 ${selector}（${describeResponse(response)}）`,
-      );
-      throw new SetupError(app, [...path, 'save', name], why);
-    }
+    const failure = await runStep(deployment, step, path, variables, 1);
+    if (failure) throw new SetupError(app, [...path, ...(failure.field ?? [])], failure.why, failure.next);
   }
   return variables;
+}
+
+/** Runs the `after` steps, and adds the values that they save to `variables`. Returns the first violation. */
+export async function runAfter(
+  { deployment, isDamaged }: AppStage,
+  scenario: string,
+  variables: Saved,
+): Promise<Violation | undefined> {
+  for (const [i, step] of (deployment.sandbox.app.config.scenarios[scenario]?.after ?? []).entries()) {
+    const path = ['scenarios', scenario, 'after', i];
+    const failure = await runStep(deployment, step, path, variables, isDamaged ? attemptsAfterFault : 1);
+    if (!failure) continue;
+    const invariant = step.name ?? deployment.sandbox.credentials.text(labelOf(step));
+    return { kind: 'after', invariant, observed: failure.why, output: failure.output };
+  }
+  return undefined;
+}
+
+function labelOf(step: ScenarioStep): string {
+  if ('send' in step) return step.send;
+  return splitCommand('run' in step ? step.run : step.redis)
+    .slice(0, 2)
+    .join(' ');
+}
+
+async function runStep(
+  deployment: Deployment,
+  step: ScenarioStep,
+  path: JsonPath,
+  variables: Saved,
+  attempts: number,
+): Promise<Failure | undefined> {
+  const label = labelOf(step);
+  const { read, shown, failure } = await ('send' in step
+    ? request(deployment, step, variables, attempts)
+    : command(deployment, step, path, variables));
+  if (failure) return failure;
+  for (const [name, selector] of Object.entries(step.save ?? {})) {
+    variables[name] = read(selector);
+    deployment.sandbox.credentials.saved(name, selector, variables[name]);
+    if (variables[name] !== undefined) continue;
+    const why = shown
+      ? text(`the response to ${label} has no ${selector} (${shown})`, `${label} 的响应中没有 ${selector}（${shown}）`)
+      : text(`${label} returned no value for ${selector}`, `${label} 没有返回 ${selector} 对应的值`);
+    const next = text(
+      'Check the key and the selector. If the service does not use Redis database 0, set "db".',
+      '请检查键和选择器。如果服务使用的不是 Redis 的 0 号数据库，请设置 "db"。',
+    );
+    return { why, next: 'redis' in step ? next : undefined, field: ['save', name] };
+  }
+  for (const [selector, template] of Object.entries(step.expect ?? {})) {
+    const [value, expected] = [read(selector), expandJson(template, variables) as typeof template];
+    if (matches(value, expected)) continue;
+    deployment.sandbox.credentials.saved('', selector, value);
+    const [got, wanted] = [value ?? null, expected].map((one) => abbreviateText(stringifyExact(one), 120));
+    const why = text(
+      `${label} returned ${got} for ${selector}, instead of ${wanted}`,
+      `${label} 返回的 ${selector} 是 ${got}，而不是 ${wanted}`,
+    );
+    return { why, field: ['expect', selector] };
+  }
+  return undefined;
+}
+
+async function request(deployment: Deployment, step: AppRequest, saved: Saved, attempts: number): Promise<StepResult> {
+  const { app, signal } = deployment.sandbox;
+  const instance = deployment.named('A');
+  const limit = parseDuration(app.config.requestTimeout ?? defaultRequestTimeout);
+  const response = withOutcome(await unlessAborted(signal, send(instance, step, limit, saved)), app.config.outcome);
+  const { status } = response;
+  const isServerError = (status ?? 500) >= 500;
+  if (isServerError && attempts > 1) return request(deployment, step, saved, attempts - 1);
+  const result = { read: (selector: string): unknown => select(response, selector), shown: describeResponse(response) };
+  if (status !== undefined && (status < 400 || step.mayRefuse?.includes(status) || step.expect?.status)) return result;
+  const why = text(`${step.send} failed (${result.shown})`, `${step.send} 失败（${result.shown}）`);
+  const next = text(
+    'Correct the request, or add the data that it needs to "prepare".',
+    '请修正该请求，或在 "prepare" 中准备它需要的数据。',
+  );
+  const hasDetails = isServerError && instance.program.output;
+  return { ...result, failure: { why, next: hasDetails ? instance.program.withOutput(next) : next } };
+}
+
+async function command(
+  deployment: Deployment,
+  step: Exclude<ScenarioStep, AppRequest>,
+  path: JsonPath,
+  saved: Saved,
+): Promise<StepResult> {
+  const variables = { ...saved, port: deployment.named('A').port };
+  if ('redis' in step) return { read: readerOf(await runRedis(deployment.sandbox, step, path, variables)) };
+  const name = labelOf(step);
+  const { program, ending } = await runScript(deployment.sandbox, { name, command: step.run, path, variables });
+  const failure = {
+    why: text(`${name} ${ending.en}`, `${name} ${ending['zh-cn']}`),
+    next: program.withOutput(text('Fix the command.', '请修正这条命令。')),
+    output: program.output,
+  };
+  return { read: readerOf(program.stdout.trim() || null), failure: program.succeeded ? undefined : failure };
+}
+
+/** Text that looks like a number stays text, because it is usually a code. */
+function readerOf(value: unknown): StepResult['read'] {
+  if (value === null) return () => undefined;
+  const body = typeof value === 'string' ? value : JSON.stringify(value);
+  const response: HttpResponse = { status: undefined, headers: {}, body };
+  return (selector) => (selector === '$' && !/^["[{]/.test(body) ? value : select(response, selector));
 }

@@ -10,5 +10,5 @@ export function mayBeUnsettled({ trace, behavior, deployment }: AppStage, violat
     return true;
   const { settle, workers } = deployment.sandbox.app.config;
   const hasBackground = behavior.reaction > 0 || settle !== undefined || workers !== undefined;
-  return hasBackground && (violation.kind === 'noRows' || violation.kind === 'commands') && !backgroundRace(trace);
+  return hasBackground && violation.kind !== 'responses' && violation.kind !== 'failOn' && !backgroundRace(trace);
 }

@@ -8,9 +8,11 @@ import { countMatches, finalAttempts } from '../run/invariants.ts';
 import type { CaseRun } from '../run/run-case.ts';
 import type { Execution } from '../run/trace.ts';
 import { AppFileError } from '../service-file/app-file-error.ts';
+import { canFailBuild, laterChecks } from '../service-file/invariant-lists.ts';
 import type { App } from '../service-file/read.ts';
-import type { AppScenario } from '../service-file/schema.ts';
+import type { AppScenario, Proposals } from '../service-file/schema.ts';
 import { parseCondition } from '../service-file/syntax.ts';
+import { variablesIn } from '../service-file/variables.ts';
 import { isEmptyReply } from '../system/statements.ts';
 import type { TableChanges } from '../system/table-changes.ts';
 import { outcomeAdvice, serialResponses } from './baseline.ts';
@@ -52,7 +54,7 @@ export class Effects {
         for (const { table } of analyzeCommand({ operation, value: args }).statements.flatMap(({ writes }) => writes))
           this.#written.add(table.toLowerCase());
     }
-    for (const [name, condition] of Object.entries(this.#scenario.responses ?? {}))
+    for (const [name, condition] of Object.entries(this.#decisive.responses ?? {}))
       if (countMatches(parseCondition(condition), finalAttempts(stage)) > 0) this.#matched.add(name);
   }
 
@@ -61,31 +63,38 @@ export class Effects {
    * @throws AppFileError if the runs changed none of the data that the invariants concern.
    */
   requireTested(serial: readonly CaseRun[]): Text[] {
-    const { together, noRows = {}, responses = {}, commands = {} } = this.#scenario;
+    const { together, after = [], commands = {} } = this.#scenario;
+    const { noRows = {}, responses = {} } = this.#decisive;
+    const checks = Object.keys(commands).length + laterChecks(this.#scenario).length;
     const limits = Object.entries(responses).filter(([, condition]) => limitsSuccesses(condition));
     const untested = [
-      ...Object.entries(noRows).flatMap(([name, entry]) =>
-        this.#unwritten(name, typeof entry === 'string' ? entry : entry.query),
-      ),
+      ...Object.entries(noRows).flatMap(([name, entry]) => {
+        const query = typeof entry === 'string' ? entry : entry.query;
+        const usesLaterRead = variablesIn(query).some((one) => after.some(({ save = {} }) => one in save));
+        return usesLaterRead ? [] : this.#unwritten(name, query);
+      }),
       ...limits.flatMap(([name]): Untested[] => (this.#matched.has(name) ? [] : [unmatched(name)])),
     ];
-    const count = Object.keys(noRows).length + Object.keys(commands).length + limits.length;
+    const count = Object.keys(noRows).length + checks + limits.length;
     const [first] = untested;
     if (first && untested.length === count) throw this.#error(first.path, first.why, serial);
     const nothing = text('no run changed any data', '所有运行都没有改动任何数据');
     const notes = untested.map(({ why }) => text(`Not tested: ${why.en}.`, `未能测试：${why['zh-cn']}。`));
     if (this.#wroteKey || this.#written.size > 0) return notes;
     // A command can check the calls that a test double received.
-    if (Object.keys(commands).length > 0 && serial[0]?.stage.deployment.sandbox.isolation.connections.mayCallOut)
-      return notes;
+    if (checks > 0 && serial[0]?.stage.deployment.sandbox.isolation.connections.mayCallOut) return notes;
     // Reads can still be tested for how they survive a fault.
     const onlyReads = together.every(({ send }) => /^(GET|HEAD) /i.test(send));
-    if (!onlyReads || Object.keys({ ...noRows, ...commands }).length > 0)
-      throw this.#error(['together'], nothing, serial);
+    if (!onlyReads || Object.keys(noRows).length + checks > 0) throw this.#error(['together'], nothing, serial);
     return [
       ...notes,
       text('The requests changed no data, so no race was possible.', '这些请求没有改动数据，因此不可能出现竞争。'),
     ];
+  }
+
+  /** The invariants that a pass rests on. Proposals do not make up for accepted invariants that test nothing. */
+  get #decisive(): Proposals {
+    return (!canFailBuild(this.#app.config, this.#scenario) && this.#scenario.proposed) || this.#scenario;
   }
 
   #unwritten(name: string, query: string): Untested[] {

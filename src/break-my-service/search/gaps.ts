@@ -3,6 +3,7 @@
 import { type Text, text } from '../../common/protocol/text.ts';
 import { finalAttempts } from '../run/invariants.ts';
 import type { CaseRun } from '../run/run-case.ts';
+import { canFailBuild, proposalsOf } from '../service-file/invariant-lists.ts';
 import type { App } from '../service-file/read.ts';
 import type { AppScenario } from '../service-file/schema.ts';
 import { describeResponse } from '../system/http.ts';
@@ -19,8 +20,7 @@ export class Gaps {
   constructor({ config }: App, scenario: string, { runs }: Baseline) {
     this.#scenario = config.scenarios[scenario] as AppScenario;
     this.#usual = config.outcome ? undefined : new Set(responsesIn(runs).map(apparentOutcome));
-    const { noRows, responses, commands } = this.#scenario;
-    if (Object.keys({ ...noRows, ...responses, ...commands }).length > 0 || config.failOn?.length) return;
+    if (canFailBuild(config, this.#scenario) || proposalsOf(this.#scenario).length > 0) return;
     this.#sentences.set(
       'invariant',
       text(

@@ -9,9 +9,10 @@ import {
   type CommandLine,
   maxTogether,
   type OutcomeRule,
+  type ScenarioStep,
 } from './schema.ts';
 import { isAllowed, serversIn } from './server-addresses.ts';
-import { parseDuration, patterns, shellSyntaxIn, splitCommand } from './syntax.ts';
+import { isSelector, parseDuration, patterns, shellSyntaxIn, splitCommand } from './syntax.ts';
 import { countVariable, serverProperties, variablesIn } from './variables.ts';
 
 export type Problem = readonly [path: JsonPath, why: Text, next?: Text];
@@ -36,14 +37,18 @@ export function serversOf(config: AppConfig): InspectedKind[] {
     variablesIn(value).map((name) => /^(\w+)\./.exec(name)?.[1]),
   );
   const scenarios = Object.values(config.scenarios);
-  const steps = [...(config.prepare ?? []), ...scenarios.flatMap(({ before = [] }) => before)];
+  const steps = [
+    ...(config.prepare ?? []),
+    ...scenarios.flatMap(({ before = [], after = [] }) => [...before, ...after]),
+  ];
   const sql = [
     ...steps.filter((step) => 'sql' in step),
-    ...scenarios.flatMap(({ noRows = {} }) => Object.values(noRows)),
+    ...scenarios.flatMap(({ noRows, proposed }) => Object.values({ ...proposed?.noRows, ...noRows })),
   ];
   const databases = sql.map((one) => (typeof one === 'string' ? undefined : one.server));
   const named = new Set([...(config.servers ?? []), ...(config.lazy ?? []), ...referenced, ...databases]);
   if (sql.length > 0 && !named.has('mariadb')) named.add('postgres');
+  if (steps.some((step) => 'redis' in step)) named.add('redis');
   return inspectedKinds.filter((kind) => named.has(kind));
 }
 
@@ -98,32 +103,76 @@ function* outcomeProblems(rule: OutcomeRule): Generator<Problem> {
 }
 
 function* scenarioProblems(
-  { before = [], together, noRows, commands = {} }: AppScenario,
+  { before = [], together, after = [], noRows, proposed, commands = {} }: AppScenario,
   path: JsonPath,
 ): Generator<Problem> {
   const known = ['port', 'run'];
-  for (const [i, step] of before.entries()) {
-    if (!('send' in step)) continue;
-    yield* requestProblems(step, [...path, 'before', i], known);
-    known.push(...Object.keys(step.save ?? {}));
+  for (const [i, step] of before.entries())
+    if (!('sql' in step)) yield* stepProblems(step, [...path, 'before', i], known);
+  let total = 0;
+  for (const [i, request] of together.entries()) {
+    const at = [...path, 'together', i];
+    total += request.times ?? 1;
+    if (total > maxTogether)
+      yield [
+        at,
+        text(`"together" can have at most ${maxTogether} requests`, `"together" 最多只能有 ${maxTogether} 个请求`),
+      ];
+    yield* requestProblems(request, at, known);
+    for (const field of ['save', 'expect'].filter((one) => one in request))
+      yield [
+        [...at, field],
+        text(`"${field}" is allowed only in "before" and "after"`, `"${field}" 只能用于 "before" 和 "after"`),
+      ];
   }
-  if (together.length > maxTogether) {
+  const used = [...stringsIn([after, noRows, proposed, commands], [])].flatMap(([value]) => variablesIn(value));
+  known.push('count.2xx', ...used.filter((name) => countVariable.test(name)));
+  for (const [i, step] of after.entries()) yield* stepProblems(step, [...path, 'after', i], known);
+  yield* unknownVariables({ noRows, proposed: { noRows: proposed?.noRows } }, path, known);
+  for (const [name, command] of Object.entries(commands))
+    yield* commandProblems(command, [...path, 'commands', name], known);
+}
+
+/** Adds the variables that the step saves to `known`. */
+function* stepProblems(step: ScenarioStep, path: JsonPath, known: string[]): Generator<Problem> {
+  const { save = {}, expect = {} } = step;
+  if ('send' in step) yield* requestProblems(step, path, known);
+  else if ('run' in step) yield* commandProblems(step.run, [...path, 'run'], known);
+  else yield* redisProblems(step.redis, [...path, 'redis'], known);
+  yield* unknownVariables({ expect }, path, known);
+  if ('times' in step)
+    yield [[...path, 'times'], text('"times" is allowed only in "together"', '"times" 只能用于 "together"')];
+  const selectors = [
+    ...Object.entries(save).map(([name, selector]) => ({ selector, field: ['save', name] })),
+    ...Object.keys(expect).map((selector) => ({ selector, field: ['expect', selector] })),
+  ];
+  for (const { selector, field } of selectors) {
+    if (isSelector(selector) && ('send' in step || /^(\$|regex:)/.test(selector))) continue;
     yield [
-      [...path, 'together', maxTogether],
-      text(`"together" can have at most ${maxTogether} requests`, `"together" 最多只能有 ${maxTogether} 个请求`),
+      [...path, ...field],
+      text(`"${selector}" is not a valid selector for this step`, `"${selector}" 不是这一步可用的选择器`),
+      text(
+        'Use "$", a path such as "$.user.id", or "regex:" and a regular expression. A request also accepts "status", "header:Name" and "cookie:name".',
+        '请使用 "$"、"$.user.id" 这样的路径，或 "regex:" 加正则表达式。请求还可以使用 "status"、"header:Name" 和 "cookie:name"。',
+      ),
     ];
   }
-  for (const [i, request] of together.entries()) {
-    yield* requestProblems(request, [...path, 'together', i], known);
-    if (request.save)
-      yield [[...path, 'together', i, 'save'], text('"save" is allowed only in "before"', '"save" 只能用于 "before"')];
+  known.push(...Object.keys(save));
+}
+
+/** Splitting would silently remove the quotes from an unquoted JSON value. */
+function* redisProblems(command: CommandLine, path: JsonPath, known: readonly string[]): Generator<Problem> {
+  if (typeof command === 'string' && !/^\s*(?:(?:"[^"]*"|'[^']*'|[^\s"']+)(?:\s+|$))+$/.test(command)) {
+    yield [
+      path,
+      text('the Redis command has a quote inside an argument', 'Redis 命令的参数中含有引号'),
+      text(
+        'Write the command as an array, such as ["SET", "key", "value"].',
+        '请把命令写成数组，例如 ["SET", "key", "value"]。',
+      ),
+    ];
   }
-  const counts = [...stringsIn([noRows, commands], [])].flatMap(([value]) =>
-    variablesIn(value).filter((name) => countVariable.test(name)),
-  );
-  yield* unknownVariables(noRows, [...path, 'noRows'], [...known, 'count.2xx', ...counts]);
-  for (const [name, command] of Object.entries(commands))
-    yield* commandProblems(command, [...path, 'commands', name], [...known, ...counts]);
+  yield* unknownVariables(command, path, known);
 }
 
 function* requestProblems(request: AppRequest, path: JsonPath, known: readonly string[]): Generator<Problem> {
@@ -169,7 +218,13 @@ function* commandProblems(command: CommandLine, path: JsonPath, known: readonly 
 
 /** Rejects a fixed server address before a migration can change that server's data. */
 function* outsideAddresses({ start, workers, prepare = [], env, scenarios, outside }: AppConfig): Generator<Problem> {
-  const checks = Object.fromEntries(Object.entries(scenarios).map(([name, { commands }]) => [name, { commands }]));
+  const scripts = (steps: AppScenario['before']): unknown => steps?.map((step) => 'run' in step && { run: step.run });
+  const checks = Object.fromEntries(
+    Object.entries(scenarios).map(([name, { commands, before, after }]) => [
+      name,
+      { commands, before: scripts(before), after: scripts(after) },
+    ]),
+  );
   const [, path] =
     [...stringsIn({ start, workers, prepare, env, scenarios: checks }, [])].find(([value, [field]]) =>
       (field === 'env' ? [value] : value.split(/\s+/)).some(

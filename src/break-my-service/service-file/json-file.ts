@@ -58,7 +58,7 @@ function mostSpecific(issues: readonly [Issue, ...Issue[]]): Issue {
   const issue = issues.find(isUnknownField) ?? issues[0];
   const inner = issue.issues?.filter(({ path }) => path) ?? [];
   // Each alternative of a union rejects the fields of the others, so those complaints say nothing.
-  const isStepName = (one: Issue): boolean => ['send', 'sql', 'run', 'build'].includes(String(keyOf(one)));
+  const isStepName = (one: Issue): boolean => ['send', 'sql', 'run', 'redis', 'build'].includes(String(keyOf(one)));
   const best =
     inner.find((one) => !isUnknownField(one) && one.received !== 'undefined') ??
     inner.find((one) => isUnknownField(one) && !isStepName(one)) ??

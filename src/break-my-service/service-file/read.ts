@@ -37,6 +37,8 @@ export function parseApp(workspace: string, original: JsonSource): App {
   const config = parseExact(source.json) as AppConfig;
   const problem = problemsIn(config).next().value;
   if (problem) throw new AppFileError(source, ...problem);
+  for (const scenario of Object.values(config.scenarios))
+    scenario.together = scenario.together.flatMap(({ times = 1, ...request }) => Array(times).fill(request));
   const path = resolve(workspace, source.file);
   const [root, home] = config.root ? [resolve(dirname(path), config.root), ownFolder(path)] : [workspace, workspace];
   return { ...source, root, path, home, config, servers: serversOf(config) };
@@ -44,7 +46,9 @@ export function parseApp(workspace: string, original: JsonSource): App {
 
 /** A repeated name would silently drop a scenario, its requests or an invariant. */
 function requireUniqueNames(source: JsonSource): void {
-  const repeated = repeatedKeys(source.json).find(({ path }) => path[0] === 'scenarios' && path.length <= 4);
+  const repeated = repeatedKeys(source.json).find(
+    ({ path }) => path[0] === 'scenarios' && path.length <= (path[2] === 'proposed' ? 5 : 4),
+  );
   if (!repeated) return;
   const name = repeated.path.at(-1);
   throw new AppFileError(

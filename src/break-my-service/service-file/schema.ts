@@ -27,6 +27,7 @@ const duration = matching(patterns.duration);
 const requestLine = matching(patterns.request);
 const status = v.pipe(v.number(), v.integer(), v.minValue(100), v.maxValue(599));
 const scalars = v.record(v.string(), v.union([v.string(), v.number(), v.boolean()]));
+const faults = v.pipe(v.array(v.picklist(appFaultKinds)), v.minLength(1));
 const servers = v.array(v.picklist(inspectedKinds));
 const database = optional(
   v.picklist(['postgres', 'mariadb']),
@@ -52,6 +53,20 @@ const outcome = v.strictObject({
   ),
 });
 
+const stepFields = {
+  name: optional(filled, 'The name that reports show.', '报告中显示的名称。'),
+  save: optional(
+    v.record(v.string(), matching(patterns.selector)),
+    'Variables to set from the result, each with a selector such as "$.user.id". Not allowed in "together".',
+    '要从结果中保存的变量及其选择器，例如 "$.user.id"。不能用于 "together"。',
+  ),
+  expect: optional(
+    bodyFields,
+    'The values that the result must have, by selector. A list allows any of its values. Not allowed in "together".',
+    '结果必须具有的值，以选择器为键。列表表示其中任意一个值。不能用于 "together"。',
+  ),
+};
+
 const request = v.strictObject({
   send: v.pipe(
     requestLine,
@@ -61,10 +76,11 @@ const request = v.strictObject({
   json: optional(v.unknown(), 'A JSON body.', 'JSON 请求体。'),
   form: optional(scalars, 'A URL-encoded form body.', 'URL 编码的表单请求体。'),
   body: optional(v.string(), 'A text body.', '文本请求体。'),
-  save: optional(
-    v.record(v.string(), matching(patterns.selector)),
-    'Values to save from the response as variables: "$.user.id", "header:Location" or "cookie:session". Not allowed in "together".',
-    '从响应中保存为变量的值："$.user.id"、"header:Location" 或 "cookie:session"。不能用于 "together"。',
+  ...stepFields,
+  times: optional(
+    v.pipe(v.number(), v.integer(), v.minValue(1), v.maxValue(maxTogether)),
+    'The number of copies of a request in "together". Default: 1.',
+    '"together" 中该请求的份数。默认为 1。',
   ),
   retry: optional(
     v.boolean(),
@@ -95,20 +111,24 @@ const buildStep = v.strictObject({
   ),
 });
 
-const scenario = v.strictObject({
-  before: optional(
-    v.array(v.union([request, sqlStep])),
-    'Requests and SQL files that set up each run. They run in order, without faults.',
-    '每次运行前用于准备数据的请求和 SQL 文件。它们按顺序执行，不注入故障。',
+const redisStep = v.strictObject({
+  redis: v.pipe(command, about('A Redis command, such as "SET stock:1 100".', 'Redis 命令，例如 "SET stock:1 100"。')),
+  db: optional(
+    v.pipe(v.number(), v.integer(), v.minValue(0)),
+    'The number of the Redis database. Default: 0.',
+    'Redis 数据库的编号。默认为 0。',
   ),
-  together: v.pipe(
-    v.array(request),
-    v.minLength(1),
-    about(
-      `The concurrent requests, at most ${maxTogether}. Each goes to the less busy of instances A and B.`,
-      `并发请求，最多 ${maxTogether} 个，每个请求发往实例 A 和 B 中较空闲的一个。`,
-    ),
-  ),
+});
+const scenarioSteps = [
+  request,
+  v.strictObject({ ...redisStep.entries, ...stepFields }),
+  v.strictObject({
+    run: v.pipe(command, about('A script. Its standard output is its result.', '脚本，其标准输出即为结果。')),
+    ...stepFields,
+  }),
+] as const;
+
+const invariants = {
   noRows: optional(
     v.record(v.string(), v.union([filled, v.strictObject({ query: filled, server: database })])),
     'Named SQL queries that must return no rows.',
@@ -119,10 +139,42 @@ const scenario = v.strictObject({
     'Named conditions on the responses, such as "at most one 200".',
     '响应必须满足的条件，以名称为键，例如 "at most one 200"。',
   ),
+};
+
+const scenario = v.strictObject({
+  before: optional(
+    v.array(v.union([...scenarioSteps, sqlStep])),
+    'Requests, Redis commands, scripts and SQL files that set up each run. They run in order, without faults.',
+    '每次运行前用于准备数据的请求、Redis 命令、脚本和 SQL 文件。它们按顺序执行，不注入故障。',
+  ),
+  together: v.pipe(
+    v.array(request),
+    v.minLength(1),
+    about(
+      `The concurrent requests, at most ${maxTogether}. Each goes to the less busy of instances A and B.`,
+      `并发请求，最多 ${maxTogether} 个，每个请求发往实例 A 和 B 中较空闲的一个。`,
+    ),
+  ),
+  after: optional(
+    v.array(v.union(scenarioSteps)),
+    'Requests, Redis commands and scripts that check the result of each run. They run in order, without faults.',
+    '每次运行后用于检查结果的请求、Redis 命令和脚本。它们按顺序执行，不注入故障。',
+  ),
+  ...invariants,
   commands: optional(
     v.record(v.string(), command),
     'Named commands that must exit with code 0.',
     '退出码必须为 0 的命令，以名称为键。',
+  ),
+  proposed: optional(
+    v.strictObject(invariants),
+    'Invariants to review, which cannot fail a build. If it is empty, the next search fills it from the serial runs.',
+    '待审阅的不变量，不会导致构建失败。留空时，下一次搜索会根据串行运行的结果填写。',
+  ),
+  faults: optional(
+    faults,
+    'The faults to inject in this scenario. Default: the top-level "faults".',
+    '本场景要注入的故障。默认为顶层的 "faults"。',
   ),
 });
 
@@ -196,7 +248,7 @@ export const appFile = v.strictObject({
     '请求暂停期间要跳过的时长。默认为该请求所持租约的时长。',
   ),
   faults: optional(
-    v.pipe(v.array(v.picklist(appFaultKinds)), v.minLength(1)),
+    faults,
     'The faults to inject, from "pause", "crash", "drop-reply", "skip-time" and "server-error". Default: all except "server-error".',
     '要注入的故障，可选 "pause"、"crash"、"drop-reply"、"skip-time" 和 "server-error"。默认为除 "server-error" 之外的全部故障。',
   ),
@@ -226,5 +278,8 @@ export type AppConfig = v.InferOutput<typeof appFile>;
 export type AppScenario = v.InferOutput<typeof scenario>;
 export type AppRequest = v.InferOutput<typeof request>;
 export type OutcomeRule = v.InferOutput<typeof outcome>;
+export type ScenarioStep = v.InferOutput<(typeof scenarioSteps)[number]>;
+export type RedisStep = v.InferOutput<typeof redisStep>;
+export type Proposals = NonNullable<AppScenario['proposed']>;
 export type SqlStep = v.InferOutput<typeof sqlStep>;
 export type CommandLine = v.InferOutput<typeof command>;

@@ -10,7 +10,7 @@ export const patterns = {
   condition: new RegExp(
     `^(?:no|(at most|at least|exactly) (\\d|${numberWords.join('|')})) ([1-5](?:\\d\\d|xx))(?: containing (.+))?$`,
   ),
-  selector: /^(?:\$(?:\.[^.[\]]+|\[\d+\])*|(?:header|cookie):.+)$/,
+  selector: /^(?:\$(?:\.[^.[\]]+|\[\d+\])*|status|(?:header|cookie|regex):.+)$/,
 } as const;
 
 /** What each pattern accepts, for error messages. */
@@ -68,6 +68,20 @@ export function parseCondition(condition: string): ResponseCondition {
 
 export function matchesStatus(pattern: string, status: number | undefined): boolean {
   return String(status).startsWith(pattern.replace('xx', ''));
+}
+
+/** Returns the pattern of a selector such as 'regex:code=(\d+)'. */
+export function regexOf(selector: string): RegExp | undefined {
+  return selector.startsWith('regex:') ? new RegExp(selector.slice('regex:'.length), 's') : undefined;
+}
+
+export function isSelector(selector: string): boolean {
+  try {
+    regexOf(selector);
+    return patterns.selector.test(selector);
+  } catch {
+    return false;
+  }
 }
 
 /** Returns the value at a valid path, such as '$.items[0].id', or undefined if there is none. */

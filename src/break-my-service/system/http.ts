@@ -3,7 +3,7 @@ import { type Agent, request as httpRequest, type IncomingHttpHeaders } from 'no
 import type { Credentials } from '../isolation/credentials.ts';
 import { parseExact, stringifyExact } from '../service-file/exact-json.ts';
 import type { AppRequest } from '../service-file/schema.ts';
-import { patterns, valueAt } from '../service-file/syntax.ts';
+import { patterns, regexOf, valueAt } from '../service-file/syntax.ts';
 import { expand, expandJson, type Variables } from '../service-file/variables.ts';
 
 /** The number of characters that are kept of a response body. */
@@ -96,9 +96,12 @@ export function parsedBody({ body }: HttpResponse): unknown {
   }
 }
 
-/** Returns the part of a response that a `save` selector names. */
+/** Returns the part of a response that a selector names. */
 export function select(response: HttpResponse, selector: string): unknown {
   if (selector.startsWith('$')) return valueAt(parsedBody(response), selector);
+  if (selector === 'status') return response.status;
+  const match = regexOf(selector)?.exec(response.body);
+  if (match !== undefined) return match?.[1] ?? match?.[0];
   const name = selector.slice(selector.indexOf(':') + 1).trim();
   if (selector.startsWith('header:')) return response.headers[name.toLowerCase()]?.toString();
   const cookie = response.headers['set-cookie']?.findLast((one) => one.startsWith(`${name}=`));

@@ -10,7 +10,7 @@ const isEmpty = (value: unknown): boolean => value == null || (!isScalar(value) 
 const isScalar = (value: unknown): boolean => typeof value !== 'object' || value instanceof LongInteger;
 
 /** Values are compared as text, because services disagree on whether a code is a number or a string. */
-function matches(value: unknown, expected: Fields[string]): boolean {
+export function matches(value: unknown, expected: Fields[string]): boolean {
   return [expected]
     .flat()
     .some((one) => (one === null ? isEmpty(value) : isScalar(value) && String(value) === String(one)));

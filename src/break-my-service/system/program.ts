@@ -9,7 +9,7 @@ import { type Text, text } from '../../common/protocol/text.ts';
 import { redactOutput } from '../../common/redaction/process-secrets.ts';
 import type { Launch } from './environment.ts';
 
-const limits = { keptLines: 300, lineLength: 4000, loggedLines: 2000 } as const;
+const limits = { keptLines: 300, lineLength: 4000, loggedLines: 2000, stdout: 2 ** 20 } as const;
 /** How long to wait for the remaining output after an exit, in milliseconds. A descendant can keep the pipes open. */
 const drainMs = 200;
 
@@ -17,6 +17,8 @@ export class Program {
   /** Resolves with a clause such as 'exited with code 1'. */
   readonly ended: Promise<Text>;
   ending: Text | undefined;
+  /** The start of the standard output. It is not redacted. */
+  stdout = '';
   readonly #child: ChildProcess;
   readonly #lines: string[] = [];
   #lineCount = 0;
@@ -31,6 +33,7 @@ export class Program {
     for (const stream of [child.stdout, child.stderr]) {
       let partial = '';
       stream?.setEncoding('utf8').on('data', (chunk: string) => {
+        if (stream === child.stdout && this.stdout.length < limits.stdout) this.stdout += chunk;
         const lines = (partial + chunk).split('\n').map((line) => line.slice(0, limits.lineLength));
         partial = lines.pop() ?? '';
         for (const line of lines) this.#add(line, log);

@@ -1,0 +1,26 @@
+/** Lists a scenario's invariants by their standing. */
+import type { AppConfig, AppScenario, Proposals, ScenarioStep } from './schema.ts';
+
+export interface Proposal {
+  readonly kind: keyof Proposals;
+  readonly name: string;
+}
+
+export function proposalsOf({ proposed }: Pick<AppScenario, 'proposed'>): Proposal[] {
+  return (['noRows', 'responses'] as const).flatMap((kind) =>
+    Object.keys(proposed?.[kind] ?? {}).map((name) => ({ kind, name })),
+  );
+}
+
+/** Returns the `after` steps that state a requirement. */
+export function laterChecks({ after = [] }: AppScenario): ScenarioStep[] {
+  return after.filter((step) => 'run' in step || Object.keys(step.expect ?? {}).length > 0);
+}
+
+/** Returns whether a scenario has a requirement other than its proposals. */
+export function canFailBuild({ failOn = [] }: AppConfig, scenario: AppScenario): boolean {
+  const { noRows, responses, commands } = scenario;
+  return (
+    Object.keys({ ...noRows, ...responses, ...commands }).length + laterChecks(scenario).length + failOn.length > 0
+  );
+}

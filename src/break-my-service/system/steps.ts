@@ -1,0 +1,75 @@
+/** Runs the Redis commands and scripts in a service file. They use the servers directly, so they get no faults. */
+import type { JsonPath } from '../../common/history/json-position.ts';
+import { errorMessage } from '../../common/protocol/errors.ts';
+import { type Text, text } from '../../common/protocol/text.ts';
+import type { Endpoint } from '../../servers/core/admin.ts';
+import { withRedis } from '../../servers/redis/connection.ts';
+import { AppFileError } from '../service-file/app-file-error.ts';
+import type { CommandLine, RedisStep } from '../service-file/schema.ts';
+import { splitCommand } from '../service-file/syntax.ts';
+import { expand, type Variables } from '../service-file/variables.ts';
+import { launchOf } from './environment.ts';
+import type { Program } from './program.ts';
+import type { AppSandbox } from './sandbox.ts';
+import { startProgram } from './start-program.ts';
+
+const scriptSeconds = 60;
+
+/**
+ * Returns the reply. A variable is always one argument, whatever its value contains.
+ * @throws AppFileError at `path` if Redis rejects the command.
+ */
+export async function runRedis(
+  { app, endpoints }: AppSandbox,
+  { redis: command, db }: Pick<RedisStep, 'redis' | 'db'>,
+  path: JsonPath,
+  variables: Variables = {},
+): Promise<unknown> {
+  const [name = '', ...args] = splitCommand(command).map((word) => expand(word, variables));
+  try {
+    return await withRedis(endpoints.get('redis') as Endpoint, async (redis) => {
+      if (db) await redis.select(db);
+      // The driver converts the reply to HGETALL to an object only if the name is in lowercase.
+      return redis.call(name.toLowerCase(), args);
+    });
+  } catch (error) {
+    throw new AppFileError(
+      app,
+      path,
+      text(`${name} failed: ${errorMessage(error)}`, `${name} 执行失败：${errorMessage(error)}`),
+      text(
+        'Correct the Redis command. If an argument contains spaces or quotes, write the command as an array.',
+        '请修正这条 Redis 命令。如果参数含有空格或引号，请把命令写成数组。',
+      ),
+    );
+  }
+}
+
+export interface Script {
+  readonly name: string;
+  readonly command: CommandLine;
+  readonly path: JsonPath;
+  readonly variables: Variables & { readonly port: number };
+  readonly env?: NodeJS.ProcessEnv;
+}
+
+/** @throws AppFileError if the script does not exit in time. */
+export async function runScript(
+  sandbox: AppSandbox,
+  { name, command, path, variables, env }: Script,
+): Promise<{ program: Program; ending: Text }> {
+  const { app, endpoints, signal } = sandbox;
+  const launch = launchOf(sandbox, command, endpoints, variables);
+  const who = text(`The command "${name}"`, `命令“${name}”`);
+  const program = startProgram(sandbox, { ...launch, env: { ...launch.env, ...env } }, endpoints, () => {}, who);
+  const timeout = new AbortController();
+  const timer = setTimeout(() => {
+    const why = text(
+      `the command "${name}" did not exit within ${scriptSeconds} s`,
+      `命令“${name}”在 ${scriptSeconds} 秒内没有退出`,
+    );
+    timeout.abort(new AppFileError(app, path, why));
+  }, scriptSeconds * 1000);
+  const ending = await program.finish(AbortSignal.any([signal, timeout.signal])).finally(() => clearTimeout(timer));
+  return { program, ending };
+}

@@ -96,7 +96,11 @@ function endOf(sql: string, closing: string, from: number): number | undefined {
 }
 
 /** Finds the end of a string literal, and whether a backslash comes before one of its quotes. */
-function scanString(sql: string, opening: number, escapes: boolean): { end?: number; hasBackslashQuote: boolean } {
+export function scanString(
+  sql: string,
+  opening: number,
+  escapes: boolean,
+): { end?: number; hasBackslashQuote: boolean } {
   const quote = sql[opening];
   let hasBackslashQuote = false;
   for (let at = opening + 1; at < sql.length; at++) {
@@ -108,7 +112,7 @@ function scanString(sql: string, opening: number, escapes: boolean): { end?: num
   return { hasBackslashQuote };
 }
 
-function nestedCommentEnd(sql: string, opening: number): number | undefined {
+export function nestedCommentEnd(sql: string, opening: number): number | undefined {
   let depth = 0;
   for (const { 0: delimiter, index } of sql.slice(opening).matchAll(/\/\*|\*\//g)) {
     depth += delimiter === '/*' ? 1 : -1;

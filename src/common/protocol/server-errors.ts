@@ -1,6 +1,6 @@
 /** The error responses that the `reject` fault can inject, and the commands that can get each of them. */
 import { redisErrors, redisQueueAfter } from './redis-error-rules.ts';
-import type { ServerKind } from './server-kinds.ts';
+import { productOf, type ServerKind } from './server-kinds.ts';
 import { mariaDbErrors, newSession, postgresErrors, sessionAfter } from './sql-error-rules.ts';
 import { type Text, text } from './text.ts';
 
@@ -28,6 +28,11 @@ const entries = {
 export type ServerErrorCode = keyof typeof entries;
 export const serverErrors: Readonly<Record<ServerErrorCode, ServerError>> = entries;
 export const serverErrorCodes = Object.keys(entries) as ServerErrorCode[];
+
+/** Returns the errors that a running server can return. */
+export function errorsOf(server: { readonly kind: string; readonly version: string }): ServerErrorCode[] {
+  return serverErrorCodes.filter((code) => serverErrors[code].server === productOf(server).kind);
+}
 
 /** The options of the `reject` fault. */
 export interface Rejection {

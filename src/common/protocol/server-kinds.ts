@@ -1,4 +1,5 @@
 /** The supported server kinds and their shared metadata. The implementations are in `src/servers`. */
+import { type Text, text } from './text.ts';
 
 interface Facts {
   /** The official product name. */
@@ -52,4 +53,38 @@ export function serverName(id: string): string {
 /** Returns whether this kind of server is a SQL database. */
 export function isDatabase(kind: string | undefined): boolean {
   return kind !== undefined && Object.hasOwn(servers, kind) && serverKindInfo[kind as ServerKind].database === true;
+}
+
+/** Returns the kind whose wire protocol, SQL dialect and command names a server uses. MySQL shares MariaDB's. */
+export function protocolOf<Kind extends string | undefined>(kind: Kind): Exclude<Kind, 'mysql'> | 'mariadb' {
+  return kind === 'mysql' ? 'mariadb' : (kind as Exclude<Kind, 'mysql'>);
+}
+
+/** If MariaDB stands in for MySQL, the kind is 'mysql' and the version ends with '-MariaDB'. */
+interface StartedServer {
+  readonly kind: string;
+  readonly version: string;
+}
+
+/** Returns the product that a server really runs. */
+export function productOf({ kind, version }: StartedServer): StartedServer {
+  const [, own] = /^(.*)-MariaDB$/.exec(version) ?? [];
+  return own === undefined ? { kind, version } : { kind: 'mariadb', version: own };
+}
+
+/** Returns the real product and its version, such as 'MySQL 8.4.2'. */
+export function productName(server: StartedServer): string {
+  const { kind, version } = productOf(server);
+  return `${serverName(kind)} ${version}`.trim();
+}
+
+/** Returns the notice that must accompany a result if MariaDB stood in for MySQL, or else an empty list. */
+export function fallbackNotices(started: readonly StartedServer[]): Text[] {
+  const names = new Set(started.filter((server) => productOf(server).kind !== server.kind).map(productName));
+  return Array.from(names, (name) =>
+    text(
+      `${name} is used in place of MySQL, so SQL support and locking can differ. To use MySQL, install MySQL 8.4 or pull its container image.`,
+      `当前用 ${name} 代替 MySQL，SQL 支持和加锁行为可能不同。如需使用 MySQL，请安装 MySQL 8.4 或拉取其容器镜像。`,
+    ),
+  );
 }

@@ -9,6 +9,8 @@ const time = v.number();
 
 export const inspectedKinds = ['redis', 'zookeeper', 'postgres', 'mariadb'] as const;
 export type InspectedKind = (typeof inspectedKinds)[number];
+/** The values of `protocolOf` for the inspected kinds. */
+export type InspectedProtocol = Exclude<InspectedKind, 'mysql'>;
 
 export const serverRecord = v.object({
   /** The server's ID, such as 'redis'. Additional servers of the same kind are numbered, as in 'redis-2'. */

@@ -4,11 +4,12 @@ import { join } from 'node:path';
 import { unlessAborted } from '../common/platform/timeouts.ts';
 import type { AppCase, AppTest } from '../common/protocol/app/cases.ts';
 import type { AppReplayResult, AppSearchResult } from '../common/protocol/app/results.ts';
-import { text } from '../common/protocol/text.ts';
+import { type Language, text } from '../common/protocol/text.ts';
 import { newSeed } from '../engine/search/random.ts';
 import { startsJava } from '../servers/driver-hooks/java-launchers.ts';
+import { propose } from './proposals/propose.ts';
+import { searchWithProposals } from './proposals/search.ts';
 import { saveHistory } from './report/explain.ts';
-import { searchResultOf } from './report/search-result.ts';
 import { Behavior } from './run/behavior.ts';
 import { runCase } from './run/run-case.ts';
 import type { Trace } from './run/trace.ts';
@@ -16,9 +17,11 @@ import { settleTime } from './run/workload.ts';
 import { learnPolls } from './search/learn.ts';
 import { replayCase, replayTest } from './search/replay.ts';
 import { type Condition, ScenarioRunner } from './search/scenario-runner.ts';
-import { type SearchLimits, searchScenario } from './search/search-scenario.ts';
+import type { SearchLimits } from './search/search-scenario.ts';
 import { AppFileError } from './service-file/app-file-error.ts';
+import { canFailBuild, proposalsOf } from './service-file/invariant-lists.ts';
 import type { App } from './service-file/read.ts';
+import type { AppScenario } from './service-file/schema.ts';
 import { splitCommand } from './service-file/syntax.ts';
 import { Deployment } from './system/deployment.ts';
 import { prepare } from './system/prepare.ts';
@@ -49,6 +52,12 @@ function usesJava({ root, config: { start, workers = [] } }: App): boolean {
   return isJavaProject || [start, ...workers].flatMap(splitCommand).some(startsJava);
 }
 
+interface SearchOptions extends Omit<SearchLimits, 'seed'> {
+  readonly seed?: number | undefined;
+  /** The language of the names of proposed invariants. */
+  readonly language?: Language | undefined;
+}
+
 /** Calls must not overlap, because all runs share the same servers. */
 export class AppSession {
   readonly #deployment: Deployment;
@@ -66,22 +75,29 @@ export class AppSession {
   }
 
   /** Searches a scenario, and saves any failure as a regression test. A canceled search returns its partial result. */
-  search(
-    scenario: string,
-    { seed = newSeed(), ...limits }: Omit<SearchLimits, 'seed'> & { readonly seed?: number | undefined },
-  ): Promise<AppSearchResult> {
+  search(scenario: string, { seed = newSeed(), language = 'en', ...limits }: SearchOptions): Promise<AppSearchResult> {
     return this.#report(async () => {
+      const { config } = this.#deployment.sandbox.app;
+      const { outcome } = config;
+      const { proposed } = config.scenarios[scenario] ?? {};
+      const wantsProposals = proposed && proposalsOf({ proposed }).length === 0;
+      const notes = wantsProposals ? await propose(await this.runnerFor(scenario), language) : [];
       const runner = await this.runnerFor(scenario);
-      return searchResultOf(runner, await searchScenario(runner, { ...limits, seed }), seed);
+      // A new rule changes the statuses of the serial runs.
+      if (config.outcome !== outcome) await runner.prepare();
+      const result = await searchWithProposals(runner, { ...limits, seed });
+      return { ...result, notes: [...result.notes, ...notes] };
     });
   }
 
-  replayTest({ scenario, order, faults }: AppTest): Promise<AppReplayResult> {
-    return this.#report(() => this.#replay({ scenario, order, faults }, replayTest));
+  replayTest({ scenario, order, faults, invariant }: AppTest): Promise<AppReplayResult> {
+    const proposals = proposalsOf(this.#deployment.sandbox.app.config.scenarios[scenario] ?? {});
+    const isProposed = proposals.some(({ name }) => name === invariant);
+    return this.#report(() => this.#replay({ scenario, order, faults }, replayTest, isProposed));
   }
 
   replayCase(planned: AppCase): Promise<AppReplayResult> {
-    return this.#report(() => this.#replay(planned, replayCase));
+    return this.#report(() => this.#replay(planned, replayCase, true));
   }
 
   /** Returns a runner that has completed the scenario's serial runs. */
@@ -111,7 +127,7 @@ export class AppSession {
     return sandbox.credentials.json(await guarded(sandbox, work));
   }
 
-  async #replay(planned: AppCase, replay: typeof replayCase): Promise<AppReplayResult> {
+  async #replay(planned: AppCase, replay: typeof replayCase, checksProposals: boolean): Promise<AppReplayResult> {
     const { scenario, order } = planned;
     const { app, progress } = this.#deployment.sandbox;
     const last = Math.max(...order);
@@ -129,6 +145,8 @@ export class AppSession {
     const began = performance.now();
     const runner = await this.runnerFor(scenario);
     progress(text(`${scenario}: replaying`, `${scenario}：正在重放`));
+    runner.behavior.checksProposals =
+      checksProposals || !canFailBuild(app.config, app.config.scenarios[scenario] as AppScenario);
     const { run, verdict } = await replay(runner, planned);
     if (verdict.outcome === 'holds') runner.effects.requireTested(runner.baseline.runs);
     return {

@@ -4,6 +4,8 @@ import type { AppCommand } from '../system/gateway.ts';
 export class Behavior {
   /** Whether runs also check the scenario's proposed invariants. */
   checksProposals = false;
+  /** Called in each run when its setup is complete. */
+  beforeRequests: (() => Promise<void>) | undefined;
   /** The {@link originOf} each command that an instance has sent while it had no request. */
   readonly background = new Set<string>();
   /** The shapes of the commands that an idle service sends. Only their nonempty replies are injection points. */

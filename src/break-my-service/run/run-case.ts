@@ -54,6 +54,7 @@ export function runCase(
     const variables = planned.order.length > 0 ? await runSetup(deployment, planned.scenario) : {};
     // A setup request may still release a lock after it has responded.
     if (scenario.before && (purpose || behavior.reaction > 0)) await delay(20);
+    await behavior.beforeRequests?.();
     const changes =
       purpose === 'observe' && planned.order.length > 0 ? await watchTables(deployment.sandbox) : undefined;
     const startedAt = new Date();

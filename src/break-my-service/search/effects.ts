@@ -40,6 +40,10 @@ export class Effects {
     this.#scenario = app.config.scenarios[scenario] as AppScenario;
   }
 
+  get writtenTables(): string[] {
+    return [...this.#written].sort();
+  }
+
   /** The traffic shows rows that were inserted and deleted again. The tables show what triggers and procedures wrote. */
   record({ stage, tableChanges }: CaseRun): void {
     this.#schema = tableChanges ?? this.#schema;

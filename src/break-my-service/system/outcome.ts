@@ -54,12 +54,46 @@ export function withOutcome(response: HttpResponse, rule: OutcomeRule | undefine
 const conventionalField =
   /^(?:(?:err(?:or)?|ret|result|status|biz)_?)?code$|^(?:errno|ret|status|success|ok|errors?)$/i;
 
+function fieldsOf(response: HttpResponse): [name: string, value: unknown][] {
+  const body = isOk(response) ? parsedBody(response) : undefined;
+  return typeof body === 'object' && body !== null ? Object.entries(body) : [];
+}
+
+/** Returns the field of a result wrapper that carries the outcome. A plain record can have a `status` or `code` too. */
+function wrapperField(response: HttpResponse): [name: string, value: string | number | boolean] | undefined {
+  const fields = fieldsOf(response);
+  const isWrapper = fields.length === 1 || fields.some(([name]) => /(msg|message|^data|^result)$/i.test(name));
+  const candidates = fields.filter(
+    (field): field is [string, string | number | boolean] =>
+      conventionalField.test(field[0]) &&
+      typeof field[1] !== 'object' &&
+      (isWrapper ||
+        /^(true|false|200|ok|success)$/i.test(String(field[1])) ||
+        (field[1] === 0 && field[0] !== 'status')),
+  );
+  return candidates.find(([, value]) => typeof value === 'boolean') ?? candidates[0];
+}
+
+export function looksRefused(response: HttpResponse): boolean {
+  const [name = '', value] = wrapperField(response) ?? [];
+  if (/^errors?$/i.test(name)) return Boolean(value);
+  return /^(false|-\d+|[45]\d{2,5}|fail\w*|error)$/i.test(String(value));
+}
+
+/** Returns the rule that a result wrapper needs, given responses to requests that took effect. */
+export function inferOutcome(responses: readonly HttpResponse[]): OutcomeRule | undefined {
+  const successes = responses.filter((response) => isOk(response) && !looksRefused(response));
+  const [first, ...others] = successes.map(wrapperField);
+  if (first && others.every((field) => String(field) === String(first)))
+    return { success: { [`$.${first[0]}`]: first[1] } };
+  const isGraphQl = (response: HttpResponse): boolean => String(fieldsOf(response).map(([name]) => name)) === 'data';
+  return successes.some(isGraphQl) ? { success: { '$.errors': null } } : undefined;
+}
+
 /** Returns the fields of a 2xx body that conventionally carry an outcome, in a form that is equal for equal outcomes. */
 export function apparentOutcome(response: HttpResponse): string | undefined {
   if (!isOk(response)) return undefined;
-  const body = parsedBody(response);
-  const fields = typeof body === 'object' && body !== null ? Object.entries(body) : [];
-  return fields
+  return fieldsOf(response)
     .filter(([name, value]) => conventionalField.test(name) && !isEmpty(value))
     .flatMap(([name, value]) => {
       if (/^errors?$/i.test(name)) return value ? name : [];

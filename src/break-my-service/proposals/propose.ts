@@ -1,0 +1,183 @@
+/** Repeats a scenario's serial runs to propose its invariants, and writes them to the service file. */
+import { HumanError } from '../../common/protocol/errors.ts';
+import type { InspectedKind } from '../../common/protocol/inspector/records.ts';
+import { type Language, type Text, text } from '../../common/protocol/text.ts';
+import type { AppData, Column } from '../../servers/core/app-data.ts';
+import type { CaseRun } from '../run/run-case.ts';
+import { responsesIn, serialResponses } from '../search/baseline.ts';
+import type { ScenarioRunner } from '../search/scenario-runner.ts';
+import { AppFileError } from '../service-file/app-file-error.ts';
+import { editJsonFile, type JsonEdit } from '../service-file/edit.ts';
+import { canFailBuild, proposalsOf } from '../service-file/invariant-lists.ts';
+import { readApp } from '../service-file/read.ts';
+import type { AppScenario, Proposals, SqlStep } from '../service-file/schema.ts';
+import { matchesStatus } from '../service-file/syntax.ts';
+import type { HttpResponse } from '../system/http.ts';
+import { inferOutcome, looksRefused, withOutcome } from '../system/outcome.ts';
+import { databaseOf } from '../system/sandbox.ts';
+import { deriveInvariants } from './derive.ts';
+import { expressionOf, isBookkeeping, type Row } from './measures.ts';
+
+/** Repeating a run reveals the values that are random or depend on the time. */
+const repeats = 3;
+const maxRows = 50_000;
+
+interface Table {
+  readonly name: string;
+  readonly server: InspectedKind;
+  readonly database: AppData;
+  readonly columns: readonly Column[];
+}
+
+interface Sample {
+  readonly run: CaseRun;
+  /** The rows of each table. */
+  readonly before: readonly Row[][];
+  readonly after: readonly Row[][];
+}
+
+async function tablesOf({ deployment: { sandbox }, effects }: ScenarioRunner): Promise<Table[]> {
+  const ignored = sandbox.app.config.ignore?.map((name) => name.toLowerCase());
+  const tables: Table[] = [];
+  for (const name of effects.writtenTables.filter((one) => !isBookkeeping(one) && !ignored?.includes(one))) {
+    for (const [server, database] of sandbox.data) {
+      const all = ((await database.columns?.(name)) ?? []).filter(({ type, key }) => key || type !== 'other');
+      for (const [table, columns] of Map.groupBy(all, (column) => column.table)) {
+        const size = Number((await database.query?.(`SELECT count(*) FROM ${table}`))?.rows[0]?.[0]);
+        if (size <= maxRows) tables.push({ name: table.replace(/["`]/g, ''), server, database, columns });
+      }
+    }
+  }
+  return tables;
+}
+
+async function readRows(tables: readonly Table[]): Promise<Row[][]> {
+  const all: Row[][] = [];
+  for (const { database, columns } of tables) {
+    const result = await database.query?.(`SELECT ${columns.map(expressionOf)} FROM ${columns[0]?.table}`);
+    // Long text is never compared.
+    all.push(result?.rows.map((row) => row.map((value) => (value && value.length > 100 ? '…' : value))) ?? []);
+  }
+  return all;
+}
+
+/** Runs the first request alone, then the first two, and so on. */
+async function sample(runner: ScenarioRunner, tables: readonly Table[]): Promise<Sample[]> {
+  const orders = runner.baseline.runs.flatMap(({ planned: { order } }) => order.map((_, i) => order.slice(0, i + 1)));
+  const samples: Sample[] = [];
+  let before: Row[][] = [];
+  runner.behavior.beforeRequests = async () => {
+    before = await readRows(tables);
+  };
+  try {
+    for (const order of Array.from({ length: repeats }, () => orders).flat()) {
+      const run = await runner.serial(order, 'observe');
+      samples.push({ run, before, after: await readRows(tables) });
+    }
+  } finally {
+    runner.behavior.beforeRequests = undefined;
+  }
+  return samples;
+}
+
+/**
+ * Fills a scenario's `proposed` field, and sets `outcome` if the responses need it. Returns notes for the user.
+ * @throws AppFileError if the service refused the requests, or they changed nothing.
+ */
+export async function propose(runner: ScenarioRunner, language: Language): Promise<Text[]> {
+  const { scenario: name, deployment, baseline } = runner;
+  const { app, progress } = deployment.sandbox;
+  const { config } = app;
+  const scenario = config.scenarios[name] as AppScenario;
+  if (!canFailBuild(config, scenario)) requireEffect(runner);
+  progress(text(`${name}: proposing invariants`, `${name}：正在生成建议的不变量`));
+  const tables = await tablesOf(runner);
+  const samples = await sample(runner, tables);
+  const alone = responsesIn(samples.flatMap(({ run }) => (run.planned.order.length === 1 ? run : [])));
+  const inferred = config.outcome ? undefined : inferOutcome(alone);
+  // A new rule would change the results of the invariants that the user has already accepted.
+  const outcome = Object.values(config.scenarios).some((one) => canFailBuild(config, one)) ? undefined : inferred;
+  const status = alone.some((response) => matchesStatus('2xx', response.status)) ? '2xx' : '3xx';
+  const isSuccess = (response: HttpResponse): boolean => matchesStatus(status, withOutcome(response, outcome).status);
+  const successesIn = (run: CaseRun): number => responsesIn([run]).filter(isSuccess).length;
+
+  const proposed: Proposals = {};
+  for (const [i, { name: table, columns, server, database }] of tables.entries()) {
+    const ofTable = samples.map(({ run, before, after }) => ({
+      order: run.planned.order,
+      successes: successesIn(run),
+      before: before[i] ?? [],
+      after: after[i] ?? [],
+    }));
+    const count = inferred === outcome ? `\${count.${status}}` : undefined;
+    for (const { name, query } of deriveInvariants(table, columns, ofTable, count)) {
+      if (deployment.sandbox.credentials.text(query) !== query) continue;
+      proposed.noRows ??= {};
+      proposed.noRows[name[language]] =
+        database === databaseOf(deployment.sandbox) ? query : { query, server: server as SqlStep['server'] };
+    }
+  }
+  const most = Math.max(...[...samples.map(({ run }) => run), ...baseline.runs].map(successesIn));
+  if (most > 0 && most < scenario.together.length) {
+    const claim = text(`at most ${most} of the requests can succeed`, `最多 ${most} 个请求成功`);
+    proposed.responses = { [claim[language]]: `at most ${most} ${status}` };
+  }
+  if (proposalsOf({ proposed }).length === 0) {
+    return [
+      text(
+        'No invariant could be proposed: the serial runs changed no row count or amount in a repeatable way, and refused no request.',
+        '无法给出建议的不变量：串行运行没有以可重复的方式改变行数或数值，也没有拒绝任何请求。',
+      ),
+    ];
+  }
+  scenario.proposed = proposed;
+  config.outcome ??= outcome;
+  return save(runner, proposed, outcome ? [{ path: ['outcome'], value: outcome, before: 'scenarios' }] : []);
+}
+
+function requireEffect({ scenario, deployment, baseline, effects }: ScenarioRunner): void {
+  const { app } = deployment.sandbox;
+  if (app.config.outcome || !responsesIn(baseline.runs).every(looksRefused))
+    return void effects.requireTested(baseline.runs);
+  const responses = serialResponses(baseline.runs);
+  throw new AppFileError(
+    app,
+    ['scenarios', scenario, 'together'],
+    text(`every response body reports a failure (${responses})`, `所有响应体都表示失败（${responses}）`),
+    text(
+      'Check the seed data. If the request needs a session, log in with a step in "before". If these responses are successes, describe them in "outcome".',
+      '请检查初始数据。如果请求需要会话，请在 "before" 中添加登录步骤。如果这些响应其实表示成功，请用 "outcome" 加以说明。',
+    ),
+  );
+}
+
+/** The search can use the proposals even if they cannot be saved. */
+async function save({ scenario, deployment }: ScenarioRunner, proposed: Proposals, more: JsonEdit[]): Promise<Text[]> {
+  const { app } = deployment.sandbox;
+  try {
+    const current = (await readApp(app.root, app.path)).config;
+    const onDisk = current.scenarios[scenario];
+    if (!onDisk?.proposed || proposalsOf(onDisk).length > 0 || (more.length > 0 && current.outcome)) {
+      return [
+        text(
+          `The proposed invariants were not saved, because ${app.file} changed during the search.`,
+          `搜索期间 ${app.file} 发生了变化，因此没有保存建议的不变量。`,
+        ),
+      ];
+    }
+    await editJsonFile(app.path, [{ path: ['scenarios', scenario, 'proposed'], value: proposed }, ...more]);
+    // Later errors must point to the new lines.
+    Object.assign(app, { json: (await readApp(app.root, app.path)).json });
+  } catch (error) {
+    if (!(error instanceof HumanError)) throw error;
+    return [
+      text(`The proposed invariants were not saved. ${error.text.en}`, `未能保存建议的不变量。${error.text['zh-cn']}`),
+    ];
+  }
+  return more.map(({ value }) =>
+    text(
+      `The service reports its outcome in the response body, so "outcome": ${JSON.stringify(value)} was added to ${app.file}.`,
+      `服务在响应体中报告结果，因此已在 ${app.file} 中添加 "outcome": ${JSON.stringify(value)}。`,
+    ),
+  );
+}

@@ -1,0 +1,68 @@
+/** Searches a scenario that may have proposed invariants, and says what its result rests on. */
+import type { AppSearchResult } from '../../common/protocol/app/results.ts';
+import { isComplete } from '../../common/protocol/search-result.ts';
+import { type Text, text } from '../../common/protocol/text.ts';
+import { formatList } from '../../engine/checkers/core/message-formatting.ts';
+import { searchResultOf } from '../report/search-result.ts';
+import { responsesIn } from '../search/baseline.ts';
+import type { ScenarioRunner } from '../search/scenario-runner.ts';
+import { type SearchLimits, searchScenario } from '../search/search-scenario.ts';
+import { canFailBuild, proposalsOf } from '../service-file/invariant-lists.ts';
+import type { AppScenario } from '../service-file/schema.ts';
+
+export async function searchWithProposals(runner: ScenarioRunner, limits: SearchLimits): Promise<AppSearchResult> {
+  const { config } = runner.deployment.sandbox.app;
+  const scenario = config.scenarios[runner.scenario] as AppScenario;
+  runner.behavior.checksProposals = true;
+  const first = await searchScenario(runner, limits);
+  const result = await searchResultOf(runner, first, limits.seed);
+  const run = first.failure?.run;
+  if (proposalsOf(scenario).length === 0 || (run && !run.violation?.proposed)) return result;
+  result.notes.unshift(...reviewNotes(runner, scenario));
+  if (!canFailBuild(config, scenario)) {
+    result.scope?.unshift(...limitsOf(runner, scenario));
+    return result;
+  }
+  if (!run) return result;
+  // The first search stopped early, so a violation of an accepted invariant may remain to be found.
+  runner.behavior.checksProposals = false;
+  const second = await searchResultOf(runner, await searchScenario(runner, limits), limits.seed);
+  const hasPassed = !second.search.found && !second.interrupted && isComplete(second.search);
+  return hasPassed ? result : { ...second, notes: [run.verdict.sentence, ...second.notes] };
+}
+
+function reviewNotes({ deployment }: ScenarioRunner, scenario: AppScenario): Text[] {
+  const { file } = deployment.sandbox.app;
+  const names = proposalsOf(scenario).map(({ name }) => name);
+  return [
+    text(`Proposed invariants: ${names.join('; ')}.`, `建议的不变量：${names.join('；')}。`),
+    text(
+      `Review them in ${file}, and delete any that your service need not keep. They can fail a build after you accept them, in the editor or with --accept. If the seed data or the requests change, set "proposed" to {} to get new ones.`,
+      `请在 ${file} 中审阅，并删除服务无需满足的条目。在编辑器中或用 --accept 接受之后，它们才会导致构建失败。如果初始数据或请求有变，请把 "proposed" 设为 {} 以重新生成。`,
+    ),
+  ];
+}
+
+function limitsOf({ effects, baseline }: ScenarioRunner, { proposed }: AppScenario): Text[] {
+  const queries = JSON.stringify(Object.values(proposed?.noRows ?? {}));
+  const words = new Set(queries.toLowerCase().match(/[\p{L}\w$]+/gu));
+  const unchecked = effects.writtenTables.filter((table) => !words.has(table));
+  const names = formatList(unchecked);
+  const limits = [
+    text(
+      'Only proposed invariants were checked. They bound row counts, amounts and successes. They do not check Redis, overwritten text, or that the writes to different tables happen together.',
+      '只检查了建议的不变量。它们限定行数、数值和成功次数，不检查 Redis、被覆盖的文本，也不检查对不同表的写入是否同时生效。',
+    ),
+  ];
+  if (unchecked.length > 0)
+    limits.push(text(`No invariant checks the changes to ${names.en}.`, `没有不变量检查 ${names['zh-cn']} 的改动。`));
+  if (responsesIn(baseline.runs).every(({ status = 500 }) => status < 400)) {
+    limits.push(
+      text(
+        'No serial request was refused. To test a limit, such as the last item in stock, use seed data that allows only one.',
+        '串行运行中没有请求被拒绝。如需测试“最后一件库存”之类的限制，请准备只够一个请求成功的初始数据。',
+      ),
+    );
+  }
+  return limits;
+}

@@ -1,0 +1,33 @@
+/** Turns proposed invariants into ordinary ones. */
+import type { JsonEdit } from './edit.ts';
+import { proposalsOf } from './invariant-lists.ts';
+import type { AppConfig } from './schema.ts';
+
+export interface Acceptance {
+  /** The names of the accepted invariants. */
+  readonly names: string[];
+  readonly edits: JsonEdit[];
+}
+
+/** Selects all proposals, those of one scenario, or one of them. An existing invariant is never replaced. */
+export function acceptProposals(
+  { scenarios }: AppConfig,
+  only: { readonly scenario?: string | undefined; readonly name?: string | undefined } = {},
+): Acceptance {
+  const { names, edits }: Acceptance = { names: [], edits: [] };
+  for (const [title, scenario] of Object.entries(scenarios)) {
+    const all = proposalsOf(scenario);
+    const chosen = all.filter(({ name }) => title === (only.scenario ?? title) && name === (only.name ?? name));
+    const at = ['scenarios', title];
+    for (const { kind, name } of chosen) {
+      const value = scenario.proposed?.[kind]?.[name];
+      let free = name;
+      for (let n = 2; (scenario[kind]?.[free] ?? value) !== value; n++) free = `${name} (${n})`;
+      names.push(free);
+      edits.push({ path: [...at, kind, free], value }, { path: [...at, 'proposed', kind, name], value: undefined });
+    }
+    // An empty field would ask for new proposals.
+    if (chosen.length > 0 && chosen.length === all.length) edits.push({ path: [...at, 'proposed'], value: undefined });
+  }
+  return { names, edits };
+}

@@ -5,6 +5,7 @@ import type { InspectedKind } from '../../common/protocol/inspector/records.ts';
 import { serverName } from '../../common/protocol/server-kinds.ts';
 import { text } from '../../common/protocol/text.ts';
 import { formatList } from '../../engine/checkers/core/message-formatting.ts';
+import type { HttpResponse } from './http.ts';
 import type { AppSandbox } from './sandbox.ts';
 import type { ServiceProcess } from './service-process.ts';
 
@@ -45,7 +46,11 @@ export async function requireConnections(
 }
 
 /** @throws HumanError 'app-not-connected' if a run did not use the `lazy` servers, or its traffic could not be decoded. */
-export function requireTraffic({ app }: AppSandbox, processes: readonly ServiceProcess[]): void {
+export function requireTraffic(
+  { app }: AppSandbox,
+  processes: readonly ServiceProcess[],
+  _responses: readonly (HttpResponse | undefined)[] = [],
+): void {
   const [unreadable] = processes.flatMap(({ gateway }) => gateway.unreadable ?? []).map(serverName);
   if (unreadable) {
     throw new HumanError(

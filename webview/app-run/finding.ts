@@ -1,10 +1,19 @@
 /** The evidence for a finding in the user's service, and the link to the lab that teaches the fix. */
 import { html, nothing, type TemplateResult } from 'lit';
-import type { AppFinding, OffendingRows } from '../../src/common/protocol/app/evidence.ts';
+import { type AppFinding, type OffendingRows, reviewLabel } from '../../src/common/protocol/app/evidence.ts';
 import { lessonLabel } from '../../src/common/protocol/app/panel-report.ts';
+import { icons, outcomeIcons } from '../parts/icons.ts';
 import { link } from '../parts/links.ts';
 import { type Frame, localize } from '../state/frame.ts';
 import { strings } from './strings.ts';
+
+export function outcomeSign(frame: Frame, outcome: keyof typeof outcomeIcons | 'proposed'): TemplateResult {
+  const [label, icon] =
+    outcome === 'proposed'
+      ? [localize(frame, reviewLabel), icons.warning]
+      : [frame.t.outcomes[outcome], outcomeIcons[outcome]];
+  return html`<span class="sign" role="img" aria-label=${label}>${icon}</span>`;
+}
 
 export function findingEvidence(frame: Frame, { rows, output }: AppFinding): TemplateResult {
   return html`${rows?.values.length ? rowsTable(frame, rows) : nothing}

@@ -4,13 +4,13 @@ import { appTitle } from '../../src/common/protocol/app/lab-info.ts';
 import type { AppReport } from '../../src/common/protocol/app/panel-report.ts';
 import type { Verdict } from '../../src/common/protocol/history.ts';
 import type { RunModel } from '../model/run-model.ts';
-import { icons, outcomeIcons } from '../parts/icons.ts';
+import { icons } from '../parts/icons.ts';
 import { link, sourceLink } from '../parts/links.ts';
 import { tooltip } from '../parts/tooltip.ts';
 import { run } from '../run-view.ts';
 import { phrase } from '../sequence/model/phrases.ts';
 import { type Frame, localize } from '../state/frame.ts';
-import { lessonLink } from './finding.ts';
+import { lessonLink, outcomeSign } from './finding.ts';
 import { strings } from './strings.ts';
 
 export function appPage(frame: Frame, model: RunModel): TemplateResult {
@@ -34,6 +34,7 @@ export function appPage(frame: Frame, model: RunModel): TemplateResult {
 /** A search that found no failure has its own verdict, because one passing run says nothing about the others. */
 function searchVerdict({ searches, selected = -1, summary }: AppReport): Verdict | undefined {
   const outcome = searches[selected]?.outcome;
+  if (outcome === 'proposed') return undefined;
   const sentence = outcome === 'holds' ? strings.passed : strings.incomplete;
   const cause = phrase(summary, strings.example);
   return outcome && { type: 'verdict', index: 0, time: 0, operations: [], expected: true, outcome, sentence, cause };
@@ -44,7 +45,7 @@ function scenarioList(frame: Frame, { searches, selected }: AppReport): Template
   return html`<nav class="scenarios" aria-label=${localize(frame, strings.scenarios)}>${searches.map(
     ({ scenario, outcome }, index) =>
       html`<button class=${outcome} aria-current=${index === selected} @click=${() => frame.act.post({ type: 'scenario', index })}>
-        <span role="img" aria-label=${frame.t.outcomes[outcome]}>${outcomeIcons[outcome]}</span>${scenario}</button>`,
+        ${outcomeSign(frame, outcome)}${scenario}</button>`,
   )}</nav>`;
 }
 

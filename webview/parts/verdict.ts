@@ -2,6 +2,7 @@
 
 import { html, nothing, type TemplateResult } from 'lit';
 import { keyed } from 'lit/directives/keyed.js';
+import { reviewNotice } from '../../src/common/protocol/app/evidence.ts';
 import { isAppRun } from '../../src/common/protocol/app/lab-info.ts';
 import { mine } from '../../src/common/protocol/client-ids.ts';
 import { diagnosisRows, withoutAdvice } from '../../src/common/protocol/diagnosis.ts';
@@ -9,11 +10,10 @@ import { headlineOf } from '../../src/common/protocol/headline.ts';
 import type { Verdict } from '../../src/common/protocol/history.ts';
 import { libraryIn } from '../../src/common/protocol/library-list.ts';
 import { isUntested } from '../../src/common/protocol/scene-evidence.ts';
-import { findingEvidence, lessonLink } from '../app-run/finding.ts';
+import { findingEvidence, lessonLink, outcomeSign } from '../app-run/finding.ts';
 import { type Frame, localize } from '../state/frame.ts';
 import { storyOf } from '../story/story.ts';
 import { checkStrings } from '../strings/exercise.ts';
-import { outcomeIcons } from './icons.ts';
 import { link, sourceLink } from './links.ts';
 import { inline } from './markdown.ts';
 import { resultNotice } from './result-notice.ts';
@@ -30,7 +30,7 @@ export function verdictCard(frame: Frame, verdict: Verdict | undefined): Templat
     // Use a static dot. A spinner would repaint the page twice as often as events arrive.
     return html`<section class="verdict pending"><span class="recording" aria-hidden="true"></span><p>${t.judging}</p></section>`;
   }
-  const shown = isUntested(verdict) ? 'unknown' : verdict.outcome;
+  const shown = verdict.finding?.proposed ? 'proposed' : isUntested(verdict) ? 'unknown' : verdict.outcome;
   const { summary } = verdict;
   // The verdict of a user's service quotes the user's names and responses, which are not Markdown.
   const format = isAppRun(frame.model) ? String : inline;
@@ -43,9 +43,10 @@ export function verdictCard(frame: Frame, verdict: Verdict | undefined): Templat
     @click=${() => frame.act.fold(detailsFold, !showsDetails)}>${t.details}</button>`;
   const reason = verdict.reason === undefined ? undefined : t.abortReasons[verdict.reason];
   return html`<section class="verdict ${shown} ${verdict.expected ? 'expected' : 'unexpected'} ${summary?.lucky ? 'lucky' : ''}">
-    <span class="sign" role="img" aria-label=${t.outcomes[shown]}>${outcomeIcons[shown]}</span>
+    ${outcomeSign(frame, shown)}
     <div>
       ${resultNotice(frame)}
+      ${shown === 'proposed' ? html`<div class="review">${localize(frame, reviewNotice)}</div>` : nothing}
       <h3>${format(localize(frame, headlineOf(verdict)))}</h3>
       ${cause ? html`<p>${format(localize(frame, cause))}</p>` : nothing}
       ${verdict.incomplete ? html`<p class="incomplete">${localize(frame, verdict.incomplete.note)}</p>` : nothing}

@@ -39,7 +39,7 @@ export function explain(run: CaseRun, replays: Replays): Verdict {
     values: [],
   };
   if (!violation) return redactEvent({ ...verdict, summary });
-  const { invariant, rows, output } = violation;
+  const { invariant, rows, output, proposed } = violation;
   const { lesson, advice, warning } = remedyFor(run);
   const faulted = isFaultFree ? backgroundRace(trace)?.[1] : injected[0]?.step;
   // A command that a framework sends has no line, so the request's closest earlier line stands in for it.
@@ -59,7 +59,7 @@ export function explain(run: CaseRun, replays: Replays): Verdict {
     cause: isFaultFree ? describeFaultFree(run) : warning?.name === invariant ? undefined : warning?.message,
     summary,
     diagnosis: { fault, reaction, advice, replays },
-    finding: { invariant, rows, output, lesson },
+    finding: { invariant, rows, output, lesson, proposed },
   });
 }
 

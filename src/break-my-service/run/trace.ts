@@ -2,6 +2,7 @@
 
 import type { AppPoint } from '../../common/protocol/app/cases.ts';
 import { backgroundOperation } from '../../common/protocol/app/evidence.ts';
+import { callSiteOf } from '../../common/protocol/call-stack.ts';
 import type { Fault, HistoryEvent, Invoke, Unrecorded } from '../../common/protocol/history.ts';
 import { withoutCredentials } from '../../common/redaction/http-credentials.ts';
 import { toHistoryValue } from '../../servers/instrumentation/tracer.ts';
@@ -96,10 +97,10 @@ export class Trace {
   }
 
   /** Headers are not recorded, because they often contain credentials. */
-  beginAttempt(request: number, { send, json, form, body }: AppRequest, gateway: Gateway): Attempt {
+  beginAttempt(request: number, { name, send, json, form, body }: AppRequest, gateway: Gateway): Attempt {
     const invoke = this.#invoke({
       process: gateway.client.id,
-      operation: withoutCredentials(send),
+      operation: name ?? withoutCredentials(send),
       value: toHistoryValue(withoutCredentials(json ?? form ?? body)),
     });
     const attempt = { request, gateway, invoke, progressAt: invoke.time, isSpinning: false };
@@ -144,7 +145,7 @@ export class Trace {
   sent(step: Execution): Invoke {
     const { connection, operation, key, args, origin } = step.command;
     const target = { process: connection.client.id, service: connection.server, parent: step.parent };
-    step.invoke ??= this.#invoke({ ...target, operation, key, value: toHistoryValue(args), line: origin?.line });
+    step.invoke ??= this.#invoke({ ...target, operation, key, value: toHistoryValue(args), ...callSiteOf(origin) });
     return step.invoke;
   }
 
@@ -234,7 +235,7 @@ export class Trace {
     return this.record({ type: 'invoke', time: this.now(), op: this.events.length, ...fields });
   }
 
-  #complete(invoke: Invoke, type: 'ok' | 'fail' | 'info', value: unknown, error?: string): void {
+  #complete({ stack: _stack, ...invoke }: Invoke, type: 'ok' | 'fail' | 'info', value: unknown, error?: string): void {
     this.record({
       ...invoke,
       type,

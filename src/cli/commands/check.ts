@@ -17,6 +17,7 @@ import { checkInterruptedRun } from '../../engine/checkers/core/interrupted-run.
 import type { Arguments } from '../arguments/command-definitions.ts';
 import { language } from '../arguments/language-and-usage-error.ts';
 import { allLabs, labNamed } from '../find-labs.ts';
+import { reviewMarks } from '../output/app-result.ts';
 import { collectResults, type Result } from '../output/collect-results.ts';
 import { indented } from '../output/output.ts';
 import { incompleteJson, sceneMarks } from '../output/scene-result.ts';
@@ -51,7 +52,7 @@ export async function checkFile(file: string): Promise<Result> {
   const expected = scene ? isExpected(scene, history.header, result.outcome) : result.outcome === 'holds';
   const same = result.outcome === recorded?.outcome ? recorded : undefined;
   const incomplete = same?.incomplete;
-  const { sign, status, note } = sceneMarks({ ...same, outcome: result.outcome, expected });
+  const { sign, status, note } = reviewMarks(same) ?? sceneMarks({ ...same, outcome: result.outcome, expected });
   const name = `${sceneId} · ${client}`;
   const message = headlineOf(result)[language];
   const truncation = text(
@@ -70,6 +71,7 @@ export async function checkFile(file: string): Promise<Result> {
       ...verdictJson(result),
       ...incompleteJson({ incomplete }),
       expected,
+      proposed: same?.finding?.proposed,
       truncated,
       history: resolve(file),
     },

@@ -1,6 +1,6 @@
 /** Formats the results of Break My Service. */
 import { basename } from 'node:path';
-import { rowLines } from '../../common/protocol/app/evidence.ts';
+import { reviewNotice, rowLines } from '../../common/protocol/app/evidence.ts';
 import type { AppReplayResult, AppSearchResult, AppWarning } from '../../common/protocol/app/results.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
 import { headlineOf } from '../../common/protocol/headline.ts';
@@ -33,10 +33,18 @@ function lessonLine({ catalogue }: AppSubject, lesson: Lesson | undefined): Line
   return labeled('Lab', '实验', lesson && `${title ?? lesson.lab} (dlab run ${lesson.lab} --scene ${lesson.scene})`);
 }
 
+/** Returns the marks of a finding whose invariant is only proposed. JUnit has no other status between pass and failure. */
+export function reviewMarks(
+  verdict: Verdict | undefined,
+): { sign: string; status: 'skipped'; note: string } | undefined {
+  return verdict?.finding?.proposed && { sign: verdictSigns.unknown, status: 'skipped', note: reviewNotice[language] };
+}
+
 function verdictLines(subject: AppSubject, verdict: Verdict): Line[] {
-  const { rows, output, lesson } = verdict.finding ?? {};
+  const { rows, output, lesson, proposed } = verdict.finding ?? {};
   const evidence = indented(...rowLines(rows), ...(output ? output.split('\n') : []));
   return indented(
+    proposed && reviewNotice[language],
     headlineOf(verdict)[language],
     ...evidence,
     ...explanationLines(verdict),
@@ -71,12 +79,13 @@ export function formatAppSearch(subject: AppSubject, result: AppSearchResult, re
   const complete = !interrupted && isComplete(search);
   const verdict = search.found ? search.verdict : undefined;
   const message = searchSummary(search)[language];
+  const review = reviewMarks(verdict);
   const notes = [...(result.scope ?? []), ...result.notes].map((note) => note[language]);
   return {
     suite: app,
     name: scenario,
-    status: searchStatus(search.found, complete, requireComplete),
-    message,
+    status: review?.status ?? searchStatus(search.found, complete, requireComplete),
+    message: verdict && review ? `${review.note} ${headlineOf(verdict)[language]}` : message,
     ms: search.ms,
     json: {
       app,
@@ -91,7 +100,7 @@ export function formatAppSearch(subject: AppSubject, result: AppSearchResult, re
       test,
     },
     lines: [
-      `${verdict ? '✗' : complete ? '✓' : '?'} ${scenario}`,
+      `${verdict ? (review?.sign ?? '✗') : complete ? '✓' : '?'} ${scenario}`,
       ...(verdict ? verdictLines(subject, verdict) : indented(message)),
       ...indented(labeled('Test', '测试', test), labeled('History', '历史', verdict && history)),
       ...indented(complete ? undefined : caveatOf(result), ...notes),
@@ -109,10 +118,12 @@ export function formatAppReplay(
 ): Result {
   const { app } = subject;
   const name = testName(scenario, test);
+  const review = reviewMarks(verdict);
   return {
     suite: app,
     name,
-    status: verdict.outcome === 'holds' ? 'passed' : verdict.outcome === 'violated' ? 'failure' : 'error',
+    status:
+      review?.status ?? (verdict.outcome === 'holds' ? 'passed' : verdict.outcome === 'violated' ? 'failure' : 'error'),
     message: headlineOf(verdict)[language],
     ms,
     json: {
@@ -126,7 +137,7 @@ export function formatAppReplay(
       ms,
     },
     lines: [
-      `${verdictSigns[verdict.outcome]} ${name}`,
+      `${review?.sign ?? verdictSigns[verdict.outcome]} ${name}`,
       ...verdictLines(subject, verdict),
       ...warningLines(subject, warnings),
     ],

@@ -5,6 +5,7 @@ import type { App } from '../../break-my-service/service-file/read.ts';
 import { offsetOf, positionOf } from '../../common/history/json-position.ts';
 import { readHistory } from '../../common/history/read.ts';
 import type { AppCase } from '../../common/protocol/app/cases.ts';
+import { reviewNotice } from '../../common/protocol/app/evidence.ts';
 import { appLabInfo } from '../../common/protocol/app/lab-info.ts';
 import { type AppReport, lessonLabel } from '../../common/protocol/app/panel-report.ts';
 import type { AppReplayResult, AppSearchResult, AppWarning } from '../../common/protocol/app/results.ts';
@@ -18,11 +19,13 @@ import { blamedLineOf } from '../editor/blamed-line.ts';
 import { type LineProblem, LineProblems } from '../editor/line-problems.ts';
 import { appCommands, contexts } from '../manifest-ids.ts';
 import { SearchDecorations } from '../search/gutter-decorations.ts';
-import { localize } from '../ui/notifications.ts';
+import { localize, withoutLinks } from '../ui/notifications.ts';
 import type { EditTracker } from './edit-tracker.ts';
 import { inEditorPaths } from './editor-paths.ts';
 import { outcomeOf, summaryOf } from './search-report.ts';
 import type { ServiceFile } from './service-files.ts';
+
+const worstFirst = ['violated', 'proposed', 'unknown'] as const;
 
 export class AppResults implements vscode.Disposable {
   /** The service file of the run that was last sent to the panel. */
@@ -68,6 +71,7 @@ export class AppResults implements vscode.Disposable {
     if (lastEdited)
       this.#host.log.info(`Keeping the current editor, because ${lastEdited.fsPath} was edited during the search.`);
     await this.showSearch(undefined, !lastEdited);
+    announceDifferences(searches);
   }
 
   /** Replaces the problems of a finding with those of its regression test's latest run. */
@@ -95,7 +99,7 @@ export class AppResults implements vscode.Disposable {
   async showSearch(index?: number, revealsLine = true): Promise<void> {
     const { app, searches = [] } = this.#last ?? {};
     const outcomes = searches.map(outcomeOf);
-    const selected = index ?? [outcomes.indexOf('violated'), outcomes.indexOf('unknown')].find((i) => i >= 0) ?? 0;
+    const selected = index ?? worstFirst.map((one) => outcomes.indexOf(one)).find((i) => i >= 0) ?? 0;
     const result = searches[selected];
     if (!app || !result) return;
     const { history, search, warnings, scope = [], test } = result;
@@ -144,6 +148,16 @@ export class AppResults implements vscode.Disposable {
   }
 }
 
+function announceDifferences(searches: readonly AppSearchResult[]): void {
+  const names = searches.flatMap((result) => (outcomeOf(result) === 'proposed' ? result.scenario : []));
+  if (names.length === 0) return;
+  const message = text(
+    `${reviewNotice.en} ${names.length === 1 ? 'Scenario' : 'Scenarios'}: ${names.join(', ')}.`,
+    `${reviewNotice['zh-cn']}场景：${names.join('、')}。`,
+  );
+  void vscode.window.showWarningMessage(withoutLinks(localize(message)));
+}
+
 function scenarioLine({ root, file, json }: App, scenario: string): SourceLine {
   return { file: resolve(root, file), line: positionOf(json, offsetOf(json, ['scenarios', scenario])).line };
 }
@@ -157,7 +171,9 @@ function problemsOf(
   const blamed = failure && blamedLineOf({ client: mine }, { ...failure, line: failure.line ?? fallback });
   const severity = vscode.DiagnosticSeverity.Warning;
   return [
-    ...(blamed ? [{ ...blamed, ...lessonLink(failure.finding?.lesson) }] : []),
+    ...(blamed
+      ? [{ ...blamed, ...(failure.finding?.proposed && { severity }), ...lessonLink(failure.finding?.lesson) }]
+      : []),
     ...warnings.map(({ line = fallback, message, lesson }) => ({ line, message, severity, ...lessonLink(lesson) })),
   ];
 }

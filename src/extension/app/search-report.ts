@@ -16,7 +16,7 @@ export function searchesOf(scenarios: readonly string[], jobs: readonly JobResul
 
 /** A search that was canceled or left cases untested does not count as passed. */
 export function outcomeOf({ search, interrupted }: AppSearchResult): AppReport['searches'][number]['outcome'] {
-  if (search.found) return 'violated';
+  if (search.found) return search.verdict.finding?.proposed ? 'proposed' : 'violated';
   return isComplete(search) && !interrupted ? 'holds' : 'unknown';
 }
 

@@ -1,6 +1,7 @@
 /** Derives a source line and its messages from a verdict. `line-problems.ts` displays them in VS Code. */
 import { isAbsolute } from 'node:path';
 import { wrap } from '../../common/platform/wrap-text.ts';
+import { reviewNotice } from '../../common/protocol/app/evidence.ts';
 import { mine } from '../../common/protocol/client-ids.ts';
 import { diagnosisLines } from '../../common/protocol/diagnosis.ts';
 import { detailLines, headlineOf } from '../../common/protocol/headline.ts';
@@ -33,14 +34,19 @@ export function reasonRows(reason: string): string[] {
  * is unknown.
  */
 export function blamedLineOf(header: Pick<RunHeader, 'client'>, verdict: Verdict): BlamedLine | undefined {
-  const { outcome, cause, places = [], guilty, diagnosis } = verdict;
+  const { outcome, cause, places = [], guilty, diagnosis, finding } = verdict;
   if (header.client !== mine || (outcome !== 'violated' && outcome !== 'aborted')) return undefined;
   const line = verdict.line ?? places.at(-1)?.line;
   // A relative path refers to built-in lab code, which the learner can import but cannot edit.
   if (!line || !isAbsolute(line.file)) return undefined;
   const blamed = verdict.line ? guilty : places.at(-1)?.op;
   const headline = headlineOf(verdict);
-  const parts = [headline, ...detailLines(verdict), ...diagnosisLines(diagnosis)];
+  const parts = [
+    ...(finding?.proposed ? [reviewNotice] : []),
+    headline,
+    ...detailLines(verdict),
+    ...diagnosisLines(diagnosis),
+  ];
   return {
     line,
     message: text(parts.map(({ en }) => en).join('\n'), parts.map((part) => part['zh-cn']).join('\n')),

@@ -4,7 +4,7 @@ import { localize } from '../ui/notifications.ts';
 import { type BlamedLine, reasonRows } from './blamed-line.ts';
 import { lineAfter } from './line-tracking.ts';
 
-/** A problem's line is highlighted only if it has a `short` annotation. The default severity is Error. */
+/** A problem's line is highlighted only if it is an error with a `short` annotation. The default severity is Error. */
 export type LineProblem = Pick<BlamedLine, 'line' | 'message'> &
   Partial<BlamedLine & Pick<vscode.Diagnostic, 'severity' | 'code'>>;
 
@@ -94,7 +94,9 @@ export class LineProblems implements vscode.Disposable {
     for (const editor of vscode.window.visibleTextEditors)
       editor.setDecorations(
         this.#highlight,
-        this.#blamedIn(editor.document).map(({ line }) => line.range),
+        this.#blamedIn(editor.document).flatMap(({ problem, line }) =>
+          problem.severity === vscode.DiagnosticSeverity.Warning ? [] : line.range,
+        ),
       );
   }
 
@@ -107,7 +109,7 @@ export class LineProblems implements vscode.Disposable {
 
 /** Decorations do not wrap, and each line has one row of lenses, so a reason starts above its line and continues below. */
 function reasonLenses(
-  { problem: { message, short = message }, line }: Shown,
+  { problem: { message, short = message, severity }, line }: Shown,
   { lineCount }: vscode.TextDocument,
 ): vscode.CodeLens[] {
   const rows = reasonRows(localize(short));
@@ -115,7 +117,7 @@ function reasonLenses(
   return rows.map(
     (row, i) =>
       new vscode.CodeLens(new vscode.Range(first + i, 0, first + i, 0), {
-        title: i === 0 ? `$(error)\u00a0${row}` : row,
+        title: i === 0 ? `$(${severity === vscode.DiagnosticSeverity.Warning ? 'warning' : 'error'})\u00a0${row}` : row,
         tooltip: localize(message),
         command: 'workbench.actions.view.problems',
       }),

@@ -1,5 +1,6 @@
 /** Converts verdicts to Test Explorer outcomes. */
 import { isAbsolute } from 'node:path';
+import { reviewNotice } from '../../common/protocol/app/evidence.ts';
 import type { AppReplayResult } from '../../common/protocol/app/results.ts';
 import { failureRemains } from '../../common/protocol/exercise-results.ts';
 import { detailLines, headlineOf } from '../../common/protocol/headline.ts';
@@ -40,16 +41,22 @@ export function testOutcome(verdict: Verdict, failedBefore = false): TestOutcome
 /** Converts the replay of a regression test. The message includes the offending rows or output, and any warnings. */
 export function regressionOutcome({ verdict, warnings }: AppReplayResult): TestOutcome {
   const outcome = testOutcome({ ...verdict, expected: false });
-  const { rows, output } = verdict.finding ?? {};
+  const { rows, output, proposed } = verdict.finding ?? {};
   const others = warnings.filter(({ message }) => !outcome.message.en.includes(message.en));
   const evidence = rows?.values.map((row) =>
     row.map((value, i) => `${rows.columns[i]} = ${value ?? 'NULL'}`).join(', '),
   );
   const lines = (language: Language): string =>
-    [outcome.message[language], ...(evidence ?? []), output, ...others.map(({ message }) => message[language])]
+    [
+      proposed && reviewNotice[language],
+      outcome.message[language],
+      ...(evidence ?? []),
+      output,
+      ...others.map(({ message }) => message[language]),
+    ]
       .filter(Boolean)
       .join('\n');
-  const state = verdict.outcome === 'holds' ? 'passed' : outcome.state;
+  const state = verdict.outcome === 'holds' ? 'passed' : proposed ? 'skipped' : outcome.state;
   return { ...outcome, state, message: text(lines('en'), lines('zh-cn')) };
 }
 

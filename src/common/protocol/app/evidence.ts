@@ -1,6 +1,7 @@
 /** The evidence that Break My Service adds to a verdict. */
 import * as v from 'valibot';
 import { lesson } from '../lesson.ts';
+import { type Text, text } from '../text.ts';
 
 /** The `lab` field in the header of a history that Break My Service recorded. Its `scene` is the scenario's name. */
 export const appLabId = 'my-service';
@@ -25,8 +26,17 @@ export const appFinding = v.object({
   /** The output of a failed command. */
   output: v.optional(v.string()),
   lesson: v.optional(lesson),
+  /** Set if the user has not accepted the invariant. Such a finding is neither a failure nor a pass. */
+  proposed: v.optional(v.literal(true)),
 });
 export type AppFinding = v.InferOutput<typeof appFinding>;
+
+export const reviewLabel: Text = text('Difference to review', '待确认的差异');
+
+export const reviewNotice: Text = text(
+  `${reviewLabel.en}: this is not a pass, but it fails a build only after you accept the invariant.`,
+  `${reviewLabel['zh-cn']}：这不算通过；接受该不变量之后，它才会使构建失败。`,
+);
 
 /** Formats rows as a plain text table, with the column names first. */
 export function rowLines(rows: OffendingRows | undefined): string[] {

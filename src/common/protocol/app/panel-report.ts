@@ -8,7 +8,9 @@ export const appReport = v.object({
   /** The path of the service file, relative to the workspace root. */
   file: v.string(),
   /** The scenarios of that file's last search. */
-  searches: v.array(v.object({ scenario: v.string(), outcome: v.picklist(['holds', 'violated', 'unknown']) })),
+  searches: v.array(
+    v.object({ scenario: v.string(), outcome: v.picklist(['holds', 'violated', 'proposed', 'unknown']) }),
+  ),
   /** The index of the displayed search. Absent for a replay. */
   selected: v.optional(v.number()),
   summary: bilingual,

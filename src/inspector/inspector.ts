@@ -3,12 +3,13 @@ import type { Fault } from '../common/protocol/history.ts';
 import type { KeyPatterns } from '../common/protocol/inspector/controls.ts';
 import type {
   ClientRecord,
-  InspectedKind,
+  InspectedProtocol,
   LockRecord,
   ServerRecord,
   Snapshot,
 } from '../common/protocol/inspector/records.ts';
 import type { ChangeCause, Inspection, InspectionHeader } from '../common/protocol/inspector/state.ts';
+import { protocolOf } from '../common/protocol/server-kinds.ts';
 import type { Sample, SampleScope } from '../servers/core/sample-types.ts';
 import { ClientList } from './client-list.ts';
 import { type EventListener, EventLog } from './event-log.ts';
@@ -25,7 +26,7 @@ import { ZooKeeperTracker } from './zookeeper/tracker.ts';
 
 const tickMs = 100;
 
-const trackers: Readonly<Record<InspectedKind, new (context: SqlTrackerContext) => Tracker>> = {
+const trackers: Readonly<Record<InspectedProtocol, new (context: SqlTrackerContext) => Tracker>> = {
   redis: RedisTracker,
   zookeeper: ZooKeeperTracker,
   postgres: SqlTracker,
@@ -92,7 +93,7 @@ export class Inspector {
   }
 
   addServer(server: Pick<ServerRecord, 'id' | 'kind' | 'address'>): void {
-    const tracker = new trackers[server.kind]({
+    const tracker = new trackers[protocolOf(server.kind)]({
       server: server.id,
       mode: this.header.mode,
       now: this.now,

@@ -1,7 +1,8 @@
 /** One process's ports to the sandbox servers. Each process has its own, so a command's sender is known without hooks. */
 import { createServer, type Server, type Socket } from 'node:net';
 import type { RunHeader } from '../../common/protocol/history.ts';
-import type { InspectedKind } from '../../common/protocol/inspector/records.ts';
+import type { InspectedKind, InspectedProtocol } from '../../common/protocol/inspector/records.ts';
+import { protocolOf } from '../../common/protocol/server-kinds.ts';
 import type { SourceLines } from '../../inspector/origins/source-lines.ts';
 import { decoders } from '../../inspector/proxy/traffic-reporter.ts';
 import type { Command, Connection } from '../../inspector/traffic.ts';
@@ -22,7 +23,7 @@ import { endSession } from '../../servers/zookeeper/end-session.ts';
 import type { Credentials } from '../isolation/credentials.ts';
 import { type Statement, statementOf } from './statements.ts';
 
-const wires: Readonly<Record<InspectedKind, WireProtocol>> = { postgres, mariadb, redis, zookeeper };
+const wires: Readonly<Record<InspectedProtocol, WireProtocol>> = { postgres, mariadb, redis, zookeeper };
 
 const maxShapes = 1000;
 
@@ -142,7 +143,7 @@ export class Gateway {
     });
     new RelayConnection(socket, {
       server: relayEnd,
-      wire: { ...wires[kind], decoder: (listener) => new decoders[kind](listener) },
+      wire: { ...wires[protocolOf(kind)], decoder: (listener) => new decoders[protocolOf(kind)](listener) },
       client: 'app',
       listener: {
         session: (id, password) => {

@@ -3,7 +3,8 @@
  * the connection.
  */
 
-import type { InspectedKind } from '../../common/protocol/inspector/records.ts';
+import type { InspectedProtocol } from '../../common/protocol/inspector/records.ts';
+import { protocolOf } from '../../common/protocol/server-kinds.ts';
 import type { DecodedCommand, Decoder, DecoderListener, OnReply } from '../../servers/instrumentation/wire/decoder.ts';
 import { MariaDbDecoder } from '../../servers/mariadb/connector/decoder.ts';
 import { PostgresDecoder } from '../../servers/postgres/connector/decoder.ts';
@@ -16,7 +17,7 @@ import type { Budget, limits } from './decoding-budget.ts';
 type Side = 'fromClient' | 'fromServer';
 type GapReason = Parameters<TrafficSink['gap']>[1];
 
-export const decoders: Record<InspectedKind, new (listener: DecoderListener) => Decoder> = {
+export const decoders: Record<InspectedProtocol, new (listener: DecoderListener) => Decoder> = {
   redis: RedisDecoder,
   postgres: PostgresDecoder,
   zookeeper: ZooKeeperDecoder,
@@ -53,7 +54,7 @@ export class Reporter implements DecoderListener {
   constructor(options: ReporterOptions) {
     this.#options = options;
     this.#connection = options.connection;
-    this.#decoder = new decoders[options.connection.kind](this);
+    this.#decoder = new decoders[protocolOf(options.connection.kind)](this);
     this.#notify((sink) => sink.opened(this.#connection));
   }
 

@@ -1,6 +1,6 @@
 /** Checks, before anything starts, where inherited variables and the project's files would direct the service. */
 
-import { isDatabase } from '../../common/protocol/server-kinds.ts';
+import { isDatabase, protocolOf } from '../../common/protocol/server-kinds.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
 import { registerPasswordsIn } from '../../common/redaction/process-secrets.ts';
 import { AppFileError } from '../service-file/app-file-error.ts';
@@ -104,7 +104,9 @@ function isInUse(app: App, { kind }: OutsideServer, name: string, files: Project
   const isRead = (variable: string): boolean => files.sources.some((source) => mentions(source, variable));
   if (!isRead(name) || (/(?:^|_)(?:TEST|SHADOW)_|_TEST$/i.test(name) && mode !== 'test')) return false;
   const pair = pairOf(name);
-  const isListed = kind ? app.servers.includes(kind) : app.servers.some(isDatabase);
+  const isListed = kind
+    ? app.servers.some((own) => protocolOf(own) === protocolOf(kind))
+    : app.servers.some(isDatabase);
   // A host and a port are often a fallback for the URL that the sandbox sets.
   return !(isListed && pair && isRead(pair.port));
 }

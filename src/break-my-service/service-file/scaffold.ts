@@ -5,8 +5,9 @@ import { dirname, join } from 'node:path';
 import { readUserFile } from '../../common/platform/files/size-limits.ts';
 import { decodeSource } from '../../common/platform/files/text-encoding.ts';
 import { errorMessage, HumanError } from '../../common/protocol/errors.ts';
-import { type Language, text } from '../../common/protocol/text.ts';
-import { defaultAppFile } from './schema.ts';
+import { type Language, type Text, text } from '../../common/protocol/text.ts';
+import { editJson } from './edit.ts';
+import { type AppScenario, defaultAppFile } from './schema.ts';
 import { valueAt } from './syntax.ts';
 
 interface Project {
@@ -27,15 +28,23 @@ const variable = (name: string): string => `\${${name}}`;
  * @returns the file's absolute path, and whether it was created
  * @throws HumanError 'not-writable'
  */
-export async function scaffoldApp(root: string, language: Language): Promise<{ file: string; created: boolean }> {
+export async function scaffoldApp(
+  root: string,
+  language: Language,
+  { scenarios }: ScaffoldOptions = {},
+): Promise<{ file: string; created: boolean; notes: Text[] }> {
   const file = join(root, defaultAppFile);
-  const content = contentOf(await projectIn(root), language);
+  const content = editJson(
+    contentOf(await projectIn(root), language),
+    scenarios ? [{ path: ['scenarios'], value: scenarios }] : [],
+  );
   try {
     await mkdir(dirname(file), { recursive: true });
     await writeFile(file, content, { flag: 'wx' });
-    return { file, created: true };
+    return { file, created: true, notes: [] };
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'EEXIST' && existsSync(file)) return { file, created: false };
+    if ((error as NodeJS.ErrnoException).code === 'EEXIST' && existsSync(file))
+      return { file, created: false, notes: [] };
     throw new HumanError(
       'not-writable',
       text(`Cannot create ${file}: ${errorMessage(error)}.`, `无法创建 ${file}：${errorMessage(error)}。`),
@@ -136,6 +145,7 @@ function contentOf(project: Project, language: Language): string {
   const { start, build, migrate } = project;
   const steps = [build && `{ "build": "${build}" }`, migrate && `{ "run": "${migrate}" }`].filter(Boolean);
   return `{
+  "root": "..",
   "start": "${start}",
   ${serversField(project)},
   "ready": "GET ${project.manifest.includes('starter-actuator') ? '/actuator' : ''}/health",
@@ -153,3 +163,19 @@ function contentOf(project: Project, language: Language): string {
 }
 `;
 }
+
+export interface ScaffoldOptions {
+  readonly service?: string | undefined;
+  readonly scenarios?: Readonly<Record<string, unknown>> | undefined;
+  readonly request?: { readonly path: string; readonly port?: number | undefined } | undefined;
+}
+
+export async function findServices(
+  root: string,
+  _request?: ScaffoldOptions['request'],
+): Promise<{ id: string; description: string; port?: number | undefined }[]> {
+  return [{ id: '.', description: (await projectIn(root)).start }];
+}
+
+export const isExampleScenario = ({ together }: AppScenario): boolean =>
+  JSON.stringify(together).includes('{"buyer":"ann","item":"book"}');

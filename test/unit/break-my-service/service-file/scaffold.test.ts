@@ -78,7 +78,7 @@ describe('scaffolding a service file', () => {
 
   it('never overwrites a file', async () => {
     const file = await folder.write('.distributed-lab/app.json', 'mine');
-    assert.deepEqual(await scaffoldApp(folder.path(''), 'en'), { file, created: false });
+    assert.deepEqual(await scaffoldApp(folder.path(''), 'en'), { file, created: false, notes: [] });
     assert.equal(await readFile(file, 'utf8'), 'mine');
   });
 

@@ -17,6 +17,9 @@
  *    records with the command's position in src/common/protocol/statement-position.ts: `{"statement":3,"checksum":81,...}`.
  *    Such a record applies only to a command for which the proxy computes the same two numbers.
  * 6. A hook that has lost track of its position appends `{"ended":true}`. The sandbox ignores the rest of the file.
+ * 7. A record may have a call stack, which is written once per segment. The first record defines it, innermost frame
+ *    first: `"site":0,"stack":[{"file":"/app/shop.mjs","line":7,"name":"tryLock"}]`. Later records have only `"site":0`.
+ *    If no frame is the user's code, the frames have `"library":true` and the record has no `file` or `line`.
  */
 export const channelVariable = 'DISTRIBUTED_LAB_SOURCE_LINES';
 export const channelVersion = 1;
@@ -29,6 +32,8 @@ export interface Origin {
   readonly file?: string | undefined;
   /** One-based line number. */
   readonly line?: number | undefined;
+  /** The frames as a JSON array. */
+  readonly stack?: string | undefined;
   readonly task?: string | undefined;
 }
 

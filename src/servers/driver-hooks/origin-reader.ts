@@ -1,15 +1,31 @@
 /** Reads the hook records of one connection. channel.ts describes the format. */
+
 import { closeSync, constants, openSync, readSync, unlinkSync } from 'node:fs';
 import { isAbsolute, join, sep } from 'node:path';
 import * as v from 'valibot';
+import { type CallSite, maxStackFrames } from '../../common/protocol/call-stack.ts';
+import type { StackFrame } from '../../common/protocol/history.ts';
 import type { StatementPosition } from '../../common/protocol/statement-position.ts';
 import { channelVersion, maxRecordBytes, segmentBytes, segmentName } from './channel.ts';
 
 const count = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
 const header = v.object({ version: v.literal(channelVersion), pid: count });
+const printable = v.pipe(v.string(), v.regex(/^\P{Cc}+$/u));
+const path = v.pipe(
+  printable,
+  v.transform((file) => file.replaceAll(sep, '/')),
+);
+const lineNumber = v.pipe(count, v.minValue(1));
+const frame = v.pipe(
+  v.object({ file: path, line: lineNumber, name: v.optional(printable), library: v.optional(v.literal(true)) }),
+  v.check(({ file, library }) => isAbsolute(file) || (library === true && !file.includes('/'))),
+);
 const origin = {
-  file: v.optional(v.pipe(v.string(), v.regex(/^\P{Cc}+$/u), v.check(isAbsolute))),
-  line: v.optional(v.pipe(count, v.minValue(1))),
+  file: v.optional(v.pipe(path, v.check(isAbsolute))),
+  line: v.optional(lineNumber),
+  site: v.optional(count),
+  // A function can have any name, so an unusable stack must not end the connection's records.
+  stack: v.fallback(v.optional(v.pipe(v.array(frame), v.minLength(1), v.maxLength(maxStackFrames))), undefined),
   task: v.optional(v.pipe(v.string(), v.regex(/^[a-z]{1,16}:[\w.-]{1,64}$/))),
 };
 const record = v.union([
@@ -19,9 +35,8 @@ const record = v.union([
 const message = v.union([record, v.object({ continued: v.literal(true) }), v.object({ ended: v.literal(true) })]);
 type OriginRecord = v.InferOutput<typeof record>;
 
-export interface CommandOrigin {
-  /** An absolute path with forward slashes, and a one-based line number. */
-  readonly line?: { readonly file: string; readonly line: number };
+/** Paths are absolute and use forward slashes. */
+export interface CommandOrigin extends CallSite {
   readonly task?: string;
 }
 
@@ -42,6 +57,7 @@ export class OriginReader {
   readonly #folder: string;
   readonly #clientPort: number;
   readonly #pid: number | undefined;
+  readonly #stacks = new Map<number, StackFrame[]>();
   #segment = 0;
   #descriptor: number | undefined;
   #position = 0;
@@ -72,8 +88,9 @@ export class OriginReader {
       return undefined;
     }
     if (compare(this.#record, offset, statements) !== 'same') return undefined;
-    const { file, line, task } = this.#record;
-    return { ...(file && line ? { line: { file: file.replaceAll(sep, '/'), line } } : {}), ...(task ? { task } : {}) };
+    const { file, line, task, site = -1 } = this.#record;
+    const stack = this.#stacks.get(site);
+    return { ...(file && line ? { line: { file, line } } : {}), ...(stack && { stack }), ...(task ? { task } : {}) };
   }
 
   close(): void {
@@ -88,7 +105,10 @@ export class OriginReader {
     if (line === undefined) return undefined;
     const parsed = v.parse(message, JSON.parse(line));
     if ('ended' in parsed) throw new Error('The hook has lost track of the connection.');
-    if (!('continued' in parsed)) return parsed;
+    if (!('continued' in parsed)) {
+      if (parsed.stack && parsed.site !== undefined) this.#stacks.set(parsed.site, parsed.stack);
+      return parsed;
+    }
     this.#closeSegment();
     this.#segment++;
     return this.#nextRecord();
@@ -123,6 +143,7 @@ export class OriginReader {
     if (this.#descriptor !== undefined) closeSync(this.#descriptor);
     this.#descriptor = undefined;
     this.#position = 0;
+    this.#stacks.clear();
     this.#unread = Buffer.alloc(0);
   }
 

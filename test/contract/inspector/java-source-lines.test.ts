@@ -230,6 +230,11 @@ describe('source lines of Java programs', function () {
     const runShop = (location: string, ...args: string[]): Promise<void> =>
       run(['-cp', [location, ...jars].join(delimiter), 'shop.Shop', ...args]);
     const orderLines = (): unknown[] => commands.filter(markerOf).map(({ origin }) => origin?.line);
+    const orderStack = (): unknown => commands.find(markerOf)?.origin?.stack;
+    const shopFrames = (): object[] => [
+      { ...lineOf(source, '@shop'), name: 'Shop.order' },
+      { ...lineOf(source, 'Shop::order'), name: 'Shop.main' },
+    ];
     const runJarTool = (...args: string[]): Promise<unknown> =>
       runCommand(java, [...quickStart, '-m', 'jdk.jartool/sun.tools.jar.Main', ...args], { cwd: project });
 
@@ -246,6 +251,7 @@ describe('source lines of Java programs', function () {
       for (const name of cached) await writeFile(join(dirname(agent), name), 'damaged');
       await runShop(classes);
       assertMarkedLines(source, '@shop');
+      assert.deepEqual(orderStack(), shopFrames());
     });
 
     it('runs the program normally without the channel', async () => {
@@ -274,9 +280,18 @@ describe('source lines of Java programs', function () {
         await writeFile(join(project, 'manifest.txt'), `Main-Class: ${launcher}\nStart-Class: shop.Shop\n`);
         await runJarTool('xf', ...(await jarFiles(loader)));
         await runJarTool('c0fm', jar, 'manifest.txt', 'org', 'META-INF', '-C', content, 'BOOT-INF');
-        for (const name of ['org', 'META-INF']) await rm(join(project, name), { recursive: true });
         await run(['-jar', jar]);
         assertMarkedLines(source, '@shop');
+
+        // The same classes, as a module that a sibling module packages.
+        const sibling = join(folder, 'web', 'target', 'web.jar');
+        await mkdir(dirname(sibling), { recursive: true });
+        await writeFile(join(folder, 'pom.xml'), '<project/>');
+        await runJarTool('cf', join(content, 'BOOT-INF', 'lib', 'project-1.0-SNAPSHOT.jar'), '-C', classes, '.');
+        await runJarTool('c0fm', sibling, 'manifest.txt', 'org', 'META-INF', '-C', content, 'BOOT-INF/lib');
+        for (const name of ['org', 'META-INF']) await rm(join(project, name), { recursive: true });
+        await run(['-jar', sibling]);
+        assert.deepEqual(orderStack(), shopFrames());
       });
     }
 
@@ -299,6 +314,10 @@ describe('source lines of Java programs', function () {
       await cp(classes, join(project, 'elsewhere'), { recursive: true });
       await runShop(join(project, 'elsewhere'));
       assert.deepEqual(orderLines(), [undefined]);
+      assert.deepEqual(
+        orderStack(),
+        shopFrames().map((frame) => ({ ...frame, file: 'Shop.java', library: true })),
+      );
       await utimes(source, new Date(), new Date());
       await runShop(classes);
       assert.deepEqual(orderLines(), [undefined]);

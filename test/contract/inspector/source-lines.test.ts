@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdtempSync, readFileSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -65,8 +65,8 @@ describe('source lines of Node programs', function () {
   function assertMarkedLines(file: string, marked: readonly Command[] = commands.filter(markerOf)): void {
     assert.deepEqual(new Set(marked.map(markerOf)), new Set(readFileSync(file, 'utf8').match(/@[a-z-]+/g)));
     assert.deepEqual(
-      marked.map((command) => [markerOf(command), command.origin]),
-      marked.map((command) => [markerOf(command), { line: lineOf(file, `${markerOf(command)}'`) }]),
+      marked.map((command) => [markerOf(command), command.origin?.line, command.origin?.task]),
+      marked.map((command) => [markerOf(command), lineOf(file, `${markerOf(command)}'`), undefined]),
     );
   }
 
@@ -145,6 +145,30 @@ describe('source lines of Node programs', function () {
       implicit.map(({ origin }) => origin?.line),
       Array(2).fill(lineOf(file, 'knex.transaction')),
     );
+  });
+
+  it('records the callers across await, Knex and a busy pool, or else the frames of an installed package', async () => {
+    const project = mkdtempSync(join(folder, 'stacks '));
+    const installed = join(project, 'node_modules', 'shop', 'index.cjs');
+    cpSync(fixture('callers.cjs'), installed);
+    for (const name of ['knex', 'pg'])
+      symlinkSync(join(root, 'node_modules', name), join(project, 'node_modules', name), 'junction');
+    for (const file of [fixture('callers.cjs'), installed]) {
+      await run(file);
+      const frame = (name: string, code: string): object => ({
+        ...lineOf(file, code),
+        name,
+        ...(file === installed && { library: true }),
+      });
+      const marked = commands.filter(markerOf);
+      assert.equal(marked.length, 4);
+      for (const command of marked) {
+        const [, caller = '', via] = markerOf(command)?.split(/[@-]/) ?? [];
+        const { line, stack } = command.origin ?? {};
+        assert.deepEqual(stack?.slice(0, 2), [frame('Stock.read', `await ${via}.`), frame(caller, `'@${caller}'`)]);
+        assert.equal(line === undefined, file === installed);
+      }
+    }
   });
 
   it('names the HTTP request across a shared pool, but not in shared callbacks or after the response', async () => {

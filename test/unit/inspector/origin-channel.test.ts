@@ -106,6 +106,19 @@ describe('source line channel @posix', () => {
     assert.deepEqual(readdirSync(folder), []);
   });
 
+  it('gives each command its stack across segments, and keeps the line if the stack is unusable', () => {
+    const [writer, reader] = [new OriginWriter(folder, 1), new OriginReader(folder, 1, process.pid)];
+    const long = { file: `/${'x'.repeat(2000)}`, line: 1 };
+    const names = ['buy', '退款', 'pay', 'x'.repeat(maxRecordBytes), '\u001b[2J'];
+    for (const [i, choice] of fc.sample(fc.nat(4), { seed: 1, numRuns: 800 }).entries()) {
+      const stack = [long, { ...line, name: names[choice] }];
+      writer.write(i, i + 1, { ...long, stack: JSON.stringify(stack) });
+      if (i % 3 === 0) assert.deepEqual(reader.originAt(i), { line: long, ...(choice < 3 && { stack }) });
+    }
+    writer.close();
+    reader.close();
+  });
+
   it('rejects invalid records, other versions and files of other processes', () => {
     assert.deepEqual(firstOrigin(header + record()), { line });
     const files = ['relative.js', '/a\u001b[2J', `/${'x'.repeat(maxRecordBytes)}`].map((file) => ({ file }));

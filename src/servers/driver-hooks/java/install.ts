@@ -1,4 +1,5 @@
 /** Compiles the Java agent in ./agent with the user's JDK, and adds it to the options of a JVM. */
+
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
@@ -7,6 +8,7 @@ import { fetchJars } from '../../../common/platform/downloads/maven.ts';
 import { findJava, findJdk } from '../../../common/platform/executables/find-java.ts';
 import { driverHooksFolder } from '../../../common/platform/package-paths.ts';
 import { runCommand } from '../../../common/platform/processes/run-command.ts';
+import { maxStackFrames } from '../../../common/protocol/call-stack.ts';
 import { channelVariable, channelVersion, maxRecordBytes, segmentBytes } from '../channel.ts';
 
 const asm = {
@@ -25,6 +27,7 @@ final class Settings {
     static final int CHANNEL_VERSION = ${channelVersion};
     static final int SEGMENT_BYTES = ${segmentBytes};
     static final int MAX_RECORD_BYTES = ${maxRecordBytes};
+    static final int MAX_STACK_FRAMES = ${maxStackFrames};
     static final String ASM_JAR = "${basename(asm.path)}";
 }
 `;

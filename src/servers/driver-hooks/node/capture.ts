@@ -1,9 +1,13 @@
-/** Finds the line of the user's code that is calling a driver. */
+/** Finds the calls that lead to a driver. */
+
 import { isAbsolute } from 'node:path';
+import { maxStackFrames } from '../../../common/protocol/call-stack.ts';
+import type { StackFrame } from '../../../common/protocol/history.ts';
 import type { Origin } from '../channel.ts';
+import { libraryPosition } from './library-frames.ts';
 import { safely } from './patch.ts';
 import { currentTask } from './request-context.ts';
-import { isLibrary, type Position, positionOf } from './source-position.ts';
+import { isLibrary, positionOf } from './source-position.ts';
 import { budget } from './token-bucket.ts';
 
 const maxFrames = 40;
@@ -31,20 +35,42 @@ function stackFrames(): NodeJS.CallSite[] {
   }
 }
 
-function callerPosition(): Position | undefined {
+function nameOf(frame: NodeJS.CallSite): string | undefined {
+  const name = frame.getFunctionName();
+  if (!name) return undefined;
+  const type = frame.isToplevel() || name.includes('.') ? null : frame.getTypeName();
+  return (type && !/^(Object|Function|Module|Proxy)$/.test(type) ? `${type}.${name}` : name).slice(0, 100);
+}
+
+function callerOrigin(): Origin | undefined {
+  const own: StackFrame[] = [];
+  const libraries: NodeJS.CallSite[] = [];
   for (const frame of stackFrames()) {
     const name = frame.getFileName();
     if (!name || name === __filename || !(name.startsWith('file:') || isAbsolute(name))) continue;
     if (isLibrary(name)) {
       // In `_pulseQueue`, pg-pool passes a released connection to the next waiting caller. The remaining frames belong
       // to the code that released the connection, so stop here.
-      if (frame.getFunctionName() === '_pulseQueue') return undefined;
+      if (name.includes('pg-pool') && frame.getFunctionName() === '_pulseQueue') break;
+      libraries.push(frame);
       continue;
     }
     const position = positionOf(name, frame);
-    if (!position || !isLibrary(position.file)) return position;
+    // A caller must not be reported as the line that sent the command.
+    if (!position && own.length === 0) return undefined;
+    if (!position || isLibrary(position.file)) continue;
+    if (own.push({ file: position.file, line: position.line, name: nameOf(frame) }) === maxStackFrames) break;
   }
-  return undefined;
+  return own[0] ? { file: own[0].file, line: own[0].line, stack: JSON.stringify(own) } : libraryOrigin(libraries);
+}
+
+function libraryOrigin(frames: readonly NodeJS.CallSite[]): Origin | undefined {
+  const stack: StackFrame[] = [];
+  for (const frame of frames) {
+    const position = libraryPosition(frame);
+    if (position && stack.push({ ...position, name: nameOf(frame), library: true }) === maxStackFrames) break;
+  }
+  return stack.length > 0 ? { stack: JSON.stringify(stack) } : undefined;
 }
 
 /**
@@ -53,7 +79,7 @@ function callerPosition(): Position | undefined {
  */
 export function captureOrigin(category: keyof typeof budgets): Origin | undefined {
   if (!budgets[category]()) return undefined;
-  const position = safely(callerPosition);
+  const origin = safely(callerOrigin);
   const task = currentTask();
-  return task ? { ...position, task } : position;
+  return task ? { ...origin, task } : origin;
 }

@@ -6,6 +6,8 @@ import { channelVersion, maxRecordBytes, type Origin, segmentBytes, segmentName 
 export class OriginWriter {
   readonly #folder: string;
   readonly #clientPort: number;
+  /** The numbers of the stacks that this segment has defined. */
+  readonly #sites = new Map<string, number>();
   #segment = 0;
   #size = 0;
   #descriptor: number | undefined;
@@ -25,14 +27,26 @@ export class OriginWriter {
       this.#descriptor = this.#create(this.#segment + 1);
       this.#segment++;
       this.#size = 0;
+      this.#sites.clear();
       try {
         writeSync(full, '{"continued":true}\n');
       } finally {
         closeSync(full);
       }
     }
-    const record = `${JSON.stringify({ from, to, file: origin.file, line: origin.line, task: origin.task })}\n`;
-    if (Buffer.byteLength(record) <= maxRecordBytes) this.#size += writeSync(this.#descriptor, record);
+    const members = JSON.stringify({ from, to, file: origin.file, line: origin.line, task: origin.task }).slice(0, -1);
+    const room = maxRecordBytes - Buffer.byteLength(members) - 2;
+    if (room >= 0) this.#size += writeSync(this.#descriptor, `${members}${this.#stackMembers(origin, room)}}\n`);
+  }
+
+  /** Returns nothing if the members need more than `room` bytes. */
+  #stackMembers({ stack }: Origin, room: number): string {
+    if (!stack) return '';
+    const known = this.#sites.get(stack);
+    const members = known === undefined ? `,"site":${this.#sites.size},"stack":${stack}` : `,"site":${known}`;
+    if (Buffer.byteLength(members) > room) return '';
+    if (known === undefined) this.#sites.set(stack, this.#sites.size);
+    return members;
   }
 
   close(): void {

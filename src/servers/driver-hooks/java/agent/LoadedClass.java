@@ -63,6 +63,11 @@ final class LoadedClass {
         if (output.getName().endsWith(".java")) {
             return output.getName().equals(frame.getFileName()) ? ifCurrent(output, loadedAt) : SourceFiles.UNKNOWN;
         }
+        String url = location.toString();
+        if (url.endsWith(".jar!/") && url.contains("-INF/lib/")) {
+            String nested = url.substring(url.lastIndexOf("-INF/lib/") + "-INF/lib/".length(), url.length() - 2);
+            return inModule(output.getParentFile(), decode(nested), output, frame);
+        }
         boolean isJar = output.isFile();
         String folder = (isJar ? output.getParent() + "/*" : output.getPath()).replace(File.separatorChar, '/');
         List<File> sources = new ArrayList<>();
@@ -76,10 +81,24 @@ final class LoadedClass {
             }
         }
         if (sources.isEmpty()) {
-            return null;
+            // `mvn spring-boot:run` loads the project's other modules from the local repository.
+            return isJar ? inModule(new File("").getAbsoluteFile(), output.getName(), output, frame) : null;
         }
         File compiled = isJar ? output : new File(output, frame.getClassName().replace('.', '/') + ".class");
         return sources.size() == 1 ? ifCurrent(sources.get(0), compiled.lastModified()) : SourceFiles.UNKNOWN;
+    }
+
+    /** Finds the source in the module that builds the named JAR, within the project around {@code folder}. */
+    private String inModule(File folder, String jarName, File output, StackTraceElement frame) {
+        String path = null;
+        for (File module : ProjectModules.around(folder).building(jarName)) {
+            File source = new File(module, "src/main/java/" + SourceFiles.relativePath(frame));
+            if (source.isFile()) {
+                long builtAt = Math.min(output.lastModified(), ProjectModules.builtAt(module));
+                path = path == null ? ifCurrent(source, builtAt) : SourceFiles.UNKNOWN;
+            }
+        }
+        return path;
     }
 
     /** Returns the source's path, unless the file was edited after the class was compiled or loaded. */
@@ -89,8 +108,8 @@ final class LoadedClass {
     }
 
     /**
-     * Returns the folder or file that contains the class, or null if it is not local or is a library inside a Spring
-     * Boot JAR. Spring Boot uses "jar:file:/app.jar!/BOOT-INF/classes!/" up to version 3.1, and
+     * Returns the folder or file that contains the class, or null if it is not local. For a nested JAR, returns the
+     * outer one. Spring Boot uses "jar:file:/app.jar!/BOOT-INF/classes!/" up to version 3.1, and
      * "jar:nested:/app.jar/!BOOT-INF/classes/!/" in later versions.
      */
     private File output() throws UnsupportedEncodingException {
@@ -98,13 +117,17 @@ final class LoadedClass {
         String path;
         if (url.startsWith("file:")) {
             path = location.getPath();
-        } else if (url.startsWith("jar:file:") && url.endsWith("-INF/classes!/")) {
+        } else if (url.startsWith("jar:file:") && url.contains("!/")) {
             path = url.substring("jar:file:".length(), url.indexOf("!/"));
-        } else if (url.startsWith("jar:nested:") && url.endsWith("-INF/classes/!/")) {
+        } else if (url.startsWith("jar:nested:") && url.contains("/!")) {
             path = url.substring("jar:nested:".length(), url.indexOf("/!"));
         } else {
             return null;
         }
-        return new File(URLDecoder.decode(path.replace("+", "%2B"), "UTF-8"));
+        return new File(decode(path));
+    }
+
+    private static String decode(String path) throws UnsupportedEncodingException {
+        return URLDecoder.decode(path.replace("+", "%2B"), "UTF-8");
     }
 }

@@ -20,8 +20,10 @@ final class Origin {
     final int line;
     /** The thread's ID, or 0 in a callback, where the thread does not identify a task. */
     final long thread;
+    final CallStack stack;
 
-    private Origin(String file, int line, long thread) {
+    private Origin(String file, int line, long thread, CallStack stack) {
+        this.stack = stack;
         this.file = file;
         this.line = line;
         this.thread = thread;
@@ -44,28 +46,33 @@ final class Origin {
     private static Origin find(boolean calledByHook) {
         StackTraceElement[] frames = new Throwable().getStackTrace();
         boolean inDriver = calledByHook;
-        for (int index = 0; index < frames.length && !runsOtherWork(frames[index]); index++) {
+        int index = 0;
+        for (; index < frames.length && !runsOtherWork(frames[index]); index++) {
             StackTraceElement frame = frames[index];
             if (frame.getClassName().startsWith(Callbacks.WRAPPER_PREFIX)) {
                 return inDriver ? Callbacks.runningOrigin() : null;
             }
             String file = SourceFiles.pathOf(frame);
             if (file != null) {
-                long thread = isCallback(frames, index) ? 0 : Thread.currentThread().getId();
-                return inDriver ? new Origin(file, frame.getLineNumber(), thread) : null;
+                int end = endOfTask(frames, index);
+                long thread = end < frames.length ? 0 : Thread.currentThread().getId();
+                CallStack stack = CallStack.ofUserCode(frames, index, end);
+                return inDriver ? new Origin(file, frame.getLineNumber(), thread, stack) : null;
             }
             inDriver = inDriver || isIn(BLOCKING_DRIVERS, frame);
         }
-        return null;
+        CallStack stack = CallStack.ofLibraries(frames, inDriver ? index : 0);
+        return stack.isEmpty() ? null : new Origin(SourceFiles.UNKNOWN, 0, 0, stack);
     }
 
-    private static boolean isCallback(StackTraceElement[] frames, int userFrame) {
+    /** Returns the index of the scheduler that runs a callback, or the number of frames if there is none. */
+    private static int endOfTask(StackTraceElement[] frames, int userFrame) {
         for (int index = userFrame + 1; index < frames.length; index++) {
             if (runsOtherWork(frames[index])) {
-                return true;
+                return index;
             }
         }
-        return false;
+        return frames.length;
     }
 
     private static boolean runsOtherWork(StackTraceElement frame) {
@@ -81,7 +88,7 @@ final class Origin {
         return isIn(SCHEDULERS, frame);
     }
 
-    private static boolean isIn(String[] prefixes, StackTraceElement frame) {
+    static boolean isIn(String[] prefixes, StackTraceElement frame) {
         for (String prefix : prefixes) {
             if (frame.getClassName().startsWith(prefix)) {
                 return true;

@@ -7,6 +7,8 @@ import java.io.OutputStream;
 import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.util.HashMap;
+import java.util.Map;
 
 /** Writes the origin records for one connection. See src/driver-hooks/channel.ts for the format. */
 final class OriginWriter {
@@ -14,6 +16,8 @@ final class OriginWriter {
 
     private final File folder;
     private final int clientPort;
+    /** The numbers of the stacks that this segment has defined. */
+    private final Map<CallStack, Integer> sites = new HashMap<>();
     private int segment;
     private int size;
     private OutputStream output;
@@ -32,6 +36,7 @@ final class OriginWriter {
             try (OutputStream full = output) {
                 output = create(++segment);
                 size = 0;
+                sites.clear();
                 append(full, "{\"continued\":true}\n");
             }
         }
@@ -43,10 +48,28 @@ final class OriginWriter {
         if (origin.thread > 0) {
             json.append(",\"task\":\"thread:").append(origin.thread).append('"');
         }
+        if (!origin.stack.isEmpty()) {
+            appendStack(json, origin.stack);
+        }
         json.append("}\n");
         if (json.length() <= Settings.MAX_RECORD_BYTES) {
             append(output, json.toString());
             size += json.length();
+        }
+    }
+
+    /** Leaves out a stack that does not fit in the record. */
+    private void appendStack(StringBuilder json, CallStack stack) {
+        int length = json.length();
+        Integer known = sites.get(stack);
+        json.append(",\"site\":").append(known == null ? sites.size() : known);
+        if (known == null) {
+            stack.appendTo(json.append(",\"stack\":"));
+        }
+        if (json.length() + 2 > Settings.MAX_RECORD_BYTES) {
+            json.setLength(length);
+        } else if (known == null) {
+            sites.put(stack, sites.size());
         }
     }
 
@@ -76,7 +99,7 @@ final class OriginWriter {
     }
 
     /** Appends the contents of a JSON string, using only ASCII characters. */
-    private static void appendEscaped(StringBuilder json, String text) {
+    static void appendEscaped(StringBuilder json, String text) {
         for (char character : text.toCharArray()) {
             if (character < ' ' || character > '~' || character == '"' || character == '\\') {
                 json.append('\\').append('u').append(Integer.toHexString(0x10000 | character), 1, 5);

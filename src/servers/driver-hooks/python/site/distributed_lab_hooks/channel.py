@@ -16,7 +16,7 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any
 
-    from .origins import Origin
+    from .origins import Frame, Origin
 
 _VERSION = 1
 _SEGMENT_BYTES = 512 * 1024
@@ -24,6 +24,17 @@ _MAX_RECORD_BYTES = 8 * 1024
 _LOOPBACK = ("127.0.0.1", "::1", "::ffff:127.0.0.1")
 _FLAGS = os.O_WRONLY | os.O_CREAT | os.O_TRUNC | os.O_APPEND | getattr(os, "O_BINARY", 0)
 _ESCAPES = str.maketrans({"\\": "\\\\", '"': '\\"'})
+
+
+def _line_members(frame: Frame) -> str:
+    return f'"file":"{frame[0].translate(_ESCAPES)}","line":{frame[1]}'
+
+
+def _frame_json(frame: Frame, is_library: bool) -> str:
+    name = frame[2].rpartition("<locals>.")[2]
+    name_member = f',"name":"{name}"' if name.replace(".", "").isidentifier() else ""
+    library_member = ',"library":true' if is_library else ""
+    return f"{{{_line_members(frame)}{name_member}{library_member}}}"
 
 
 class OriginWriter:
@@ -49,10 +60,12 @@ class OriginWriter:
 
     def write(self, position: str, origin: Origin) -> None:
         """`position` contains the JSON members that identify the command."""
-        file, line, task = origin
+        stack, is_library, task = origin
+        line_members = "" if is_library else f",{_line_members(stack[0])}"
         task_member = f',"task":"{task}"' if task else ""
-        record = f'{{{position},"file":"{file.translate(_ESCAPES)}","line":{line}{task_member}}}\n'.encode()
-        if self._descriptor is None or len(record) > _MAX_RECORD_BYTES:
+        record = f"{{{position}{line_members}{task_member}".encode()
+        room = _MAX_RECORD_BYTES - len(record) - 2
+        if self._descriptor is None or room < 0:
             return
         if self._size >= _SEGMENT_BYTES:
             if exists(f"{self._prefix}{self._segment}"):
@@ -63,7 +76,20 @@ class OriginWriter:
                 write(full, b'{"continued":true}\n')
             finally:
                 close(full)
-        self._size += write(self._descriptor, record)
+        self._size += write(self._descriptor, record + self._stack_members(origin, room) + b"}\n")
+
+    def _stack_members(self, origin: Origin, room: int) -> bytes:
+        """Returns nothing if the members need more than `room` bytes."""
+        stack, is_library, _ = origin
+        site = self._sites.get(stack, len(self._sites))
+        members = f',"site":{site}'.encode()
+        if site == len(self._sites):
+            frames = ",".join(_frame_json(frame, is_library) for frame in stack)
+            members += f',"stack":[{frames}]'.encode()
+        if len(members) > room:
+            return b""
+        self._sites[stack] = site
+        return members
 
     def end(self) -> None:
         """Tells the reader to ignore the rest of the connection."""
@@ -83,4 +109,6 @@ class OriginWriter:
     def _create(self, segment: int) -> None:
         self._descriptor = open_file(f"{self._prefix}{segment}", _FLAGS, 0o600)
         self._segment = segment
+        # The numbers of the stacks that this segment has defined.
+        self._sites: dict[tuple[Frame, ...], int] = {}
         self._size = write(self._descriptor, f'{{"version":{_VERSION},"pid":{self._pid}}}\n'.encode())

@@ -7,7 +7,7 @@ import time
 
 from .patch import safely
 from .tasks import current_task
-from .user_code import user_file
+from .user_code import library_file, user_file
 
 if sys.version_info < (3, 10):
     from .with_blocks import is_leaving_block
@@ -17,10 +17,13 @@ if TYPE_CHECKING:
     from types import FrameType
     from typing import Optional, Tuple
 
-    # The file, the line and the task.
-    Origin = Tuple[str, int, Optional[str]]
+    # The file, the line and the function.
+    Frame = Tuple[str, int, str]
+    # The frames, innermost first, whether they belong to libraries, and the task.
+    Origin = Tuple[Tuple[Frame, ...], bool, Optional[str]]
 
 _MAX_FRAMES = 100
+_MAX_STACK_FRAMES = 6
 # These modules run callbacks and tasks. The frames outside them started the scheduler and did not send the command.
 _SCHEDULERS = frozenset(("asyncio.events", "asyncio.base_events", "asyncio.runners", "threading", "runpy", "weakref"))
 # Code flags. Source: https://docs.python.org/3/library/inspect.html#code-objects-bit-flags
@@ -66,9 +69,21 @@ def _has_exact_line(frame: FrameType) -> bool:
     return bool(frame.f_lineno)
 
 
+def _describe(file: str, frame: FrameType) -> Frame:
+    return file, frame.f_lineno, getattr(frame.f_code, "co_qualname", frame.f_code.co_name)
+
+
+def _library_origin(frames: list[FrameType]) -> Origin | None:
+    files = ((library_file(frame.f_code.co_filename), frame) for frame in frames)
+    stack = [_describe(file, frame) for file, frame in files if file and _has_exact_line(frame)]
+    return (tuple(stack[:_MAX_STACK_FRAMES]), True, None) if stack else None
+
+
 def _caller() -> Origin | None:
     frame: FrameType | None = sys._getframe(1)
     is_in_coroutine = False
+    stack: list[Frame] = []
+    libraries: list[FrameType] = []
     for _ in range(_MAX_FRAMES):
         if frame is None or frame.f_globals.get("__name__") in _SCHEDULERS:
             break
@@ -77,11 +92,17 @@ def _caller() -> Origin | None:
         if is_in_coroutine and not code.co_flags & _RESUMABLE:
             break
         file = user_file(frame)
-        if file:
-            return (file, frame.f_lineno, safely(current_task)) if _has_exact_line(frame) else None
+        if not file:
+            libraries.append(frame)
+        elif _has_exact_line(frame):
+            stack.append(_describe(file, frame))
+            if len(stack) == _MAX_STACK_FRAMES:
+                break
+        elif not stack:
+            return None
         # The garbage collector can run a finalizer during any line.
         if code.co_name == "__del__":
             break
         is_in_coroutine = is_in_coroutine or bool(code.co_flags & _ASYNCHRONOUS)
         frame = frame.f_back
-    return None
+    return (tuple(stack), False, safely(current_task)) if stack else _library_origin(libraries)

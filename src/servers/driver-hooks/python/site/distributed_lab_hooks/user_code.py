@@ -15,6 +15,14 @@ if TYPE_CHECKING:
 
 _LIBRARY_FOLDERS = (dirname(functools.__file__) + os.sep, dirname(__file__) + os.sep)
 _PACKAGE_FOLDERS = frozenset(("site-packages", "dist-packages"))
+# Drivers, pools, ORMs and servers, whose frames are the same for every command.
+_PLUMBING = (
+    "redis kazoo psycopg psycopg2 psycopg_pool asyncpg pg8000 pymysql aiomysql asyncmy mysql urllib3 requests httpx "
+    "httpcore sqlalchemy sqlmodel peewee.py playhouse tortoise databases aiosql dbutils django/db django/core "
+    "django/utils django/middleware asgiref anyio gevent eventlet starlette fastapi flask werkzeug uvicorn gunicorn "
+    "click opentelemetry sentry_sdk"
+)
+_PLUMBING_PREFIXES = tuple(f"{name}/" for name in _PLUMBING.split())
 
 
 def user_file(frame: FrameType) -> str | None:
@@ -37,6 +45,14 @@ def _user_file(name: str, is_script: bool) -> str | None:
         return None
     # The channel accepts neither control characters nor names that are invalid in UTF-8.
     return None if any(c < " " or "\x7f" <= c <= "\x9f" or "\ud800" <= c <= "\udfff" for c in path) else path
+
+
+@functools.lru_cache(maxsize=4096)
+def library_file(name: str) -> str | None:
+    """Returns the path of an installed package's file, unless the package only passes commands on."""
+    path = normpath(join(initial_directory, name))
+    _, found, module = path.replace(os.sep, "/").rpartition("-packages/")
+    return path if found and path.isprintable() and not f"{module}/".startswith(_PLUMBING_PREFIXES) else None
 
 
 def _is_installed(path: str) -> bool:

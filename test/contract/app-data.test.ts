@@ -1,11 +1,10 @@
 /** Resets of an application's data, on real servers. */
 import assert from 'node:assert/strict';
-import { withSandbox } from '../../src/break-my-service/system/sandbox.ts';
 import { withRedis } from '../../src/servers/redis/connection.ts';
 import { releaseAll } from '../../src/servers/runtimes/cleanup/sweep.ts';
 import { ZooKeeperSession } from '../../src/servers/zookeeper/connection.ts';
-import { fixtureOptions } from '../support/fixture-service.ts';
 import { scratchFolder } from '../support/scratch-folder.ts';
+import { asService, withOneServer } from '../support/sql-sandbox.ts';
 
 const common = `
 CREATE TABLE child (parent bigint, FOREIGN KEY (parent) REFERENCES item (id) ON DELETE CASCADE);
@@ -37,24 +36,24 @@ describe("an application's data", function () {
   after(releaseAll);
 
   function withServer(kind, use) {
-    const config = { servers: [kind], prepare: [], scenarios: { one: { together: [{ send: 'GET /' }] } } };
-    return withSandbox(fixtureOptions(folder.path('.'), config), ({ data, endpoints }) =>
-      use(data.get(kind), endpoints.get(kind)),
+    return withOneServer(folder.path('.'), kind, ({ data, endpoints }) =>
+      use(data.get(kind), endpoints.get(kind), (sql) =>
+        asService(kind, endpoints.get(kind), (client) => client.query(sql)),
+      ),
     );
   }
 
   for (const [kind, [schema, prepared]] of Object.entries(schemas)) {
     it(`is restored and aged in ${kind}, including triggers, cascades, IDs and prepared transactions`, () =>
-      withServer(kind, async (data) => {
+      withServer(kind, async (data, _, execute) => {
         const content = async () => {
           const tables = [];
           for (const table of ['item', 'child', 'audit'])
             tables.push(await data.query(`SELECT * FROM ${table} ORDER BY 1`));
           return tables;
         };
-        const change = () =>
-          data.execute(`DELETE FROM item WHERE id = 1; INSERT INTO item (t) VALUES ('x')`).then(content);
-        await data.execute(`${schema}; ${seed}`);
+        const change = () => execute(`DELETE FROM item WHERE id = 1; INSERT INTO item (t) VALUES ('x')`).then(content);
+        await execute(`${schema}; ${seed}`);
         await data.save();
         const saved = await content();
         const changed = await change();
@@ -63,8 +62,8 @@ describe("an application's data", function () {
         assert.deepEqual(await content(), saved);
         assert.deepEqual(await change(), changed);
 
-        await data.execute('CREATE TABLE later (id integer); INSERT INTO later VALUES (1)');
-        await data.execute(prepared);
+        await execute('CREATE TABLE later (id integer); INSERT INTO later VALUES (1)');
+        await execute(prepared);
         await data.restore(true);
         assert.deepEqual(await content(), saved);
         assert.deepEqual((await data.query('SELECT * FROM later')).rows, []);
@@ -81,8 +80,8 @@ describe("an application's data", function () {
     ['mariadb', [`'`, '"'], `SET GLOBAL sql_mode = 'NO_BACKSLASH_ESCAPES'`],
   ]) {
     it(`is queried in ${kind} with values that cannot end their string`, () =>
-      withServer(kind, async (data) => {
-        await data.execute(setting);
+      withServer(kind, async (data, _, execute) => {
+        await execute(setting);
         for (const value of [`o'neil\\`, `\\' OR 1 = 1 -- `, '{"a":"\\n?"}', `''\\\\`]) {
           for (const quote of quotes)
             assert.deepEqual((await data.query(`SELECT ${quote}${data.escape(value)}${quote}`)).rows, [[value]]);
@@ -91,10 +90,10 @@ describe("an application's data", function () {
   }
 
   it('keeps a Postgres sequence that hands out blocks of IDs', () =>
-    withServer('postgres', async (data) => {
-      await data.execute('CREATE SEQUENCE pooled INCREMENT 50');
+    withServer('postgres', async (data, _, execute) => {
+      await execute('CREATE SEQUENCE pooled INCREMENT 50');
       await data.save();
-      await data.execute(`SELECT nextval('pooled'), nextval('pooled')`);
+      await execute(`SELECT nextval('pooled'), nextval('pooled')`);
       await data.restore(false);
       assert.deepEqual((await data.query('SELECT last_value FROM pooled')).rows, [['51']]);
     }));

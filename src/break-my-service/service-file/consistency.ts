@@ -58,6 +58,7 @@ export function* problemsIn(config: AppConfig): Generator<Problem, undefined> {
   for (const [i, step] of (config.prepare ?? []).entries()) {
     if ('run' in step) yield* commandProblems(step.run, ['prepare', i, 'run']);
     if ('build' in step) yield* commandProblems(step.build, ['prepare', i, 'build']);
+    if ('redis' in step) yield* redisProblems(step.redis, ['prepare', i, 'redis'], []);
   }
   yield* unknownVariables(config.env, ['env'], processVariables);
   yield* outsideAddresses(config);

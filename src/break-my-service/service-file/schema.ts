@@ -95,7 +95,10 @@ const request = v.strictObject({
 });
 
 const sqlStep = v.strictObject({
-  sql: v.pipe(filled, about('The path of a SQL file to run.', '要执行的 SQL 文件的路径。')),
+  sql: v.pipe(
+    filled,
+    about('The path of a SQL file, a dump or a folder of migrations.', 'SQL 文件、转储文件或迁移文件夹的路径。'),
+  ),
   server: database,
 });
 const runStep = v.strictObject({
@@ -219,7 +222,7 @@ export const appFile = v.strictObject({
     '允许服务使用的、位于沙箱之外的数据库、Redis 和 ZooKeeper 服务器，写作 "host:port"。这些服务器不会被注入故障，其中的数据也不会重置。',
   ),
   prepare: optional(
-    v.array(v.union([runStep, sqlStep, buildStep])),
+    v.array(v.union([runStep, sqlStep, buildStep, redisStep])),
     'Steps that run once, before the service starts.',
     '服务启动之前执行一次的步骤。',
   ),

@@ -1,27 +1,38 @@
 /** Runs the steps that set up a service's schema and data. */
-import { resolve } from 'node:path';
+
+import { stat } from 'node:fs/promises';
+import { posix, resolve } from 'node:path';
 import type { JsonPath } from '../../common/history/json-position.ts';
-import { mebibyte, readUserFile } from '../../common/platform/files/size-limits.ts';
-import { decodeText } from '../../common/platform/files/text-encoding.ts';
 import { freePort } from '../../common/platform/free-port.ts';
-import { unlessAborted } from '../../common/platform/timeouts.ts';
-import { errorMessage, HumanError } from '../../common/protocol/errors.ts';
+import { HumanError } from '../../common/protocol/errors.ts';
+import { productName } from '../../common/protocol/server-kinds.ts';
 import { text } from '../../common/protocol/text.ts';
+import { type LoadOptions, loadScript } from '../../servers/scripts/load-script.ts';
+import { migrationFiles } from '../../servers/scripts/migrations.ts';
+import { ScriptError } from '../../servers/scripts/session.ts';
 import { AppFileError } from '../service-file/app-file-error.ts';
 import type { CommandLine, SqlStep } from '../service-file/schema.ts';
 import { splitCommand } from '../service-file/syntax.ts';
+import { DefaultDatabases } from './default-database.ts';
 import { launchOf } from './environment.ts';
 import { Gateway } from './gateway.ts';
 import { type AppSandbox, databaseOf } from './sandbox.ts';
+import { sqlAdvice } from './sql-advice.ts';
 import { startProgram } from './start-program.ts';
+import { runRedis } from './steps.ts';
 
-const maxSqlBytes = 16 * mebibyte;
+const progressIntervalMs = 1000;
+/** The most notes that one step writes to the log. */
+const maxNotes = 100;
 
 /** @throws HumanError 'app-prepare-failed', 'app-not-connected' or 'bad-app-file' */
 export async function prepare(sandbox: AppSandbox): Promise<void> {
+  const defaults = new DefaultDatabases(sandbox);
   for (const [i, step] of (sandbox.app.config.prepare ?? []).entries()) {
-    if ('sql' in step) await runSqlFile(sandbox, step, ['prepare', i]);
+    if ('sql' in step) await runSqlFile(sandbox, step, ['prepare', i], defaults);
+    else if ('redis' in step) await runRedis(sandbox, step, ['prepare', i]);
     else await runStep(sandbox, 'run' in step ? step.run : step.build, 'run' in step);
+    if ('run' in step) defaults.settleChanged();
   }
 }
 
@@ -64,33 +75,62 @@ async function runStep(sandbox: AppSandbox, command: CommandLine, mustConnect: b
   );
 }
 
-/** @throws AppFileError at `path` if the file cannot be read or the server rejects it. */
-export async function runSqlFile(sandbox: AppSandbox, { sql: file, server }: SqlStep, path: JsonPath): Promise<void> {
-  const { app, signal } = sandbox;
-  const bytes = await readUserFile(resolve(app.root, file), maxSqlBytes).catch((error: NodeJS.ErrnoException) => {
-    if (error instanceof HumanError) throw error;
-    throw new AppFileError(
-      app,
-      path,
-      text(`cannot read ${file} (${error.code})`, `无法读取 ${file}（${error.code}）`),
-      text(`"sql" is the path of a file, relative to ${app.root}.`, `"sql" 是相对于 ${app.root} 的文件路径。`),
-    );
+async function filesOf(root: string, name: string): Promise<string[]> {
+  const path = resolve(root, name);
+  if (!(await stat(path).catch(() => undefined))?.isDirectory()) return [name];
+  const files = await migrationFiles(path).catch(({ code }: NodeJS.ErrnoException) => {
+    throw new ScriptError('unreadable', text(`cannot read ${name} (${code})`, `无法读取 ${name}（${code}）`));
   });
-  const sql = decodeText(bytes, file);
+  if (files.length > 0) return files.map((file) => posix.join(name, file));
+  throw new ScriptError('unreadable', text(`${name} contains no SQL migrations`, `${name} 中没有 SQL 迁移文件`));
+}
+
+function loadOptions({ app, signal, progress, log }: AppSandbox, isLate: boolean): LoadOptions {
+  // A quick `before` step must not replace the progress of the search.
+  let due = isLate ? performance.now() + progressIntervalMs : 0;
+  let notes = 0;
+  return {
+    root: app.root,
+    signal,
+    isLate,
+    note: ({ en }) => (notes++ < maxNotes ? log(en) : undefined),
+    progress(file, line, lines) {
+      if (performance.now() < due) return;
+      due = performance.now() + progressIntervalMs;
+      progress(text(`Loading ${file}, line ${line} of ${lines}`, `正在加载 ${file}，第 ${line} 行，共 ${lines} 行`));
+    },
+  };
+}
+
+/**
+ * Loads a SQL file or a folder of migrations.
+ * @param defaults given only before the service starts, while its database can still change
+ * @throws AppFileError at `path` if a file cannot be read or the server rejects it.
+ */
+export async function runSqlFile(
+  sandbox: AppSandbox,
+  step: SqlStep,
+  path: JsonPath,
+  defaults?: DefaultDatabases,
+): Promise<void> {
+  const [kind, data] = [...sandbox.data].find(([, one]) => one === databaseOf(sandbox, step.server)) ?? [];
+  const open = data?.openScript?.bind(data);
+  if (!kind || !open) return;
+  const options = loadOptions(sandbox, !defaults);
   try {
-    if (sql.trim()) await unlessAborted(signal, Promise.resolve(databaseOf(sandbox, server)?.execute?.(sql)));
+    for (const file of await filesOf(options.root, step.sql)) {
+      const used = await loadScript(open, file, options);
+      await defaults?.update(kind, used);
+    }
   } catch (error) {
-    signal.throwIfAborted();
-    const position = Number(Reflect.get(Object(error), 'position'));
-    const where = position > 0 ? `${file}:${sql.slice(0, position).split('\n').length}` : file;
+    if (!(error instanceof ScriptError)) throw error;
+    const { file, line, why, problem } = error;
+    const service = sandbox.services.find(({ id }) => id === kind);
     throw new AppFileError(
-      app,
+      sandbox.app,
       path,
-      text(`${where} failed: ${errorMessage(error)}`, `${where} 执行失败：${errorMessage(error)}`),
-      text(
-        'Correct the SQL. If it needs tables that the service creates at startup, put the step in the scenario\'s "before" list.',
-        '请修正 SQL。如果它依赖服务启动时创建的表，请把这一步放到场景的 "before" 中。',
-      ),
+      file ? text(`${file}:${line} failed: ${why.en}`, `${file}:${line} 执行失败：${why['zh-cn']}`) : why,
+      sqlAdvice(problem, { ...options, server: service ? `${productName(service)} ${service.version}` : kind }),
     );
   }
 }

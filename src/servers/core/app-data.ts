@@ -1,4 +1,5 @@
 /** Access to an application's data on a sandbox server. It must be used only on servers that Distributed Lab started. */
+import type { ScriptOptions, ScriptSession } from '../scripts/session.ts';
 
 /** The time limit for a snapshot, a reset or a user's SQL, in milliseconds. */
 export const dataTimeout = 120_000;
@@ -31,7 +32,7 @@ export interface Column {
 export interface AppData {
   /** Configures the server before the application connects. */
   configure?(): Promise<void>;
-  /** Takes a snapshot that the application cannot see. */
+  /** Takes a snapshot that the application cannot see. It replaces any earlier snapshot. */
   save(): Promise<void>;
   /**
    * Restores the snapshot without closing the application's connections.
@@ -50,8 +51,12 @@ export interface AppData {
    * @param table a name from {@link stamps}, in lowercase
    */
   columns?(table: string): Promise<Column[]>;
-  /** Runs a SQL script. */
-  execute?(sql: string): Promise<void>;
+  /** Opens a connection for one SQL script. */
+  openScript?(options: ScriptOptions): Promise<ScriptSession>;
+  /** Returns the number of tables in each database, except the server's own. */
+  databases?(): Promise<Map<string, number>>;
+  /** Changes the default database of scripts and queries. It must be called before {@link save}. */
+  use?(database: string): Promise<void>;
   /** Returns whether a SQL session is waiting for a lock. */
   isWaiting?(session: string): Promise<boolean>;
   /** Returns the keys that can expire, with the milliseconds after which they will have expired. */

@@ -1,15 +1,33 @@
-/** Resets an application's MariaDB data by deleting and refilling the tables whose checksums changed. */
+/** Resets an application's MySQL or MariaDB data by deleting and refilling the tables whose checksums changed. */
 import type { Connection, FieldPacket } from 'mysql2/promise';
 import type { Endpoint } from '../core/admin.ts';
 import { type AppData, type Column, dataTimeout, type QueryResult, type TableStamps } from '../core/app-data.ts';
+import type { ScriptOptions, ScriptSession } from '../scripts/session.ts';
 import { systemDatabases } from './admin.ts';
-import { connectMariaDb, disconnect, withMariaDb } from './connection.ts';
+import { connectMariaDb, disconnect } from './connection.ts';
+import { MariaDbScriptSession } from './script-session.ts';
 import { rollBackPrepared } from './xa-branches.ts';
 
-const setup = `SET foreign_key_checks = 0, innodb_lock_wait_timeout = 3, lock_wait_timeout = 3,
-  sql_mode = CONCAT(@@sql_mode, ',NO_AUTO_VALUE_ON_ZERO')`;
+/** A reset must accept every value that a dump has stored, such as a zero date. */
+const lenient = `sql_mode = 'NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES'`;
+/** Without the last setting, MySQL reports the next ID from a cache. */
+const setup = `SET foreign_key_checks = 0, innodb_lock_wait_timeout = 3, lock_wait_timeout = 3, innodb_strict_mode = OFF,
+  autocommit = 1, ${lenient} /*!80003 , information_schema_stats_expiry = 0 */`;
+
+/** Each is set only if the server has it. */
+const globalSettings: Readonly<Record<string, number>> = {
+  // Recent MariaDB rejects a stale write by default, which would hide the lost updates that MySQL allows.
+  innodb_snapshot_isolation: 0,
+  // The data is temporary, so commits need not wait for the disk.
+  innodb_flush_log_at_trx_commit: 2,
+  sync_binlog: 0,
+  // Dumps have long statements, and functions and foreign keys that MySQL 8.4 rejects by default.
+  max_allowed_packet: 2 ** 30,
+  log_bin_trust_function_creators: 1,
+  restrict_fk_on_non_standard_key: 0,
+};
 /** Backslashes must escape, whichever SQL mode the application has made the default. */
-const readOnly = `SET SESSION TRANSACTION READ ONLY; SET sql_mode = REPLACE(@@sql_mode, 'NO_BACKSLASH_ESCAPES', '')`;
+const readOnly = `SET SESSION TRANSACTION READ ONLY; SET autocommit = 1, sql_mode = REPLACE(@@sql_mode, 'NO_BACKSLASH_ESCAPES', '')`;
 
 const columnsQuery = `
 SELECT NULLIF(table_schema, DATABASE()), table_name, column_name,
@@ -85,7 +103,7 @@ async function quoteIfNeeded(client: Connection, name: string): Promise<string> 
 
 /** Runs statements in one transaction. MariaDB cannot disable triggers, so they are dropped and then recreated. */
 async function withoutTriggers(client: Connection, statements: ReadonlyMap<Table, string>): Promise<void> {
-  const definitions: [schema: string, sql: string][] = [];
+  const definitions: [context: string, sql: string][] = [];
   try {
     for (const { schema, name } of statements.keys()) {
       const [triggers] = await run(
@@ -95,9 +113,15 @@ async function withoutTriggers(client: Connection, statements: ReadonlyMap<Table
         [schema, name],
       );
       for (const [trigger = ''] of triggers) {
-        const [[definition]] = await run(client, 'SHOW CREATE TRIGGER ??.??', [schema, trigger]);
+        const [[[, mode, sql = '', , collation] = []]] = await run(client, 'SHOW CREATE TRIGGER ??.??', [
+          schema,
+          trigger,
+        ]);
         await run(client, 'DROP TRIGGER ??.??', [schema, trigger]);
-        definitions.push([schema, definition?.[2] ?? '']);
+        definitions.push([
+          client.format('USE ??; SET sql_mode = ?, collation_connection = ?', [schema, mode, collation]),
+          sql,
+        ]);
       }
     }
     await run(client, ['BEGIN', ...statements.values(), 'COMMIT'].join('; '));
@@ -105,12 +129,14 @@ async function withoutTriggers(client: Connection, statements: ReadonlyMap<Table
     await run(client, 'ROLLBACK');
     throw error;
   } finally {
-    for (const [schema, sql] of definitions) await run(client, `USE ${client.escapeId(schema)}; ${sql}`);
+    // A trigger keeps the settings that it was created with.
+    for (const [context, sql] of definitions)
+      await run(client, `${context}; ${sql}`).finally(() => run(client, `SET NAMES utf8mb4, ${lenient}`));
   }
 }
 
 export class MariaDbData implements AppData {
-  readonly #endpoint: Endpoint;
+  #endpoint: Endpoint;
   readonly #saved = new Map<string, SavedTable>();
   /** Keyed by the statement that configures the connection. */
   readonly #clients = new Map<string, Promise<Connection>>();
@@ -119,17 +145,20 @@ export class MariaDbData implements AppData {
     this.#endpoint = endpoint;
   }
 
-  /** Recent versions reject a stale write by default, which would hide the lost updates that MySQL allows. */
   async configure(): Promise<void> {
-    const { rows } = await this.query(`SHOW VARIABLES LIKE 'innodb_snapshot_isolation'`);
-    if (rows.length > 0) await this.execute('SET GLOBAL innodb_snapshot_isolation = OFF');
+    const client = await this.#connect(setup);
+    const [variables] = await run(client, 'SHOW GLOBAL VARIABLES');
+    for (const [name = ''] of variables)
+      if (name in globalSettings) await run(client, `SET GLOBAL ${name} = ${globalSettings[name]}`);
   }
 
   async save(): Promise<void> {
+    this.#saved.clear();
     const client = await this.#connect(setup);
     for (const [i, table] of (await tablesOf(client)).entries()) {
       const columns = (await columnsOf(client, table)).join(', ');
       const copy = `${client.escapeId(table.schema)}.distributed_lab_saved_${i}`;
+      await run(client, `DROP TEMPORARY TABLE IF EXISTS ${copy}`);
       await run(client, `CREATE TEMPORARY TABLE ${copy} AS SELECT ${columns} FROM ${table.id}`);
       const refill = `DELETE FROM ${table.id}; INSERT INTO ${table.id} (${columns}) SELECT ${columns} FROM ${copy}`;
       this.#saved.set(table.id, { ...table, refill });
@@ -190,16 +219,38 @@ export class MariaDbData implements AppData {
     );
   }
 
-  async execute(sql: string): Promise<void> {
-    await withMariaDb(this.#endpoint, (client) => run(client, sql));
+  openScript(options: ScriptOptions): Promise<ScriptSession> {
+    return MariaDbScriptSession.open(this.#endpoint, options);
   }
 
-  /** InnoDB's lock tables are cached for too long, so this method combines the session's state with a global counter. */
+  async databases(): Promise<Map<string, number>> {
+    const [rows] = await run(
+      await this.#connect(setup),
+      `SELECT schema_name, COUNT(table_name) FROM information_schema.schemata
+       LEFT JOIN information_schema.tables ON table_schema = schema_name
+       WHERE schema_name NOT IN ${systemDatabases} GROUP BY 1 ORDER BY 1`,
+    );
+    return new Map(rows.map(([name = '', count]) => [name, Number(count)]));
+  }
+
+  async use(database: string): Promise<void> {
+    await this.close();
+    this.#clients.clear();
+    this.#endpoint = { ...this.#endpoint, database };
+  }
+
+  /** InnoDB's lock tables are cached for too long, so this method reads its status report. */
   async isWaiting(session: string): Promise<boolean> {
-    const { rows } = await this.query(`SELECT id FROM information_schema.processlist
-      WHERE id = ${Number(session)} AND info IS NOT NULL AND (state LIKE '%lock' OR time_ms > 20 AND 0 < (
-        SELECT variable_value FROM information_schema.global_status WHERE variable_name = 'INNODB_ROW_LOCK_CURRENT_WAITS'))`);
-    return rows.length > 0;
+    const id = Number(session);
+    const { rows } = await this.query(
+      `SELECT state FROM information_schema.processlist WHERE id = ${id} AND info IS NOT NULL`,
+    );
+    if (!rows[0]) return false;
+    if (/^(Waiting for .*|User |Table )lock$/i.test(rows[0][0] ?? '')) return true;
+    const status = (await this.query('SHOW ENGINE INNODB STATUS')).rows[0]?.[2] ?? '';
+    // The report of the latest deadlock has the same format, and comes first.
+    const current = status.slice(status.indexOf('\nTRANSACTIONS\n'));
+    return new RegExp(`^LOCK WAIT .*\\n\\w+ thread id ${id},`, 'm').test(current);
   }
 
   /** Changes nothing if a transaction has locked any of the rows, or if a constraint rejects the change. */
@@ -208,9 +259,10 @@ export class MariaDbData implements AppData {
     const updates = new Map<Table, string>();
     for (const table of this.#saved.values()) {
       const columns = await columnsOf(client, table, `data_type IN ('datetime', 'timestamp')`);
-      const changes = columns.map((column) => `${column} = ${column} - INTERVAL ${ms * 1000} MICROSECOND`).join(', ');
-      if (changes)
-        updates.set(table, `SET STATEMENT innodb_lock_wait_timeout = 0 FOR UPDATE ${table.id} SET ${changes}`);
+      // Arithmetic on a zero date gives NULL.
+      const changes = columns.map((one) => `${one} = COALESCE(${one} - INTERVAL ${ms * 1000} MICROSECOND, ${one})`);
+      const lock = `SELECT MAX(${columns[0]}) FROM ${table.id} USE INDEX () FOR UPDATE NOWAIT`;
+      if (changes.length > 0) updates.set(table, `${lock}; UPDATE ${table.id} SET ${changes.join(', ')}`);
     }
     await withoutTriggers(client, updates).catch((error: { readonly sqlState?: string }) => {
       if (!error.sqlState) throw error;

@@ -5,9 +5,13 @@
 import type { Client, QueryArrayConfig, QueryArrayResult } from 'pg';
 import type { Endpoint } from '../core/admin.ts';
 import { type AppData, type Column, dataTimeout, type QueryResult, type TableStamps } from '../core/app-data.ts';
+import type { ScriptOptions, ScriptSession } from '../scripts/session.ts';
 import { connectPostgres, disconnect, withPostgres } from './connection.ts';
+import { PostgresScriptSession } from './script-session.ts';
 import { ownSchemas } from './stored-data.ts';
 import { ageRows } from './time-skip.ts';
+
+const databasesQuery = 'SELECT datname FROM pg_database WHERE datallowconn AND NOT datistemplate';
 
 const tablesQuery = `
 SELECT format('%I.%I', nspname, relname), string_agg(quote_ident(attname), ', ' ORDER BY attnum)
@@ -122,7 +126,7 @@ class DatabaseSnapshot {
 }
 
 export class PostgresData implements AppData {
-  readonly #endpoint: Endpoint;
+  #endpoint: Endpoint;
   readonly #snapshots: DatabaseSnapshot[] = [];
   #reader: Promise<Client> | undefined;
 
@@ -131,9 +135,8 @@ export class PostgresData implements AppData {
   }
 
   async save(): Promise<void> {
-    const { rows } = await this.query(
-      `SELECT datname FROM pg_database WHERE datname = current_database() OR (NOT datistemplate AND datname <> 'postgres')`,
-    );
+    for (const { client } of this.#snapshots.splice(0)) await disconnect(client);
+    const { rows } = await this.query(databasesQuery);
     for (const [database] of rows) {
       const snapshot = new DatabaseSnapshot(await connectPostgres({ ...this.#endpoint, database: database ?? '' }));
       this.#snapshots.push(snapshot);
@@ -171,8 +174,26 @@ export class PostgresData implements AppData {
     return rows.map(([json]) => ({ key: undefined, ...JSON.parse(json ?? '') }));
   }
 
-  async execute(sql: string): Promise<void> {
-    await withPostgres(this.#endpoint, (client) => run(client, sql));
+  openScript(options: ScriptOptions): Promise<ScriptSession> {
+    return PostgresScriptSession.open(this.#endpoint, options);
+  }
+
+  /** Leaves no connection open, because the next script may drop the database. */
+  async databases(): Promise<Map<string, number>> {
+    const rowsIn = async (endpoint: Endpoint, sql: string): Promise<string[][]> =>
+      (await withPostgres(endpoint, (client) => run(client, sql))).rows;
+    const counts = new Map<string, number>();
+    for (const [database = ''] of await rowsIn(this.#endpoint, databasesQuery)) {
+      const { length } = await rowsIn({ ...this.#endpoint, database }, tablesQuery);
+      counts.set(database, length);
+    }
+    return counts;
+  }
+
+  async use(database: string): Promise<void> {
+    await this.close();
+    this.#reader = undefined;
+    this.#endpoint = { ...this.#endpoint, database };
   }
 
   async isWaiting(session: string): Promise<boolean> {

@@ -1,0 +1,66 @@
+/** Points the service, later steps and the invariants at the database that the SQL files have created. */
+import type { InspectedKind } from '../../common/protocol/inspector/records.ts';
+import { text } from '../../common/protocol/text.ts';
+import type { AppSandbox } from './sandbox.ts';
+
+export class DefaultDatabases {
+  readonly #sandbox: AppSandbox;
+  readonly #initial: AppSandbox['endpoints'];
+  readonly #settled = new Set<InspectedKind>();
+
+  constructor(sandbox: AppSandbox) {
+    this.#sandbox = sandbox;
+    this.#initial = new Map(sandbox.endpoints);
+  }
+
+  /** Called after a command, which has received the current defaults. */
+  settleChanged(): void {
+    for (const [kind, endpoint] of this.#sandbox.endpoints)
+      if (endpoint !== this.#initial.get(kind)) this.#settled.add(kind);
+  }
+
+  /**
+   * Called after each file.
+   * @param used the database that the file switched to last
+   */
+  async update(kind: InspectedKind, used: string | undefined): Promise<void> {
+    const { data, endpoints, progress, log } = this.#sandbox;
+    const [server, endpoint] = [data.get(kind), endpoints.get(kind)];
+    if (!server?.databases || !endpoint?.database || this.#settled.has(kind)) return;
+    const tables = await server.databases();
+    const initial = this.#initial.get(kind)?.database ?? '';
+    // Once a step has relied on the default database, changing it would hide that step's work.
+    if (tables.get(endpoint.database) && (used === undefined || endpoint.database === initial))
+      return void this.#settled.add(kind);
+    // pg_dumpall connects to every database, so in Postgres the last one means nothing.
+    const database = used === initial && kind !== 'postgres' ? initial : this.#choose(kind, tables, initial, used);
+    if (database === undefined || database === endpoint.database) return;
+    await server.use?.(database);
+    (endpoints as Map<InspectedKind, typeof endpoint>).set(kind, { ...endpoint, database });
+    const message = text(`Using the database "${database}"`, `使用数据库“${database}”`);
+    progress(message);
+    log(message.en);
+  }
+
+  #choose(
+    kind: InspectedKind,
+    tables: ReadonlyMap<string, number>,
+    initial: string,
+    used: string | undefined,
+  ): string | undefined {
+    const { env, start, workers, scenarios } = this.#sandbox.app.config;
+    const settings = JSON.stringify([env, start, workers]);
+    const isPinned =
+      new RegExp(`(\\}/|(database|db|db_?name|database_name)(":"|=))${initial}["? ]`, 'i').test(settings) ||
+      new RegExp(`(FROM|JOIN) \`?${initial}\`?\\.`, 'i').test(JSON.stringify(scenarios));
+    if (isPinned) return undefined;
+    const inUrls = [...settings.matchAll(/\.(?:port|hosts)\}\)?\/([^"?; ]+)/g)].map(([, name]) => name);
+    // A service that also uses the default database names only its additional ones.
+    const usesDefault = new RegExp(`\\{${kind}\\.(url|jdbcUrl|database)\\}`).test(settings);
+    const named = usesDefault ? undefined : inUrls.find((name) => tables.has(name ?? ''));
+    const [largest] = [...tables]
+      .filter(([name, count]) => (count > 0 || name === used) && !inUrls.includes(name))
+      .sort(([a, inA], [b, inB]) => inB - inA || Number(b === used) - Number(a === used));
+    return named ?? largest?.[0];
+  }
+}

@@ -1,0 +1,55 @@
+/** What the script loader needs from a database, and how a failure is reported. */
+import type { Text } from '../../common/protocol/text.ts';
+import type { ScriptStatement } from '../../common/sql/script.ts';
+
+export interface ScriptOptions {
+  /** Whether the service is running, in which case it is too late to create a missing database for it. */
+  readonly isLate: boolean;
+  /** Reports that the current statement was skipped or adapted. */
+  note(message: Text): void;
+}
+
+/** A connection for one script, so that the script's settings end with it. */
+export interface ScriptSession {
+  /** Yields the statements lazily, because running one can change how the next is read. */
+  read(bytes: Buffer): Promise<Generator<ScriptStatement, void>>;
+  /**
+   * @param rest the following statements, for a routine whose body continues in them
+   * @throws ScriptError
+   */
+  run(statement: ScriptStatement, rest: Iterator<ScriptStatement, void>): Promise<void>;
+  /** Commits any open transaction. Returns the database that the script switched to last, if any. */
+  finish(): Promise<string | undefined>;
+  close(): Promise<void>;
+}
+
+export type ScriptProblem =
+  | 'archive'
+  | 'command'
+  | 'data'
+  | 'database'
+  | 'encoding'
+  | 'exists'
+  | 'missing'
+  | 'other'
+  | 'syntax'
+  | 'truncated'
+  | 'unavailable'
+  | 'unreadable';
+
+export class ScriptError extends Error {
+  readonly problem: ScriptProblem;
+  /** A clause without a final period. */
+  readonly why: Text;
+  line: number | undefined;
+  file: string | undefined;
+
+  constructor(problem: ScriptProblem, why: Text | string, line?: number) {
+    super(typeof why === 'string' ? why.replace(/\s+/g, ' ').replace(/\.$/, '').slice(0, 500) : why.en);
+    this.problem = problem;
+    this.why = typeof why === 'string' ? { en: this.message, 'zh-cn': this.message } : why;
+    this.line = line;
+  }
+}
+
+export const lineBreaksIn = (text: string): number => text.match(/\n/g)?.length ?? 0;

@@ -13,8 +13,9 @@ export function errorInjectorFor(
       return new ErrorInjector(server.kind, (take) => new PostgresErrorRewriter(take));
     case 'redis':
       return new ErrorInjector(server.kind, (take) => new RedisErrorRewriter(take, server.version));
+    case 'mysql':
     case 'mariadb':
-      return new ErrorInjector(server.kind, (take) => new MariaDbErrorRewriter(take));
+      return new ErrorInjector('mariadb', (take) => new MariaDbErrorRewriter(take));
     default:
       return undefined;
   }

@@ -10,7 +10,8 @@ export interface ServerAddress extends Host {
 
 const kindNames: Readonly<Record<InspectedKind, RegExp>> = {
   postgres: /postg|^pg(?:host|bouncer|_|$)|[_.]pg[_.]/i,
-  mariadb: /mysql|mariadb/i,
+  mysql: /mysql/i,
+  mariadb: /mariadb/i,
   redis: /redis|valkey/i,
   zookeeper: /zookeeper|curator|(?:^|[_.])zk(?:[_.]|$)/i,
 };
@@ -43,7 +44,7 @@ export function serversIn(value: string): ServerAddress[] {
   const inUrls = [...value.matchAll(url)].flatMap(([, scheme = '', hosts = '']) => servers(kindNamed(scheme), hosts));
   if (inUrls.length > 0) return inUrls;
   const dsn = goDsn.exec(value)?.[1];
-  if (dsn !== undefined) return servers('mariadb', dsn);
+  if (dsn !== undefined) return servers('mysql', dsn);
   const [host, port, database] = ['host', 'port', 'dbname|database'].map(
     (keyword) => new RegExp(`(?:^|[\\s;:])(?:${keyword})=([^\\s;]+)`, 'i').exec(value)?.[1],
   );

@@ -6,6 +6,7 @@ import type { Text } from '../../common/protocol/text.ts';
 import { ServerSet } from '../../engine/servers/server-set.ts';
 import { SourceLines } from '../../inspector/origins/source-lines.ts';
 import { applicationAccount } from '../../inspector/sandbox/accounts.ts';
+import { mainDatabase } from '../../inspector/sandbox/environment-variables.ts';
 import { accessFor } from '../../inspector/sandbox/saved-access.ts';
 import { type ServerOptions, startServers } from '../../inspector/sandbox/servers.ts';
 import type { Endpoint } from '../../servers/core/admin.ts';
@@ -21,6 +22,7 @@ import type { GatewayOptions } from './gateway.ts';
 
 const dataTypes: Readonly<Record<InspectedKind, new (endpoint: Endpoint) => AppData>> = {
   postgres: PostgresData,
+  mysql: MariaDbData,
   mariadb: MariaDbData,
   redis: RedisData,
   zookeeper: ZooKeeperData,
@@ -28,6 +30,8 @@ const dataTypes: Readonly<Record<InspectedKind, new (endpoint: Endpoint) => AppD
 
 export interface AppOptions extends Omit<ServerOptions, 'progress'> {
   readonly app: App;
+  /** Asks the user whether to go on although a connection is unverified. Without it, the answer is no. */
+  readonly confirm?: ((question: Text, detail: Text, signal: AbortSignal) => Promise<boolean>) | undefined;
   progress(message: Text, fraction?: number): void;
 }
 
@@ -82,5 +86,6 @@ export async function guarded<T>({ isolation, credentials }: AppSandbox, work: (
 
 /** Returns the named SQL database, or the default one. */
 export function databaseOf({ data }: AppSandbox, server?: InspectedKind): AppData | undefined {
-  return data.get(server ?? 'postgres') ?? data.get('mariadb');
+  const kind = server ?? mainDatabase(data);
+  return kind && data.get(kind);
 }

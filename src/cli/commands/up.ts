@@ -14,7 +14,7 @@ import { displayFor, type SharedValues, savePage, settingsFor } from '../inspect
 import { Reporter } from '../inspector/reporter.ts';
 import { formatLines, formatMessage, progress } from '../output/output.ts';
 
-const mainVariables = ['REDIS_URL', 'DATABASE_URL', 'ZOOKEEPER_HOSTS', 'MARIADB_URL'];
+const mainVariables = ['REDIS_URL', 'DATABASE_URL', 'ZOOKEEPER_HOSTS', 'MYSQL_URL', 'MARIADB_URL'];
 /**
  * Maximum time to wait for connections to close before printing the final report. A limit is needed because other
  * clients may stay connected.

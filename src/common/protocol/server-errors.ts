@@ -1,11 +1,14 @@
 /** The error responses that the `reject` fault can inject, and the commands that can get each of them. */
 import { redisErrors, redisQueueAfter } from './redis-error-rules.ts';
-import { productOf, type ServerKind } from './server-kinds.ts';
+import { productOf, protocolOf, type ServerKind } from './server-kinds.ts';
 import { mariaDbErrors, newSession, postgresErrors, sessionAfter } from './sql-error-rules.ts';
 import { type Text, text } from './text.ts';
 
 interface ServerError {
+  /** The protocol that carries the error. */
   readonly server: ServerKind;
+  /** Set if searches of a service use the error with only one of the protocol's products. */
+  readonly product?: ServerKind;
   /** The meaning of the error, without its code. */
   readonly label: Text;
   /** Set if the server closes the connection after it sends the error. */
@@ -20,18 +23,22 @@ const entries = {
   READONLY: { server: 'redis', label: text('read-only replica', '只读副本') },
   OOM: { server: 'redis', label: text('out of memory', '内存不足') },
   LOADING: { server: 'redis', label: text('loading data', '正在加载数据') },
-  '1927': { server: 'mariadb', label: text('connection killed', '连接被终止'), fatal: true },
+  '1927': { server: 'mariadb', product: 'mariadb', label: text('connection killed', '连接被终止'), fatal: true },
+  '1053': { server: 'mariadb', product: 'mysql', label: text('server shutdown', '服务器正在关闭'), fatal: true },
   '1317': { server: 'mariadb', label: text('query interrupted', '查询被中断') },
 } as const satisfies Readonly<Record<string, ServerError>>;
 
-/** A Postgres SQLSTATE, a Redis error prefix or a MariaDB error number. */
+/** A Postgres SQLSTATE, a Redis error prefix or a MySQL or MariaDB error number. */
 export type ServerErrorCode = keyof typeof entries;
 export const serverErrors: Readonly<Record<ServerErrorCode, ServerError>> = entries;
 export const serverErrorCodes = Object.keys(entries) as ServerErrorCode[];
 
 /** Returns the errors that a running server can return. */
 export function errorsOf(server: { readonly kind: string; readonly version: string }): ServerErrorCode[] {
-  return serverErrorCodes.filter((code) => serverErrors[code].server === productOf(server).kind);
+  const { kind } = productOf(server);
+  return serverErrorCodes.filter(
+    (code) => serverErrors[code].server === protocolOf(kind) && (serverErrors[code].product ?? kind) === kind,
+  );
 }
 
 /** The options of the `reject` fault. */

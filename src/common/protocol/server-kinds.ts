@@ -23,6 +23,7 @@ const servers = {
   zookeeper: { name: 'ZooKeeper', image: 'zookeeper:3.9', common: true },
   postgres: { name: 'Postgres', image: 'postgres:18', common: true, database: true },
   consul: { name: 'Consul', image: 'hashicorp/consul:1.21' },
+  mysql: { name: 'MySQL', image: 'mysql:8.4', database: true },
   mariadb: { name: 'MariaDB', image: 'mariadb:11.8', database: true },
   rocketmq: { name: 'RocketMQ', image: 'eclipse-temurin:21' },
   eureka: { name: 'Eureka', image: 'eclipse-temurin:21' },
@@ -84,7 +85,7 @@ export function fallbackNotices(started: readonly StartedServer[]): Text[] {
   return Array.from(names, (name) =>
     text(
       `${name} is used in place of MySQL, so SQL support and locking can differ. To use MySQL, install MySQL 8.4 or pull its container image.`,
-      `当前用 ${name} 代替 MySQL，SQL 支持和加锁行为可能不同。如需使用 MySQL，请安装 MySQL 8.4 或拉取其容器镜像。`,
+      `由 ${name} 代替 MySQL，SQL 支持和加锁行为可能不同。如需使用 MySQL，请安装 MySQL 8.4 或拉取其容器镜像。`,
     ),
   );
 }

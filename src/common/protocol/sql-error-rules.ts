@@ -66,9 +66,10 @@ export function postgresErrors(sql: string, { defaultIsolation, transaction }: S
   return [...errors, '57014', '57P01'];
 }
 
-/** Returns the errors that a statement can get from MariaDB. */
-export function mariaDbErrors(sql: string): ('1317' | '1927')[] {
+/** Returns the errors that a statement can get from MariaDB or MySQL. */
+export function mariaDbErrors(sql: string, isMySql = false): ('1317' | '1927' | '1053')[] {
   const statement = analyze(sql, 'mariadb');
   if (!statement.shape) return [];
-  return accessesData(statement) ? ['1317', '1927'] : ['1927'];
+  const fatal = isMySql ? '1053' : '1927';
+  return accessesData(statement) ? ['1317', fatal] : [fatal];
 }

@@ -4,7 +4,7 @@ import type { InspectedKind } from '../../common/protocol/inspector/records.ts';
 import { serverKindInfo } from '../../common/protocol/server-kinds.ts';
 import type { OpenSampler, Sampler, SamplerOptions } from '../../servers/core/sampler.ts';
 import { openSocket, type SecureEndpoint } from '../../servers/core/tls-socket.ts';
-import { openMariaDbSampler } from '../../servers/mariadb/sampler.ts';
+import { innoDbSampler } from '../../servers/mariadb/sampler.ts';
 import { openPostgresSampler } from '../../servers/postgres/sampler.ts';
 import { openRedisSampler } from '../../servers/redis/sampler.ts';
 import { openZooKeeperSampler } from '../../servers/zookeeper/sampler.ts';
@@ -14,7 +14,8 @@ const openers: Record<InspectedKind, OpenSampler> = {
   redis: openRedisSampler,
   zookeeper: openZooKeeperSampler,
   postgres: openPostgresSampler,
-  mariadb: openMariaDbSampler,
+  mysql: innoDbSampler('mysql'),
+  mariadb: innoDbSampler('mariadb'),
 };
 const probeMs = 2000;
 

@@ -35,7 +35,7 @@ const signatures = {
   wrongHostName: /ERR_TLS_CERT_ALTNAME_INVALID|does not match certificate/,
   untrusted: /self.signed|unable to (verify|get .*issuer)|certificate (has expired|is not yet valid|signature)/i,
   tlsUnavailable: /does not support (SSL|secure)|wrong version number|packet length too long/,
-  slow: /^(57014|StillRunningError)|max_statement_time|execution time limit/,
+  slow: /^(57014|ER_QUERY_TIMEOUT|StillRunningError)|max_statement_time|execution time limit/,
   silent: /^(TimeoutError|ETIMEDOUT)|time(d )?out/,
   closed: /^(ECONNRESET|EPIPE|57P0[12])|CONNECTION_LOS|connection.* (closed|terminated|error)|isn't writeable/i,
 } as const;

@@ -1,9 +1,10 @@
 /** Describes what sampling cannot detect on an attached server, even with full privileges. */
-import type { InspectedKind } from '../../common/protocol/inspector/records.ts';
+import type { InspectedKind, InspectedProtocol } from '../../common/protocol/inspector/records.ts';
+import { protocolOf } from '../../common/protocol/server-kinds.ts';
 import { text } from '../../common/protocol/text.ts';
 import type { Limitation } from '../../servers/core/sampler.ts';
 
-const byKind: Record<InspectedKind, readonly Limitation[]> = {
+const byKind: Record<InspectedProtocol, readonly Limitation[]> = {
   redis: [
     {
       code: 'token-only',
@@ -72,7 +73,7 @@ export function attachLimitations(kind: InspectedKind, intervalMs: number): Limi
     `The server is sampled at most every ${intervalMs} ms. Locks and transactions that begin and end between samples are missed.`,
     `最快每 ${intervalMs} 毫秒采样一次，在两次采样之间开始并结束的锁和事务不会显示。`,
   );
-  return [{ code: 'sampling', text: sampling }, ...byKind[kind]];
+  return [{ code: 'sampling', text: sampling }, ...byKind[protocolOf(kind)]];
 }
 
 export function incompleteScan(limitMs: number): Limitation {

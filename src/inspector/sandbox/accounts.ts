@@ -25,10 +25,21 @@ export async function applicationAccount(kind: InspectedKind, server: Endpoint, 
         client.query(`CREATE ROLE ${user} LOGIN SUPERUSER PASSWORD ${client.escapeLiteral(password)}`),
       );
       return { ...server, user, password };
+    case 'mysql':
     case 'mariadb':
-      await withMariaDb(server, (client) =>
-        rowsOf(client, `GRANT ALL ON *.* TO ?@'%' IDENTIFIED BY ? WITH GRANT OPTION`, [user, password]),
-      );
+      await withMariaDb(server, async (client) => {
+        await rowsOf(client, `CREATE USER ?@'%' IDENTIFIED BY ?`, [user, password]);
+        await rowsOf(client, `GRANT ALL ON *.* TO ?@'%' WITH GRANT OPTION`, [user]);
+      });
+      await cachePassword(kind, server, password);
       return { ...server, user, password };
   }
+}
+
+/**
+ * Logs in once after MySQL starts. An account's first login needs TLS or an RSA exchange, which Connector/J refuses by
+ * default and PyMySQL needs another package for. Later logins use the server's cache.
+ */
+export async function cachePassword(kind: InspectedKind, { host, port }: Endpoint, password: string): Promise<void> {
+  if (kind === 'mysql') await withMariaDb({ host, port, user, password }, () => Promise.resolve());
 }

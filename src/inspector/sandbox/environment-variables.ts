@@ -1,21 +1,27 @@
 /** The environment variables that point a program at the sandbox. */
-import type { InspectedKind } from '../../common/protocol/inspector/records.ts';
+import { type InspectedKind, inspectedKinds } from '../../common/protocol/inspector/records.ts';
+import { isDatabase } from '../../common/protocol/server-kinds.ts';
 import type { Endpoint } from '../../servers/core/admin.ts';
 import { connectionUrl, jdbcUrl } from '../../servers/core/connection-url.ts';
 
 type Variables = Record<string, string>;
 
+/** Returns the database that `DATABASE_URL` and unqualified SQL refer to. */
+export function mainDatabase(servers: ReadonlyMap<InspectedKind, unknown>): InspectedKind | undefined {
+  return inspectedKinds.find((kind) => isDatabase(kind) && servers.has(kind));
+}
+
 export function connectionVariables(endpoints: ReadonlyMap<InspectedKind, Endpoint>): Variables {
-  const mainDatabase = endpoints.has('postgres') ? 'postgres' : 'mariadb';
   const variables: Variables = {};
   for (const [kind, endpoint] of endpoints) {
-    if (kind === mainDatabase) Object.assign(variables, dataSourceVariables(kind, endpoint));
+    if (kind === mainDatabase(endpoints)) Object.assign(variables, dataSourceVariables(kind, endpoint));
     Object.assign(variables, serverVariables(kind, endpoint));
+    if (kind === 'mariadb' && !endpoints.has('mysql')) Object.assign(variables, serverVariables('mysql', endpoint));
   }
   return variables;
 }
 
-function dataSourceVariables(kind: 'postgres' | 'mariadb', endpoint: Endpoint): Variables {
+function dataSourceVariables(kind: InspectedKind, endpoint: Endpoint): Variables {
   const source = {
     URL: jdbcUrl(kind, endpoint) ?? '',
     USERNAME: endpoint.user ?? '',
@@ -28,6 +34,7 @@ function serverVariables(kind: InspectedKind, endpoint: Endpoint): Variables {
   const { host: HOST, user: USER = '', password: PASSWORD = '', database: DATABASE = '' } = endpoint;
   const PORT = String(endpoint.port);
   const URL = connectionUrl(kind, endpoint);
+  const JDBC_URL = jdbcUrl(kind, endpoint) ?? '';
   switch (kind) {
     case 'redis':
       // Spring Boot 2 reads spring.redis.*, and Spring Boot 3 reads spring.data.redis.*.
@@ -38,14 +45,14 @@ function serverVariables(kind: InspectedKind, endpoint: Endpoint): Variables {
       // The sandbox server does not support TLS. Disable it explicitly, because a driver default or an inherited
       // variable may require it.
       return prefixed(['PG'], { HOST, PORT, USER, PASSWORD, DATABASE, SSLMODE: 'disable' });
-    case 'mariadb':
+    case 'mysql':
       return {
-        ...prefixed(['MARIADB_'], { URL, JDBC_URL: jdbcUrl(kind, endpoint) ?? '' }),
-        // The command-line client reads MYSQL_TCP_PORT and MYSQL_PWD.
-        ...prefixed(['MYSQL_'], { URL, HOST, PORT, USER, PASSWORD, DATABASE, TCP_PORT: PORT, PWD: PASSWORD }),
-        // MySQL Connector/J accepts only its own scheme. By default it uses TLS, which the proxy cannot decode.
-        MYSQL_JDBC_URL: `${jdbcUrl(kind, endpoint)?.replace('jdbc:mariadb:', 'jdbc:mysql:')}&sslMode=DISABLED`,
+        ...prefixed(['MYSQL_'], { URL, JDBC_URL, HOST, PORT, USER, PASSWORD, DATABASE }),
+        // The command-line client reads these.
+        ...prefixed(['MYSQL_'], { TCP_PORT: PORT, PWD: PASSWORD }),
       };
+    case 'mariadb':
+      return prefixed(['MARIADB_'], { URL, JDBC_URL });
   }
 }
 

@@ -1,6 +1,7 @@
 /** A sandbox: disposable servers behind proxies that report every client's traffic to an Inspector. */
 
 import type { InspectedKind } from '../../common/protocol/inspector/records.ts';
+import { fallbackNotices } from '../../common/protocol/server-kinds.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
 import { ServerSet } from '../../engine/servers/server-set.ts';
 import type { Endpoint } from '../../servers/core/admin.ts';
@@ -34,7 +35,7 @@ export interface StartedSandbox extends Sandbox {
    * variables that enable source line reporting.
    */
   readonly variables: Readonly<Record<string, string>>;
-  /** Messages explaining why the workspace's port or password has changed or could not be saved. */
+  /** Messages about a substituted server, or a port or password that has changed or could not be saved. */
   readonly notices: readonly Text[];
   /** Call it before `environment` if the program may be written in Java. See {@link SourceLines.prepareJava}. */
   prepareJava(): Promise<void>;
@@ -83,6 +84,7 @@ async function assemble(options: SandboxOptions, resources: Resource[]): Promise
   );
   const services = own(new ServerSet({ log }));
   const servers = await startServers(services, wanted, options);
+  for (const notice of fallbackNotices(servers.map(({ node }) => node))) notify(notice);
 
   progress({ text: text('Connecting the Inspector', '正在连接检查器') });
   const runtime = services.runtime?.kind ?? '';

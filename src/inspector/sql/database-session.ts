@@ -3,6 +3,7 @@
  * samples instead.
  */
 import type { ChangeCause } from '../../common/protocol/inspector/state.ts';
+import { protocolOf } from '../../common/protocol/server-kinds.ts';
 import { analyze, analyzeCommand, dialectOf } from '../../common/sql/analyze.ts';
 import { mentionsTable, transactionIdOf } from '../../common/sql/predicates.ts';
 import type { SampledSession } from '../../servers/core/sample-types.ts';
@@ -53,7 +54,7 @@ export class DatabaseSession {
     const { time } = command;
     if (time <= this.#incompleteUntil) return;
     this.#isTraced = true;
-    this.#samplesMayOmit = command.connection.kind === 'mariadb';
+    this.#samplesMayOmit = protocolOf(command.connection.kind) === 'mariadb';
     this.lastTraffic = time;
     const sql = statementText(command);
     this.#pending.set(command, { sql, time, dialect: dialectOf(command.operation) });

@@ -1,6 +1,6 @@
 /** Connection strings for users' programs. They contain the password. */
 import { hostAndPort } from '../../common/protocol/inspector/server-url.ts';
-import type { ServerKind } from '../../common/protocol/server-kinds.ts';
+import { isDatabase, type ServerKind } from '../../common/protocol/server-kinds.ts';
 import type { Endpoint } from './admin.ts';
 
 function credentials(user: string | undefined, password: string | undefined): string {
@@ -22,6 +22,7 @@ export function connectionUrl(kind: ServerKind, endpoint: Endpoint): string {
       return `redis://${credentials(user || (password && 'default'), password)}${address}${path}`;
     case 'postgres':
       return `postgresql://${credentials(user, password)}${address}${path}`;
+    case 'mysql':
     case 'mariadb':
       return `mysql://${credentials(user, password)}${address}${path}`;
     case 'consul':
@@ -36,11 +37,13 @@ export function connectionUrl(kind: ServerKind, endpoint: Endpoint): string {
 
 /** Returns a JDBC URL that includes any credentials, or undefined if the server is not a SQL database. */
 export function jdbcUrl(kind: ServerKind, endpoint: Endpoint): string | undefined {
-  if (kind !== 'postgres' && kind !== 'mariadb') return undefined;
+  if (!isDatabase(kind)) return undefined;
   const { user, password, database = '' } = endpoint;
-  const query = Object.entries({ user, password })
+  // Every version of Connector/J knows these names. Without TLS, a login can need the server's public key.
+  const options = kind === 'mysql' && { useSSL: 'false', allowPublicKeyRetrieval: 'true' };
+  const query = Object.entries({ user, password, ...options })
     .flatMap(([name, value]) => (value ? `${name}=${encodeURIComponent(value)}` : []))
     .join('&');
-  const driver = kind === 'postgres' ? 'postgresql' : 'mariadb';
+  const driver = kind === 'postgres' ? 'postgresql' : kind;
   return `jdbc:${driver}://${hostAndPort(endpoint)}/${encodeURIComponent(database)}${query && `?${query}`}`;
 }

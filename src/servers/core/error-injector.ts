@@ -23,6 +23,10 @@ export const marker = 'dlab_injected_';
 
 const isDecoded = ({ requests, replies }: ErrorRewriter): boolean => !requests.isOpaque && !replies.isOpaque;
 
+/** A protocol's fatal errors are interchangeable, so that a case from MariaDB can run on MySQL, and the reverse. */
+const isAlike = (a: ServerErrorCode, b: ServerErrorCode): boolean =>
+  a === b || Boolean(serverErrors[a].fatal && serverErrors[b].fatal);
+
 export class ErrorInjector implements Interceptor {
   readonly #server: ServerKind;
   readonly #createRewriter: (take: TakeError) => ErrorRewriter;
@@ -61,7 +65,7 @@ export class ErrorInjector implements Interceptor {
       this.#latest = possible;
       const active = this.#active;
       if (!active || (active.command !== undefined && !names.includes(active.command))) return undefined;
-      if (!isDecoded(connection) || !possible().includes(active.error)) return undefined;
+      if (!isDecoded(connection) || !possible().some((error) => isAlike(error, active.error))) return undefined;
       if (--active.left < 1) {
         this.stop();
         active.onDone();

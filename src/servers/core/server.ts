@@ -1,3 +1,4 @@
+import type { ServerKind } from '../../common/protocol/server-kinds.ts';
 import type { Text } from '../../common/protocol/text.ts';
 import type { ServerAdmin } from './admin.ts';
 import type { ContainerFactory } from './container.ts';
@@ -12,6 +13,8 @@ export interface ServerDefinition<Admin extends ServerAdmin = ServerAdmin> {
   readonly executable: ServerExecutable;
   /** Creates the server's container configuration. */
   readonly container: ContainerFactory;
+  /** The server whose image is used if this server's image cannot be pulled. It must already be present. */
+  readonly fallback?: ServerKind;
   /** Absent if a time skip changes nothing on the server. */
   readonly timeSkip?: TimeSkipSupport;
   /**

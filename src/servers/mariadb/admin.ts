@@ -1,23 +1,24 @@
 import { createHash } from 'node:crypto';
 import type { Connection } from 'mysql2/promise';
 import { retryUntilReady } from '../../common/platform/timeouts.ts';
+import { type ServerKind, serverName } from '../../common/protocol/server-kinds.ts';
 import type { Endpoint, ServerAdmin } from '../core/admin.ts';
 import { accessDenied } from '../core/external-claim.ts';
-import { rowsOf, withMariaDb } from './connection.ts';
-import { databaseName } from './executable.ts';
+import { recordedVersion, rowsOf, withMariaDb } from './connection.ts';
+import { databaseName } from './local-server.ts';
 import { observeMariaDb, observerLock } from './observer.ts';
 import { preparedBranches, rollBackPrepared } from './xa-branches.ts';
 
-function ready(endpoint: Endpoint, signal: AbortSignal): Promise<{ readonly version: string }> {
+function ready(kind: ServerKind, endpoint: Endpoint, signal: AbortSignal): Promise<{ readonly version: string }> {
   return retryUntilReady(
     signal,
     20,
     () =>
       withMariaDb(endpoint, async (client) => {
         const [row] = await rowsOf<{ version: string }>(client, 'SELECT VERSION() AS version');
-        return { version: row?.version.split('-')[0] ?? '' };
+        return { version: recordedVersion(kind, row?.version ?? '') };
       }),
-    (error) => error.code === 'ER_ACCESS_DENIED_ERROR' && accessDenied('MariaDB', endpoint, error),
+    (error) => error.code === 'ER_ACCESS_DENIED_ERROR' && accessDenied(serverName(kind), endpoint, error),
   );
 }
 
@@ -41,7 +42,7 @@ async function reset(endpoint: Endpoint): Promise<void> {
   await withMariaDb({ ...endpoint, database: 'mysql' }, async (client) => {
     const others = await rowsOf<{ id: number }>(
       client,
-      `SELECT id FROM information_schema.processlist
+      `SELECT id AS id FROM information_schema.processlist
        WHERE id <> CONNECTION_ID() AND user = SUBSTRING_INDEX(USER(), '@', 1) AND IS_USED_LOCK(${observerLock('id')}) IS NULL`,
     );
     // The connection may have just closed.
@@ -72,12 +73,12 @@ async function fingerprint(endpoint: Endpoint): Promise<string> {
   });
 }
 
-/** Manages a MariaDB server's non-system databases and prepared XA branches. */
-export const mariaDbAdmin: ServerAdmin = {
-  kind: 'mariadb',
-  ready,
+/** Manages a MariaDB or MySQL server's non-system databases and prepared XA branches. */
+export const adminFor = (kind: 'mariadb' | 'mysql'): ServerAdmin => ({
+  kind,
+  ready: (endpoint, signal) => ready(kind, endpoint, signal),
   reset,
   fill: (endpoint, content) => withMariaDb(endpoint, async (client) => void (await client.query(content))),
   fingerprint,
   observe: observeMariaDb,
-};
+});

@@ -1,4 +1,4 @@
-/** MariaDB connections with timeouts, for Distributed Lab's own queries. */
+/** MariaDB and MySQL connections with timeouts, for Distributed Lab's own queries. */
 import { connect, type Socket } from 'node:net';
 import type { Connection, ConnectionOptions, RowDataPacket } from 'mysql2/promise';
 import { withResource } from '../../common/platform/close-resource.ts';
@@ -78,4 +78,15 @@ export async function disconnect(client: Connection): Promise<void> {
 
 export function socketOf(client: Connection): Socket {
   return (client as unknown as { connection: { stream: Socket } }).connection.stream;
+}
+
+/** Returns whether the server is really MySQL, whichever kind was requested. */
+export function isMySql(client: Connection): boolean {
+  const { connection } = client as unknown as { connection: { _handshakePacket: { serverVersion: string } } };
+  return !/mariadb/i.test(connection._handshakePacket.serverVersion);
+}
+
+/** Shortens the result of VERSION(). The product's name is kept only if MariaDB stands in for MySQL. */
+export function recordedVersion(kind: string, version: string): string {
+  return version.replace(/-.*/, kind === 'mysql' && /mariadb/i.test(version) ? '-MariaDB' : '');
 }

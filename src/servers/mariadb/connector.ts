@@ -1,7 +1,8 @@
-/** The `mysql2`-based MariaDB client passed to the code under test. Every statement is traced and is never retried. */
+/** The `mysql2`-based client passed to the code under test. Every statement is traced and is never retried. */
 import type { Connection, ResultSetHeader, RowDataPacket } from 'mysql2/promise';
 import type { Database } from '../../common/learner-api/api.ts';
 import type { ClientLink } from '../../common/protocol/client-messages.ts';
+import { realNow } from '../instrumentation/skipped-time.ts';
 import {
   connectDatabase,
   type QueryContext,
@@ -12,19 +13,27 @@ import {
 import type { Tracer } from '../instrumentation/tracer.ts';
 import { clientTag, setClientName } from './client-name.ts';
 import { withSkippedTime } from './clock.ts';
+import { isMySql } from './connection.ts';
 import { statusFlags } from './connector/packets.ts';
+import { recoverAsHex, recoversAsSql, sqlXid } from './connector/xa-recover.ts';
 
 const open = new WeakSet<Connection>();
+/** The clock offset of each connection to MySQL. See {@link withSkippedTime}. */
+const mySqlOffsets = new WeakMap<Connection, number>();
 
 const driver: SqlDriver<Connection> = {
   async open({ host, port, user, password, database }, { name }) {
-    // Imported lazily, so that only the clients that use MariaDB load the driver.
+    // Imported lazily, so that only the clients that need the driver load it.
     const { createConnection } = (await import('mysql2/promise')).default;
     const access = Object.fromEntries(Object.entries({ user, password, database }).filter(([, value]) => value));
     const client = await createConnection({ host, port, ...access, disableEval: true, dateStrings: true });
     // A connection error surfaces in the current statement or the next one.
     client.on('error', () => {});
     await client.query(setClientName(name));
+    if (isMySql(client)) {
+      const [[clock]] = await client.query<RowDataPacket[]>('SELECT @@timestamp AS seconds');
+      mySqlOffsets.set(client, 1000 * Number(clock?.['seconds']) - realNow());
+    }
     return client;
   },
   run: runStatement,
@@ -40,9 +49,14 @@ function runStatement<Row>(
   return tracer.command<StatementResult<Row>>(
     { operation: 'mariadb.query', service, args: [statement, ...values], line, recorded: recordedRows },
     async () => {
-      const tagged = clientTag(tracer.name) + withSkippedTime(statement);
+      const convertsXids = isMySql(client) && recoversAsSql(statement);
+      const tagged =
+        clientTag(tracer.name) + (convertsXids ? recoverAsHex : withSkippedTime(statement, mySqlOffsets.get(client)));
       const [response] = await client.query<RowDataPacket[] | ResultSetHeader>(tagged, [...values] as string[]);
-      if (Array.isArray(response)) return { rows: response as Row[], rowCount: response.length, command: '' };
+      if (Array.isArray(response)) {
+        const rows = convertsXids ? response.map((row) => ({ ...row, data: sqlXid(Object.values(row)) })) : response;
+        return { rows: rows as Row[], rowCount: rows.length, command: '' };
+      }
       const { serverStatus = 0, affectedRows } = response as ResultSetHeader & { readonly serverStatus?: number };
       if (serverStatus & statusFlags.inTransaction) open.add(client);
       else open.delete(client);

@@ -1,5 +1,6 @@
 import type { ContainerFactory } from '../core/container.ts';
-import { databaseName, mariaDbArguments } from './executable.ts';
+import { mariaDbArguments } from './executable.ts';
+import { databaseName } from './local-server.ts';
 
 export const mariaDbContainer: ContainerFactory = (secret, _peers, purpose = 'lab') => ({
   port: 3306,

@@ -1,9 +1,8 @@
 /**
- * Makes MariaDB reject a statement, by replacing it with a KILL for the session's own query or connection. Responses
- * are not changed.
+ * Makes MariaDB or MySQL reject a statement, by replacing it with a KILL for the session's own query or connection.
  */
 
-import { serverErrors } from '../../common/protocol/server-errors.ts';
+import type { ServerErrorCode } from '../../common/protocol/server-errors.ts';
 import { mariaDbErrors } from '../../common/protocol/sql-error-rules.ts';
 import { analyze } from '../../common/sql/analyze.ts';
 import { statementPhrase } from '../../common/sql/predicates.ts';
@@ -11,8 +10,29 @@ import type { ErrorRewriter, TakeError } from '../core/error-injector.ts';
 import { lengthPrefixed, MessageRewriter } from '../network/message-rewriter.ts';
 import { clientTagPattern } from './client-name.ts';
 import { MariaDbDecoder } from './connector/decoder.ts';
-import { commandPacket, commands, framing, headerLength, maxPayload, queryPacket } from './connector/packets.ts';
+import {
+  commandPacket,
+  commands,
+  framing,
+  headerLength,
+  maxPayload,
+  Packet,
+  queryPacket,
+  responses,
+  withPayload,
+} from './connector/packets.ts';
+import { encodeTypes, type ParameterType } from './connector/parameters.ts';
 import { isConnectionSetup, type Statement } from './connector/statement.ts';
+
+/** The payloads that replace the response to KILL CONNECTION, which MySQL reports only as an interrupted query. */
+const fatalErrors: Partial<Record<ServerErrorCode, Buffer>> = {
+  '1927': errorPayload(1927, '#70100Connection was killed'),
+  '1053': errorPayload(1053, '#08S01Server shutdown in progress'),
+};
+
+function errorPayload(code: number, message: string): Buffer {
+  return Buffer.concat([Buffer.of(responses.error, code & 0xff, code >> 8), Buffer.from(message)]);
+}
 
 export class MariaDbErrorRewriter implements ErrorRewriter {
   readonly requests = new MessageRewriter(
@@ -20,12 +40,13 @@ export class MariaDbErrorRewriter implements ErrorRewriter {
     (packet) => [this.#onRequest(packet)],
   );
   readonly replies = new MessageRewriter(
-    (chunk) => chunk.length,
-    (chunk) => {
-      this.#decoder.fromServer(chunk);
-      return [chunk];
+    (chunk, from) => (this.#fatal ? this.#scanPacket(chunk, from) : chunk.length),
+    (bytes) => {
+      this.#decoder.fromServer(bytes);
+      return [this.#fatal && bytes[headerLength] === responses.error ? withPayload(bytes, this.#fatal) : bytes];
     },
   );
+  readonly #scanPacket = lengthPrefixed((header) => framing.lengthAt(header, 0));
   readonly #decoder = new MariaDbDecoder({
     admit: () => true,
     command: ({ args }) => {
@@ -37,6 +58,7 @@ export class MariaDbErrorRewriter implements ErrorRewriter {
   /** Prepared statements whose last execution was replaced, so that the server did not receive its parameter types. */
   readonly #missingTypes = new WeakSet<Statement>();
   readonly #take: TakeError;
+  #fatal: Buffer | undefined;
 
   constructor(take: TakeError) {
     this.#take = take;
@@ -51,19 +73,28 @@ export class MariaDbErrorRewriter implements ErrorRewriter {
     const sql = tagged.replace(clientTagPattern, '').replace(/^SET STATEMENT timestamp .*? FOR /, '');
     if (isConnectionSetup(sql)) return packet;
     const analysis = analyze(sql, 'mariadb');
-    const error = this.#take([analysis.verb, statementPhrase(analysis)], () => mariaDbErrors(sql));
+    const error = this.#take([analysis.verb, statementPhrase(analysis)], () =>
+      mariaDbErrors(sql, this.#decoder.isMySql),
+    );
     const isExecution = packet[headerLength] === commands.execute;
     const statement = isExecution ? this.#decoder.statement(packet.readUInt32LE(headerLength + 1)) : undefined;
     if (!error) return statement && this.#missingTypes.delete(statement) ? withTypes(packet, statement.types) : packet;
     if (statement) this.#missingTypes.add(statement);
-    return queryPacket(`KILL ${serverErrors[error].fatal ? 'CONNECTION' : 'QUERY'} CONNECTION_ID()`);
+    this.#fatal = fatalErrors[error];
+    return queryPacket(`KILL ${this.#fatal ? 'CONNECTION' : 'QUERY'} CONNECTION_ID()`, this.#decoder.queryAttributes);
   }
 }
 
 /** Adds the parameter types to a COM_STMT_EXECUTE packet that omits them. */
-function withTypes(packet: Buffer, types: Buffer): Buffer {
-  // The flag follows the command, the statement ID, the cursor flags, the iteration count and the NULL bitmap.
-  const flag = headerLength + 10 + ((types.length / 2 + 7) >> 3);
+function withTypes(packet: Buffer, parameters: readonly ParameterType[]): Buffer {
+  if (parameters.length === 0) return packet;
+  const types = encodeTypes(parameters);
+  const fields = new Packet(packet);
+  // The command, the statement ID, the cursor flags and the iteration count.
+  fields.skip(10);
+  if (parameters[0]?.name) fields.encodedInt();
+  // The flag follows the NULL bitmap.
+  const flag = fields.skip(0) + Math.ceil(parameters.length / 8);
   if (packet[flag] !== 0 || packet.length + types.length >= maxPayload) return packet;
   const head = packet.subarray(headerLength + 1, flag);
   return commandPacket(commands.execute, head, Buffer.of(1), types, packet.subarray(flag + 1));

@@ -1,14 +1,8 @@
-import { existsSync } from 'node:fs';
-import { chown, rename, stat, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
-import { firstExecutable, notInstalled, onPath, outputOf } from '../../common/platform/executables/find-executable.ts';
+import { firstExecutable, notInstalled, onPath } from '../../common/platform/executables/find-executable.ts';
 import type { InstallSource } from '../../common/platform/executables/install-hints.ts';
-import { runCommand } from '../../common/platform/processes/run-command.ts';
-import { unlessAborted } from '../../common/platform/timeouts.ts';
-import type { Account, Purpose, ServerExecutable } from '../core/executable.ts';
-import { accountFor } from '../core/os-account.ts';
-import { cachedTemplate, copyTree, templateError } from '../core/template-cache.ts';
-import { installArguments, platformArguments, usualPaths } from './installation.ts';
+import type { ServerExecutable } from '../core/executable.ts';
+import { installArguments, usualPaths } from './installation.ts';
+import { localServer, type Product, versionOf } from './local-server.ts';
 
 /**
  * Arguments that override MariaDB's defaults in both local processes and containers. Labs store only a few rows, so
@@ -16,6 +10,7 @@ import { installArguments, platformArguments, usualPaths } from './installation.
  */
 export const mariaDbArguments: readonly string[] = [
   '--skip-name-resolve',
+  '--character-set-server=utf8mb4',
   '--performance-schema=OFF',
   '--innodb-buffer-pool-size=32M',
   '--innodb-log-file-size=16M',
@@ -24,9 +19,6 @@ export const mariaDbArguments: readonly string[] = [
   '--loose-innodb-buffer-pool-size-max=32M',
   '--innodb-use-native-aio=OFF',
 ];
-
-/** The database that labs use. */
-export const databaseName = 'lab';
 
 const origin: InstallSource = {
   packages: {
@@ -41,96 +33,23 @@ const origin: InstallSource = {
 };
 
 /** Finds the server and the program that initializes its data directory. Packages install them in different folders. */
-async function programs(): Promise<{ readonly server: string; readonly install: string }> {
+export async function findMariaDb(): Promise<Product> {
   const find = (name: string): Promise<string | undefined> => firstExecutable([...onPath(name), ...usualPaths(name)]);
-  const [server, install] = await Promise.all([find('mariadbd'), find('mariadb-install-db')]);
-  if (!server || !install) throw notInstalled('MariaDB', origin);
-  return { server, install };
-}
-
-async function versionOf(server: string): Promise<string> {
-  return /Ver ([\d.]+)/.exec(await outputOf(server, ['--version']))?.[1] ?? '';
-}
-
-/**
- * Returns the path of the template data directory.
- * @throws HumanError 'install-db-failed' if the directory cannot be initialized.
- */
-async function preparedData(server: string, install: string, account: Account | undefined): Promise<string> {
-  const version = `${await versionOf(server)}-${Math.round((await stat(server)).mtimeMs)}`;
-  return cachedTemplate({
-    of: ['mariadb', version],
-    account,
-    async load(folder) {
-      await stat(join(folder, 'data', 'ibdata1'));
-      return join(folder, 'data');
+  const [server, installer] = await Promise.all([find('mariadbd'), find('mariadb-install-db')]);
+  if (!server || !installer) throw notInstalled('MariaDB', origin);
+  return {
+    kind: 'mariadb',
+    server,
+    installer,
+    version: async () => (await versionOf(server)).replace('-MariaDB', ''),
+    installArguments: (data) => installArguments(installer, data),
+    serverArguments: () => mariaDbArguments,
+    dropUsers(purpose) {
+      // In a sandbox, delete only the initial accounts, so that the user's accounts are preserved across restarts.
+      const unwanted = purpose === 'sandbox' ? `User IN ('', 'root', 'lab')` : `User <> 'mariadb.sys'`;
+      return [`DELETE FROM mysql.global_priv WHERE ${unwanted}`, 'FLUSH PRIVILEGES'];
     },
-    async make(folder) {
-      const args = await installArguments(install, join(folder, 'data'));
-      try {
-        await runCommand(install, args, { ...account, cwd: folder, timeout: 60_000, windowsHide: true });
-      } catch (error) {
-        throw templateError('install-db-failed', 'MariaDB', `${install} ${args.join(' ')}`, error);
-      }
-    },
-  });
+  };
 }
 
-/**
- * Returns SQL that replaces the initial accounts with 'lab' at every startup. `--init-file` requires one statement per
- * line.
- */
-function users(password: string, purpose: Purpose): string {
-  // In a sandbox, delete only the initial accounts, so that the user's accounts are preserved across restarts.
-  const unwanted = purpose === 'sandbox' ? `User IN ('', 'root', 'lab')` : `User <> 'mariadb.sys'`;
-  return [
-    `DELETE FROM mysql.global_priv WHERE ${unwanted}`,
-    'FLUSH PRIVILEGES',
-    `CREATE USER lab@'127.0.0.1' IDENTIFIED BY '${password}'`,
-    `GRANT ALL ON *.* TO lab@'127.0.0.1' WITH GRANT OPTION`,
-    `CREATE DATABASE IF NOT EXISTS ${databaseName}`,
-  ]
-    .map((statement) => `${statement};\n`)
-    .join('');
-}
-
-/** Runs `mariadbd` on a copy of the template data directory. */
-export const mariaDbExecutable: ServerExecutable = {
-  origin,
-
-  async find() {
-    const { server } = await programs();
-    return { path: server, version: () => versionOf(server) };
-  },
-
-  async prepare(folder, port, secret, signal, _peers, purpose = 'lab') {
-    const { server, install } = await programs();
-    const account = await accountFor('mysql', 'nobody');
-    const data = join(folder, 'data');
-    const from = await unlessAborted(signal, preparedData(server, install, account));
-    const file = join(folder, 'users.sql');
-    await writeFile(file, users(secret, purpose), { mode: 0o600 });
-    if (account) for (const each of [folder, file]) await chown(each, account.uid, account.gid);
-    if (!existsSync(data)) {
-      await copyTree(from, `${data}.part`, signal);
-      await rename(`${data}.part`, data);
-    }
-    const args = [
-      // This option is recognized only as the first argument.
-      '--no-defaults',
-      ...mariaDbArguments,
-      `--datadir=${data}`,
-      '--bind-address=127.0.0.1',
-      `--port=${port}`,
-      ...platformArguments(),
-      `--tmpdir=${data}`,
-      `--init-file=${file}`,
-    ];
-    return {
-      command: server,
-      args,
-      account,
-      endpoint: { host: '127.0.0.1', port, user: 'lab', password: secret, database: databaseName },
-    };
-  },
-};
+export const mariaDbExecutable: ServerExecutable = localServer(origin, findMariaDb);

@@ -3,8 +3,9 @@
  * Source: https://mariadb.com/kb/en/information-schema-innodb_lock_waits-table/
  */
 import type { InnoDbTransaction } from './innodb-status.ts';
+import type { SystemTables } from './system-tables.ts';
 
-export type Query = <Row>(statement: string) => Promise<Row[]>;
+export type Query = <Row>(statement: string | ((tables: SystemTables) => string)) => Promise<Row[]>;
 
 export interface Blockers {
   readonly transactions: readonly InnoDbTransaction[];
@@ -34,14 +35,14 @@ interface Lock {
 }
 
 /** InnoDB reports whole seconds in the system time zone, regardless of the session time zone. */
-const transactionsQuery = `
+const transactionsQuery = ({ transactions }: SystemTables): string => `
 SELECT CAST(trx_id AS CHAR) AS id, trx_mysql_thread_id AS pid, trx_requested_lock_id AS requested, trx_lock_structs AS lockCount,
   GREATEST(0, TIMESTAMPDIFF(MICROSECOND, trx_started, CONVERT_TZ(UTC_TIMESTAMP(6), '+00:00', 'SYSTEM'))) * 1e3 AS age
-FROM information_schema.innodb_trx`;
-const locksQuery =
-  'SELECT lock_id AS id, lock_type AS type, lock_table AS `table` FROM information_schema.innodb_locks';
-const waitsQuery =
-  'SELECT requested_lock_id AS requested, blocking_lock_id AS blocking FROM information_schema.innodb_lock_waits';
+FROM ${transactions} t`;
+const locksQuery = ({ locks }: SystemTables): string =>
+  `SELECT lock_id AS id, lock_type AS type, lock_table AS \`table\` FROM ${locks} l`;
+const waitsQuery = ({ lockWaits }: SystemTables): string =>
+  `SELECT requested_lock_id AS requested, blocking_lock_id AS blocking FROM ${lockWaits} w`;
 
 /** A lock's ID is its transaction's ID, followed by its target. */
 const ownerOf = (lock: string): string => lock.slice(0, lock.indexOf(':'));

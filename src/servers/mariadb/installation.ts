@@ -36,7 +36,7 @@ export async function installArguments(
   ];
 }
 
-/** Returns the platform-specific arguments for `mariadbd`. */
+/** Returns the platform-specific arguments for `mariadbd` and `mysqld`. */
 export function platformArguments(platform: NodeJS.Platform = process.platform): string[] {
   // Without this option, startup errors go to a file instead of standard error.
   if (platform === 'win32') return ['--console'];

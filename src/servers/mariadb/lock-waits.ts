@@ -1,9 +1,10 @@
-/** Finds the MariaDB sessions that are waiting for locks, and identifies their blockers. */
+/** Finds the sessions that are waiting for locks, and identifies their blockers. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Connection } from 'mysql2/promise';
 import type { ObservedState } from '../core/admin.ts';
 import { clientTagPattern } from './client-name.ts';
-import { rowsOf } from './connection.ts';
+import { isMySql, rowsOf } from './connection.ts';
+import { type SystemTables, systemTables } from './system-tables.ts';
 import type { Branch } from './xa-branches.ts';
 
 interface LockWait {
@@ -26,13 +27,13 @@ interface Running {
  * Joining on the transaction ID alone is not enough, because every transaction has ID 0 until its first write.
  * Source: https://mariadb.com/kb/en/information-schema-innodb_lock_waits-table/
  */
-const waitsQuery = `
+const waitsQuery = ({ lockWaits, transactions, locks }: SystemTables): string => `
 SELECT DISTINCT r.trx_mysql_thread_id AS pid, l.lock_table AS \`table\`, l.lock_data AS \`row\`, b.trx_mysql_thread_id AS blocker
-FROM information_schema.innodb_lock_waits w
-JOIN information_schema.innodb_trx r ON r.trx_id = w.requesting_trx_id AND r.trx_requested_lock_id = w.requested_lock_id
-JOIN information_schema.innodb_trx b ON b.trx_id = w.blocking_trx_id AND b.trx_lock_structs > 0
+FROM ${lockWaits} w
+JOIN ${transactions} r ON r.trx_id = w.requesting_trx_id AND r.trx_requested_lock_id = w.requested_lock_id
+JOIN ${transactions} b ON b.trx_id = w.blocking_trx_id AND b.trx_lock_structs > 0
   AND b.trx_mysql_thread_id <> r.trx_mysql_thread_id
-JOIN information_schema.innodb_locks l ON l.lock_id = w.requested_lock_id
+JOIN ${locks} l ON l.lock_id = w.requested_lock_id
 ORDER BY pid`;
 
 /**
@@ -47,9 +48,27 @@ export function tableName(qualified: string): string {
   return table.slice(table.lastIndexOf('.') + 1).replaceAll('`', '');
 }
 
-const runningQuery = `
-SELECT id AS pid, LEFT(info, 200) AS statement, time_ms AS since FROM information_schema.processlist
+const runningQuery = ({ processlist }: SystemTables): string => `
+SELECT id AS pid, LEFT(info, 200) AS statement, time_ms AS since FROM ${processlist} p
 WHERE command IN ('Query', 'Execute', 'Bulk_execute') AND id <> CONNECTION_ID()`;
+
+/**
+ * Returns whether a session is waiting for a lock. MariaDB's lock tables are cached for too long, so its answer
+ * combines the statement's age with a global counter.
+ */
+export async function isBlocked(client: Connection, session: number): Promise<boolean> {
+  const waitsForRow = isMySql(client)
+    ? 'EXISTS (SELECT 1 FROM performance_schema.data_lock_waits WHERE requesting_thread_id = PS_THREAD_ID(id))'
+    : `time_ms > 20 AND 0 < (
+        SELECT variable_value FROM information_schema.global_status WHERE variable_name = 'INNODB_ROW_LOCK_CURRENT_WAITS')`;
+  const rows = await rowsOf(
+    client,
+    `SELECT id FROM information_schema.processlist
+     WHERE id = ? AND info IS NOT NULL AND (state LIKE '%lock' AND state <> 'System lock' OR ${waitsForRow})`,
+    [session],
+  );
+  return rows.length > 0;
+}
 
 export class LockWaits {
   readonly #client: Connection;
@@ -68,12 +87,12 @@ export class LockWaits {
    * begun.
    */
   async read(branches: readonly Branch[], now: boolean): Promise<ObservedState[]> {
-    const running = await rowsOf<Running>(this.#client, runningQuery);
+    const running = await rowsOf<Running>(this.#client, runningQuery(systemTables(this.#client)));
     if (running.length === 0) return [];
     const left = this.#readAt + innoDbCacheMs - performance.now();
     if (left > 0 && now) await delay(left);
     if (left <= 0 || now) {
-      this.#waiting = await rowsOf<LockWait>(this.#client, waitsQuery);
+      this.#waiting = await rowsOf<LockWait>(this.#client, waitsQuery(systemTables(this.#client)));
       this.#readAt = performance.now();
     }
     const [only, another] = branches;

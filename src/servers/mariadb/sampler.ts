@@ -1,19 +1,22 @@
-/** Samples a MariaDB server's InnoDB transactions, lock waits and prepared XA branches. */
+/** Samples a MariaDB or MySQL server's InnoDB transactions, lock waits and prepared XA branches. */
 import type { Connection } from 'mysql2/promise';
 import { HumanError } from '../../common/protocol/errors.ts';
 import { listedBlockers } from '../../common/protocol/inspector/wait-graph.ts';
+import { fallbackNotices } from '../../common/protocol/server-kinds.ts';
 import { text } from '../../common/protocol/text.ts';
 import type { SampledPrepared, SampledSession, SqlSample } from '../core/sample-types.ts';
-import { type Limitation, maxStatementLength, type Sampler, type SamplerOptions } from '../core/sampler.ts';
+import { type Limitation, maxStatementLength, type OpenSampler, type Sampler } from '../core/sampler.ts';
 import { type StatementGuard, samplerTagPrefix, statementLimitMs } from '../core/statement-guard.ts';
-import type { SecureEndpoint } from '../core/tls-socket.ts';
-import { connectMariaDb, disconnect, rowsOf } from './connection.ts';
+import { connectMariaDb, disconnect, isMySql, recordedVersion, rowsOf } from './connection.ts';
 import { InnoDbReader, type InnoDbSample } from './innodb-reader.ts';
 import { type InnoDbTransaction, identityOf } from './innodb-status.ts';
 import type { InnoDbWait, Query } from './innodb-tables.ts';
 import { tableName } from './lock-waits.ts';
 import { BranchMatcher } from './sampler-xa.ts';
+import { type SystemTables, systemTables } from './system-tables.ts';
 import { branchesOf } from './xa-branches.ts';
+
+type Kind = 'mariadb' | 'mysql';
 
 interface Thread {
   readonly pid: number;
@@ -24,9 +27,9 @@ interface Thread {
   readonly age: number;
 }
 
-const threadsQuery = `
+const threadsQuery = ({ processlist }: SystemTables): string => `
 SELECT id AS pid, user, command, state, LEFT(info, ${maxStatementLength}) AS statement, time_ms * 1e6 AS age
-FROM information_schema.processlist WHERE id <> CONNECTION_ID() ORDER BY id`;
+FROM ${processlist} p WHERE id <> CONNECTION_ID() ORDER BY id`;
 
 const namedLocks: Limitation = {
   code: 'named-locks',
@@ -44,17 +47,17 @@ const truncated: Limitation = {
   ),
 };
 
-/** Runs statements under the server's time limit. MySQL ignores the `M!` comment, so it can still be identified. */
+/** Runs statements under the server's time limit. MySQL ignores the `M!` comment, and has a session limit instead. */
 function limitedQueries(client: Connection, guard: StatementGuard): Query {
   const prefix = `/* ${guard.tag} */ /*M! SET STATEMENT max_statement_time = ${statementLimitMs / 1000} FOR */`;
-  return <Row>(query: string) =>
+  return <Row>(query: Parameters<Query>[0]) =>
     guard.run(
       {
         send: (statement) => rowsOf<Row>(client, `${prefix} ${statement}`),
         runningQuery: `SELECT id FROM information_schema.processlist WHERE id <> CONNECTION_ID() AND info LIKE '%${guard.tag}%'`,
         isServerError: (error) => error instanceof Error && 'sqlState' in error,
       },
-      query,
+      typeof query === 'string' ? query : query(systemTables(client)),
     );
 }
 
@@ -75,6 +78,7 @@ function contendedTables(waits: Iterable<InnoDbWait>): (holder: InnoDbTransactio
 
 class MariaDbSampler implements Sampler {
   version = '';
+  readonly #kind: Kind;
   readonly #client: Connection;
   readonly #query: Query;
   readonly #innoDb: InnoDbReader;
@@ -83,7 +87,8 @@ class MariaDbSampler implements Sampler {
   #privileged = true;
   #isTruncated = false;
 
-  constructor(client: Connection, guard: StatementGuard) {
+  constructor(kind: Kind, client: Connection, guard: StatementGuard) {
+    this.#kind = kind;
     this.#client = client;
     this.#query = limitedQueries(client, guard);
     this.#innoDb = new InnoDbReader(this.#query);
@@ -137,7 +142,11 @@ class MariaDbSampler implements Sampler {
   }
 
   limitations(): Limitation[] {
-    if (this.#privileged) return this.#isTruncated ? [truncated, namedLocks] : [namedLocks];
+    const fallback = fallbackNotices([{ kind: this.#kind, version: this.version }]).map((notice) => ({
+      code: 'fallback',
+      text: notice,
+    }));
+    if (this.#privileged) return [...fallback, ...(this.#isTruncated ? [truncated] : []), namedLocks];
     const grant = `GRANT PROCESS ON *.* TO ${this.#account};`;
     const message = text(
       `This account cannot see open transactions or lock waits. Attach again after an administrator has run: ${grant}`,
@@ -155,21 +164,22 @@ class MariaDbSampler implements Sampler {
       'SELECT VERSION() AS version, CURRENT_USER() AS account',
     );
     const { version = '', account = '' } = row ?? {};
-    this.version = version.split('-')[0] ?? '';
+    this.version = recordedVersion(this.#kind, version);
     this.#account = account
       .split(/@(?=[^@]*$)/)
       .map((part) => this.#client.escape(part))
       .join('@');
-    if (/mariadb/i.test(version)) return;
+    if (!isMySql(this.#client)) return;
+    if (this.#kind === 'mysql') return void (await this.#query(`SET max_execution_time = ${statementLimitMs}`));
     throw new HumanError(
       'unsupported-server',
       text(
-        `This server is MySQL ${this.version}, whose lock tables the Inspector cannot read.`,
-        `该服务器是 MySQL ${this.version}，检查器无法读取它的锁信息表。`,
+        `This server is MySQL ${this.version}, which the Inspector supports only in the sandbox.`,
+        `该服务器是 MySQL ${this.version}，检查器只在沙箱中支持 MySQL。`,
       ),
       text(
-        'Attach to a MariaDB server, or query sys.innodb_lock_waits on this one.',
-        '请连接 MariaDB 服务器，或直接在该服务器上查询 sys.innodb_lock_waits。',
+        'Run dlab up mysql, or query sys.innodb_lock_waits on this server.',
+        '请运行 dlab up mysql，或直接在该服务器上查询 sys.innodb_lock_waits。',
       ),
     );
   }
@@ -209,6 +219,6 @@ class MariaDbSampler implements Sampler {
   }
 }
 
-export async function openMariaDbSampler(endpoint: SecureEndpoint, { guard }: SamplerOptions): Promise<Sampler> {
-  return new MariaDbSampler(await connectMariaDb(endpoint), guard);
+export function innoDbSampler(kind: Kind): OpenSampler {
+  return async (endpoint, { guard }) => new MariaDbSampler(kind, await connectMariaDb(endpoint), guard);
 }

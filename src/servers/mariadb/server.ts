@@ -1,10 +1,10 @@
 import type { ServerDefinition } from '../core/server.ts';
-import { mariaDbAdmin } from './admin.ts';
+import { adminFor } from './admin.ts';
 import { mariaDbContainer } from './container.ts';
 import { mariaDbExecutable } from './executable.ts';
 
 export const server: ServerDefinition = {
-  admin: mariaDbAdmin,
+  admin: adminFor('mariadb'),
   executable: mariaDbExecutable,
   container: mariaDbContainer,
 };

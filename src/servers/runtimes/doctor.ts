@@ -11,7 +11,13 @@ import { within } from '../../common/platform/timeouts.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
 import { errorMessage, HumanError } from '../../common/protocol/errors.ts';
 import type { DoctorFinding } from '../../common/protocol/lab-process-messages.ts';
-import { allKinds, isCommon, type ServerKind, serverKindInfo } from '../../common/protocol/server-kinds.ts';
+import {
+  allKinds,
+  fallbackNotices,
+  isCommon,
+  type ServerKind,
+  serverKindInfo,
+} from '../../common/protocol/server-kinds.ts';
 import type { Settings } from '../../common/protocol/settings.ts';
 import type { Text } from '../../common/protocol/text.ts';
 import { text } from '../../common/protocol/text.ts';
@@ -116,6 +122,12 @@ async function server(kind: ServerKind, labs: readonly LabInfo[]): Promise<Docto
         `${full} 会在首次开始相应实验时下载（${toFetch} MB）。`,
       );
       return { id: kind, status: 'info', text: description };
+    }
+    const [fallback] = fallbackNotices([{ kind, version }]);
+    if (fallback) {
+      const fix = installCommand(servers[kind].executable.origin);
+      const notice = text(`Without containers, ${fallback.en}`, `不使用容器时，${fallback['zh-cn']}`);
+      return { id: kind, status: 'info', text: notice, ...(fix && { fix }) };
     }
     const [en, zh] = [`${full} at ${path}`, `${full}，位于 ${path}`];
     const old = tooOldFor(kind, version, labs);

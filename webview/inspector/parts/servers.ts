@@ -33,7 +33,7 @@ export function serverList(view: SessionView): TemplateResult {
  * are not urgent.
  */
 const isUrgent = ({ code }: ServerRecord['limitations'][number]): boolean =>
-  /overload|detail|unreadable|privilege|truncated|tls-unverified/.test(code);
+  /overload|detail|unreadable|privilege|truncated|tls-unverified|fallback/.test(code);
 
 export function serverNotices({ localize, moment }: SessionView): TemplateResult {
   const limitations = moment.servers.flatMap(({ id, limitations: all }) =>

@@ -7,7 +7,7 @@ import { bilingual } from '../text-schema.ts';
 
 const time = v.number();
 
-export const inspectedKinds = ['redis', 'zookeeper', 'postgres', 'mariadb'] as const;
+export const inspectedKinds = ['redis', 'zookeeper', 'postgres', 'mysql', 'mariadb'] as const;
 export type InspectedKind = (typeof inspectedKinds)[number];
 /** The values of `protocolOf` for the inspected kinds. */
 export type InspectedProtocol = Exclude<InspectedKind, 'mysql'>;

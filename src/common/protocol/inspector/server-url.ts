@@ -33,6 +33,7 @@ export const defaultPorts: Record<InspectedKind, number> = {
   redis: 6379,
   zookeeper: 2181,
   postgres: 5432,
+  mysql: 3306,
   mariadb: 3306,
 };
 

@@ -1,9 +1,10 @@
-/** Decodes one MariaDB connection. Source: https://mariadb.com/kb/en/clientserver-protocol/ */
+/** Decodes one MariaDB or MySQL connection. Source: https://mariadb.com/kb/en/clientserver-protocol/ */
 import { isPlainRead } from '../../../common/sql/predicates.ts';
 import type { Decoder, DecoderListener } from '../../instrumentation/wire/decoder.ts';
 import { PendingQueue } from '../../instrumentation/wire/pending-queue.ts';
 import { type Capabilities, type Greeting, readGreeting, readLogin } from './handshake.ts';
 import { commands, type Packet, packetSplitter, readError, responses, type ServerError } from './packets.ts';
+import { skipAttributes } from './parameters.ts';
 import {
   type ResponseReader,
   readAcknowledgment,
@@ -57,6 +58,14 @@ export class MariaDbDecoder implements Decoder {
     return this.#awaitsInput;
   }
 
+  get isMySql(): boolean {
+    return this.#greeting?.isMySql ?? false;
+  }
+
+  get queryAttributes(): boolean {
+    return this.#capabilities?.queryAttributes ?? false;
+  }
+
   fromClient(chunk: Buffer): void {
     this.#client.push(chunk);
   }
@@ -85,6 +94,7 @@ export class MariaDbDecoder implements Decoder {
   #onCommand(packet: Packet, capabilities: Capabilities): void {
     switch (packet.uint(1)) {
       case commands.query:
+        if (capabilities.queryAttributes) skipAttributes(packet);
         return this.#query(new Statement(packet.rest()), capabilities);
       case commands.prepare:
         return this.#prepare(new Statement(packet.rest()), capabilities);
@@ -148,7 +158,7 @@ export class MariaDbDecoder implements Decoder {
 
   #execute(packet: Packet, capabilities: Capabilities): void {
     const statement = this.#statements.get(packet.uint(4)) ?? new Statement('EXECUTE');
-    const parameters = statement.bind(packet);
+    const parameters = statement.bind(packet, capabilities.queryAttributes);
     // A failed preparation has already been reported.
     const result = statement.error ? this.#unreported(statement) : this.#report(statement, parameters);
     this.#expect(readResults(statement, result, capabilities), (error) => result.report(error));

@@ -13,50 +13,53 @@ const flags = {
   secureConnection: 1 << 15,
   encodedAuthData: 1 << 21,
   deprecateEof: 1 << 24,
-  /** Optional metadata, Zstandard compression and query attributes, which only MySQL servers offer. */
-  mysqlOnly: 0b111 << 25,
+  optionalMetadata: 1 << 25,
+  zstd: 1 << 26,
+  queryAttributes: 1 << 27,
 } as const;
 const extendedFlags = { extendedMetadata: 1 << 3, cacheMetadata: 1 << 4 } as const;
 
 /** The length of the fixed fields in a handshake response. A request for TLS consists of only these fields. */
 const fixedLength = 32;
 
-/** The negotiated capabilities that change the format of responses. */
+/** The negotiated capabilities that change the format of packets. */
 export interface Capabilities {
+  readonly queryAttributes: boolean;
   readonly deprecateEof: boolean;
   readonly extendedMetadata: boolean;
   readonly cacheMetadata: boolean;
 }
 
 export interface Greeting {
+  readonly isMySql: boolean;
   readonly threadId: number;
   readonly offered: number;
   readonly extended: number;
 }
 
-/** Reads the fields that precede the capabilities, and returns the thread ID. */
-function readThreadId(packet: Packet): number {
+/** Reads the fields that precede the capabilities. */
+function readIdentity(packet: Packet): Pick<Greeting, 'isMySql' | 'threadId'> {
   if (packet.uint(1) !== protocolVersion) throw new RangeError('The server uses an unknown protocol.');
-  // The server's version.
-  packet.terminated();
+  const isMySql = !/mariadb/i.test(packet.terminated());
   const threadId = packet.uint(4);
   // The first part of the authentication challenge, and a filler.
   packet.skip(9);
-  return threadId;
+  return { isMySql, threadId };
 }
 
 export function readGreeting(packet: Packet): Greeting {
-  const threadId = readThreadId(packet);
+  const identity = readIdentity(packet);
   const fields = packet.take(18);
   const offered = fields.readUInt16LE(0) | (fields.readUInt16LE(5) << 16);
-  return { threadId, offered, extended: offered & flags.mysql ? 0 : fields.readUInt32LE(14) };
+  return { ...identity, offered, extended: offered & flags.mysql ? 0 : fields.readUInt32LE(14) };
 }
 
 /** Changes a greeting in place, so that it offers neither TLS nor compression. */
 export function offerOnlyPlainText(greeting: Packet): void {
-  readThreadId(greeting);
-  const offered = greeting.take(2);
+  readIdentity(greeting);
+  const offered = greeting.take(7);
   offered.writeUInt16LE(offered.readUInt16LE() & ~(flags.ssl | flags.compress));
+  offered.writeUInt16LE(offered.readUInt16LE(5) & ~(flags.zstd >> 16), 5);
 }
 
 export function isTlsRequest(bytes: Buffer): boolean {
@@ -75,8 +78,8 @@ export function readLogin(packet: Packet, greeting: Greeting): Capabilities & { 
   const requested = fields.readUInt32LE(0);
   const agreed = requested & greeting.offered;
   if (requested & flags.ssl) throw new RangeError('The connection uses TLS.');
-  if (agreed & flags.compress) throw new RangeError('The connection uses compression.');
-  if (agreed & flags.mysqlOnly || !(agreed & flags.protocol41))
+  if (agreed & (flags.compress | flags.zstd)) throw new RangeError('The connection uses compression.');
+  if (agreed & flags.optionalMetadata || !(agreed & flags.protocol41))
     throw new RangeError('The connection uses an unsupported protocol variant.');
   const extended = requested & flags.mysql ? 0 : fields.readUInt32LE(28) & greeting.extended;
   // The username and the authentication data precede the database name.
@@ -85,6 +88,7 @@ export function readLogin(packet: Packet, greeting: Greeting): Capabilities & { 
   else if (agreed & flags.secureConnection) packet.skip(packet.uint(1));
   else packet.terminated();
   return {
+    queryAttributes: (agreed & flags.queryAttributes) !== 0,
     deprecateEof: (agreed & flags.deprecateEof) !== 0,
     extendedMetadata: (extended & extendedFlags.extendedMetadata) !== 0,
     cacheMetadata: (extended & extendedFlags.cacheMetadata) !== 0,

@@ -40,12 +40,26 @@ export const framing: Framing = {
 
 /** Builds the first packet of a command. The payload must be shorter than {@link maxPayload}. */
 export function commandPacket(command: number, ...parts: readonly Buffer[]): Buffer {
-  const packet = Buffer.concat([Buffer.from([0, 0, 0, 0, command]), ...parts]);
-  packet.writeUIntLE(packet.length - headerLength, 0, 3);
-  return packet;
+  return withPayload(Buffer.alloc(headerLength), Buffer.of(command), ...parts);
 }
 
-export const queryPacket = (sql: string): Buffer => commandPacket(commands.query, Buffer.from(sql));
+/** @param queryAttributes Whether the connection expects a list of attributes before each statement. */
+export function queryPacket(sql: string, queryAttributes = false): Buffer {
+  return commandPacket(commands.query, Buffer.from(queryAttributes ? [0, 1] : []), Buffer.from(sql));
+}
+
+/** Returns a packet with the same sequence number and another payload. */
+export function withPayload(packet: Buffer, ...parts: readonly Buffer[]): Buffer {
+  const result = Buffer.concat([packet.subarray(0, headerLength), ...parts]);
+  result.writeUIntLE(result.length - headerLength, 0, 3);
+  return result;
+}
+
+/** Prefixes up to 65,535 bytes with their length. */
+export function lengthEncoded(bytes: Buffer): Buffer {
+  const { length } = bytes;
+  return Buffer.concat([Buffer.from(length < 0xfb ? [length] : [0xfc, length & 0xff, length >> 8]), bytes]);
+}
 
 /** Reads the little-endian fields of a payload. Only the start of a very long payload is available. */
 export class Packet extends FieldReader {

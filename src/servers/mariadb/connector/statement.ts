@@ -5,12 +5,12 @@ import { mayControlTransaction } from '../../../common/sql/forms.ts';
 import { tokenize } from '../../../common/sql/tokens.ts';
 import { redacted } from '../../instrumentation/wire/decoder.ts';
 import { commands, type Packet, type ServerError } from './packets.ts';
-import { type Column, isBitSet, readBinaryValue, unlessTruncated, type ValueType } from './values.ts';
+import { type ParameterType, readTypes } from './parameters.ts';
+import { type Column, isBitSet, readBinaryValue, unlessTruncated } from './values.ts';
 
 const mayContainPassword =
   /\b((create|alter)\s+(or\s+replace\s+)?(user|server)|grant|set\s+password|change\s+master)\b|\b(old_)?password\s*\(/i;
 const bulkSendsTypes = 128;
-const unsignedParameter = 0x80;
 /** The number of bytes to keep of a parameter that is sent separately. */
 const maxLongData = 1024;
 
@@ -31,8 +31,8 @@ export class Statement {
   error: ServerError | undefined;
   /** Whether the client has sent an execution, which it may do before the statement is prepared. */
   wasExecuted = false;
-  /** Two bytes per parameter. A client may omit the types if they are the same as in the previous execution. */
-  #types: Buffer = Buffer.alloc(0);
+  /** A client may omit the types if they are the same as in the previous execution. */
+  #types: readonly ParameterType[] = [];
   #longData: Map<number, string> | undefined;
 
   constructor(sql: string) {
@@ -73,7 +73,7 @@ export class Statement {
    * Reads an execution after its statement ID. Returns a function that decodes the parameters, so that skipped commands
    * cost little. For a bulk execution, it returns the parameters of the first row.
    */
-  bind(packet: Packet): () => unknown[] {
+  bind(packet: Packet, queryAttributes: boolean): () => unknown[] {
     const count = this.parameterCount ?? tokenize(this.sql, 'mariadb').filter(({ text }) => text === '?').length;
     const longData = this.#longData;
     this.discardLongData();
@@ -81,31 +81,27 @@ export class Statement {
     if (count === 0) return () => [];
     let isNull: (index: number) => boolean;
     let hasTypes: boolean;
+    let total = count;
     if (packet.type === commands.bulkExecute) {
       hasTypes = (packet.uint(2) & bulkSendsTypes) !== 0;
       isNull = () => packet.uint(1) !== 0;
     } else {
       // The cursor flags and the iteration count.
       packet.skip(5);
-      const nulls = packet.take((count + 7) >> 3);
+      // Attributes follow the statement's own parameters.
+      if (queryAttributes) total = packet.encodedInt() ?? 0;
+      const nulls = packet.take(Math.ceil(total / 8));
       hasTypes = packet.uint(1) === 1;
       isNull = (index) => isBitSet(nulls, index);
     }
-    if (hasTypes) this.#types = Buffer.from(packet.take(2 * count));
-    const read = (index: number): unknown =>
-      longData?.get(index) ?? (isNull(index) ? null : readBinaryValue(packet, this.#typeOf(index)));
-    return () => Array.from({ length: this.#types.length / 2 }, (_, i) => unlessTruncated(packet, () => read(i)));
+    if (hasTypes) this.#types = readTypes(packet, total, queryAttributes);
+    const read = (type: ParameterType, index: number): unknown =>
+      longData?.get(index) ?? (isNull(index) ? null : readBinaryValue(packet, type));
+    return () => this.#types.slice(0, count).map((type, i) => unlessTruncated(packet, () => read(type, i)));
   }
 
   /** The parameter types that the client last sent. */
-  get types(): Buffer {
+  get types(): readonly ParameterType[] {
     return this.#types;
-  }
-
-  #typeOf(index: number): ValueType {
-    return {
-      type: this.#types.readUInt8(2 * index),
-      isUnsigned: (this.#types.readUInt8(2 * index + 1) & unsignedParameter) !== 0,
-    };
   }
 }

@@ -8,8 +8,8 @@ import { type ServerError, statusFlags } from './packets.ts';
 
 /** ER_LOCK_DEADLOCK. */
 export const deadlockError = '1213';
-/** The errors that roll back the whole transaction: a deadlock, a snapshot conflict and a killed connection. */
-const rollsBack: ReadonlySet<string> = new Set([deadlockError, '1020', '1927']);
+/** The errors that roll back the whole transaction: a deadlock, a snapshot conflict and a closed connection. */
+const rollsBack: ReadonlySet<string> = new Set([deadlockError, '1020', '1927', '1053']);
 
 export class TransactionStatus {
   #flags: number = statusFlags.autocommit;

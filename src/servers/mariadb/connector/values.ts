@@ -20,8 +20,16 @@ export interface Column extends ValueType {
 const types = { float: 4, double: 5, null: 6, timestamp: 7, date: 10, time: 11, dateTime: 12 } as const;
 /** The widths of TINYINT, SMALLINT, INT, BIGINT, MEDIUMINT and YEAR in the binary encoding, by type. */
 const integerWidths: Readonly<Record<number, number>> = { 1: 1, 2: 2, 3: 4, 8: 8, 9: 4, 13: 2 };
-/** DECIMAL and the temporal types are sent as text, although their collation is binary. */
-const textualTypes: ReadonlySet<number> = new Set([0, 246, types.timestamp, types.date, types.time, types.dateTime]);
+/** DECIMAL, JSON and the temporal types are sent as text, although their collation is binary. */
+const textualTypes: ReadonlySet<number> = new Set([
+  0,
+  245,
+  246,
+  types.timestamp,
+  types.date,
+  types.time,
+  types.dateTime,
+]);
 const binaryCollation = 63;
 const latin1Collations: ReadonlySet<number | undefined> = new Set([5, 8, 15, 31, 47, 48, 49, 94]);
 const unsignedFlag = 32;

@@ -16,7 +16,7 @@ export const addresses: WireProtocol['addresses'] = ({ host, port, user = '', pa
   return {
     URL: `mysql://${who}:${secret}@${at}`,
     // Without `useLocalSessionState`, Connector/J queries the server before each update.
-    JDBC_URL: `jdbc:mysql://${at}?user=${who}&password=${secret}&sslMode=DISABLED&useLocalSessionState=true`,
+    JDBC_URL: `jdbc:mysql://${at}?user=${who}&password=${secret}&sslMode=DISABLED&allowPublicKeyRetrieval=true&useLocalSessionState=true`,
   };
 };
 

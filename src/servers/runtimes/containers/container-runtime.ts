@@ -42,7 +42,7 @@ export class ContainerRuntime implements Runtime {
         this.#engine = undefined;
       });
       const { engine, at } = await this.#engine;
-      await this.#provideImage(engine, kind, { ...options, signal });
+      const product = await this.#provideImage(engine, kind, { ...options, signal });
       await servers[kind].fetch?.(signal, options.progress);
       options.progress({ text: text(`Starting ${id}`, `正在启动 ${id}`) });
       const { group, log, purpose, password = randomBytes(18).toString('base64url') } = options;
@@ -50,8 +50,8 @@ export class ContainerRuntime implements Runtime {
       const peers = membership && { id, addresses: membership.network.addresses, secret: membership.network.secret };
       for (const secret of [password, peers?.secret]) registerPassword(secret);
       const settings = this.#settings;
-      const config = servers[kind].container(password, peers, purpose);
-      const spec = { image: settings.images[kind], ...config };
+      const config = servers[product].container(password, peers, purpose);
+      const spec = { image: settings.images[product], ...config };
       const instance = new ContainerInstance(engine, at, spec, { settings, owner: this.#owner, membership, log });
       return ManagedNode.start(id, adminOf(kind), instance, { ...options, signal });
     });
@@ -97,10 +97,24 @@ export class ContainerRuntime implements Runtime {
     return { engine, at };
   }
 
-  async #provideImage(engine: DockerApi, kind: ServerKind, { signal, progress }: StartOptions): Promise<void> {
-    const image = this.#settings.images[kind];
-    if (await hasImage(engine, image, signal)) return;
+  /** Returns the kind whose image is ready: `kind` itself, or its fallback. */
+  async #provideImage(
+    engine: DockerApi,
+    kind: ServerKind,
+    { signal, progress, log }: StartOptions,
+  ): Promise<ServerKind> {
+    const { images, containers } = this.#settings;
+    const image = images[kind];
+    if (await hasImage(engine, image, signal)) return kind;
     progress({ text: text(`Pulling ${image}`, `正在拉取 ${image}`) });
-    await pullImage(engine, image, { signal, progress, stallLimit: this.#settings.containers.pullTimeout * 1000 });
+    try {
+      await pullImage(engine, image, { signal, progress, stallLimit: containers.pullTimeout * 1000 });
+      return kind;
+    } catch (error) {
+      const { fallback } = servers[kind];
+      if (signal.aborted || !fallback || !(await hasImage(engine, images[fallback], signal))) throw error;
+      log(`Using ${images[fallback]}. ${errorMessage(error)}`);
+      return fallback;
+    }
   }
 }

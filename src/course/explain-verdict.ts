@@ -1,4 +1,5 @@
 /** Adds a diagnosis to the verdict on the learner's code, so that every view shows the same report and the same line. */
+
 import { relative, sep } from 'node:path';
 import { readUserFileSync } from '../common/platform/files/size-limits.ts';
 import { decodeSource } from '../common/platform/files/text-encoding.ts';
@@ -10,6 +11,7 @@ import { redactEvent } from '../common/redaction/events.ts';
 import { diagnose } from '../engine/diagnosis/diagnose.ts';
 import { ownLine } from '../engine/diagnosis/evidence.ts';
 import { type ObservedRun, PassingRuns } from '../engine/diagnosis/passing-runs.ts';
+import { SourceIndex } from '../engine/diagnosis/source-index.ts';
 import type { Scene } from './lab.ts';
 import type { Code } from './lookup.ts';
 
@@ -21,11 +23,40 @@ export interface SearchEvidence {
   readonly original: ObservedRun;
 }
 
+/** Adds the diagnosis, and either the blamed command's call stack or the definition of a blamed operation. */
+export function explainVerdict<Run extends ObservedRun>(
+  run: Run,
+  scene: Pick<Scene, 'processes'>,
+  code: Code,
+  search?: SearchEvidence,
+): Run['verdict'] {
+  // A search explains a verdict again and may blame another line.
+  const { stack: _, ...verdict } = diagnosed(run, scene, code, search);
+  const { guilty, line } = verdict;
+  const blamed = run.events.find((event) => event.type === 'invoke' && event.op === guilty);
+  if (blamed?.type !== 'invoke') return verdict;
+  if (line) {
+    const isAtLine = blamed.line?.file === line.file && blamed.line.line === line.line;
+    return isAtLine && blamed.stack ? { ...verdict, stack: blamed.stack } : verdict;
+  }
+  const isTested = scene.processes.some(({ name, file }) => name === blamed.process && file === undefined);
+  if (!isTested || blamed.service !== undefined) return verdict;
+  const source = sourceText(code.id === mine ? code : { source: code.source ?? code.file });
+  const definition = new SourceIndex(fileOf(code), source ?? '').definitionOf(blamed.operation);
+  return definition ? { ...verdict, line: definition } : verdict;
+}
+
+/** Returns the code's path as histories write it. */
+function fileOf(code: Code): string {
+  const path = code.source ?? code.file;
+  return (path.startsWith(labsFolder + sep) ? relative(labsFolder, path) : path).replaceAll(sep, '/');
+}
+
 /**
  * Returns the verdict unchanged unless it is a failure of the learner's code, or one that a search found in a lab's own client. A scene that is
  * meant to fail has its own explanation.
  */
-export function explainVerdict<Run extends ObservedRun>(
+function diagnosed<Run extends ObservedRun>(
   run: Run,
   scene: Pick<Scene, 'processes'>,
   code: Code,
@@ -33,8 +64,7 @@ export function explainVerdict<Run extends ObservedRun>(
 ): Run['verdict'] {
   const { verdict } = run;
   if ((code.id !== mine && !(search && code.file.startsWith(labsFolder + sep))) || !isFailure(verdict)) return verdict;
-  const path = code.source ?? code.file;
-  const files = [(path.startsWith(labsFolder + sep) ? relative(labsFolder, path) : path).replaceAll(sep, '/')];
+  const files = [fileOf(code)];
   const places = verdict.places?.filter(({ line }) => ownLine(line, files));
   if (verdict.expected) return { ...verdict, places, line: ownLine(verdict.line, files) };
   // Redact first, because a secret that the diagnosis has truncated can no longer be recognized.
@@ -54,7 +84,7 @@ export function explainVerdict<Run extends ObservedRun>(
 }
 
 /** Returns undefined for a binary, or for a file that is too large or was deleted during the run. */
-function sourceText({ source }: Code): string | undefined {
+function sourceText({ source }: Pick<Code, 'source'>): string | undefined {
   try {
     const content = source && decodeSource(readUserFileSync(source));
     return content?.includes('\0') ? undefined : content;

@@ -1,10 +1,12 @@
 /** The Commands tab: a filterable list of a run's commands and calls. It shows the page that contains the playhead. */
+
 import { html, nothing, type TemplateResult } from 'lit';
 import { guard } from 'lit/directives/guard.js';
 import { ref } from 'lit/directives/ref.js';
 import type { Text } from '../../src/common/protocol/text.ts';
 import type { RunOperation } from '../../src/common/run-model/model-types.ts';
 import type { RunModel } from '../model/run-model.ts';
+import { callStack } from '../parts/links.ts';
 import { type Frame, localize } from '../state/frame.ts';
 import { detailsOf } from './command-details.ts';
 import { commandRow } from './command-row.ts';
@@ -46,6 +48,7 @@ export function commandList(frame: Frame, model: RunModel): TemplateResult {
   const list: List = { frame, model, state, rows, first, current };
   const empty = commandsOf(model).length === 0 ? strings.empty : strings.noMatch;
   return html`<div class="command-list">${toolbar(list)}
+    ${rows.some(({ invoke }) => invoke.stack) ? html`<p class="command-stack">${callStack(frame, rows[current]?.invoke)}</p>` : nothing}
     ${rows.length > 0 ? listbox(list) : html`<p class="dim">${localize(frame, empty)}</p>`}</div>`;
 }
 

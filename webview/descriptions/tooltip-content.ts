@@ -1,5 +1,6 @@
 /** Tooltip content for the timeline element under the pointer or selected with the keyboard. */
 
+import { framesOf } from '../../src/common/protocol/call-stack.ts';
 import { formatDuration } from '../../src/common/protocol/duration.ts';
 import type { SourceLine } from '../../src/common/protocol/history.ts';
 import type { RunOperation } from '../../src/common/run-model/model-types.ts';
@@ -90,7 +91,8 @@ function operationFacts(operation: RunOperation | undefined, t: Strings): Toolti
     rows.push([t.facts.reply, operation.name === 'release' && operation.reply === false ? t.releasedFalse : reply]);
   if (token !== undefined) rows.push([t.facts.token, shorten(token)]);
   if (fence !== undefined) rows.push([t.facts.fence, fence]);
-  if (line) rows.push([t.facts.line, sourceLineText(line)]);
+  const frames = framesOf({ line, stack: operation.invoke.stack });
+  if (frames.length > 0) rows.push([t.facts.line, frames.map(sourceLineText).join(' ← ')]);
   return { title: operationTitle(operation, t), process, rows, line };
 }
 

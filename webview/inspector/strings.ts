@@ -70,6 +70,7 @@ export const strings = {
 
   noWarnings: text('None.', '无。'),
   times: (count: number): Text => text(`${count} times`, `${count} 次`),
+  allCallers: text('All callers', '全部调用方'),
   evidence: text('Evidence', '证据'),
   showOnTimeline: text('Show on timeline', '在时间线上查看'),
   learn: text('Learn why in a lab', '通过实验了解原因'),

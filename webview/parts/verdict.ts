@@ -14,7 +14,7 @@ import { findingEvidence, lessonLink, outcomeSign } from '../app-run/finding.ts'
 import { type Frame, localize } from '../state/frame.ts';
 import { storyOf } from '../story/story.ts';
 import { checkStrings } from '../strings/exercise.ts';
-import { link, sourceLink } from './links.ts';
+import { callStack, link, sourceLink } from './links.ts';
 import { inline } from './markdown.ts';
 import { resultNotice } from './result-notice.ts';
 
@@ -107,9 +107,9 @@ function definitionList(
   return html`<dl class="diagnosis">${rows.map(([label, value]) => html`<div><dt>${label}</dt><dd>${format(value)}</dd></div>`)}</dl>`;
 }
 
-function links(frame: Frame, { line, interval }: Verdict): TemplateResult[] {
+function links(frame: Frame, { line, stack, interval }: Verdict): unknown[] {
   const { t, act, model } = frame;
-  const made = line ? [sourceLink(frame, line)] : [];
+  const made = stack ? [callStack(frame, { stack })] : line ? [sourceLink(frame, line)] : [];
   // Omit the timeline link if the run has a list of steps, because each step already links to the timeline.
   const hasSteps = model !== undefined && storyOf(model).length > 0;
   if (interval && !hasSteps && frame.tab === 'timeline')

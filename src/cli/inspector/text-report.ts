@@ -1,5 +1,7 @@
 /** The Inspector's state as lines of text. */
+
 import { sep } from 'node:path';
+import { type CallSite, hasCallers, stackText } from '../../common/protocol/call-stack.ts';
 import { formatDuration } from '../../common/protocol/duration.ts';
 import type { SourceLine } from '../../common/protocol/history.ts';
 import type { Release, ReportInput } from '../../common/protocol/inspector/json-report.ts';
@@ -56,6 +58,10 @@ function shortened(value: string): string {
 function location(source: SourceLine | undefined): string | undefined {
   const folder = process.cwd() + sep;
   return source && `${source.file.startsWith(folder) ? source.file.slice(folder.length) : source.file}:${source.line}`;
+}
+
+function withStack(title: string, site: CallSite): string[] {
+  return [title, ...indented(hasCallers(site) ? stackText(site, process.cwd()) : [])];
 }
 
 export class Sections {
@@ -166,15 +172,16 @@ export class Sections {
       renewals > 0 && renewalsText(renewals),
       this.#stale(server),
     );
-    const waiting = waiters.map((waiter) => {
+    const waiting = waiters.flatMap((waiter) => {
       const [who, age] = [this.#who(waiter), this.#age(waiter.since)];
-      return this.#join(
+      const summary = this.#join(
         text(`${who} has waited ${age}`, `${who} 已等待 ${age}`),
         waiter.inferred && labels.inferred,
         location(waiter.line),
       );
+      return withStack(summary, waiter);
     });
-    return [title, ...indented([...holders.map((holder) => this.#holder(holder)), ...waiting])];
+    return [title, ...indented([...holders.flatMap((holder) => withStack(this.#holder(holder), holder)), ...waiting])];
   }
 
   #release({ lock, holder, time, cause }: Release): string {
@@ -196,7 +203,11 @@ export class Sections {
         this.#age(stateSince),
         this.#stale(server),
       ),
-      ...indented(statements.slice(-maxStatements).map(({ sql, line }) => this.#join(shortened(sql), location(line)))),
+      ...indented(
+        statements
+          .slice(-maxStatements)
+          .flatMap((one) => withStack(this.#join(shortened(one.sql), location(one.line)), one)),
+      ),
     ];
   }
 
@@ -217,7 +228,7 @@ export class Sections {
     return [title, ...branches];
   }
 
-  #warning({ name, count, inferred, message, evidence, line }: WarningRecord): string[] {
+  #warning({ name, count, inferred, message, evidence, line, stack }: WarningRecord): string[] {
     const command = `dlab run ${lessons[name].lab} --scene ${lessons[name].scene}`;
     return [
       this.#join(
@@ -228,7 +239,7 @@ export class Sections {
         location(line),
       ),
       ...indented([
-        this.#join(message),
+        ...withStack(this.#join(message), { line, stack }),
         ...evidence.map(
           (fact) =>
             `- ${this.#join(this.#duration(fact.time), fact.text, fact.detail && shortened(fact.detail), location(fact.line))}`,

@@ -1,5 +1,6 @@
 /** Formats the result of a scene. */
 
+import { stackText } from '../../common/protocol/call-stack.ts';
 import { headlineOf } from '../../common/protocol/headline.ts';
 import type { Verdict } from '../../common/protocol/history.ts';
 import { isInconclusiveFromLoad, isUntested, loadCaveat } from '../../common/protocol/scene-evidence.ts';
@@ -50,7 +51,8 @@ export function formatScene(subject: SceneSubject, { verdict, file, duration }: 
   const message = headlineOf(verdict)[language];
   const inconclusive = isInconclusiveFromLoad(verdict);
   const remark = expected || inconclusive ? '' : text('  (not the expected result)', '  （与预期不符）')[language];
-  const sources = new Set([verdict, ...places].map(({ line }) => line && `${line.file}:${line.line}`));
+  const [blamed, ...others] = new Set([verdict, ...places].map(({ line }) => line && `${line.file}:${line.line}`));
+  const sources = [blamed, ...stackText({ stack: verdict.stack }).map((frame) => `  ${frame}`), ...others];
   return {
     suite: subject.lab,
     name,

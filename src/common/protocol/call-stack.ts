@@ -20,6 +20,11 @@ export function framesOf(site: CallSite | undefined): readonly StackFrame[] {
   return site?.stack ?? (site?.line ? [site.line] : []);
 }
 
+/** Returns whether the stack shows more than the line does. */
+export function hasCallers(site: CallSite | undefined): boolean {
+  return framesOf(site).length > (site?.line ? 1 : 0);
+}
+
 /** Returns false for a library frame whose source is not on disk, such as a class in a JAR. */
 export function hasSource({ file, library }: StackFrame): boolean {
   return !library || file.includes('/');

@@ -327,6 +327,8 @@ export const verdict = v.object({
   guilty: v.optional(index),
   /** The source line that caused the failure. */
   line: v.optional(sourceLine),
+  /** The calls that led to `line`, if a lab blames a command that has a `stack`. */
+  stack: v.optional(callStack),
   /** For a failure of the learner's code: the `fault`, the code's `reaction`, any `advice` and the number of `replays`. */
   diagnosis: v.optional(diagnosis),
   /** The result in the terms of the lab's domain. Absent in older histories and in runs that neither passed nor failed. */

@@ -17,13 +17,14 @@ export interface SourceLocations {
   readonly isOwn: (file: string) => boolean;
 }
 
-/** Returns the distinct source files that a history refers to. */
+/** Returns the distinct source files that a history refers to, except those of installed packages. */
 export function filesNamed({ events }: History): string[] {
   const lines = events.flatMap((event): SourceLine[] => {
     const line = 'line' in event && event.line ? [event.line] : [];
     return event.type === 'verdict' ? [...line, ...(event.places ?? []).map((place) => place.line)] : line;
   });
-  return [...new Set(lines.map(({ file }) => file))];
+  const callers = events.flatMap((event) => ('stack' in event && event.stack) || []).filter(({ library }) => !library);
+  return [...new Set([...lines, ...callers].map(({ file }) => file))];
 }
 
 /**

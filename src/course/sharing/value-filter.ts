@@ -12,7 +12,7 @@ import type {
 import { changeOf, type RecordChange } from '../../common/protocol/inspector/state.ts';
 import { withoutLiterals } from '../../common/sql/tokens.ts';
 
-const actorFields = ['client', 'task', 'session', 'since', 'line'] as const;
+const actorFields = ['client', 'task', 'session', 'since', 'line', 'stack'] as const;
 
 function pick<T extends object, Key extends keyof T>(from: T, ...keys: Key[]): Pick<T, Key> {
   return Object.fromEntries(keys.filter((key) => key in from).map((key) => [key, from[key]])) as Pick<T, Key>;
@@ -72,8 +72,8 @@ export class ValueFilter {
         return this.#transaction(record);
       case 'warning':
         return {
-          ...pick(record, 'id', 'name', 'server', 'subject', 'time', 'count', 'message', 'line', 'inferred'),
-          evidence: record.evidence.map((fact) => pick(fact, 'time', 'text', 'line')),
+          ...pick(record, 'id', 'name', 'server', 'subject', 'time', 'count', 'message', 'line', 'stack', 'inferred'),
+          evidence: record.evidence.map((fact) => pick(fact, 'time', 'text', 'line', 'stack')),
         };
     }
   }
@@ -113,7 +113,7 @@ export class ValueFilter {
         'blockedBy',
       ),
       statements: record.statements.map((one) => ({
-        ...pick(one, 'time', 'line'),
+        ...pick(one, 'time', 'line', 'stack'),
         sql: this.#sql(one.sql, record.server),
       })),
     };

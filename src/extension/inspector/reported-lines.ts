@@ -1,5 +1,7 @@
 /** Tracks the source lines reported during a session. The panel is not allowed to open any other location. */
+
 import { isAbsolute } from 'node:path';
+import { type CallSite, framesOf } from '../../common/protocol/call-stack.ts';
 import type { HistoryEvent, SourceLine } from '../../common/protocol/history.ts';
 import { changeOf } from '../../common/protocol/inspector/state.ts';
 
@@ -10,8 +12,8 @@ export class ReportedLines {
   readonly #lines = new Set<string>();
 
   add(events: readonly HistoryEvent[]): void {
-    for (const { line } of events.flatMap(partsWithLines)) {
-      if (line && isAbsolute(line.file)) this.#lines.add(keyOf(line));
+    for (const line of events.flatMap(partsWithLines).flatMap(framesOf)) {
+      if (isAbsolute(line.file)) this.#lines.add(keyOf(line));
     }
     for (const oldest of this.#lines) {
       if (this.#lines.size <= maxLines) break;
@@ -24,7 +26,7 @@ export class ReportedLines {
   }
 }
 
-function partsWithLines(event: HistoryEvent): { readonly line?: SourceLine | undefined }[] {
+function partsWithLines(event: HistoryEvent): CallSite[] {
   if (event.type !== 'state') return 'line' in event ? [event] : [];
   // Decode a record only if it contains a source line. Most programs do not report source lines.
   const change = event.value?.includes('"line":') ? changeOf(event) : undefined;

@@ -1,5 +1,7 @@
 /** Clients, time units and limits that the Redis and ZooKeeper trackers share. */
+
 import { isModule } from '../../common/platform/programming-languages.ts';
+import { callSiteOf } from '../../common/protocol/call-stack.ts';
 import type { Waiter } from '../../common/protocol/inspector/records.ts';
 import type { Command, Connection, TrafficSink } from '../traffic.ts';
 
@@ -10,7 +12,7 @@ export const second = 1e9;
 export const lockLimits = { locks: 2000, partiesPerLock: 200, nameLength: 1024 } as const;
 
 export type GapReason = Parameters<TrafficSink['gap']>[1];
-export type Actor = Pick<Waiter, 'client' | 'task' | 'session' | 'connection' | 'line'>;
+export type Actor = Pick<Waiter, 'client' | 'task' | 'session' | 'connection' | 'line' | 'stack'>;
 
 export function actorOf({ connection, origin }: Command): Actor {
   return {
@@ -19,7 +21,7 @@ export function actorOf({ connection, origin }: Command): Actor {
     session: connection.session,
     // Java and Python drivers pool their connections, so only a Node program's connection can identify a task.
     connection: origin?.line && isModule(origin.line.file) ? connection.clientPort : undefined,
-    line: origin?.line,
+    ...callSiteOf(origin),
   };
 }
 

@@ -1,4 +1,5 @@
 /** Builds the message and evidence for each Redis or ZooKeeper lock warning. */
+import { callSiteOf } from '../../common/protocol/call-stack.ts';
 import type { Evidence, Holder } from '../../common/protocol/inspector/records.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
 import type { Finding } from '../tracker.ts';
@@ -25,7 +26,7 @@ function acquisition({ name }: Subject, holder: Holder): Evidence {
       ? text(`A sample showed that ${en} held ${name}.`, `采样显示 ${name} 由 ${zh} 持有。`)
       : text(`${en} acquired ${name}.`, `${zh} 获取了 ${name}。`),
     detail: holder.token,
-    line: holder.line,
+    ...callSiteOf(holder),
   };
 }
 
@@ -63,7 +64,7 @@ export function lockWithoutExpiry(
       `${lock.name} 没有过期时间。一旦持有者崩溃，这把锁将永远不会释放。`,
     ),
     evidence: [acquisition(lock, holder), { time, text: missingExpiry[proof] }],
-    line: holder.line,
+    ...callSiteOf(holder),
   };
 }
 
@@ -85,7 +86,7 @@ export function expiredWhileHeld(
         `${caller.en} tried to release or renew the expired lock.`,
         `${caller['zh-cn']} 试图释放或续期已过期的锁。`,
       ),
-      line: late.actor.line,
+      ...callSiteOf(late.actor),
     });
   }
   return {
@@ -98,7 +99,7 @@ export function expiredWhileHeld(
       `${lock.name} 在 ${zh} 持有期间过期，其他客户端可能同时进入临界区。`,
     ),
     evidence,
-    line: holder.line,
+    ...callSiteOf(holder),
     ...(!late && loss.reason === 'lease' && { inferred: true }),
   };
 }
@@ -125,10 +126,10 @@ export function releasedByNonOwner(lock: Subject, holder: Holder, deleter: Actor
           `${en} deleted ${name} without an atomic ownership check.`,
           `${zh} 删除 ${name} 时没有原子地校验持有者。`,
         ),
-        line: deleter.line,
+        ...callSiteOf(deleter),
       },
     ],
-    line: deleter.line,
+    ...callSiteOf(deleter),
     ...(sameClient && { inferred: true }),
   };
 }

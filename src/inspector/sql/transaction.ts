@@ -1,4 +1,5 @@
 /** The SQL tracker's state for an open or prepared transaction. */
+import { callSiteOf } from '../../common/protocol/call-stack.ts';
 import { recordId, type TransactionRecord } from '../../common/protocol/inspector/records.ts';
 import type { ChangeCause } from '../../common/protocol/inspector/state.ts';
 import type { SqlDialect } from '../../common/sql/tokens.ts';
@@ -77,9 +78,11 @@ export class Transaction {
       since,
       state,
       stateSince,
-      statements: statements
-        .slice(-publishedStatements)
-        .map(({ sql, time, origin }) => ({ sql, time, line: origin?.line })),
+      statements: statements.slice(-publishedStatements).map(({ sql, time, origin }, i, all) => ({
+        sql,
+        time,
+        ...(i === all.length - 1 ? callSiteOf(origin) : { line: origin?.line }),
+      })),
       tables: [...this.tables],
       waitingFor: wait && { type: wait.type, name: wait.name, ...(wait.isNameInferred && { inferred: true }) },
       blockedBy: (wait?.blockers ?? []).flatMap((blocker) => {

@@ -1,6 +1,6 @@
 /** Builds the message and evidence for each warning about blocked work. */
+import { type CallSite, callSiteOf } from '../../common/protocol/call-stack.ts';
 import { formatDuration } from '../../common/protocol/duration.ts';
-import type { SourceLine } from '../../common/protocol/history.ts';
 import type { Evidence, TransactionRecord } from '../../common/protocol/inspector/records.ts';
 import {
   isCandidate,
@@ -20,8 +20,8 @@ const evidenceLimit = 8;
 const nameOf = (actor: Party['actor']): string =>
   ('gid' in actor ? actor.gid : undefined) ?? actor.client ?? actor.session ?? '?';
 
-const lineOf = ({ role, actor }: Party): SourceLine | undefined =>
-  role === 'transaction' ? actor.statements.at(-1)?.line : actor.line;
+const siteOf = ({ role, actor }: Party): CallSite =>
+  callSiteOf(role === 'transaction' ? actor.statements.at(-1) : actor);
 
 function targetOf(party: Party): Text {
   const server = serverName(serverOf(party));
@@ -50,7 +50,7 @@ function idleEvidence(transaction: TransactionRecord): Evidence {
     time: transaction.stateSince,
     text: text(`${name} finished a statement and left its transaction open.`, `${name} 执行完语句后没有结束事务。`),
     detail: last?.sql,
-    line: last?.line,
+    ...callSiteOf(last),
   };
 }
 
@@ -66,7 +66,7 @@ function waitEvidence(edges: readonly WaitEdge[]): Evidence[] {
         `${waiter} 等待 ${target['zh-cn']}，${relation['zh-cn']} ${blocker}。`,
       ),
       detail: from.role === 'transaction' ? from.actor.statements.at(-1)?.sql : undefined,
-      line: lineOf(from),
+      ...siteOf(from),
     };
   });
 }
@@ -81,7 +81,7 @@ export function idleBlocker(transaction: TransactionRecord, blocked: readonly Wa
     server: transaction.server,
     subject: name,
     time,
-    line: transaction.statements.at(-1)?.line,
+    ...callSiteOf(transaction.statements.at(-1)),
     message: text(
       `${name} was idle in a transaction for at least ${idle} and ${inferred ? 'probably ' : ''}blocked ${waiters.join(', ')}.`,
       `${name} 在事务中空闲了至少 ${idle}，${inferred ? '很可能' : ''}阻塞了 ${waiters.join('、')}。`,
@@ -127,7 +127,7 @@ export function preparedInDoubt(
     server: transaction.server,
     subject: gid,
     time,
-    line: last?.line,
+    ...callSiteOf(last),
     message: isAbandoned
       ? text(
           `Transaction ${gid} was still prepared after all clients had disconnected.`,
@@ -145,7 +145,7 @@ export function preparedInDoubt(
           `${gid} 已完成准备。即使客户端断开，它也会一直持有锁，直到提交或回滚。`,
         ),
         detail: last?.sql,
-        line: last?.line,
+        ...callSiteOf(last),
       },
       ...waitEvidence(blocked),
     ],
@@ -169,7 +169,7 @@ export function deadlock(cycle: readonly WaitEdge[], time: number): Finding {
     subject: names.join(', '),
     time,
     inferred,
-    line: lineOf(last),
+    ...siteOf(last),
     message: text(
       `${inferred ? 'Probable deadlock' : 'Deadlock'} in ${list.format(servers)}: ${who.en} waited for each other.`,
       `${servers.join(' 和 ')} 上${inferred ? '很可能' : ''}发生了死锁：${who['zh-cn']}互相等待。`,
@@ -180,13 +180,13 @@ export function deadlock(cycle: readonly WaitEdge[], time: number): Finding {
 
 export function deadlockVictim(command: Command, { time, error }: Reply): Finding {
   const { server, client } = command.connection;
-  const line = command.origin?.line;
+  const site = callSiteOf(command.origin);
   return {
     name: 'deadlock',
     server,
     subject: client.id,
     time,
-    line,
+    ...site,
     message: text(
       `${serverName(server)} detected a deadlock and aborted a transaction started by ${client.id}.`,
       `${serverName(server)} 检测到死锁，中止了 ${client.id} 的事务。`,
@@ -196,7 +196,7 @@ export function deadlockVictim(command: Command, { time, error }: Reply): Findin
         time: command.time,
         text: text(`${client.id} sent a statement that waited for a lock.`, `${client.id} 发送的语句开始等待锁。`),
         detail: statementText(command),
-        line,
+        ...site,
       },
       { time, text: text('The server returned a deadlock error.', '服务器返回了死锁错误。'), detail: error?.detail },
     ],

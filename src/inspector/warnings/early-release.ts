@@ -3,8 +3,8 @@
  * process may run unrelated tasks concurrently. To avoid false positives, the warning is suppressed if the traffic
  * suggests that the lock and the transaction are unrelated.
  */
+import { type CallSite, callSiteOf } from '../../common/protocol/call-stack.ts';
 import { formatDuration } from '../../common/protocol/duration.ts';
-import type { SourceLine } from '../../common/protocol/history.ts';
 import type { Evidence, Holder, LockRecord } from '../../common/protocol/inspector/records.ts';
 import type { ChangeCause } from '../../common/protocol/inspector/state.ts';
 import { isSameTask } from '../../common/protocol/inspector/wait-graph.ts';
@@ -28,7 +28,7 @@ interface Release {
   readonly lock: LockRecord;
   readonly holder: Holder;
   readonly time: number;
-  readonly line: SourceLine | undefined;
+  readonly site: CallSite;
   /** The statements that ran under the lock. */
   readonly statements: readonly Statement[];
   successor?: Holder | undefined;
@@ -127,8 +127,8 @@ export class EarlyReleases implements TransactionListener {
     const statements = transaction.statements.filter(
       (one) => ranUnder(holder, one) && !otherHolds.some((other) => ranUnder(other, one)),
     );
-    const line = this.#command?.connection.client.id === holder.client ? this.#command?.origin?.line : undefined;
-    if (statements.length > 0) this.#releases.set(transaction, { lock, holder, time, line, statements });
+    const site = callSiteOf(this.#command?.connection.client.id === holder.client ? this.#command?.origin : undefined);
+    if (statements.length > 0) this.#releases.set(transaction, { lock, holder, time, site, statements });
   }
 
   ended(client: string, transaction: Transaction, cause: ChangeCause, time: number): void {
@@ -186,19 +186,19 @@ function findingOf(
   transaction: Transaction,
   time: number,
 ): Finding {
-  const { lock, holder, successor, line } = release;
+  const { lock, holder, successor, site } = release;
   const delay = formatDuration(time - release.time);
-  const acquisition = ({ client: who = '?', since, line }: Holder): Evidence => ({
+  const acquisition = ({ client: who = '?', since, ...acquirer }: Holder): Evidence => ({
     time: since,
     text: text(`${who} acquired ${lock.name}.`, `${who} 获取了 ${lock.name}。`),
-    line,
+    ...callSiteOf(acquirer),
   });
   return {
     name: 'released-before-commit',
     server: lock.server,
     subject: lock.name,
     time: release.time,
-    line: line ?? holder.line,
+    ...callSiteOf(site.line || !holder.line ? site : holder),
     message: text(
       `${client} released ${lock.name} before its transaction committed, so the next holder could read stale data.`,
       `${client} 在事务提交之前释放了 ${lock.name}，下一个持有者可能读到旧数据。`,
@@ -209,14 +209,14 @@ function findingOf(
         time: guarded.time,
         text: text(`${client} ran a statement in a transaction.`, `${client} 在事务中执行了语句。`),
         detail: guarded.sql,
-        line: guarded.origin?.line,
+        ...callSiteOf(guarded.origin),
       },
-      { time: release.time, text: text(`${client} released the lock.`, `${client} 释放了锁。`), line },
+      { time: release.time, text: text(`${client} released the lock.`, `${client} 释放了锁。`), ...site },
       ...(successor ? [acquisition(successor)] : []),
       {
         time,
         text: text(`The transaction committed ${delay} after the release.`, `事务在释放锁 ${delay} 之后才提交。`),
-        line: transaction.statements.at(-1)?.origin?.line,
+        ...callSiteOf(transaction.statements.at(-1)?.origin),
       },
     ],
   };

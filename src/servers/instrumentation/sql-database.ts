@@ -2,8 +2,7 @@
 
 import type { Database, PostgresResult, Session } from '../../common/learner-api/api.ts';
 import type { ClientLink } from '../../common/protocol/client-messages.ts';
-import type { SourceLine } from '../../common/protocol/history.ts';
-import { isRefusal, type Tracer, toHistoryValue } from './tracer.ts';
+import { type CallerLine, isRefusal, type Tracer, toHistoryValue } from './tracer.ts';
 
 /**
  * The result of a statement. `command` is the server's command tag, if any. A failed COMMIT can have the tag
@@ -19,7 +18,7 @@ export interface QueryContext<Client> {
   readonly tracer: Tracer;
   readonly service: string;
   /** The caller's source line. Set this field if the caller is no longer on the stack. */
-  readonly line?: SourceLine | undefined;
+  readonly line?: CallerLine | undefined;
 }
 
 /** A `pg` or `mysql2` connection. Both the 'end' and 'error' events indicate that the connection is closed. */
@@ -85,7 +84,7 @@ export async function connectDatabase<Client extends SqlClient>(
    * Captures the caller's source line. Call this function before waiting for a session, while the caller is still on
    * the stack.
    */
-  const here = (): SourceLine | undefined => tracer.lineOf(new Error());
+  const here = (): CallerLine | undefined => tracer.caller();
   return {
     query: (statement, values, line = here()) => session((one) => one.query(statement, values, line)),
     session,
@@ -148,7 +147,7 @@ class PooledSession<Client> implements Session {
   readonly query = async <Row = Record<string, unknown>>(
     statement: string,
     values?: readonly unknown[],
-    line?: SourceLine,
+    line?: CallerLine,
   ): Promise<StatementResult<Row>> => {
     if (this.#over) throw new Error(sessionOver);
     this.#inFlight += 1;

@@ -1,8 +1,8 @@
 /** Timestamps a client's operations and the commands they issue, and sends them to the lab process. */
 import { AsyncLocalStorage } from 'node:async_hooks';
-import { clientSourceLine } from '../../common/platform/node/stack-trace.ts';
+import { clientFrames, clientSourceLine } from '../../common/platform/node/stack-trace.ts';
 import type { FromClient } from '../../common/protocol/client-messages.ts';
-import type { Completion, SourceLine } from '../../common/protocol/history.ts';
+import type { Completion, SourceLine, StackFrame } from '../../common/protocol/history.ts';
 import { endsSession, recordedError } from '../../common/protocol/server-errors.ts';
 import { CrashPoints, commandText } from './crash-points.ts';
 
@@ -19,6 +19,16 @@ export interface Outcome extends Partial<Pick<Completion, 'token' | 'lease' | 'e
   readonly type: Completion['type'];
 }
 
+/** The line that issued a command, with the calls that led to it. */
+export interface CallerLine extends SourceLine {
+  readonly stack?: StackFrame[];
+}
+
+/** Returns the first frame's line. To keep histories small, it has a stack only if it has callers. */
+export function callerLine(stack: StackFrame[]): CallerLine | undefined {
+  return stack[0] && { file: stack[0].file, line: stack[0].line, ...(stack.length > 1 && { stack }) };
+}
+
 /** A command to a service. */
 export interface Command<T> {
   /** Command name, such as 'redis.set' or 'postgres.query'. */
@@ -29,7 +39,7 @@ export interface Command<T> {
   /** The arguments sent to the service. */
   readonly args: unknown;
   /** The caller's source line, or null if it is unknown. Set this field if the caller is not on the stack. */
-  readonly line?: SourceLine | null | undefined;
+  readonly line?: CallerLine | null | undefined;
   /**
    * Whether the server processes commands in the order they are issued. If so, this command must not overtake a paused
    * command from the same operation.
@@ -204,9 +214,10 @@ export class Tracer {
     if (current === undefined) return send(() => {});
     const { op: parent, operation: during } = current;
     const { operation, service, args } = command;
-    const line = command.line === undefined ? this.lineOf(new Error()) : (command.line ?? undefined);
+    const caller = command.line === undefined ? this.caller() : (command.line ?? undefined);
+    const line = caller && { file: caller.file, line: caller.line };
     if (line) current.lastLine = line;
-    const issued = { ...command, line, parent };
+    const issued = { ...command, line: caller, parent };
     if (!this.points.isArmed) return this.#sent(issued, send);
     const at = { operation, service, args, words: commandText(args).slice(0, 200), parent, during, line };
     const before = this.points[command.inOrder ? 'inLine' : 'at']({ ...at, side: 'before' });
@@ -229,7 +240,7 @@ export class Tracer {
     send: (onWatch: WatchListener, op?: number) => Promise<T>,
   ): Promise<T> {
     const op = this.#offset + this.#commands++;
-    const where = line ? { line } : {};
+    const where = line ? { line: { file: line.file, line: line.line } } : {};
     const fields = {
       process: this.name,
       operation,
@@ -240,7 +251,13 @@ export class Tracer {
       ...where,
     };
     this.#lastSent = this.now();
-    this.#emit({ type: 'invoke', time: this.#lastSent, ...fields, value: toHistoryValue(args) });
+    this.#emit({
+      type: 'invoke',
+      time: this.#lastSent,
+      ...fields,
+      value: toHistoryValue(args),
+      ...(line?.stack && { stack: line.stack }),
+    });
     const watched = { process: this.name, service, setBy: op, parent, ...where };
     const onWatch: WatchListener = (about, event) =>
       this.#emit({ type: 'watch', time: this.now(), ...watched, key: about, event });
@@ -273,6 +290,16 @@ export class Tracer {
 
   #emit(event: Sent): void {
     this.#send({ type: 'event', client: this.name, event });
+  }
+
+  /** Returns the line of the client's own code that is running. */
+  caller(): CallerLine | undefined {
+    const { stackTraceLimit } = Error;
+    // The frames of a connector and its pool can fill the default limit.
+    Error.stackTraceLimit = 16;
+    const error = new Error();
+    Error.stackTraceLimit = stackTraceLimit;
+    return callerLine(clientFrames(String(error.stack), this.#labs));
   }
 
   /** Returns the line of the client's own code where an error originated. */

@@ -29,6 +29,7 @@ export interface Span {
   subject: Subject;
   readonly client: string | undefined;
   line: SourceLine | undefined;
+  stack: Holder['stack'];
   readonly from: number;
   /** When the span was first observed. This time is later than `from` if the span was discovered by sampling. */
   readonly seenAt: number;
@@ -38,7 +39,7 @@ export interface Span {
   cause: string;
 }
 
-type Actor = Pick<Holder & Waiter, 'client' | 'session' | 'task' | 'token' | 'since' | 'line'>;
+type Actor = Pick<Holder & Waiter, 'client' | 'session' | 'task' | 'token' | 'since' | 'line' | 'stack'>;
 type Role = readonly [kind: Span['kind'], actor: Actor];
 
 export class SpanIndex {
@@ -84,7 +85,10 @@ export class SpanIndex {
       const waits: Role[] = record.state === 'blocked' ? [['wait', { ...record, since: record.stateSince }]] : [];
       this.#update(event, { group: type, record }, [['transaction', record], ...waits]);
     } else if (type === 'warning') {
-      this.#instant({ group: type, record }, ['warning', { since: record.time, line: record.line }]);
+      this.#instant({ group: type, record }, [
+        'warning',
+        { since: record.time, line: record.line, stack: record.stack },
+      ]);
     }
   }
 
@@ -96,11 +100,12 @@ export class SpanIndex {
     const before = this.#open.get(key);
     const after = new Map<string, Span>();
     for (const role of roles) {
-      const [kind, { client, session, token, since, line }] = role;
+      const [kind, { client, session, token, since, line, stack }] = role;
       const id = `${kind} ${client} ${session} ${token} ${since}`;
       const span = before?.get(id) ?? after.get(id) ?? this.#add(subject, role, time);
       span.subject = subject;
       span.line ??= line;
+      span.stack ??= stack;
       before?.delete(id);
       after.set(id, span);
     }
@@ -121,10 +126,21 @@ export class SpanIndex {
     span.to = span.from;
   }
 
-  #add(subject: Subject, [kind, { client, since, line }]: Role, seenAt: number): Span {
+  #add(subject: Subject, [kind, { client, since, line, stack }]: Role, seenAt: number): Span {
     const { group, record } = subject;
     const lane = group === 'lock' || group === 'transaction' ? `${group}/${record.id}` : group;
-    const span = { kind, lane, subject, client, line, from: Math.min(since, seenAt), seenAt, to: Infinity, cause: '' };
+    const span = {
+      kind,
+      lane,
+      subject,
+      client,
+      line,
+      stack,
+      from: Math.min(since, seenAt),
+      seenAt,
+      to: Infinity,
+      cause: '',
+    };
     this.#spans.push(span);
     return span;
   }

@@ -1,6 +1,7 @@
 /** Small UI elements shared by the Inspector's sections. */
 
 import { html, nothing, type TemplateResult } from 'lit';
+import { type CallSite, framesOf } from '../../../src/common/protocol/call-stack.ts';
 import { formatDuration } from '../../../src/common/protocol/duration.ts';
 import { inspectorFaults } from '../../../src/common/protocol/faults.ts';
 import type { SourceLine } from '../../../src/common/protocol/history.ts';
@@ -9,6 +10,7 @@ import { labels } from '../../../src/common/protocol/inspector/labels.ts';
 import type { Holder } from '../../../src/common/protocol/inspector/records.ts';
 import type { Text } from '../../../src/common/protocol/text.ts';
 import { shorten, sourceLineText } from '../../model/format.ts';
+import { stackList } from '../../parts/call-stack.ts';
 import type { SessionView, View } from '../context.ts';
 import { tickingDuration } from '../format.ts';
 import { toggle } from '../preferences.ts';
@@ -61,10 +63,10 @@ export function faultButton(view: SessionView, fault: SandboxFault, options: Par
   });
 }
 
-export function detailsButton(view: SessionView, id: string, label: Text): TemplateResult {
+export function detailsButton(view: SessionView, id: string, label: Text, action = 'details'): TemplateResult {
   const { expanded } = view.preferences;
   return button(view, {
-    action: 'details',
+    action,
     label,
     isLink: true,
     expanded: expanded.has(id),
@@ -77,6 +79,19 @@ export function sourceLink({ post }: View, line: SourceLine | undefined): Conten
   return post
     ? html`<button class="link source" title=${line.file} @click=${() => post({ type: 'goto', line })}>${sourceLineText(line)}</button>`
     : html`<span class="dim source" title=${line.file}>${sourceLineText(line)}</span>`;
+}
+
+/** A helper and its caller. */
+const collapsedFrames = 2;
+
+/** Renders the innermost frames, and a button that shows the rest wherever the same stack appears. */
+export function callStack(view: SessionView, site: CallSite): Content {
+  if (!site.stack) return sourceLink(view, site.line);
+  const frames = framesOf(site);
+  const id = `stack ${frames.map(sourceLineText).join()}`;
+  const stack = frames.slice(0, view.preferences.expanded.has(id) ? undefined : collapsedFrames);
+  const more = frames.length > collapsedFrames ? detailsButton(view, id, strings.allCallers, 'callers') : nothing;
+  return html`<span class="inspector-stack">${stackList({ localize: view.localize, link: (line) => sourceLink(view, line) }, { stack })} ${more}</span>`;
 }
 
 export function tag({ localize }: View, label: Text, style = '', hint?: Text): TemplateResult {

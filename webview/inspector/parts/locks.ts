@@ -15,11 +15,11 @@ import { strings } from '../strings.ts';
 import {
   actorName,
   button,
+  callStack,
   durationFormat,
   elapsed,
   faultButton,
   inferredTag,
-  sourceLink,
   staleTag,
   tag,
 } from './elements.ts';
@@ -85,17 +85,17 @@ function capped<T>(
 }
 
 function holderLine(view: SessionView, holder: Holder, gone: boolean): TemplateResult {
-  const { client, since, sinceFirstSeen, count = 1, shared, line } = holder;
+  const { client, since, sinceFirstSeen, count = 1, shared } = holder;
   const isDisconnected = view.moment.clients.some(({ id, connections }) => id === client && connections === 0);
   const held = gone ? strings.finished : (sinceFirstSeen ? strings.heldAtLeast : strings.heldFor)(elapsed(view, since));
   return html`<p>${actorName(view, holder)} <span class="quantity">${view.localize(held)}</span></p>
-    <p>${sourceLink(view, line)} ${count > 1 ? tag(view, strings.holdCount(count)) : nothing} ${shared ? tag(view, strings.shared) : nothing}
+    <p>${callStack(view, holder)} ${count > 1 ? tag(view, strings.holdCount(count)) : nothing} ${shared ? tag(view, strings.shared) : nothing}
       ${isDisconnected && !gone ? tag(view, labels.disconnected, 'warn') : nothing}</p>`;
 }
 
 function waiterLine(view: SessionView, waiter: Waiter): TemplateResult {
   return html`<p>${actorName(view, waiter)} <span class="quantity">${elapsed(view, waiter.since)}</span></p>
-    <p>${sourceLink(view, waiter.line)} ${inferredTag(view, waiter.inferred)}</p>`;
+    <p>${callStack(view, waiter)} ${inferredTag(view, waiter.inferred)}</p>`;
 }
 
 function expiry(view: SessionView, lock: LockRecord): TemplateResult {

@@ -7,7 +7,7 @@ import type { SessionView } from '../context.ts';
 import { clockTime } from '../format.ts';
 import type { Row } from '../model/stable-rows.ts';
 import { strings } from '../strings.ts';
-import { actorName, detailsButton, elapsed, sourceLink, staleTag } from './elements.ts';
+import { actorName, callStack, detailsButton, elapsed, sourceLink, staleTag } from './elements.ts';
 import { list, section } from './section.ts';
 
 export function transactionsSection(view: SessionView): TemplateResult {
@@ -50,7 +50,7 @@ function transactionRow(view: SessionView, { item, gone }: Row<TransactionRecord
   return html`<li class="timed ${gone ? 'gone' : ''}" data-row=${id} data-transaction=${gone ? nothing : id} data-state=${gone ? nothing : state}>
     <span class="quantity">${gone ? '' : localize(strings.openFor(elapsed(view, item.since)))}</span>
     <p>${transactionOwner(view, item)} <b class="state">${localize(gone ? strings.finished : transactionText(item))}</b> ${staleTag(view, server)}</p>
-      <p class="link-row">${last ? detailsButton(view, id, strings.statements(statements.length)) : nothing} ${sourceLink(view, last?.line ?? item.line)}
+      <p class="link-row">${last ? detailsButton(view, id, strings.statements(statements.length)) : nothing} ${callStack(view, last?.line || last?.stack ? last : item)}
         <span class="dim">${facts.filter(Boolean).join(' · ')}</span></p>
       ${preferences.expanded.has(id) ? all() : last ? statementText(last.sql) : nothing}
   </li>`;

@@ -6,7 +6,7 @@ import { emptyText, labels, partyText } from '../../../src/common/protocol/inspe
 import { type Party, serverOf, stateSince, type WaitNode } from '../../../src/common/protocol/inspector/wait-graph.ts';
 import type { SessionView } from '../context.ts';
 import { strings } from '../strings.ts';
-import { actorName, elapsed, inferredTag, sourceLink, staleTag, tag } from './elements.ts';
+import { actorName, callStack, elapsed, inferredTag, staleTag, tag } from './elements.ts';
 import { overflow, section } from './section.ts';
 import { statementText, transactionOwner } from './transactions.ts';
 
@@ -59,7 +59,7 @@ function partyRow(view: SessionView, { node, depth }: Entry): TemplateResult {
     <span class="quantity">${elapsed(view, stateSince(party))}</span>
     <p>${ownerOf(view, party)} ${view.localize(partyText(party))}
         ${inCycle ? tag(view, labels.cycle, 'bad-words') : depth === 0 ? rootTag : nothing}
-        ${inferredTag(view, inferred)} ${staleTag(view, serverOf(party))} ${sourceLink(view, statement?.line ?? party.actor.line)}</p>
+        ${inferredTag(view, inferred)} ${staleTag(view, serverOf(party))} ${callStack(view, statement?.line || statement?.stack ? statement : party.actor)}</p>
       ${statement ? statementText(statement.sql) : nothing}
       ${edge && (depth === 0 || depth > 4) ? html`<p class="note">${view.localize(strings.blockedBy)} ${ownerOf(view, edge.to)}</p>` : nothing}
   </li>`;

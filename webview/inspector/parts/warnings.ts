@@ -6,7 +6,7 @@ import { icons } from '../../parts/icons.ts';
 import type { SessionView } from '../context.ts';
 import { clockTime } from '../format.ts';
 import { strings } from '../strings.ts';
-import { button, detailsButton, inferredTag, sourceLink, tag } from './elements.ts';
+import { button, callStack, detailsButton, inferredTag, tag } from './elements.ts';
 import { list, section } from './section.ts';
 
 export function warningsSection(view: SessionView): TemplateResult {
@@ -43,16 +43,16 @@ function warningRow(view: SessionView, warning: WarningRecord): TemplateResult {
       ${button(view, { action: 'dismiss', label: strings.dismiss, icon: icons.cross, run: dismiss })}
     </div>
     <p>${localize(warning.message)}</p>
-    <p class="link-row">${sourceLink(view, warning.line)} ${detailsButton(view, id, strings.evidence)}
+    <p class="link-row">${callStack(view, warning)} ${detailsButton(view, id, strings.evidence)}
       ${button(view, { action: 'show', label: strings.showOnTimeline, isLink: true, disabled: isDiscarded, hint: isDiscarded ? strings.discardedHint : undefined, run: () => showOnTimeline(view, warning) })}
       ${post ? button(view, { action: 'learn', label: strings.learn, isLink: true, run: () => post({ type: 'learn', warning: name }) }) : nothing}</p>
     ${preferences.expanded.has(id) ? html`<ol class="steps evidence">${warning.evidence.map((fact) => evidenceRow(view, fact))}</ol>` : nothing}
   </li>`;
 }
 
-function evidenceRow(view: SessionView, { time, text, detail, line }: Evidence): TemplateResult {
+function evidenceRow(view: SessionView, { time, text, detail, ...site }: Evidence): TemplateResult {
   return html`<li><span class="clock">${clockTime(view.playback.recording.header, time)}</span>
-    <span>${view.localize(text)} ${detail ? html`<code>${detail}</code>` : nothing} ${sourceLink(view, line)}</span></li>`;
+    <span>${view.localize(text)} ${detail ? html`<code>${detail}</code>` : nothing} ${callStack(view, site)}</span></li>`;
 }
 
 function showOnTimeline({ change, playback, preferences }: SessionView, warning: WarningRecord): void {

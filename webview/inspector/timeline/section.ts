@@ -4,7 +4,7 @@ import type { Text } from '../../../src/common/protocol/text.ts';
 import { icons } from '../../parts/icons.ts';
 import { bar, cross, horizontal, vertical } from '../../timeline/svg-paths.ts';
 import type { SessionView } from '../context.ts';
-import { button, sourceLink } from '../parts/elements.ts';
+import { button, callStack } from '../parts/elements.ts';
 import { section } from '../parts/section.ts';
 import { strings } from '../strings.ts';
 import { spanText } from './describe.ts';
@@ -38,7 +38,7 @@ export function timelineSection(view: SessionView): TemplateResult {
       control('fit', strings.fit, icons.fit, () => playback.fit()),
     ],
     body: () => html`${plot(view)}
-      <p class="selection">${selected ? html`<b>${spanText(view, selected)}</b> ${sourceLink(view, selected.line)}` : html`<span class="dim">${localize(strings.timelineHint)}</span>`}</p>
+      <p class="selection">${selected ? html`<b>${spanText(view, selected)}</b> ${callStack(view, selected)}` : html`<span class="dim">${localize(strings.timelineHint)}</span>`}</p>
       <ul class="legend">${legend.map(
         ([label, style, path]) =>
           html`<li><svg width="16" height="12" aria-hidden="true"><path class=${style} d=${path}></path></svg>${localize(label)}</li>`,

@@ -1,7 +1,9 @@
 /** Finds the client's own code in stack traces and converts its paths to the form used in histories. */
+
 import { dirname, isAbsolute, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import type { SourceLine } from '../../protocol/history.ts';
+import { maxStackFrames } from '../../protocol/call-stack.ts';
+import type { SourceLine, StackFrame } from '../../protocol/history.ts';
 
 /** Cache of resolved file names. Every command captures a stack trace, and the same few files appear in all of them. */
 const known = new Map<string, string | undefined>();
@@ -11,15 +13,24 @@ const known = new Map<string, string | undefined>();
  * @param labs the labs folder
  */
 export function clientSourceLine(stack: string, labs: string): SourceLine | undefined {
+  const [first] = clientFrames(stack, labs);
+  return first && { file: first.file, line: first.line };
+}
+
+/** Returns the innermost frames in the client's code. */
+export function clientFrames(stack: string, labs: string): StackFrame[] {
+  const frames: StackFrame[] = [];
   for (const frame of stack.split('\n')) {
     const found = /(?:^|[\s(])((?:file:\/\/|\/|[A-Za-z]:\\)[^()]*?):(\d+)(?::\d+)?\)?$/.exec(frame);
     if (!found?.[1]) continue;
     const id = `${labs} ${found[1]}`;
     if (!known.has(id)) known.set(id, clientSourceFile(found[1], labs));
     const file = known.get(id);
-    if (file) return { file, line: Number(found[2]) };
+    if (!file) continue;
+    const name = /^\s*at (?:async )?(?:Object\.|Module\.)?((?:new )?[^\s<(/\\]+)(?: \[as .*\])? \(/.exec(frame)?.[1];
+    if (frames.push({ file, line: Number(found[2]), ...(name && { name }) }) === maxStackFrames) break;
   }
-  return undefined;
+  return frames;
 }
 
 /** Converts a path or URL to the file name used in histories. Returns undefined if the file is not client code. */

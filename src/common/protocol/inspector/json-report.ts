@@ -2,7 +2,8 @@
  * The JSON output format for `dlab up` and `dlab inspect`. Times and durations are in milliseconds. Unknown values are
  * null.
  */
-import type { SourceLine } from '../history.ts';
+import type { CallSite } from '../call-stack.ts';
+import type { SourceLine, StackFrame } from '../history.ts';
 import type { Language } from '../text.ts';
 import { incompleteLists, type ListName } from './blind-spots.ts';
 import { partyText } from './labels.ts';
@@ -33,11 +34,15 @@ export interface ReportInput extends Snapshot {
   readonly releasedOmitted: number;
 }
 
-interface ReportedActor {
+interface ReportedSite {
+  readonly line: SourceLine | null;
+  readonly stack?: readonly StackFrame[];
+}
+
+interface ReportedActor extends ReportedSite {
   readonly client: string | null;
   readonly session: string | null;
   readonly task: string | null;
-  readonly line: SourceLine | null;
 }
 
 interface ReportedHolder extends ReportedActor {
@@ -66,13 +71,12 @@ interface ReportedTransaction
   readonly stateMs: number;
   readonly gid: string | null;
   readonly waitingFor: NonNullable<TransactionRecord['waitingFor']> | null;
-  readonly statements: readonly { readonly sql: string; readonly timeMs: number; readonly line: SourceLine | null }[];
+  readonly statements: readonly (ReportedSite & { readonly sql: string; readonly timeMs: number })[];
 }
 
-interface ReportedFact {
+interface ReportedFact extends ReportedSite {
   readonly message: string;
   readonly timeMs: number;
-  readonly line: SourceLine | null;
 }
 
 interface ReportedWarning extends ReportedFact, Pick<WarningRecord, 'id' | 'server' | 'subject' | 'count'> {
@@ -150,8 +154,12 @@ export function inspectionReport(input: ReportInput, language: Language): Report
   };
 }
 
-function actorOf({ client, session, task, line }: Party['actor']): ReportedActor {
-  return { client: client ?? null, session: session ?? null, task: task ?? null, line: line ?? null };
+function siteOf({ line, stack }: CallSite): ReportedSite {
+  return { line: line ?? null, ...(stack && { stack }) };
+}
+
+function actorOf({ client, session, task, ...site }: Party['actor']): ReportedActor {
+  return { client: client ?? null, session: session ?? null, task: task ?? null, ...siteOf(site) };
 }
 
 function identityOf({ id, server, name, database, kind }: LockRecord): LockIdentity {
@@ -180,24 +188,24 @@ function lockOf(lock: LockRecord, now: number): ReportedLock {
 
 function transactionOf(transaction: TransactionRecord, now: number): ReportedTransaction {
   const { id, server, state, since, stateSince, gid = null, tables, waitingFor = null, blockedBy } = transaction;
-  const statements = transaction.statements.map(({ sql, time, line = null }) => ({
+  const statements = transaction.statements.map(({ sql, time, ...site }) => ({
     sql,
     timeMs: milliseconds(time),
-    line,
+    ...siteOf(site),
   }));
   const ages = { ageMs: elapsed(since, now), stateMs: elapsed(stateSince, now) };
   return { id, server, ...actorOf(transaction), state, ...ages, gid, statements, tables, waitingFor, blockedBy };
 }
 
 function warningOf(warning: WarningRecord, language: Language): ReportedWarning {
-  const { id, name, server, subject, count, inferred = false, line = null } = warning;
+  const { id, name, server, subject, count, inferred = false } = warning;
   const evidence = warning.evidence.map((fact) => ({
     message: fact.text[language],
     timeMs: milliseconds(fact.time),
-    line: fact.line ?? null,
+    ...siteOf(fact),
     detail: fact.detail ?? null,
   }));
-  const latest = { message: warning.message[language], timeMs: milliseconds(warning.time), line };
+  const latest = { message: warning.message[language], timeMs: milliseconds(warning.time), ...siteOf(warning) };
   return { id, name, server, subject, ...latest, count, inferred, evidence, lab: lessons[name].lab };
 }
 

@@ -2,10 +2,11 @@
  * The records that the Inspector reports. Times are nanoseconds since the inspection began; negative times precede it.
  */
 import * as v from 'valibot';
-import { sourceLine } from '../history.ts';
+import { callStack, sourceLine } from '../history.ts';
 import { bilingual } from '../text-schema.ts';
 
 const time = v.number();
+const callSite = { line: v.optional(sourceLine), stack: v.optional(callStack) };
 
 export const inspectedKinds = ['redis', 'zookeeper', 'postgres', 'mysql', 'mariadb'] as const;
 export type InspectedKind = (typeof inspectedKinds)[number];
@@ -58,7 +59,7 @@ const actor = {
    */
   connection: v.optional(v.number()),
   since: time,
-  line: v.optional(sourceLine),
+  ...callSite,
 };
 
 export const holder = v.object({
@@ -119,8 +120,8 @@ export const transactionRecord = v.object({
   stateSince: time,
   /** The global ID of a prepared transaction. */
   gid: v.optional(v.string()),
-  /** The most recent statements, oldest first. Their literals are application data. */
-  statements: v.array(v.object({ sql: v.string(), time, line: v.optional(sourceLine) })),
+  /** The most recent statements, oldest first. Their literals are application data. Only the last has a stack. */
+  statements: v.array(v.object({ sql: v.string(), time, ...callSite })),
   /** Tables on which the transaction holds write or row locks, where known. */
   tables: v.array(v.string()),
   /**
@@ -162,7 +163,7 @@ export const evidence = v.object({
   text: bilingual,
   /** Details that may contain application data, such as a statement or token. */
   detail: v.optional(v.string()),
-  line: v.optional(sourceLine),
+  ...callSite,
 });
 export type Evidence = v.InferOutput<typeof evidence>;
 
@@ -178,7 +179,7 @@ export const warningRecord = v.object({
   /** The warning text, which never contains application data. */
   message: bilingual,
   evidence: v.array(evidence),
-  line: v.optional(sourceLine),
+  ...callSite,
   /**
    * Whether the warning is based on an inference. For example, the Inspector may have to infer which transaction a lock
    * protects.

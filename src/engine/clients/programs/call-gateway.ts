@@ -5,8 +5,7 @@
 import { randomBytes } from 'node:crypto';
 import type { Socket } from 'node:net';
 import type { Call, CallFailure } from '../../../common/learner-api/api.ts';
-import type { SourceLine } from '../../../common/protocol/history.ts';
-import { describeThrown, type Tracer } from '../../../servers/instrumentation/tracer.ts';
+import { type CallerLine, describeThrown, type Tracer } from '../../../servers/instrumentation/tracer.ts';
 import type { LineAt } from '../../../servers/instrumentation/wire/tracing-relay.ts';
 import { listenOnLoopback } from '../../../servers/network/listen.ts';
 import { readJson } from '../json-body.ts';
@@ -25,7 +24,7 @@ interface Connection {
  * @param run closes the gateway when it ends
  */
 export async function startCallGateway(
-  callFrom: (line: SourceLine | undefined) => Call,
+  callFrom: (line: CallerLine | undefined) => Call,
   tasks: OperationTracker,
   lines: ProgramLines | undefined,
   run?: Pick<Tracer, 'onEnd'>,

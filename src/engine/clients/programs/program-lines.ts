@@ -1,12 +1,15 @@
 /** Receives the source lines that a program's driver hooks report. src/servers/driver-hooks/channel.ts describes the channel. */
+
 import { mkdirSync, mkdtempSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { join, sep } from 'node:path';
 import { cacheFolder } from '../../../common/platform/files/cache-folder.ts';
 import { solutionCopiedTo } from '../../../common/platform/files/solution-copies.ts';
 import { clientSourceFile } from '../../../common/platform/node/stack-trace.ts';
+import { framesOf } from '../../../common/protocol/call-stack.ts';
 import { channelVariable } from '../../../servers/driver-hooks/channel.ts';
 import { OriginReader } from '../../../servers/driver-hooks/origin-reader.ts';
+import { callerLine } from '../../../servers/instrumentation/tracer.ts';
 import type { LineAt } from '../../../servers/instrumentation/wire/tracing-relay.ts';
 
 export class ProgramLines {
@@ -40,13 +43,20 @@ export class ProgramLines {
     const reader = new OriginReader(join(this.#channel, String(socket.localPort)), socket.remotePort ?? 0, undefined);
     socket.once('close', () => reader.close());
     return (offset, statements) => {
-      const reported = reader.originAt(offset, statements)?.line;
-      const solution = reported && solutionCopiedTo(reported.file);
-      if (solution) return { file: solution, line: reported.line };
-      // A file in the cache is a copy that was made for a build, not a file that the user edits.
-      if (!reported || reported.file.startsWith(this.#cache)) return undefined;
-      const file = clientSourceFile(reported.file, this.#labs);
-      return file === undefined ? undefined : { file, line: reported.line };
+      const origin = reader.originAt(offset, statements);
+      if (!origin?.line || !this.#fileOf(origin.line.file)) return undefined;
+      return callerLine(
+        framesOf(origin).flatMap((frame) => {
+          const file = this.#fileOf(frame.file);
+          return file ? { ...frame, file } : [];
+        }),
+      );
     };
+  }
+
+  #fileOf(reported: string): string | undefined {
+    // A file in the cache is a copy that was made for a build, not a file that the user edits.
+    const isCopy = reported.startsWith(this.#cache);
+    return solutionCopiedTo(reported) ?? (isCopy ? undefined : clientSourceFile(reported, this.#labs));
   }
 }

@@ -5,8 +5,7 @@
 
 import type { Call, CallFailure } from '../../../common/learner-api/api.ts';
 import type { PeerCalls } from '../../../common/protocol/client-messages.ts';
-import type { SourceLine } from '../../../common/protocol/history.ts';
-import type { Tracer } from '../../../servers/instrumentation/tracer.ts';
+import type { CallerLine, Tracer } from '../../../servers/instrumentation/tracer.ts';
 import { maxBodyBytes, readJson, toBoundedJson } from '../json-body.ts';
 
 class CallError extends Error implements CallFailure {
@@ -32,7 +31,7 @@ interface Post {
 }
 
 /** @param line for a program, which is not on the stack: the line to record, or null if it is unknown */
-export function createCall({ ports, token, limit }: PeerCalls, tracer: Tracer, line?: SourceLine | null): Call {
+export function createCall({ ports, token, limit }: PeerCalls, tracer: Tracer, line?: CallerLine | null): Call {
   return async <Reply>(to: string, operation: string, request: unknown): Promise<Reply> => {
     const port = ports[to];
     if (port === undefined) throw new Error(`${tracer.name} has no link to a process named ${to}.`);

@@ -4,16 +4,15 @@
  */
 import { connect, createServer, type Socket } from 'node:net';
 import type { ClientLink } from '../../../common/protocol/client-messages.ts';
-import type { SourceLine } from '../../../common/protocol/history.ts';
 import { endsSession } from '../../../common/protocol/server-errors.ts';
 import type { StatementPosition } from '../../../common/protocol/statement-position.ts';
 import { listenOnLoopback } from '../../network/listen.ts';
-import type { Tracer, WatchListener } from '../tracer.ts';
+import type { CallerLine, Tracer, WatchListener } from '../tracer.ts';
 import { RelayConnection, type RelayHandler } from './relay-connection.ts';
 import type { WireProtocol } from './wire-protocol.ts';
 
 /** Returns the source line that sent a byte of a connection. Offsets must not decrease between calls. */
-export type LineAt = (offset: number, statements?: StatementPosition) => SourceLine | undefined;
+export type LineAt = (offset: number, statements?: StatementPosition) => CallerLine | undefined;
 
 export interface RelayOptions {
   readonly link: ClientLink;

@@ -47,7 +47,7 @@ export function serversOf(config: AppConfig): InspectedKind[] {
   ];
   const databases = sql.map((one) => (typeof one === 'string' ? undefined : one.server));
   const named = new Set([...(config.servers ?? []), ...(config.lazy ?? []), ...referenced, ...databases]);
-  if (sql.length > 0 && !named.has('mariadb')) named.add('postgres');
+  if (sql.length > 0 && !named.has('mysql') && !named.has('mariadb')) named.add('postgres');
   if (steps.some((step) => 'redis' in step)) named.add('redis');
   return inspectedKinds.filter((kind) => named.has(kind));
 }

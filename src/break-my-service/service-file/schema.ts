@@ -30,7 +30,7 @@ const scalars = v.record(v.string(), v.union([v.string(), v.number(), v.boolean(
 const faults = v.pipe(v.array(v.picklist(appFaultKinds)), v.minLength(1));
 const servers = v.array(v.picklist(inspectedKinds));
 const database = optional(
-  v.picklist(['postgres', 'mariadb']),
+  v.picklist(['postgres', 'mysql', 'mariadb']),
   'The database to use if the service has both. Default: postgres.',
   '服务同时使用两种数据库时，指定要使用的数据库。默认为 postgres。',
 );

@@ -37,8 +37,8 @@ export async function applicationAccount(kind: InspectedKind, server: Endpoint, 
 }
 
 /**
- * Logs in once after MySQL starts. An account's first login needs TLS or an RSA exchange, which Connector/J refuses by
- * default and PyMySQL needs another package for. Later logins use the server's cache.
+ * Puts the account's password in MySQL's cache, which a restart or FLUSH PRIVILEGES empties. An uncached login needs TLS
+ * or an RSA exchange, which Connector/J and mysql2 refuse by default, and for which PyMySQL needs another package.
  */
 export async function cachePassword(kind: InspectedKind, { host, port }: Endpoint, password: string): Promise<void> {
   if (kind === 'mysql') await withMariaDb({ host, port, user, password }, () => Promise.resolve());

@@ -8,7 +8,6 @@ import { text } from '../../common/protocol/text.ts';
 import type { Inspector } from '../inspector.ts';
 import { ClientFaults } from '../proxy/client-faults.ts';
 import type { SandboxProxy } from '../proxy/proxy.ts';
-import { cachePassword } from './accounts.ts';
 import { expireLock, lockGone } from './expire-lock.ts';
 import type { SandboxServer } from './servers.ts';
 
@@ -83,17 +82,13 @@ export class SandboxFaults {
     }).finally(() => inspector.recordFault(kind, id, 'end'));
   }
 
-  #restart({ kind, node, password }: SandboxServer): Promise<void> {
+  #restart({ node }: SandboxServer): Promise<void> {
     this.#inspector.recordFault('restart', node.id, 'begin');
     this.#inspector.restarting(node.id);
-    const restarted = node
-      .restart()
-      // The user may have changed the account.
-      .then(() => cachePassword(kind, node.endpoint, password).catch(() => {}))
-      .finally(() => {
-        this.#restarts.delete(node.id);
-        this.#inspector.recordFault('restart', node.id, 'end');
-      });
+    const restarted = node.restart().finally(() => {
+      this.#restarts.delete(node.id);
+      this.#inspector.recordFault('restart', node.id, 'end');
+    });
     this.#restarts.set(node.id, restarted);
     return restarted;
   }

@@ -12,7 +12,7 @@ import { SourceLines } from '../origins/source-lines.ts';
 import { SandboxProxy } from '../proxy/proxy.ts';
 import { monitorServer } from '../server-monitor.ts';
 import type { Sandbox } from '../session.ts';
-import { applicationAccount } from './accounts.ts';
+import { applicationAccount, cachePassword } from './accounts.ts';
 import { connectionVariables } from './environment-variables.ts';
 import { SandboxFaults } from './faults.ts';
 import { accessFor } from './saved-access.ts';
@@ -99,13 +99,23 @@ async function assemble(options: SandboxOptions, resources: Resource[]): Promise
   for (const { kind, node, port: savedPort, password } of servers) {
     signal.throwIfAborted();
     const account = await applicationAccount(kind, node.endpoint, password);
+    let caching: Promise<void> | undefined;
     const open = (port: number): Promise<SandboxProxy> =>
       SandboxProxy.open({
         server: kind,
         kind,
         port,
         target: () => node.endpoint,
-        identify: (clientPort, proxyPort) => identifier.identify(clientPort, proxyPort),
+        async identify(clientPort, proxyPort) {
+          // If this login fails, the client's own login reports the reason.
+          caching ??= cachePassword(kind, node.endpoint, password)
+            .catch(() => {})
+            .finally(() => {
+              caching = undefined;
+            });
+          const [identity] = await Promise.all([identifier.identify(clientPort, proxyPort), caching]);
+          return identity;
+        },
         faults: injector.clientFaults,
         sink,
         now: () => inspector.now(),

@@ -19,22 +19,20 @@ function sslOptions(host: string, port: number, { verify, ...certificates }: Tls
 
 /**
  * Connects without retrying. The caller must close the connection with {@link disconnect}.
+ * @param isOwn Whether Distributed Lab started the server. A user's password is never encrypted with an unverified key.
  * @throws the socket or server error if the connection fails.
  */
-export async function connectMariaDb({
-  host,
-  port,
-  user,
-  password,
-  database,
-  tls,
-}: SecureEndpoint): Promise<Connection> {
+export async function connectMariaDb(
+  { host, port, user, password, database, tls }: SecureEndpoint,
+  isOwn = true,
+): Promise<Connection> {
   const { createConnection } = (await import('mysql2/promise')).default;
   const client = await createConnection({
     ...{
       host,
       port,
       connectTimeout: limit,
+      allowPublicKeyRetrieval: isOwn,
       multipleStatements: true,
       disableEval: true,
       dateStrings: true,

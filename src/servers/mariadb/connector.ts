@@ -26,7 +26,14 @@ const driver: SqlDriver<Connection> = {
     // Imported lazily, so that only the clients that need the driver load it.
     const { createConnection } = (await import('mysql2/promise')).default;
     const access = Object.fromEntries(Object.entries({ user, password, database }).filter(([, value]) => value));
-    const client = await createConnection({ host, port, ...access, disableEval: true, dateStrings: true });
+    const client = await createConnection({
+      host,
+      port,
+      ...access,
+      allowPublicKeyRetrieval: true,
+      disableEval: true,
+      dateStrings: true,
+    });
     // A connection error surfaces in the current statement or the next one.
     client.on('error', () => {});
     await client.query(setClientName(name));

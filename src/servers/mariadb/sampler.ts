@@ -220,5 +220,6 @@ class MariaDbSampler implements Sampler {
 }
 
 export function innoDbSampler(kind: Kind): OpenSampler {
-  return async (endpoint, { guard }) => new MariaDbSampler(kind, await connectMariaDb(endpoint), guard);
+  return async (endpoint, { guard, mode }) =>
+    new MariaDbSampler(kind, await connectMariaDb(endpoint, mode === 'sandbox'), guard);
 }

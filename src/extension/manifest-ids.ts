@@ -56,6 +56,8 @@ export const inspectorCommands = {
   zookeeperHosts: 'distributedLab.zookeeperHosts',
   postgresUrl: 'distributedLab.postgresUrl',
   postgresJdbcUrl: 'distributedLab.postgresJdbcUrl',
+  mysqlUrl: 'distributedLab.mysqlUrl',
+  mysqlJdbcUrl: 'distributedLab.mysqlJdbcUrl',
   mariadbUrl: 'distributedLab.mariadbUrl',
   mariadbJdbcUrl: 'distributedLab.mariadbJdbcUrl',
 } as const;
@@ -64,6 +66,8 @@ export type InspectorCommand = keyof typeof inspectorCommands;
 export const appCommands = {
   breakMyService: 'distributedLab.breakMyService',
   createServiceFile: 'distributedLab.createServiceFile',
+  addServiceRequest: 'distributedLab.addServiceRequest',
+  acceptInvariants: 'distributedLab.acceptInvariants',
   addSampleService: 'distributedLab.addSampleService',
   showServiceResult: 'distributedLab.showServiceResult',
   replayServiceCase: 'distributedLab.replayServiceCase',

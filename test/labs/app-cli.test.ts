@@ -19,11 +19,11 @@ describe('dlab break --app', function () {
       );
     });
   const breakShop = (...args) =>
-    dlab('break', '--app', 'buggy.app.json', '--runtime', 'processes', '--junit', 'junit.xml', ...args);
+    dlab('break', '--app', 'shop/buggy.app.json', '--runtime', 'processes', '--junit', 'junit.xml', ...args);
   const statuses = async () => junitCases(await readFile(folder.path('junit.xml'), 'utf8')).map(({ status }) => status);
 
-  it("finds the Express sample's bugs, and replays them until they are fixed", async () => {
-    await cp(join(root, 'sample/shop-express'), folder.path('.'), {
+  it("finds the Express sample's bugs from its parent folder, and replays them until they are fixed", async () => {
+    await cp(join(root, 'sample/shop-express'), folder.path('shop'), {
       recursive: true,
       filter: (path) => !/(node_modules|\.distributed-lab)$/.test(path),
     });
@@ -38,6 +38,7 @@ describe('dlab break --app', function () {
       .map((line) => JSON.parse(line));
     assert.deepEqual(lostUpdate.rows.values, [['book', '9', '2']]);
     assert.match((await readFile(lostUpdate.line.file, 'utf8')).split('\n')[lostUpdate.line.line - 1], /SELECT stock/);
+    assert.match(lostUpdate.test, /shop.\.distributed-lab.app-tests/);
     assert.equal(earlyUnlock.lesson.scene, 'unlock-before-commit');
     assert.deepEqual(
       earlyUnlock.warnings.map(({ name }) => name),
@@ -52,7 +53,7 @@ describe('dlab break --app', function () {
     assert.equal(replay.code, 1, replay.err);
     assert.match(replay.out, /违反了不变量.*book \| 9 +\| 2.*锁与数据库事务/s);
 
-    await cp(folder.path('fixed.mjs'), folder.path('buggy.mjs'));
+    await cp(folder.path('shop/fixed.mjs'), folder.path('shop/buggy.mjs'));
     const fixed = await breakShop('--replay');
     assert.equal(fixed.code, 0, fixed.out + fixed.err);
     assert.deepEqual(await statuses(), ['passed', 'passed', 'passed']);

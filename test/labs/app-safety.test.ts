@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
+import { createServer } from 'node:net';
 import { withAppSession } from '../../src/break-my-service/session.ts';
+import { listenOnLoopback } from '../../src/servers/network/listen.ts';
 import { releaseAll } from '../../src/servers/runtimes/cleanup/sweep.ts';
-import { fixtureOptions } from '../support/fixture-service.ts';
+import { fixtureOptions, serviceCommand } from '../support/fixture-service.ts';
 import { itInFullSuite } from '../support/full-suite.ts';
 import { stillRunning, treeOf } from '../support/processes.ts';
 import { scratchFolder } from '../support/scratch-folder.ts';
@@ -69,6 +71,30 @@ describe('Break My Service with a wrong setup', function () {
     });
     assert.equal(readFileSync(folder.path('requests.log'), 'utf8'), '/none\n');
     assert.ok((await search(lazy)).search.found);
+  });
+
+  it('asks once about servers without a connection, and reaches a verdict if one stays unused', async () => {
+    await folder.write('app.json', '{}');
+    const questions = [];
+    const confirm = async ({ en }) => {
+      assert.ok(!existsSync(folder.path('requests.log')), 'The service received a scenario request.');
+      return questions.push(en) > 0;
+    };
+    const result = await search({ ready: 'GET /live', servers: ['redis'], env: { REDIS_URL: '' } }, { confirm });
+    assert.match(questions.join(), /^The service has not connected to Redis and Postgres yet[^,]*$/);
+    assert.deepEqual(JSON.parse(readFileSync(folder.path('app.json'), 'utf8')), { lazy: ['redis', 'postgres'] });
+    assert.ok(result.search.found);
+    assert.match(result.notes.map(({ en }) => en).join(), /did not connect to Redis/);
+  });
+
+  itInFullSuite('stops if a lazy server is unused while the service connects to an unknown address', async () => {
+    await using other = createServer((socket) => socket.on('error', () => {}).resume());
+    const port = await listenOnLoopback(other);
+    await folder.write('connect.cjs', `require('node:net').connect(${port}, '127.0.0.1');`);
+    const start = serviceCommand.toSpliced(1, 0, '--require', './connect.cjs');
+    await assert.rejects(search({ start, lazy: ['redis'], env: { REDIS_URL: '' } }), ({ next }) =>
+      next.en.includes(`"outside": ["127.0.0.1:${port}"]`),
+    );
   });
 
   for (const [title, config, code, message] of [

@@ -1,7 +1,7 @@
 /** Describes a way in which the user's programs can reach a server outside the sandbox, and how to close it. */
 
 import { hostAndPort } from '../../common/protocol/inspector/server-url.ts';
-import { serverName } from '../../common/protocol/server-kinds.ts';
+import { protocolOf, serverName } from '../../common/protocol/server-kinds.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
 import { joinSentences } from '../../engine/checkers/core/message-formatting.ts';
 import { connectionVariables } from '../../inspector/sandbox/environment-variables.ts';
@@ -40,7 +40,7 @@ export function howToAllow(server: ServerAddress): Text {
 /** @param variable the environment variable that takes precedence over the server's setting */
 export function howToRedirect({ servers }: App, server: OutsideServer, variable?: string): Text {
   const { kind } = server;
-  const isOmitted = kind && !servers.includes(kind);
+  const isOmitted = kind && !servers.some((own) => protocolOf(own) === protocolOf(kind));
   const isStandard = isOmitted && variable && variable in connectionVariables(new Map([[kind, server]]));
   const name = variable ? text(variable, ` ${variable} `) : text('the name that the program reads', '程序读取的变量名');
   const list = text(`Add "${kind}" to "servers".`, `请把 "${kind}" 添加到 "servers"。`);

@@ -25,6 +25,8 @@ import { describeServer, describeSetting, howToRedirect, type OutsideServer } fr
 /** The pause after a sample is at least `least` milliseconds, and at least `factor` times as long as the sample took. */
 const pause = { min: 10, factor: 20, max: 2000 } as const;
 const maxListed = 8;
+/** HTTP, mail, RabbitMQ, Nacos, Eureka, Consul, Kafka, Elasticsearch, RocketMQ, Memcached and MongoDB. */
+const otherProtocolPorts = [80, 443, 25, 465, 587, 5672, 8848, 9848, 8761, 8500, 9092, 9200, 9876, 10911, 11211, 27017];
 const serverProgram = /^(?:(?:redis|valkey)-server|postgres|pgbouncer|mysqld|mariadbd|zookeeper)$/;
 
 interface Watched {
@@ -48,6 +50,7 @@ export class ConnectionWatch {
   #programs = 0;
   #lastCost = 0;
   #isClosed = false;
+  #callsItself = false;
   readonly #source: SocketSource | undefined;
   #sampling: Promise<void> = Promise.resolve();
   #timer: NodeJS.Timeout | undefined;
@@ -77,7 +80,19 @@ export class ConnectionWatch {
 
   /** Whether the service may have connected to anything outside the sandbox, such as a test double. */
   get mayCallOut(): boolean {
-    return this.#hasGaps || this.#unfaulted.size > 0;
+    return this.#hasGaps || this.#unfaulted.size > 0 || this.#callsItself;
+  }
+
+  /** Whether this system failed to show some connections. */
+  get hasGaps(): boolean {
+    return this.#hasGaps;
+  }
+
+  /** The addresses that the service has connected to, and that could be a database on an unusual port. */
+  get unidentified(): string[] {
+    return [...this.#unfaulted.values()]
+      .filter((remote) => !otherProtocolPorts.includes(remote.port) && !isAllowed(this.#app.config.outside, remote))
+      .map(hostAndPort);
   }
 
   /** Names the service's connections that do not pass through the sandbox, or says that they are unknown. */
@@ -181,7 +196,9 @@ export class ConnectionWatch {
       const address = hostAndPort(remote);
       const isAmong = (known: ReadonlyMap<string, Host>): boolean =>
         known.has(address) || [...known.values()].some((one) => isSameServer(one, remote));
-      if ((isLoopback(remote.host) && listensOn.has(remote.port)) || isAmong(this.#sandbox)) continue;
+      const isOwn = isLoopback(remote.host) && listensOn.has(remote.port);
+      this.#callsItself ||= isOwn && !who;
+      if (isOwn || isAmong(this.#sandbox)) continue;
       const server = this.#accepted.has(address) ? undefined : await this.#forbidden(remote);
       if (server) return this.#refuseConnection(who, server, false);
       this.#accepted.add(address);

@@ -34,7 +34,11 @@ export class Credentials {
       if (/(password|passwd|secret|token|(api|secret|access)_?key)$/i.test(name)) registerPassword(value);
       else if (value.includes('://')) registerPasswordsIn(value);
     }
-    const steps = Object.values(scenarios).flatMap(({ before = [], together }) => [...before, ...together]);
+    const steps = Object.values(scenarios).flatMap(({ before = [], together, after = [] }) => [
+      ...before,
+      ...together,
+      ...after,
+    ]);
     const written = steps.flatMap((step) =>
       'send' in step
         ? inRequest(step.send, Object.entries(step.headers ?? {}), step.json ?? step.form ?? step.body)

@@ -1,6 +1,9 @@
 /** Keeps the user's programs away from servers outside the sandbox for the length of a session. */
+
 import { createServer, type Server } from 'node:net';
 import { removeFolder, temporaryFolder } from '../../common/platform/processes/owned-resources.ts';
+import type { InspectedKind } from '../../common/protocol/inspector/records.ts';
+import { serverName } from '../../common/protocol/server-kinds.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
 import { formatList } from '../../engine/checkers/core/message-formatting.ts';
 import { listenOnLoopback } from '../../servers/network/listen.ts';
@@ -15,6 +18,10 @@ export class Isolation {
   readonly variables: NodeJS.ProcessEnv;
   /** Names the inherited variables that were removed, if any. */
   readonly withheld: Text | undefined;
+  /** The `lazy` servers that no serial run has used. It is undefined before the first run. */
+  unused: readonly InspectedKind[] | undefined;
+  /** Whether the user chose to go on although some connections cannot be observed. */
+  areGapsAccepted = false;
   readonly #app: App;
   readonly #folder: string;
   readonly #doubtful: readonly DoubtfulVariable[];
@@ -45,7 +52,15 @@ export class Isolation {
 
   /** What a result must say about the sandbox's boundary. */
   get notes(): Text[] {
-    return [...this.connections.notes, ...(this.withheld ? [this.withheld] : [])];
+    const unused = (this.unused ?? [])
+      .map(serverName)
+      .map((name) =>
+        text(
+          `The serial runs did not connect to ${name}, so its use was not tested.`,
+          `串行运行没有连接 ${name}，因此没有测试对它的使用。`,
+        ),
+      );
+    return [...unused, ...this.connections.notes, ...(this.withheld ? [this.withheld] : [])];
   }
 
   /** Directs each doubtful variable to a port of our own. A connection to that port proves that the variable is used. */

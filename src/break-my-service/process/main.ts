@@ -3,31 +3,42 @@
 import { bypassProxyForLoopback, setEditorProxy } from '../../common/platform/downloads/http-proxy.ts';
 import { withResolvedPaths } from '../../common/platform/files/user-path.ts';
 import { sendToHost, serveRequests } from '../../common/platform/processes/ipc-server.ts';
+import { unlessAborted } from '../../common/platform/timeouts.ts';
 import {
   type AppJob,
-  type AppProcessRequest,
+  type AppQuestion,
+  type AppRunRequest,
   appRequest,
   type JobFinished,
   type JobResult,
 } from '../../common/protocol/app/process-messages.ts';
 import { parseSettings } from '../../common/protocol/settings.ts';
-import type { Text } from '../../common/protocol/text.ts';
+import type { Language, Text } from '../../common/protocol/text.ts';
 import { redactedReport } from '../../common/redaction/error-reports.ts';
 import { cleanUpWhenKilled, releaseAll } from '../../servers/runtimes/cleanup/sweep.ts';
 import { runJobs } from '../jobs.ts';
 import { readApp } from '../service-file/read.ts';
 import type { AppSession } from '../session.ts';
 
-async function runJob(session: AppSession, job: AppJob, seconds: number): Promise<JobResult> {
+async function runJob(session: AppSession, job: AppJob, seconds: number, language?: Language): Promise<JobResult> {
   if (job.kind === 'search')
-    return { kind: 'search', result: await session.search(job.scenario, { seconds, extent: 'whole' }) };
+    return { kind: 'search', result: await session.search(job.scenario, { seconds, extent: 'whole', language }) };
   return {
     kind: 'replay',
     result: await (job.kind === 'test' ? session.replayTest(job.test) : session.replayCase(job.case)),
   };
 }
 
-async function runSession({ id, root, file, jobs, ...request }: AppProcessRequest, signal: AbortSignal): Promise<void> {
+let answer: ((confirmed: boolean) => void) | undefined;
+
+function confirm(question: Text, detail: Text, signal: AbortSignal): Promise<boolean> {
+  const { promise, resolve } = Promise.withResolvers<boolean>();
+  answer = resolve;
+  sendToHost<AppQuestion>({ type: 'question', question, detail });
+  return unlessAborted(signal, promise);
+}
+
+async function runSession({ id, root, file, jobs, ...request }: AppRunRequest, signal: AbortSignal): Promise<void> {
   setEditorProxy(request.proxy);
   const settings = withResolvedPaths(parseSettings(request.settings), root);
   let current: number | undefined;
@@ -36,6 +47,7 @@ async function runSession({ id, root, file, jobs, ...request }: AppProcessReques
     settings,
     owner: { window: process.env['DISTRIBUTED_LAB_WINDOW'] ?? `pid-${process.pid}` },
     signal,
+    confirm,
     progress: (text: Text, part = 0): void =>
       sendToHost({
         type: 'progress',
@@ -48,7 +60,10 @@ async function runSession({ id, root, file, jobs, ...request }: AppProcessReques
   await runJobs(options, [...jobs.entries()], {
     async run(session, [index, job]) {
       current = index;
-      sendToHost<JobFinished>({ type: 'job', job: await runJob(session, job, settings.search.seconds) });
+      sendToHost<JobFinished>({
+        type: 'job',
+        job: await runJob(session, job, settings.search.seconds, request.language),
+      });
     },
     failed: (_, error) =>
       sendToHost<JobFinished>({ type: 'job', job: { kind: 'error', error: redactedReport(error) } }),
@@ -59,7 +74,14 @@ let running: Promise<void> | undefined;
 
 bypassProxyForLoopback();
 cleanUpWhenKilled();
-await serveRequests(appRequest, { run: (request, signal) => (running ??= runSession(request, signal)) }, async () => {
-  await running?.catch(() => {});
-  await releaseAll();
-});
+await serveRequests(
+  appRequest,
+  {
+    run: (request, signal) => (running ??= runSession(request, signal)),
+    answer: ({ confirmed }) => answer?.(confirmed),
+  },
+  async () => {
+    await running?.catch(() => {});
+    await releaseAll();
+  },
+);

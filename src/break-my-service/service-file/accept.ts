@@ -1,4 +1,6 @@
 /** Turns proposed invariants into ordinary ones. */
+
+import { type Text, text } from '../../common/protocol/text.ts';
 import type { JsonEdit } from './edit.ts';
 import { proposalsOf } from './invariant-lists.ts';
 import type { AppConfig } from './schema.ts';
@@ -30,4 +32,16 @@ export function acceptProposals(
     if (chosen.length > 0 && chosen.length === all.length) edits.push({ path: [...at, 'proposed'], value: undefined });
   }
   return { names, edits };
+}
+
+export function describeAcceptance(count: number): Text {
+  if (count === 0)
+    return text(
+      'There is no proposed invariant to accept. To get some, run a scenario that has "proposed": {}.',
+      '没有可接受的建议不变量。如需生成，请运行带有 "proposed": {} 的场景。',
+    );
+  return text(
+    `Accepted ${count} ${count === 1 ? 'invariant' : 'invariants'}. A violation now fails the test.`,
+    `已接受 ${count} 条不变量，此后违反它们会导致测试失败。`,
+  );
 }

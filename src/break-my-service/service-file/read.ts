@@ -1,10 +1,12 @@
 /** Reads and validates a service file. */
+
 import { stat } from 'node:fs/promises';
-import { basename, dirname, resolve } from 'node:path';
+import { basename, dirname, relative, resolve } from 'node:path';
 import { repeatedKeys } from '../../common/history/json-position.ts';
 import { folderName } from '../../common/platform/files/exercise-paths.ts';
+import type { ErrorReport } from '../../common/protocol/errors.ts';
 import type { InspectedKind } from '../../common/protocol/inspector/records.ts';
-import { text } from '../../common/protocol/text.ts';
+import { type Text, text } from '../../common/protocol/text.ts';
 import { AppFileError, type JsonSource } from './app-file-error.ts';
 import { problemsIn, serversOf } from './consistency.ts';
 import { parseExact } from './exact-json.ts';
@@ -23,7 +25,7 @@ export interface App extends JsonSource {
 }
 
 /** Returns the folder that contains a service file, or that contains its `.distributed-lab` folder. */
-export function ownFolder(path: string): string {
+function ownFolder(path: string): string {
   const parent = dirname(path);
   return basename(parent) === folderName ? dirname(parent) : parent;
 }
@@ -67,11 +69,7 @@ function requireUniqueNames(source: JsonSource): void {
  * @throws AppFileError, or HumanError if the file cannot be read.
  */
 export async function readApp(workspace: string, file: string): Promise<App> {
-  const next = text(
-    'Check the path, or create a service file with dlab init.',
-    '请检查路径，或用 dlab init 创建服务文件。',
-  );
-  const app = parseApp(workspace, await readJsonSource(workspace, file, next));
+  const app = parseApp(workspace, await readAppSource(workspace, file));
   if ((await stat(app.root).catch(() => undefined))?.isDirectory()) return app;
   throw new AppFileError(
     app,
@@ -82,4 +80,30 @@ export async function readApp(workspace: string, file: string): Promise<App> {
       '请把 "root" 设为服务所在的文件夹（相对于本文件）。',
     ),
   );
+}
+
+/** @throws HumanError if the file cannot be read. */
+export function readAppSource(workspace: string, file: string): Promise<JsonSource> {
+  const next = text(
+    'Check the path, or create a service file with dlab init.',
+    '请检查路径，或用 dlab init 创建服务文件。',
+  );
+  return readJsonSource(workspace, file, next);
+}
+
+/** Returns a value for `root` if an error suggests that a file in a subfolder was written for that folder. */
+export function suggestRoot(
+  { config, root, path }: App,
+  error: ErrorReport,
+): { value: string; advice: Text } | undefined {
+  const isAboutPaths =
+    ['app-start-failed', 'app-prepare-failed'].includes(error.code) || error.text.en.includes('ENOENT');
+  const folder = relative(root, ownFolder(path));
+  if (config.root || !folder || !isAboutPaths) return undefined;
+  const value = relative(dirname(path), ownFolder(path)) || '.';
+  const advice = text(
+    `If this service runs from ${folder}, add "root": "${value}" to its service file.`,
+    `如果这个服务要在 ${folder} 中运行，请在服务文件中添加 "root": "${value}"。`,
+  );
+  return { value, advice };
 }

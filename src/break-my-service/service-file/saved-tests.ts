@@ -6,7 +6,7 @@ import { type AppTest, appTest } from '../../common/protocol/app/cases.ts';
 import { text } from '../../common/protocol/text.ts';
 import { readJsonSource, toPlainJson, validate } from './json-file.ts';
 
-/** The folder of the regression tests, relative to the workspace root. */
+/** The folder of the regression tests, relative to a service's `home`. */
 export const testsFolder = '.distributed-lab/app-tests';
 
 /** Returns a service file's path as tests store it. */
@@ -14,7 +14,7 @@ export function portablePath(root: string, file: string): string {
   return relative(root, resolve(root, file)).replaceAll(sep, '/');
 }
 
-/** Returns the absolute paths of the workspace's regression tests. */
+/** Returns the absolute paths of a folder's regression tests. */
 export async function listTests(root: string): Promise<string[]> {
   const names = await readdir(join(root, testsFolder)).catch(() => []);
   return names

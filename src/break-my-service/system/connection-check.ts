@@ -1,26 +1,41 @@
 /** Verifies that the service uses the sandbox, because a test could otherwise change real data. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { HumanError } from '../../common/protocol/errors.ts';
+import { errorMessage, HumanError } from '../../common/protocol/errors.ts';
 import type { InspectedKind } from '../../common/protocol/inspector/records.ts';
-import { serverName } from '../../common/protocol/server-kinds.ts';
-import { text } from '../../common/protocol/text.ts';
-import { formatList } from '../../engine/checkers/core/message-formatting.ts';
-import type { HttpResponse } from './http.ts';
+import { isDatabase, serverName } from '../../common/protocol/server-kinds.ts';
+import { type Text, text } from '../../common/protocol/text.ts';
+import { formatList, joinSentences } from '../../engine/checkers/core/message-formatting.ts';
+import { startsJava } from '../../servers/driver-hooks/java-launchers.ts';
+import { editJsonFile } from '../service-file/edit.ts';
+import { splitCommand } from '../service-file/syntax.ts';
+import { describeResponse, type HttpResponse } from './http.ts';
 import type { AppSandbox } from './sandbox.ts';
 import type { ServiceProcess } from './service-process.ts';
 
 /** How long a ready service may take to open its connections, in milliseconds. */
 const graceMs = 3000;
 
+const watched = text(
+  'The test stops if it sees a connection to a real server, but a request may have changed data there by then.',
+  '一旦发现服务连接了真实的服务器，测试就会终止，但届时请求可能已经改动了其中的数据。',
+);
+const unwatched = text(
+  'This system does not show all connections. If the service ignores the sandbox addresses, the test can change real data.',
+  '此系统无法显示全部连接。如果服务没有使用沙箱地址，测试可能会改动真实数据。',
+);
+
+const namesOf = (servers: readonly InspectedKind[]): Text => formatList(servers.map(serverName));
+
 function unreached(servers: readonly InspectedKind[], processes: readonly ServiceProcess[]): InspectedKind[] {
   return servers.filter((kind) => !processes.some(({ gateway }) => gateway.reached.has(kind)));
 }
 
-/** @throws HumanError 'app-not-connected' unless the service has connected to every server that is not `lazy`. */
-export async function requireConnections(
-  { app, signal }: AppSandbox,
-  processes: readonly ServiceProcess[],
-): Promise<void> {
+/**
+ * @throws HumanError 'app-not-connected' unless the service has connected to every server that is not `lazy`, or the
+ * user confirms that the others are lazy too.
+ */
+export async function requireConnections(sandbox: AppSandbox, processes: readonly ServiceProcess[]): Promise<void> {
+  const { app, signal, isolation } = sandbox;
   const required = app.servers.filter((kind) => !app.config.lazy?.includes(kind));
   // A worker's connections say nothing about an instance that has none.
   const isIsolated = (): boolean =>
@@ -29,9 +44,12 @@ export async function requireConnections(
   const deadline = performance.now() + graceMs;
   while (missing().length > 0 && performance.now() < deadline && !signal.aborted) await delay(20);
   signal.throwIfAborted();
-  if (missing().length === 0) return;
-  const names = formatList(missing().map(serverName));
-  const lazy = `"lazy": ${JSON.stringify(missing())}`;
+  const servers = missing();
+  if (servers.length === 0) return;
+  await isolation.connections.check();
+  if (await confirmLazy(sandbox, servers)) return;
+  const names = namesOf(servers);
+  const lazy = `"lazy": ${JSON.stringify([...(app.config.lazy ?? []), ...servers])}`;
   throw new HumanError(
     'app-not-connected',
     text(
@@ -39,40 +57,125 @@ export async function requireConnections(
       `服务没有通过沙箱连接 ${names['zh-cn']}，可能正在使用真实的服务器。尚未发送任何场景请求。`,
     ),
     text(
-      `Pass the sandbox address in "env", under the name that the service reads. If the service connects on first use, add a read-only request that uses the server to "ready", or add ${lazy} if you are sure of the address. Remove any server that the service does not use.`,
-      `请在 "env" 中用服务读取的变量名传入沙箱地址。如果服务在首次使用时才连接，请在 "ready" 中添加一个会访问该服务器的只读请求；确信地址无误时，也可以添加 ${lazy}。服务用不到的服务器请从文件中删除。`,
+      `If the service connects on first use, as Spring Boot does, run dlab again with --lazy, or add ${lazy} to the file. Otherwise, pass the sandbox address in "env", under the name that the service reads.`,
+      `如果服务在首次使用时才连接（Spring Boot 就是如此），请加上 --lazy 重新运行 dlab，或在文件中添加 ${lazy}。否则，请在 "env" 中用服务读取的变量名传入沙箱地址。`,
     ),
   );
 }
 
-/** @throws HumanError 'app-not-connected' if a run did not use the `lazy` servers, or its traffic could not be decoded. */
-export function requireTraffic(
-  { app }: AppSandbox,
+async function confirmLazy(sandbox: AppSandbox, servers: readonly InspectedKind[]): Promise<boolean> {
+  const { app, isolation, log } = sandbox;
+  const names = namesOf(servers);
+  const question = text(
+    `The service has not connected to ${names.en} yet. Send the requests anyway?`,
+    `服务尚未连接 ${names['zh-cn']}。仍要发送请求吗？`,
+  );
+  const detail = joinSentences([
+    text(
+      'This is normal for a service that connects on first use. Continue if it takes its addresses from the environment or the service file.',
+      '对于首次使用时才连接的服务，这是正常现象。如果服务从环境变量或服务文件获取地址，就可以继续。',
+    ),
+    isolation.connections.hasGaps ? unwatched : watched,
+    text(`Continuing adds "lazy" to ${app.file}.`, `继续后会在 ${app.file} 中添加 "lazy"。`),
+  ]);
+  if (!(await ask(sandbox, question, detail))) return false;
+  app.config.lazy = [...(app.config.lazy ?? []), ...servers];
+  // The field goes last, so that later messages still name the right lines.
+  await editJsonFile(app.path, [{ path: ['lazy'], value: app.config.lazy }]).catch((error) => log(errorMessage(error)));
+  return true;
+}
+
+async function ask({ confirm, signal, isolation }: AppSandbox, question: Text, detail: Text): Promise<boolean> {
+  const { hasGaps } = isolation.connections;
+  const isConfirmed = (await confirm?.(question, detail, signal)) ?? false;
+  signal.throwIfAborted();
+  isolation.areGapsAccepted ||= isConfirmed && hasGaps;
+  return isConfirmed;
+}
+
+/**
+ * Checks a serial run. It may leave a `lazy` server unused, unless the service may have used a real one instead.
+ * @throws HumanError 'app-not-connected' in that case, or if the traffic could not be decoded.
+ */
+export async function requireTraffic(
+  sandbox: AppSandbox,
   processes: readonly ServiceProcess[],
-  _responses: readonly (HttpResponse | undefined)[] = [],
-): void {
-  const [unreadable] = processes.flatMap(({ gateway }) => gateway.unreadable ?? []).map(serverName);
-  if (unreadable) {
-    throw new HumanError(
+  responses: readonly (HttpResponse | undefined)[] = [],
+): Promise<void> {
+  const { app, isolation } = sandbox;
+  if (isolation.unused?.length === 0) return;
+  requireReadable(processes);
+  const instances = processes.filter(({ worker }) => !worker);
+  const isIsolated = !isolation.unused && instances.every(({ gateway }) => gateway.reached.size === 0);
+  const unused = unreached(isolation.unused ?? app.config.lazy ?? [], isIsolated ? [] : processes);
+  isolation.unused = unused;
+  if (unused.length === 0) return;
+
+  const names = namesOf(unused);
+  const refusal = (...next: Text[]): HumanError =>
+    new HumanError(
       'app-not-connected',
       text(
-        `The traffic between the service and ${unreadable} cannot be decoded.`,
-        `无法解析服务与 ${unreadable} 之间的流量。`,
+        `The requests did not connect to ${names.en} through the sandbox, so they may have used a real server. No further request was sent.`,
+        `这些请求没有通过沙箱连接 ${names['zh-cn']}，可能使用了真实的服务器。之后没有再发送请求。`,
       ),
-      text('Turn off TLS and compression for this connection.', '请为这个连接关闭 TLS 和压缩。'),
+      joinSentences(next),
+    );
+  // Except in Java, a SQL driver may default to a Unix socket, which is not observed.
+  if (isIsolated || (unused.some(isDatabase) && !splitCommand(app.config.start).some(startsJava)))
+    throw refusal(
+      ...responseAdvice(responses),
+      text(
+        `Otherwise, check "env", and start with a scenario that uses ${names.en}.`,
+        `否则，请检查 "env"，并先运行会用到 ${names['zh-cn']} 的场景。`,
+      ),
+    );
+  await isolation.connections.check();
+  const { unidentified, hasGaps } = isolation.connections;
+  if (unidentified.length > 0) {
+    const [list, field] = [formatList(unidentified), `"outside": ${JSON.stringify(unidentified)}`];
+    throw refusal(
+      text(
+        `The service connected to ${list.en}. If that is ${names.en}, pass the sandbox address in "env". If it is something that the test may use, add ${field}.`,
+        `服务连接了 ${list['zh-cn']}。如果它就是 ${names['zh-cn']}，请在 "env" 中传入沙箱地址；如果是允许测试使用的其他服务，请添加 ${field}。`,
+      ),
     );
   }
-  const [unused] = unreached(app.config.lazy ?? [], processes).map(serverName);
-  if (!unused) return;
+  const question = text(
+    `The requests did not use ${names.en} in the sandbox. Continue anyway?`,
+    `这些请求没有使用沙箱中的 ${names['zh-cn']}。仍要继续吗？`,
+  );
+  if (!hasGaps || isolation.areGapsAccepted || (await ask(sandbox, question, unwatched))) return;
+  throw refusal(
+    unwatched,
+    text(
+      `If the scenario does not need ${names.en}, run dlab again with --lazy.`,
+      `如果该场景用不到 ${names['zh-cn']}，请加上 --lazy 重新运行 dlab。`,
+    ),
+  );
+}
+
+function responseAdvice(responses: readonly (HttpResponse | undefined)[]): Text[] {
+  const first = responses.find((one) => one !== undefined);
+  const shown = first && describeResponse(first);
+  return [
+    ...(shown ? [text(`The first response was ${shown}.`, `第一个响应是 ${shown}。`)] : []),
+    text(
+      'If the service rejected the request, correct it or add a login step to "before".',
+      '如果服务拒绝了请求，请修正请求，或在 "before" 中添加登录步骤。',
+    ),
+  ];
+}
+
+function requireReadable(processes: readonly ServiceProcess[]): void {
+  const [unreadable] = processes.flatMap(({ gateway }) => gateway.unreadable ?? []).map(serverName);
+  if (!unreadable) return;
   throw new HumanError(
     'app-not-connected',
     text(
-      `The first run did not connect to ${unused} through the sandbox, so it may have used a real server. No further request was sent.`,
-      `第一次运行没有通过沙箱连接 ${unused}，可能使用了真实的服务器。之后没有再发送请求。`,
+      `The traffic between the service and ${unreadable} cannot be decoded.`,
+      `无法解析服务与 ${unreadable} 之间的流量。`,
     ),
-    text(
-      'Check "env", and start with a scenario that uses every server in "lazy".',
-      '请检查 "env"，并先运行会用到 "lazy" 中所有服务器的场景。',
-    ),
+    text('Turn off TLS and compression for this connection.', '请为这个连接关闭 TLS 和压缩。'),
   );
 }

@@ -1,4 +1,4 @@
-/** The options of `dlab break --app`. */
+/** The options of `dlab break --app` and `dlab init`. */
 import { text } from '../../common/protocol/text.ts';
 import type { Options } from './shared-options.ts';
 
@@ -33,6 +33,21 @@ export const appOptions = {
       '重放一个回归测试，该测试也可以是为其他服务文件保存的。',
     ),
   },
+  accept: {
+    requires,
+    conflicts: 'replay',
+    help: text(
+      'Accept the proposed invariants in the service file instead of searching. They can then fail a build.',
+      '不进行搜索，而是接受服务文件中建议的不变量。此后它们可以导致构建失败。',
+    ),
+  },
+  lazy: {
+    requires,
+    help: text(
+      'Confirm that the service connects to its servers on first use, and record that in the service file.',
+      '确认服务在首次使用时才连接服务器，并把这一点记入服务文件。',
+    ),
+  },
   html: {
     value: '<file>',
     requires,
@@ -42,4 +57,48 @@ export const appOptions = {
     ),
   },
   verbose: { requires, help: text("Print the service's output to stderr.", '把服务的输出打印到 stderr。') },
+} as const satisfies Options;
+
+export const initOptions = {
+  curl: {
+    value: '[<command>]',
+    conflicts: 'http',
+    help: text(
+      'Add a scenario that sends the request of this curl command twice (default: read the command from stdin). The command is never run.',
+      '添加一个场景，把这条 curl 命令中的请求发送两次（默认从 stdin 读取命令）。不会运行这条命令。',
+    ),
+  },
+  http: {
+    value: '<file>',
+    help: text(
+      'Add a scenario that sends a request in this .http file twice.',
+      '添加一个场景，把此 .http 文件中的一个请求发送两次。',
+    ),
+  },
+  request: {
+    value: '<name>',
+    requires: ['http'],
+    help: text('Name or number of the request in the .http file.', '.http 文件中请求的名称或编号。'),
+  },
+  env: {
+    value: '<name>',
+    requires: ['http'],
+    help: text(
+      'Environment for the variables in the .http file (default: the only one, local or dev).',
+      '.http 文件中的变量所用的环境（默认为唯一的环境、local 或 dev）。',
+    ),
+  },
+  service: {
+    value: '<folder>',
+    conflicts: 'app',
+    help: text(
+      'Folder or module of the service, if the project has several.',
+      '项目中有多个服务时，指定服务所在的文件夹或模块。',
+    ),
+  },
+  app: {
+    value: '<file>',
+    requires: ['curl', 'http'],
+    help: text('Existing service file to add the scenario to.', '要向其中添加场景的现有服务文件。'),
+  },
 } as const satisfies Options;

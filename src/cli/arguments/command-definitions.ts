@@ -2,7 +2,7 @@
 import { exerciseLanguageIds } from '../../common/protocol/exercise-languages.ts';
 import { searchSeconds } from '../../common/protocol/search-result.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
-import { appOptions } from './app-options.ts';
+import { appOptions, initOptions } from './app-options.ts';
 import {
   clientOptions,
   type globalOptions,
@@ -126,11 +126,11 @@ export const commands = {
   init: {
     summary: text('Create a service file for Break My Service.', '为“攻破我的服务”创建服务文件。'),
     details: text(
-      'Writes app.json to .distributed-lab/ in the current folder, and guesses the start command from the files in the project. An existing file is never overwritten.',
-      '把 app.json 写入当前文件夹的 .distributed-lab/，并根据项目中的文件推测启动命令。不会覆盖已有的文件。',
+      'Writes app.json to .distributed-lab/ in the current folder, with the commands, servers and SQL files that it finds in the project. If the file exists, --curl and --http add a scenario to it.',
+      '把 app.json 写入当前文件夹的 .distributed-lab/，其中包含从项目中找到的命令、服务器和 SQL 文件。文件已存在时，--curl 和 --http 会向其中添加场景。',
     ),
-    options: {},
-    examples: [''],
+    options: initOptions,
+    examples: ['', '--curl', '--curl curl localhost:8080/orders -d item=1', '--http api.http --request 2'],
   },
   check: {
     summary: text('Recheck a saved history or shared page.', '重新检查已保存的历史或分享的网页。'),
@@ -174,8 +174,8 @@ export const commands = {
   up: {
     summary: text('Start a sandbox and show its locks and transactions.', '启动沙箱，显示其中的锁和事务。'),
     details: text(
-      'The available servers are redis, zookeeper, postgres and mariadb. The first three start by default. Without a command, dlab prints the connection variables and runs until you press Ctrl+C. With a command after --, dlab runs it with REDIS_URL, DATABASE_URL, ZOOKEEPER_HOSTS and related variables set, then stops the sandbox and returns the exit code of the command. Stopping the sandbox discards its data.',
-      '可用的服务器有 redis、zookeeper、postgres 和 mariadb，默认启动前三个。未指定命令时，dlab 输出连接所需的环境变量，并一直运行到按下 Ctrl+C。在 -- 之后指定命令时，dlab 设置 REDIS_URL、DATABASE_URL、ZOOKEEPER_HOSTS 等环境变量并运行该命令，随后停止沙箱，返回该命令的退出码。停止沙箱会丢弃其中的数据。',
+      'The available servers are redis, zookeeper, postgres, mysql and mariadb. The first three start by default. Without a command, dlab prints the connection variables and runs until you press Ctrl+C. With a command after --, dlab runs it with REDIS_URL, DATABASE_URL, ZOOKEEPER_HOSTS and related variables set, then stops the sandbox and returns the exit code of the command. Stopping the sandbox discards its data.',
+      '可用的服务器有 redis、zookeeper、postgres、mysql 和 mariadb，默认启动前三个。未指定命令时，dlab 输出连接所需的环境变量，并一直运行到按下 Ctrl+C。在 -- 之后指定命令时，dlab 设置 REDIS_URL、DATABASE_URL、ZOOKEEPER_HOSTS 等环境变量并运行该命令，随后停止沙箱，返回该命令的退出码。停止沙箱会丢弃其中的数据。',
     ),
     argument: { name: 'server', optional: true, repeatable: true },
     takesProgram: true,

@@ -68,6 +68,15 @@ export function parse<Name extends CommandName>(name: Name, args: readonly strin
     throw usageError(text(`Missing argument <${argument.name}>.`, `缺少参数 <${argument.name}>。`), synopsis(name));
   }
   const extra = argument?.repeatable ? undefined : positionals[argument ? 1 : 0];
+  // The argument is probably a part of the command, so it may be a credential.
+  if (extra !== undefined && 'curl' in values)
+    throw usageError(
+      text('The shell split the curl command into several arguments.', 'shell 把 curl 命令拆成了多个参数。'),
+      text(
+        'Run dlab init --curl without a value, and paste the command.',
+        '请运行不带参数值的 dlab init --curl，然后粘贴命令。',
+      ),
+    );
   if (extra !== undefined)
     throw usageError(text(`Unexpected argument '${extra}'.`, `多余的参数 '${extra}'。`), synopsis(name));
   if (program && !program[0]) throw usageError(text('Expected a command after --.', '-- 后面需要一条命令。'));

@@ -1,21 +1,26 @@
 import { resolve } from 'node:path';
 import { type JobHandlers, runJobs } from '../../break-my-service/jobs.ts';
-import { type App, readApp } from '../../break-my-service/service-file/read.ts';
+import { acceptProposals, describeAcceptance } from '../../break-my-service/service-file/accept.ts';
+import { editJsonFile } from '../../break-my-service/service-file/edit.ts';
+import { type App, readApp, suggestRoot } from '../../break-my-service/service-file/read.ts';
 import { listTests, portablePath, readTest, testsFolder } from '../../break-my-service/service-file/saved-tests.ts';
+import type { AppOptions } from '../../break-my-service/system/sandbox.ts';
 import type { AppTest } from '../../common/protocol/app/cases.ts';
 import { appLabInfo } from '../../common/protocol/app/lab-info.ts';
 import { outsideCallsNotice, untestedScenarios } from '../../common/protocol/app/results.ts';
-import { text } from '../../common/protocol/text.ts';
+import { reportOf } from '../../common/protocol/errors.ts';
+import { type Text, text } from '../../common/protocol/text.ts';
 import { releaseAll } from '../../servers/runtimes/cleanup/sweep.ts';
 import type { Arguments } from '../arguments/command-definitions.ts';
-import { usageError } from '../arguments/language-and-usage-error.ts';
+import { language, usageError } from '../arguments/language-and-usage-error.ts';
 import { suggestion } from '../arguments/suggestions.ts';
 import { allLabs } from '../find-labs.ts';
 import { formatAppReplay, formatAppSearch, testName } from '../output/app-result.ts';
 import type { Report, Result } from '../output/collect-results.ts';
 import { failureOf } from '../output/errors-and-exit-codes.ts';
-import { printFailure, progress, warn } from '../output/output.ts';
+import { indented, printFailure, printResult, progress, warn } from '../output/output.ts';
 import { writeRunPage } from '../output/run-page.ts';
+import { canPrompt, promptToContinue } from '../prompt.ts';
 import { readSettings } from '../settings-file.ts';
 import { interruptible } from '../signals.ts';
 import { prepareToStartServers } from '../with-lab-session.ts';
@@ -32,18 +37,20 @@ interface Job {
 export async function breakApp(file: string, values: Values, report: Report): Promise<void> {
   const app = await readApp(process.cwd(), file);
   const scenarios = chooseScenarios(app, values.scenario);
+  if (values.accept) return accept(app, values);
   const tests = await chooseTests(app, values);
   const settings = prepareToStartServers(await readSettings(values.settings, values.runtime));
-  const subject = { app: portablePath(app.root, file), catalogue: (await allLabs()).catalogue };
+  const subject = { app: portablePath(process.cwd(), file), catalogue: (await allLabs()).catalogue };
   const { seconds, seed, strict, html, verbose } = values;
   const limits =
     seconds === undefined ? ({ seed, seconds: settings.search.seconds, extent: 'whole' } as const) : { seed, seconds };
-  let hasFailure = false;
-  /** The page shows the first failure, or the last run if there is none. */
+  let pageRank = 0;
+  /** The page shows the first failure, or else the first violated proposal, or else the last run. */
   const publish = async (result: Result, historyFile: string): Promise<void> => {
     report(result);
-    if (html === undefined || hasFailure) return;
-    hasFailure = result.status === 'failure';
+    const rank = result.status === 'failure' ? 2 : Number(Boolean(Reflect.get(result.json ?? {}, 'proposed')));
+    if (html === undefined || (pageRank > 0 && rank <= pageRank)) return;
+    pageRank = rank;
     await writeRunPage(historyFile, resolve(html), ({ header }) => ({ lab: appLabInfo(header) }));
   };
   warn(outsideCallsNotice);
@@ -59,7 +66,7 @@ export async function breakApp(file: string, values: Values, report: Report): Pr
         const result = await session.replayTest(replay.test);
         await publish(formatAppReplay(subject, replay.path, result), result.history);
       } else {
-        const result = await session.search(name, limits);
+        const result = await session.search(name, { ...limits, language });
         await publish(formatAppSearch(subject, result, strict), result.history);
       }
       pending.delete(job);
@@ -78,12 +85,35 @@ export async function breakApp(file: string, values: Values, report: Report): Pr
       });
     },
   };
-  const options = { app, settings, owner: { window: `cli-${process.pid}` }, progress: progress.update, log };
+  let isAsking = false;
+  const confirm: AppOptions['confirm'] = async (question, detail, signal) => {
+    if (values.lazy || !canPrompt(values)) return values.lazy ?? false;
+    for (const message of [question, detail]) warn(message);
+    isAsking = true;
+    const isConfirmed = await promptToContinue(signal);
+    isAsking = false;
+    return isConfirmed;
+  };
+  // Another instance may still be starting, and its progress would erase the prompt.
+  const update = (message: Text): void => (isAsking ? undefined : progress.update(message));
+  const options = { app, settings, owner: { window: `cli-${process.pid}` }, progress: update, log, confirm };
   try {
     await interruptible((signal) => runJobs({ ...options, signal }, jobs, handlers).finally(releaseAll));
+  } catch (error) {
+    const suggested = suggestRoot(app, reportOf(error));
+    if (suggested) warn(suggested.advice);
+    throw error;
   } finally {
     if (jobs.length > 1 && pending.size > 0) warn(untestedScenarios([...pending].map(({ name }) => name)));
   }
+}
+
+async function accept({ config, path }: App, { scenario, test }: Values): Promise<void> {
+  if (test !== undefined)
+    throw usageError(text('Specify --test or --accept, not both.', '--test 和 --accept 不能同时使用。'));
+  const { names, edits } = acceptProposals(config, { scenario });
+  if (edits.length > 0) await editJsonFile(path, edits);
+  printResult({ file: path, accepted: names }, [describeAcceptance(names.length)[language], ...indented(...names)]);
 }
 
 function chooseScenarios({ config }: App, chosen: string | undefined): string[] {
@@ -95,17 +125,19 @@ function chooseScenarios({ config }: App, chosen: string | undefined): string[] 
 
 /** Returns the tests to replay by their paths, or undefined if the command is a search. */
 async function chooseTests(
-  { root, file }: App,
+  { home, file, path: own }: App,
   { replay, test, scenario }: Values,
 ): Promise<Map<string, AppTest> | undefined> {
-  if (test !== undefined) return new Map([[resolve(test), await readTest(root, test)]]);
+  if (test !== undefined) return new Map([[resolve(test), await readTest(process.cwd(), test)]]);
   if (!replay) return undefined;
   const tests = new Map<string, AppTest>();
-  for (const path of await listTests(root)) {
-    const saved = await readTest(root, path);
-    if (saved.app === portablePath(root, file) && (scenario ?? saved.scenario) === saved.scenario)
-      tests.set(path, saved);
-  }
+  // Tests that were saved before the file had a `root` are in the current folder.
+  for (const folder of new Set([home, process.cwd()]))
+    for (const path of await listTests(folder)) {
+      const saved = await readTest(folder, path);
+      if (saved.app === portablePath(folder, own) && (scenario ?? saved.scenario) === saved.scenario)
+        tests.set(path, saved);
+    }
   if (tests.size > 0) return tests;
   throw usageError(
     text(

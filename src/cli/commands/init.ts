@@ -1,18 +1,104 @@
-import { resolve } from 'node:path';
+import { isCurl, readCurl } from '../../break-my-service/service-file/requests/curl.ts';
+import {
+  environmentNames,
+  type HttpEntry,
+  type HttpFile,
+  readHttpFile,
+} from '../../break-my-service/service-file/requests/http-file.ts';
+import { importHttpRequest } from '../../break-my-service/service-file/requests/http-request.ts';
+import { type ImportedRequest, requireShort } from '../../break-my-service/service-file/requests/request.ts';
+import { addScenario, describeAddition } from '../../break-my-service/service-file/requests/scenario.ts';
+import { hasOpenQuote, splitShellCommand } from '../../break-my-service/service-file/requests/shell-words.ts';
 import { scaffoldApp } from '../../break-my-service/service-file/scaffold.ts';
 import { defaultAppFile } from '../../break-my-service/service-file/schema.ts';
-import { text } from '../../common/protocol/text.ts';
-import { language } from '../arguments/language-and-usage-error.ts';
-import { printResult } from '../output/output.ts';
+import { decodeSource } from '../../common/platform/files/text-encoding.ts';
+import { type Text, text } from '../../common/protocol/text.ts';
+import type { Arguments } from '../arguments/command-definitions.ts';
+import { language, usageError } from '../arguments/language-and-usage-error.ts';
+import { suggestion } from '../arguments/suggestions.ts';
+import { printResult, warn } from '../output/output.ts';
+import { canPrompt, prompt } from '../prompt.ts';
+
+type Values = Arguments<'init'>['values'];
 
 /** `dlab init` */
-export async function init(): Promise<number> {
-  const { file, created } = await scaffoldApp(process.cwd(), language);
-  const result = created
-    ? text(`Created ${defaultAppFile}.`, `已创建 ${defaultAppFile}。`)
-    : text(`${defaultAppFile} already exists and was not changed.`, `${defaultAppFile} 已存在，未做改动。`);
-  const command = `dlab break --app ${defaultAppFile}`;
-  const next = text(`Describe your service in it, then run: ${command}`, `请在其中描述你的服务，然后运行：${command}`);
-  printResult({ file: resolve(file), created }, [result[language], next[language]]);
+export async function init({ values }: Arguments<'init'>): Promise<number> {
+  const { curl, http, service, app } = values;
+  const root = process.cwd();
+  const imported = curl
+    ? readCurl(curl === '-' ? await readInput() : curl)
+    : http && (await fromHttpFile(http, values));
+  const shown = app ?? defaultAppFile;
+  const command = `dlab break --app ${shown.includes(' ') ? `"${shown}"` : shown}`;
+  if (imported) {
+    const result = await addScenario({ root, file: app, service }, imported, language);
+    const { projectNotes, requestNotes, ...json } = result;
+    const run = json.created ? command : `${command} --scenario "${json.scenario}"`;
+    const next = text(`Review the file, then run: ${run}`, `请检查该文件，然后运行：${run}`);
+    return report(json, describeAddition(result, shown), [...projectNotes, ...requestNotes], next);
+  }
+  const { file, created, notes } = await scaffoldApp(root, language, { service });
+  const outcome = created
+    ? text(`Created ${shown}.`, `已创建 ${shown}。`)
+    : text(`${shown} already exists and was not changed.`, `${shown} 已存在，未做改动。`);
+  const next = text(
+    `Add a request with dlab init --curl, or write a scenario. Then run: ${command}`,
+    `请用 dlab init --curl 添加请求，或自行编写场景，然后运行：${command}`,
+  );
+  return report({ file, created }, outcome, notes, next);
+}
+
+function report(json: object, outcome: Text, remarks: readonly Text[], next: Text): number {
+  const notes = remarks.map((note) => note[language]);
+  printResult({ ...json, notes }, [outcome[language], ...notes.map((note) => `  - ${note}`), next[language]]);
   return 0;
+}
+
+async function readInput(): Promise<string> {
+  if (process.stdin.isTTY)
+    return prompt(text('Paste a curl command and press Enter:', '请粘贴 curl 命令，然后按 Enter：'), {
+      isComplete: (typed) =>
+        !/(?:^|[\\^`])\s*$/.test(typed) && !(isCurl(typed) && hasOpenQuote(splitShellCommand(typed))),
+    });
+  let bytes = Buffer.alloc(0);
+  for await (const chunk of process.stdin) {
+    bytes = Buffer.concat([bytes, chunk]);
+    requireShort(bytes);
+  }
+  return decodeSource(bytes);
+}
+
+async function fromHttpFile(path: string, values: Values): Promise<ImportedRequest> {
+  const file = await readHttpFile(process.cwd(), path);
+  const [{ env }, names] = [values, environmentNames(file)];
+  if (env !== undefined && !names.includes(env))
+    throw usageError(
+      text(`Unknown environment '${env}'.`, `未知的环境 '${env}'。`),
+      names.length > 0
+        ? suggestion(env, names)
+        : text(
+            'Define it in http-client.env.json, or omit --env.',
+            '请在 http-client.env.json 中定义它，或去掉 --env。',
+          ),
+    );
+  return importHttpRequest(file, await chooseRequest(file, values), env);
+}
+
+async function chooseRequest({ requests }: HttpFile, values: Values): Promise<HttpEntry> {
+  const rows = requests.map(({ name, label }, i) => `${i + 1}. ${label}${name && `  (${name})`}`);
+  let wanted = values.request ?? (requests.length === 1 ? '1' : '');
+  if (!wanted && canPrompt(values)) {
+    for (const row of rows) warn(text(row, row));
+    wanted = (await prompt(text('Number of the request to test:', '要测试的请求编号：'))).trim();
+  }
+  const named = requests.filter(({ name, label }) => wanted && [name, label].includes(wanted));
+  const chosen = named.length === 1 ? named[0] : requests[Number(wanted) - 1];
+  if (chosen) return chosen;
+  const list = rows.join('\n');
+  throw usageError(
+    wanted
+      ? text(`'${wanted}' does not identify one request.`, `无法根据 '${wanted}' 确定唯一的请求。`)
+      : text(`The file has ${requests.length} requests.`, `文件中有 ${requests.length} 个请求。`),
+    text(`Choose one with --request <number>:\n${list}`, `请用 --request <编号> 选择一个：\n${list}`),
+  );
 }

@@ -26,6 +26,7 @@ const usageErrors = [
   'bad-setting',
   'broken-lab',
   'bad-app-file',
+  'bad-request',
   'bad-guide',
   'no-file',
   'unfit-library',

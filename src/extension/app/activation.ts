@@ -1,14 +1,11 @@
 /** Registers the entry points of Break My Service. The implementation is loaded on first use. */
-import { existsSync } from 'node:fs';
-import { join } from 'node:path';
 import * as vscode from 'vscode';
 import { folderName } from '../../common/platform/files/exercise-paths.ts';
 import type { Host } from '../actions/host.ts';
 import { type AppCommand, appCommands } from '../manifest-ids.ts';
-import { localFolders } from '../settings/current-settings.ts';
 import { showingErrors } from '../ui/notifications.ts';
 import type { AppController } from './controller.ts';
-import { isServiceFile, testsFolderName } from './file-names.ts';
+import { isServiceFile, skippedFolders, testsGlob } from './file-names.ts';
 
 export class LazyAppTesting {
   readonly #host: Host;
@@ -19,13 +16,12 @@ export class LazyAppTesting {
     const check = (document: vscode.TextDocument): void => {
       if (!this.#controller && isServiceFile(document.uri.path, () => document.getText())) void this.#use(() => {});
     };
-    const refreshTests = (): void => {
-      if (this.#controller || localFolders().some((root) => existsSync(join(root, folderName, testsFolderName))))
+    const refreshTests = async (): Promise<void> => {
+      if (this.#controller || (await vscode.workspace.findFiles(`${testsGlob}/*`, skippedFolders, 1)).length > 0)
         void this.#use(({ tests }) => tests.refresh());
     };
     // When a folder is moved or deleted, only that folder is reported.
-    const tests = `**/${folderName}/${testsFolderName}`;
-    const watcher = vscode.workspace.createFileSystemWatcher(`{**/${folderName},${tests},${tests}/*}`);
+    const watcher = vscode.workspace.createFileSystemWatcher(`{**/${folderName},${testsGlob},${testsGlob}/*}`);
     subscriptions.push(
       watcher,
       watcher.onDidCreate(refreshTests),
@@ -42,7 +38,7 @@ export class LazyAppTesting {
     );
     setImmediate(() => {
       vscode.workspace.textDocuments.forEach(check);
-      refreshTests();
+      void refreshTests();
     });
   }
 

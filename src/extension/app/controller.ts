@@ -14,15 +14,17 @@ import type { AppCommand } from '../manifest-ids.ts';
 import { requireTrust } from '../settings/workspace-trust.ts';
 import { localize, showingErrors } from '../ui/notifications.ts';
 import { withProgress } from '../ui/progress-indicator.ts';
+import { acceptInvariants } from './accept-invariants.ts';
 import { EditTracker } from './edit-tracker.ts';
 import { showAppError } from './errors.ts';
 import { ServiceFileDiagnostics } from './file-diagnostics.ts';
-import { addSampleService, createServiceFile } from './new-files.ts';
+import { registerLenses } from './lenses.ts';
+import { addSampleService, addServiceRequest, createServiceFile } from './new-files.ts';
 import { RegressionTests } from './regression-tests.ts';
 import { AppResults } from './results.ts';
 import { AppRunner } from './runner.ts';
 import { searchesOf } from './search-report.ts';
-import { chooseScenarios, chooseServiceFile, type ServiceFile } from './service-files.ts';
+import { chooseScenarios, chooseServiceFile, type ServiceFile, targetOf } from './service-files.ts';
 
 const caseLink = v.object({ place: v.number(), index: v.number() });
 
@@ -43,20 +45,26 @@ export class AppController {
       this.#results,
       this.tests,
       new ServiceFileDiagnostics(),
+      registerLenses(),
       host.panel.onMessage((message) => showingErrors(host.log, () => this.#receive(message))),
     );
   }
 
   async run(command: AppCommand, argument: unknown): Promise<void> {
+    const target = targetOf(argument);
     switch (command) {
       case 'breakMyService': {
         requireTrust();
         await saveAllFiles();
-        const service = await chooseServiceFile(argument);
-        return service && this.#search(service);
+        const service = await chooseServiceFile(target);
+        return service && this.#search(service, target.scenario);
       }
       case 'createServiceFile':
         return createServiceFile();
+      case 'addServiceRequest':
+        return addServiceRequest(target);
+      case 'acceptInvariants':
+        return acceptInvariants(target);
       case 'addSampleService':
         return addSampleService(this.#host.dist);
       case 'showServiceResult':
@@ -81,14 +89,14 @@ export class AppController {
     await this.#search(displayed);
   }
 
-  async #search(service: ServiceFile): Promise<void> {
+  async #search(service: ServiceFile, wanted?: string): Promise<void> {
     if (this.#isSearching)
       return void vscode.window.showInformationMessage(vscode.l10n.t('Break My Service is already running.'));
     this.#isSearching = true;
     let edits: EditTracker | undefined;
     try {
       const app = await readApp(service.root, service.file);
-      const scenarios = await chooseScenarios(app);
+      const scenarios = await chooseScenarios(app, wanted);
       if (!scenarios) return;
       await this.#runner.prepare();
       edits = new EditTracker();
@@ -97,7 +105,10 @@ export class AppController {
         scenarios.map((scenario) => ({ kind: 'search', scenario })),
       );
       const searches = searchesOf(scenarios, jobs);
-      if (searches.length > 0) await this.#results.setSearches(app, searches, edits);
+      // The search may have written proposals to the file, which moves its scenarios.
+      const current = await readApp(service.root, service.file).catch(() => app);
+      if (edits.lastEdited?.fsPath !== app.path) edits.changedFiles.delete(app.path);
+      if (searches.length > 0) await this.#results.setSearches({ ...current, root: service.root }, searches, edits);
       await this.tests.refresh();
       await this.#showErrors(service, jobs);
     } catch (error) {

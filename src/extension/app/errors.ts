@@ -1,16 +1,17 @@
 /** Shows an error from Break My Service with its position in the service file, or with the program's output. */
-import { basename, dirname, resolve } from 'node:path';
+import { resolve } from 'node:path';
 import * as vscode from 'vscode';
-import { folderName } from '../../common/platform/files/exercise-paths.ts';
+import { editJsonFile } from '../../break-my-service/service-file/edit.ts';
+import { readApp, suggestRoot } from '../../break-my-service/service-file/read.ts';
 import { type ErrorReport, errorOf } from '../../common/protocol/errors.ts';
 import { text } from '../../common/protocol/text.ts';
 import { printableLines } from '../../common/redaction/control-characters.ts';
 import type { Host } from '../actions/host.ts';
-import { localize, showError, withoutLinks } from '../ui/notifications.ts';
-import { offerFolder } from './new-files.ts';
+import { saveIfDirty } from '../editor/save-documents.ts';
+import { appCommands } from '../manifest-ids.ts';
+import { localize, showError, showingErrors, withoutLinks } from '../ui/notifications.ts';
 import type { ServiceFile } from './service-files.ts';
 
-const startErrors: readonly string[] = ['app-start-failed', 'app-prepare-failed'];
 const firstLine = (lines: string): string => lines.split('\n', 1)[0] ?? '';
 
 /** Returns the error's position if its message starts with one in the given file. */
@@ -30,20 +31,19 @@ export function fullMessage({ text, next }: ErrorReport): string {
 export async function showAppError({ viewer, log }: Host, service: ServiceFile, error: ErrorReport): Promise<void> {
   const { en, 'zh-cn': zhCn } = error.text;
   showError(errorOf({ ...error, text: text(firstLine(en), firstLine(zhCn)) }), log);
-  if (startErrors.includes(error.code) || en.includes('ENOENT')) explainRoot(service);
+  void showingErrors(log, () => offerRoot(service, error));
   const location = errorLocation(service, error);
   if (location) await viewer.showLine({ file: location.uri.fsPath, line: location.range.start.line + 1 }, null);
   if (en.includes('\n')) await viewer.showText('service-output.log', fullMessage(error));
 }
 
-/** A service file in a subfolder was probably written for that folder. */
-function explainRoot({ root, file }: ServiceFile): void {
-  const parent = dirname(file);
-  const folder = basename(parent) === folderName ? dirname(parent) : parent;
-  if (folder === '.') return;
-  const message = vscode.l10n.t(
-    'Paths in a service file are relative to the workspace root. If this service runs from {0}, open that folder.',
-    folder,
-  );
-  offerFolder(withoutLinks(message), resolve(root, folder));
+async function offerRoot({ root, file }: ServiceFile, error: ErrorReport): Promise<void> {
+  const app = await readApp(root, file).catch(() => undefined);
+  const suggested = app && suggestRoot(app, error);
+  const button = localize(text('Add and Run Again', '添加并重新运行'));
+  if (!suggested || !(await vscode.window.showInformationMessage(withoutLinks(localize(suggested.advice)), button)))
+    return;
+  await saveIfDirty(vscode.Uri.file(app.path));
+  await editJsonFile(app.path, [{ path: ['root'], value: suggested.value, before: 'start' }]);
+  await vscode.commands.executeCommand(appCommands.breakMyService, { path: app.path });
 }

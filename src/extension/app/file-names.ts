@@ -2,6 +2,8 @@
 import { folderName } from '../../common/platform/files/exercise-paths.ts';
 
 export const testsFolderName = 'app-tests';
+export const testsGlob: string = `**/${folderName}/${testsFolderName}`;
+export const skippedFolders = '**/{node_modules,.git,.venv,target,dist}/**';
 export const serviceFileGlobs: readonly string[] = [`**/${folderName}/app.json`, '**/*.app.json'];
 
 /**

@@ -1,25 +1,53 @@
-/** The commands that add a service file or a sample service to the workspace. */
+/** The commands that add a service file, a scenario or a sample service to the workspace. */
+import { existsSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import * as vscode from 'vscode';
-import { scaffoldApp } from '../../break-my-service/service-file/scaffold.ts';
+import { toPlainJson } from '../../break-my-service/service-file/json-file.ts';
+import { readAppSource } from '../../break-my-service/service-file/read.ts';
+import { addScenario, describeAddition } from '../../break-my-service/service-file/requests/scenario.ts';
+import { findServices, scaffoldApp } from '../../break-my-service/service-file/scaffold.ts';
+import { defaultAppFile } from '../../break-my-service/service-file/schema.ts';
+import { offsetOf, positionOf } from '../../common/history/json-position.ts';
+import { type Text, text } from '../../common/protocol/text.ts';
 import { pick } from '../actions/quick-picks.ts';
+import { saveIfDirty } from '../editor/save-documents.ts';
+import { type AppCommand, appCommands } from '../manifest-ids.ts';
 import { localFolders } from '../settings/current-settings.ts';
 import { requireTrust } from '../settings/workspace-trust.ts';
 import { displayLanguage } from '../ui/display-language.ts';
-import { localize, offerCommand } from '../ui/notifications.ts';
+import { localize, offerCommand, withoutLinks } from '../ui/notifications.ts';
+import { chooseHttpRequest, chooseRequest, isHttpFile } from './choose-request.ts';
 import { copySample, sampleServices } from './samples.ts';
-import { noServiceFolder } from './service-files.ts';
+import { findServiceFiles, noServiceFolder, serviceFileAt, type Target } from './service-files.ts';
+
+type Destination = Parameters<typeof addScenario>[0];
 
 export async function createServiceFile(): Promise<void> {
-  const root = await chooseFolder();
-  if (!root) return;
-  const { file, created } = await scaffoldApp(root, displayLanguage());
-  await vscode.window.showTextDocument(vscode.Uri.file(file), { viewColumn: vscode.ViewColumn.One, preview: false });
-  void vscode.window.showInformationMessage(
-    created
-      ? vscode.l10n.t('Check the start command and replace the example scenario. Then run Break My Service.')
-      : vscode.l10n.t('{0} already exists and was not changed.', basename(file)),
-  );
+  const project = await chooseProject();
+  if (!project) return;
+  const { file, created, notes } = await scaffoldApp(project.root, displayLanguage(), { service: project.service });
+  await show(file);
+  const name = vscode.workspace.asRelativePath(file);
+  const outcome = created ? text(`Created ${name}.`, `已创建 ${name}。`) : unchanged(name);
+  const next = text('Next, add a request to test.', '接下来请添加要测试的请求。');
+  offer([outcome, ...summaryOf(notes), next], text('Add a Request…', '添加请求…'), 'addServiceRequest', { path: file });
+}
+
+/** @param target may name the `.http` file to read, or the service file to change */
+export async function addServiceRequest({ path }: Target): Promise<void> {
+  requireFolders();
+  const uri = path === undefined ? undefined : vscode.Uri.file(path);
+  const imported = await (uri && isHttpFile(uri) ? chooseHttpRequest(uri) : chooseRequest());
+  if (!imported) return;
+  const destination = uri && !isHttpFile(uri) ? serviceFileAt(uri) : await chooseDestination();
+  if (!destination) return;
+  await saveIfDirty(vscode.Uri.file(join(destination.root, destination.file ?? defaultAppFile)));
+  const result = await addScenario(destination, imported, displayLanguage());
+  const { file, created, scenario, projectNotes, requestNotes } = result;
+  await show(file, created ? undefined : scenario);
+  const outcome = describeAddition(result, vscode.workspace.asRelativePath(file));
+  const message = [outcome, ...summaryOf(projectNotes), ...requestNotes];
+  offer(message, text('Run Scenario', '运行场景'), 'breakMyService', { path: file, scenario });
 }
 
 export async function addSampleService(dist: string): Promise<void> {
@@ -29,27 +57,63 @@ export async function addSampleService(dist: string): Promise<void> {
   if (!root || !sample) return;
   const { folder, setup } = sample;
   const outcome = (await copySample(dist, folder, root))
-    ? vscode.l10n.t('Added {0}.', folder)
-    : vscode.l10n.t('{0} already exists and was not changed.', folder);
-  const message = vscode.l10n.t(
-    '{0} To run Break My Service, open that folder as the workspace. {1}',
-    outcome,
-    localize(setup),
-  );
-  offerFolder(message, join(root, folder));
+    ? text(`Added ${folder}.`, `已添加 ${folder}。`)
+    : unchanged(folder);
+  const path = join(root, folder, 'buggy.app.json');
+  offer([outcome, setup], text('Find Its Bugs', '查找其中的缺陷'), 'breakMyService', { path });
 }
 
-/** Shows a message with a button that opens a folder in a new window. */
-export function offerFolder(message: string, folder: string): void {
-  offerCommand(message, vscode.l10n.t('Open Folder'), 'vscode.openFolder', vscode.Uri.file(folder), {
-    forceNewWindow: true,
-  });
+const unchanged = (name: string): Text =>
+  text(`${name} already exists and was not changed.`, `${name} 已存在，未做改动。`);
+
+/** The notes are comments in the new file, and would not fit in a notification. */
+function summaryOf(notes: readonly Text[]): Text[] {
+  return notes.length > 0 ? [text('Its comments say what to check.', '需要检查的事项见文件中的注释。')] : [];
 }
 
-async function chooseFolder(): Promise<string | undefined> {
+function offer(sentences: readonly Text[], button: Text, command: AppCommand, target: Target): void {
+  const message = sentences.map(localize).join(localize(text(' ', '')));
+  offerCommand(withoutLinks(message), localize(button), appCommands[command], target);
+}
+
+async function show(file: string, scenario?: string): Promise<void> {
+  const options = { viewColumn: vscode.ViewColumn.One, preview: false };
+  const editor = await vscode.window.showTextDocument(vscode.Uri.file(file), options);
+  if (scenario === undefined) return;
+  // An open document may not have been reloaded yet.
+  const { json } = toPlainJson(await readAppSource('', file));
+  const line = positionOf(json, offsetOf(json, ['scenarios', scenario])).line - 1;
+  editor.revealRange(new vscode.Range(line, 0, line, 0), vscode.TextEditorRevealType.AtTop);
+}
+
+async function chooseDestination(): Promise<Destination | undefined> {
+  const items = (await findServiceFiles()).map((uri) => ({
+    label: vscode.workspace.asRelativePath(uri),
+    value: async (): Promise<Destination | undefined> => serviceFileAt(uri),
+  }));
+  if (localFolders().some((root) => !existsSync(join(root, defaultAppFile))))
+    items.push({ label: vscode.l10n.t('Create a Service File'), value: chooseProject });
+  return (
+    items.length > 1 ? await pick(items, vscode.l10n.t('Choose a service file')) : (items[0]?.value ?? chooseProject)
+  )?.();
+}
+
+async function chooseProject(): Promise<Destination | undefined> {
+  const root = await chooseFolder();
+  if (!root) return undefined;
+  const services = existsSync(join(root, defaultAppFile)) ? [] : await findServices(root);
+  const items = services.map(({ id, description }) => ({ label: id, description, value: { root, service: id } }));
+  return items.length > 1 ? pick(items, localize(text('Choose the service to test', '选择要测试的服务'))) : { root };
+}
+
+function requireFolders(): string[] {
   const folders = localFolders();
   if (folders.length === 0) throw noServiceFolder();
   requireTrust();
-  const items = folders.map((value) => ({ label: basename(value), description: value, value }));
-  return folders.length === 1 ? folders[0] : pick(items, vscode.l10n.t('Choose a workspace folder'));
+  return folders;
+}
+
+async function chooseFolder(): Promise<string | undefined> {
+  const items = requireFolders().map((value) => ({ label: basename(value), description: value, value }));
+  return items.length === 1 ? items[0]?.value : pick(items, vscode.l10n.t('Choose a workspace folder'));
 }

@@ -14,9 +14,10 @@ import { outputOf, regressionOutcome } from '../test-explorer/test-outcome.ts';
 import { displayLanguage, onLanguageChange } from '../ui/display-language.ts';
 import { localize, showingErrors } from '../ui/notifications.ts';
 import { errorLocation, fullMessage } from './errors.ts';
+import { testsGlob } from './file-names.ts';
 import type { AppResults } from './results.ts';
 import type { AppRunner } from './runner.ts';
-import type { ServiceFile } from './service-files.ts';
+import { findWorkspaceFiles, type ServiceFile } from './service-files.ts';
 
 /** The ID of `item` is the absolute path of the test file. */
 type Entry = { readonly item: vscode.TestItem } & ServiceFile;
@@ -53,7 +54,8 @@ export class RegressionTests implements vscode.Disposable {
   refresh(): Promise<(SavedTest | DamagedTest)[]> {
     return this.#enqueue(async () => {
       const entries: (SavedTest | DamagedTest)[] = [];
-      for (const root of localFolders())
+      const homes = (await findWorkspaceFiles(`${testsGlob}/*`)).map(({ fsPath }) => resolve(fsPath, '../../..'));
+      for (const root of new Set([...localFolders(), ...homes.sort()]))
         for (const path of await listTests(root)) entries.push(await this.#read(root, path));
       this.#controller.items.replace(entries.map(({ item }) => item));
       return entries;

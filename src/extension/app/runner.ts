@@ -1,4 +1,5 @@
 /** Runs each session of Break My Service in its own process, after the checks that must precede a run. */
+
 import { fork } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
@@ -8,6 +9,7 @@ import { serialQueue } from '../../common/platform/serial-queue.ts';
 import {
   type AppJob,
   type AppProcessRequest,
+  type AppQuestion,
   appProcessMessage,
   type JobFinished,
   type JobResult,
@@ -22,13 +24,14 @@ import { forkOptions } from '../processes/fork-options.ts';
 import { type RequestOptions, RequestProcess, type WithoutId } from '../processes/request-process.ts';
 import { currentProxy, currentSettings } from '../settings/current-settings.ts';
 import { requireTrust } from '../settings/workspace-trust.ts';
+import { displayLanguage } from '../ui/display-language.ts';
 import { localize } from '../ui/notifications.ts';
 import { editorPaths } from './editor-paths.ts';
 import type { ServiceFile } from './service-files.ts';
 
 const noticeKey = 'outsideCallsAccepted';
 
-type AppProcess = RequestProcess<WithoutId<AppProcessRequest>, JobFinished>;
+type AppProcess = RequestProcess<WithoutId<AppProcessRequest>, JobFinished | AppQuestion>;
 
 interface SessionOptions extends RequestOptions {
   /** Called for each job, in order. */
@@ -71,11 +74,21 @@ export class AppRunner {
     return this.#enqueue(async () => {
       const converted = await editorPaths(root);
       if (this.#isClosed) throw cancelledError();
-      const process = this.#createProcess(({ job }) => options.finished(converted(readJob(job))));
+      const process = this.#createProcess((message) =>
+        message.type === 'job' ? options.finished(converted(readJob(message.job))) : void this.#ask(message),
+      );
       this.#process = process;
       try {
         await process.request(
-          { method: 'run', root, file, jobs, settings: currentSettings(), proxy: currentProxy() },
+          {
+            method: 'run',
+            root,
+            file,
+            jobs,
+            settings: currentSettings(),
+            proxy: currentProxy(),
+            language: displayLanguage(),
+          },
           options,
         );
       } catch (error) {
@@ -92,9 +105,21 @@ export class AppRunner {
     await this.#process?.dispose();
   }
 
-  #createProcess(notify: (message: JobFinished) => void): AppProcess {
+  async #ask({ question, detail }: AppQuestion): Promise<void> {
+    const process = this.#process;
+    const options = { modal: true, detail: localize(detail) };
+    const chosen = await vscode.window.showWarningMessage(
+      localize(question),
+      options,
+      localize(text('Continue', '继续')),
+    );
+    // If the process has ended, the session's own request reports why.
+    if (process?.running) await process.request({ method: 'answer', confirmed: chosen !== undefined }).catch(() => {});
+  }
+
+  #createProcess(notify: (message: JobFinished | AppQuestion) => void): AppProcess {
     const { dist, log } = this.#host;
-    return new RequestProcess<WithoutId<AppProcessRequest>, JobFinished>({
+    return new RequestProcess<WithoutId<AppProcessRequest>, JobFinished | AppQuestion>({
       code: 'app-process',
       name: text('service test process', '服务测试进程'),
       recovery: text('Try again. The log has the details.', '请重试，详情见日志。'),

@@ -9,8 +9,8 @@ export const sampleServices = [
     folder: 'shop-express',
     label: 'Express',
     setup: text(
-      'Requires Node.js. Run npm install in the sample’s folder first.',
-      '需要 Node.js，请先在示例文件夹中运行 npm install。',
+      'Requires Node.js. The first run installs its npm packages.',
+      '需要 Node.js，首次运行时会安装所需的 npm 包。',
     ),
   },
   {

@@ -1,6 +1,8 @@
 /** Finds the workspace's service files, and prompts for the file and the scenarios to test. */
+import * as v from 'valibot';
 import * as vscode from 'vscode';
 import type { App } from '../../break-my-service/service-file/read.ts';
+import { requestLabel } from '../../break-my-service/service-file/requests/request.ts';
 import { portablePath } from '../../break-my-service/service-file/saved-tests.ts';
 import { maxBytes, readUserFile } from '../../common/platform/files/size-limits.ts';
 import { decodeSource } from '../../common/platform/files/text-encoding.ts';
@@ -9,7 +11,7 @@ import { text } from '../../common/protocol/text.ts';
 import { pick } from '../actions/quick-picks.ts';
 import { appCommands } from '../manifest-ids.ts';
 import { localFolders } from '../settings/current-settings.ts';
-import { isServiceFile, serviceFileGlobs } from './file-names.ts';
+import { isServiceFile, serviceFileGlobs, skippedFolders } from './file-names.ts';
 
 export interface ServiceFile {
   /** The absolute path of the file's workspace folder. */
@@ -18,7 +20,16 @@ export interface ServiceFile {
   readonly file: string;
 }
 
+const target = v.partial(v.object({ path: v.string(), scenario: v.string(), name: v.string() }));
+/** What a command was run on: a file by its absolute path, a scenario in it, and an invariant in that scenario. */
+export type Target = v.InferOutput<typeof target>;
+
 const maxFiles = 500;
+
+export function targetOf(argument: unknown): Target {
+  if (argument instanceof vscode.Uri) return { path: argument.fsPath };
+  return v.is(target, argument) && argument.path !== undefined ? argument : {};
+}
 
 export function noServiceFolder(): HumanError {
   return new HumanError(
@@ -30,41 +41,49 @@ export function noServiceFolder(): HumanError {
 
 /**
  * Resolves with undefined if there is no service file or the user cancels.
- * @param argument the command's argument, which is a URI if the command was run on a file
  * @throws HumanError 'no-folder'
  */
-export async function chooseServiceFile(argument: unknown): Promise<ServiceFile | undefined> {
+export async function chooseServiceFile({ path }: Target): Promise<ServiceFile | undefined> {
   if (localFolders().length === 0) throw noServiceFolder();
-  const found = argument instanceof vscode.Uri ? [argument] : await findServiceFiles();
+  const found = path === undefined ? await findServiceFiles() : [vscode.Uri.file(path)];
   if (found.length === 0) void offerFirstFile();
   const items = found.map((value) => ({ label: vscode.workspace.asRelativePath(value), value }));
   const uri = found.length > 1 ? await pick(items, vscode.l10n.t('Choose a service file')) : found[0];
-  if (!uri) return undefined;
+  return uri && serviceFileAt(uri);
+}
+
+/** @throws HumanError 'no-folder' */
+export function serviceFileAt(uri: vscode.Uri): ServiceFile {
   const root = vscode.workspace.getWorkspaceFolder(uri)?.uri;
   if (root?.scheme !== 'file') throw noServiceFolder();
   return { root: root.fsPath, file: portablePath(root.fsPath, uri.fsPath) };
 }
 
 /** Resolves with undefined if the user cancels. */
-export async function chooseScenarios({ config: { scenarios } }: App): Promise<string[] | undefined> {
+export async function chooseScenarios({ config: { scenarios } }: App, wanted?: string): Promise<string[] | undefined> {
   const names = Object.keys(scenarios);
+  if (wanted !== undefined && names.includes(wanted)) return [wanted];
   if (names.length === 1) return names;
   const items = Object.entries(scenarios).map(([name, { together }]) => ({
     label: name,
-    description: [...new Set(together.map(({ send }) => send))].join(', '),
+    description: [...new Set(together.map(({ send }) => requestLabel(send)))].join(', '),
     value: [name],
   }));
   return pick([{ label: vscode.l10n.t('All scenarios'), value: names }, ...items], vscode.l10n.t('Choose a scenario'));
 }
 
-/** Lists the active file first. */
-async function findServiceFiles(): Promise<vscode.Uri[]> {
+export async function findServiceFiles(): Promise<vscode.Uri[]> {
   const found: vscode.Uri[] = [];
-  const skipped = '**/{node_modules,.git,.venv,target,dist}/**';
-  for (const uri of await vscode.workspace.findFiles(`{${serviceFileGlobs.join()}}`, skipped, maxFiles)) {
+  for (const uri of await findWorkspaceFiles(`{${serviceFileGlobs.join()}}`)) {
     const content = await readUserFile(uri.fsPath, maxBytes.lab).then(decodeSource, () => '');
     if (isServiceFile(uri.path, () => content)) found.push(uri);
   }
+  return found;
+}
+
+/** Lists the active file first. */
+export async function findWorkspaceFiles(glob: string): Promise<vscode.Uri[]> {
+  const found = await vscode.workspace.findFiles(glob, skippedFolders, maxFiles);
   const active = vscode.window.activeTextEditor?.document.uri.path;
   return found.sort((a, b) => Number(b.path === active) - Number(a.path === active) || a.path.localeCompare(b.path));
 }

@@ -102,6 +102,8 @@ export class InspectorController {
       zookeeperHosts: () => sandbox.url('zookeeper'),
       postgresUrl: () => sandbox.url('postgres'),
       postgresJdbcUrl: () => sandbox.url('postgres', 'jdbcUrl'),
+      mysqlUrl: () => sandbox.url('mysql'),
+      mysqlJdbcUrl: () => sandbox.url('mysql', 'jdbcUrl'),
       mariadbUrl: () => sandbox.url('mariadb'),
       mariadbJdbcUrl: () => sandbox.url('mariadb', 'jdbcUrl'),
     };

@@ -41,6 +41,7 @@ const errorsWithoutDoctor = new Set([
   'bad-setting',
   'bad-path',
   'bad-app-file',
+  'bad-request',
   'does-not-compile',
   'project-too-large',
 ]);

@@ -2,6 +2,7 @@
 import * as v from 'valibot';
 import { errorReport, requestId as id, response } from '../ipc-responses.ts';
 import { editorProxy } from '../lab-process-messages.ts';
+import { bilingual } from '../text-schema.ts';
 import { appCase, appTest } from './cases.ts';
 import { appReplayResult, appSearchResult } from './results.ts';
 
@@ -20,7 +21,7 @@ export const jobResult = v.variant('kind', [
 export type JobResult = v.InferOutput<typeof jobResult>;
 
 /** Starts a service, runs the jobs in order and stops the service. */
-export const appRequest = v.object({
+const runRequest = v.object({
   id,
   method: v.literal('run'),
   root: v.string(),
@@ -28,11 +29,22 @@ export const appRequest = v.object({
   settings: v.unknown(),
   proxy: editorProxy,
   jobs: v.array(appJob),
+  language: v.optional(v.keyof(bilingual)),
 });
+export type AppRunRequest = v.InferOutput<typeof runRequest>;
+
+/** The session waits until the host sends an `answer`. */
+const appQuestion = v.object({ type: v.literal('question'), question: bilingual, detail: bilingual });
+export type AppQuestion = v.InferOutput<typeof appQuestion>;
+
+export const appRequest = v.variant('method', [
+  runRequest,
+  v.object({ id, method: v.literal('answer'), confirmed: v.boolean() }),
+]);
 export type AppProcessRequest = v.InferOutput<typeof appRequest>;
 
 /** `job` is a {@link jobResult}. It is validated separately, so that an invalid result fails its job instead of being lost. */
 const jobFinished = v.object({ type: v.literal('job'), job: v.unknown() });
 export type JobFinished = v.InferOutput<typeof jobFinished>;
 
-export const appProcessMessage = v.variant('type', [...response.options, jobFinished]);
+export const appProcessMessage = v.variant('type', [...response.options, jobFinished, appQuestion]);

@@ -1,0 +1,50 @@
+/** The command that accepts proposed invariants. */
+
+import { resolve } from 'node:path';
+import * as vscode from 'vscode';
+import { acceptProposals, describeAcceptance } from '../../break-my-service/service-file/accept.ts';
+import { editJson } from '../../break-my-service/service-file/edit.ts';
+import { proposalsOf } from '../../break-my-service/service-file/invariant-lists.ts';
+import { type App, parseApp } from '../../break-my-service/service-file/read.ts';
+import { text } from '../../common/protocol/text.ts';
+import { saveIfDirty } from '../editor/save-documents.ts';
+import { localize } from '../ui/notifications.ts';
+import { chooseServiceFile, type Target } from './service-files.ts';
+
+/** Edits the document instead of the file, so that the user can undo the change. */
+export async function acceptInvariants(target: Target): Promise<void> {
+  const service = await chooseServiceFile(target);
+  if (!service) return;
+  const document = await vscode.workspace.openTextDocument(resolve(service.root, service.file));
+  const parse = (json: string): App => parseApp(service.root, { file: service.file, json });
+  const chosen = target.scenario === undefined ? await chooseProposals(parse(document.getText())) : [target];
+  if (!chosen) return;
+  let [json, count] = [document.getText(), 0];
+  for (const only of chosen) {
+    const { names, edits } = acceptProposals(parse(json).config, only);
+    json = editJson(json, edits);
+    count += names.length;
+  }
+  if (count > 0) {
+    const edit = new vscode.WorkspaceEdit();
+    edit.replace(document.uri, new vscode.Range(0, 0, document.lineCount, 0), json);
+    if (!(await vscode.workspace.applyEdit(edit))) return;
+    await saveIfDirty(document.uri);
+  }
+  void vscode.window.showInformationMessage(localize(describeAcceptance(count)));
+}
+
+/** Resolves with undefined if the user chooses none. */
+async function chooseProposals({ config }: App): Promise<Target[] | undefined> {
+  const items = Object.entries(config.scenarios).flatMap(([scenario, fields]) =>
+    proposalsOf(fields).map(({ kind, name }) => {
+      const rule = fields.proposed?.[kind]?.[name];
+      const detail = typeof rule === 'string' ? rule : rule?.query;
+      return { label: name, description: scenario, detail, picked: true, scenario, name };
+    }),
+  );
+  if (items.length === 0) return [];
+  const placeHolder = localize(text('Choose the invariants that your service must keep', '选择服务必须满足的不变量'));
+  const chosen = await vscode.window.showQuickPick(items, { canPickMany: true, placeHolder });
+  return chosen?.length ? chosen : undefined;
+}

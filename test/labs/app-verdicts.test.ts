@@ -1,5 +1,6 @@
 /** A pass must have tested something, and a violation is a finding even if it needs no fault. */
 import assert from 'node:assert/strict';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { runJobs } from '../../src/break-my-service/jobs.ts';
 import { readTest } from '../../src/break-my-service/service-file/saved-tests.ts';
 import { readHistory } from '../../src/common/history/read.ts';
@@ -24,7 +25,9 @@ describe('the verdicts of Break My Service', function () {
   /** Returns each scenario's result or error, by name. */
   async function searchAll(config, scenarios, inspect = () => {}) {
     const results = {};
-    await runJobs(fixtureOptions(folder.path('.'), { ...config, scenarios }), Object.keys(scenarios), {
+    const options = fixtureOptions(folder.path('.'), { ...config, scenarios });
+    writeFileSync(options.app.path, options.app.json);
+    await runJobs(options, Object.keys(scenarios), {
       async run(session, name) {
         results[name] = await session.search(name, { seconds: 1, extent: 'whole', seed: 1 });
         await inspect(session, results[name]);
@@ -47,6 +50,72 @@ describe('the verdicts of Break My Service', function () {
 
   const faultsOf = ({ search }) => search.faults?.map(({ kind, side, command }) => `${kind} ${side} ${command}`);
   const english = (texts) => texts.map(({ en }) => en).join('\n');
+
+  const proposing = (route, more) => ({ together: [post(route, { times: 2 })], proposed: {}, ...more });
+
+  it('logs in with a script and Redis, and finds a race with the invariants that it proposes', async () => {
+    const before = [
+      post('login', { save: { issued: 'regex:"token":"(.+?)"' } }),
+      { redis: `HSET session token ${variable('issued')} code 1234`, db: 2 },
+      { redis: 'HGETALL session', db: 2, save: { token: '$.token' }, expect: { '$.code': '1234' } },
+      { run: [process.execPath, '-p', 'console.error("noise"), JSON.stringify({ id: 7 })'], save: { id: '$.id' } },
+    ];
+    const headers = { Authorization: variable('token'), Cookie: 'session=s1' };
+    const together = [post('private', { name: 'Buy', times: 2, headers, json: { user: variable('id') } })];
+    const { buy } = await searchAll({ env: wrapped }, { buy: { before, together, proposed: {} } });
+    const { finding, sentence, diagnosis } = buy.search?.verdict ?? assert.fail(buy.message);
+    assert.match(sentence.en, /proposed invariant "account.balance \(id = 'ann'\) stays between 0 and 100"/);
+    assert.match(diagnosis.fault.en, /Buy/);
+    assert.equal(finding.proposed, true);
+    const saved = JSON.parse(readFileSync(folder.path('app.json'), 'utf8'));
+    assert.deepEqual(saved.outcome, outcome);
+    assert.deepEqual(Object.values(saved.scenarios.buy.proposed.responses), ['at most 1 2xx']);
+  });
+
+  itInFullSuite('proposes nothing for refused requests, and states the limits of a pass', async () => {
+    const results = await searchAll(
+      { env: { ...wrapped, FIXED: 1 } },
+      { refused: proposing('private'), spend: proposing('spend'), transfer: proposing('transfer') },
+    );
+    assertError(results.refused, /every response body reports a failure/);
+    for (const result of [results.spend, results.transfer]) assertPassed(result);
+    assert.match(english(results.transfer.scope), /Only proposed invariants.*\nNo serial request was refused/);
+  });
+
+  itInFullSuite('does not pass a scenario whose session exists on only one instance', async () => {
+    const scenario = (perInstance) => ({
+      before: [post('login', { save: { token: '$.token' }, perInstance })],
+      together: twice('local', { headers: { Authorization: variable('token') } }),
+      noRows: notOverdrawn,
+    });
+    const { once, each } = await searchAll({ faults: ['pause'] }, { once: scenario(false), each: scenario(true) });
+    assertError(once, /works only on instance A.*B: 401/);
+    assert.equal(each.search.verdict.finding.invariant, 'not overdrawn');
+  });
+
+  itInFullSuite('does not let a proposal hide the violation of an accepted invariant', async () => {
+    const proposed = { noRows: { outdated: 'SELECT id FROM account' } };
+    const { spend } = await searchAll({}, { spend: proposing('spend', { proposed, noRows: notOverdrawn }) });
+    const { invariant, proposed: isProposed } = spend.search.verdict.finding;
+    assert.deepEqual([invariant, isProposed], ['not overdrawn', undefined]);
+  });
+
+  itInFullSuite('checks later reads with the faults of each scenario', async () => {
+    const after = [{ name: 'one winner', redis: 'GET winner', expect: { $: variable('count.200') } }];
+    const scenario = { together: twice('redis-race'), after, faults: ['pause'] };
+    const { race, missing, rejected } = await searchAll(
+      {},
+      {
+        race: scenario,
+        missing: { ...scenario, before: [{ redis: 'GET absent', save: { code: '$' } }] },
+        rejected: { ...scenario, before: [{ redis: 'SETT a b' }] },
+      },
+    );
+    assert.match(race.search.verdict.sentence.en, /"one winner".*GET winner returned "1" for \$, instead of 2/);
+    assertError(missing, /GET absent returned no value/);
+    assertError(rejected, /SETT failed: ERR unknown command/);
+    assertPassed((await searchAll({ env: { FIXED: 1 } }, { race: scenario })).race);
+  });
 
   it('reads outcomes from the body, and gives each scenario its own verdict', async () => {
     const results = await searchAll(

@@ -6,6 +6,7 @@ import type { AppData, Column } from '../../servers/core/app-data.ts';
 import type { CaseRun } from '../run/run-case.ts';
 import { responsesIn, serialResponses } from '../search/baseline.ts';
 import type { ScenarioRunner } from '../search/scenario-runner.ts';
+import { requireSharedSession } from '../search/shared-session.ts';
 import { AppFileError } from '../service-file/app-file-error.ts';
 import { editJsonFile, type JsonEdit } from '../service-file/edit.ts';
 import { canFailBuild, proposalsOf } from '../service-file/invariant-lists.ts';
@@ -90,6 +91,7 @@ export async function propose(runner: ScenarioRunner, language: Language): Promi
   const { config } = app;
   const scenario = config.scenarios[name] as AppScenario;
   if (!canFailBuild(config, scenario)) requireEffect(runner);
+  await requireSharedSession(runner);
   progress(text(`${name}: proposing invariants`, `${name}：正在生成建议的不变量`));
   const tables = await tablesOf(runner);
   const samples = await sample(runner, tables);

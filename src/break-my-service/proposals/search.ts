@@ -7,14 +7,20 @@ import { searchResultOf } from '../report/search-result.ts';
 import { responsesIn } from '../search/baseline.ts';
 import type { ScenarioRunner } from '../search/scenario-runner.ts';
 import { type SearchLimits, searchScenario } from '../search/search-scenario.ts';
+import { requireSharedSession } from '../search/shared-session.ts';
 import { canFailBuild, proposalsOf } from '../service-file/invariant-lists.ts';
 import type { AppScenario } from '../service-file/schema.ts';
 
 export async function searchWithProposals(runner: ScenarioRunner, limits: SearchLimits): Promise<AppSearchResult> {
-  const { config } = runner.deployment.sandbox.app;
+  const { app, signal } = runner.deployment.sandbox;
+  const { config } = app;
   const scenario = config.scenarios[runner.scenario] as AppScenario;
   runner.behavior.checksProposals = true;
   const first = await searchScenario(runner, limits);
+  if (!first.failure && !signal.aborted) {
+    await runner.recover();
+    await requireSharedSession(runner);
+  }
   const result = await searchResultOf(runner, first, limits.seed);
   const run = first.failure?.run;
   if (proposalsOf(scenario).length === 0 || (run && !run.violation?.proposed)) return result;

@@ -4,6 +4,8 @@ import type { AppCommand } from '../system/gateway.ts';
 export class Behavior {
   /** Whether runs also check the scenario's proposed invariants. */
   checksProposals = false;
+  /** Whether the first request goes to instance B instead of A. */
+  startsOnB = false;
   /** Called in each run when its setup is complete. */
   beforeRequests: (() => Promise<void>) | undefined;
   /** The {@link originOf} each command that an instance has sent while it had no request. */

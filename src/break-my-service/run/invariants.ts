@@ -15,7 +15,7 @@ import { parsedBody } from '../system/http.ts';
 import { databaseOf } from '../system/sandbox.ts';
 import { runScript } from '../system/steps.ts';
 import type { Violation } from './checker.ts';
-import { runAfter } from './setup.ts';
+import { type RunVariables, runAfter } from './setup.ts';
 import type { AppStage } from './stage.ts';
 import type { Attempt } from './trace.ts';
 
@@ -45,10 +45,10 @@ export async function evaluateInvariants(
   stage: AppStage,
   name: string,
   scenario: AppScenario,
-  saved: Variables,
+  saved: RunVariables,
 ): Promise<Violation | undefined> {
   const attempts = finalAttempts(stage);
-  const variables: Record<string, unknown> = { ...saved, port: stage.deployment.named('A').port };
+  const variables: Record<string, unknown> = { ...saved.A, port: stage.deployment.named('A').port };
   for (const variable of variablesIn(JSON.stringify(scenario))) {
     const status = countVariable.exec(variable)?.[1];
     if (status) variables[variable] = attempts.filter(({ response }) => matchesStatus(status, response?.status)).length;
@@ -56,7 +56,8 @@ export async function evaluateInvariants(
   const check = async (context: Context): Promise<Violation | undefined> =>
     (await queries(context)) ?? conditions(context) ?? (await commands(context));
   const context = { stage, path: ['scenarios', name], scenario, variables, attempts };
-  const violation = (await runAfter(stage, name, variables)) ?? (await check(context));
+  const violation =
+    (await runAfter(stage, name, { A: variables, B: { ...variables, ...saved.B } })) ?? (await check(context));
   if (violation || !scenario.proposed || !stage.behavior.checksProposals) return violation;
   const difference = await check({ ...context, path: [...context.path, 'proposed'], scenario: scenario.proposed });
   return difference && { ...difference, proposed: true };

@@ -4,11 +4,11 @@ import { text } from '../../common/protocol/text.ts';
 import { abbreviateText } from '../../inspector/abbreviate.ts';
 import type { AppRequest } from '../service-file/schema.ts';
 import { parseDuration } from '../service-file/syntax.ts';
-import type { Variables } from '../service-file/variables.ts';
 import { instanceNames } from '../system/deployment.ts';
 import { describeResponse, type Exchange, type HttpResponse, startRequest } from '../system/http.ts';
 import { withOutcome } from '../system/outcome.ts';
 import type { ServiceProcess } from '../system/service-process.ts';
+import type { RunVariables } from './setup.ts';
 import type { AppStage } from './stage.ts';
 import type { Attempt } from './trace.ts';
 
@@ -33,13 +33,13 @@ export class Requests {
   readonly stuck = new Set<ServiceProcess>();
   readonly #stage: AppStage;
   readonly #definitions: readonly AppRequest[];
-  readonly #variables: Variables;
+  readonly #variables: RunVariables;
   readonly #open = new Map<Attempt, Exchange & { readonly instance: ServiceProcess }>();
   /** When a pause was last in effect, in nanoseconds. Timeouts do not count paused time. */
   #pausedAt = 0;
   #rescues = 0;
 
-  constructor(stage: AppStage, definitions: readonly AppRequest[], variables: Variables) {
+  constructor(stage: AppStage, definitions: readonly AppRequest[], variables: RunVariables) {
     this.#stage = stage;
     this.#definitions = definitions;
     this.#variables = variables;
@@ -47,8 +47,9 @@ export class Requests {
 
   /** Sends a request to the less busy instance. If both are equally busy, they take turns. */
   start(request: number): void {
-    const { deployment, trace } = this.#stage;
-    const [next, other] = [0, 1].map((i) => deployment.named(instanceNames[(trace.attempts.length + i) % 2] ?? '')) as [
+    const { deployment, trace, behavior } = this.#stage;
+    const turn = trace.attempts.length + Number(behavior.startsOnB);
+    const [next, other] = [0, 1].map((i) => deployment.named(instanceNames[(turn + i) % 2] ?? '')) as [
       ServiceProcess,
       ServiceProcess,
     ];
@@ -57,7 +58,7 @@ export class Requests {
     const instance = load(other) < load(next) ? other : next;
     const definition = this.#definitions[request - 1] as AppRequest;
     const attempt = trace.beginAttempt(request, definition, instance.gateway);
-    const exchange = startRequest(instance, definition, this.#variables);
+    const exchange = startRequest(instance, definition, this.#variables[instance.name === 'B' ? 'B' : 'A']);
     this.#open.set(attempt, { ...exchange, instance });
     void exchange.response.then((response) => {
       trace.endAttempt(

@@ -51,7 +51,7 @@ export function runCase(
   const scenario = app.config.scenarios[planned.scenario] as AppScenario;
   signal.throwIfAborted();
   return deployment.withCleanState(async () => {
-    const variables = planned.order.length > 0 ? await runSetup(deployment, planned.scenario) : {};
+    const variables = planned.order.length > 0 ? await runSetup(deployment, planned.scenario) : { A: {}, B: {} };
     // A setup request may still release a lock after it has responded.
     if (scenario.before && (purpose || behavior.reaction > 0)) await delay(20);
     await behavior.beforeRequests?.();

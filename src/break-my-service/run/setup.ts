@@ -8,12 +8,13 @@ import { AppFileError } from '../service-file/app-file-error.ts';
 import { stringifyExact } from '../service-file/exact-json.ts';
 import type { AppRequest, ScenarioStep } from '../service-file/schema.ts';
 import { parseDuration, splitCommand } from '../service-file/syntax.ts';
-import { expandJson, type Variables } from '../service-file/variables.ts';
-import type { Deployment } from '../system/deployment.ts';
+import { expandJson } from '../service-file/variables.ts';
+import { type Deployment, instanceNames } from '../system/deployment.ts';
 import { describeResponse, type HttpResponse, select, send } from '../system/http.ts';
 import { matches, withOutcome } from '../system/outcome.ts';
 import { runSqlFile } from '../system/prepare.ts';
-import { runRedis, runScript } from '../system/steps.ts';
+import type { ServiceProcess } from '../system/service-process.ts';
+import { runRedis, runScript, type Script } from '../system/steps.ts';
 import type { Violation } from './checker.ts';
 import { defaultRequestTimeout } from './requests.ts';
 import type { AppStage } from './stage.ts';
@@ -22,6 +23,8 @@ import type { AppStage } from './stage.ts';
 export class SetupError extends AppFileError {}
 
 type Saved = Record<string, unknown>;
+/** The variables of each instance. They differ only in what `perInstance` steps have saved. */
+export type RunVariables = Readonly<Record<(typeof instanceNames)[number], Saved>>;
 
 interface Failure {
   readonly why: Text;
@@ -44,9 +47,10 @@ const attemptsAfterFault = 3;
  * Returns the variables for the rest of the run.
  * @throws AppFileError if a step fails.
  */
-export async function runSetup(deployment: Deployment, scenario: string): Promise<Variables> {
+export async function runSetup(deployment: Deployment, scenario: string): Promise<RunVariables> {
   const { app } = deployment.sandbox;
-  const variables: Saved = { run: randomBytes(6).toString('hex') };
+  const run = randomBytes(6).toString('hex');
+  const variables = { A: { run }, B: { run } };
   for (const [i, step] of (app.config.scenarios[scenario]?.before ?? []).entries()) {
     const path = ['scenarios', scenario, 'before', i];
     if ('sql' in step) {
@@ -63,7 +67,7 @@ export async function runSetup(deployment: Deployment, scenario: string): Promis
 export async function runAfter(
   { deployment, isDamaged }: AppStage,
   scenario: string,
-  variables: Saved,
+  variables: RunVariables,
 ): Promise<Violation | undefined> {
   for (const [i, step] of (deployment.sandbox.app.config.scenarios[scenario]?.after ?? []).entries()) {
     const path = ['scenarios', scenario, 'after', i];
@@ -86,13 +90,28 @@ async function runStep(
   deployment: Deployment,
   step: ScenarioStep,
   path: JsonPath,
+  variables: RunVariables,
+  attempts: number,
+): Promise<Failure | undefined> {
+  const [a, b] = instanceNames.map((name) => deployment.named(name)) as [ServiceProcess, ServiceProcess];
+  const failure = await runOn(deployment, a, step, path, variables.A, attempts);
+  if (!failure && step.perInstance && b !== a) return runOn(deployment, b, step, path, variables.B, attempts);
+  for (const name of Object.keys(step.save ?? {})) variables.B[name] = variables.A[name];
+  return failure;
+}
+
+async function runOn(
+  deployment: Deployment,
+  instance: ServiceProcess,
+  step: ScenarioStep,
+  path: JsonPath,
   variables: Saved,
   attempts: number,
 ): Promise<Failure | undefined> {
   const label = labelOf(step);
   const { read, shown, failure } = await ('send' in step
-    ? request(deployment, step, variables, attempts)
-    : command(deployment, step, path, variables));
+    ? request(deployment, instance, step, variables, attempts)
+    : command(deployment, step, path, { ...variables, port: instance.port }));
   if (failure) return failure;
   for (const [name, selector] of Object.entries(step.save ?? {})) {
     variables[name] = read(selector);
@@ -121,14 +140,19 @@ async function runStep(
   return undefined;
 }
 
-async function request(deployment: Deployment, step: AppRequest, saved: Saved, attempts: number): Promise<StepResult> {
+async function request(
+  deployment: Deployment,
+  instance: ServiceProcess,
+  step: AppRequest,
+  saved: Saved,
+  attempts: number,
+): Promise<StepResult> {
   const { app, signal } = deployment.sandbox;
-  const instance = deployment.named('A');
   const limit = parseDuration(app.config.requestTimeout ?? defaultRequestTimeout);
   const response = withOutcome(await unlessAborted(signal, send(instance, step, limit, saved)), app.config.outcome);
   const { status } = response;
   const isServerError = (status ?? 500) >= 500;
-  if (isServerError && attempts > 1) return request(deployment, step, saved, attempts - 1);
+  if (isServerError && attempts > 1) return request(deployment, instance, step, saved, attempts - 1);
   const result = { read: (selector: string): unknown => select(response, selector), shown: describeResponse(response) };
   if (status !== undefined && (status < 400 || step.mayRefuse?.includes(status) || step.expect?.status)) return result;
   const why = text(`${step.send} failed (${result.shown})`, `${step.send} 失败（${result.shown}）`);
@@ -144,9 +168,8 @@ async function command(
   deployment: Deployment,
   step: Exclude<ScenarioStep, AppRequest>,
   path: JsonPath,
-  saved: Saved,
+  variables: Script['variables'],
 ): Promise<StepResult> {
-  const variables = { ...saved, port: deployment.named('A').port };
   if ('redis' in step) return { read: readerOf(await runRedis(deployment.sandbox, step, path, variables)) };
   const name = labelOf(step);
   const { program, ending } = await runScript(deployment.sandbox, { name, command: step.run, path, variables });

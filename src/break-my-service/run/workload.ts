@@ -3,10 +3,10 @@
 import type { AppCase } from '../../common/protocol/app/cases.ts';
 import type { AppConfig, AppScenario } from '../service-file/schema.ts';
 import { parseDuration } from '../service-file/syntax.ts';
-import type { Variables } from '../service-file/variables.ts';
 import type { Violation } from './checker.ts';
 import { evaluateInvariants } from './invariants.ts';
 import { Requests } from './requests.ts';
+import type { RunVariables } from './setup.ts';
 import { type AppStage, failsCommand } from './stage.ts';
 
 /** Returns the longest time that background work may need, in milliseconds. */
@@ -20,10 +20,10 @@ export class Workload {
   violation: Violation | undefined;
   readonly #stage: AppStage;
   readonly #scenario: AppScenario;
-  readonly #variables: Variables;
+  readonly #variables: RunVariables;
   readonly #config: AppConfig;
 
-  constructor(stage: AppStage, scenario: AppScenario, variables: Variables) {
+  constructor(stage: AppStage, scenario: AppScenario, variables: RunVariables) {
     this.requests = new Requests(stage, scenario.together, variables);
     this.#stage = stage;
     this.#scenario = scenario;

@@ -120,7 +120,7 @@ function* scenarioProblems(
         text(`"together" can have at most ${maxTogether} requests`, `"together" 最多只能有 ${maxTogether} 个请求`),
       ];
     yield* requestProblems(request, at, known);
-    for (const field of ['save', 'expect'].filter((one) => one in request))
+    for (const field of ['save', 'expect', 'perInstance'].filter((one) => one in request))
       yield [
         [...at, field],
         text(`"${field}" is allowed only in "before" and "after"`, `"${field}" 只能用于 "before" 和 "after"`),

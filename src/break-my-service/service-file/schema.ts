@@ -65,6 +65,11 @@ const stepFields = {
     'The values that the result must have, by selector. A list allows any of its values. Not allowed in "together".',
     '结果必须具有的值，以选择器为键。列表表示其中任意一个值。不能用于 "together"。',
   ),
+  perInstance: optional(
+    v.boolean(),
+    'Whether a step in "before" or "after" runs for each instance, with separate variables. By default, it runs once, on A.',
+    '"before" 或 "after" 中的步骤是否对每个实例各执行一次，并分别保存变量。默认只在实例 A 上执行一次。',
+  ),
 };
 
 const request = v.strictObject({

@@ -1,9 +1,14 @@
 /** The evidence for a finding in the user's service, and the link to the lab that teaches the fix. */
 import { html, nothing, type TemplateResult } from 'lit';
-import { type AppFinding, type OffendingRows, reviewLabel } from '../../src/common/protocol/app/evidence.ts';
+import {
+  type AppFinding,
+  type CitedStatement,
+  type OffendingRows,
+  reviewLabel,
+} from '../../src/common/protocol/app/evidence.ts';
 import { lessonLabel } from '../../src/common/protocol/app/panel-report.ts';
 import { icons, outcomeIcons } from '../parts/icons.ts';
-import { link } from '../parts/links.ts';
+import { callStack, link } from '../parts/links.ts';
 import { type Frame, localize } from '../state/frame.ts';
 import { strings } from './strings.ts';
 
@@ -15,9 +20,20 @@ export function outcomeSign(frame: Frame, outcome: keyof typeof outcomeIcons | '
   return html`<span class="sign" role="img" aria-label=${label}>${icon}</span>`;
 }
 
-export function findingEvidence(frame: Frame, { rows, output }: AppFinding): TemplateResult {
+export function findingEvidence(frame: Frame, { rows, output, statements }: AppFinding): TemplateResult {
   return html`${rows?.values.length ? rowsTable(frame, rows) : nothing}
-    ${output ? html`<pre class="evidence" tabindex="0" role="group" aria-label=${localize(frame, strings.output)}>${output}</pre>` : nothing}`;
+    ${output ? html`<pre class="evidence" tabindex="0" role="group" aria-label=${localize(frame, strings.output)}>${output}</pre>` : nothing}
+    ${statements?.length ? html`<ol class="statements" aria-label=${localize(frame, strings.statements)}>${statements.map((one, i) => statementItem(frame, one, i))}</ol>` : nothing}`;
+}
+
+function statementItem(frame: Frame, statement: CitedStatement, index: number): TemplateResult {
+  const { caption, text, fullText } = statement;
+  const fold = `statement ${index}`;
+  const isFull = frame.folds.isOpen(fold) === true;
+  const toggle = html`<button class="details-toggle" aria-expanded=${isFull}
+    @click=${() => frame.act.fold(fold, !isFull)}>${localize(frame, strings.fullText)}</button>`;
+  return html`<li><b>${localize(frame, caption)}</b> <code>${(isFull && fullText) || text}</code>
+    ${fullText ? toggle : nothing}${callStack(frame, statement)}</li>`;
 }
 
 function rowsTable(frame: Frame, { columns, values, total }: OffendingRows): TemplateResult {

@@ -6,6 +6,8 @@ export const strings = {
   searchAgain: text('Search again', '重新搜索'),
   rows: text('Offending rows', '违反不变量的行'),
   moreRows: (count: number): Text => text(`Rows not shown: ${count}`, `另有 ${count} 行未显示`),
+  statements: text('Statements that led to the violation', '导致违反不变量的语句'),
+  fullText: text('Full SQL', '完整 SQL'),
   output: text('Command output', '命令输出'),
   test: text('Open the regression test', '打开回归测试'),
   remarks: text('Warnings and notes', '警告和说明'),

@@ -10,6 +10,7 @@ import type { CaseRun } from '../run/run-case.ts';
 import type { Injected } from '../run/stage.ts';
 import type { Attempt, Execution } from '../run/trace.ts';
 import type { HttpResponse } from '../system/http.ts';
+import { sqlOf, Writes } from './writes.ts';
 
 export function describeFault({
   fault: { fault, side, occurrence, error, ms = 0 },
@@ -27,7 +28,7 @@ export function describeFault({
 }
 
 /** Returns whether a request or a driver sent the command with the dropped reply again. */
-export function wasResent({
+function wasResent({
   stage: {
     injected: [first],
     trace,
@@ -47,16 +48,26 @@ export const faultTime = ({ fault, step }: Injected): number =>
 
 const maxListed = 3;
 
+function labelOf(step: Execution): string {
+  const { verb, calls } = sqlOf(step);
+  return verb === 'CALL' && calls[0] ? `CALL ${calls[0]}` : step.command.statement.label;
+}
+
 function labelsOf(steps: readonly Execution[]): Text | undefined {
-  const labels = [...new Set(steps.map(({ command }) => command.statement.label))];
+  const labels = [...new Set(steps.map(labelOf))];
   return labels.length > 0 ? formatList(labels.slice(0, maxListed)) : undefined;
 }
 
 /**
- * Names the writes that follow a fault. It prefers those that failed, and then a request's writes to the same table or key.
- * For background work it prefers SQL, because the other commands are usually a queue's bookkeeping.
+ * Names the writes that follow a fault. It prefers those that failed, then those that can affect the invariant, and
+ * then a request's writes to the same table or key. For background work it prefers SQL, because the other commands are
+ * usually a queue's bookkeeping.
  */
-function writesAfter(injected: Injected, steps: readonly Execution[]): Text | undefined {
+function writesAfter(
+  injected: Injected,
+  steps: readonly Execution[],
+  suspects: readonly Execution[],
+): Text | undefined {
   const { subjects } = injected.step.command.statement;
   const writes = steps.filter(
     ({ after, time = 0, command }) =>
@@ -65,7 +76,12 @@ function writesAfter(injected: Injected, steps: readonly Execution[]): Text | un
   const related = writes.filter(({ attempt, command }) =>
     attempt ? command.statement.subjects.some((one) => subjects.includes(one)) : isStatement(command.operation),
   );
-  return labelsOf(writes.filter(({ reply }) => reply?.error)) ?? labelsOf(related) ?? labelsOf(writes);
+  return (
+    labelsOf(writes.filter(({ reply }) => reply?.error)) ??
+    labelsOf(writes.filter((write) => suspects.includes(write))) ??
+    labelsOf(related) ??
+    labelsOf(writes)
+  );
 }
 
 function describeResult({ status, failure }: Partial<HttpResponse> = {}): Text {
@@ -106,6 +122,8 @@ export function describeReaction(run: CaseRun): Text {
   const stepsOf = (attempt?: Attempt): Execution[] => trace.steps.filter((step) => step.attempt === attempt);
   const { operations } = runModelOf(trace.events);
   const endOf = ({ invoke }: Attempt): number => (operations.get(invoke.op)?.completion ?? invoke).index;
+  const all = new Writes(run);
+  const suspects = all.applied.filter((write) => all.isSuspect(write));
   const blocked: Text[] = [];
   const endings = trace.attempts
     .toSorted((a, b) => endOf(a) - endOf(b))
@@ -119,8 +137,11 @@ export function describeReaction(run: CaseRun): Text {
       const steps = stepsOf(attempt).filter(({ after }) => after);
       const result = describeResult(response);
       const ending = (en: string, zh: string): Text => text(`${en} and ${result.en}.`, `${zh}，${result['zh-cn']}。`);
+      const wrote = labelsOf(steps.filter((step) => suspects.includes(step)));
+      const withWrites = (en: string, zh: string): Text =>
+        wrote ? ending(`${en}, sent ${wrote.en},`, `${zh}，发送了 ${wrote['zh-cn']}`) : ending(en, zh);
       if (trace.attempts.find((one) => one.request === request) !== attempt)
-        return ending(`${process} received a retry of ${operation}`, `${process} 收到 ${operation} 的重试`);
+        return withWrites(`${process} received a retry of ${operation}`, `${process} 收到 ${operation} 的重试`);
       const label = own?.step.command.statement.label;
       if (own && wasResent(run)) return ending(`${process} sent ${label} again`, `${process} 再次发送 ${label}`);
       if (own?.fault.error) {
@@ -130,22 +151,22 @@ export function describeReaction(run: CaseRun): Text {
           : ending(`${process} sent no further command`, `${process} 没有再发送命令`);
       }
       if (own?.fault.fault === 'pause' || own?.fault.fault === 'skip-time') {
-        const writes = writesAfter(own, steps);
+        const writes = writesAfter(own, steps, suspects);
         return writes
           ? ending(`${process} resumed, sent ${writes.en},`, `${process} 恢复后发送 ${writes['zh-cn']}`)
           : ending(`${process} resumed`, `${process} 恢复运行`);
       }
-      if (!steps[0]?.overtakes) return ending(`${process} received ${operation}`, `${process} 收到 ${operation}`);
+      if (!steps[0]?.overtakes) return withWrites(`${process} received ${operation}`, `${process} 收到 ${operation}`);
       const next = steps.find(({ overtakes }) => !overtakes)?.command.statement.label;
       if (!next)
-        return ending(`During the pause, ${process} ran ${operation}`, `暂停期间，${process} 执行了 ${operation}`);
+        return withWrites(`During the pause, ${process} ran ${operation}`, `暂停期间，${process} 执行了 ${operation}`);
       blocked.push(
         text(
           `During the pause, ${process} ran ${operation} until it had to wait at ${next}.`,
           `暂停期间，${process} 执行 ${operation}，直到在 ${next} 处等待。`,
         ),
       );
-      return ending(`${process} continued`, `${process} 继续执行`);
+      return withWrites(`${process} continued`, `${process} 继续执行`);
     });
   const [first] = injected;
   const last = trace.steps.findLast(({ command }) => command.transaction === first?.step.command.transaction);
@@ -156,6 +177,7 @@ export function describeReaction(run: CaseRun): Text {
     writesAfter(
       first,
       stepsOf().filter(({ overtakes }) => overtakes),
+      suspects,
     );
   if (early) {
     const overtook = text(
@@ -164,7 +186,7 @@ export function describeReaction(run: CaseRun): Text {
     );
     return joinSentences([overtook, ...blocked, ...endings]);
   }
-  const writes = first && writesAfter(first, stepsOf());
+  const writes = first && writesAfter(first, stepsOf(), suspects);
   const background = writes
     ? text(`After the fault, background work sent ${writes.en}.`, `故障之后，后台任务发送了 ${writes['zh-cn']}。`)
     : first &&

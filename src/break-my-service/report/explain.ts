@@ -3,17 +3,20 @@ import { randomBytes } from 'node:crypto';
 import { newHistoryFile } from '../../common/history/history-folder.ts';
 import { HistoryWriter } from '../../common/history/write.ts';
 import { appLabId } from '../../common/protocol/app/evidence.ts';
+import { framesOf } from '../../common/protocol/call-stack.ts';
 import { mine } from '../../common/protocol/client-ids.ts';
 import type { Replays } from '../../common/protocol/diagnosis.ts';
-import type { RunHeader, Verdict } from '../../common/protocol/history.ts';
+import type { RunHeader, SourceLine, Verdict } from '../../common/protocol/history.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
 import { redactEvent } from '../../common/redaction/events.ts';
 import { joinSentences } from '../../engine/checkers/core/message-formatting.ts';
-import { backgroundRace } from '../run/background-race.ts';
 import type { CaseRun } from '../run/run-case.ts';
+import type { Execution, Trace } from '../run/trace.ts';
 import { instanceNames } from '../system/deployment.ts';
+import { causeOf } from './cause.ts';
+import { type Cause, citedStatements } from './citations.ts';
 import { describeFault, describeFaultFree, describeReaction } from './descriptions.ts';
-import { remedyFor } from './remedies.ts';
+import { adviceByWarning, type Remedy, remedies } from './remedies.ts';
 
 export function describeFaults({ stage: { injected } }: CaseRun): Text {
   return injected.length > 0
@@ -21,14 +24,14 @@ export function describeFaults({ stage: { injected } }: CaseRun): Text {
     : text('No fault was injected.', '没有注入故障。');
 }
 
-export function explain(run: CaseRun, replays: Replays): Verdict {
+/** @param serial the scenario's runs without faults */
+export function explain(run: CaseRun, replays: Replays, serial: readonly CaseRun[] = []): Verdict {
   const {
     verdict,
     violation,
     stage: { injected, trace },
   } = run;
   const [fault, reaction] = [describeFaults(run), describeReaction(run)];
-  const { steps } = trace;
   const isFaultFree = injected.length === 0 && violation !== undefined && violation.kind !== 'failOn';
   const evidence = injected.flatMap(({ step }) => step.invoke?.index ?? []);
   const summary = {
@@ -40,27 +43,43 @@ export function explain(run: CaseRun, replays: Replays): Verdict {
   };
   if (!violation) return redactEvent({ ...verdict, summary });
   const { invariant, rows, output, proposed } = violation;
-  const { lesson, advice, warning } = remedyFor(run);
-  const faulted = isFaultFree ? backgroundRace(trace)?.[1] : injected[0]?.step;
-  // A command that a framework sends has no line, so the request's closest earlier line stands in for it.
-  const located = steps
-    .slice(0, faulted ? steps.indexOf(faulted) + 1 : 0)
-    .findLast(({ parent, command }) => parent === faulted?.parent && command.origin?.line);
-  const line = warning?.line ?? located?.command.origin?.line;
-  const atLine = steps.filter(
-    ({ invoke }) => line && invoke?.line?.file === line.file && invoke.line.line === line.line,
-  );
-  const blamed = warning?.line ? (atLine.findLast(({ parent }) => parent === faulted?.parent) ?? atLine[0]) : faulted;
+  const cause = causeOf(run, serial);
+  const { cited, remedy, warning } = cause;
+  const { lesson, advice }: Remedy = remedy
+    ? remedies[remedy]
+    : { lesson: warning?.lesson, advice: warning && adviceByWarning[warning.name] };
+  const blamed = cited.find(({ role }) => role !== 'snapshot' && role !== 'conflict')?.step;
+  const statements = citedStatements(run, cited);
   return redactEvent({
     ...verdict,
     operations: trace.attempts.map(({ invoke }) => invoke.op),
     guilty: blamed?.invoke?.op,
-    line,
+    line: lineOf(blamed, cause, trace),
     cause: isFaultFree ? describeFaultFree(run) : warning?.name === invariant ? undefined : warning?.message,
-    summary,
+    summary: { ...summary, evidence: [...new Set([...evidence, ...statements.flatMap(({ op }) => op ?? [])])] },
     diagnosis: { fault, reaction, advice, replays },
-    finding: { invariant, rows, output, lesson, proposed },
+    finding: { invariant, rows, output, lesson, proposed, statements },
   });
+}
+
+/** A command's own line is often in a correct helper. The mistake is in the function that also leads to the request's write. */
+function lineOf(blamed: Execution | undefined, { cited, warning }: Cause, { steps }: Trace): SourceLine | undefined {
+  if (!blamed) return warning?.line;
+  const others = cited.flatMap(({ step, role }) =>
+    step !== blamed && role !== 'snapshot' && (step.parent === blamed.parent || role === 'missing')
+      ? framesOf(step.command.origin)
+      : [],
+  );
+  const caller = framesOf(blamed.command.origin).find(({ file, name, line, library }) => {
+    const inFunction = others.filter((other) => other.file === file && other.name === name);
+    return !library && inFunction.length > 0 && inFunction.every((other) => other.line !== line);
+  });
+  if (caller && (!warning || cited[0]?.role === 'release')) return { file: caller.file, line: caller.line };
+  // A command that a framework sends has no line, so the request's closest earlier line stands in for it.
+  const located = steps
+    .slice(0, steps.indexOf(blamed) + 1)
+    .findLast(({ parent, command }) => parent === blamed.parent && command.origin?.line);
+  return warning?.line ?? located?.command.origin?.line;
 }
 
 /** Returns the path of the saved history. */

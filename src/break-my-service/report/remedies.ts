@@ -1,22 +1,16 @@
-/** Chooses the advice and the lab for a failure, from the fault that exposed it and the run's warnings. */
+/** The advice and the lab for each mistake that a trace can show. */
 
 import type { AppWarning } from '../../common/protocol/app/results.ts';
 import { lessons } from '../../common/protocol/inspector/warning-lessons.ts';
 import type { Lesson } from '../../common/protocol/lesson.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
-import { backgroundRace } from '../run/background-race.ts';
-import type { CaseRun } from '../run/run-case.ts';
-import type { Execution, Trace } from '../run/trace.ts';
-import { wasResent } from './descriptions.ts';
 
-interface Remedy {
+export interface Remedy {
   readonly lesson?: Lesson | undefined;
   readonly advice?: Text | undefined;
-  /** The warning that identifies the mistake. */
-  readonly warning?: AppWarning;
 }
 
-const adviceByWarning: Partial<Record<AppWarning['name'], Text>> = {
+export const adviceByWarning: Partial<Record<AppWarning['name'], Text>> = {
   'released-by-non-owner': text(
     'Check the owner and delete the lock in one atomic step, such as a Lua script.',
     '请在一个原子操作（例如 Lua 脚本）中检查持有者并删除锁。',
@@ -39,20 +33,71 @@ function race(lesson: Lesson, en: string, zh: string): Remedy {
 }
 
 export const remedies = {
-  rowRace: race(
-    lostUpdate,
-    'a conditional write, SELECT … FOR UPDATE on every row that is read, or SERIALIZABLE isolation',
-    '条件写入、对读取的每一行使用 SELECT … FOR UPDATE，或 SERIALIZABLE 隔离级别',
-  ),
-  insertRace: race(
-    lostUpdate,
-    'a unique constraint, a lock on a parent row, an advisory lock or SERIALIZABLE isolation',
-    '唯一约束、锁定父表的行、咨询锁，或 SERIALIZABLE 隔离级别',
-  ),
+  lostUpdate: {
+    lesson: lostUpdate,
+    advice: text(
+      'The UPDATE overwrote a value that had changed since the read. Read the row with SELECT … FOR UPDATE in the same transaction, or add the old value to the WHERE clause and check the row count. For a counter, compute the new value in SQL.',
+      'UPDATE 覆盖了读取之后已被修改的值。请在同一个事务中用 SELECT … FOR UPDATE 读取该行，或把旧值加入 WHERE 条件并检查影响行数。如果是计数，请在 SQL 中计算新值。',
+    ),
+  },
+  staleCheck: {
+    lesson: lostUpdate,
+    advice: text(
+      'The row changed between the check and the write. Repeat the check in the WHERE clause of the write and stop if no row matches, or read the row with SELECT … FOR UPDATE in the same transaction.',
+      '该行在检查和写入之间被修改了。请把检查条件加入写入语句的 WHERE 条件，影响行数为 0 时停止；或在同一个事务中用 SELECT … FOR UPDATE 读取该行。',
+    ),
+  },
+  wholeRow: {
+    lesson: lostUpdate,
+    advice: text(
+      'The UPDATE wrote back the old value of a column that only the other request had changed. Write only the columns that this request changes.',
+      'UPDATE 把另一个请求修改过的列写回了旧值。请只写入本请求修改的列。',
+    ),
+  },
+  unchangedVersion: {
+    lesson: lostUpdate,
+    advice: text(
+      'The UPDATE is conditional, but it still matched, because the other write did not change the version that it compares. Use an integer version that every write increments. A timestamp can be equal for two writes, for example within one second.',
+      'UPDATE 带有版本条件，但另一次写入没有改变这个版本，所以条件仍然成立。请使用整数版本号，并在每次写入时递增。两次写入的时间戳可能相同，例如发生在同一秒内。',
+    ),
+  },
+  ignoredResult: {
+    lesson: lostUpdate,
+    advice: text(
+      'One write changed no row because the other request came first, but the remaining writes still took effect. Check the row count, and stop or roll back if it is 0.',
+      '另一个请求抢先完成，导致一次写入没有改动任何行，但其余写入仍然生效了。请检查影响行数，为 0 时停止或回滚。',
+    ),
+  },
+  writeSkew: {
+    advice: text(
+      'The requests wrote different rows, so neither waited for the other. Lock every row that the check reads with SELECT … FOR UPDATE, or use SERIALIZABLE isolation.',
+      '两个请求写入的是不同的行，因此不会互相等待。请用 SELECT … FOR UPDATE 锁定检查所读取的每一行，或使用 SERIALIZABLE 隔离级别。',
+    ),
+  },
+  lateLock: {
+    advice: text(
+      'The lock was acquired after the transaction had fixed its snapshot, so the check still read old data. Acquire the lock before the snapshot is taken, or use READ COMMITTED isolation.',
+      '事务先确定了快照，之后才获取锁，所以检查读到的仍是旧数据。请在快照确定之前获取锁，或使用 READ COMMITTED 隔离级别。',
+    ),
+  },
+  shortLock: {
+    lesson: lostUpdate,
+    advice: text(
+      'The row lock ended before the write, because the two statements were not in one transaction. Run them in one transaction, on one connection.',
+      '两条语句不在同一个事务中，行锁在写入之前就已释放。请在同一个连接的同一个事务中执行它们。',
+    ),
+  },
+  insertRace: {
+    lesson: { lab: 'idempotency', scene: 'double-click' },
+    advice: text(
+      'Both requests passed the check and then inserted a row. If only one such row may exist, add a unique constraint and handle its error. Otherwise, lock a parent row at the start of the transaction. An in-process mutex does not help across instances.',
+      '两个请求都通过了检查，随后各插入一行。如果这样的行只能有一条，请添加唯一约束并处理冲突错误；否则请在事务开始时锁定父表的行。进程内的互斥锁对多个实例不起作用。',
+    ),
+  },
   redis: race(
     { lab: 'redis-lock', scene: 'one-at-a-time' },
-    'SET NX, a Lua script, WATCH or a lock',
-    'SET NX、Lua 脚本、WATCH 或锁',
+    'the result of SET NX, SADD or ZADD NX, a Lua script, WATCH or a lock',
+    '判断 SET NX、SADD 或 ZADD NX 的返回值、Lua 脚本、WATCH 或锁',
   ),
   zookeeper: race({ lab: 'zk-lock', scene: 'herd' }, 'a version check or a ZooKeeper lock', '版本检查或 ZooKeeper 锁'),
   unclaimedWork: {
@@ -97,11 +142,46 @@ export const remedies = {
       '看似失败的尝试可能已经生效。请让重试具有幂等性，例如在同一个事务中保存唯一的请求键。',
     ),
   },
-  partial: {
+  outsideEffect: {
+    lesson: { lab: 'idempotency', scene: 'lost-answer' },
+    advice: text(
+      'The retry stored nothing twice, but it ran the code before this command again. If that code calls another service, send that service an idempotency key that is the same in every attempt.',
+      '重试没有重复保存数据，但再次执行了这条命令之前的代码。如果这段代码调用了其他服务，请向该服务传递幂等键，并保证每次尝试使用同一个键。',
+    ),
+  },
+  unknownOutcome: {
+    lesson: { lab: 'saga', scene: 'late-step' },
+    advice: text(
+      'The first write took effect, but the request continued as if it had failed. After a lost reply, the outcome is unknown. Look it up, retry until it is known, or undo the write.',
+      '第一次写入已经生效，请求却按失败继续处理。响应丢失时，结果是未知的。请查询结果、重试到结果明确，或撤销这次写入。',
+    ),
+  },
+  oneTransaction: {
     lesson: { lab: 'local-message-table', scene: 'dies-before-sending' },
     advice: text(
-      'The work was interrupted between two steps. Put the steps in one transaction, or record the remaining work durably so that a worker can finish it.',
-      '操作在两个步骤之间中断。请把这些步骤放进同一个事务，或持久记录剩余的工作，由后台任务完成。',
+      'Only the first of two writes took effect. Put both in one transaction, or record the remaining work with the first so that a worker can finish it.',
+      '两次写入只有第一次生效。请把它们放进同一个事务，或随第一次写入记录剩余的工作，由后台任务完成。',
+    ),
+  },
+  twoServers: {
+    lesson: { lab: 'local-message-table', scene: 'dies-before-sending' },
+    advice: text(
+      'The two writes go to different servers, and only the first took effect. Record the remaining work atomically with the first write, so that a worker can finish or undo it.',
+      '两次写入发往不同的服务器，只有第一次生效。请随第一次写入原子地记录剩余的工作，由后台任务完成或撤销。',
+    ),
+  },
+  lostJob: {
+    lesson: { lab: 'local-message-table', scene: 'dies-before-sending' },
+    advice: text(
+      'The row was stored, but its job was never published. Store the job in an outbox table in the same transaction, and let a worker publish it.',
+      '数据已经保存，对应的任务却没有发布。请在同一个事务中把任务写入本地消息表，再由后台任务发布。',
+    ),
+  },
+  repeatedJob: {
+    lesson: { lab: 'local-message-table', scene: 'dies-before-acknowledging' },
+    advice: text(
+      'The work ran again after its write had taken effect. Store a unique ID for the work in the same transaction, and skip IDs that are already stored.',
+      '写入生效之后，这项工作又执行了一次。请在同一个事务中保存它的唯一 ID，并跳过已保存的 ID。',
     ),
   },
   consumer: {
@@ -126,53 +206,4 @@ export const remedies = {
   },
 } as const satisfies Record<string, Remedy>;
 
-export function remedyFor(run: CaseRun): Remedy {
-  const {
-    violation,
-    warnings,
-    stage: {
-      injected: [first],
-      trace,
-    },
-  } = run;
-  const kind = first?.fault.fault;
-  const isInterleaving = kind === 'pause' || kind === 'skip-time';
-  const forbidden =
-    violation?.kind === 'failOn' ? warnings.find(({ name }) => name === violation.invariant) : undefined;
-  const warning = forbidden?.lesson ? forbidden : warnings.find(({ name }) => isInterleaving && adviceByWarning[name]);
-  if (warning) return { warning, lesson: warning.lesson, advice: adviceByWarning[warning.name] };
-  if (!first && !forbidden && backgroundRace(trace)) return remedies.unclaimedWork;
-  if (!first || (forbidden && kind !== 'pause')) return { warning: forbidden };
-  if (first.step.outlives) return remedies.earlyResponse;
-  if (kind === 'pause' && (first.fault.side === 'before' || backgroundRace(trace))) return remedies.unclaimedWork;
-  if (isInterleaving) return kind === 'pause' ? raceRemedy(first.step, trace) : remedies.lease;
-  const { attempt, command } = first.step;
-  if (kind === 'server-error') return command.transaction ? remedies.abortedTransaction : remedies.rejectedCommand;
-  if (!attempt) return remedies.consumer;
-  if (wasResent(run)) return remedies.duplicate;
-  // A retry is the cause only if it repeated a write that had already taken effect.
-  const writes = trace.steps.filter((step) => step.isDurable && step.attempt?.request === attempt.request);
-  const last = writes.findLast((step) => step.attempt === attempt);
-  const isRepeated = writes.some(
-    (step) =>
-      step.attempt !== attempt &&
-      (!last || (step.command.statement.shape === last.command.statement.shape && step.reply?.value !== null)),
-  );
-  return isRepeated ? remedies.duplicate : remedies.partial;
-}
-
-/** Classifies a race by the command before the pause and the writes that follow it. */
-function raceRemedy({ command, parent, attempt, isDurable, time = 0 }: Execution, trace: Trace): Remedy {
-  const later = trace.steps.filter((step) => step.after && (step.time ?? 0) > time);
-  const overtaking = later.filter(({ overtakes }) => overtakes);
-  if (attempt && isDurable && overtaking.length > 0 && overtaking.every((step) => !step.attempt))
-    return remedies.earlyJob;
-  const { kind } = command.connection;
-  if (kind === 'redis' || kind === 'zookeeper') return remedies[kind];
-  const writes = later.flatMap((step) =>
-    step.parent === parent && step.command.statement.role === 'write' ? step.command : [],
-  );
-  const sql = writes.filter(({ connection }) => connection.kind === kind);
-  if (sql.length === 0) return writes.length > 0 ? remedies.staleCopy : remedies.rowRace;
-  return sql.every(({ statement }) => statement.label.startsWith('INSERT')) ? remedies.insertRace : remedies.rowRace;
-}
+export type RemedyName = keyof typeof remedies;

@@ -48,6 +48,9 @@ export interface Execution {
   readonly issuedAt: number;
   /** When the reply arrived or, until then, when the command was issued. In nanoseconds. */
   time?: number;
+  /** The SQL transaction, including one that this command began implicitly. Set when the reply arrives. */
+  transaction?: AppCommand['transaction'];
+  endsTransaction?: boolean;
   /** Whether the command had an effect that survives a crash. */
   isDurable?: boolean;
   /** Whether another request was paused at the time. */
@@ -156,6 +159,8 @@ export class Trace {
     const { role, shape } = statement;
     this.sent(step);
     step.reply = reply;
+    step.transaction = transaction ?? connection.transaction;
+    step.endsTransaction = transaction !== undefined && !connection.transaction;
     step.time = this.now();
     if (reply.error?.code === 'NOSCRIPT' || reply.value === 'QUEUED') {
       // The command did not run.

@@ -92,8 +92,9 @@ function checkScene(
   if (recorded?.outcome === 'aborted' || recorded?.omittedEvents || recorded?.incomplete?.reason === 'cut-short')
     return recorded;
   const result = scene.check(events);
-  // A diagnosis depends on source files and other runs, so it cannot be derived again from the history.
-  if (recorded?.diagnosis && recorded.name === result.name) return { ...recorded, ...result, line: recorded.line };
+  // A diagnosis and some lines depend on source files and other runs, so they cannot be derived again from the history.
+  if (recorded && recorded.name === result.name && (recorded.diagnosis || (recorded.line && !result.line)))
+    return { ...recorded, ...result, line: recorded.line };
   return recorded ? result : checkInterruptedRun(result);
 }
 

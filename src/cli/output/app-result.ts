@@ -1,7 +1,8 @@
 /** Formats the results of Break My Service. */
 import { basename } from 'node:path';
-import { reviewNotice, rowLines } from '../../common/protocol/app/evidence.ts';
+import { type CitedStatement, reviewNotice, rowLines } from '../../common/protocol/app/evidence.ts';
 import type { AppReplayResult, AppSearchResult, AppWarning } from '../../common/protocol/app/results.ts';
+import { stackText } from '../../common/protocol/call-stack.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
 import { headlineOf } from '../../common/protocol/headline.ts';
 import type { SourceLine, Verdict } from '../../common/protocol/history.ts';
@@ -40,13 +41,23 @@ export function reviewMarks(
   return verdict?.finding?.proposed && { sign: verdictSigns.unknown, status: 'skipped', note: reviewNotice[language] };
 }
 
+function statementLines(statement: CitedStatement): Line[] {
+  const frames = stackText(statement, process.cwd()).map((frame) => verbatim(`  ${frame}`));
+  return [statement.caption[language], ...indented(statement.text, ...frames)];
+}
+
+function findingJson(finding: Verdict['finding']): object {
+  return { ...finding, statements: finding?.statements?.map((one) => ({ ...one, caption: one.caption[language] })) };
+}
+
 function verdictLines(subject: AppSubject, verdict: Verdict): Line[] {
-  const { rows, output, lesson, proposed } = verdict.finding ?? {};
+  const { rows, output, lesson, proposed, statements = [] } = verdict.finding ?? {};
   const evidence = indented(...rowLines(rows), ...(output ? output.split('\n') : []));
   return indented(
     proposed && reviewNotice[language],
     headlineOf(verdict)[language],
     ...evidence,
+    ...statements.flatMap(statementLines),
     ...explanationLines(verdict),
     sourceLine(verdict.line),
     lessonLine(subject, lesson),
@@ -93,7 +104,7 @@ export function formatAppSearch(subject: AppSubject, result: AppSearchResult, re
       complete,
       interrupted,
       ...searchJson(search),
-      ...verdict?.finding,
+      ...findingJson(verdict?.finding),
       warnings: warningsJson(warnings),
       notes,
       history,
@@ -131,7 +142,7 @@ export function formatAppReplay(
       scenario,
       test,
       ...verdictJson(verdict),
-      ...verdict.finding,
+      ...findingJson(verdict.finding),
       warnings: warningsJson(warnings),
       history,
       ms,

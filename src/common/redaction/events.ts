@@ -43,7 +43,7 @@ export function redactEvent<E extends HistoryEvent>(event: E, redactor: Redactor
   for (const field of dataFields) {
     if (copy[field] === undefined) continue;
     if (hasCredentials) copy[field] = mapStrings(copy[field], (text) => (redactor.isPassword(text) ? mask : text));
-    copy[field] = redactor.json(copy[field]);
+    copy[field] = redactor.json(copy[field], field === 'finding' ? ['file'] : []);
   }
   // The operation of an HTTP request includes its query string.
   if ('operation' in event && event.operation.includes('?')) copy.operation = redactor.text(event.operation);

@@ -21,6 +21,8 @@ export function mapData(event: HistoryEvent, change: (text: string) => string): 
   }
   if (event.type === 'verdict' && event.incomplete)
     copy.incomplete = { ...event.incomplete, note: mapStrings(event.incomplete.note, change) };
+  if (event.type === 'verdict' && event.finding)
+    copy.finding = mapStrings(event.finding, (text, field) => (/^(text|fullText)$/.test(field) ? change(text) : text));
   return copy as HistoryEvent;
 }
 

@@ -1,7 +1,8 @@
 /** Derives a source line and its messages from a verdict. `line-problems.ts` displays them in VS Code. */
 import { isAbsolute } from 'node:path';
 import { wrap } from '../../common/platform/wrap-text.ts';
-import { reviewNotice } from '../../common/protocol/app/evidence.ts';
+import { type CitedStatement, reviewNotice, statementLine } from '../../common/protocol/app/evidence.ts';
+import { framesOf } from '../../common/protocol/call-stack.ts';
 import { mine } from '../../common/protocol/client-ids.ts';
 import { diagnosisLines } from '../../common/protocol/diagnosis.ts';
 import { detailLines, headlineOf } from '../../common/protocol/headline.ts';
@@ -16,7 +17,7 @@ export interface BlamedLine {
   /** The reason to show at the line. */
   readonly short: Text;
   /** The process and source line of each related operation. */
-  readonly related: readonly { readonly process: string; readonly line: SourceLine }[];
+  readonly related: readonly { readonly process: string; readonly line: SourceLine; readonly label?: Text }[];
 }
 
 /** In the font of code lenses, a row of this many characters fits in 45 columns of indented code. */
@@ -41,18 +42,33 @@ export function blamedLineOf(header: Pick<RunHeader, 'client'>, verdict: Verdict
   if (!line || !isAbsolute(line.file)) return undefined;
   const blamed = verdict.line ? guilty : places.at(-1)?.op;
   const headline = headlineOf(verdict);
+  const statements = finding?.statements ?? [];
   const parts = [
     ...(finding?.proposed ? [reviewNotice] : []),
     headline,
     ...detailLines(verdict),
+    ...statements.map(statementLine),
     ...diagnosisLines(diagnosis),
   ];
   return {
     line,
     message: text(parts.map(({ en }) => en).join('\n'), parts.map((part) => part['zh-cn']).join('\n')),
     short: outcome === 'violated' ? shortOf(cause ?? headline, /:,? |\. |[：（。]/) : shortOf(headline, undefined),
-    related: places.filter(({ op, line: { file } }) => op !== blamed && isAbsolute(file)),
+    related: [
+      ...places.filter(({ op, line: { file } }) => op !== blamed && isAbsolute(file)),
+      ...statements.flatMap(relatedFrames),
+    ],
   };
+}
+
+function relatedFrames(statement: CitedStatement): BlamedLine['related'] {
+  const frames = framesOf(statement).filter(({ file }) => isAbsolute(file));
+  return frames.map(({ file, line, name }, i) => {
+    const caller = name
+      ? text(`← called from ${name}`, `← 由 ${name} 调用`)
+      : text('← called from here', '← 由此处调用');
+    return { process: statement.process, line: { file, line }, label: i === 0 ? statementLine(statement) : caller };
+  });
 }
 
 /**

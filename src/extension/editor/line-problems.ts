@@ -136,9 +136,12 @@ function diagnosticOf({ problem: { message, related = [], severity, code }, line
   const diagnostic = new vscode.Diagnostic(line.range.with({ start }), localize(message), severity);
   diagnostic.source = vscode.l10n.t('Distributed Lab');
   if (code) diagnostic.code = code;
-  diagnostic.relatedInformation = related.map(({ process, line: source }) => {
+  diagnostic.relatedInformation = related.map(({ process, line: source, label }) => {
     const location = new vscode.Location(vscode.Uri.file(source.file), new vscode.Position(source.line - 1, 0));
-    return new vscode.DiagnosticRelatedInformation(location, vscode.l10n.t('Executed by {0}', process));
+    return new vscode.DiagnosticRelatedInformation(
+      location,
+      label ? localize(label) : vscode.l10n.t('Executed by {0}', process),
+    );
   });
   return diagnostic;
 }

@@ -1,7 +1,8 @@
 /** Converts verdicts to Test Explorer outcomes. */
 import { isAbsolute } from 'node:path';
-import { reviewNotice } from '../../common/protocol/app/evidence.ts';
+import { reviewNotice, statementLine } from '../../common/protocol/app/evidence.ts';
 import type { AppReplayResult } from '../../common/protocol/app/results.ts';
+import { stackText } from '../../common/protocol/call-stack.ts';
 import { failureRemains } from '../../common/protocol/exercise-results.ts';
 import { detailLines, headlineOf } from '../../common/protocol/headline.ts';
 import type { LogLine, SourceLine, Verdict } from '../../common/protocol/history.ts';
@@ -41,7 +42,7 @@ export function testOutcome(verdict: Verdict, failedBefore = false): TestOutcome
 /** Converts the replay of a regression test. The message includes the offending rows or output, and any warnings. */
 export function regressionOutcome({ verdict, warnings }: AppReplayResult): TestOutcome {
   const outcome = testOutcome({ ...verdict, expected: false });
-  const { rows, output, proposed } = verdict.finding ?? {};
+  const { rows, output, proposed, statements = [] } = verdict.finding ?? {};
   const others = warnings.filter(({ message }) => !outcome.message.en.includes(message.en));
   const evidence = rows?.values.map((row) =>
     row.map((value, i) => `${rows.columns[i]} = ${value ?? 'NULL'}`).join(', '),
@@ -52,6 +53,7 @@ export function regressionOutcome({ verdict, warnings }: AppReplayResult): TestO
       outcome.message[language],
       ...(evidence ?? []),
       output,
+      ...statements.flatMap((one) => [statementLine(one)[language], ...stackText(one).map((frame) => `    ${frame}`)]),
       ...others.map(({ message }) => message[language]),
     ]
       .filter(Boolean)

@@ -1,7 +1,9 @@
 /** The evidence that Break My Service adds to a verdict. */
 import * as v from 'valibot';
 import { lesson } from '../lesson.ts';
+import { callStack, sourceLine } from '../source-line.ts';
 import { type Text, text } from '../text.ts';
+import { bilingual } from '../text-schema.ts';
 
 /** The `lab` field in the header of a history that Break My Service recorded. Its `scene` is the scenario's name. */
 export const appLabId = 'my-service';
@@ -18,6 +20,25 @@ export const offendingRows = v.object({
 });
 export type OffendingRows = v.InferOutput<typeof offendingRows>;
 
+const citedStatement = v.object({
+  /** The statement's part in the failure, such as 'check' or 'missed'. */
+  role: v.string(),
+  /** Absent if the statement was never sent. */
+  op: v.optional(v.number()),
+  process: v.string(),
+  /** Absent for background work. */
+  request: v.optional(v.string()),
+  /** The clause that introduces the statement. */
+  caption: bilingual,
+  /** The SQL or the command, with its parameters. Long lists and values are shortened. */
+  text: v.string(),
+  /** The text with its complete lists, if it differs. */
+  fullText: v.optional(v.string()),
+  line: v.optional(sourceLine),
+  stack: v.optional(callStack),
+});
+export type CitedStatement = v.InferOutput<typeof citedStatement>;
+
 export const appFinding = v.object({
   /** The name of the violated invariant, or of the warning that `failOn` turned into a failure. */
   invariant: v.string(),
@@ -26,6 +47,8 @@ export const appFinding = v.object({
   /** The output of a failed command. */
   output: v.optional(v.string()),
   lesson: v.optional(lesson),
+  /** The statements that led to the violation. */
+  statements: v.optional(v.array(citedStatement)),
   /** Set if the user has not accepted the invariant. Such a finding is neither a failure nor a pass. */
   proposed: v.optional(v.literal(true)),
 });
@@ -37,6 +60,10 @@ export const reviewNotice: Text = text(
   `${reviewLabel.en}: this is not a pass, but it fails a build only after you accept the invariant.`,
   `${reviewLabel['zh-cn']}：这不算通过；接受该不变量之后，它才会使构建失败。`,
 );
+
+/** Formats a statement with its caption on one line. */
+export const statementLine = ({ caption, text: sent }: CitedStatement): Text =>
+  text(`${caption.en} ${sent}`, `${caption['zh-cn']}${sent}`);
 
 /** Formats rows as a plain text table, with the column names first. */
 export function rowLines(rows: OffendingRows | undefined): string[] {

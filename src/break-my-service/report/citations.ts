@@ -1,0 +1,89 @@
+/** The statements that a finding cites, and the words that introduce each of them. */
+import type { CitedStatement } from '../../common/protocol/app/evidence.ts';
+import type { AppWarning } from '../../common/protocol/app/results.ts';
+import { callSiteOf } from '../../common/protocol/call-stack.ts';
+import { type Text, text } from '../../common/protocol/text.ts';
+import { redact } from '../../common/redaction/process-secrets.ts';
+import type { CaseRun } from '../run/run-case.ts';
+import type { Execution } from '../run/trace.ts';
+import type { RemedyName } from './remedies.ts';
+import { statementText } from './statement-text.ts';
+import { isNoOp } from './writes.ts';
+
+/** The keys are published as `role` in JSON results. */
+const captions = {
+  snapshot: text(
+    'fixed its snapshot here, so under REPEATABLE READ its later plain reads do not see newer commits',
+    '在这里确定了快照；在 REPEATABLE READ 下，之后的普通读取看不到更新的提交',
+  ),
+  check: text('read', '读取'),
+  missed: text('made a write that this read did not see', '执行了写入，上面的读取没有看到它'),
+  conflict: text('used the same data first', '先使用了同一份数据'),
+  write: text('then wrote', '随后写入'),
+  last: text('made the last write that can affect the invariant', '执行了最后一次可能影响不变量的写入'),
+  failed: text('got an error from', '执行时出错'),
+  release: text('released the lock', '释放了锁'),
+  published: text('published the work before its commit', '在提交之前发布了任务'),
+  applied: text('made a write that took effect', '的写入已经生效'),
+  repeated: text('repeated the write', '重复了这次写入'),
+  missing: text(
+    'did not complete this write, which follows in a run without faults',
+    '没有完成这次写入（取自无故障的运行）',
+  ),
+  uncommitted: text('responded, but never committed', '已经响应，但这次写入始终没有提交'),
+  retried: text('reached the same command in the retry', '在重试中再次执行到这条命令'),
+  fault: text('had the fault injected at', '在这条命令处被注入故障'),
+} as const satisfies Record<string, Text>;
+type Role = keyof typeof captions;
+
+export interface Citation {
+  readonly role: Role;
+  readonly step: Execution;
+}
+
+export interface Cause {
+  readonly cited: readonly Citation[];
+  readonly remedy?: RemedyName | undefined;
+  /** The warning that identifies the mistake. */
+  readonly warning?: AppWarning | undefined;
+}
+
+/** Lists the given steps in the order of their keys. */
+export function cite(steps: { readonly [R in Role]?: Execution | undefined }): Citation[] {
+  return Object.entries(steps).flatMap(([role, step]) => (step ? { role: role as Role, step } : []));
+}
+
+/** Returns whether the violated invariant can concern a call to another service, which the trace does not contain. */
+export const mayCheckOutside = ({ violation, stage }: CaseRun): boolean =>
+  violation?.kind === 'commands' && stage.deployment.sandbox.isolation.connections.mayCallOut;
+
+export function citedStatements({ stage }: CaseRun, cited: readonly Citation[]): CitedStatement[] {
+  const { credentials } = stage.deployment.sandbox;
+  // The name of a request helps only if the requests differ.
+  const namesRequests = new Set(stage.trace.attempts.map(({ invoke }) => invoke.operation)).size > 1;
+  return cited.map(({ role, step }) => {
+    // A missing write comes from another run, in which another process may have sent it.
+    const { invoke, attempt, outlives, command } = role === 'missing' ? (cited[0]?.step ?? step) : step;
+    const process = (invoke ?? attempt?.invoke)?.process ?? command.connection.client.id;
+    const request = (attempt ?? outlives)?.invoke.operation;
+    const task = request
+      ? namesRequests && text(request, request)
+      : !process.startsWith('worker') && text('background', '后台');
+    const who = task
+      ? text(`${process} (${task.en}) `, `${process}（${task['zh-cn']}）`)
+      : text(`${process} `, `${process} `);
+    const caption =
+      role === 'write' && isNoOp(step)
+        ? text('then sent a write that changed nothing', '随后发送的写入没有改动任何数据')
+        : captions[role];
+    return {
+      role,
+      op: role === 'missing' ? undefined : invoke?.op,
+      process,
+      request,
+      caption: text(`${who.en}${caption.en}:`, `${who['zh-cn']}${caption['zh-cn']}：`),
+      ...statementText(step.command, (value) => redact(credentials.text(value))),
+      ...callSiteOf(step.command.origin),
+    };
+  });
+}

@@ -1,0 +1,67 @@
+/** Formats a command for a finding, with its parameters and without credentials. */
+import type { CitedStatement } from '../../common/protocol/app/evidence.ts';
+import { mask } from '../../common/redaction/credential-patterns.ts';
+import { isCredential, withoutCredentials } from '../../common/redaction/http-credentials.ts';
+import { isStatement } from '../../common/sql/analyze.ts';
+import { commandName } from '../../engine/checkers/core/message-formatting.ts';
+import { abbreviateText } from '../../inspector/abbreviate.ts';
+import type { DecodedCommand } from '../../servers/instrumentation/wire/decoder.ts';
+import { sqlValues, valueText } from './sql-values.ts';
+
+const limits = { value: 60, list: 70, short: 320, full: 20_000 } as const;
+
+/** @param redact runs before anything is shortened or escaped, because that would hide a credential from it */
+export function statementText(
+  command: DecodedCommand,
+  redact: (text: string) => string,
+): Pick<CitedStatement, 'text' | 'fullText'> {
+  const shown = (value: string, name = ''): string => {
+    if (value !== 'null' && isCredential(name, value)) return mask;
+    const line = redact(withoutCredentials(value)).replace(/\s+/g, ' ');
+    return /[\p{Cc}\ufffd]/u.test(line) ? '…' : abbreviateText(line, limits.value);
+  };
+  if (!isStatement(command.operation)) {
+    const args = command.args.map(valueText);
+    const isScript = command.operation.includes('.eval');
+    const parts = args.map((value, i) => (isScript && i === 0 ? '…' : shown(value, args[i - 1])));
+    return { text: abbreviateText([commandName(command.operation), ...parts].join(' '), limits.short) };
+  }
+  const parts = sqlValues(command).tokens.map(({ kind, text, value, isString, column }) => {
+    if (value === undefined) return kind === 'space' || kind === 'comment' ? ' ' : text;
+    const safe = shown(value, column);
+    if (kind === 'literal' && safe === value) return text;
+    return isString ? `'${safe.replaceAll("'", "''")}'` : safe;
+  });
+  const line = (some: readonly string[]): string => redact(some.join('')).replace(/\s+/g, ' ').trim();
+  const [fullText, short] = [abbreviateText(line(parts), limits.full), line(withShortLists(parts))];
+  // The end of a statement has its conditions and its locking clause.
+  const text =
+    short.length > limits.short ? `${short.slice(0, limits.short / 2)} … ${short.slice(-limits.short / 2)}` : short;
+  return text === fullText ? { text } : { text, fullText };
+}
+
+/** Keeps the first items of each long list of columns, assignments or values. */
+function withShortLists(parts: readonly string[]): string[] {
+  const kept: string[] = [];
+  /** The length so far of the list at each open parenthesis. */
+  const outer: number[] = [];
+  let length = 0;
+  let skippedDepth = Number.POSITIVE_INFINITY;
+  for (const part of parts) {
+    const endsList =
+      part === ')' || /^(select|from|set|where|values|returning|on|order|group|having|limit|for|lock|;)$/i.test(part);
+    if (endsList && outer.length === skippedDepth) {
+      skippedDepth = Number.POSITIVE_INFINITY;
+      if (part !== ')') kept.push(' ');
+    }
+    if (outer.length < skippedDepth) {
+      const isCut = part === ',' && length > limits.list;
+      kept.push(isCut ? ', …' : part);
+      if (isCut) skippedDepth = outer.length;
+    }
+    if (part === '(') outer.push(length);
+    if (part === ')') length += outer.pop() ?? 0;
+    else length = endsList || part === '(' ? 0 : length + part.length;
+  }
+  return kept;
+}

@@ -1,0 +1,124 @@
+/** Determines which of a run's writes took effect, and which of them can have broken the invariant. */
+import { type Analysis, analyze, analyzeCommand, dialectOf, isStatement } from '../../common/sql/analyze.ts';
+import { mentionsTable } from '../../common/sql/predicates.ts';
+import type { CaseRun } from '../run/run-case.ts';
+import type { Execution } from '../run/trace.ts';
+import { isEmptyReply } from '../system/statements.ts';
+
+export const isSql = ({ command }: Execution): boolean => isStatement(command.operation);
+
+export const sqlOf = ({ command: { operation, args } }: Execution): Analysis =>
+  analyzeCommand({ operation, value: args });
+
+/** Returns when a command went to the server, which is after any pause before it. */
+export const sentAt = ({ invoke }: Execution): number => invoke?.time ?? Number.POSITIVE_INFINITY;
+
+/** Returns the tables or keys that a command is known to write. */
+export function targetsOf(step: Execution): readonly string[] {
+  if (!isSql(step)) return step.command.statement.subjects;
+  return sqlOf(step).statements.flatMap(({ writes }) => writes.map(({ table }) => table));
+}
+
+/** Returns whether a write calls a stored procedure or function, whose tables the traffic does not show. */
+export const isRoutine = (step: Execution): boolean =>
+  /^(CALL|SELECT|DO|EXECUTE)$/.test(sqlOf(step).verb) &&
+  targetsOf(step).length === 0 &&
+  !sqlOf(step).calls.includes('nextval');
+
+/** Returns whether a command uses a table or key that a write changes. */
+export const usesTargetOf = ({ command }: Execution, write: Execution): boolean =>
+  command.connection.server === write.command.connection.server &&
+  targetsOf(write).some((target) => command.statement.subjects.includes(target));
+
+export const usesLockKey = (step: Execution): boolean => /(?<![bc])lock/i.test(step.command.key ?? '');
+
+/** Frameworks write sessions and locks in every request, so those rarely explain a violation. */
+export const isBookkeeping = (step: Execution): boolean =>
+  usesLockKey(step) || /session/i.test(step.command.statement.subjects[0] ?? '');
+
+/** Returns whether the server accepted a write but reported that it changed nothing. */
+export function isNoOp(step: Execution): boolean {
+  const { reply, command } = step;
+  if (!reply || reply.error) return false;
+  // A row count describes only the last or outermost statement.
+  if (isSql(step))
+    return (
+      targetsOf(step).length === 1 &&
+      sqlOf(step).statements.length === 1 &&
+      sqlOf(step).verb !== 'SELECT' &&
+      isEmptyReply(reply)
+    );
+  return (
+    /^redis\.(set|\w*setnx|h?del|unlink|sadd|[lsz]rem|\w*(pop|move)\w*|xreadgroup)$/.test(command.operation) &&
+    isEmptyReply(reply)
+  );
+}
+
+export class Writes {
+  /** The writes that the service issued, with any result. */
+  readonly all: readonly Execution[];
+  /** The writes that changed something and were committed. */
+  readonly applied: readonly Execution[];
+  readonly #commits = new Map<Execution, Execution>();
+  readonly #query: string | undefined;
+
+  constructor({ stage: { trace }, violation }: CaseRun) {
+    const { steps } = trace;
+    this.#query = violation?.query;
+    this.all = steps.filter(
+      (step) =>
+        step.command.statement.role === 'write' &&
+        (step.before || step.after || step.reply?.value === 'QUEUED') &&
+        (isSql(step) ? targetsOf(step).length > 0 || isRoutine(step) : !/expire|\.exec$/.test(step.command.operation)),
+    );
+    for (const write of this.all) {
+      const commit = commitOf(write, steps);
+      if (commit && !isNoOp(write)) this.#commits.set(write, commit);
+    }
+    this.applied = [...this.#commits.keys()];
+  }
+
+  /** Returns the earliest time at which other requests could see a write. It is infinite if the write had no effect. */
+  visibleAt(write: Execution): number {
+    const commit = this.#commits.get(write);
+    return commit ? sentAt(commit) : Number.POSITIVE_INFINITY;
+  }
+
+  /** Returns whether the violated invariant reads one of a SQL command's tables. */
+  isChecked(step: Execution, tables: readonly string[] = targetsOf(step)): boolean {
+    const query = analyze(this.#query ?? '', dialectOf(step.command.operation));
+    return isSql(step) && tables.some((table) => mentionsTable(query, table));
+  }
+
+  /** Returns whether a write can change the result of the invariant's query. */
+  isSuspect(write: Execution): boolean {
+    return this.isChecked(write) || (this.#query !== undefined && isRoutine(write));
+  }
+
+  /** Returns the writes that are most likely to matter to the invariant. */
+  likeliest(writes: readonly Execution[]): Execution[] {
+    const rank = (write: Execution): number =>
+      this.isChecked(write) ? 4 : this.isSuspect(write) ? 3 : isBookkeeping(write) ? 0 : isSql(write) ? 2 : 1;
+    const ranks = writes.map(rank);
+    const best = Math.max(...ranks);
+    return writes.filter((_, i) => ranks[i] === best);
+  }
+}
+
+/** Returns the command that committed a write, which may be the write itself. */
+function commitOf(write: Execution, steps: readonly Execution[]): Execution | undefined {
+  const { reply, transaction, command, issuedAt } = write;
+  if (!reply || reply.error) return undefined;
+  if (reply.value === 'QUEUED') {
+    const end = steps.find(
+      (one) =>
+        one.issuedAt > issuedAt && one.command.connection === command.connection && one.reply?.value !== 'QUEUED',
+    );
+    return Array.isArray(end?.reply?.value) ? end : undefined;
+  }
+  if (!transaction) return write;
+  const end = steps.find((one) => one.transaction === transaction && one.endsTransaction);
+  return end?.command.statement.role === 'rollback' || end?.reply?.error || end?.reply?.tags?.includes('ROLLBACK')
+    ? undefined
+    : end;
+}

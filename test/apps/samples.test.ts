@@ -21,12 +21,12 @@ const findings: readonly ExpectedFinding[] = [
 const sourceLines = {
   'shop-express': [
     ['buggy.mjs', 'SELECT stock FROM product'],
-    ['setup.mjs', 'redis.eval('],
+    ['buggy.mjs', 'release(lock)'],
     ['buggy.mjs', 'SELECT id FROM coupon'],
   ],
   'shop-spring': [
     ['BuggyShop.java', 'SELECT stock FROM product'],
-    ['RedisLocks.java', 'redis.execute('],
+    ['BuggyShop.java', 'locks.release('],
     ['BuggyShop.java', 'SELECT id FROM coupon'],
   ],
 } as const;

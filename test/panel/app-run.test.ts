@@ -10,7 +10,26 @@ import { findingsOf } from '../support/axe.ts';
 import { assertFits, assertReadable, onePanel } from './panel-fixture.ts';
 
 const lesson = { lab: 'redis-lock', scene: 'crash' };
-const finding = { invariant: 'stock', lesson, rows: { columns: ['id', 'stock'], values: [['book', null]], total: 3 } };
+const stack = [
+  { file: '/shop/db.js', line: 4, name: 'find' },
+  { file: '/shop/cart.js', line: 9, name: 'checkOut' },
+];
+const statements = [
+  {
+    role: 'check',
+    process: 'A',
+    caption: text('A read:', 'A 读取：'),
+    text: 'SELECT a, … FROM t',
+    fullText: 'SELECT a, b FROM t',
+    stack,
+  },
+];
+const finding = {
+  invariant: 'stock',
+  statements,
+  lesson,
+  rows: { columns: ['id', 'stock'], values: [['book', null]], total: 3 },
+};
 const report: AppReport = {
   file: 'buggy.app.json',
   searches: [
@@ -52,7 +71,7 @@ describe("a run of the user's service", () => {
     const { page } = panel;
     await panel.snapshot(viewOf(earlyUnlock({ finding }), report));
     for (const name of ['Search again', 'coupon']) await page.getByRole('button', { name }).press('Enter');
-    for (const name of ['regression test', 'orders.js:7', 'Learn the fix'])
+    for (const name of ['regression test', 'orders.js:7', 'Learn the fix', 'cart.js:9'])
       await page.getByRole('link', { name }).first().press('Enter');
     assert.deepEqual(await panel.posted(), [
       { type: 'search-service' },
@@ -60,7 +79,18 @@ describe("a run of the user's service", () => {
       { type: 'goto', line: { file: report.test, line: 1 } },
       { type: 'goto', line: { file: '/shop/orders.js', line: 7 } },
       { type: 'lesson', lesson },
+      { type: 'goto', line: { file: '/shop/cart.js', line: 9 } },
     ]);
+    await page.getByRole('button', { name: 'Full SQL' }).press('Enter');
+    await page.getByText('SELECT a, b FROM t').waitFor();
+  });
+
+  it('shows a proposed finding as a difference to review', async () => {
+    const panel = await open();
+    const searches = report.searches.with(0, { scenario: 'two orders', outcome: 'proposed' });
+    await panel.snapshot(viewOf(earlyUnlock({ finding: { ...finding, proposed: true } }), { ...report, searches }));
+    assert.match(await panel.page.locator('.verdict.proposed').innerText(), /Difference to review: this is not a pass/);
+    assert.equal(await panel.page.getByRole('img', { name: 'Difference to review' }).count(), 2);
   });
 
   it('lists warnings and notes before a run that passed', async () => {

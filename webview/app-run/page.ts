@@ -5,7 +5,7 @@ import type { AppReport } from '../../src/common/protocol/app/panel-report.ts';
 import type { Verdict } from '../../src/common/protocol/history.ts';
 import type { RunModel } from '../model/run-model.ts';
 import { icons } from '../parts/icons.ts';
-import { link, sourceLink } from '../parts/links.ts';
+import { callStack, link } from '../parts/links.ts';
 import { tooltip } from '../parts/tooltip.ts';
 import { run } from '../run-view.ts';
 import { phrase } from '../sequence/model/phrases.ts';
@@ -61,10 +61,10 @@ function remarkList(frame: Frame, { warnings, notes }: AppReport): TemplateResul
     ${warnings.map(
       ({
         message,
-        line,
         lesson,
+        ...site
       }) => html`<li class="is-warning"><b>${localize(frame, strings.warning)}</b> ${localize(frame, message)}
-        <span class="verdict-links">${line && sourceLink(frame, line)}${lessonLink(frame, lesson)}</span></li>`,
+        <span class="verdict-links">${callStack(frame, site)}${lessonLink(frame, lesson)}</span></li>`,
     )}
     ${notes.map((note) => html`<li><b>${localize(frame, strings.note)}</b> ${localize(frame, note)}</li>`)}
   </ul>`;

@@ -17,7 +17,7 @@ const captions = {
     '在这里确定了快照；在 REPEATABLE READ 下，之后的普通读取看不到更新的提交',
   ),
   check: text('read', '读取'),
-  missed: text('made a write that this read did not see', '执行了写入，上面的读取没有看到它'),
+  missed: text('made a write that the read did not see', '执行了写入，上面的读取没有看到它'),
   conflict: text('used the same data first', '先使用了同一份数据'),
   write: text('then wrote', '随后写入'),
   last: text('made the last write that can affect the invariant', '执行了最后一次可能影响不变量的写入'),
@@ -32,7 +32,7 @@ const captions = {
   ),
   uncommitted: text('responded, but never committed', '已经响应，但这次写入始终没有提交'),
   retried: text('reached the same command in the retry', '在重试中再次执行到这条命令'),
-  fault: text('had the fault injected at', '在这条命令处被注入故障'),
+  fault: text('hit the injected fault at', '在这条命令处被注入故障'),
 } as const satisfies Record<string, Text>;
 type Role = keyof typeof captions;
 

@@ -72,6 +72,8 @@ export function sqlValues(command: Command): SqlValues {
     if (word === '(') depth++;
     if (word === ')') depth--;
     if (depth === 0 && clauseWord.test(word) && (!word.startsWith('VALUE') || clause === 'INTO')) clause = word;
+    // MySQL allows INSERT without INTO.
+    if (at === 0 && (word === 'INSERT' || word === 'REPLACE')) clause = 'INTO';
     if (token.value !== undefined) token.column = column;
     if (/^(AND|OR|WHERE|LIMIT)$/.test(word)) column = undefined;
     if (clause === 'INTO' && depth === 1 && nameOf(token)) inserted.push(nameOf(token)?.toLowerCase() ?? '');
@@ -84,7 +86,8 @@ export function sqlValues(command: Command): SqlValues {
     column = nameOf(code[at - 1])?.toLowerCase();
     const value = word === '=' ? constantAt(at + 1) : words[at + 3] === ')' ? constantAt(at + 2) : undefined;
     if (column && depth === 0 && (clause === 'SET' || clause === 'UPDATE')) stored.set(column, value);
-    if (column && clause === 'WHERE' && value !== undefined) required.set(column, value);
+    const isWhole = /^(WHERE|AND|\()$/.test(words[at - (words[at - 2] === '.' ? 4 : 2)] ?? '');
+    if (column && isWhole && clause === 'WHERE' && value !== undefined) required.set(column, value);
   }
   // With an alternative, a negation or a second query, a row need not satisfy every comparison.
   const isCompound = (word: string, at: number): boolean =>

@@ -29,7 +29,7 @@ export function statementText(
   const parts = sqlValues(command).tokens.map(({ kind, text, value, isString, column }) => {
     if (value === undefined) return kind === 'space' || kind === 'comment' ? ' ' : text;
     const safe = shown(value, column);
-    if (kind === 'literal' && safe === value) return text;
+    if (kind !== 'symbol' && safe === value) return text;
     return isString ? `'${safe.replaceAll("'", "''")}'` : safe;
   });
   const line = (some: readonly string[]): string => redact(some.join('')).replace(/\s+/g, ' ').trim();

@@ -29,7 +29,7 @@ export class RunWarnings {
       runtime,
       patterns: settings.inspector,
       clock: () => now() + this.#skipped,
-      warn: ({ name, message, line }) => this.add({ name, message, line, lesson: lessons[name] }),
+      warn: ({ name, message, line, stack }) => this.add({ name, message, line, stack, lesson: lessons[name] }),
     });
     for (const kind of app.servers) this.#inspector.addServer({ id: kind, kind, address: '' });
     this.#unloadedScripts = scripts;

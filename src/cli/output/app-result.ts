@@ -2,7 +2,7 @@
 import { basename } from 'node:path';
 import { type CitedStatement, reviewNotice, rowLines } from '../../common/protocol/app/evidence.ts';
 import type { AppReplayResult, AppSearchResult, AppWarning } from '../../common/protocol/app/results.ts';
-import { stackText } from '../../common/protocol/call-stack.ts';
+import { type CallSite, hasCallers, stackText } from '../../common/protocol/call-stack.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
 import { headlineOf } from '../../common/protocol/headline.ts';
 import type { SourceLine, Verdict } from '../../common/protocol/history.ts';
@@ -41,9 +41,11 @@ export function reviewMarks(
   return verdict?.finding?.proposed && { sign: verdictSigns.unknown, status: 'skipped', note: reviewNotice[language] };
 }
 
+const stackLines = (site: CallSite): Line[] =>
+  stackText(site, process.cwd()).map((frame) => ({ verbatim: `  ${frame}` }));
+
 function statementLines(statement: CitedStatement): Line[] {
-  const frames = stackText(statement, process.cwd()).map((frame) => verbatim(`  ${frame}`));
-  return [statement.caption[language], ...indented(statement.text, ...frames)];
+  return [statement.caption[language], ...indented(statement.text, ...stackLines(statement))];
 }
 
 function findingJson(finding: Verdict['finding']): object {
@@ -65,10 +67,14 @@ function verdictLines(subject: AppSubject, verdict: Verdict): Line[] {
 }
 
 function warningLines(subject: AppSubject, warnings: readonly AppWarning[]): Line[] {
-  return warnings.flatMap(({ name, message, line, lesson }) =>
+  return warnings.flatMap(({ name, message, line, stack, lesson }) =>
     indented(
       text(`Warning (${name}): `, `警告（${name}）：`)[language] + message[language],
-      ...indented(sourceLine(line), lessonLine(subject, lesson)),
+      ...indented(
+        sourceLine(line),
+        ...(hasCallers({ line, stack }) ? stackLines({ stack }) : []),
+        lessonLine(subject, lesson),
+      ),
     ),
   );
 }

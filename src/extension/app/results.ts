@@ -71,7 +71,7 @@ export class AppResults implements vscode.Disposable {
     if (lastEdited)
       this.#host.log.info(`Keeping the current editor, because ${lastEdited.fsPath} was edited during the search.`);
     await this.showSearch(undefined, !lastEdited);
-    announceDifferences(searches);
+    announceDifferences(app, searches);
   }
 
   /** Replaces the problems of a finding with those of its regression test's latest run. */
@@ -148,14 +148,17 @@ export class AppResults implements vscode.Disposable {
   }
 }
 
-function announceDifferences(searches: readonly AppSearchResult[]): void {
+function announceDifferences({ path }: App, searches: readonly AppSearchResult[]): void {
   const names = searches.flatMap((result) => (outcomeOf(result) === 'proposed' ? result.scenario : []));
   if (names.length === 0) return;
   const message = text(
     `${reviewNotice.en} ${names.length === 1 ? 'Scenario' : 'Scenarios'}: ${names.join(', ')}.`,
     `${reviewNotice['zh-cn']}场景：${names.join('、')}。`,
   );
-  void vscode.window.showWarningMessage(withoutLinks(localize(message)));
+  const review = localize(text('Review Invariants', '审阅不变量'));
+  void vscode.window.showWarningMessage(withoutLinks(localize(message)), review).then((chosen) => {
+    if (chosen) void vscode.commands.executeCommand(appCommands.acceptInvariants, { path });
+  });
 }
 
 function scenarioLine({ root, file, json }: App, scenario: string): SourceLine {

@@ -1,6 +1,6 @@
 /** The results of Break My Service. */
 import * as v from 'valibot';
-import { sourceLine, verdict } from '../history.ts';
+import { callStack, sourceLine, verdict } from '../history.ts';
 import { warningNames } from '../inspector/records.ts';
 import { lesson } from '../lesson.ts';
 import { searchResult } from '../search-result.ts';
@@ -14,6 +14,7 @@ export const appWarning = v.object({
   name: v.picklist(appWarningNames),
   message: bilingual,
   line: v.optional(sourceLine),
+  stack: v.optional(callStack),
   lesson: v.optional(lesson),
 });
 export type AppWarning = v.InferOutput<typeof appWarning>;

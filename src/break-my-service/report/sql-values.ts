@@ -25,7 +25,7 @@ export interface SqlValues {
 type Command = Pick<DecodedCommand, 'operation' | 'args'>;
 
 export function valueText(value: unknown): string {
-  const plain = toHistoryValue(value);
+  const plain = typeof value === 'string' || Buffer.isBuffer(value) ? String(value) : toHistoryValue(value);
   return typeof plain === 'string' ? plain : JSON.stringify(plain);
 }
 

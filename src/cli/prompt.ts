@@ -5,6 +5,9 @@ import { language } from './arguments/language-and-usage-error.ts';
 import { formatLine, progress } from './output/output.ts';
 import { Interrupted } from './signals.ts';
 
+/** How long to wait for the rest of a paste, in milliseconds. The shell would run any lines that are left unread. */
+const pasteMs = 150;
+
 /** CI systems often provide a terminal that nobody watches. */
 export function canPrompt({ json }: { readonly json?: boolean }): boolean {
   return Boolean(process.stdin.isTTY && process.stderr.isTTY) && !json && !process.env['CI'];
@@ -22,11 +25,13 @@ export function prompt(
   const label = `${formatLine(question[language])} `;
   const reader = createInterface({ input: process.stdin, output: process.stderr, prompt: label, signal });
   const lines: string[] = [];
+  let closing: NodeJS.Timeout | undefined;
   return new Promise((resolve, reject) => {
     reader.on('line', (line) => {
       lines.push(line);
       reader.setPrompt('');
-      if (isComplete?.(lines.join('\n')) ?? true) reader.close();
+      clearTimeout(closing);
+      if (isComplete?.(lines.join('\n')) ?? true) closing = setTimeout(() => reader.close(), pasteMs);
     });
     reader.on('SIGINT', () => {
       reject(new Interrupted('SIGINT'));

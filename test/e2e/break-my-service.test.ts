@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Locator } from 'playwright-core';
 import { testsFolder } from '../../src/break-my-service/service-file/saved-tests.ts';
@@ -97,7 +97,7 @@ describe('Break My Service in VS Code', function () {
       'sell.mjs': sell,
       'schema.sql': 'CREATE TABLE product AS SELECT 10 AS stock;',
       'service.log': 'first entry',
-      'package.json': '{ "main": "server.mjs" }',
+      'package.json': '{ "main": "server.mjs", "dependencies": { "pg": "8" } }',
       'tsconfig.app.json': '{}',
     });
   });
@@ -112,12 +112,16 @@ describe('Break My Service in VS Code', function () {
     await window.message('no service file').getByRole('button', { name: 'Create a Service File' }).click();
     await window.line('"start": "node server.mjs"').waitFor();
     await window.page.keyboard.press('Control+Shift+m');
-    const scaffold = await readFile(join(folder, defaultAppFile), 'utf8');
+    const valid = JSON.stringify(
+      { root: '..', env: { PORT: `\${port}`, DATABASE_URL: `\${postgres.url}` }, ...config },
+      null,
+      2,
+    );
     for (const [from, to, expected] of [
       ['"env"', '"environment"', /environment is not allowed.*Ln 4,/],
       ['postgres.url', 'postgres.uri', /postgres\.uri.* is not defined.*Ln 6,/],
     ] as const) {
-      await window.replaceText('app.json', `// A comment\n${scaffold.replace(from, to)}`);
+      await window.replaceText('app.json', `// A comment\n${valid.replace(from, to)}`);
       await problems().filter({ hasText: expected }).waitFor();
       await problems().nth(1).waitFor({ state: 'detached' });
     }
@@ -218,15 +222,47 @@ describe('Break My Service in VS Code', function () {
     assert.equal(await readFile(join(folder, 'sell.mjs'), 'utf8'), sell);
   });
 
-  it('adds a sample, and explains a failed start from a subfolder with the output', async () => {
+  it('adds a sample, and offers to run it', async () => {
     await window.clear();
     await window.command('Distributed Lab: Add a Sample Service…', 'Express');
-    await window.message('Added shop-express').getByRole('button', { name: 'Open Folder' }).waitFor();
+    await window.message('Added shop-express').getByRole('button', { name: 'Find Its Bugs' }).waitFor();
     assert.ok((await readdir(join(folder, 'shop-express'))).includes('buggy.mjs'));
-    await breakService('shop-express/buggy.app.json', 'All scenarios');
+  });
+
+  it('takes a lazy service in a subfolder from a copied curl command to accepted invariants', async () => {
+    const [api, file] = [join(folder, 'api'), 'api/lazy.app.json'];
+    await mkdir(api);
+    await writeFile(join(api, 'lazy.mjs'), server.replace("await db.query('SELECT 1');", ''));
+    await writeFile(join(api, 'sell.mjs'), sell);
+    await writeFile(join(api, 'schema.sql'), await readFile(join(folder, 'schema.sql')));
+    await writeFile(
+      join(folder, file),
+      JSON.stringify({ ...config, start: [process.execPath, 'lazy.mjs'], scenarios: {} }, null, 2),
+    );
+    await window.clear();
+    const curl = "curl 'http://shop.test/sales' \\\n  -X POST -H 'Authorization: Bearer made-up'";
+    await window.page.evaluate(`navigator.clipboard.writeText(${JSON.stringify(curl)})`);
+    await window.command('Distributed Lab: Test a Request from curl or .http…', 'POST /sales', file);
+    await window.message('holds a credential').getByRole('button', { name: 'Run Scenario' }).click();
+
     await window.line('Cannot find module').waitFor();
-    await window.message('relative to the workspace root').getByRole('button', { name: 'Open Folder' }).waitFor();
     await window.screenshot('service-failed-start');
+    await window.message('runs from api').getByRole('button', { name: 'Add and Run Again' }).click();
+    const question = window.page.locator('.monaco-dialog-box', { hasText: 'has not connected to Postgres' });
+    await question.getByRole('button', { name: 'Continue' }).click();
+    await window.frameWith('Found after');
+    await window.line('function sell(db)').waitFor();
+
+    await window.command('Distributed Lab: Review Proposed Invariants…', file);
+    await window.page.locator('.quick-input-widget').getByRole('button', { name: 'OK' }).click();
+    await window.message('now fails the test').waitFor();
+    const { root, lazy, scenarios } = JSON.parse(await readFile(join(folder, file), 'utf8'));
+    assert.deepEqual(
+      [root, lazy, Object.keys(scenarios['POST /sales twice'])],
+      ['.', ['postgres'], ['together', 'noRows']],
+    );
+    await window.command('Testing: Focus on Test Explorer View');
+    await window.page.locator('.test-explorer .monaco-list-row', { hasText: 'POST /sales twice' }).waitFor();
   });
 
   it('leaves nothing running after Cancel, or after the window closes', async () => {

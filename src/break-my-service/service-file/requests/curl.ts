@@ -20,7 +20,8 @@ const understood = `request/X= url= url-query= header/H= cookie/b= user/u= user-
 const irrelevant = `location/L location-trusted compressed insecure/k silent/s show-error/S verbose/v include/i fail/f
   fail-with-body globoff/g no-buffer/N no-progress-meter progress-bar/# remote-name/O path-as-is basic ipv4/4 ipv6/6
   http1.0/0 http1.1 http2 http3 referer/e= output/o= write-out/w= dump-header/D= cookie-jar/c= max-time/m= max-redirs=
-  connect-timeout= retry= retry-delay= proxy/x= proxy-user/U= noproxy= resolve= connect-to= cacert= limit-rate=`;
+  connect-timeout= retry= retry-delay= proxy/x= proxy-user/U= noproxy= resolve= connect-to= cacert= capath=
+  limit-rate= trace= trace-ascii=`;
 const unsupported = 'cert/E= key= pass= aws-sigv4= range/r= unix-socket= request-target= variable=';
 
 function optionsIn(list: string): Record<string, { type: 'string' | 'boolean'; short?: string }> {

@@ -85,7 +85,7 @@ describe('reading a curl command', () => {
   });
 
   it('recovers any body from each kind of quoting', () => {
-    const property = fc.property(textOf(...'a书 \n\'"\\^%${}&|;!-'), (body) => {
+    const property = fc.property(textOf(...'a书 \n\'"\\^$%{}&|;!-'), (body) => {
       const carets = body
         .replace(/["\\]/g, '\\$&')
         .replace(/[^\w\s';-]/g, '^$&')

@@ -45,6 +45,19 @@ export function blameOperation(run: RunModel, op: number, command = lastCommandO
   return { operations: [op], ...blame(run.operations, command) };
 }
 
+/**
+ * Blames the last recovery pass that returned without resolving what `opening` left behind. The command that prepared a
+ * transaction is correct, so it is blamed only if no pass began after it.
+ */
+export function blameRecovery(run: RunModel, opening: Operation | undefined): Proof {
+  const proof = blameCommands(run, opening);
+  const since = opening?.invoke.time ?? Number.POSITIVE_INFINITY;
+  const pass = run.requests.findLast(
+    ({ name, from, outcome }) => name === 'recover' && outcome === 'ok' && from > since,
+  );
+  return pass ? { operations: [...(proof.operations ?? []), pass.op], ...blameLastCommand(run, pass.op) } : proof;
+}
+
 /** Returns the time that an operation took. The interval of a pending operation is empty. */
 export function intervalOf({ invoke, completion }: Operation): Interval {
   return { from: invoke.time, to: (completion ?? invoke).time };

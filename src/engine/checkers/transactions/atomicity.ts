@@ -113,7 +113,9 @@ export function checkAtomicity(events: readonly HistoryEvent[], transactions: Tr
   const asked = isPartial(wrong) ? wrong.asked.at(-1) : wrong.said?.by;
   const run = runModelOf(events);
   const recovery = asked && recoveryAfter(run, asked);
-  const blamed = run.childrenOf(recovery).at(-1) ?? run.childrenOf(asked).at(-1) ?? asked;
+  // Recovery is responsible for a branch that is still prepared, even if it sent nothing.
+  const idle = recovery?.invoke.operation === 'recover' && describePrepared(events, wrong) ? recovery : undefined;
+  const blamed = run.childrenOf(recovery).at(-1) ?? idle ?? run.childrenOf(asked).at(-1) ?? asked;
   const end = run.end;
   const from = isPartial(wrong) ? firstEffectTime(run, transactions, wrong) : asked?.completion?.time;
   const cause = asked && causeOf(run, wrong, asked, recovery);

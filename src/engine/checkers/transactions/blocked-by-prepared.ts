@@ -6,7 +6,7 @@ import { lastStates } from '../../../common/run-model/row-changes.ts';
 import { type RunModel, runModelOf } from '../../../common/run-model/run-model.ts';
 import { isResolution } from '../../../common/run-model/run-queries.ts';
 import { sqlOf } from '../../../common/run-model/sql-commands.ts';
-import { blame } from '../core/blame.ts';
+import { blameCommands, blameRecovery } from '../core/blame.ts';
 import { type CheckResult, passed, violated } from '../core/check-result.ts';
 import { commandPhrase, formatProcess } from '../core/message-formatting.ts';
 import { longestWait, type Wait, waitsOf } from './row-lock-waits.ts';
@@ -31,7 +31,7 @@ export function checkBlockedByPrepared(events: readonly HistoryEvent[]): CheckRe
   );
   const refused = commands.findLast((one) => one.outcome === 'fail' && isResolution(one));
   const cause = refused ? refusal(refused) : preparing && causeOf(events, preparing);
-  const blamed = refused ?? preparing;
+  const blamed = refused ? blameCommands(run, refused) : blameRecovery(run, preparing);
   const { process, target, gid, from, to } = still;
   const length = formatDuration(to - from);
   const sentence = text(
@@ -40,8 +40,8 @@ export function checkBlockedByPrepared(events: readonly HistoryEvent[]): CheckRe
   );
   return violated('blocked-by-prepared', sentence, {
     cause,
-    operations: [blamed?.parent, waiting?.op].filter((op) => op !== undefined),
-    ...blame(run.operations, blamed?.op),
+    ...blamed,
+    operations: [...(blamed.operations ?? []), waiting?.op].filter((op) => op !== undefined),
     interval: { from, to },
   });
 }

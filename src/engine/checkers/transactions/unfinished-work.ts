@@ -7,7 +7,7 @@ import { type Text, text } from '../../../common/protocol/text.ts';
 import { mentionsTransaction, type Operation } from '../../../common/run-model/operations.ts';
 import { rowId, writtenAt } from '../../../common/run-model/row-changes.ts';
 import { type RunModel, runModelOf } from '../../../common/run-model/run-model.ts';
-import { blameCommands } from '../core/blame.ts';
+import { blameCommands, blameRecovery } from '../core/blame.ts';
 import { type CheckResult, passed, violated } from '../core/check-result.ts';
 import { formatStore } from '../core/message-formatting.ts';
 import { longestWait, waitsOf } from './row-lock-waits.ts';
@@ -74,7 +74,7 @@ export function pendingIn(value: string): string[] {
 /**
  * Checks that no unfinished work remains on the servers. Unfinished work includes prepared transactions, delivered but
  * unacknowledged messages and any items returned by `openIn`. A violation is attributed to the command that created the
- * oldest item.
+ * oldest item, or to the recovery pass that left a transaction prepared.
  */
 export function checkUnfinished(events: readonly HistoryEvent[], openIn?: OpenItemReader): CheckResult {
   const [oldest, ...others] = findUnfinished(events, openIn);
@@ -98,7 +98,8 @@ export function checkUnfinished(events: readonly HistoryEvent[], openIn?: OpenIt
     `${where} 里还留着${what['zh-cn']}（${id}），没有人收尾。${rest['zh-cn']}`,
   );
   const interval = { from: since, to: end };
-  return violated('left-open', sentence, { cause, ...blameCommands(run, openingCommand(run, oldest)), interval });
+  const blame = what === prepared ? blameRecovery : blameCommands;
+  return violated('left-open', sentence, { cause, ...blame(run, openingCommand(run, oldest)), interval });
 }
 
 /** Describes the longest wait for a lock held by a prepared transaction. */

@@ -81,7 +81,7 @@ describe('checkAtomicity', () => {
     const idle = script.operation([400, 450], 'coordinator', 'recover', {});
     const result = check(script);
     assert.equal(verdictName(result), 'half-done');
-    assert.deepEqual([result.operations, result.line?.line], [[0, idle], 200]);
+    assert.deepEqual([result.operations, result.guilty, result.line], [[0, idle], idle, undefined]);
     const active = script.operation([500, 550], 'coordinator', 'recover', {});
     script.command([510, 520], active, { process: 'coordinator', service: 'log', line: 77 }, [
       'SELECT * FROM decisions',

@@ -56,6 +56,27 @@ describe('the Inspector panel', function () {
   afterEach(() => assert.deepEqual(panel.faults.splice(0), []));
   after(() => browser.close());
 
+  it("expands a holder's call stack and opens a caller with the keyboard", async () => {
+    const stack = ['tryLock', 'StockService.reserve', 'OrderController.submit'].map((name, i) => ({
+      ...shopLine,
+      line: 29 + i,
+      name,
+    }));
+    await show(
+      blockedShop().change('lock:stock', { holders: [{ client: 'shop', since: 0, line: shopLine, stack }] }, 'seen'),
+    );
+    assert.equal((await texts('.holders .function')).length, 2);
+    await action('callers', '.holders').press('Enter');
+    assert.deepEqual(
+      await texts('.holders .function'),
+      stack.map(({ name }) => name),
+    );
+    await page.keyboard.press('Shift+Tab');
+    await page.keyboard.press('Enter');
+    assert.deepEqual((await posted()).at(-1), { type: 'goto', line: { ...shopLine, line: 31 } });
+    await panel.screenshot('inspector-call-stack');
+  });
+
   it('offers the next step when stopped, starting, failed and empty', async () => {
     await setStatus({ phase: 'stopped' });
     await panel.screenshot('inspector-stopped');

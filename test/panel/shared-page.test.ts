@@ -209,6 +209,30 @@ describe('a shared run page', () => {
     }
   });
 
+  it("opens a caller from a call stack, and omits folders and other people's source", async () => {
+    const [own, other] = [join(folder, 'caller.ts'), join(folder, 'other.ts')];
+    await writeFile(own, '// checkout\nawait release();');
+    await writeFile(other, 'not for others');
+    const callers = [
+      { file: own, line: 2, name: 'checkout' },
+      { file: other, line: 1 },
+    ];
+    const events = run.events.map((event) =>
+      (event.type === 'invoke' || event.type === 'verdict') && event.line
+        ? { ...event, stack: [event.line, ...callers] }
+        : event,
+    );
+    const file = await share({ ...run, events }, own);
+    const html = await readFile(file, 'utf8');
+    assert.ok(!html.includes('not for others') && !html.includes(folder));
+    const page = await open(file);
+    await page.locator('.verdict .call-stack vscode-link').nth(1).press('Enter');
+    await page.locator('.lines .now', { hasText: 'await release()' }).waitFor();
+    await page.getByRole('tab', { name: 'Commands' }).click();
+    await page.locator('.command-stack .function').waitFor();
+    await page.screenshot({ path: 'out/screenshots/shared-call-stack.png' });
+  });
+
   it('follows the sequence diagram and the command list in its code pane', async () => {
     const page = await open(await share(rechecked(labOf('saga'), 'saga/compensating/late-step').run));
     await page.screenshot({ path: 'out/screenshots/shared-sequence.png' });

@@ -12,6 +12,7 @@ import { diagnosis } from './diagnosis-schema.ts';
 import { faultKinds } from './faults.ts';
 import { runSummary } from './run-summary.ts';
 import { serverErrorCodes } from './server-errors.ts';
+import { callStack, sourceLine } from './source-line.ts';
 import { bilingual } from './text-schema.ts';
 
 /**
@@ -22,22 +23,7 @@ import { bilingual } from './text-schema.ts';
 const time = v.pipe(v.number(), v.integer(), v.minValue(0));
 const index = v.pipe(v.number(), v.integer(), v.minValue(0));
 
-export const sourceLine = v.object({ file: v.string(), line: v.pipe(v.number(), v.integer(), v.minValue(1)) });
-/**
- * A line of client code, numbered from 1. `file` uses '/' as the separator. It is absolute for the learner's code, and
- * otherwise relative to the labs folder ('redis-lock/naive.ts', '../../patterns/redis-lock.ts').
- */
-export type SourceLine = v.InferOutput<typeof sourceLine>;
-
-const stackFrame = v.object({
-  ...sourceLine.entries,
-  /** The function's name, such as `"OrderService.submit"`. Absent for anonymous functions and top-level code. */
-  name: v.optional(v.string()),
-  /** Set for a frame of an installed package. If its source is not on disk, `file` is only a file name. */
-  library: v.optional(v.literal(true)),
-});
-export type StackFrame = v.InferOutput<typeof stackFrame>;
-export const callStack = v.array(stackFrame);
+export { callStack, type SourceLine, type StackFrame, sourceLine } from './source-line.ts';
 
 const json = v.custom<unknown>(() => true);
 

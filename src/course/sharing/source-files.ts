@@ -1,10 +1,12 @@
 /** Collects the source files to include with a shared run. */
+
 import { stat } from 'node:fs/promises';
 import { isAbsolute } from 'node:path';
 import { readUserFile } from '../../common/platform/files/size-limits.ts';
 import { decodeSource } from '../../common/platform/files/text-encoding.ts';
 import { isReadable } from '../../common/platform/programming-languages.ts';
-import type { History, SourceLine } from '../../common/protocol/history.ts';
+import type { CallSite } from '../../common/protocol/call-stack.ts';
+import type { History } from '../../common/protocol/history.ts';
 import type { SharedFile } from '../../common/protocol/shared-run.ts';
 import { text } from '../../common/protocol/text.ts';
 import { documentPath, readDocument } from '../documents/read-document.ts';
@@ -19,12 +21,12 @@ export interface SourceLocations {
 
 /** Returns the distinct source files that a history refers to, except those of installed packages. */
 export function filesNamed({ events }: History): string[] {
-  const lines = events.flatMap((event): SourceLine[] => {
-    const line = 'line' in event && event.line ? [event.line] : [];
-    return event.type === 'verdict' ? [...line, ...(event.places ?? []).map((place) => place.line)] : line;
+  const sites = events.flatMap((event): CallSite[] => {
+    if (event.type === 'verdict') return [event, ...(event.places ?? []), ...(event.finding?.statements ?? [])];
+    return 'line' in event ? [event] : [];
   });
-  const callers = events.flatMap((event) => ('stack' in event && event.stack) || []).filter(({ library }) => !library);
-  return [...new Set([...lines, ...callers].map(({ file }) => file))];
+  const callers = sites.flatMap(({ stack = [] }) => stack.filter(({ library }) => !library));
+  return [...new Set([...sites.flatMap(({ line }) => line ?? []), ...callers].map(({ file }) => file))];
 }
 
 /**

@@ -141,6 +141,31 @@ describe('Python hooks', function () {
     ]);
   });
 
+  it('records the callers across await, or else the frames of a package that is not a driver', async () => {
+    const origins = await listenForBytes();
+    await scratch.write(
+      'site-packages/pymysql/__init__.py',
+      `${connect}\ndef send(): server.sendall(b"1"); server.recv(1)`,
+    );
+    const program = [
+      'import asyncio, pymysql',
+      'async def read(): await asyncio.sleep(0); pymysql.send()',
+      'async def update(): await read()',
+      'asyncio.run(update()); pymysql.server.close()',
+    ];
+    for (const name of ['app.py', 'site-packages/shop.py']) {
+      await run(program, name, scratch.path('site-packages'));
+      const library = name !== 'app.py' || undefined;
+      assert.deepEqual(
+        origins.pop()?.stack?.map((frame) => [frame.name, frame.line, frame.library]),
+        [
+          ['read', 2, library],
+          ['update', 3, library],
+        ],
+      );
+    }
+  });
+
   it('does not treat launchers, installed packages or the caller of a finalizer as the origin', async () => {
     const origins = await listenForBytes();
     const library = [

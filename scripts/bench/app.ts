@@ -1,6 +1,6 @@
 /**
  * Compares the cost of a Break My Service run with the cost of its requests, on the fixed Express sample.
- * Usage: `npm run bench:app`
+ * It then counts the runs of a search on a larger service. Usage: `npm run bench:app -- [cost|order]`
  */
 import { Agent } from 'node:http';
 import { join } from 'node:path';
@@ -8,7 +8,7 @@ import type { CaseRun } from '../../src/break-my-service/run/run-case.ts';
 import { CaseMap } from '../../src/break-my-service/search/case-map.ts';
 import type { ScenarioRunner } from '../../src/break-my-service/search/scenario-runner.ts';
 import { readApp } from '../../src/break-my-service/service-file/read.ts';
-import { withAppSession } from '../../src/break-my-service/session.ts';
+import { type AppSession, withAppSession } from '../../src/break-my-service/session.ts';
 import { launchOf } from '../../src/break-my-service/system/environment.ts';
 import { type HttpTarget, startRequest } from '../../src/break-my-service/system/http.ts';
 import { Program } from '../../src/break-my-service/system/program.ts';
@@ -18,6 +18,7 @@ import { retryUntilReady } from '../../src/common/platform/timeouts.ts';
 import { parseSettings } from '../../src/common/protocol/settings.ts';
 import { releaseAll } from '../../src/servers/runtimes/cleanup/sweep.ts';
 import { root } from '../setup/project-paths.ts';
+import { measureOrder } from './app-order.ts';
 import { digits, median, printTable, timed } from './statistics.ts';
 
 /** The duration of a run, and of the direct requests just before it, in milliseconds. */
@@ -77,9 +78,9 @@ function rowOf(scenario: string, label: string, times: readonly Sample[]): strin
 }
 
 async function measure(runner: ScenarioRunner): Promise<string[][]> {
-  const { deployment, baseline, scenario } = runner;
+  const { deployment, scenario } = runner;
   while (direct.length < 2) await startDirect(deployment.sandbox);
-  const map = new CaseMap(app.config, baseline, false);
+  const map = new CaseMap(runner);
   const rows: string[][] = [];
   for (const [kind, count, hasSpare] of [
     ['pause', samples],
@@ -89,10 +90,10 @@ async function measure(runner: ScenarioRunner): Promise<string[][]> {
   ] as const) {
     const cases = map.singles(kind);
     const times: (Sample & { readonly label: string })[] = [];
-    runner.wantsSpares = hasSpare ?? false;
+    runner.crashesLeft = hasSpare ? count : 0;
     for (const planned of Array.from({ length: count }, (_, i) => cases[i % cases.length] ?? []).flat()) {
       if (hasSpare) {
-        deployment.stockSpares();
+        deployment.stockSpares(count);
         await deployment.untilSpareIsReady();
       }
       const plain = await timeDirect(runner);
@@ -110,8 +111,7 @@ async function measure(runner: ScenarioRunner): Promise<string[][]> {
   return rows;
 }
 
-const options = { app, settings: parseSettings({ runtime: 'processes' }), owner: { window: `bench-${process.pid}` } };
-await withAppSession({ ...options, signal: new AbortController().signal, progress() {}, log() {} }, async (session) => {
+async function measureCost(session: AppSession): Promise<void> {
   const rows: string[][] = [];
   try {
     for (const scenario of Object.keys(app.config.scenarios))
@@ -121,4 +121,18 @@ await withAppSession({ ...options, signal: new AbortController().signal, progres
   }
   process.stdout.write('Medians. A run includes the reset, the requests, the warnings and the invariants.\n');
   printTable(['scenario', 'fault', 'runs', 'direct ms', 'run ms', 'ratio'], rows);
-}).finally(releaseAll);
+}
+
+const options = {
+  settings: parseSettings({ runtime: 'processes' }),
+  owner: { window: `bench-${process.pid}` },
+  signal: new AbortController().signal,
+  progress() {},
+  log() {},
+};
+try {
+  if (process.argv[2] !== 'order') await withAppSession({ ...options, app }, measureCost);
+  if (process.argv[2] !== 'cost') await measureOrder(options);
+} finally {
+  await releaseAll();
+}

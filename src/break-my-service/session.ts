@@ -26,6 +26,7 @@ import { splitCommand } from './service-file/syntax.ts';
 import { Deployment } from './system/deployment.ts';
 import { prepare } from './system/prepare.ts';
 import { type AppOptions, guarded, withSandbox } from './system/sandbox.ts';
+import { isEmptyReply } from './system/statements.ts';
 
 /**
  * Starts the servers and the service, calls `use`, and then stops everything.
@@ -61,7 +62,7 @@ interface SearchOptions extends Omit<SearchLimits, 'seed'> {
 /** Calls must not overlap, because all runs share the same servers. */
 export class AppSession {
   readonly #deployment: Deployment;
-  readonly #condition: Condition = { health: 'good', isConnectionVerified: false, recoversAtStartup: false };
+  readonly #condition: Condition = { health: 'good', hasRun: false, recoversAtStartup: false };
   #idle: Trace | undefined;
   #runner: ScenarioRunner | undefined;
 
@@ -104,21 +105,42 @@ export class AppSession {
   async runnerFor(scenario: string): Promise<ScenarioRunner> {
     const deployment = this.#deployment;
     if (this.#runner?.scenario === scenario) return this.#runner;
+    const runner = new ScenarioRunner(deployment, new Behavior(), this.#condition, scenario);
+    if (deployment.isAlone) await this.#rehearse(runner);
+    await deployment.join();
     deployment.sandbox.progress(
       text(`${scenario}: running the requests one at a time`, `${scenario}：正在逐个发送请求`),
     );
     await this.#runner?.recover();
     const isFirst = !this.#idle;
-    // The idle run also lets late startup work finish before the snapshot.
-    this.#idle ??= (
-      await runCase(deployment, new Behavior(), { scenario, order: [], faults: [] }, { purpose: 'observe' })
-    ).stage.trace;
-    const runner = new ScenarioRunner(deployment, new Behavior(), this.#condition, scenario);
+    this.#idle ??= await this.#runIdle(scenario);
     learnPolls(runner.behavior, this.#idle, settleTime(deployment.sandbox.app.config));
     if (isFirst) await deployment.save(runner.behavior.polls);
     await runner.prepare();
     this.#runner = runner;
     return runner;
+  }
+
+  /** Checks a scenario on instance A, so that its mistakes surface without a wait for B. */
+  async #rehearse(runner: ScenarioRunner): Promise<void> {
+    const { deployment, scenario, behavior } = runner;
+    const { app, progress } = deployment.sandbox;
+    progress(text(`${scenario}: checking the scenario on A`, `${scenario}：正在实例 A 上检查场景`));
+    const idle = await this.#runIdle(scenario);
+    // A reset would undo startup work that is still in progress.
+    if (idle.steps.some(({ command, reply }) => command.statement.role === 'write' && reply && !isEmptyReply(reply)))
+      return;
+    learnPolls(behavior, idle, settleTime(app.config));
+    await deployment.save(behavior.polls);
+    await runner.rehearse();
+    // Late startup work must not be mistaken for polling in later runs.
+    Object.assign(behavior, new Behavior());
+  }
+
+  /** The idle run also lets late startup work finish before a snapshot. */
+  async #runIdle(scenario: string): Promise<Trace> {
+    const planned = { scenario, order: [], faults: [] };
+    return (await runCase(this.#deployment, new Behavior(), planned, { purpose: 'observe' })).stage.trace;
   }
 
   /** Every result and error leaves the session here, without credentials. */

@@ -1,13 +1,13 @@
 /** States what a search without a failure covered, and what it did not. */
 
-import { serverErrorCodes, serverErrorName, serverErrors } from '../../common/protocol/server-errors.ts';
+import { errorsOf, serverErrorName } from '../../common/protocol/server-errors.ts';
 import { serverName } from '../../common/protocol/server-kinds.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
 import { formatList } from '../../engine/checkers/core/message-formatting.ts';
 import { serialResponses } from '../search/baseline.ts';
 import type { CaseMap } from '../search/case-map.ts';
 import type { ScenarioRunner } from '../search/scenario-runner.ts';
-import type { App } from '../service-file/read.ts';
+import type { AppSandbox } from '../system/sandbox.ts';
 
 const serverErrorsOff = text(
   'Server errors, such as deadlocks, were not injected. To test them, list "server-error" in "faults".',
@@ -49,14 +49,26 @@ export function scopeOf({ baseline, deployment }: ScenarioRunner, map: CaseMap):
       ),
     );
   }
-  return [...lines, ...serverErrorScope(deployment.sandbox.app, map)];
+  return [...lines, ...pauseScope(map), ...serverErrorScope(deployment.sandbox, map)];
 }
 
-function serverErrorScope({ servers, config }: App, map: CaseMap): Text[] {
-  if (!config.faults?.includes('server-error')) return [serverErrorsOff];
+function pauseScope({ skipped, isSmall, hasOutsideState }: CaseMap): Text[] {
+  const none = text(
+    'No pause was skipped as equivalent, because the service or a check script may use state outside the sandbox.',
+    '服务或检查脚本可能用到沙箱之外的状态，因此没有跳过任何等价的暂停。',
+  );
+  const some = text(
+    `Pauses skipped as equivalent to one that ran: ${skipped}. If requests share state outside the servers, such as files, set "allPauses" to true.`,
+    `有 ${skipped} 个暂停与已运行的暂停等价，已跳过。如果请求之间共享服务器之外的状态（例如文件），请把 "allPauses" 设为 true。`,
+  );
+  return skipped > 0 ? [some] : hasOutsideState && !isSmall ? [none] : [];
+}
+
+function serverErrorScope({ services }: AppSandbox, map: CaseMap): Text[] {
+  if (!map.kinds.includes('server-error')) return [serverErrorsOff];
   const planned = new Set(map.singles('server-error').map(({ faults }) => faults[0]?.error));
   const tested = new Set(map.withOutcome('holds').map(({ faults }) => faults[0]?.error));
-  const codes = serverErrorCodes.filter((code) => servers.some((kind) => kind === serverErrors[code].server));
+  const codes = [...new Set(services.flatMap(errorsOf))];
   if (planned.size === 0) return [text('Server errors had no injection point.', '服务器报错没有可用的注入点。')];
   const groups = Map.groupBy(codes, (code) =>
     tested.has(code) ? 'tested' : planned.has(code) ? 'missed' : 'impossible',

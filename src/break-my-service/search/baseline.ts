@@ -22,9 +22,10 @@ export interface Baseline {
   readonly violated?: CaseRun | undefined;
 }
 
-/** Returns the position of the first request that is identical to the given one. */
+/** Returns the position of the first request that is identical to the given one, apart from its name. */
 export function firstEqual(together: readonly AppRequest[], request: number): number {
-  return together.findIndex((other) => JSON.stringify(other) === JSON.stringify(together[request - 1])) + 1;
+  const keys = together.map((one) => JSON.stringify({ ...one, name: undefined }));
+  return keys.indexOf(keys[request - 1] ?? '') + 1;
 }
 
 const hasPoints = ({ stage }: CaseRun): boolean => stage.trace.steps.some(({ after }) => after);
@@ -42,14 +43,46 @@ export interface SerialRunner {
   serial(order: number[], purpose: RunMode['purpose'], expected?: CaseRun): Promise<CaseRun>;
 }
 
-/** @throws AppFileError if no request succeeds or sends a command. */
-export async function runBaseline(app: App, scenario: string, runner: SerialRunner): Promise<Baseline> {
-  const { behavior } = runner;
-  const together = app.config.scenarios[scenario]?.together ?? [];
+/** Returns whether the first request had the same outcome in two runs, if they have the same order. */
+export function startsAlike(a: CaseRun, b: CaseRun): boolean {
+  const startOf = ({ stage: { trace } }: CaseRun): string => {
+    const [first] = trace.attempts;
+    return `${first?.response?.status} ${!first?.step} ${trace.steps.some((step) => step.attempt === first && step.isDurable)}`;
+  };
+  return `${a.planned.order}` !== `${b.planned.order}` || startOf(a) === startOf(b);
+}
+
+function serialOrders({ config }: App, scenario: string): number[][] {
+  const together = config.scenarios[scenario]?.together ?? [];
   const positions = together.map((_, i) => i + 1);
+  return positions
+    .filter((one) => firstEqual(together, one) === one)
+    .map((first) => [first, ...positions.filter((one) => one !== first)]);
+}
+
+/** Runs only as many orders as it takes to rule out the errors of {@link runBaseline}, and returns the first run. */
+export async function rehearse(app: App, scenario: string, runner: SerialRunner): Promise<CaseRun | undefined> {
+  const runs: CaseRun[] = [];
+  for (const order of serialOrders(app, scenario)) {
+    runs.push(await runner.serial(order, 'observe'));
+    if (runs.some(hasPoints) && responsesIn(runs).some(({ status = 500 }) => status < 400)) break;
+  }
+  requireSuccess(app, scenario, runs);
+  requirePoints(app, scenario, runs);
+  return runs[0];
+}
+
+/** @throws AppFileError if no request succeeds or sends a command. */
+export async function runBaseline(
+  app: App,
+  scenario: string,
+  runner: SerialRunner,
+  rehearsal?: CaseRun,
+): Promise<Baseline> {
+  const { behavior } = runner;
   const observed: CaseRun[] = [];
-  for (const first of positions.filter((one) => firstEqual(together, one) === one)) {
-    const run = await runner.serial([first, ...positions.filter((one) => one !== first)], 'observe');
+  for (const order of serialOrders(app, scenario)) {
+    const run = await runner.serial(order, 'observe');
     learnBackground(behavior, run.stage.trace);
     observed.push(run);
   }
@@ -63,7 +96,9 @@ export async function runBaseline(app: App, scenario: string, runner: SerialRunn
     for (const [step, ms] of learnLeases(behavior, run.stage.trace)) leases.set(step, ms);
     runs.push(run);
   }
-  const violated = [...runs, ...observed].find(({ violation }) => violation && violation.kind !== 'failOn');
+  const violated = [...runs, ...observed, ...(rehearsal ? [rehearsal] : [])].find(
+    ({ violation }) => violation && violation.kind !== 'failOn',
+  );
   return { runs, leases, violated };
 }
 

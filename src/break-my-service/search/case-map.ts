@@ -20,9 +20,13 @@ import type { PublishedCaseName } from '../../common/protocol/published-faults.t
 import { type CaseRun, isReached } from '../run/run-case.ts';
 import type { Injected } from '../run/stage.ts';
 import { type Execution, pointKey } from '../run/trace.ts';
-import type { AppConfig } from '../service-file/schema.ts';
+import type { AppScenario } from '../service-file/schema.ts';
 import { parseDuration } from '../service-file/syntax.ts';
-import { type Baseline, firstEqual } from './baseline.ts';
+import { firstEqual } from './baseline.ts';
+import { EquivalentPauses, snapshotReads } from './equivalent-pauses.ts';
+import { faultRanks } from './fault-ranks.ts';
+import { conflicts, type Footprint, footprintOf } from './footprint.ts';
+import type { ScenarioRunner } from './scenario-runner.ts';
 
 /** Returns the name that labs use for the same fault case. */
 function caseName({ fault, error }: AppFault): PublishedCaseName {
@@ -32,8 +36,11 @@ function caseName({ fault, error }: AppFault): PublishedCaseName {
 
 /** Background work repeats the same commands, so only their first executions are tested. */
 const maxBackgroundOccurrence = 2;
+/** Up to this many pauses take so little time that all of them run. */
+const fewPauses = 30;
 
 interface Entry extends Injected {
+  readonly rank: number;
   readonly planned: AppCase;
   result: Omit<PointResult['trials'][number], 'name'>;
 }
@@ -43,38 +50,51 @@ export class CaseMap {
   readonly #points = new Map<string, [Entry, ...Entry[]]>();
   readonly #entries = new Map<AppCase, Entry>();
   readonly #pairs = new Map<AppCase, readonly Injected[]>();
-  /** The tables and keys that the scenario writes. */
-  readonly #written = new Set<string>();
-  readonly #kinds: readonly AppFaultKind[];
+  readonly #runner: ScenarioRunner;
+  readonly #equivalent: EquivalentPauses;
+  /** The tables and keys that the serial runs use. */
+  readonly #used: Footprint;
+  readonly #hasScripts: boolean;
+  readonly kinds: readonly AppFaultKind[];
+  readonly isSmall: boolean;
 
-  /** @param hasBackground whether background work can overtake a paused request */
-  constructor(
-    config: AppConfig,
-    { runs, leases }: Baseline,
-    hasBackground: boolean,
-    kinds = config.faults ?? defaultAppFaults,
-  ) {
-    this.#kinds = kinds;
-    const steps = runs.flatMap(({ planned, stage }) => stage.trace.steps.map((step) => ({ planned, step })));
+  /** @param kinds overrides the service file's `faults` */
+  constructor(runner: ScenarioRunner, kinds?: readonly AppFaultKind[]) {
+    const { config } = runner.deployment.sandbox.app;
+    const { runs, leases } = runner.baseline;
+    const scenario = config.scenarios[runner.scenario] as AppScenario;
+    const hasBackground = runner.behavior.reaction > 0;
+    this.#runner = runner;
+    this.kinds = kinds ?? scenario.faults ?? config.faults ?? defaultAppFaults;
+    this.#equivalent = new EquivalentPauses(runs, runner.catalogs);
+    this.#hasScripts = Object.keys(scenario.commands ?? {}).length > 0 || !!scenario.after?.some((one) => 'run' in one);
+    const steps = runs.flatMap((run) => {
+      const rankOf = faultRanks(run, runs, scenario, runner.catalogs);
+      return run.stage.trace.steps.map((step) => ({ planned: run.planned, step, rankOf }));
+    });
+    this.#used = footprintOf(
+      steps.map(({ step }) => step),
+      runner.catalogs,
+    );
     // Each point is tested in the order in which its request starts earliest, so that the most requests can overtake it.
-    const rank = ({ planned, step }: (typeof steps)[number]): number =>
+    const position = ({ planned, step }: (typeof steps)[number]): number =>
       step.attempt ? planned.order.indexOf(step.attempt.request) : planned.order.length;
-    for (const { planned, step } of steps.toSorted((a, b) => rank(a) - rank(b))) {
+    for (const { planned, step, rankOf } of steps.toSorted((a, b) => position(a) - position(b))) {
       const {
         before,
         after,
         isDurable,
-        command: { statement, possibleErrors },
+        command: { possibleErrors },
       } = step;
-      if (statement.role === 'write') for (const subject of statement.subjects) this.#written.add(subject);
       if (!after || (!after.request && after.occurrence > maxBackgroundOccurrence)) continue;
-      const request = after.request && firstEqual(config.scenarios[planned.scenario]?.together ?? [], after.request);
+      const request = after.request && firstEqual(scenario.together, after.request);
       const add = (point: AppPoint, faults: readonly Pick<AppFault, 'fault' | 'ms' | 'error'>[]): void =>
         this.#add(
           pointKey({ ...point, request }),
           planned,
           step,
           faults.map((fault) => ({ ...fault, ...point })),
+          rankOf,
         );
       const canBeOvertaken = hasBackground || after.request !== planned.order.at(-1);
       const pause = canBeOvertaken ? [{ fault: 'pause' } as const] : [];
@@ -91,6 +111,23 @@ export class CaseMap {
         ...skips.map((ms) => ({ fault: 'skip-time', ms }) as const),
       ]);
     }
+    this.isSmall = this.singles('pause').length <= fewPauses;
+  }
+
+  /** Whether requests may affect each other between their commands, so that no two pauses are known to be equivalent. */
+  get hasOutsideState(): boolean {
+    return this.#hasScripts || this.#runner.deployment.sandbox.isolation.connections.mayCallOut;
+  }
+
+  /** Returns whether a case need not run, because it is equivalent to one that passed. */
+  isSkipped(planned: AppCase): boolean {
+    if (this.isSmall || this.hasOutsideState || this.#runner.deployment.sandbox.app.config.allPauses) return false;
+    return this.#entries.get(planned)?.result.outcome === 'untried' && this.#equivalent.has(planned);
+  }
+
+  /** The number of skipped cases. They have no outcome, and are not part of {@link places}. */
+  get skipped(): number {
+    return [...this.#entries.keys()].filter((planned) => this.isSkipped(planned)).length;
   }
 
   /** Returns the cases with one pause on the given side of a command. */
@@ -98,23 +135,23 @@ export class CaseMap {
     return this.singles('pause').filter(({ faults }) => faults[0]?.side === side);
   }
 
-  /** Returns the cases with one fault of the given kinds. */
+  /** Returns the cases with one fault of the given kinds, the likeliest first. */
   singles(...kinds: AppFaultKind[]): AppCase[] {
-    return [...this.#entries.values()].filter(({ fault }) => kinds.includes(fault.fault)).map(({ planned }) => planned);
+    return [...this.#entries.values()]
+      .filter(({ fault }) => kinds.includes(fault.fault))
+      .sort((a, b) => a.rank - b.rank)
+      .map(({ planned }) => planned);
   }
 
   withOutcome(outcome: Entry['result']['outcome']): AppCase[] {
-    return [...this.#entries.values()].filter(({ result }) => result.outcome === outcome).map(({ planned }) => planned);
+    return [...this.#entries.values()]
+      .filter(({ result, planned }) => result.outcome === outcome && !this.isSkipped(planned))
+      .map(({ planned }) => planned);
   }
 
   /** The cases in which a request that overtook a paused one is paused in turn. They grow as runs are recorded. */
   get pairs(): readonly AppCase[] {
     return [...this.#pairs.keys()];
-  }
-
-  /** The fraction of the single faults that have run. */
-  get progress(): number {
-    return 1 - this.withOutcome('untried').length / Math.max(1, this.#entries.size);
   }
 
   /** Returns a planned case's faults, with the command at each point. The list is empty for any other case. */
@@ -130,12 +167,16 @@ export class CaseMap {
     entry.result = violation
       ? { outcome: 'broke', sentence: verdict.sentence }
       : { outcome: isReached(run) ? 'holds' : 'unreached' };
-    if (entry.result.outcome !== 'holds' || !this.#canConflict(entry.step) || !this.#kinds.includes('pause')) return;
+    if (entry.result.outcome !== 'holds' || !this.kinds.includes('pause')) return;
+    if (entry.fault.fault === 'pause' && !this.isSmall) this.#equivalent.record(run);
+    const snapshots = snapshotReads(stage.trace.steps);
+    const matters = (step: Execution): boolean => snapshots.has(step) || this.#canConflict(step);
+    if (!stage.injected.some(({ step }) => matters(step))) return;
     // The pause after the previous command leads to the same pairs.
     if (entry.fault.fault === 'pause' && entry.fault.side === 'before') return;
     for (const step of stage.trace.steps) {
       const { after, attempt, overtakes } = step;
-      if (!after || !attempt || !overtakes || attempt.step === step || !this.#canConflict(step)) continue;
+      if (!after || !attempt || !overtakes || attempt.step === step || !matters(step)) continue;
       if (after.occurrence > (stage.behavior.repetitions.get(after.statement) ?? 1)) continue;
       const fault: AppFault = { fault: 'pause', ...after };
       this.#pairs.set({ ...planned, faults: [entry.fault, fault] }, [entry, { fault, step }]);
@@ -143,7 +184,7 @@ export class CaseMap {
   }
 
   get places(): PointResult[] {
-    return [...this.#points.values()].map((entries): PointResult => {
+    return this.#listed.map((entries): PointResult => {
       const [
         {
           fault: { side, request, occurrence },
@@ -167,24 +208,47 @@ export class CaseMap {
 
   /** The case for each trial in {@link places}. */
   get cases(): AppCase[][] {
-    return [...this.#points.values()].map((entries) => entries.map(({ planned }) => planned));
+    return this.#listed.map((entries) => entries.map(({ planned }) => planned));
   }
 
-  #add(key: string, serial: AppCase, step: Execution, faults: readonly AppFault[]): void {
+  get #listed(): [Entry, ...Entry[]][] {
+    return [...this.#points.values()].flatMap((entries): [Entry, ...Entry[]][] => {
+      const [first, ...others] = entries.filter(({ planned }) => !this.isSkipped(planned));
+      return first ? [[first, ...others]] : [];
+    });
+  }
+
+  #add(
+    key: string,
+    serial: AppCase,
+    step: Execution,
+    faults: readonly AppFault[],
+    rankOf: (one: Injected) => number,
+  ): void {
+    if (this.#points.has(key)) return;
     const [first, ...others] = faults
-      .filter(({ fault }) => this.#kinds.includes(fault))
+      .filter(({ fault }) => this.kinds.includes(fault))
       .map(
-        (fault): Entry => ({ fault, step, planned: { ...serial, faults: [fault] }, result: { outcome: 'untried' } }),
+        (fault): Entry => ({
+          fault,
+          step,
+          rank: rankOf({ fault, step }),
+          planned: { ...serial, faults: [fault] },
+          result: { outcome: 'untried' },
+        }),
       );
-    if (!first || this.#points.has(key)) return;
+    if (!first) return;
     this.#points.set(key, [first, ...others]);
     for (const entry of [first, ...others]) this.#entries.set(entry.planned, entry);
   }
 
   /** A SQL read of tables that nobody writes has the same result in every interleaving. */
-  #canConflict({ command: { statement, key } }: Execution): boolean {
+  #canConflict(step: Execution): boolean {
+    const { statement, key } = step.command;
     return (
-      statement.role !== 'read' || key !== undefined || statement.subjects.some((table) => this.#written.has(table))
+      statement.role !== 'read' ||
+      key !== undefined ||
+      conflicts(footprintOf([step], this.#runner.catalogs), this.#used)
     );
   }
 }

@@ -1,16 +1,28 @@
 /** Runs a scenario's cases on long-lived processes, and keeps one run's damage from affecting the next. */
 import type { AppCase } from '../../common/protocol/app/cases.ts';
 import type { AppWarning } from '../../common/protocol/app/results.ts';
+import { fallbackNotices } from '../../common/protocol/server-kinds.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
 import type { Behavior } from '../run/behavior.ts';
 import { type CaseRun, isReached, type RunMode, runCase } from '../run/run-case.ts';
 import { SetupError } from '../run/setup.ts';
 import { failsCommand } from '../run/stage.ts';
 import { warningKey } from '../run/warnings.ts';
+import { readCatalogs } from '../system/catalog.ts';
 import { requireTraffic } from '../system/connection-check.ts';
 import type { Deployment } from '../system/deployment.ts';
-import { type Baseline, baselineNotes, outcomeOf, runBaseline, type SerialRunner } from './baseline.ts';
+import {
+  type Baseline,
+  baselineNotes,
+  outcomeOf,
+  rehearse,
+  responsesIn,
+  runBaseline,
+  type SerialRunner,
+  startsAlike,
+} from './baseline.ts';
 import { Effects } from './effects.ts';
+import type { Catalogs } from './footprint.ts';
 
 const maxWarnings = 50;
 
@@ -18,7 +30,8 @@ const maxWarnings = 50;
 export interface Condition {
   /** 'cold': a process is new or has reconnected. 'suspect': a process may not have recovered from a fault. */
   health: 'good' | 'cold' | 'suspect';
-  isConnectionVerified: boolean;
+  /** Whether a run has finished, so that its effects can explain a failed `before` step. */
+  hasRun: boolean;
   /** Whether the service repairs data at startup, so that a spare cannot stand in for a restart. */
   recoversAtStartup: boolean;
 }
@@ -29,8 +42,11 @@ export class ScenarioRunner implements SerialRunner {
   readonly scenario: string;
   readonly effects: Effects;
   baseline: Baseline = { runs: [], leases: new Map() };
-  /** Whether spares are worth starting, because more crashes will follow. */
-  wantsSpares = false;
+  catalogs: Catalogs = new Map();
+  /** The number of upcoming crashes for which spares are worth starting. */
+  crashesLeft = 0;
+  /** A run on instance A alone that preceded the baseline. */
+  #rehearsal: CaseRun | undefined;
   readonly #condition: Condition;
   readonly #warnings = new Map<string, AppWarning>();
   #keepsStateInMemory = false;
@@ -58,21 +74,32 @@ export class ScenarioRunner implements SerialRunner {
       `数据重置后服务的响应发生了变化，因此每次运行前都重启了服务。如需加快搜索，请关闭内存缓存和限流，或在 ID 中使用 \${run}。`,
     );
     return [
+      ...fallbackNotices(this.deployment.sandbox.services),
       ...baselineNotes(this.deployment.sandbox.app, this.baseline),
       ...(this.#keepsStateInMemory ? [restarts] : []),
     ];
   }
 
+  /** Finds the mistakes in the scenario while only instance A is ready. */
+  async rehearse(): Promise<void> {
+    this.#rehearsal = await rehearse(this.deployment.sandbox.app, this.scenario, this);
+  }
+
   async prepare(): Promise<void> {
-    this.baseline = await runBaseline(this.deployment.sandbox.app, this.scenario, this);
+    this.baseline = await runBaseline(this.deployment.sandbox.app, this.scenario, this, this.#rehearsal);
+    this.#rehearsal = undefined;
+    this.catalogs = await readCatalogs(this.deployment.sandbox);
   }
 
   async serial(order: number[], purpose: RunMode['purpose'], expected?: CaseRun): Promise<CaseRun> {
     const planned = { scenario: this.scenario, order, faults: [] };
     let run = await this.#execute(planned, { purpose });
-    if (!this.#condition.isConnectionVerified) requireTraffic(this.deployment.sandbox, this.deployment.processes);
-    this.#condition.isConnectionVerified = true;
-    if (expected && outcomeOf(run) !== outcomeOf(expected) && !this.#keepsStateInMemory) {
+    await requireTraffic(this.deployment.sandbox, this.deployment.processes, responsesIn([run]));
+    this.#condition.hasRun = true;
+    const differs = expected
+      ? outcomeOf(run) !== outcomeOf(expected)
+      : this.#rehearsal && !startsAlike(run, this.#rehearsal);
+    if (differs && !this.#keepsStateInMemory) {
       this.#keepsStateInMemory = true;
       run = await this.#execute(planned, { purpose });
     }
@@ -87,8 +114,8 @@ export class ScenarioRunner implements SerialRunner {
     if (condition.health === 'suspect' || (!kinds.includes('crash') && !planned.faults.some(failsCommand)))
       await this.recover();
     const mayUseSpare =
-      this.wantsSpares && !condition.recoversAtStartup && deployment.sandbox.app.config.spare !== false;
-    if (mayUseSpare) deployment.stockSpares();
+      this.crashesLeft > 0 && !condition.recoversAtStartup && deployment.sandbox.app.config.spare !== false;
+    if (mayUseSpare) deployment.stockSpares(this.crashesLeft);
     if (mayUseSpare && kinds.includes('crash')) await deployment.untilSpareIsReady();
     const run = await this.#execute(planned, { mayUseSpare });
     if (!isReached(run) && planned.faults[0]?.request && run.stage.injected.length === 0) condition.health = 'suspect';
@@ -118,7 +145,7 @@ export class ScenarioRunner implements SerialRunner {
     const { deployment, behavior } = this;
     if (this.#keepsStateInMemory) await deployment.restartAll();
     const run = await runCase(deployment, behavior, planned, mode).catch(async (error: unknown) => {
-      if (!(error instanceof SetupError) || !this.#condition.isConnectionVerified) throw error;
+      if (!(error instanceof SetupError) || !this.#condition.hasRun) throw error;
       await deployment.restartAll();
       return runCase(deployment, behavior, planned, mode);
     });

@@ -12,6 +12,7 @@ import { type CaseRun, isEvident, isReached } from '../run/run-case.ts';
 import { CaseMap } from './case-map.ts';
 import { Gaps } from './gaps.ts';
 import type { ScenarioRunner } from './scenario-runner.ts';
+import { SearchProgress } from './search-progress.ts';
 
 export interface SearchLimits {
   readonly seconds: number;
@@ -42,9 +43,10 @@ export interface ScenarioSearch {
   readonly gaps: readonly Text[];
 }
 
-/** The number of pairs that run before the time limit applies. Runs are slow if they wait for background work. */
+/** The number of pairs that run before the time limit applies. Runs are slow if they wait for background work, or send many commands. */
 const systematicPairs = { fast: 150, slow: 20 } as const;
 const slowReaction = 100;
+const slowCommands = 100;
 const maxRelatedRuns = 20;
 
 /** If the search is canceled, resolves with its partial results. */
@@ -54,20 +56,35 @@ export async function searchScenario(
 ): Promise<ScenarioSearch> {
   const { deployment, behavior, baseline, scenario } = runner;
   const { app, signal, progress } = deployment.sandbox;
-  const map = new CaseMap(app.config, baseline, behavior.reaction > 0, kinds);
+  const map = new CaseMap(runner, kinds);
   const failures = new Map<Verdict, CaseRun>();
   const gaps = new Gaps(app, scenario, baseline);
   const began = performance.now();
   let [tries, pairsRun] = [0, 0];
+  const meter = new SearchProgress(deployment.startupTime);
+  const isSlow =
+    behavior.reaction > slowReaction ||
+    baseline.runs.some(({ stage }) => stage.trace.steps.filter(({ after }) => after).length > slowCommands);
+  const count = systematicPairs[isSlow ? 'slow' : 'fast'];
   let pairs: AppCase[] = [];
   const firstPairs = (): AppCase[] => {
-    const count = systematicPairs[behavior.reaction > slowReaction ? 'slow' : 'fast'];
     // If all pairs will run, a fixed order makes every search save the same test.
     pairs = map.pairs.length > count ? shuffled(randomFrom(seed), map.pairs) : [...map.pairs];
     return pairs.splice(0, count);
   };
-  const unreached = (): AppCase[] => map.withOutcome('unreached');
+  // Later evidence can show that a skipped pause must run after all.
+  const missed = (): AppCase[] => [...map.withOutcome('unreached'), ...map.withOutcome('untried')];
   const crashes = new Set(map.singles('crash'));
+  const status = (): Text => {
+    const more = map.pairs.slice(pairsRun);
+    const required = [...map.withOutcome('untried'), ...more.splice(0, Math.max(0, count - pairsRun))];
+    const [needed, allowed] = [meter.estimate(required), seconds * 1000 - (performance.now() - began)];
+    const extras = more.slice(0, Math.max(0, (allowed - needed) / (meter.estimate(more.slice(0, 1)) || 1)));
+    const ms = needed + meter.estimate(extras);
+    const runs = required.length + extras.length + (tries === 0 ? 1 : 0);
+    const { en, 'zh-cn': zh } = meter.update(runs, extent ? ms : Math.min(ms, allowed));
+    return text(`${en}. `, `${zh}。`);
+  };
   try {
     const outcome = await searchLoop<AppCase>({
       faultFree: (
@@ -75,22 +92,29 @@ export async function searchScenario(
         baseline.runs.find(({ violation }) => violation) ??
         (baseline.runs[0] as CaseRun)
       ).planned,
-      // Dropped replies alternate with crashes, so that they run while the next spare starts.
       rounds: [
         () => map.pauses('after'),
         // These differ only if the service acts between two commands, for example by calling another service.
         () => map.pauses('before'),
-        () => map.singles('crash', 'drop-reply'),
         () => map.singles('skip-time'),
+        () => map.singles('drop-reply'),
         () => map.singles('server-error'),
-        unreached,
-        unreached,
+        // Each crash costs a start of the service.
+        () => map.singles('crash'),
+        missed,
+        missed,
         firstPairs,
       ],
+      isSkipped: (planned) => map.isSkipped(planned),
+      status,
       extras: () => pairs,
       // The remaining pauses show how wide a race window is. They run only while they are cheap.
       isRelated: ({ faults }) =>
-        faults.length === 1 && faults[0]?.fault === 'pause' && behavior.reaction === 0 && tries < maxRelatedRuns,
+        map.isSmall &&
+        faults.length === 1 &&
+        faults[0]?.fault === 'pause' &&
+        behavior.reaction === 0 &&
+        tries < maxRelatedRuns,
       complexity: ({ faults }) => faults.length,
       describe: (planned) => map.faultsOf(planned).map(describeFault),
       budget: seconds * 1000,
@@ -99,13 +123,17 @@ export async function searchScenario(
       // All runs share one set of servers.
       room: { width: 1, widened: () => new Promise(() => {}) },
       progress: (message) =>
-        progress(text(`${scenario}: ${message.en}`, `${scenario}：${message['zh-cn']}`), map.progress),
+        progress(text(`${scenario}: ${message.en}`, `${scenario}：${message['zh-cn']}`), meter.fraction),
       async tryOut(planned) {
-        runner.wantsSpares = crashes.size > 0 && map.faultsOf(planned).length === 1;
+        const started = performance.now();
+        // Most findings need only a pause, and starting spares would slow those runs down.
+        const [only, second] = map.faultsOf(planned);
+        runner.crashesLeft = only && !second && only.fault.fault !== 'pause' ? crashes.size : 0;
         crashes.delete(planned);
         // A spare's background work would add a third instance to the failure.
-        if (!runner.wantsSpares && failures.size > 0 && behavior.reaction > 0) await deployment.discardSpares();
+        if (runner.crashesLeft === 0 && failures.size > 0 && behavior.reaction > 0) await deployment.discardSpares();
         const run = await runner.run(planned);
+        meter.record(planned, performance.now() - started);
         tries++;
         if (planned.faults.length > 1) pairsRun++;
         map.record(run);
@@ -144,7 +172,7 @@ export async function searchScenario(
       gaps: gaps.sentences,
     };
   } finally {
-    runner.wantsSpares = false;
+    runner.crashesLeft = 0;
   }
 }
 
@@ -154,7 +182,7 @@ async function withFewerRequests(runner: ScenarioRunner, failed: CaseRun): Promi
   // An invariant can assume that every request is sent.
   if (planned.faults.length === 0 && violation?.kind !== 'failOn') return failed;
   let smallest = failed;
-  runner.wantsSpares = false;
+  runner.crashesLeft = 0;
   await shrink(planned.order, async (kept) => {
     const order = [...kept];
     if (planned.faults.some(({ request }) => request && !order.includes(request))) return false;

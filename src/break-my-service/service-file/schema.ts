@@ -265,6 +265,11 @@ export const appFile = v.strictObject({
     'The warnings that fail a run. "warnings" selects all of them. Default: none.',
     '会导致运行失败的警告，"warnings" 表示全部警告。默认为空。',
   ),
+  allPauses: optional(
+    v.boolean(),
+    'Whether to run equivalent pauses too. Set it if requests share state outside the servers, such as files. Default: false.',
+    '是否连等价的暂停也全部运行。如果请求之间共享服务器之外的状态（例如文件），请设为 true。默认为 false。',
+  ),
   spare: optional(
     v.boolean(),
     'Whether a running spare replaces a crashed instance. Set it to false to test recovery code that runs at startup. Default: true.',

@@ -7,6 +7,7 @@ import { requireConnections } from './connection-check.ts';
 import type { AppCommand, Interceptor } from './gateway.ts';
 import type { AppSandbox } from './sandbox.ts';
 import { ServiceProcess } from './service-process.ts';
+import { mayFollow, StartupGate } from './startup-gate.ts';
 
 export const instanceNames = ['A', 'B'] as const;
 const spareName = 'spare';
@@ -14,6 +15,10 @@ const spareName = 'spare';
 const busyLimit = 2000;
 /** How long a restarted worker may take to send its first poll, in milliseconds. */
 const pollingLimit = 30_000;
+/** An instance that starts faster than this is simply waited for. In milliseconds. */
+const slowStart = 3000;
+/** An instance has finished seeding when it has written nothing for this long, in milliseconds. */
+const seedingGap = 500;
 const maxScripts = 256;
 
 export class Deployment {
@@ -22,6 +27,13 @@ export class Deployment {
   observer: Interceptor | undefined;
   /** The Lua scripts that the service has sent. Later runs refer to them only by digest. */
   readonly scripts = new Set<string>();
+  /** How long instance A took to start, in milliseconds. */
+  startupTime = 0;
+  readonly #gate = new StartupGate();
+  /** Resolves with instance B, or with undefined if it failed to start alongside A. */
+  #second: Promise<ServiceProcess | undefined> | undefined;
+  /** The `performance.now()` of the latest write. */
+  #wroteAt = 0;
   readonly #active = new Map<string, ServiceProcess>();
   readonly #all = new Set<ServiceProcess>();
   readonly #starts = new Set<Promise<unknown>>();
@@ -50,26 +62,58 @@ export class Deployment {
     return [...this.#all].filter(({ isReady, isStopped }) => isReady && !isStopped);
   }
 
+  /** Whether instance B has yet to {@link join}. Until then, A takes its requests. */
+  get isAlone(): boolean {
+    return !this.#active.has('B');
+  }
+
   named(name: string): ServiceProcess {
-    const found = this.#active.get(name);
+    const found = this.#active.get(name === 'B' && this.isAlone ? 'A' : name);
     if (!found) throw new Error(`No process is named ${name}.`);
     return found;
   }
 
-  /** Starts the processes one at a time, because each may migrate the schema. */
+  /** Starts A and the workers one at a time, because each may migrate the schema. B loads in the meantime. */
   async start(): Promise<void> {
-    const { app, progress } = this.sandbox;
-    const start = async (name: string, worker?: CommandLine): Promise<void> => {
-      const waiting = (reason: Text): void =>
-        progress(text(`Waiting for ${name} to start (${reason.en})`, `正在等待 ${name} 启动（${reason['zh-cn']}）`));
-      this.#active.set(name, await this.#launch(name, worker, waiting));
+    const { sandbox } = this;
+    const began = performance.now();
+    const follow = (): void => {
+      this.#second ??= this.#launch('B', undefined, this.#waiting('B'), this.#gate).catch(() => undefined);
     };
-    await start('A');
-    for (const [i, worker] of (app.config.workers ?? []).entries())
-      await start(i === 0 ? 'worker' : `worker-${i + 1}`, worker);
-    await requireConnections(this.sandbox, this.processes);
+    const timer = setInterval(() => mayFollow(sandbox, [...this.#all][0], performance.now() - began) && follow(), 100);
+    await this.#activate('A').finally(() => clearInterval(timer));
+    this.startupTime = performance.now() - began;
+    for (const [i, worker] of (sandbox.app.config.workers ?? []).entries())
+      await this.#activate(i === 0 ? 'worker' : `worker-${i + 1}`, worker);
+    await requireConnections(sandbox, this.processes);
     this.#startupWrites = false;
-    await start('B');
+    if (!this.#second && this.startupTime < slowStart) return this.join();
+    follow();
+    // A service can go on seeding after it has opened its port.
+    const deadline = performance.now() + this.startupTime;
+    const isSeeding = (): boolean => this.named('A').gateway.isBusy || performance.now() - this.#wroteAt < seedingGap;
+    while (isSeeding() && performance.now() < deadline && !sandbox.signal.aborted) await delay(20);
+  }
+
+  /** Lets B finish its startup on the data that A's startup left. The data must then be saved again. */
+  async join(): Promise<void> {
+    if (!this.isAlone) return;
+    await this.withCleanState(async () => {});
+    this.#isSaved = false;
+    this.#gate.open();
+    const second = await this.#second;
+    this.sandbox.signal.throwIfAborted();
+    if (second) this.#active.set('B', second);
+    else await this.#activate('B');
+  }
+
+  async #activate(name: string, worker?: CommandLine): Promise<void> {
+    this.#active.set(name, await this.#launch(name, worker, this.#waiting(name)));
+  }
+
+  #waiting(name: string): (reason: Text) => void {
+    return ({ en, 'zh-cn': zh }) =>
+      this.sandbox.progress(text(`Waiting for ${name} to start (${en})`, `正在等待 ${name} 启动（${zh}）`));
   }
 
   /**
@@ -84,8 +128,8 @@ export class Deployment {
   }
 
   /** Starts spares in the background. Only one starts at a time if the service writes data during startup. */
-  stockSpares(): void {
-    while (this.#spares.length < (this.#startupWrites ? 1 : 2)) {
+  stockSpares(wanted: number): void {
+    while (this.#spares.length < Math.min(wanted, this.#startupWrites ? 1 : 2)) {
       const failed = (error: unknown): undefined =>
         void this.sandbox.log(`A spare did not start: ${errorMessage(error).split('\n')[0]}`);
       this.#spares.push(this.#launch(spareName).catch(failed));
@@ -179,7 +223,9 @@ export class Deployment {
 
   async close(): Promise<void> {
     this.#isClosed = true;
-    await Promise.allSettled([...[...this.#all].map((one) => this.#stop(one)), ...this.#starts]);
+    await Promise.allSettled([...this.#all].map((one) => this.#stop(one)));
+    this.#gate.open();
+    await Promise.allSettled(this.#starts);
   }
 
   async #untilSparesHaveWritten(): Promise<void> {
@@ -208,20 +254,29 @@ export class Deployment {
     }
   }
 
-  #launch(name: string, worker?: CommandLine, waiting?: (reason: Text) => void): Promise<ServiceProcess> {
+  #launch(
+    name: string,
+    worker?: CommandLine,
+    waiting?: (reason: Text) => void,
+    gate?: StartupGate,
+  ): Promise<ServiceProcess> {
     let launched: ServiceProcess | undefined;
     const isStartingSpare = (): boolean => name === spareName && !launched?.isReady;
+    const isGated = (): boolean => gate !== undefined && !launched?.isReady;
     const interceptor: Interceptor = {
       before: (command) => {
+        const held = gate?.hold(command);
+        if (held) return held.then(() => interceptor.before(command));
         this.#note(command);
         const writes = command.statement.role === 'write' || command.statement.role === 'lock';
         this.#startupWrites ||= writes && !worker && !launched?.isReady;
+        if (isGated()) return undefined;
         if (!isStartingSpare()) return this.observer?.before(command);
         // Startup code may seed or recover data. It waits for the current run, and the next run waits for it.
         this.#isSpareWriting ||= writes;
         return writes ? this.#run : undefined;
       },
-      after: (command, reply) => (isStartingSpare() ? undefined : this.observer?.after(command, reply)),
+      after: (command, reply) => (isStartingSpare() || isGated() ? undefined : this.observer?.after(command, reply)),
       closed: (connection) => this.observer?.closed(connection),
     };
     const start = ServiceProcess.launch(this.sandbox, name, interceptor, worker).then(async (one) => {
@@ -229,6 +284,8 @@ export class Deployment {
       this.#all.add(one);
       try {
         if (this.#isClosed || (name === spareName && this.#spares.length === 0)) await one.stop();
+        await gate?.opened;
+        if (gate?.hasTimedOut) await one.stop();
         await one.untilReady(waiting);
         return one;
       } catch (error) {
@@ -244,6 +301,7 @@ export class Deployment {
 
   #note({ statement, operation, args }: AppCommand): void {
     this.#hasStructuralChange ||= statement.isStructural;
+    if (statement.role === 'write' && !statement.blocks) this.#wroteAt = performance.now();
     const script = operation === 'redis.eval' ? args[0] : operation === 'redis.script' ? args[1] : undefined;
     if (typeof script === 'string' && this.scripts.size < maxScripts) this.scripts.add(script);
   }

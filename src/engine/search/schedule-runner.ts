@@ -25,6 +25,8 @@ export interface RunnerOptions<S> {
   tryOut(schedule: S, signal: AbortSignal): Promise<Verdict>;
   /** Returns the sentences that describe a schedule in progress messages. */
   describe(schedule: S): Text[];
+  /** Returns the start of a progress message while no run has failed. By default, it counts the finished runs. */
+  status?(): Text;
   /** @param fraction The fraction of the search budget that has been used, from 0 to 1. */
   progress(description: Text, fraction: number): void;
 }
@@ -103,7 +105,7 @@ export class ScheduleRunner<S> {
   #begin(schedule: S): void {
     this.#begun += 1;
     this.#options.progress(
-      progressMessage(this.count, this.#options.describe(schedule), this.#failure),
+      progressMessage(this.count, this.#options.describe(schedule), this.#failure, this.#options.status?.()),
       Math.min(1, this.ms / this.#options.budget),
     );
     const verdict = runSchedule(this.#options, schedule);
@@ -146,14 +148,14 @@ export function describeFailure(failure: Verdict): Text {
   return text(`Possible failure: ${en}`, `可能攻破了：${zh}`);
 }
 
-function progressMessage(tries: number, description: Text[], failure: Verdict | undefined): Text {
+function progressMessage(tries: number, description: Text[], failure: Verdict | undefined, own?: Text): Text {
   if (description.length === 0) description.push(text('Run without faults.', '不注入任何故障。'));
   const passed = text(
     `No failure after ${tries} ${tries === 1 ? 'run' : 'runs'}. `,
     `已运行 ${tries} 次，都没有攻破。`,
   );
   const found = failure && describeFailure(failure);
-  const status = found ? text(`${found.en} `, found['zh-cn']) : tries > 0 ? passed : text('', '');
+  const status = found ? text(`${found.en} `, found['zh-cn']) : (own ?? (tries > 0 ? passed : text('', '')));
   return text(
     `${status.en}Testing: ${joinSentences(description, 'en')}`,
     `${status['zh-cn']}正在测试：${joinSentences(description, 'zh-cn')}`,

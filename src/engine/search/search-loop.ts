@@ -28,6 +28,8 @@ export interface SearchStrategy<S> extends RunnerOptions<S> {
   complexity(schedule: S): number;
   /** Selects the schedules of a round that still run after a failure, before it is reported. Default: all. */
   isRelated?(failed: S, other: S): boolean;
+  /** Selects the schedules of a round that earlier runs have made unnecessary. */
+  isSkipped?(schedule: S): boolean;
   readonly extent?: SearchExtent | undefined;
 }
 
@@ -130,7 +132,9 @@ async function* findFailures<S>(
     /** After a failure, only the related schedules run. The others wait in case the failure is not reproducible. */
     const upcoming = (): S | undefined => {
       const failed = broke[0]?.schedule;
-      return [...queue].find((one) => !failed || one === faultFree || isRelated(failed, one));
+      return [...queue].find(
+        (one) => (!failed || one === faultFree || isRelated(failed, one)) && !options.isSkipped?.(one),
+      );
     };
     /** Yields the round's schedules, then interleavings to use any spare capacity. */
     function* filled(): Generator<S, void> {

@@ -1,0 +1,103 @@
+/** Determines the tables and keys that commands may use. When in doubt, a command uses its whole server. */
+import { analyzeCommand, isStatement } from '../../common/sql/analyze.ts';
+import type { Execution } from '../run/trace.ts';
+import type { Catalog } from '../system/catalog.ts';
+import type { AppCommand } from '../system/gateway.ts';
+
+/** Each item is '<server> <table or key>', or only the server. A lock counts as a write. */
+export interface Footprint {
+  readonly reads: ReadonlySet<string>;
+  readonly writes: ReadonlySet<string>;
+}
+
+export type Catalogs = ReadonlyMap<string, Catalog>;
+
+export function footprintOf(steps: readonly Execution[], catalogs: Catalogs): Footprint {
+  return union(
+    steps.map(({ command }) => {
+      const { kind } = command.connection;
+      const use = isStatement(command.operation) ? tablesOf(command, catalogs.get(kind)) : keysOf(command);
+      const items = (names: readonly string[] = []): Set<string> => new Set(names.map((name) => `${kind} ${name}`));
+      return { reads: items(use?.reads), writes: use ? items(use.writes) : new Set([kind]) };
+    }),
+  );
+}
+
+export function union(all: readonly Footprint[]): Footprint {
+  return {
+    reads: new Set(all.flatMap(({ reads }) => [...reads])),
+    writes: new Set(all.flatMap(({ writes }) => [...writes])),
+  };
+}
+
+/** Returns whether the order of two groups of commands can matter. */
+export function conflicts(a: Footprint, b: Footprint): boolean {
+  return overlap(a.writes, b.writes) || overlap(a.writes, b.reads) || overlap(a.reads, b.writes);
+}
+
+const serverOf = (item: string): string => item.split(' ', 1)[0] ?? '';
+
+function overlap(a: ReadonlySet<string>, b: ReadonlySet<string>): boolean {
+  return [...a].some((item) => b.has(item) || b.has(serverOf(item))) || [...b].some((item) => a.has(serverOf(item)));
+}
+
+/** Undefined stands for the whole server. */
+type Use = { readonly reads?: readonly string[]; readonly writes?: readonly string[] } | undefined;
+
+const singleKey =
+  /^redis\.(h?(get|set|setnx|incrby(float)?)|p?setex|incr|decr(by)?|p?expire(at)?|p?ttl|h(m[gs]et|getall|del|exists)|[sz](add|rem|card)|sismember|smembers|z(score|incrby)|[lr](push|pop)|[lz]range|llen|xadd)$/;
+
+function keysOf({ operation, key, args, statement: { role } }: AppCommand): Use {
+  if (role === 'setup') return {};
+  const hasOneKey = singleKey.test(operation) || (/^redis\.(del|unlink|exists)$/.test(operation) && args.length === 1);
+  if (key === undefined || !hasOneKey) return undefined;
+  return role === 'read' ? { reads: [key] } : { writes: [key] };
+}
+
+/** The decoders may have truncated a longer statement. */
+const maxSqlLength = 60_000;
+const sharedState = /^(nextval|setval|(get|release|is)_\w*locks?|pg_\w+|lo_\w+|\w+_to_xml)$/;
+
+function tablesOf({ operation, args, connection, statement }: AppCommand, catalog: Catalog | undefined): Use {
+  if (!catalog || statement.isStructural || String(args[0]).length > maxSqlLength) return undefined;
+  if (catalog.database && connection.database && connection.database.toLowerCase() !== catalog.database)
+    return undefined;
+  const reads: string[] = [];
+  const writes: string[] = [];
+  for (const one of analyzeCommand({ operation, value: args }).statements) {
+    // Every word counts, in case the analyzer overlooks a table.
+    const words = one.words.map((word) => word.replace(/^["`]|["`]$/g, '').toLowerCase());
+    const named = words.filter((word) => catalog.tables.has(word));
+    if (words.some((word) => catalog.indirect.has(word)) || one.calls.some((name) => sharedState.test(name)))
+      return undefined;
+    reads.push(...named);
+    if (one.kind === 'session' || (one.step && !one.isTwoPhase)) continue;
+    const tables = [...one.reads, ...one.writes.map(({ table }) => table)];
+    if (tables.some((table) => !named.includes(table.toLowerCase()))) return undefined;
+    if (!/^(SELECT|INSERT|UPDATE|DELETE|REPLACE)$/.test(one.verb)) return undefined;
+    if (one.lock) writes.push(...named);
+    if (one.verb === 'SELECT' && one.writes.length === 0) continue;
+    const onlyAdds = one.verb === 'INSERT' && one.writes.length === 1 && !one.onConflict;
+    const use = withForeignKeys(named, onlyAdds, catalog);
+    if (!use) return undefined;
+    reads.push(...(use.reads ?? []));
+    writes.push(...(use.writes ?? []));
+  }
+  return { reads, writes };
+}
+
+/** A write checks the rows on both sides of its foreign keys, and can cascade unless it only adds rows. */
+function withForeignKeys(tables: readonly string[], onlyAdds: boolean, catalog: Catalog): Use {
+  const reads: string[] = [];
+  const writes = new Set(tables);
+  for (const table of writes) {
+    if (catalog.triggered.has(table) || catalog.indirect.has(table)) return undefined;
+    for (const { child, parent, cascades } of catalog.foreignKeys) {
+      if (child === table) reads.push(parent);
+      if (parent !== table || onlyAdds) continue;
+      if (cascades) writes.add(child);
+      else reads.push(child);
+    }
+  }
+  return { reads, writes: [...writes] };
+}

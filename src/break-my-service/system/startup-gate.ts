@@ -1,0 +1,58 @@
+/** Lets instance B load while A starts, and keeps it away from the data until A has migrated and seeded it. */
+import { analyzeCommand, isStatement } from '../../common/sql/analyze.ts';
+import { splitCommand } from '../service-file/syntax.ts';
+import type { AppCommand } from './gateway.ts';
+import type { AppSandbox } from './sandbox.ts';
+import type { ServiceProcess } from './service-process.ts';
+
+/** All times are in milliseconds. */
+const timing = {
+  /** With this lead, A reaches a server outside the sandbox first, and the session ends before B does. */
+  headStart: 2000,
+  /** Redis and ZooKeeper drivers can give up on a command after this long, without closing the connection. */
+  patience: 2000,
+} as const;
+
+/** Other commands, such as `mvn` and `npm`, may build the project, which two processes cannot do at once. */
+const runtime = /(^|[\\/])(java|node|python[\d.]*|uvicorn|gunicorn)(\.exe)?$/;
+
+/** Returns whether B may be launched, `ms` milliseconds after A. */
+export function mayFollow({ app, isolation }: AppSandbox, first: ServiceProcess | undefined, ms: number): boolean {
+  if (!first || ms < timing.headStart) return false;
+  if (app.servers.every((kind) => first.gateway.reached.has(kind))) return true;
+  return runtime.test(splitCommand(app.config.start)[0] ?? '') && !isolation.connections.mayCallOut;
+}
+
+export class StartupGate {
+  /** Whether the instance may have given up on a command, and so skipped a part of its startup. */
+  hasTimedOut = false;
+  readonly #opened = Promise.withResolvers<void>();
+  readonly #held = new Map<AppCommand, number>();
+  #isOpen = false;
+
+  get opened(): Promise<void> {
+    return this.#opened.promise;
+  }
+
+  /** Returns a promise if the command must wait. */
+  hold(command: AppCommand): Promise<void> | undefined {
+    const { operation, args, statement } = command;
+    if (this.#isOpen) return undefined;
+    const readsSchema = analyzeCommand({ operation, value: args }).statements.some(
+      ({ verb, words }) =>
+        words.includes('FROM') || !(verb === 'SET' || verb === 'SELECT' || words.includes('WARNINGS')),
+    );
+    if (statement.role === 'setup' && !readsSchema) return undefined;
+    this.#held.set(command, performance.now());
+    return this.opened;
+  }
+
+  open(): void {
+    this.#isOpen = true;
+    for (const [{ connection, operation }, since] of this.#held)
+      this.hasTimedOut ||=
+        !connection.socket.readable || (!isStatement(operation) && performance.now() - since > timing.patience);
+    this.#held.clear();
+    this.#opened.resolve();
+  }
+}

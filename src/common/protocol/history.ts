@@ -23,6 +23,7 @@ import { bilingual } from './text-schema.ts';
 const time = v.pipe(v.number(), v.integer(), v.minValue(0));
 const index = v.pipe(v.number(), v.integer(), v.minValue(0));
 
+// biome-ignore lint/performance/noBarrelFile: These are part of the format. They are defined apart to avoid an import cycle.
 export { callStack, type SourceLine, type StackFrame, sourceLine } from './source-line.ts';
 
 const json = v.custom<unknown>(() => true);

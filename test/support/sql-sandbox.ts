@@ -1,6 +1,4 @@
 /** A sandbox with one server and no service. */
-import { mkdirSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
 import type { AppConfig } from '../../src/break-my-service/service-file/schema.ts';
 import { type AppSandbox, withSandbox } from '../../src/break-my-service/system/sandbox.ts';
 import type { InspectedKind } from '../../src/common/protocol/inspector/records.ts';
@@ -29,11 +27,4 @@ export function asService<T>(
   use: (client: { query(sql: string): Promise<unknown> }) => Promise<T>,
 ): Promise<T> {
   return kind === 'postgres' ? withPostgres(endpoint, use) : withMariaDb(endpoint, use);
-}
-
-export function writeFiles(root: string, files: Readonly<Record<string, string | Buffer>>): void {
-  for (const [name, content] of Object.entries(files)) {
-    mkdirSync(dirname(join(root, name)), { recursive: true });
-    writeFileSync(join(root, name), content);
-  }
 }

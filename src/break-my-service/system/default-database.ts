@@ -50,16 +50,19 @@ export class DefaultDatabases {
   ): string | undefined {
     const { env, start, workers, scenarios } = this.#sandbox.app.config;
     const settings = JSON.stringify([env, start, workers]);
+    const queries = JSON.stringify(Object.values(scenarios).map(({ noRows }) => noRows));
+    const qualifiers = [...queries.matchAll(/\b(?:FROM|JOIN) (?:`?([\w-]+)`?\.|`?\w)/gi)].map(([, name]) => name);
     const isPinned =
       new RegExp(`(\\}/|(database|db|db_?name|database_name)(":"|=))${initial}["? ]`, 'i').test(settings) ||
-      new RegExp(`(FROM|JOIN) \`?${initial}\`?\\.`, 'i').test(JSON.stringify(scenarios));
+      qualifiers.includes(initial);
     if (isPinned) return undefined;
     const inUrls = [...settings.matchAll(/\.(?:port|hosts)\}\)?\/([^"?; ]+)/g)].map(([, name]) => name);
     // A service that also uses the default database names only its additional ones.
     const usesDefault = new RegExp(`\\{${kind}\\.(url|jdbcUrl|database)\\}`).test(settings);
     const named = usesDefault ? undefined : inUrls.find((name) => tables.has(name ?? ''));
+    const additional = [...inUrls, ...(kind !== 'postgres' && qualifiers.includes(undefined) ? qualifiers : [])];
     const [largest] = [...tables]
-      .filter(([name, count]) => (count > 0 || name === used) && !inUrls.includes(name))
+      .filter(([name, count]) => (count > 0 || name === used) && !additional.includes(name))
       .sort(([a, inA], [b, inB]) => inB - inA || Number(b === used) - Number(a === used));
     return named ?? largest?.[0];
   }

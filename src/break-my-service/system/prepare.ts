@@ -130,7 +130,7 @@ export async function runSqlFile(
       sandbox.app,
       path,
       file ? text(`${file}:${line} failed: ${why.en}`, `${file}:${line} 执行失败：${why['zh-cn']}`) : why,
-      sqlAdvice(problem, { ...options, server: service ? `${productName(service)} ${service.version}` : kind }),
+      sqlAdvice(problem, { ...options, server: service ? productName(service) : kind }),
     );
   }
 }

@@ -52,8 +52,8 @@ export function sqlAdvice(problem: ScriptProblem, { root, server, isLate }: Cont
     missing: isLate
       ? text('Check the name, or create the object in "prepare".', '请检查名称，或在 "prepare" 中创建该对象。')
       : text(
-          'Check the name, and put the file that creates the object first. If the service creates it at startup, move this step to the scenario\'s "before" list.',
-          '请检查名称，并把创建该对象的文件放在前面。如果它由服务在启动时创建，请把这一步移到场景的 "before" 中。',
+          `Check the name, and put the file that creates the object first. If the service creates it at startup, move this step to the scenario's "before" list. If it is built in, check that ${server} has it.`,
+          `请检查名称，并把创建该对象的文件放在前面。如果它由服务在启动时创建，请把这一步移到场景的 "before" 中。如果它是内置对象，请确认 ${server} 提供该对象。`,
         ),
     syntax: text(
       `Correct the statement, and check that the file is complete and was written for ${server}.`,

@@ -170,3 +170,11 @@ export function replaceCode(sql: string, pattern: RegExp, replacement: string, e
   }
   return result + sql.slice(copied);
 }
+
+/** Adds IF EXISTS to a DROP statement. Other text is returned unchanged. */
+export function withIfExists(sql: string): string {
+  return sql.replace(
+    /^DROP\s+(?:(?:MATERIALIZED|FOREIGN|TEMPORARY|PROCEDURAL)\s+)?\w+\b(?!\s+(?:IF|CONCURRENTLY)\b)/i,
+    '$& IF EXISTS',
+  );
+}

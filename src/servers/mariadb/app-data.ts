@@ -10,9 +10,8 @@ import { rollBackPrepared } from './xa-branches.ts';
 
 /** A reset must accept every value that a dump has stored, such as a zero date. */
 const lenient = `sql_mode = 'NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES'`;
-/** Without the last setting, MySQL reports the next ID from a cache. */
 const setup = `SET foreign_key_checks = 0, innodb_lock_wait_timeout = 3, lock_wait_timeout = 3, innodb_strict_mode = OFF,
-  autocommit = 1, ${lenient} /*!80003 , information_schema_stats_expiry = 0 */`;
+  autocommit = 1, ${lenient}`;
 
 /** Each is set only if the server has it. */
 const globalSettings: Readonly<Record<string, number>> = {
@@ -20,10 +19,8 @@ const globalSettings: Readonly<Record<string, number>> = {
   innodb_snapshot_isolation: 0,
   // The data is temporary, so commits need not wait for the disk.
   innodb_flush_log_at_trx_commit: 2,
-  sync_binlog: 0,
-  // Dumps have long statements, and functions and foreign keys that MySQL 8.4 rejects by default.
+  // Dumps have long statements, and foreign keys that MySQL 8.4 rejects by default.
   max_allowed_packet: 2 ** 30,
-  log_bin_trust_function_creators: 1,
   restrict_fk_on_non_standard_key: 0,
 };
 /** Backslashes must escape, whichever SQL mode the application has made the default. */

@@ -7,7 +7,7 @@ import type { Connection, ResultSetHeader } from 'mysql2/promise';
 import { closeOnError } from '../../common/platform/close-resource.ts';
 import { guessEncoding } from '../../common/platform/files/text-encoding.ts';
 import { text } from '../../common/protocol/text.ts';
-import { replaceCode, type ScriptStatement, splitScript } from '../../common/sql/script.ts';
+import { replaceCode, type ScriptStatement, splitScript, withIfExists } from '../../common/sql/script.ts';
 import type { Endpoint } from '../core/admin.ts';
 import { dataTimeout } from '../core/app-data.ts';
 import { created, readAsGbk, skipped, unsupportedCommand } from '../scripts/messages.ts';
@@ -36,7 +36,7 @@ const replication =
 const ownPassword = /^(SET PASSWORD ?=|ALTER USER (CURRENT_USER|USER\())/i;
 const account = /^((CREATE|ALTER|DROP|RENAME) (USER|ROLE)|GRANT|REVOKE|SET (PASSWORD|DEFAULT ROLE))\b/i;
 const tableChange =
-  /^(?:(?:CREATE|DROP|ALTER|LOCK|TRUNCATE) (?:TABLES?|VIEW)(?: IF(?: NOT)? EXISTS)?|(?:INSERT|REPLACE)(?: IGNORE)? INTO|UPDATE|DELETE FROM) (?:`?([^`. (]+)`?\.)?/i;
+  /^(?:(?:CREATE|DROP|ALTER|LOCK|TRUNCATE) (?:TABLES?|(?:ALGORITHM.*? )?VIEW)(?: IF(?: NOT)? EXISTS)?|(?:INSERT|REPLACE)(?: IGNORE)? INTO|UPDATE|DELETE FROM) (?:`?([^`. (]+)`?\.)?/i;
 
 const problems: readonly (readonly [ScriptProblem, readonly number[]])[] = [
   ['syntax', [1064]],
@@ -157,11 +157,13 @@ export class MariaDbScriptSession implements ScriptSession {
     const { note, isLate } = this.#options;
     const { errno = 0, message } = error;
     const name = /'([^']*)'$/.exec(message)?.[1] ?? '';
+    // With another delimiter, a query can have several statements. Skipping it would lose some, and a retry repeat some.
+    const [, second] = splitScript(sql, 'mariadb', () => this.#escapes);
+    if (second && !/^CREATE [^;]*\b(PROCEDURE|FUNCTION|TRIGGER|EVENT)\b/i.test(head)) throw failure(error, line);
     // Account syntax differs between versions, and the service gets its own account. The message could show a password.
     if (account.test(head)) return void note(skipped(`${account.exec(head)?.[0]}: ERROR ${errno}`));
-    const isAbsent = /^DROP [^,]*$/i.test(head) && [1008, 1051, 1305, 1360, 4092].includes(errno);
-    // With another delimiter, one query can have several statements, and the later ones have not run.
-    if ((isAbsent || errno === 1007 || errno === 1065) && !/;\s*\S/.test(sql)) return void note(skipped(message));
+    if ([1008, 1051, 1305, 1360, 4092].includes(errno) && withIfExists(sql) !== sql) return withIfExists(sql);
+    if (errno === 1007 || errno === 1065) return void note(skipped(message));
     if (errno === 1049 && !isLate && /^(USE|CREATE|ALTER (DATABASE|SCHEMA))\b/i.test(head)) {
       await this.#createDatabase(name);
       note(created(name));

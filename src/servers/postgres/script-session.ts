@@ -3,7 +3,7 @@ import { isUtf8 } from 'node:buffer';
 import type { DatabaseError } from 'pg';
 import { guessEncoding } from '../../common/platform/files/text-encoding.ts';
 import { text } from '../../common/protocol/text.ts';
-import { type ScriptStatement, splitScript } from '../../common/sql/script.ts';
+import { type ScriptStatement, splitScript, withIfExists } from '../../common/sql/script.ts';
 import type { Endpoint } from '../core/admin.ts';
 import { dataTimeout } from '../core/app-data.ts';
 import { created, readAsGbk, skipped, unsupportedCommand } from '../scripts/messages.ts';
@@ -105,6 +105,13 @@ export class PostgresScriptSession implements ScriptSession {
     const { head, rows, isCommand } = statement;
     if (isCommand && !rows) return this.#command(statement);
     if (dumpSetting.test(head)) return;
+    // A dump of another sandbox would replace the account that the service and the resets use.
+    if (
+      /^(?:DROP|ALTER) (?:ROLE|USER) (?:IF EXISTS )?(\w+)(?:$| .*\bPASSWORD\b)/i.exec(head)?.[1] === this.#endpoint.user
+    )
+      return this.#options.note(
+        text("skipped, because it changes the sandbox's account", '已跳过：该语句会修改沙箱账号'),
+      );
     if (rows?.isTerminated === false)
       throw new ScriptError('truncated', text('the data of COPY does not end with \\.', 'COPY 的数据没有以 \\. 结束'));
     this.#hasCreated ||= /^CREATE TABLE/i.test(head);
@@ -146,10 +153,11 @@ export class PostgresScriptSession implements ScriptSession {
     const { escapeIdentifier } = this.#connection.client;
     // pg_dump --clean starts by removing objects that a new database does not have.
     const isRemoval =
-      /^DROP [^,(]*(\(|$)/i.test(head) ||
+      /^DROP [^,(]*(\(|$)|^SELECT pg_catalog\.lo_unlink\('/i.test(head) ||
       (!this.#hasCreated && /^ALTER TABLE (ONLY )?\S+\.[^,]* DROP [^,]*$/i.test(head));
-    const isAbsent = isRemoval && /^(42P01|42704|42883|3[DF]000)/.test(code);
-    if (isAbsent || /^(schema "public"|\w+ "plpgsql"|database ".*") already exists$/.test(message))
+    const isAbsent = /^(42P01|42704|42883|3[DF]000)/.test(code);
+    if (isAbsent && !isRemoval && withIfExists(sql) !== sql) return withIfExists(sql);
+    if ((isAbsent && isRemoval) || /^(schema "public"|\w+ "plpgsql"|database ".*") already exists$/.test(message))
       return void note(skipped(message));
     const [, kind, name = ''] = /^(role|database) "(.*)" does not exist$/.exec(message) ?? [];
     if (kind === 'role' || (kind && !isLate)) {
@@ -159,6 +167,7 @@ export class PostgresScriptSession implements ScriptSession {
       note(created(name));
       return sql;
     }
+    if (/^cannot drop role .* required by the database system$/.test(message)) return void note(skipped(message));
     if (/^role ".*" already exists$/.test(message)) return sql.replace(/^CREATE/i, 'ALTER');
     if (message === 'cannot drop the currently open database' && !isLate) {
       await this.#switchTo('template1');

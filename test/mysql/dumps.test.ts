@@ -1,0 +1,3 @@
+import { describeDumps } from '../support/dumps/contract.ts';
+
+describeDumps('mysql');

@@ -4,14 +4,14 @@ import { isDatabase, protocolOf } from '../../common/protocol/server-kinds.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
 import { registerPasswordsIn } from '../../common/redaction/process-secrets.ts';
 import { AppFileError } from '../service-file/app-file-error.ts';
+import { envFilesOf, isLoaded, isOverriding, modeOf } from '../service-file/project/env-files.ts';
+import { mentions, ProjectFiles } from '../service-file/project/project-files.ts';
+import { type Lookup, pairOf, resolved, type Setting, serversNamedBy } from '../service-file/project/settings.ts';
+import { springSettingsOf, variableFor } from '../service-file/project/spring-settings.ts';
 import type { App } from '../service-file/read.ts';
 import { isAllowed } from '../service-file/server-addresses.ts';
 import { ownLaunchOf } from '../system/environment.ts';
 import { describeServer, describeSetting, howToAllow, howToRedirect, type OutsideServer } from './bypass.ts';
-import { envFilesOf, isLoaded, isOverriding, modeOf } from './env-files.ts';
-import { mentions, ProjectFiles } from './project-files.ts';
-import { type Lookup, pairOf, resolved, type Setting, serversNamedBy } from './settings.ts';
-import { springSettingsOf, variableFor } from './spring-settings.ts';
 
 /** A variable of a `.env` file that names an outside server, but that the service may never use. */
 export interface DoubtfulVariable extends OutsideServer {

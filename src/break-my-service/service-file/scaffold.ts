@@ -1,47 +1,83 @@
-/** Creates a first service file, with commands that are inferred from the project's files. */
+/** Creates a first service file from the project's files. Nothing of the project is run. */
 import { existsSync } from 'node:fs';
 import { mkdir, writeFile } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
-import { readUserFile } from '../../common/platform/files/size-limits.ts';
-import { decodeSource } from '../../common/platform/files/text-encoding.ts';
+import { dirname, join, posix, relative, resolve } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { errorMessage, HumanError } from '../../common/protocol/errors.ts';
+import { isDatabase } from '../../common/protocol/server-kinds.ts';
 import { type Language, type Text, text } from '../../common/protocol/text.ts';
-import { editJson } from './edit.ts';
+import { formatJson } from './edit.ts';
+import { note } from './project/notes.ts';
+import { ProjectFiles } from './project/project-files.ts';
+import { type Service, variable } from './project/service.ts';
+import { chooseScripts } from './project/sql-files.ts';
+import { type KnownRequest, limitsOf, servicesIn } from './project/survey.ts';
+import { connectionsOf } from './project/variables.ts';
 import { type AppScenario, defaultAppFile } from './schema.ts';
-import { valueAt } from './syntax.ts';
 
-interface Project {
-  readonly start: string;
-  readonly build?: string | undefined;
-  readonly migrate?: string | undefined;
-  /** The text that lists the project's dependencies. */
-  readonly manifest: string;
-  /** Set if the sandbox's standard variables already configure the project's framework. */
-  readonly usesStandardVariables?: boolean;
+export interface ScaffoldOptions {
+  /** An ID from {@link findServices}. By default, the most likely service is used. */
+  readonly service?: string | undefined;
+  /** Replaces the example. */
+  readonly scenarios?: Readonly<Record<string, unknown>> | undefined;
+  readonly request?: KnownRequest | undefined;
 }
 
-const isWindows = process.platform === 'win32';
-const variable = (name: string): string => `\${${name}}`;
+const exampleBodies = ['ann', 'bob'].map((buyer) => ({ buyer, item: 'book' }));
+const exampleQuery = 'SELECT * FROM stock WHERE quantity < 0';
+
+function example(contextPath: string, language: Language, hasSql: boolean): Record<string, AppScenario> {
+  return {
+    [text('two buyers, one item', '两人抢购最后一件商品')[language]]: {
+      together: exampleBodies.map((json) => ({ send: `POST ${contextPath}/orders`, json })),
+      responses: { [text('only one order succeeds', '只有一个订单成功')[language]]: 'at most one 2xx' },
+      ...(hasSql && { noRows: { [text('stock is never negative', '库存不为负数')[language]]: exampleQuery } }),
+    },
+  };
+}
+
+/** Returns whether a scenario is the example, and the user has not changed it. */
+export function isExampleScenario(scenario: AppScenario): boolean {
+  const contextPath = /^POST (.*)\/orders$/.exec(scenario.together[0]?.send ?? '')?.[1] ?? '';
+  return (['en', 'zh-cn'] as const).some((language) =>
+    isDeepStrictEqual(Object.values(example(contextPath, language, 'noRows' in scenario)), [scenario]),
+  );
+}
+
+function likely(services: readonly Service[]): readonly Service[] {
+  return services.filter(({ isUnlikely }) => !isUnlikely || services[0]?.isUnlikely);
+}
+
+/** Returns the services in a workspace, with the most likely one first. */
+export async function findServices(
+  root: string,
+  request?: KnownRequest,
+): Promise<Pick<Service, 'id' | 'description' | 'port'>[]> {
+  return likely(servicesIn(new ProjectFiles(root, []), request)).map(({ id, description, port }) => ({
+    id,
+    description,
+    port,
+  }));
+}
 
 /**
  * Creates the default service file unless it exists.
- * @returns the file's absolute path, and whether it was created
- * @throws HumanError 'not-writable'
+ * @returns the file's absolute path, whether it was created, and what the user must check
+ * @throws HumanError 'not-writable' or 'unknown-service'
  */
 export async function scaffoldApp(
   root: string,
   language: Language,
-  { scenarios }: ScaffoldOptions = {},
+  options: ScaffoldOptions = {},
 ): Promise<{ file: string; created: boolean; notes: Text[] }> {
   const file = join(root, defaultAppFile);
-  const content = editJson(
-    contentOf(await projectIn(root), language),
-    scenarios ? [{ path: ['scenarios'], value: scenarios }] : [],
-  );
+  if (existsSync(file)) return { file, created: false, notes: [] };
+  const { fields, notes } = await describe(new ProjectFiles(root, []), language, options);
+  const comments = notes.map((one) => `\n  // ${one[language]}`).join('');
   try {
     await mkdir(dirname(file), { recursive: true });
-    await writeFile(file, content, { flag: 'wx' });
-    return { file, created: true, notes: [] };
+    await writeFile(file, `{${comments}${formatJson(fields).slice(1)}\n`, { flag: 'wx' });
+    return { file, created: true, notes };
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'EEXIST' && existsSync(file))
       return { file, created: false, notes: [] };
@@ -54,128 +90,72 @@ export async function scaffoldApp(
   }
 }
 
-/** Node comes last, because a project in another language often has a package.json for its front end. */
-async function projectIn(root: string): Promise<Project> {
-  const has = (name: string): boolean => existsSync(join(root, name));
-  const read = async (...names: string[]): Promise<string> =>
-    (await Promise.all(names.map((name) => readUserFile(join(root, name)).then(decodeSource, () => '')))).join('');
-  const tool = (wrapper: string, installed: string): string => (has(wrapper) ? `./${wrapper}` : installed);
-
-  const pom = await read('pom.xml');
-  if (pom) return javaProject(pom, `${tool('mvnw', 'mvn')} -q -DskipTests package`, `target/${mavenJar(pom)}`);
-  const gradle = await read('build.gradle', 'build.gradle.kts');
-  if (gradle) {
-    const settings = await read('settings.gradle', 'settings.gradle.kts');
-    const name = /rootProject\.name\s*=\s*["']([\w.-]+)["']/.exec(settings)?.[1] ?? /[\w.-]+$/.exec(root)?.[0];
-    const version = /^version\s*=?\s*["']([\w.-]+)["']/m.exec(gradle)?.[1];
-    return javaProject(gradle, `${tool('gradlew', 'gradle')} -q assemble`, `build/libs/${jarName(name, version)}`);
-  }
-  const script = ['manage.py', 'app.py', 'main.py', 'server.py'].find(has);
-  if (script) {
-    const environments = ['.venv', 'venv'].map((name) => `${name}/${isWindows ? 'Scripts/python.exe' : 'bin/python'}`);
-    const run = `${environments.find(has) ?? (isWindows ? 'python' : 'python3')} ${script}`;
-    const manifest = await read('requirements.txt', 'pyproject.toml', 'Pipfile', script);
-    if (script !== 'manage.py') return { start: run, manifest };
-    return { start: `${run} runserver --noreload ${variable('port')}`, migrate: `${run} migrate`, manifest };
-  }
-  if (has('go.mod')) {
-    const program = `./bin/service${isWindows ? '.exe' : ''}`;
-    return { start: program, build: `go build -o ${program} .`, manifest: await read('go.mod') };
-  }
-  return nodeProject(await read('package.json'), has);
-}
-
-function javaProject(manifest: string, build: string, jar: string): Project {
-  return { start: `java -jar ${jar}`, build, manifest, usesStandardVariables: manifest.includes('springframework') };
-}
-
-function jarName(name = 'app', version?: string): string {
-  return `${name}${version ? `-${version}` : ''}.jar`;
-}
-
-function mavenJar(source: string): string {
-  const element = (name: string, xml: string): string | undefined =>
-    new RegExp(`<${name}>\\s*([\\w.-]+)\\s*</`).exec(xml)?.[1];
-  const pom = source.replace(/<!--[\s\S]*?-->/g, '');
-  const own = pom.replace(/<(parent|dependencyManagement|dependencies|build|profiles|reporting)>[\s\S]*?<\/\1>/g, '');
-  const artifact = element('artifactId', own);
-  const finalName = element('finalName', pom.replaceAll(variable('project.artifactId'), artifact ?? ''));
-  // A project without a version inherits the version of its parent.
-  return finalName ? jarName(finalName) : jarName(artifact, element('version', own) ?? element('version', pom));
-}
-
-function nodeProject(manifest: string, has: (name: string) => boolean): Project {
-  const field = (path: string): string => {
-    try {
-      return String(valueAt(JSON.parse(manifest), path) ?? '');
-    } catch {
-      return '';
-    }
+function choose(files: ProjectFiles, services: readonly Service[], name: string | undefined): Service {
+  const unknown: Service = {
+    ...{ id: '.', description: '', files, sources: [], dependencies: '' },
+    plan: () => ({ ...connectionsOf(unknown, { hasPort: true }), start: undefined, build: [] }),
   };
-  const script = (name: string): string | undefined => (field(`$.scripts.${name}`) ? `npm run ${name}` : undefined);
-  const main = [field('$.main'), 'server.js', 'app.js', 'index.js'].find(
-    (name) => /^[\w./-]+$/.test(name) && has(name),
+  if (name === undefined) return services[0] ?? unknown;
+  const named =
+    services.find(({ id }) => resolve(files.root, id) === resolve(files.root, name)) ??
+    services.find(({ id }) => posix.basename(id) === name);
+  if (named) return named;
+  const ids = likely(services).map(({ id }) => id);
+  throw new HumanError(
+    'unknown-service',
+    text(`No service was found in "${name}".`, `在“${name}”中没有找到服务。`),
+    ids.length > 0
+      ? text(`Choose one of these: ${ids.join(', ')}.`, `请从以下服务中选择：${ids.join('、')}。`)
+      : text('Omit --service to create a file that you can complete.', '请去掉 --service，先创建文件再手动补全。'),
   );
-  const start = field('$.scripts.start') || `node ${main ?? 'server.js'}`;
+}
+
+async function describe(
+  workspace: ProjectFiles,
+  language: Language,
+  options: ScaffoldOptions,
+): Promise<{ fields: object; notes: Text[] }> {
+  const services = servicesIn(workspace, options.request);
+  const service = choose(workspace, services, options.service);
+  const others = likely(services).filter((one) => one !== service);
+  const plan = await service.plan();
+  const folder = relative(workspace.root, service.files.root).replaceAll('\\', '/');
+  // A dump is often beside the service's folder, but one in another project belongs to that project.
+  const foreign = others.filter(
+    ({ id, files }) => files.root !== service.files.root && !service.id.startsWith(`${id}/`),
+  );
+  const scripts = workspace.paths
+    .filter((path) => /\.sql(?:\.gz)?$/.test(path) && !foreign.some(({ id }) => path.startsWith(`${id}/`)))
+    .map((path) => posix.relative(folder, path));
+  const needsSchema = plan.database && !plan.migrate && plan.atStartup !== 'migrates';
+  const { load, skipped } = await chooseScripts(service, plan, needsSchema ? scripts : []);
+  // A migration that ignores the sandbox's variables would change the real database.
+  const isRedirected = Object.values(plan.env).some((value) => value.includes(`{${plan.database}.`));
+  const servers = plan.servers.length > 0 ? [...new Set(plan.servers)] : ['postgres'];
+  const server = servers.filter(isDatabase).length > 1 ? plan.database : undefined;
   return {
-    // Running Node directly saves npm's startup time after every injected crash.
-    start: /^node [\w ./=-]+$/.test(start) ? start : 'npm start',
-    build: script('build'),
-    migrate: script('migrate') ?? script('db:migrate'),
-    manifest,
+    fields: {
+      root: posix.join('..', folder),
+      start: plan.start ?? 'your-start-command',
+      servers,
+      env: Object.keys(plan.env).length > 0 ? plan.env : undefined,
+      ready: plan.ready,
+      prepare: [
+        ...plan.build.map((build) => ({ build })),
+        ...load.map((sql) => ({ sql, server })),
+        ...(plan.migrate && isRedirected ? [{ run: plan.migrate }] : []),
+      ],
+      scenarios: options.scenarios ?? example(plan.contextPath ?? '', language, servers.some(isDatabase)),
+    },
+    notes: [
+      ...note('start', !plan.start && variable('port')),
+      ...note('database', !plan.database && '"servers"'),
+      ...limitsOf(service),
+      ...plan.notes,
+      ...note('migration', !isRedirected && plan.migrate),
+      ...note('schema', needsSchema && !plan.atStartup && load.length + skipped.length === 0 && '"prepare"'),
+      ...note('unloaded', ...skipped),
+      ...note('others', ...(options.service ? [] : others.map(({ id }) => id))),
+    ],
   };
 }
-
-/** Returns the field that selects the servers whose drivers the project depends on. */
-function serversField({ manifest, usesStandardVariables }: Project): string {
-  const usesMariaDb = /mysql|mariadb/i.test(manifest) && !/postgres|psycopg|\bpgx?\b/i.test(manifest);
-  const servers = [
-    { kind: usesMariaDb ? 'mariadb' : 'postgres', name: 'DATABASE_URL', property: 'url' },
-    ...(/redis|jedis|lettuce|bullmq/i.test(manifest) ? [{ kind: 'redis', name: 'REDIS_URL', property: 'url' }] : []),
-    ...(/zookeeper|curator|kazoo/i.test(manifest)
-      ? [{ kind: 'zookeeper', name: 'ZOOKEEPER_HOSTS', property: 'hosts' }]
-      : []),
-  ];
-  if (usesStandardVariables) return `"servers": [${servers.map(({ kind }) => `"${kind}"`).join(', ')}]`;
-  const lines = servers.map(({ kind, name, property }) => `"${name}": "${variable(`${kind}.${property}`)}"`);
-  return `"env": {\n    ${[`"PORT": "${variable('port')}"`, ...lines].join(',\n    ')}\n  }`;
-}
-
-function contentOf(project: Project, language: Language): string {
-  const { start, build, migrate } = project;
-  const steps = [build && `{ "build": "${build}" }`, migrate && `{ "run": "${migrate}" }`].filter(Boolean);
-  return `{
-  "root": "..",
-  "start": "${start}",
-  ${serversField(project)},
-  "ready": "GET ${project.manifest.includes('starter-actuator') ? '/actuator' : ''}/health",
-  "prepare": [${steps.join(', ')}],
-  "scenarios": {
-    "${text('two buyers, one item', '两人抢购最后一件商品')[language]}": {
-      "together": [
-        { "send": "POST /orders", "json": { "buyer": "ann", "item": "book" } },
-        { "send": "POST /orders", "json": { "buyer": "bob", "item": "book" } }
-      ],
-      "responses": { "${text('only one order succeeds', '只有一个订单成功')[language]}": "at most one 2xx" },
-      "noRows": { "${text('stock is never negative', '库存不为负数')[language]}": "SELECT * FROM stock WHERE quantity < 0" }
-    }
-  }
-}
-`;
-}
-
-export interface ScaffoldOptions {
-  readonly service?: string | undefined;
-  readonly scenarios?: Readonly<Record<string, unknown>> | undefined;
-  readonly request?: { readonly path: string; readonly port?: number | undefined } | undefined;
-}
-
-export async function findServices(
-  root: string,
-  _request?: ScaffoldOptions['request'],
-): Promise<{ id: string; description: string; port?: number | undefined }[]> {
-  return [{ id: '.', description: (await projectIn(root)).start }];
-}
-
-export const isExampleScenario = ({ together }: AppScenario): boolean =>
-  JSON.stringify(together).includes('{"buyer":"ann","item":"book"}');

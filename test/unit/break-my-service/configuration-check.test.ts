@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { checkConfiguration } from '../../../src/break-my-service/isolation/configuration-check.ts';
-import { parseEnvFile } from '../../../src/break-my-service/isolation/env-files.ts';
-import { parseProperties, parseYaml } from '../../../src/break-my-service/isolation/spring-settings.ts';
+import { parseEnvFile } from '../../../src/break-my-service/service-file/project/env-files.ts';
+import { parseProperties, parseYaml } from '../../../src/break-my-service/service-file/project/spring-settings.ts';
 import { parseApp } from '../../../src/break-my-service/service-file/read.ts';
 import { isAllowed, serversIn } from '../../../src/break-my-service/service-file/server-addresses.ts';
 import { hostAndPort } from '../../../src/common/protocol/inspector/server-url.ts';

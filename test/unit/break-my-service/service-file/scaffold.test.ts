@@ -1,80 +1,71 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
+import { checkConfiguration } from '../../../../src/break-my-service/isolation/configuration-check.ts';
 import { readApp } from '../../../../src/break-my-service/service-file/read.ts';
-import { scaffoldApp } from '../../../../src/break-my-service/service-file/scaffold.ts';
+import {
+  findServices,
+  isExampleScenario,
+  scaffoldApp,
+} from '../../../../src/break-my-service/service-file/scaffold.ts';
 import { findLabs } from '../../../../src/course/workspace-labs/find.ts';
 import { scratchFolder } from '../../../support/scratch-folder.ts';
-
-const pom = `<project>
-  <parent><groupId>org.springframework.boot</groupId><artifactId>parent</artifactId><version>3.3.0</version></parent>
-  <!-- <artifactId>old</artifactId> -->
-  <artifactId>shop</artifactId><version>1.0-SNAPSHOT</version>
-  <dependencies><dependency><artifactId>redisson</artifactId></dependency></dependencies>
-</project>`;
-
-const projects = [
-  { name: 'an empty folder', files: {}, start: 'node server.js' },
-  { name: 'a damaged package.json', files: { 'package.json': '{', 'app.js': '' }, start: 'node app.js' },
-  {
-    name: 'a Node project',
-    files: {
-      'package.json': JSON.stringify({
-        scripts: { start: 'node dist/main.js', build: 'tsc', migrate: 'knex migrate:latest' },
-        dependencies: { mysql2: '3', ioredis: '5', zookeeper: '6' },
-      }),
-    },
-    start: 'node dist/main.js',
-    prepare: [{ build: 'npm run build' }, { run: 'npm run migrate' }],
-    servers: ['mariadb', 'redis', 'zookeeper'],
-  },
-  {
-    name: 'a start script that needs a shell',
-    files: { 'package.json': '{ "scripts": { "start": "node a.js && node b.js" } }' },
-    start: 'npm start',
-  },
-  {
-    name: 'a Maven project with a front end',
-    files: { 'pom.xml': pom, mvnw: '', 'package.json': '{}' },
-    start: 'java -jar target/shop-1.0-SNAPSHOT.jar',
-    prepare: [{ build: './mvnw -q -DskipTests package' }],
-    servers: ['postgres', 'redis'],
-  },
-  {
-    name: 'a Gradle project',
-    files: { 'build.gradle.kts': 'version = "2.1"', 'settings.gradle.kts': 'rootProject.name = "shop"' },
-    start: 'java -jar build/libs/shop-2.1.jar',
-    prepare: [{ build: 'gradle -q assemble' }],
-  },
-  {
-    name: 'a Django project',
-    files: { 'manage.py': '', '.venv/bin/python': '' },
-    start: `.venv/bin/python manage.py runserver --noreload \${port}`,
-    prepare: [{ run: '.venv/bin/python manage.py migrate' }],
-  },
-  { name: 'a Python script', files: { 'app.py': '' }, start: 'python3 app.py', prepare: [] },
-  {
-    name: 'a Go module',
-    files: { 'go.mod': 'module shop' },
-    start: './bin/service',
-    prepare: [{ build: 'go build -o ./bin/service .' }],
-  },
-];
+import { projects, reactor } from './scaffold-projects.ts';
 
 describe('scaffolding a service file', () => {
   const folder = scratchFolder();
+  const write = async (files: Record<string, string>, prefix = ''): Promise<string> => {
+    for (const [path, content] of Object.entries(files)) await folder.write(prefix + path, content);
+    return folder.path(prefix);
+  };
+  // The commands depend on the tools that are installed.
+  const { PATH } = process.env;
+  before(() => Object.assign(process.env, { PATH: '' }));
+  after(() => Object.assign(process.env, { PATH }));
 
-  for (const [i, { name, files, start, prepare = [], servers = ['postgres'] }] of projects.entries()) {
-    it(`writes a short, valid file for ${name} @posix`, async () => {
-      for (const [path, content] of Object.entries(files)) await folder.write(path, content);
-      const { file, created } = await scaffoldApp(folder.path(''), i % 2 ? 'zh-cn' : 'en');
-      const app = await readApp(folder.path(''), file);
-      assert.deepEqual([created, app.config.start, app.config.prepare], [true, start, prepare]);
-      assert.deepEqual(app.servers.toSorted(), servers);
-      const content = await readFile(file, 'utf8');
-      assert.deepEqual(JSON.parse(content), app.config);
-      assert.ok(content.split('\n').length < 30);
+  for (const [i, { name, files, has, lacks = [] }] of projects.entries()) {
+    it(`writes an isolated file without secrets for ${name} @posix`, async () => {
+      const root = await write(files);
+      const language = i % 2 ? 'zh-cn' : 'en';
+      const { file, notes } = await scaffoldApp(root, language);
+      const app = await readApp(root, file);
+      checkConfiguration(app, {});
+      const content = (await readFile(file, 'utf8')).replace(/\$\{([\w.]+)\}/g, '<$1>').replace(/\s+/g, ' ');
+      for (const part of has) assert.ok(content.includes(part), `${part} is missing from ${content}`);
+      for (const part of [...lacks, 'hunter2']) assert.ok(!content.includes(part), `${part} is in ${content}`);
+      assert.equal(content.split(' // ').length - 1, notes.length);
+      for (const scenario of Object.values(app.config.scenarios))
+        assert.deepEqual([scenario, { ...scenario, before: [] }].map(isExampleScenario), [true, false]);
     });
   }
+
+  it('chooses among services by route, port or name', async () => {
+    const root = await write(reactor);
+    const first = async (path: string, port?: number) => (await findServices(root, { path, port }))[0]?.id;
+    assert.deepEqual([await first('/'), await first('/', 8081), await first('/users/7')], ['web', 'admin', 'admin']);
+    await assert.rejects(scaffoldApp(root, 'en', { service: 'db' }), { code: 'unknown-service' });
+    const { config } = await readApp(root, (await scaffoldApp(root, 'en', { service: './admin/' })).file);
+    assert.match(String(config.start), /-cp admin\/target\/classes.admin\/target\/dependency\/\* com\.test\.App$/);
+    assert.match(JSON.stringify(config.prepare), /-pl admin -am package dependency:copy-dependencies/);
+  });
+
+  it('writes a valid file however the project is damaged', async () => {
+    let seed = 1;
+    const below = (limit: number): number => {
+      seed = (seed * 48271) % 2147483647;
+      return seed % limit;
+    };
+    const damage = (content: string): string => {
+      const at = below(content.length + 1);
+      return content.slice(0, at) + ['', '"', '<', '\r\n', '${', '\\'][below(6)] + content.slice(at + below(9));
+    };
+    for (const [i, { files }] of [...projects, ...projects, ...projects].entries()) {
+      const root = await write(
+        Object.fromEntries(Object.entries(files).map(([path, content]) => [path, damage(content)])),
+        `${i}/`,
+      );
+      await readApp(root, (await scaffoldApp(root, 'en')).file);
+    }
+  });
 
   it('never overwrites a file', async () => {
     const file = await folder.write('.distributed-lab/app.json', 'mine');

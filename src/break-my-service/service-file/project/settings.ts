@@ -1,7 +1,7 @@
 /** Finds the server that a setting names, either alone or together with the setting for its host or port. */
 
-import { defaultPorts } from '../../common/protocol/inspector/server-url.ts';
-import { kindAtPort, kindNamed, parseHost, type ServerAddress, serversIn } from '../service-file/server-addresses.ts';
+import { defaultPorts } from '../../../common/protocol/inspector/server-url.ts';
+import { kindAtPort, kindNamed, parseHost, type ServerAddress, serversIn } from '../server-addresses.ts';
 
 export interface Setting {
   readonly name: string;

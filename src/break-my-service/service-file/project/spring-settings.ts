@@ -65,7 +65,8 @@ const valuesOf = (settings: readonly Setting[], name: RegExp): string[] =>
 
 /** Returns the modules that the commands name, followed by their dependencies. If they name none, any may run. */
 function modulesOf(files: ProjectFiles, commands: string): string[] {
-  const all = [...new Set(files.paths.flatMap((path) => onClassPath.exec(path)?.[1] ?? []))];
+  // A module without resources can still depend on one that has them.
+  const all = [...new Set(files.paths.flatMap((path) => /^(.*?)\/src\/main\//.exec(path)?.[1] ?? []))];
   const namedIn = (source: string): string[] => all.filter((module) => mentions(source, posix.basename(module)));
   const used = new Set(namedIn(commands));
   for (const module of used) {
@@ -106,8 +107,11 @@ export interface SpringSettings {
   readonly lookup: Lookup;
 }
 
-export function springSettingsOf(files: ProjectFiles, env: NodeJS.ProcessEnv): SpringSettings {
-  const { commands } = files;
+export function springSettingsOf(
+  files: ProjectFiles,
+  env: NodeJS.ProcessEnv,
+  commands = files.commands,
+): SpringSettings {
   const options = `${env['JAVA_TOOL_OPTIONS']} ${env['JAVA_OPTS']} ${commands}`.matchAll(
     /(?:--|-D)([\w.[\]-]+)=(?!["']?-[-D])([^\s,]\S*)/g,
   );

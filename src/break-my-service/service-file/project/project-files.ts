@@ -1,13 +1,15 @@
 /** Lists and reads the files of the user's project, within limits that keep a large repository fast. */
-import { type Dirent, readdirSync, statSync } from 'node:fs';
+import { type Dirent, existsSync, readdirSync, statSync } from 'node:fs';
 import { join, posix, resolve } from 'node:path';
-import { readUserFileSync } from '../../common/platform/files/size-limits.ts';
-import { decodeSource } from '../../common/platform/files/text-encoding.ts';
-import { valueAt } from '../service-file/syntax.ts';
+import { readUserFileSync } from '../../../common/platform/files/size-limits.ts';
+import { decodeSource } from '../../../common/platform/files/text-encoding.ts';
+import { valueAt } from '../syntax.ts';
 
 const limits = { files: 30_000, folders: 5000, sourceCharacters: 2 ** 25 } as const;
 /** Dependencies, build output and tests say nothing about how the service is configured. */
 const skippedFolder = /^(?:\..*|node_modules|vendor|venv|site-packages|target|build|__\w+__|tests?|spec|e2e)$/;
+const javaPackage = /src\/main\/(?:java|kotlin)\//;
+const assetFile = /(?:^|\/)(?:static|public|assets|webapp|resources|dist|docs?)\//;
 const sourceFile = /(?:\.(?:[cm]?[jt]s|py|go|java|kt|scala|rb|php|cs|rs|exs?|sh|prisma|ya?ml|properties)|Makefile)$/;
 const otherFile = /(?:^|[._-])(?:tests?|spec|conftest|jest|vitest|playwright|compose|lock)[._-]/;
 /** These files often deploy or back up the service, so they count only if a command runs them. */
@@ -18,18 +20,22 @@ export class ProjectFiles {
   readonly paths: string[] = [];
   /** The text of the commands that will run, and of the package scripts that they name. */
   readonly commands: string;
-  readonly #root: string;
+  readonly root: string;
+  readonly #code = new Map<string, string>();
+  readonly #folders = new Map<string, ProjectFiles>([['.', this]]);
+  #size = 0;
   #sources: string[] | undefined;
 
   constructor(root: string, commands: readonly string[]) {
-    this.#root = root;
+    this.root = root;
     this.commands = commands.flatMap((command) => [command, this.#scriptOf(command)]).join('\n');
     const folders = [''];
     for (const folder of folders) {
       for (const entry of this.#entriesOf(folder)) {
         const path = posix.join(folder, entry.name);
         if (!entry.isDirectory()) this.paths.push(path);
-        else if (!skippedFolder.test(entry.name) && folders.length < limits.folders) folders.push(path);
+        else if ((!skippedFolder.test(entry.name) || javaPackage.test(path)) && folders.length < limits.folders)
+          folders.push(path);
       }
       if (this.paths.length > limits.files) break;
     }
@@ -51,11 +57,52 @@ export class ProjectFiles {
   /** Returns '' for anything but a readable, regular file. Reading a named pipe could block forever. */
   read(path: string): string {
     try {
-      const file = resolve(this.#root, path);
+      const file = resolve(this.root, path);
       return statSync(file).isFile() ? decodeSource(readUserFileSync(file)) : '';
     } catch {
       return '';
     }
+  }
+
+  has(path: string): boolean {
+    return existsSync(resolve(this.root, path));
+  }
+
+  /** Returns the text of the files, in which lines that are comments are blank. */
+  code(...paths: readonly string[]): string {
+    for (const path of paths.filter((one) => !this.#code.has(one))) {
+      const code =
+        this.#size > limits.sourceCharacters * 4 ? '' : this.read(path).replace(/^[ \t]*(?:#|\/\/|\/?\*).*/gm, '');
+      this.#size += code.length;
+      this.#code.set(path, code);
+    }
+    return paths.flatMap((path) => this.#code.get(path) || []).join('\n');
+  }
+
+  within(folder: string): ProjectFiles {
+    const files = this.#folders.get(folder) ?? new ProjectFiles(join(this.root, folder), []);
+    this.#folders.set(folder, files);
+    return files;
+  }
+
+  /** Returns the folders that have a file with a matching name. The root is '.'. */
+  foldersWith(name: RegExp): string[] {
+    return [
+      ...new Set(
+        this.paths.filter((path) => name.test(posix.basename(path)) && !assetFile.test(path)).map(posix.dirname),
+      ),
+    ];
+  }
+
+  /** Returns the matching paths, except tests, tools, assets and subfolders that have their own manifest. */
+  sourcesOf(pattern: RegExp, manifest: RegExp): string[] {
+    const nested = this.foldersWith(manifest);
+    return this.paths.filter(
+      (path) =>
+        pattern.test(path) &&
+        !(otherFile.test(posix.basename(path)) || toolFile.test(path) || assetFile.test(path)) &&
+        !nested.some((folder) => path.startsWith(`${folder}/`)),
+    );
   }
 
   #scriptOf(command: string): string {
@@ -69,7 +116,7 @@ export class ProjectFiles {
 
   #entriesOf(folder: string): Dirent[] {
     try {
-      return readdirSync(join(this.#root, folder), { withFileTypes: true });
+      return readdirSync(join(this.root, folder), { withFileTypes: true });
     } catch {
       return [];
     }

@@ -1,0 +1,162 @@
+/** Finds the Java modules that can be started, and the tools that build and run them. */
+import { realpath } from 'node:fs/promises';
+import { homedir } from 'node:os';
+import { join, posix } from 'node:path';
+import {
+  expandGlob,
+  firstExecutable,
+  inProgramFiles,
+  onPath,
+} from '../../../common/platform/executables/find-executable.ts';
+import { gradleModules } from './gradle.ts';
+import { mavenModules } from './maven.ts';
+import { note } from './notes.ts';
+import type { ProjectFiles } from './project-files.ts';
+import { argument, isInstalled, isOlder, isWindows, type Plan, type Service } from './service.ts';
+import type { Lookup } from './settings.ts';
+import { springPlan, springProject } from './spring.ts';
+import { connectionsOf } from './variables.ts';
+
+export interface JavaModule {
+  readonly tool: 'mvn' | 'gradle';
+  /** The folder of the whole build, relative to the workspace. */
+  readonly root: string;
+  /** Relative to `root`. */
+  readonly folder: string;
+  readonly name: string;
+  readonly dependencies: readonly string[];
+  /** Whether the Spring Boot plugin applies. */
+  readonly isPackaged: boolean;
+  /** Folders of resources besides the standard one, which a Maven profile often selects. */
+  readonly resources?: readonly string[];
+  readonly boot: string | undefined;
+  readonly java: string | undefined;
+  readonly property: Lookup;
+  /** Takes a pattern for the name of an artifact. */
+  readonly versionOf: Lookup;
+  /** The property that selects the version of Lombok. */
+  readonly lombokProperty?: string | undefined;
+  /** The arguments of the build tool. */
+  readonly build: string;
+  /** Returns the arguments of `java`. */
+  launch(mainClass: string | undefined): string | undefined;
+}
+
+const bootMain = /SpringApplication(?:\.run|Builder|\()|runApplication|@SpringBootApplication/;
+const wrapperFiles = { mvn: '.mvn/wrapper/maven-wrapper.properties', gradle: 'gradle/wrapper/gradle-wrapper.jar' };
+const opens = (prefix: string, packages: string): string =>
+  packages
+    .split(' ')
+    .map((name) => `--add-opens=${prefix}.${name}=ALL-UNNAMED`)
+    .join(' ');
+
+export function javaServices(workspace: ProjectFiles): Service[] {
+  const modules = [...mavenModules(workspace), ...gradleModules(workspace)];
+  return modules.flatMap((module) => {
+    const files = workspace.within(module.root);
+    const sourcesOf = ({ folder }: JavaModule): string[] => {
+      const prefix = posix.join(folder, 'src/main/');
+      return files.paths.filter((path) => path.startsWith(prefix) && /\.(?:java|kt|ya?ml|properties)$/.test(path));
+    };
+    const mains = sourcesOf(module).filter((path) => /\b(?:void|fun) main *\(/.test(files.code(path)));
+    const boot = mains.find((path) => bootMain.test(files.code(path)));
+    const isWar = files.has(`${module.folder}/src/main/webapp/WEB-INF/web.xml`);
+    const main =
+      boot ?? (isWar ? undefined : mains.find((path) => /(?:App|Application|Main|Server|Service)\.\w+$/.test(path)));
+    if (!main && !isWar && !(module.folder === '.' && sourcesOf(module).length > 0)) return [];
+    const used = new Set([module]);
+    for (const { dependencies } of used)
+      for (const other of modules) if (other.root === module.root && dependencies.includes(other.name)) used.add(other);
+    const sources = [...used].flatMap(sourcesOf);
+    const spring = boot ? springProject(files, module, sources) : undefined;
+    const service: Service = {
+      ...{ id: posix.join(module.root, module.folder), files, sources },
+      description: boot ? 'Spring Boot' : 'Java',
+      dependencies: [...used].flatMap(({ dependencies }) => dependencies).join('\n'),
+      port: spring && (Number(spring.read('server.port')) || 8080),
+      isUnlikely:
+        !boot || (!module.isPackaged && modules.some(({ dependencies }) => dependencies.includes(module.name))),
+      async plan() {
+        const versionOf: Lookup = (name) => [...used].map((one) => one.versionOf(name)).find(Boolean);
+        const whole = { ...module, versionOf };
+        const settings = spring ? springPlan(service, whole, spring) : connectionsOf(service);
+        const { env, notes, ...commands } = await commandsOf(service, whole, main);
+        return { ...settings, ...commands, env: { ...settings.env, ...env }, notes: [...notes, ...settings.notes] };
+      },
+    };
+    return service;
+  });
+}
+
+const majorOf = (version = ''): number => Number(/^(?:1[._])?(\d+)/.exec(version)?.[1] ?? 0);
+
+/** The first is the default. Versions come from `release` files, so that nothing is run. An unknown version is 0. */
+async function installedJdks(files: ProjectFiles): Promise<{ home: string; version: number }[]> {
+  const java = await firstExecutable(onPath('java'));
+  const patterns = [
+    '/usr/lib/jvm/*',
+    '/Library/Java/JavaVirtualMachines/*/Contents/Home',
+    ...['.jdks/*', '.sdkman/candidates/java/*'].map((path) => join(homedir(), path)),
+    ...['Java/*', 'Eclipse Adoptium/*'].map(inProgramFiles),
+  ];
+  const others = [process.env['JAVA_HOME'] ?? [], ...(await Promise.all(patterns.map(expandGlob)))].flat();
+  return [
+    java ? join(await realpath(java), '../..').replace(/[/\\]jre$/, '') : '',
+    ...others.filter((home) => files.has(join(home, isWindows ? 'bin/javac.exe' : 'bin/javac'))),
+  ].map((home) => ({ home, version: majorOf(/JAVA_VERSION="(.*)"/.exec(files.read(join(home, 'release')))?.[1]) }));
+}
+
+/** Any recent Maven will do and needs no download, but a Gradle build depends on its wrapper's version. */
+async function toolOf(files: ProjectFiles, tool: JavaModule['tool']): Promise<string> {
+  const wrapper = `${tool}w`;
+  if (!files.has(wrapper) || !files.has(wrapperFiles[tool]) || (tool === 'mvn' && isInstalled(tool))) return tool;
+  if (isWindows) return `./${wrapper}.${tool === 'mvn' ? 'cmd' : 'bat'}`;
+  return (await firstExecutable([join(files.root, wrapper)])) ? `./${wrapper}` : `bash ${wrapper}`;
+}
+
+async function commandsOf(
+  { files, dependencies }: Service,
+  module: JavaModule,
+  main: string | undefined,
+): Promise<Pick<Plan, 'start' | 'build' | 'env' | 'notes'>> {
+  const wanted = majorOf(module.java) || (isOlder(module.boot, '3') ? 8 : 0);
+  // Libraries of that age rely on internals and modules that later JDKs close or omit.
+  const isLegacy = wanted > 0 && wanted <= 11;
+  const jdks = await installedJdks(files);
+  const suitable = jdks.find(({ version }) => (isLegacy ? version === wanted : version >= wanted));
+  const other = suitable === jdks[0] ? undefined : suitable;
+  const env: Record<string, string> = other ? { JAVA_HOME: other.home } : {};
+  let { build } = module;
+  if (isLegacy && !suitable) {
+    // Java 8 ignores this variable, so the file also works there.
+    env['JDK_JAVA_OPTIONS'] = opens('java.base/java', 'lang lang.invoke util');
+    const lombok = module.versionOf('lombok');
+    if (/^lombok$/m.test(dependencies) && (lombok ? isOlder(lombok, '1.18.22') : isOlder(module.boot, '2.6'))) {
+      if (module.lombokProperty) build += ` -D${module.lombokProperty}=1.18.36`;
+      else
+        env['JDK_JAVA_OPTIONS'] +=
+          ` ${opens('jdk.compiler/com.sun.tools.javac', 'code comp file jvm main model parser processing tree util')}`;
+    }
+  }
+  const tool = await toolOf(files, module.tool);
+  const className =
+    main &&
+    [
+      /^package +([\w.]+)/m.exec(files.code(main))?.[1] ?? [],
+      posix.basename(main).replace('.java', '').replace('.kt', 'Kt'),
+    ]
+      .flat()
+      .join('.');
+  const launch = module.launch(className);
+  return {
+    // Without the optimizing compiler, an instance starts much sooner.
+    start: launch && `${other ? argument(join(other.home, 'bin/java')) : 'java'} -XX:TieredStopAtLevel=1 ${launch}`,
+    build: [`${tool} ${build}`],
+    env,
+    notes: [
+      ...note('tool', tool === module.tool && !isInstalled(tool) && tool),
+      ...note('jdk', !suitable && String(wanted)),
+      ...note('localJdk', other && String(other.version)),
+    ],
+  };
+}

@@ -1,0 +1,131 @@
+/** Reads a Node.js package. */
+import { posix } from 'node:path';
+import * as v from 'valibot';
+import { note } from './notes.ts';
+import type { ProjectFiles } from './project-files.ts';
+import { driversIn } from './redirect.ts';
+import { argument, captures, isInstalled, type Plan, type Service } from './service.ts';
+import { configuredPort, connectionsOf } from './variables.ts';
+
+const strings = v.fallback(v.record(v.string(), v.string()), {});
+const word = v.fallback(v.string(), '');
+const manifest = v.object({
+  main: word,
+  packageManager: word,
+  scripts: strings,
+  dependencies: strings,
+  devDependencies: strings,
+});
+type Manifest = v.InferOutput<typeof manifest>;
+
+const framework = /^(?:express|koa|fastify|hono|egg|restify|@(?:nestjs|adonisjs|vendure|midwayjs)\/core|@hapi\/hapi)$/m;
+const loaders = Object.entries({ tsx: '--import tsx ', 'ts-node': '-r ts-node/register/transpile-only ' });
+const lockFiles = { pnpm: 'pnpm-lock.yaml', yarn: 'yarn.lock', bun: 'bun.lock' };
+const migrationScript = /^(?:(?:db|typeorm|knex)[:-])?migrat(?:e|ions?)(?:[:-](?:run|up|latest|deploy))?$/;
+/** The first row whose package and file both exist applies. */
+const migrators: readonly (readonly [dependency: string, file: RegExp, command: string])[] = [
+  ['prisma', /migrations\/.*migration\.sql$/, 'prisma migrate deploy'],
+  ['prisma', /\.prisma$/, 'prisma db push'],
+  ['drizzle-kit', /meta\/_journal\.json$/, 'drizzle-kit migrate'],
+  ['drizzle-kit', /^drizzle\.config/, 'drizzle-kit push'],
+  ['knex', /^knexfile/, 'knex migrate:latest'],
+  ['sequelize-cli', /migrations\/.*js$/, 'sequelize-cli db:migrate'],
+];
+
+export function nodeServices(workspace: ProjectFiles): Service[] {
+  const folders = workspace.foldersWith(/^package\.json$/);
+  return [...new Set(['.', ...folders])].flatMap((id) => {
+    const files = workspace.within(id);
+    const parsed = v.safeParse(v.pipe(v.string(), v.parseJson(), manifest), files.read('package.json'));
+    const own = parsed.success ? parsed.output : v.parse(manifest, {});
+    const sources = files.sourcesOf(/\.(?:[cm]?[jt]s|prisma)$|^bin\/www$|config[\w/]*\.json$/, /^package\.json$/);
+    const providers = captures(
+      files.code(...sources.filter((path) => path.endsWith('.prisma'))),
+      /provider *= *"(\w+)"/g,
+    );
+    const dependencies = [...Object.keys({ ...own.dependencies, ...own.devDependencies }), ...providers].join('\n');
+    const isServer = framework.test(Object.keys(own.dependencies).join('\n')) || driversIn(dependencies).length > 0;
+    if (!isServer && id !== '.') return [];
+    const start = startOf(files, own, sources);
+    if (!start && !(isServer && id === '.')) return [];
+    const service: Service = {
+      ...{ id, files, sources, dependencies, description: 'Node.js', isUnlikely: !isServer },
+      port: configuredPort(files, files.code(...sources)),
+      plan: () => planOf(service, own, start, workspace),
+    };
+    return service;
+  });
+}
+
+/** Running Node directly saves npm's startup time after every crash. A watcher or PM2 would hide the crash. */
+function startOf(
+  files: ProjectFiles,
+  { scripts, main, ...rest }: Manifest,
+  sources: readonly string[],
+): string | undefined {
+  const loader = loaders.find(([name]) => name in rest.dependencies || name in rest.devDependencies)?.[1] ?? '';
+  const run = (file: string): string => `node ${file.endsWith('ts') ? loader : ''}${argument(file)}`;
+  for (const name of ['start:prod', 'start', 'start:server', 'serve', 'server', 'dev']) {
+    const script = scripts[name]?.replace(/^(?:npm run|yarn|pnpm)(?: run)? build && /, '') ?? '';
+    const words = script.split(' ');
+    const isBuilt = scripts['build'] && /\b(?:dist|build|lib|out)\b/.test(script);
+    const entry = words.findLast((one) => /\.[cm]?[jt]s$|www$/.test(one) && files.has(one));
+    if (/nodemon|node-dev|pm2|forever|supervisor|watch|concurrently|--daemon/.test(script)) {
+      if (entry && !/config/.test(entry))
+        return script.includes('babel-node') ? `npx --no babel-node ${entry}` : run(entry);
+    } else if (/^node [\w ./=-]+$/.test(script)) {
+      if (isBuilt || words.some((one) => files.has(one) || files.has(`${one}.js`))) return script;
+    } else if (script && name !== 'start:prod') return name === 'start' ? 'npm start' : `npm run ${name}`;
+  }
+  const entry =
+    sources.find((path) => path === posix.normalize(main)) ??
+    sources.find((path) => /^(?:src\/|bin\/)?[^/]+$/.test(path) && /\blisten\(/.test(files.code(path))) ??
+    sources.find((path) => /^(?:src\/)?(?:server|app|index|main)\.[cm]?[jt]s$/.test(path));
+  return entry && run(entry);
+}
+
+function planOf(
+  service: Service,
+  { scripts, packageManager }: Manifest,
+  start: string | undefined,
+  workspace: ProjectFiles,
+): Plan {
+  const { files, sources, dependencies } = service;
+  const uses = (name: string): boolean => dependencies.split('\n').includes(name);
+  const [preferred = 'npm'] =
+    Object.entries(lockFiles).find(
+      ([tool, lock]) => packageManager.startsWith(tool) || files.has(lock) || workspace.has(lock),
+    ) ?? [];
+  // npm can install for the other tools, unless packages refer to each other.
+  const tool = isInstalled(preferred) || files.read('package.json').includes('"workspace:') ? preferred : 'npm';
+  const install =
+    tool === 'npm' ? `npm install --no-save${preferred === 'npm' ? '' : ' --legacy-peer-deps'}` : `${tool} install`;
+  const code = files.code(...sources);
+  const creates = /sequelize\s*\.sync\(|synchronize["']?: *true|create table if not exists/i.test(code);
+  const script = Object.keys(scripts).find(
+    (name) => migrationScript.test(name) && !/prisma|generate|create/.test(scripts[name] ?? ''),
+  );
+  const migrator = migrators.find(([name, file]) => uses(name) && files.paths.some((path) => file.test(path)))?.[2];
+  const connections = connectionsOf(service, { hasPort: uses('next') || uses('nuxt') });
+  const seeds = Object.keys(scripts).filter((name) => /seed/.test(name) && !/create|make|undo|generate/.test(name));
+  connections.notes.push(
+    ...note('tool', !isInstalled(tool) && tool),
+    ...note('unloaded', ...seeds.map((name) => `${tool} run ${name}`)),
+  );
+  const runsSource = sources.some((path) => !/^(?:dist|lib|out)\//.test(path) && start?.endsWith(` ${path}`));
+  return {
+    ...connections,
+    start,
+    build: [
+      ...(dependencies && !files.has('node_modules') ? [install] : []),
+      ...(uses('prisma') ? ['npx --no prisma generate'] : []),
+      ...(scripts['build'] && !runsSource ? [`${tool} run build`] : []),
+    ],
+    migrate: script ? `${tool} run ${script}` : migrator && !creates ? `npx --no ${migrator}` : undefined,
+    atStartup: /migrationsRun: *true|\.migrate\.latest\(|runMigrations\(/.test(code)
+      ? 'migrates'
+      : creates
+        ? 'creates-tables'
+        : undefined,
+  };
+}

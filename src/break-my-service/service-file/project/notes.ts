@@ -1,0 +1,101 @@
+/** The notes of a new service file. They name settings and files, and never quote a value that could be a secret. */
+import { type Text, text } from '../../../common/protocol/text.ts';
+
+const maxItems = 5;
+
+/** In each template, % stands for the subjects. */
+const templates = {
+  others: text(
+    'Other services were found: %. To test one, delete the service file and run dlab init --service <name>.',
+    '还找到了其他服务：%。如需测试其中之一，请删除服务文件，再运行 dlab init --service <名称>。',
+  ),
+  start: text(
+    'The start command could not be determined. Set "start" to a command that listens on %.',
+    '无法确定启动命令。请把 "start" 设为监听 % 的命令。',
+  ),
+  port: text(
+    'No variable for the HTTP port was found. Two instances run at once, so the service must listen on the port in %.',
+    '没有找到 HTTP 端口对应的变量。两个实例会同时运行，因此服务必须监听 % 指定的端口。',
+  ),
+  tool: text(
+    '% was not found on the PATH. Install it before you run a search.',
+    '在 PATH 中没有找到 %。请在搜索之前安装。',
+  ),
+  package: text(
+    'The project lists no database driver. Install % in its environment.',
+    '项目没有声明数据库驱动。请在它的环境中安装 %。',
+  ),
+  jdk: text(
+    'The project targets JDK %, which was not found. If it fails to build or start, set JAVA_HOME in "env" and the path of java in "start".',
+    '项目面向 JDK %，但没有找到该版本。如果构建或启动失败，请在 "env" 中设置 JAVA_HOME，并在 "start" 中写明 java 的路径。',
+  ),
+  localJdk: text(
+    '"start" and JAVA_HOME name JDK % on this computer, because the default JDK does not suit the project.',
+    '默认的 JDK 不适合该项目，因此 "start" 和 JAVA_HOME 指向本机的 JDK %。',
+  ),
+  oldDriver: text(
+    'Connector/J % is too old for MySQL 8.4, so MariaDB is used.',
+    'Connector/J % 版本过低，无法连接 MySQL 8.4，因此改用 MariaDB。',
+  ),
+  database: text(
+    'No MySQL, MariaDB or Postgres driver was found. Check %, because the sandbox has no other SQL database.',
+    '没有找到 MySQL、MariaDB 或 Postgres 驱动。沙箱不提供其他 SQL 数据库，请检查 %。',
+  ),
+  replaced: text(
+    'The % data source is replaced by a direct connection to the sandbox, so its own behavior is not tested.',
+    '% 数据源已替换为直连沙箱，因此不会测试它自身的行为。',
+  ),
+  merged: text('The databases % are replaced by a single database.', '数据库 % 已替换为同一个数据库。'),
+  address: text(
+    'No variable for the address of % was found. Make the service read one, and set it in "env".',
+    '没有找到 % 地址对应的变量。请让服务从变量读取地址，并在 "env" 中设置。',
+  ),
+  migration: text(
+    'Once the service reads the address of its database from a variable, add a "run" step for % to "prepare".',
+    '服务改为从变量读取数据库地址后，请在 "prepare" 中添加运行 % 的 "run" 步骤。',
+  ),
+  password: text(
+    "No password setting was found beside %. The sandbox's Redis requires the password in REDIS_PASSWORD.",
+    '没有找到与 % 配套的密码设置。沙箱的 Redis 需要 REDIS_PASSWORD 中的密码。',
+  ),
+  cluster: text(
+    'The sandbox has a single Redis server. Use a configuration without %.',
+    '沙箱只有一台 Redis 服务器。请改用不含 % 的配置。',
+  ),
+  fixed: text(
+    'A server address is written in %. If the service uses it, make it read a variable, or a search could change real data.',
+    '% 中写有固定的服务器地址。如果服务会用到它，请改为从变量读取，否则搜索可能改动真实数据。',
+  ),
+  unsupported: text(
+    'The sandbox does not provide %. The service uses the configured address, where no fault is injected and no data is reset.',
+    '沙箱不提供 %。服务会使用配置中的地址，那里不会注入故障，数据也不会重置。',
+  ),
+  unset: text(
+    'If the service requires them, set these variables in "env": %.',
+    '如果服务需要，请在 "env" 中设置这些变量：%。',
+  ),
+  schema: text(
+    'No SQL dump or migration was found. Unless the service creates its tables, add a step to %.',
+    '没有找到 SQL 转储或迁移。除非服务会自行建表，否则请在 % 中添加相应步骤。',
+  ),
+  unloaded: text(
+    'These scripts are not run: %. Add any that you need to "prepare", or to "before" if the service creates the tables.',
+    '以下脚本不会运行：%。如有需要，请加入 "prepare"；如果表由服务创建，请加入 "before"。',
+  ),
+} as const;
+
+/** Returns one note about the subjects, or none if there are no subjects. */
+export function note(kind: keyof typeof templates, ...subjects: readonly (string | false | undefined)[]): Text[] {
+  // A line break in a file name would end the comment that holds the note.
+  const all = [...new Set(subjects)].flatMap((one) => (one ? one.replace(/\s/g, ' ') : []));
+  const shown = all.length > maxItems ? [...all.slice(0, maxItems), '…'] : all;
+  const { en, 'zh-cn': zh } = templates[kind];
+  return all.length === 0
+    ? []
+    : [
+        text(
+          en.replace('%', () => shown.join(', ')),
+          zh.replace('%', () => shown.join('、')),
+        ),
+      ];
+}

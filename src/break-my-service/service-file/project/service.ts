@@ -1,0 +1,57 @@
+/** What the readers of each language find in a project. */
+import { existsSync } from 'node:fs';
+import { onPath } from '../../../common/platform/executables/find-executable.ts';
+import type { InspectedKind } from '../../../common/protocol/inspector/records.ts';
+import type { Text } from '../../../common/protocol/text.ts';
+import type { ProjectFiles } from './project-files.ts';
+
+export type Database = 'postgres' | 'mysql' | 'mariadb';
+
+export interface Service {
+  /** The folder of the service or its module, relative to the workspace. */
+  readonly id: string;
+  readonly description: string;
+  /** The folder in which the commands run. All other paths are relative to it. */
+  readonly files: ProjectFiles;
+  /** The source and configuration files of the service and the modules that it uses. */
+  readonly sources: readonly string[];
+  /** Text that names the libraries. */
+  readonly dependencies: string;
+  /** The port on which the service normally listens. */
+  readonly port?: number | undefined;
+  /** Whether this is probably a library or a tool that merely can be started. */
+  readonly isUnlikely?: boolean;
+  plan(): Plan | Promise<Plan>;
+}
+
+export interface Connections {
+  readonly database: Database | undefined;
+  readonly servers: readonly InspectedKind[];
+  readonly env: Record<string, string>;
+  readonly notes: Text[];
+}
+
+export interface Plan extends Connections {
+  readonly start: string | undefined;
+  readonly build: readonly string[];
+  readonly migrate?: string | undefined;
+  /** What the service does at startup. Migrations would fail on the tables of a dump, but an ORM accepts them. */
+  readonly atStartup?: 'migrates' | 'creates-tables' | undefined;
+  readonly databaseName?: string | undefined;
+  readonly ready?: string | undefined;
+  readonly contextPath?: string;
+}
+
+export const isWindows = process.platform === 'win32';
+export const variable = (name: string): string => `\${${name}}`;
+export const argument = (word: string): string => (/[\s'&|<>$]/.test(word) ? `"${word}"` : word);
+export const isInstalled = (tool: string): boolean =>
+  onPath(tool).some((path) => existsSync(path) || existsSync(path.replace(/\.exe$/, '.cmd')));
+
+/** Returns the first group of every match. */
+export const captures = (source: string, pattern: RegExp): string[] =>
+  Array.from(source.matchAll(pattern), ([, group = '']) => group);
+
+export const { compare: compareNaturally } = new Intl.Collator('en', { numeric: true });
+export const isOlder = (version: string | undefined, than: string): boolean =>
+  /^\d/.test(version ?? '') && compareNaturally(version ?? '', than) < 0;

@@ -1,0 +1,138 @@
+/** Chooses the SQL dumps or migrations that build a service's database, and puts them in order. */
+import { readFile, stat } from 'node:fs/promises';
+import { join, posix } from 'node:path';
+import { mebibyte } from '../../../common/platform/files/size-limits.ts';
+import { encodingOf } from '../../../common/platform/files/text-encoding.ts';
+import { captures, compareNaturally, type Plan, type Service } from './service.ts';
+
+const limits = { files: 500, bytes: 64 * mebibyte } as const;
+/** A path is better evidence than the content, which can include any text as data. */
+const dialects = [
+  { name: 'mysql', path: /mysql|mariadb/i, content: /ENGINE *=|AUTO_INCREMENT|(?:TABLE|INTO|EXISTS) `/i },
+  {
+    name: 'other',
+    path: /oracle|sql_?server|mssql|sqlite|hsql|clickhouse|kingbase|gauss|(?<![a-z])(?:h2|dm8?|db2|derby)(?![a-z])/i,
+    content: /VARCHAR2|\[dbo\]|AUTOINCREMENT|^GO\s*$/im,
+  },
+  {
+    name: 'postgres',
+    path: /postgres|pgsql|(?<![a-z])pg(?![a-z])/i,
+    content: /\w"? +(?:big)?serial\b|timestamptz|\bjsonb\b|pg_catalog|OWNER TO/i,
+  },
+];
+const otherProduct = /nacos|seata|xxl.job|zipkin|apollo/i;
+const upgrade = /update|upgrade|patch|alter|backup|升级|更新|增量/i;
+
+interface Script {
+  readonly path: string;
+  readonly dialect: string | undefined;
+  readonly database: string | undefined;
+  readonly creates: readonly string[];
+  readonly fills: readonly string[];
+  /** The tables that must exist already. */
+  readonly needs: readonly string[];
+  readonly hasRoutines: boolean;
+  readonly isChange: boolean;
+}
+
+/** Returns nothing for a file of queries, such as those of sqlc. */
+async function readScript(root: string, path: string): Promise<Script[]> {
+  const info = await stat(join(root, path));
+  const isReadable = info.isFile() && info.size <= limits.bytes && path.endsWith('.sql');
+  const bytes = isReadable ? await readFile(join(root, path)) : Buffer.alloc(0);
+  const source = new TextDecoder(encodingOf(bytes)).decode(bytes);
+  const sql = source.replace(/^[ \t]*(?:(?:--|#).*|\/\*(?!!)[\s\S]*?\*\/)/gm, '');
+  const after = (words: string): string[] => [
+    ...new Set(
+      captures(sql, new RegExp(`${words}\\s+(?:[\`"\\w-]+\\.)?[\`"]?([\\w-]+)`, 'gim')).map((name) =>
+        name.toLowerCase(),
+      ),
+    ),
+  ];
+  const start = '(?:^|;)[ \\t]*';
+  const creates = after(`${start}CREATE\\s+TABLE(?:\\s+IF NOT EXISTS)?`);
+  const hasRoutines = /\bCREATE\s+(?:OR REPLACE\s+|DEFINER\s*=\s*\S+\s+)?(?:PROCEDURE|FUNCTION|TRIGGER|VIEW)\b/i.test(
+    sql,
+  );
+  const fills =
+    hasRoutines && creates.length === 0 ? [] : after(`${start}(?:(?:INSERT|REPLACE)(?:\\s+IGNORE)?\\s+INTO|COPY)`);
+  const alters = after(`${start}ALTER\\s+TABLE(?: IF EXISTS)?(?: ONLY)?`).filter((table) => !creates.includes(table));
+  const needs = [...fills, ...after('\\bREFERENCES')].filter((table) => !creates.includes(table));
+  if (/^-- name:/m.test(source) || (isReadable && !hasRoutines && [...creates, ...fills, ...alters].length === 0))
+    return [];
+  const dialect = (dialects.find((one) => one.path.test(path)) ?? dialects.find((one) => one.content.test(sql)))?.name;
+  const isChange = alters.length > 0 || upgrade.test(path);
+  return [{ path, dialect, database: after(`${start}USE`)[0], creates, fills, needs, hasRoutines, isChange }];
+}
+
+function migrationFolder({ path }: Script): string | undefined {
+  const folder = posix.dirname(path);
+  if (/\/\d[^/]*\/(?:migration|up)\.sql$/.test(path)) return posix.dirname(folder);
+  return /\/V\d[\d._]*__[^/]*$|\/0+\d[_.-][^/]*$|migrat.*\/\d[^/]*$|\/.*\.up\.sql$/.test(path) ? folder : undefined;
+}
+
+/** @param paths the SQL files that may belong to the service, relative to its folder */
+export async function chooseScripts(
+  { files, id }: Service,
+  plan: Plan,
+  paths: readonly string[],
+): Promise<{ load: string[]; skipped: string[] }> {
+  const dialect = plan.database === 'mariadb' ? 'mysql' : plan.database;
+  const all: Script[] = [];
+  for (const path of paths.slice(0, limits.files)) all.push(...(await readScript(files.root, path).catch(() => [])));
+  const scripts = all.filter(
+    (one) => (one.dialect ?? dialect) === dialect && (!otherProduct.test(one.path) || otherProduct.test(id)),
+  );
+  const isNamed = ({ database, path }: Script): boolean =>
+    (database ?? posix.parse(path).name) === plan.databaseName?.toLowerCase();
+  const rank = (one: Script): number[] => [
+    Number(!one.isChange),
+    Number(isNamed(one)),
+    one.creates.length,
+    one.fills.length,
+  ];
+  // Of two equal dumps, the one with the later date or version in its name wins.
+  const dumps = scripts
+    .filter((one) => !migrationFolder(one))
+    .sort(
+      (a, b) =>
+        rank(b)
+          .map((value, i) => value - (rank(a)[i] ?? 0))
+          .find(Boolean) ?? compareNaturally(b.path, a.path),
+    );
+  const folder = scripts
+    .filter(({ creates }) => creates.length > 0)
+    .map(migrationFolder)
+    .find(Boolean);
+  const migrated = new Set(scripts.flatMap((one) => (folder && migrationFolder(one) === folder ? one.creates : [])));
+  if (folder && dumps.every(({ creates }) => creates.length <= migrated.size))
+    return { load: [folder], skipped: dumps.map(({ path }) => path) };
+
+  const chosen: Script[] = [];
+  const isIn =
+    (list: 'creates' | 'fills') =>
+    (table: string): boolean =>
+      chosen.some((one) => one[list].includes(table));
+  const fits = (one: Script): boolean => {
+    const [first] = chosen;
+    if (!first) return one.creates.length > 0;
+    if (chosen.includes(one) || one.isChange || (one.database && first.database && one.database !== first.database))
+      return false;
+    if (one.creates.length > 0) return !one.creates.some(isIn('creates'));
+    return (
+      (one.hasRoutines || one.fills.length > 0) && one.fills.every(isIn('creates')) && !one.fills.some(isIn('fills'))
+    );
+  };
+  for (const _ of dumps) {
+    const candidates = dumps.filter(fits);
+    const waits = (one: Script): boolean =>
+      one.needs.some((table) => candidates.some(({ creates }) => creates.includes(table)));
+    const next = candidates.find((one) => !waits(one)) ?? candidates[0];
+    if (!next) break;
+    chosen.push(next);
+  }
+  return {
+    load: chosen.map(({ path }) => path),
+    skipped: scripts.filter((one) => !chosen.includes(one)).map((one) => migrationFolder(one) ?? one.path),
+  };
+}

@@ -89,9 +89,12 @@ function ruleFor(
   const size = formatAmount(step < 0n ? -step : step);
   const change = size === '1' ? successes : `${size} * ${successes}`;
   return step < 0n
-    ? [text(`falls by ${size} for each success`, `每成功一次减少 ${size}`), `NOT BETWEEN ${min} AND ${max} - ${change}`]
+    ? [
+        text(`starts at ${max} and falls by ${size} for each success`, `从 ${max} 起每成功一次减少 ${size}`),
+        `NOT BETWEEN ${min} AND ${max} - ${change}`,
+      ]
     : [
-        text(`grows by ${size} for each success`, `每成功一次增加 ${size}`),
+        text(`starts at ${min} and grows by ${size} for each success`, `从 ${min} 起每成功一次增加 ${size}`),
         `NOT BETWEEN ${initial ? `${min} + ` : ''}${change} AND ${max}`,
       ];
 }

@@ -1,8 +1,7 @@
 /** Reads the usual declarations of Gradle build scripts, without running them. */
 import { basename, posix } from 'node:path';
-import type { JavaModule } from './java.ts';
 import type { ProjectFiles } from './project-files.ts';
-import { argument, captures } from './service.ts';
+import { argument, captures, type JavaModule } from './service.ts';
 import { parseProperties } from './spring-settings.ts';
 
 export function gradleModules(workspace: ProjectFiles): JavaModule[] {

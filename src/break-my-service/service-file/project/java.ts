@@ -12,35 +12,10 @@ import { gradleModules } from './gradle.ts';
 import { mavenModules } from './maven.ts';
 import { note } from './notes.ts';
 import type { ProjectFiles } from './project-files.ts';
-import { argument, isInstalled, isOlder, isWindows, type Plan, type Service } from './service.ts';
+import { argument, isInstalled, isOlder, isWindows, type JavaModule, type Plan, type Service } from './service.ts';
 import type { Lookup } from './settings.ts';
 import { springPlan, springProject } from './spring.ts';
 import { connectionsOf } from './variables.ts';
-
-export interface JavaModule {
-  readonly tool: 'mvn' | 'gradle';
-  /** The folder of the whole build, relative to the workspace. */
-  readonly root: string;
-  /** Relative to `root`. */
-  readonly folder: string;
-  readonly name: string;
-  readonly dependencies: readonly string[];
-  /** Whether the Spring Boot plugin applies. */
-  readonly isPackaged: boolean;
-  /** Folders of resources besides the standard one, which a Maven profile often selects. */
-  readonly resources?: readonly string[];
-  readonly boot: string | undefined;
-  readonly java: string | undefined;
-  readonly property: Lookup;
-  /** Takes a pattern for the name of an artifact. */
-  readonly versionOf: Lookup;
-  /** The property that selects the version of Lombok. */
-  readonly lombokProperty?: string | undefined;
-  /** The arguments of the build tool. */
-  readonly build: string;
-  /** Returns the arguments of `java`. */
-  launch(mainClass: string | undefined): string | undefined;
-}
 
 const bootMain = /SpringApplication(?:\.run|Builder|\()|runApplication|@SpringBootApplication/;
 const wrapperFiles = { mvn: '.mvn/wrapper/maven-wrapper.properties', gradle: 'gradle/wrapper/gradle-wrapper.jar' };

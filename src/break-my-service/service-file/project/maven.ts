@@ -1,8 +1,7 @@
 /** Reads Maven modules, with the properties and plugins that they inherit. */
 import { delimiter, posix } from 'node:path';
-import type { JavaModule } from './java.ts';
 import type { ProjectFiles } from './project-files.ts';
-import { argument, captures } from './service.ts';
+import { argument, captures, type JavaModule } from './service.ts';
 import { type Lookup, resolved } from './settings.ts';
 
 const elements = (xml: string, name: string): string[] =>

@@ -4,6 +4,7 @@ import { onPath } from '../../../common/platform/executables/find-executable.ts'
 import type { InspectedKind } from '../../../common/protocol/inspector/records.ts';
 import type { Text } from '../../../common/protocol/text.ts';
 import type { ProjectFiles } from './project-files.ts';
+import type { Lookup } from './settings.ts';
 
 export type Database = 'postgres' | 'mysql' | 'mariadb';
 
@@ -40,6 +41,31 @@ export interface Plan extends Connections {
   readonly databaseName?: string | undefined;
   readonly ready?: string | undefined;
   readonly contextPath?: string;
+}
+
+export interface JavaModule {
+  readonly tool: 'mvn' | 'gradle';
+  /** The folder of the whole build, relative to the workspace. */
+  readonly root: string;
+  /** Relative to `root`. */
+  readonly folder: string;
+  readonly name: string;
+  readonly dependencies: readonly string[];
+  /** Whether the Spring Boot plugin applies. */
+  readonly isPackaged: boolean;
+  /** Folders of resources besides the standard one, which a Maven profile often selects. */
+  readonly resources?: readonly string[];
+  readonly boot: string | undefined;
+  readonly java: string | undefined;
+  readonly property: Lookup;
+  /** Takes a pattern for the name of an artifact. */
+  readonly versionOf: Lookup;
+  /** The property that selects the version of Lombok. */
+  readonly lombokProperty?: string | undefined;
+  /** The arguments of the build tool. */
+  readonly build: string;
+  /** Returns the arguments of `java`. */
+  launch(mainClass: string | undefined): string | undefined;
 }
 
 export const isWindows = process.platform === 'win32';

@@ -3,11 +3,10 @@
 import { posix } from 'node:path';
 import { isDatabase } from '../../../common/protocol/server-kinds.ts';
 import { serversIn } from '../server-addresses.ts';
-import type { JavaModule } from './java.ts';
 import { note } from './notes.ts';
 import type { ProjectFiles } from './project-files.ts';
 import { databasesIn, driversIn, redirect } from './redirect.ts';
-import { captures, type Database, isOlder, type Plan, type Service, variable } from './service.ts';
+import { captures, type Database, isOlder, type JavaModule, type Plan, type Service, variable } from './service.ts';
 import { type Lookup, resolved } from './settings.ts';
 import { parseProperties, parseYaml, springSettingsOf, variableFor } from './spring-settings.ts';
 import { testSecret } from './variables.ts';

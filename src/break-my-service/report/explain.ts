@@ -48,7 +48,9 @@ export function explain(run: CaseRun, replays: Replays, serial: readonly CaseRun
   const { lesson, advice }: Remedy = remedy
     ? remedies[remedy]
     : { lesson: warning?.lesson, advice: warning && adviceByWarning[warning.name] };
-  const blamed = cited.find(({ role }) => role !== 'snapshot' && role !== 'conflict')?.step;
+  const blamed = (
+    remedy === 'unknownOutcome' ? cited.at(-1) : cited.find(({ role }) => role !== 'snapshot' && role !== 'conflict')
+  )?.step;
   const statements = citedStatements(run, cited);
   return redactEvent({
     ...verdict,

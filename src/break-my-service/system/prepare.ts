@@ -121,6 +121,9 @@ export async function runSqlFile(
     for (const file of await filesOf(options.root, step.sql)) {
       const used = await loadScript(open, file, options);
       await defaults?.update(kind, used);
+      const { database } = sandbox.endpoints.get(kind) ?? {};
+      if (used && used !== database)
+        sandbox.log(`${file} uses the database "${used}", but the default is "${database}"`);
     }
   } catch (error) {
     if (!(error instanceof ScriptError)) throw error;

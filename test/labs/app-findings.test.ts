@@ -75,6 +75,7 @@ describe('the statements and the suggestion of a finding', function () {
         overwrite,
         remedies.wholeRow,
       ],
+      [{ together: posts('redacted', {}, {}), noRows: counted }, overwrite, undefined],
       [{ together: posts('versioned', {}, {}), noRows: counted }, overwrite, remedies.unchangedVersion],
       [
         { together: posts('unchecked', {}, {}), noRows: oneCoupon },

@@ -38,6 +38,8 @@ export function raceRemedy(race: Race, steps: readonly Execution[]): RemedyName 
 
 function updateRemedy(check: Execution, missed: Execution, update: Execution): RemedyName | undefined {
   const [own, other] = [sqlValues(update.command), sqlValues(missed.command)];
+  // A statement that seems to set a password is recorded without its values.
+  if (own.stored.size === 0 || other.stored.size === 0) return undefined;
   const version = [...own.required].find(([column]) => versionColumn.test(column));
   if (version) {
     const [column, value] = version;

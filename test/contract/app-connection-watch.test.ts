@@ -76,7 +76,7 @@ describe("the watch on a program's connections", function () {
     return withClient(
       () => [],
       source,
-      (watch) => assert.rejects(watch.check(), /MariaDB at 192\.0\.2\.1:3306/),
+      (watch) => assert.rejects(watch.check(), /MySQL at 192\.0\.2\.1:3306/),
     );
   });
 

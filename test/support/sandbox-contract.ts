@@ -13,10 +13,26 @@ export async function query(
   statement: string,
 ): Promise<string> {
   const env = { ...process.env, ...sandbox.environment(process.env) };
+  const mySqlClient = [
+    'mariadb',
+    '--no-defaults',
+    `-u${env['MYSQL_USER']}`,
+    `${env['MYSQL_DATABASE']}`,
+    '-Ne',
+    statement,
+  ];
+  // If a sandbox has both servers, the MYSQL_ variables belong to MySQL.
+  const mariaDb = URL.parse(`${env['MARIADB_URL']}`);
   const [program = '', ...args] = {
     redis: ['redis-cli', '-u', `${env['REDIS_URL']}`, ...statement.split(' ')],
     postgres: ['psql', '-XAtqc', statement],
-    mariadb: ['mariadb', '--no-defaults', `-u${env['MYSQL_USER']}`, `${env['MYSQL_DATABASE']}`, '-Ne', statement],
+    mariadb: [
+      ...mySqlClient,
+      ...(mariaDb && sandbox.variables['MYSQL_URL'] !== mariaDb.href
+        ? [`-P${mariaDb.port}`, `-p${mariaDb.password}`]
+        : []),
+    ],
+    mysql: mySqlClient,
   }[kind];
   return (await promisify(execFile)(program, args, { env })).stdout.trim();
 }

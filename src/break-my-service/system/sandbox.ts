@@ -2,6 +2,7 @@
 
 import type { RunHeader } from '../../common/protocol/history.ts';
 import type { InspectedKind } from '../../common/protocol/inspector/records.ts';
+import { fallbackNotices } from '../../common/protocol/server-kinds.ts';
 import type { Text } from '../../common/protocol/text.ts';
 import { ServerSet } from '../../engine/servers/server-set.ts';
 import { SourceLines } from '../../inspector/origins/source-lines.ts';
@@ -32,6 +33,8 @@ export interface AppOptions extends Omit<ServerOptions, 'progress'> {
   readonly app: App;
   /** Asks the user whether to go on although a connection is unverified. Without it, the answer is no. */
   readonly confirm?: ((question: Text, detail: Text, signal: AbortSignal) => Promise<boolean>) | undefined;
+  /** Told at startup if MariaDB stands in for MySQL. A search also says so in its notes. */
+  readonly notify?: ((message: Text) => void) | undefined;
   progress(message: Text, fraction?: number): void;
 }
 
@@ -63,6 +66,7 @@ export async function withSandbox<T>(options: AppOptions, use: (sandbox: AppSand
       await data.get(kind)?.configure?.();
     }
     const services = servers.map(({ kind, node }) => ({ id: kind, kind, version: node.version }));
+    for (const notice of fallbackNotices(services)) options.notify?.(notice);
     const [signal, runtime] = [
       AbortSignal.any([options.signal, isolation.connections.signal]),
       set.runtime?.kind ?? '',

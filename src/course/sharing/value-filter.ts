@@ -10,6 +10,7 @@ import type {
   TransactionRecord,
 } from '../../common/protocol/inspector/records.ts';
 import { changeOf, type RecordChange } from '../../common/protocol/inspector/state.ts';
+import { protocolOf } from '../../common/protocol/server-kinds.ts';
 import { withoutLiterals } from '../../common/sql/tokens.ts';
 
 const actorFields = ['client', 'task', 'session', 'since', 'line', 'stack'] as const;
@@ -121,6 +122,7 @@ export class ValueFilter {
 
   #sql(sql: string, server: string): string {
     const kind = this.#kinds.get(server);
-    return kind === 'postgres' || kind === 'mariadb' ? withoutLiterals(sql, kind) : '…';
+    const dialect = protocolOf(kind);
+    return dialect === 'postgres' || dialect === 'mariadb' ? withoutLiterals(sql, dialect) : '…';
   }
 }

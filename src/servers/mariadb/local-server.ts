@@ -78,7 +78,8 @@ function users(product: Product, password: string, purpose: Purpose): string {
     ...product.dropUsers(purpose),
     `CREATE USER lab@'127.0.0.1' IDENTIFIED BY '${password}'`,
     `GRANT ALL ON *.* TO lab@'127.0.0.1' WITH GRANT OPTION`,
-    `CREATE DATABASE IF NOT EXISTS ${databaseName}`,
+    // MySQL runs this file with its built-in character set, regardless of the arguments.
+    `CREATE DATABASE IF NOT EXISTS ${databaseName} CHARACTER SET utf8mb4`,
   ]
     .map((statement) => `${statement};\n`)
     .join('');

@@ -3,7 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { Connection } from 'mysql2/promise';
 import type { ObservedState } from '../core/admin.ts';
 import { clientTagPattern } from './client-name.ts';
-import { isMySql, rowsOf } from './connection.ts';
+import { rowsOf } from './connection.ts';
 import { type SystemTables, systemTables } from './system-tables.ts';
 import type { Branch } from './xa-branches.ts';
 
@@ -51,24 +51,6 @@ export function tableName(qualified: string): string {
 const runningQuery = ({ processlist }: SystemTables): string => `
 SELECT id AS pid, LEFT(info, 200) AS statement, time_ms AS since FROM ${processlist} p
 WHERE command IN ('Query', 'Execute', 'Bulk_execute') AND id <> CONNECTION_ID()`;
-
-/**
- * Returns whether a session is waiting for a lock. MariaDB's lock tables are cached for too long, so its answer
- * combines the statement's age with a global counter.
- */
-export async function isBlocked(client: Connection, session: number): Promise<boolean> {
-  const waitsForRow = isMySql(client)
-    ? 'EXISTS (SELECT 1 FROM performance_schema.data_lock_waits WHERE requesting_thread_id = PS_THREAD_ID(id))'
-    : `time_ms > 20 AND 0 < (
-        SELECT variable_value FROM information_schema.global_status WHERE variable_name = 'INNODB_ROW_LOCK_CURRENT_WAITS')`;
-  const rows = await rowsOf(
-    client,
-    `SELECT id FROM information_schema.processlist
-     WHERE id = ? AND info IS NOT NULL AND (state LIKE '%lock' AND state <> 'System lock' OR ${waitsForRow})`,
-    [session],
-  );
-  return rows.length > 0;
-}
 
 export class LockWaits {
   readonly #client: Connection;

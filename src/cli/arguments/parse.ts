@@ -3,6 +3,7 @@ import { parseArgs } from 'node:util';
 import { userPath } from '../../common/platform/files/user-path.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
 import { type Arguments, type Command, type CommandName, commandNames, commands } from './command-definitions.ts';
+import { withCurlValue } from './curl-argument.ts';
 import { helpHint, synopsis } from './help.ts';
 import { usageError } from './language-and-usage-error.ts';
 import { checkLocale, takeLocale } from './locale.ts';
@@ -19,7 +20,9 @@ export type Request =
 /** Finds a global flag even in a command line that is otherwise invalid. */
 export function hasFlag(args: readonly string[], name: keyof typeof globalOptions): boolean {
   const { short }: Option = globalOptions[name];
-  return splitAtSeparator(args).own.some((arg) => arg === `--${name}` || (short !== undefined && arg === `-${short}`));
+  return splitAtSeparator(withCurlValue(args)).own.some(
+    (arg) => arg === `--${name}` || (short !== undefined && arg === `-${short}`),
+  );
 }
 
 /**
@@ -27,8 +30,9 @@ export function hasFlag(args: readonly string[], name: keyof typeof globalOption
  * @throws HumanError 'wrong-use' if the command is missing or unknown, or a global option is invalid.
  */
 export function requestOf(argv: readonly string[]): Request {
-  const { locale, rest } = takeLocale(argv);
+  const { locale, rest: given } = takeLocale(argv);
   checkLocale(locale);
+  const rest = withCurlValue(given);
   const { own } = splitAtSeparator(rest);
   const [first, second] = own.filter((arg) => !arg.startsWith('-'));
   if (first === 'version' || hasFlag(own, 'version')) return { action: 'version' };

@@ -5,14 +5,19 @@ import { abbreviateText } from '../../inspector/abbreviate.ts';
 import type { AppRequest } from '../service-file/schema.ts';
 import { parseDuration } from '../service-file/syntax.ts';
 import { instanceNames } from '../system/deployment.ts';
-import { describeResponse, type Exchange, type HttpResponse, startRequest } from '../system/http.ts';
+import {
+  defaultRequestTimeout,
+  describeResponse,
+  type Exchange,
+  type HttpResponse,
+  startRequest,
+} from '../system/http.ts';
 import { withOutcome } from '../system/outcome.ts';
 import type { ServiceProcess } from '../system/service-process.ts';
 import type { RunVariables } from './setup.ts';
 import type { AppStage } from './stage.ts';
 import type { Attempt } from './trace.ts';
 
-export const defaultRequestTimeout = '15s';
 const maxAttempts = 3;
 /** The most times that a run skips time to free a blocked request. */
 const maxRescues = 3;

@@ -10,13 +10,12 @@ import type { AppRequest, ScenarioStep } from '../service-file/schema.ts';
 import { parseDuration, splitCommand } from '../service-file/syntax.ts';
 import { expandJson } from '../service-file/variables.ts';
 import { type Deployment, instanceNames } from '../system/deployment.ts';
-import { describeResponse, type HttpResponse, select, send } from '../system/http.ts';
+import { defaultRequestTimeout, describeResponse, type HttpResponse, select, send } from '../system/http.ts';
 import { matches, withOutcome } from '../system/outcome.ts';
 import { runSqlFile } from '../system/prepare.ts';
 import type { ServiceProcess } from '../system/service-process.ts';
 import { runRedis, runScript, type Script } from '../system/steps.ts';
 import type { Violation } from './checker.ts';
-import { defaultRequestTimeout } from './requests.ts';
 import type { AppStage } from './stage.ts';
 
 /** A `before` step failed. After a fault, the cause may be a connection that the service has not reopened. */

@@ -6,6 +6,7 @@ import type { AppRequest } from '../service-file/schema.ts';
 import { patterns, regexOf, valueAt } from '../service-file/syntax.ts';
 import { expand, expandJson, type Variables } from '../service-file/variables.ts';
 
+export const defaultRequestTimeout = '15s';
 /** The number of characters that are kept of a response body. */
 const maxBody = 2 ** 20;
 

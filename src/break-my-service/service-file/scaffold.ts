@@ -133,6 +133,9 @@ async function describe(
   const isRedirected = Object.values(plan.env).some((value) => value.includes(`{${plan.database}.`));
   const servers = plan.servers.length > 0 ? [...new Set(plan.servers)] : ['postgres'];
   const server = servers.filter(isDatabase).length > 1 ? plan.database : undefined;
+  const seeds = (options.scenarios && load.length === 0 && plan.seeds) || [];
+  const before = seeds.length > 0 ? seeds.map((sql) => ({ sql, server })) : undefined;
+  const scenarios = options.scenarios ?? example(plan.contextPath ?? '', language, servers.some(isDatabase));
   return {
     fields: {
       root: posix.join('..', folder),
@@ -145,7 +148,9 @@ async function describe(
         ...load.map((sql) => ({ sql, server })),
         ...(plan.migrate && isRedirected ? [{ run: plan.migrate }] : []),
       ],
-      scenarios: options.scenarios ?? example(plan.contextPath ?? '', language, servers.some(isDatabase)),
+      scenarios: Object.fromEntries(
+        Object.entries(scenarios).map(([name, one]) => [name, { before, ...(one as object) }]),
+      ),
     },
     notes: [
       ...note('start', !plan.start && variable('port')),
@@ -154,7 +159,7 @@ async function describe(
       ...plan.notes,
       ...note('migration', !isRedirected && plan.migrate),
       ...note('schema', needsSchema && !plan.atStartup && load.length + skipped.length === 0 && '"prepare"'),
-      ...note('unloaded', ...skipped),
+      ...note('unloaded', ...skipped.filter((path) => !seeds.includes(path))),
       ...note('others', ...(options.service ? [] : others.map(({ id }) => id))),
     ],
   };

@@ -43,7 +43,8 @@ function moduleOf(files: ProjectFiles, root: string, folder: string): JavaModule
   )?.[1];
   const task = isPackaged && !boot?.startsWith('1.') ? `boot${type}` : isApplication ? 'installDist' : 'assemble';
   const output = (path: string): string => argument(posix.join(folder, 'build', path));
-  const isComputed = archive.includes('$') || (!stem[1] && /^[ \t]*version *=/m.test(own));
+  const isComputed =
+    archive.includes('$') || /^[ \t]*version\b.*["'] *\+/m.test(own) || (!stem[1] && /^[ \t]*version *=/m.test(own));
   return {
     ...{ tool: 'gradle', root, folder, name, isPackaged, property, boot },
     dependencies: captures(own, /\b(?:implementation|api|compile|compileOnly|runtime|runtimeOnly)\b(.*)/g).flatMap(

@@ -31,7 +31,7 @@ export function javaServices(workspace: ProjectFiles): Service[] {
     const files = workspace.within(module.root);
     const sourcesOf = ({ folder }: JavaModule): string[] => {
       const prefix = posix.join(folder, 'src/main/');
-      return files.paths.filter((path) => path.startsWith(prefix) && /\.(?:java|kt|ya?ml|properties)$/.test(path));
+      return files.paths.filter((path) => path.startsWith(prefix) && /\.(?:java|kt|ya?ml|properties|xml)$/.test(path));
     };
     const mains = sourcesOf(module).filter((path) => /\b(?:void|fun) main *\(/.test(files.code(path)));
     const boot = mains.find((path) => bootMain.test(files.code(path)));

@@ -70,6 +70,8 @@ function startOf(
     const words = script.split(' ');
     const isBuilt = scripts['build'] && /\b(?:dist|build|lib|out)\b/.test(script);
     const entry = words.findLast((one) => /\.[cm]?[jt]s$|www$/.test(one) && files.has(one));
+    // Production mode often requires TLS for the database.
+    if (entry && /^(?:cross-env )?NODE_ENV=\w+ node \S+$/.test(script)) return run(entry);
     if (/nodemon|node-dev|pm2|forever|supervisor|watch|concurrently|--daemon/.test(script)) {
       if (entry && !/config/.test(entry))
         return script.includes('babel-node') ? `npx --no babel-node ${entry}` : run(entry);

@@ -4,11 +4,21 @@ import { serversIn } from '../server-addresses.ts';
 import { note } from './notes.ts';
 import type { ProjectFiles } from './project-files.ts';
 import { databasesIn } from './redirect.ts';
-import { argument, type Database, isInstalled, isWindows, type Plan, type Service, variable } from './service.ts';
+import {
+  argument,
+  captures,
+  type Database,
+  isInstalled,
+  isWindows,
+  type Plan,
+  type Service,
+  variable,
+} from './service.ts';
 import { configuredPort, connectionsOf } from './variables.ts';
 
 const manifest = /^(?:pyproject\.toml|requirements\.txt|Pipfile|setup\.py|manage\.py)$/;
 const requirementFiles = ['', '/local', '/dev', '/base'].map((name) => `requirements${name}.txt`);
+const optionalTables = /^\[(?:project\.optional-dependencies|dependency-groups)\].*(?:\r?\n(?!\[).*)*/gm;
 const interpreterIn = (folder: string): string => `${folder}/${isWindows ? 'Scripts/python.exe' : 'bin/python'}`;
 
 /** The commands are arguments of the interpreter. */
@@ -27,7 +37,8 @@ export function pythonServices(workspace: ProjectFiles): Service[] {
     const entry = entryOf(files, sources);
     if (!entry) return [];
     const lists = [...requirementFiles, 'pyproject.toml', 'Pipfile', 'setup.py'];
-    const listed = files.code(...lists) || (id === '.' ? '' : files.code('../requirements.txt'));
+    const listed =
+      files.code(...lists).replace(optionalTables, '') || (id === '.' ? '' : files.code('../requirements.txt'));
     const code = files.code(...sources);
     // A project that defaults to SQLite can use Postgres once a driver is installed.
     const driver =
@@ -102,7 +113,14 @@ function environmentOf(files: ProjectFiles, extras: readonly string[]): { python
   const list = [...requirementFiles, '../requirements.txt'].find((path) => files.has(path));
   const isPackage = files.has('setup.py') || /^\[(?:project|tool\.poetry)\]/m.test(files.read('pyproject.toml'));
   if (!list && !isPackage) return { python: system, build: [] };
-  return { python, build: [create, pip(list ? `-r ${list}` : '-e .', ...extras)] };
+  // A project without a build system often cannot be installed itself. A requirement with a URL may hold a secret.
+  const toml = files.code('pyproject.toml');
+  const array = toml.includes('[build-system]') ? '' : /^dependencies *= *\[((?:"[^"]*"|[^\]"])*)/m.exec(toml)?.[1];
+  const packages = captures(array ?? '', /"([^"]*)"/g)
+    .filter((one) => !/[@$]/.test(one))
+    .map(argument)
+    .join(' ');
+  return { python, build: [create, pip(list ? `-r ${list}` : packages || '-e .', ...extras)] };
 }
 
 function planOf(service: Service, entry: Entry, driver: string): Plan {

@@ -38,6 +38,8 @@ export interface Plan extends Connections {
   readonly migrate?: string | undefined;
   /** What the service does at startup. Migrations would fail on the tables of a dump, but an ORM accepts them. */
   readonly atStartup?: 'migrates' | 'creates-tables' | undefined;
+  /** SQL files that fill the tables which the service creates. */
+  readonly seeds?: readonly string[];
   readonly databaseName?: string | undefined;
   readonly ready?: string | undefined;
   readonly contextPath?: string;

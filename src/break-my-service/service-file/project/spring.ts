@@ -43,7 +43,7 @@ export function springProject(files: ProjectFiles, module: JavaModule, sources: 
     .filter(
       (path) =>
         imported.some((name) => path.endsWith(`/${name}`)) ||
-        module.resources?.some((one) => path.includes(posix.join(one, '/'))),
+        (/\.(?:ya?ml|properties)$/.test(path) && module.resources?.some((one) => path.includes(posix.join(one, '/')))),
     )
     .flatMap((path) => (path.endsWith('.properties') ? parseProperties : parseYaml)(path, files.read(path)).flat());
   const load = (profile?: string): SpringProject & { readonly written: string } => {
@@ -67,7 +67,10 @@ export function springProject(files: ProjectFiles, module: JavaModule, sources: 
   // A production profile is never chosen, because it names other real systems.
   const profiles = ['dev', 'local', 'development', 'mysql', 'postgres', 'postgresql', 'mariadb'];
   const kept = isKnown ? active.split(/ *, */).filter((name) => name && !/h2|hsql|sqlite/.test(name)) : [];
-  return profiles.map((name) => load([...kept, name].join(','))).find(({ urls }) => urls.length > 0) ?? usual;
+  return (
+    profiles.map((name) => load([...kept, name].join(','))).find(({ urls }) => urls.length > 0) ??
+    (isKnown ? usual : load('dev'))
+  );
 }
 
 export function springPlan(
@@ -102,15 +105,17 @@ export function springPlan(
   ))
     properties[name.replace(/file$/, 'config')] =
       `singleServerConfig: { address: 'redis://${variable('redis.hosts')}', password: '${variable('redis.password')}' }`;
-  // Every new instance would run these scripts again, so they become prepare steps.
+  // Every new instance would run these scripts again, so they become steps in the service file.
   const initMode = ['spring.sql.init.mode', 'spring.datasource.initialization-mode'].find((name) =>
     /always/i.test(read(name) ?? ''),
   );
   const migrates = ['flyway', 'liquibase'].some(
     (tool) => dependencies.includes(tool) && read(`spring.${tool}.enabled`) !== 'false',
   );
-  if (initMode && !migrates && files.paths.some((path) => /resources\/(?:.*\/)?schema[\w-]*\.sql$/.test(path)))
-    properties[initMode] = 'never';
+  const scripts = (name: string): string[] =>
+    files.paths.filter((path) => path.includes('/resources/') && path.endsWith(`/${name}.sql`));
+  const recreates = !migrates && ddlSettings.some((name) => name in properties);
+  if (initMode && !migrates && (recreates || scripts('schema').length > 0)) properties[initMode] = 'never';
 
   const unset = names
     .filter((name) => !(name in properties))
@@ -152,6 +157,7 @@ export function springPlan(
       ...note('merged', ...(databases.size > 1 ? databases : [])),
       ...note('unset', ...unset.filter((name) => !secrets.includes(name))),
     ],
+    seeds: recreates ? [...scripts('import'), ...(initMode ? scripts('data') : [])] : [],
     ready: hasHealth ? `GET ${contextPath}/actuator/health` : undefined,
     atStartup: migrates ? 'migrates' : creates ? 'creates-tables' : undefined,
   };

@@ -17,7 +17,7 @@ const dialects = [
   {
     name: 'postgres',
     path: /postgres|pgsql|(?<![a-z])pg(?![a-z])/i,
-    content: /\w"? +(?:big)?serial\b|timestamptz|\bjsonb\b|pg_catalog|OWNER TO/i,
+    content: /\w"? +(?:big)?serial\b|timestamptz|\bjsonb\b|pg_catalog|OWNER TO|COMMENT ON /i,
   },
 ];
 const otherProduct = /nacos|seata|xxl.job|zipkin|apollo/i;
@@ -87,6 +87,7 @@ export async function chooseScripts(
     (database ?? posix.parse(path).name) === plan.databaseName?.toLowerCase();
   const rank = (one: Script): number[] => [
     Number(!one.isChange),
+    Number(one.dialect === dialect),
     Number(isNamed(one)),
     one.creates.length,
     one.fills.length,

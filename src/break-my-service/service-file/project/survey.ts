@@ -59,7 +59,7 @@ export function servicesIn(workspace: ProjectFiles, request?: KnownRequest): Ser
 
 export function limitsOf({ files, sources, dependencies }: Service): Text[] {
   const fixed = sources
-    .filter((path) => !/generat|(?:application|bootstrap)[\w-]*\.(?:ya?ml|properties)$/i.test(path))
+    .filter((path) => !/generat|docker|(?:application|bootstrap)[\w-]*\.(?:ya?ml|properties)$/i.test(path))
     .flatMap((path) => {
       const lines = files.code(path).split('\n');
       const line = lines.findIndex(
@@ -67,7 +67,7 @@ export function limitsOf({ files, sources, dependencies }: Service): Text[] {
           /[\w.]:\d{4}|[/@]localhost/.test(one) &&
           one.length < 1000 &&
           serversIn(one).length > 0 &&
-          !/env|default|\$\{/i.test(`${lines[i - 1]} ${one}`),
+          !/env|default|example *=|\$\{/i.test(`${lines[i - 1]} ${one}`),
       );
       return line < 0 ? [] : `${path}:${line + 1}`;
     });

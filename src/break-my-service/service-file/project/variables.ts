@@ -64,10 +64,10 @@ export function connectionsOf(
   const readers = sources.map((path) => files.code(path)).filter((one) => /env|config|Settings/i.test(one));
   const code = readers.join('\n');
   const read = new Set(readers.flatMap(namesReadBy));
-  const defaults = code.matchAll(/\b([A-Z][A-Z\d_]+)\b[^A-Z\n]{1,40}?["']([\w+]+:\/\/[^"'\s]*)/g);
+  const defaults = code.matchAll(/\b([A-Z][A-Z\d_]+)\b[^A-Z\n]{1,40}?["']([\w+]+:\/\/[^"'\s]*|sqlite)/g);
   const values = new Map([
     ...Array.from(defaults, ([, name = '', value = '']) => [name, value] as const),
-    ...[...template, ...own].map(({ name, value }) => [name, value] as const),
+    ...[...template, ...own].filter(({ value }) => value).map(({ name, value }) => [name, value] as const),
   ]);
   const names = [...new Set([...[...own, ...template].map(({ name }) => name), ...read])].filter(
     (name) => !otherMode.test(name),
@@ -93,7 +93,7 @@ export function connectionsOf(
       else if (!value || value.includes(':')) env[name] = `127.0.0.1:${variable('port')}`;
     } else if (database && dialect.test(name)) {
       const isRight = /^[\w.+]+$/.test(value) && databasesIn(value)[0] === database;
-      env[name] = isRight ? value : dialectName(name, database, dependencies);
+      env[name] = isRight ? value : dialectName(name, value, database, dependencies);
     } else if (/^(?:RUN_MIGRATIONS|AUTO_MIGRATE)$/.test(name)) env[name] = 'true';
     else if (own.length === 0 && read.has(name)) {
       const example = template.findLast((setting) => setting.name === name)?.value;
@@ -120,10 +120,10 @@ const hasDefault = (name: string, code: string): boolean =>
     code,
   );
 
-function dialectName(name: string, database: Database, dependencies: string): string {
+function dialectName(name: string, value: string, database: Database, dependencies: string): string {
   const isPostgres = database === 'postgres';
   if (name.endsWith('CLIENT')) return isPostgres ? 'pg' : (/mysql2/.exec(dependencies)?.[0] ?? 'mysql');
-  if (name.endsWith('ENGINE') && /django/i.test(dependencies))
+  if (name.endsWith('ENGINE') && !/^\w+$/.test(value) && /django/i.test(dependencies))
     return `django.db.backends.${isPostgres ? 'postgresql' : 'mysql'}`;
   return database;
 }

@@ -7,7 +7,7 @@ const pom = (name: string, parent: string, rest: string): string =>
 const plugin = (name: string, rest = ''): string =>
   `<plugin><artifactId>${name}-maven-plugin</artifactId>${rest}</plugin>`;
 const main = 'package com.test;\n@SpringBootApplication class App { static void main(String[] args) {} }';
-const boot = (properties: string, ...libraries: string[]): Record<string, string> => ({
+export const boot = (properties: string, ...libraries: string[]): Record<string, string> => ({
   'pom.xml': pom(
     'shop',
     'spring-boot-starter-parent',
@@ -49,6 +49,7 @@ cache: { host: localhost, port: 6379, password: hunter2 }`,
   'admin/src/main/resources/application.yml': 'server.port: 8081',
   'sql/data.sql': 'INSERT INTO stock VALUES (1);',
   'sql/oracle.sql': `${table}CREATE TABLE more (id int);`,
+  'sql/highgo/shop.sql': `${table}CREATE TABLE more (id int); COMMENT ON TABLE more IS 'a';`,
   'sql/shop_v9.sql': table,
   'sql/shop_v10.sql': table,
 };
@@ -172,7 +173,7 @@ export const projects: { name: string; files: Record<string, string>; has: strin
     has: [
       'uvicorn app.main:api',
       '-m venv .venv',
-      '-e . uvicorn',
+      'install -q sqlalchemy asyncpg uvicorn',
       'alembic upgrade head',
       '"DB_URL": "postgresql+asyncpg://',
     ],

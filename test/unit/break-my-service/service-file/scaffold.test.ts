@@ -9,7 +9,7 @@ import {
 } from '../../../../src/break-my-service/service-file/scaffold.ts';
 import { findLabs } from '../../../../src/course/workspace-labs/find.ts';
 import { scratchFolder } from '../../../support/scratch-folder.ts';
-import { projects, reactor } from './scaffold-projects.ts';
+import { boot, projects, reactor } from './scaffold-projects.ts';
 
 describe('scaffolding a service file', () => {
   const folder = scratchFolder();
@@ -46,6 +46,16 @@ describe('scaffolding a service file', () => {
     const { config } = await readApp(root, (await scaffoldApp(root, 'en', { service: './admin/' })).file);
     assert.match(String(config.start), /-cp admin\/target\/classes.admin\/target\/dependency\/\* com\.test\.App$/);
     assert.match(JSON.stringify(config.prepare), /-pl admin -am package dependency:copy-dependencies/);
+  });
+
+  it('loads seed data after an ORM has created the tables', async () => {
+    const sql = 'src/main/resources/import.sql';
+    const root = await write({
+      ...boot('spring.jpa.hibernate.ddl-auto=create', 'postgresql'),
+      [sql]: 'INSERT INTO a VALUES (1);',
+    });
+    const { file } = await scaffoldApp(root, 'en', { scenarios: { one: { together: [{ send: 'POST /a' }] } } });
+    assert.deepEqual((await readApp(root, file)).config.scenarios['one']?.before, [{ sql }]);
   });
 
   it('writes a valid file however the project is damaged', async () => {

@@ -8,6 +8,7 @@ import { HumanError } from '../../common/protocol/errors.ts';
 import { headlineOf } from '../../common/protocol/headline.ts';
 import type { HistoryEvent, Verdict } from '../../common/protocol/history.ts';
 import { notReproduced } from '../../common/protocol/scene-evidence.ts';
+import { fallbackNotices } from '../../common/protocol/server-kinds.ts';
 import { text } from '../../common/protocol/text.ts';
 import { storedScene } from '../../course/check-stored-run.ts';
 import { isExpected, type Lab, type Scene } from '../../course/lab.ts';
@@ -78,6 +79,7 @@ export async function checkFile(file: string): Promise<Result> {
     lines: [
       `${sign} ${id} · ${name}`,
       ...indented(message, ...explanationLines(result), note, truncated ? truncation[language] : undefined),
+      ...indented(...fallbackNotices(history.header.services).map((notice) => notice[language])),
     ],
   };
 }

@@ -9,6 +9,7 @@ import { withInterpreter } from '../engine/toolchains/user-program.ts';
 import { chooseRuntime } from '../servers/runtimes/choose-runtime.ts';
 import { cleanUpWhenKilled, releaseAll, sweep } from '../servers/runtimes/cleanup/sweep.ts';
 import type { AllLabs } from './find-labs.ts';
+import { warn } from './output/output.ts';
 import { interruptible } from './signals.ts';
 
 export interface SessionContext {
@@ -54,6 +55,7 @@ async function withLabSessionUntil<T>(
       runtime = found.kind;
       return found;
     },
+    notify: warn,
     withInterpreter: (file, runSignal) => withInterpreter(file, runSignal, { setting: settings.pythonPath }),
   });
   session.configure(resolved);

@@ -10,12 +10,11 @@ import { isSolved, type ShownResult, shownResults, staleLabel } from '../../src/
 import { learnedScenes } from '../../src/common/protocol/lesson-steps.ts';
 import type { LabServerStatus } from '../../src/common/protocol/panel-state.ts';
 import { shownOutcome } from '../../src/common/protocol/scene-evidence.ts';
-import { serverName } from '../../src/common/protocol/server-kinds.ts';
+import { fallbackNotices, productLabel } from '../../src/common/protocol/server-kinds.ts';
 import { trackTitles } from '../../src/common/protocol/tracks.ts';
 import { isBusy } from '../lesson/next-action.ts';
 import type { RunModel } from '../model/run-model.ts';
 import { clientTitle, type Frame, localize } from '../state/frame.ts';
-import type { Strings } from '../strings/strings.ts';
 import { outcomeIcons } from './icons.ts';
 
 export function panelHeader(frame: Frame, lab: LabInfo): TemplateResult {
@@ -35,7 +34,7 @@ export function panelHeader(frame: Frame, lab: LabInfo): TemplateResult {
 export function statusLine(frame: Frame, lab: LabInfo, run: RunModel | undefined): TemplateResult {
   const facts = runFacts(frame, run);
   return html`<div class="facts-line">
-    ${servicesLine(frame, lab)}
+    ${servicesLine(frame, lab, run)}
     <span class="run-facts" title=${facts}>${facts}</span>
   </div>`;
 }
@@ -82,26 +81,34 @@ function resultText({ t, language }: Frame, result: ShownResult | undefined): st
 }
 
 /** Renders the lab's servers on a single line. */
-function servicesLine({ view, t }: Frame, lab: LabInfo): TemplateResult {
+function servicesLine(frame: Frame, lab: LabInfo, run: RunModel | undefined): TemplateResult {
+  const { view, t } = frame;
   // Servers from a previously opened lab may still be running.
-  const services = lab.services.flatMap(({ id }) => view.services.filter((service) => service.id === id));
+  const services = lab.services.flatMap(({ id }): LabServerStatus[] => {
+    const live = view.services.filter((service) => service.id === id);
+    // A stored run may have used another product than the one that is running now.
+    const used = run?.header.services.find((service) => service.id === id && service.version !== '');
+    if (!run || !used) return live;
+    if (live.length > 0 || fallbackNotices([used]).length === 0) return live.map((status) => ({ ...status, ...used }));
+    return [{ ...used, state: 'stopped', runtime: run.header.runtime, address: '' }];
+  });
   const kinds = [...Map.groupBy(services, ({ kind }) => kind).values()];
   const each = services.map(
     ({ id, state, address }) => `${id}: ${[t.serviceStates[state], address].filter(Boolean).join(', ')}`,
   );
   const [first, second] = services;
   const where = first ? [first.runtime, second ? '' : first.address].filter(Boolean) : [];
-  return html`<span class="services" title=${each.join('\n')}>${kinds.map((alike) => kindOfService(t, alike))}
+  return html`<span class="services" title=${each.join('\n')}>${kinds.map((alike) => kindOfService(frame, alike))}
     ${where.map((fact) => ` · ${fact}`)}</span>`;
 }
 
 /** Renders a single entry for all servers of one kind. The entry shows the state of the least healthy server. */
-function kindOfService(t: Strings, alike: readonly LabServerStatus[]): TemplateResult {
+function kindOfService(frame: Frame, alike: readonly LabServerStatus[]): TemplateResult {
   const state =
     (['failed', 'starting', 'stopped'] as const).find((bad) => alike.some((one) => one.state === bad)) ?? 'ready';
   const version = alike.find((one) => one.version !== '')?.version ?? '';
   const count = alike.length > 1 ? `${alike.length} × ` : '';
-  return html`<span class="service ${state}"><i class="state-dot" role="img" aria-label=${t.serviceStates[state]}></i>${count}${serverName(alike[0]?.kind ?? '')} ${version}</span>`;
+  return html`<span class="service ${state}"><i class="state-dot" role="img" aria-label=${frame.t.serviceStates[state]}></i>${count}${localize(frame, productLabel({ kind: alike[0]?.kind ?? '', version }))}</span>`;
 }
 
 /** @param run the displayed run */

@@ -79,6 +79,13 @@ export function productName(server: StartedServer): string {
   return `${serverName(kind)} ${version}`.trim();
 }
 
+/** Like {@link productName}, but also names the server that was requested if it differs. */
+export function productLabel(server: StartedServer): Text {
+  const [name, requested] = [productName(server), serverName(server.kind)];
+  if (productOf(server).kind === server.kind) return text(name, name);
+  return text(`${name} (in place of ${requested})`, `${name}（代替 ${requested}）`);
+}
+
 /** Returns the notice that must accompany a result if MariaDB stood in for MySQL, or else an empty list. */
 export function fallbackNotices(started: readonly StartedServer[]): Text[] {
   const names = new Set(started.filter((server) => productOf(server).kind !== server.kind).map(productName));

@@ -11,6 +11,7 @@ import type { View, ViewMessage } from '../../common/protocol/panel-state.ts';
 import type { PublishedCaseName } from '../../common/protocol/published-faults.ts';
 import type { SearchResult } from '../../common/protocol/search-result.ts';
 import { faultCaseSceneInfo } from '../../common/protocol/search-result.ts';
+import { fallbackNotices } from '../../common/protocol/server-kinds.ts';
 import { parseSettings } from '../../common/protocol/settings.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
 import { namesOf } from '../../engine/processes/process-spec.ts';
@@ -35,6 +36,8 @@ export interface LabSessionOptions extends Pick<LabServersOptions, 'chooseRuntim
    * the PATH.
    */
   withInterpreter?(file: string, signal: AbortSignal): Promise<string>;
+  /** Called when a lab opens, if MariaDB stands in for MySQL. */
+  notify?(message: Text): void;
   onView?(message: ViewMessage): void;
   log?(line: string): void;
 }
@@ -139,7 +142,10 @@ export class LabSession {
     this.#publisher.update({ lab: shown.lab, phase: 'starting', results: shown.results });
     try {
       await this.#servers.start(lab, signal, progress);
-      requireServerVersions(info.services, this.#servers.runner.servers);
+      const { servers } = this.#servers.runner;
+      requireServerVersions(info.services, servers);
+      const nodes = Array.from(servers.pick(info.services).values(), ({ node }) => node);
+      for (const notice of fallbackNotices(nodes)) this.#options.notify?.(notice);
       this.#publisher.update({ phase: 'ready' });
     } catch (error) {
       this.#publisher.update({ phase: 'closed' });

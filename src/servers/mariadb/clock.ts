@@ -5,6 +5,8 @@ import { analyze } from '../../common/sql/analyze.ts';
 import { tokenize } from '../../common/sql/tokens.ts';
 import { realNow, skippedTime } from '../instrumentation/skipped-time.ts';
 
+const acceptsHints: ReadonlySet<string> = new Set(['SELECT', 'INSERT', 'REPLACE', 'UPDATE', 'DELETE']);
+
 export function mariaDbTimeUse(statement: string): TimeUse | undefined {
   if (/\bsysdate\s*\(|\btrx_started\b/i.test(statement)) return 'fixed-clock';
   return /\b(now|curdate|curtime)\s*\(|timestamp\b|\b(current|utc)_(date|time)\b/i.test(statement)
@@ -30,7 +32,7 @@ export function withSkippedTime(statement: string, mySqlOffset?: number): string
   const verbs = tokenize(statement, 'mariadb').flatMap(({ text }) => {
     offset += text.length;
     depth += Number(text === '(') - Number(text === ')');
-    return /^(select|insert|replace|update|delete)$/i.test(text) ? { depth, end: offset } : [];
+    return acceptsHints.has(text.toUpperCase()) ? { depth, end: offset } : [];
   });
   const { end } = verbs.find((verb) => verb.depth === 0) ?? verbs[0] ?? {};
   return end ? `${statement.slice(0, end)} /*+ SET_VAR(timestamp = ${time}) */${statement.slice(end)}` : statement;

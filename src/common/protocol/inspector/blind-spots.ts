@@ -11,6 +11,7 @@ export type ListName = (typeof listNames)[number];
 const hidden: Readonly<Record<string, readonly ListName[]>> = {
   sampling: [],
   detail: [],
+  fallback: [],
   'token-only': [],
   'latest-statement': [],
   'table-names': [],

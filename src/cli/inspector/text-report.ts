@@ -26,7 +26,7 @@ import type {
 } from '../../common/protocol/inspector/records.ts';
 import { serverOf, type WaitNode, waitTrees } from '../../common/protocol/inspector/wait-graph.ts';
 import { lessons } from '../../common/protocol/inspector/warning-lessons.ts';
-import { serverName } from '../../common/protocol/server-kinds.ts';
+import { productLabel, serverName } from '../../common/protocol/server-kinds.ts';
 import { type Language, type Text, text } from '../../common/protocol/text.ts';
 import { formatLine } from '../output/output.ts';
 
@@ -143,7 +143,7 @@ export class Sections {
   }
 
   #server({ id, version, address, state, error }: ServerRecord): string[] {
-    const title = this.#join(`${serverName(id)} ${version}`.trim(), address, serverStates[state]);
+    const title = this.#join(productLabel({ kind: id, version }), address, serverStates[state]);
     return [title, ...indented([error?.text, error?.next].flatMap((part) => this.#join(part) || []))];
   }
 

@@ -96,7 +96,15 @@ export async function breakApp(file: string, values: Values, report: Report): Pr
   };
   // Another instance may still be starting, and its progress would erase the prompt.
   const update = (message: Text): void => (isAsking ? undefined : progress.update(message));
-  const options = { app, settings, owner: { window: `cli-${process.pid}` }, progress: update, log, confirm };
+  const options = {
+    app,
+    settings,
+    owner: { window: `cli-${process.pid}` },
+    progress: update,
+    log,
+    confirm,
+    notify: tests && warn,
+  };
   try {
     await interruptible((signal) => runJobs({ ...options, signal }, jobs, handlers).finally(releaseAll));
   } catch (error) {

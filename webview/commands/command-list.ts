@@ -48,7 +48,7 @@ export function commandList(frame: Frame, model: RunModel): TemplateResult {
   const list: List = { frame, model, state, rows, first, current };
   const empty = commandsOf(model).length === 0 ? strings.empty : strings.noMatch;
   return html`<div class="command-list">${toolbar(list)}
-    ${rows.some(({ invoke }) => invoke.stack) ? html`<p class="command-stack">${callStack(frame, rows[current]?.invoke)}</p>` : nothing}
+    ${rows.some(({ invoke }) => invoke.stack) ? html`<p class="command-stack"><span class="dim">${localize(frame, strings.sentFrom)}</span> ${callStack(frame, rows[current]?.invoke)}</p>` : nothing}
     ${rows.length > 0 ? listbox(list) : html`<p class="dim">${localize(frame, empty)}</p>`}</div>`;
 }
 

@@ -13,6 +13,7 @@ export const strings = {
   parameters: text('Parameters', '参数'),
   reply: text('Reply', '响应'),
   error: text('Error', '错误'),
+  sentFrom: text('Selected command:', '所选命令：'),
   blamed: text('Caused the failure', '导致本次失败'),
   status: {
     ok: text('OK', '成功'),

@@ -1,17 +1,18 @@
 /**
  * Builds stand-ins for the official container images, so that tests do not depend on a registry. The stand-ins have the
- * same interface and are built locally from Debian packages. If apt cannot be used, the official images are tagged with
- * the stand-ins' names.
+ * same interface and are built locally from Debian's packages and conda-forge's MySQL. If apt cannot be used, the
+ * official images are tagged with the stand-ins' names.
  */
 
-import { existsSync, mkdirSync, renameSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { cacheFolder } from '../../src/common/platform/files/cache-folder.ts';
-import { allKinds, type ServerKind, serverKindInfo } from '../../src/common/protocol/server-kinds.ts';
+import { type ServerKind, serverKindInfo } from '../../src/common/protocol/server-kinds.ts';
 import { consulExecutable } from '../../src/servers/consul/executable.ts';
 import { standInImages } from '../../test/support/images.ts';
 import { asRoot, mayInstall } from './apt.ts';
 import { fingerprint } from './fingerprint.ts';
+import { mySqlFolder } from './mysql.ts';
 import type { Detail } from './progress.ts';
 import { run, succeeds } from './run-command.ts';
 
@@ -39,14 +40,14 @@ async function labelOf(image: string): Promise<string | undefined> {
 /** Returns a version string that identifies the images' build inputs. */
 const version = (): string => `${recipe}-${fingerprint(['**'], folder)}`;
 
-/** Returns whether all images exist and are up to date. */
-export async function imagesAreBuilt(): Promise<boolean> {
-  const labels = await Promise.all(allKinds.map((kind) => labelOf(standInImages[kind])));
+/** Returns whether the images exist and are up to date. */
+export async function imagesAreBuilt(kinds: readonly ServerKind[]): Promise<boolean> {
+  const labels = await Promise.all(kinds.map((kind) => labelOf(standInImages[kind])));
   return labels.every((found) => found === version());
 }
 
 /** Builds the images and caches the root file system. */
-export async function buildImages(detail: Detail): Promise<void> {
+export async function buildImages(kinds: readonly ServerKind[], detail: Detail): Promise<void> {
   const debian = (await mayInstall()) !== undefined;
   const baseImage = `${base}:${recipe}`;
   if (debian && !(await succeeds('docker', ['image', 'inspect', baseImage]))) await importBase(baseImage, detail);
@@ -54,14 +55,16 @@ export async function buildImages(detail: Detail): Promise<void> {
     const from = debian ? baseImage : serverKindInfo[kind].image;
     const steps = debian && existsSync(join(folder, kind)) ? kind : 'official';
     const args = ['--build-arg', `BASE=${from}`, '--label', `${label}=${version()}`, '--tag', standInImages[kind]];
-    return run('docker', ['build', ...args, join(folder, steps)], {
+    // MySQL is not in the base image, so its installation is the build context.
+    if (steps === 'mysql') cpSync(join(folder, steps), mySqlFolder, { recursive: true });
+    return run('docker', ['build', ...args, steps === 'mysql' ? mySqlFolder : join(folder, steps)], {
       line: detail,
       limit: 10 * 60_000,
       // The classic builder uses a local base image without contacting a registry, and needs no plugin.
       env: { DOCKER_BUILDKIT: '0' },
     });
   };
-  await Promise.all(allKinds.map(build));
+  await Promise.all(kinds.map(build));
   // Remove the images that these builds replaced.
   await run('docker', ['image', 'prune', '--force', '--filter', `label=${label}`]);
 }

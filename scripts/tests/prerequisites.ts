@@ -1,6 +1,7 @@
 /** Installs the suites' prerequisites automatically on Debian and Ubuntu. On other systems, reports what to install. */
 import { existsSync } from 'node:fs';
 import type { DoctorFinding } from '../../src/common/protocol/lab-process-messages.ts';
+import { allKinds, type ServerKind } from '../../src/common/protocol/server-kinds.ts';
 import { text } from '../../src/common/protocol/text.ts';
 import { buildZooKeeperAddon } from '../../src/engine/toolchains/zookeeper-addon.ts';
 import { findPgBouncer } from '../../test/contract/patterns/conditions/support/pgbouncer.ts';
@@ -15,6 +16,7 @@ import { provideConsul } from '../setup/consul.ts';
 import { isEngineRunning, startEngine } from '../setup/container-engine.ts';
 import { buildImages, imagesAreBuilt } from '../setup/images.ts';
 import { localize } from '../setup/language.ts';
+import { provideMySql } from '../setup/mysql.ts';
 import { installOldestEditor } from '../setup/oldest-editor.ts';
 import { step } from '../setup/progress.ts';
 import { run, succeeds } from '../setup/run-command.ts';
@@ -29,10 +31,16 @@ import type { Prerequisite } from './suites.ts';
 export function installPrerequisites(needs: ReadonlySet<Prerequisite>): ReadonlyMap<Prerequisite, Promise<unknown>> {
   const packages = providePackages(needs);
   const servers = needs.has('servers') ? packages.then(provideServers) : packages;
+  // The images include the Consul binary, which is downloaded with the servers.
+  const engine = needs.has('engine')
+    ? Promise.all([packages.then(provideEngine), servers]).then(() =>
+        provideImages(allKinds.filter((kind) => kind !== 'mysql')),
+      )
+    : packages;
   const works: Readonly<Record<Prerequisite, () => Promise<unknown>>> = {
     servers: () => servers,
-    // The images include the Consul binary, which is downloaded with the servers.
-    engine: () => Promise.all([packages.then(provideEngine), servers]).then(provideImages),
+    engine: () => engine,
+    mysql: () => Promise.all([provideMySql(), engine]).then(() => provideImages(['mysql'])),
     addon: () => packages.then(() => buildZooKeeperAddon((message) => console.log(localize(message)), interrupted)),
     browser: () => packages.then(provideBrowser),
     vscode: () => Promise.all([installCodeServer(), installChinese()]),
@@ -95,10 +103,10 @@ async function provideEngine(): Promise<void> {
   await step(text('Starting Docker for the duration of the tests', '启动 Docker（测试结束后停止）'), startEngine);
 }
 
-async function provideImages(): Promise<void> {
-  if (await imagesAreBuilt()) return;
+async function provideImages(kinds: readonly ServerKind[]): Promise<void> {
+  if (await imagesAreBuilt(kinds)) return;
   const title = text('Building container images for the tests (first run only)', '构建测试用容器镜像（仅此一次）');
-  await step(title, buildImages);
+  await step(title, (detail) => buildImages(kinds, detail));
 }
 
 async function provideBrowser(): Promise<void> {

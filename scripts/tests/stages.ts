@@ -10,7 +10,7 @@ import { suites } from './suites.ts';
 import type { Tally } from './tally.ts';
 import { oneFailed, onePassed } from './tally.ts';
 
-export interface Stage extends Pick<Suite, 'name' | 'needs' | 'after' | 'exclusive'> {
+export interface Stage extends Pick<Suite, 'name' | 'needs' | 'after' | 'exclusive' | 'optional'> {
   /** Runs the stage in `lane` and sends its output to `write`. */
   readonly run: (lane: Lane, write: Write) => Promise<Tally>;
 }
@@ -50,14 +50,14 @@ const checks: readonly Stage[] = [
 export const titlePattern = (labs: readonly string[]): string => `(?<![\\w-])(${labs.join('|')})(?![\\w-])`;
 
 /**
- * Selects the named stages, or all by default. Lab IDs restrict the suites to tests whose titles name one of those labs.
- * Returns an error message for an unknown name.
+ * Selects the named stages. The default omits optional suites, and `all` includes them. Lab IDs restrict the suites to
+ * tests whose titles name one of those labs. Returns an error message for an unknown name.
  */
 export function selectStages(names: readonly string[]): readonly Stage[] | string {
   // Read the lab IDs from folder names. If the labs were imported, an error in one lab would prevent the runner from
   // starting.
   const labIds = globSync('*/lab.ts', { cwd: join(root, 'src', 'labs') }).map(dirname);
-  const stageNames = [...checks, ...suites].map(({ name }) => name);
+  const stageNames = [...checks, ...suites].map(({ name }) => name).concat('all');
   const unknown = names.find((name) => !stageNames.includes(name) && !labIds.includes(name));
   if (unknown !== undefined) {
     return `Unknown suite or lab '${unknown}'.\nSuites: ${stageNames.join(', ')}\nLabs: ${labIds.sort().join(', ')}`;
@@ -67,6 +67,8 @@ export function selectStages(names: readonly string[]): readonly Stage[] | strin
   const tests = suites.map(
     (suite): Stage => ({ ...suite, run: (lane, write) => runSuite(suite, { lane, write, grep }) }),
   );
-  if (names.length === labs.length) return grep ? tests : [...checks, ...tests];
+  const all = grep ? tests : [...checks, ...tests];
+  if (names.includes('all')) return all;
+  if (names.length === labs.length) return all.filter(({ optional }) => !optional);
   return [...checks, ...tests].filter(({ name }) => names.includes(name));
 }

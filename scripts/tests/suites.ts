@@ -1,8 +1,12 @@
 /** Defines each test suite's files and prerequisites. */
+
+import { delimiter, join } from 'node:path';
 import { isFullSuite } from '../../test/support/full-suite.ts';
+import { mySqlFolder } from '../setup/mysql.ts';
 
 export type Prerequisite =
   | 'servers'
+  | 'mysql'
   | 'addon'
   | 'engine'
   | 'browser'
@@ -34,6 +38,8 @@ export interface Suite {
    * at the same time.
    */
   readonly exclusive?: boolean;
+  /** Whether the suite runs only if it is named, or with `all`. */
+  readonly optional?: boolean;
   /** Additional environment variables for the tests. */
   readonly env?: Readonly<Record<string, string>>;
 }
@@ -90,7 +96,7 @@ export const suites: readonly Suite[] = [
   {
     name: 'containers',
     files: ['test/containers/{ensemble-*,jar-servers,service}.test.ts', 'test/containers/**/*.test.ts'],
-    needs: ['servers', 'addon', 'engine', 'package'],
+    needs: ['servers', 'addon', 'engine', 'package', ...(isFullSuite ? (['mysql'] as const) : [])],
     processes: 'per-file',
     // These tests are CPU-intensive, because they start JVMs or run clients in infinite loops. The container engine
     // adds further load.
@@ -122,6 +128,16 @@ export const suites: readonly Suite[] = [
     // services.test.ts is CPU-intensive. It runs up to eight servers (including five JVMs) and proxies all of their
     // traffic in the test process.
     wide: '**/services.test.ts',
+  },
+  {
+    name: 'mysql',
+    files: ['test/mysql/**/*.test.ts', 'test/contract/{mariadb-wire,inspector/mariadb-transactions}.test.ts'],
+    needs: ['servers', 'mysql', 'engine', 'pip'],
+    env: { DISTRIBUTED_LAB_TEST_MYSQL: '1', PATH: [process.env.PATH, join(mySqlFolder, 'bin')].join(delimiter) },
+    timeout: 240_000,
+    processes: 3,
+    after: 'containers',
+    optional: !isFullSuite,
   },
   ...(isFullSuite ? [libraries, apps] : []),
   {

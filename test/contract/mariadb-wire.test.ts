@@ -1,4 +1,4 @@
-/** Decodes the traffic of real drivers to a real MariaDB server, both in the lab relay and in the sandbox proxy. */
+/** Decodes the traffic of real drivers to a real MariaDB or MySQL server, in the lab relay and the sandbox proxy. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { Readable } from 'node:stream';
@@ -12,6 +12,7 @@ import { connect } from '../../src/servers/mariadb/connector.ts';
 import { type OwnServer, startOwnServer } from '../support/attached-server.ts';
 import { itInFullSuite } from '../support/full-suite.ts';
 import { connectorJ, goClient, javaClient, mariaDbConnectorJ, pythonClient } from '../support/mysql-drivers.ts';
+import { sqlKind } from '../support/mysql-kind.ts';
 import { type RecordingSink, useProxies } from '../support/recording-proxy.ts';
 import { relayed, traced } from '../support/wire-relay.ts';
 
@@ -22,7 +23,7 @@ const ok = (rowCount: number, ...rows: object[]): string =>
 const outcomes = (trace: readonly string[]): string[] => trace.filter((line) => !line.startsWith('invoke'));
 const urlOf = (link: ClientLink, suffix = 'URL'): string => addresses(link, 'A')[suffix] ?? '';
 
-describe('MariaDB wire tracing', function () {
+describe(`${sqlKind} wire tracing`, function () {
   this.timeout(300_000);
   const openProxy = useProxies();
   let node: OwnServer;
@@ -33,25 +34,28 @@ describe('MariaDB wire tracing', function () {
   const direct = (sql: string) => withMariaDb(node.endpoint, (client) => rowsOf(client, sql));
 
   before(async () => {
-    // The server offers TLS, as MariaDB 11.4 and later do by default.
-    node = await startOwnServer('mariadb', (args, { cert, key }) => [
+    // The server offers TLS, as MySQL and MariaDB 11.4 do by default.
+    node = await startOwnServer(sqlKind, (args, { cert, key }) => [
       ...args,
       `--ssl-cert=${cert}`,
       `--ssl-key=${key}`,
+      '--tls-version=TLSv1.2,TLSv1.3',
+      '--local-infile',
       '--max-allowed-packet=64M',
     ]);
-    server = { ...node.endpoint, kind: 'mariadb' };
+    server = { ...node.endpoint, kind: sqlKind };
   });
   beforeEach(() =>
-    direct(`CREATE OR REPLACE TABLE items (id int PRIMARY KEY, name varchar(20), price decimal(6, 2), added datetime,
-      note text) CHARSET utf8mb4`),
+    direct(`DROP TABLE IF EXISTS items;
+      CREATE TABLE items (id int PRIMARY KEY, name varchar(20), price decimal(6, 2), added datetime,
+      note text)`),
   );
   after(() => node?.close());
 
   /** Sends a program's traffic through a sandbox proxy and a lab relay, and returns the relay's trace. */
   async function trace(use: (link: ClientLink) => Promise<unknown>): Promise<string[]> {
     const lines = await relayed(server, async (link) => {
-      const proxy = await openProxy('mariadb', link);
+      const proxy = await openProxy(sqlKind, link);
       sink = proxy.sink;
       await use({ ...link, port: proxy.port });
     });
@@ -143,7 +147,7 @@ describe('MariaDB wire tracing', function () {
         assertScript(lines, encoding);
       });
 
-      itInFullSuite(`decodes ${encoding} statements of go-sql-driver`, async () => {
+      (sqlKind === 'mysql' ? it : itInFullSuite)(`decodes ${encoding} statements of go-sql-driver`, async () => {
         const lines = await run(await goClient(), ({ user, password, host, port, database }) => [
           `${user}:${password}@tcp(${host}:${port})/${database}?interpolateParams=${!isPrepared}`,
         ]);
@@ -167,18 +171,20 @@ describe('MariaDB wire tracing', function () {
   });
 
   it('records the same outcomes as the built-in client, in both encodings', async () => {
-    await direct(`CREATE OR REPLACE TABLE kinds (a tinyint, b smallint unsigned, c mediumint, d bigint, e year, f float,
+    await direct(`CREATE TABLE kinds (a tinyint, b smallint unsigned, c mediumint, d bigint, e year, f float,
       g double, h date, i time(3), j datetime(6), k timestamp NULL, l varbinary(4), m enum('x'), n bit(4), o char(2));
       INSERT INTO kinds VALUES (-1, 65535, -70000, -5000000000, 2024, 0.1, -2.5e30, '2024-02-29', '-30:02:03.25',
       '2024-02-29 00:00:00.000001', '2024-02-29 00:00:00', 0xff00, 'x', 5, 'é');
-      INSERT INTO kinds VALUES ()`);
+      INSERT INTO kinds VALUES ();
+      CREATE TABLE numbers (seq int PRIMARY KEY);
+      INSERT INTO numbers VALUES ${Array.from({ length: 300 }, (_, i) => `(${i + 1})`)}`);
     const statements = [
       'SELECT * FROM kinds',
-      'SELECT seq FROM seq_1_to_300',
+      'SELECT seq FROM numbers',
       'SELECT 1 FROM kinds WHERE FALSE',
       'UPDATE kinds SET a = a',
       'SELEC',
-      'SELECT seq, (SELECT s.seq FROM seq_1_to_9 s WHERE s.seq <= t.seq) FROM seq_1_to_3 t',
+      'SELECT seq, (SELECT s.seq FROM numbers s WHERE s.seq <= t.seq) FROM numbers t',
     ];
     const expected = await traced(async (tracer) => {
       const database = await connect(server, tracer, 'mariadb');
@@ -194,13 +200,13 @@ describe('MariaDB wire tracing', function () {
   });
 
   it('decodes multiple results and follows the transaction through them', async () => {
-    await direct('CREATE OR REPLACE PROCEDURE two() BEGIN SELECT 1 AS a; SELECT 2 AS b; END');
+    await direct('CREATE PROCEDURE two() BEGIN SELECT 1 AS a; SELECT 2 AS b; END');
     const lines = await withMysql2(
       async (client) => {
         await client.execute('CALL two()');
         await client.query('BEGIN; INSERT INTO items (id) VALUES (1), (2); BEGIN');
         await assert.rejects(client.query('SELECT 1; SELEC'));
-        await client.query('CREATE OR REPLACE TABLE other (n int)');
+        await client.query('CREATE TABLE other (n int)');
         await client.query('SET autocommit = 0; DELETE FROM items');
         await client.reset();
       },
@@ -241,7 +247,7 @@ describe('MariaDB wire tracing', function () {
   });
 
   it('forwards a TLS connection through the sandbox proxy without decoding it', async () => {
-    const proxy = await openProxy('mariadb', server);
+    const proxy = await openProxy(sqlKind, server);
     const uri = urlOf({ ...server, port: proxy.port });
     const client = await mysql.createConnection({ uri, ssl: { rejectUnauthorized: false } });
     assert.deepEqual((await client.query('SELECT 1 AS n'))[0], [{ n: 1 }]);
@@ -273,8 +279,32 @@ describe('MariaDB wire tracing', function () {
     assert.deepEqual(outcomes(lines).slice(1), [ok(1, { n: 2 }), ok(1, { n: 3 })]);
   });
 
-  it('records a killed connection as an unknown outcome', async () => {
-    const lines = await withMysql2((client) => assert.rejects(client.query('KILL CONNECTION_ID()'), { errno: 1927 }));
-    assert.deepEqual(outcomes(lines), ['info mariadb.query Connection was killed (1927)']);
+  it('lists XIDs in the syntax of a statement, as MariaDB does', async () => {
+    const sql = "XA RECOVER FORMAT='SQL'";
+    for (const xid of ["'order-1','stock'", "'order-1'", "'a','b',7", `X'${'ff'.repeat(64)}',X'${'27'.repeat(64)}'`]) {
+      await withMysql2(async (client) => {
+        for (const step of [
+          `XA START ${xid}`,
+          'INSERT INTO items (id) VALUES (1)',
+          `XA END ${xid}`,
+          `XA PREPARE ${xid}`,
+        ])
+          await client.query(step);
+        const [rows] = await client.query(sql);
+        await traced(async (tracer) => rows.push(...(await (await connect(server, tracer, 'db')).query(sql)).rows));
+        await client.query(`XA ROLLBACK ${xid}`);
+        assert.deepEqual(
+          rows.map(({ data }) => data),
+          [xid, xid],
+        );
+      });
+    }
   });
+
+  // MySQL answers this statement as an interrupted query.
+  if (sqlKind === 'mariadb')
+    it('records a killed connection as an unknown outcome', async () => {
+      const lines = await withMysql2((client) => assert.rejects(client.query('KILL CONNECTION_ID()'), { errno: 1927 }));
+      assert.deepEqual(outcomes(lines), ['info mariadb.query Connection was killed (1927)']);
+    });
 });

@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { chown, readFile, writeFile } from 'node:fs/promises';
+import { chown, readFile, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { inspect, promisify } from 'node:util';
 import { freePort } from '../../src/common/platform/free-port.ts';
@@ -62,8 +62,9 @@ export async function startOwnServer(
   const folder = await temporaryFolder(kind);
   const usual = await program.prepare(folder, await freePort(), crypto.randomUUID(), AbortSignal.timeout(120_000));
   const files = await createCertificate(folder);
-  const { endpoint, account } = usual;
-  if (account) await chown(files.key, account.uid, account.gid);
+  const { endpoint } = usual;
+  const owner = await stat(folder);
+  await chown(files.key, usual.account?.uid ?? owner.uid, usual.account?.gid ?? owner.gid);
   const launch = { ...usual, args: await configure(usual.args, files) };
   const log: string[] = [];
   const run = async (): Promise<ServerProcess> => {

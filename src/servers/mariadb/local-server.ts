@@ -52,7 +52,7 @@ function runningAs(
 async function preparedData(product: Product, owner: Account | undefined): Promise<string> {
   const { kind, server, installer } = product;
   return cachedTemplate({
-    of: [kind, `${await product.version()}-${Math.round((await stat(server)).mtimeMs)}`],
+    of: [kind, `${(await product.version()).split('-')[0]}-${Math.round((await stat(server)).mtimeMs)}`],
     account: owner,
     async load(folder) {
       await stat(join(folder, 'data', 'ibdata1'));

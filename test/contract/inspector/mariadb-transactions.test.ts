@@ -1,4 +1,4 @@
-/** Tests how the Inspector reports the MariaDB traffic of a real driver in a real sandbox. */
+/** Tests how the Inspector reports the MariaDB or MySQL traffic of a real driver in a real sandbox. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
@@ -10,9 +10,10 @@ import { root } from '../../../scripts/setup/project-paths.ts';
 import type { Snapshot, TransactionRecord } from '../../../src/common/protocol/inspector/records.ts';
 import { changeOf } from '../../../src/common/protocol/inspector/state.ts';
 import { waitTrees } from '../../../src/common/protocol/inspector/wait-graph.ts';
+import { sqlKind } from '../../support/mysql-kind.ts';
 import { type TestSandbox, testSandbox, untilSnapshot } from '../../support/sandbox.ts';
 
-describe('MariaDB transactions in the Inspector', () => {
+describe(`${sqlKind} transactions in the Inspector`, () => {
   let sandbox: TestSandbox;
   let a: mysql.Connection;
   let b: mysql.Connection;
@@ -49,9 +50,9 @@ describe('MariaDB transactions in the Inspector', () => {
 
   before(async function () {
     this.timeout(180_000);
-    sandbox = await testSandbox(['redis', 'mariadb']);
-    a = await mysql.createConnection(sandbox.url('mariadb'));
-    b = await mysql.createConnection(sandbox.url('mariadb'));
+    sandbox = await testSandbox(['redis', sqlKind]);
+    a = await mysql.createConnection(sandbox.url(sqlKind));
+    b = await mysql.createConnection(sandbox.url(sqlKind));
     await run(a, 'CREATE TABLE stock (id int PRIMARY KEY, n int)', 'INSERT INTO stock VALUES (1, 0), (2, 0)');
   });
   beforeEach(() => {
@@ -106,8 +107,8 @@ describe('MariaDB transactions in the Inspector', () => {
     });
   });
 
-  it('blames only the reader whose statements name the table, as an inference', async () => {
-    const other = await mysql.createConnection(sandbox.url('mariadb'));
+  it('blames only the reader whose statements name the table, which on MariaDB is an inference', async () => {
+    const other = await mysql.createConnection(sandbox.url(sqlKind));
     await run(other, 'CREATE TABLE prices SELECT 1 AS id', 'BEGIN', 'SELECT * FROM prices LOCK IN SHARE MODE');
     await run(a, 'BEGIN', 'SELECT * FROM stock LOCK IN SHARE MODE');
     const blocked = run(b, update());
@@ -115,11 +116,11 @@ describe('MariaDB transactions in the Inspector', () => {
     await Promise.all([run(a, 'COMMIT'), blocked, other.end()]);
     assert.deepEqual(
       roots.map(({ party, inferred }) => [party.actor.session, inferred]),
-      [[String(a.threadId), true]],
+      [[String(a.threadId), sqlKind === 'mariadb']],
     );
   });
 
-  it('reports a deadlock that MariaDB resolves', async () => {
+  it('reports a deadlock that the server resolves', async () => {
     await run(a, 'BEGIN', update(1));
     await run(b, 'BEGIN', update(2));
     const blocked = run(a, update(2));

@@ -3,6 +3,8 @@ import { once } from 'node:events';
 import { Redis } from 'ioredis';
 import pg from 'pg';
 import { inspectedKinds, type LockRecord } from '../../../src/common/protocol/inspector/records.ts';
+import { findMariaDb } from '../../../src/servers/mariadb/executable.ts';
+import { findMySql } from '../../../src/servers/mysql/executable.ts';
 import { releaseAll } from '../../../src/servers/runtimes/cleanup/sweep.ts';
 import { type TestSandbox, testSandbox, untilSnapshot } from '../../support/sandbox.ts';
 import { faultsOf, query, sandboxContract, withZooKeeper } from '../../support/sandbox-contract.ts';
@@ -26,6 +28,15 @@ describe('a running sandbox', function () {
     await untilSnapshot(sandbox, ({ locks }) => !locks.some(isHeld));
     assert.deepEqual(faultsOf(sandbox, id), ['kill begin', 'kill end']);
   }
+
+  it("recognizes MariaDB's mysqld, and says so if MariaDB stands in for MySQL", async () => {
+    assert.equal(await findMySql([(await findMariaDb()).server]), undefined);
+    const isFallback = (await query(sandbox, 'mysql', 'SELECT VERSION()')).includes('MariaDB');
+    const { version = '', limitations = [] } =
+      sandbox.inspector.snapshot().servers.find(({ id }) => id === 'mysql') ?? {};
+    const statements = [version, ...[sandbox.notices, limitations].map((list) => JSON.stringify(list))];
+    for (const statement of statements) assert.equal(statement.includes('MariaDB'), isFallback, statement);
+  });
 
   describe('with a Redis client', () => {
     let redis: Redis;

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { selectStages, titlePattern } from '../../../scripts/tests/stages.ts';
+import { isFullSuite } from '../../support/full-suite.ts';
 
 function selected(...names: string[]): string[] {
   const stages = selectStages(names);
@@ -13,6 +14,11 @@ describe('selecting tests by name', () => {
       selected('redis-lock'),
       selected().filter((name) => !/^(lint|types)/.test(name)),
     );
+  });
+
+  it('runs the MySQL suite only on request or in the full suite', () => {
+    assert.equal(selected().includes('mysql'), isFullSuite);
+    assert.deepEqual(new Set(selected('all')), new Set([...selected(), ...selected('mysql')]));
   });
 
   it('combines labs with suites', () => {

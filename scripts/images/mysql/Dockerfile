@@ -1,0 +1,7 @@
+ARG BASE
+FROM ${BASE}
+COPY . /opt/mysql
+VOLUME /var/lib/mysql
+EXPOSE 3306
+ENTRYPOINT ["/opt/mysql/docker-entrypoint.sh"]
+CMD ["mysqld"]

@@ -1,0 +1,26 @@
+import assert from 'node:assert/strict';
+import { freePort } from '../../src/common/platform/free-port.ts';
+import { releaseAll } from '../../src/servers/runtimes/cleanup/sweep.ts';
+import { standInImages } from '../support/images.ts';
+import { type TestSandbox, testSandbox } from '../support/sandbox.ts';
+import { query } from '../support/sandbox-contract.ts';
+
+describe('MySQL in a container', () => {
+  let sandbox: TestSandbox;
+  afterEach(() => sandbox?.close());
+  after(releaseAll);
+
+  it('starts, and keeps its data across a restart', async () => {
+    sandbox = await testSandbox(['mysql'], { runtime: 'containers' });
+    assert.match(String(sandbox.inspector.snapshot().servers[0]?.version), /^8\.4\.\d+$/);
+    await query(sandbox, 'mysql', 'CREATE TABLE kept AS SELECT 42 AS n');
+    await sandbox.inject({ kind: 'restart', server: 'mysql' });
+    assert.equal(await query(sandbox, 'mysql', 'SELECT n FROM kept'), '42');
+  });
+
+  it("uses MariaDB's image, and says so, if its own cannot be pulled", async () => {
+    const images = { ...standInImages, mysql: `127.0.0.1:${await freePort()}/mysql:8.4` };
+    sandbox = await testSandbox(['mysql'], { runtime: 'containers', settings: { images } });
+    assert.match(String(sandbox.notices[0]?.en), /^MariaDB [\d.]+ is used in place of MySQL/);
+  });
+});

@@ -67,7 +67,7 @@ function tablesOf({ operation, args, connection, statement }: AppCommand, catalo
   for (const one of analyzeCommand({ operation, value: args }).statements) {
     // Every word counts, in case the analyzer overlooks a table.
     const words = one.words.map((word) => word.replace(/^["`]|["`]$/g, '').toLowerCase());
-    const named = words.filter((word) => catalog.tables.has(word));
+    const named = words.filter((word, at) => catalog.tables.has(word) && one.words[at + 1] !== 'BY');
     if (words.some((word) => catalog.indirect.has(word)) || one.calls.some((name) => sharedState.test(name)))
       return undefined;
     reads.push(...named);

@@ -29,7 +29,7 @@ export class Deployment {
   readonly scripts = new Set<string>();
   /** How long instance A took to start, in milliseconds. */
   startupTime = 0;
-  readonly #gate = new StartupGate();
+  #gate = new StartupGate();
   /** Resolves with instance B, or with undefined if it failed to start alongside A. */
   #second: Promise<ServiceProcess | undefined> | undefined;
   /** The `performance.now()` of the latest write. */
@@ -80,7 +80,16 @@ export class Deployment {
     const follow = (): void => {
       this.#second ??= this.#launch('B', undefined, this.#waiting('B'), this.#gate).catch(() => undefined);
     };
-    const timer = setInterval(() => mayFollow(sandbox, [...this.#all][0], performance.now() - began) && follow(), 100);
+    const timer = setInterval(() => {
+      const [first, second] = [...this.#all].filter(({ isStopped }) => !isStopped);
+      if (first?.name === 'A' && mayFollow(sandbox, first, performance.now() - began)) return follow();
+      if (!second) return;
+      // A has connected to something unknown, which may be a real database.
+      void second.stop();
+      this.#gate.open();
+      this.#gate = new StartupGate();
+      this.#second = undefined;
+    }, 100);
     await this.#activate('A').finally(() => clearInterval(timer));
     this.startupTime = performance.now() - began;
     for (const [i, worker] of (sandbox.app.config.workers ?? []).entries())
@@ -285,7 +294,7 @@ export class Deployment {
       try {
         if (this.#isClosed || (name === spareName && this.#spares.length === 0)) await one.stop();
         await gate?.opened;
-        if (gate?.hasTimedOut) await one.stop();
+        if (gate?.hasTimedOut || one.isStopped) await one.stop();
         await one.untilReady(waiting);
         return one;
       } catch (error) {

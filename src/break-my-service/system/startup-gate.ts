@@ -13,14 +13,16 @@ const timing = {
   patience: 2000,
 } as const;
 
-/** Other commands, such as `mvn` and `npm`, may build the project, which two processes cannot do at once. */
-const runtime = /(^|[\\/])(java|node|python[\d.]*|uvicorn|gunicorn)(\.exe)?$/;
+/** Launchers such as `mvn` may build the project, and other languages may use Unix sockets, which are not watched. */
+const java = /(^|[\\/])java(\.exe)?$/;
 
-/** Returns whether B may be launched, `ms` milliseconds after A. */
-export function mayFollow({ app, isolation }: AppSandbox, first: ServiceProcess | undefined, ms: number): boolean {
-  if (!first || ms < timing.headStart) return false;
-  if (app.servers.every((kind) => first.gateway.reached.has(kind))) return true;
-  return runtime.test(splitCommand(app.config.start)[0] ?? '') && !isolation.connections.mayCallOut;
+/** Returns whether B may run, `ms` milliseconds after A was launched. */
+export function mayFollow({ app, isolation }: AppSandbox, first: ServiceProcess, ms: number): boolean {
+  if (ms < timing.headStart) return false;
+  const { reached } = first.gateway;
+  if (reached.size > 0 && app.servers.every((kind) => reached.has(kind) || app.config.lazy?.includes(kind)))
+    return true;
+  return java.test(splitCommand(app.config.start)[0] ?? '') && !isolation.connections.mayCallOut;
 }
 
 export class StartupGate {

@@ -3,8 +3,10 @@ import { dialectOf } from '../../common/sql/analyze.ts';
 import { nameOf } from '../../common/sql/tables.ts';
 import type { CaseRun } from '../run/run-case.ts';
 import type { Execution } from '../run/trace.ts';
+import { firstEqual } from '../search/baseline.ts';
+import { isEmptyReply } from '../system/statements.ts';
 import { isDisjoint, sqlValues } from './sql-values.ts';
-import { isBookkeeping, isRoutine, sentAt, sqlOf, targetsOf, usesTargetOf, type Writes } from './writes.ts';
+import { isBookkeeping, isNoOp, isRoutine, sentAt, sqlOf, targetsOf, usesTargetOf, type Writes } from './writes.ts';
 
 export interface Race {
   readonly check: Execution;
@@ -45,10 +47,13 @@ export function findRace(run: CaseRun, writes: Writes, serial: readonly CaseRun[
       if (!isMissed || requestOf(missed) === requestOf(check) || !affects(missed, check, writes)) continue;
       const own = later.filter((write) => writes.visibleAt(write) > visibleAt);
       const onTarget = own.filter((write) => targetsOf(write).some((one) => targetsOf(missed).includes(one)));
-      const dependent = onTarget.find(({ command }) => !isDisjoint(command, missed.command)) ?? onTarget[0];
+      const onRow = onTarget.filter(({ command }) => !isDisjoint(command, missed.command));
+      const dependent =
+        onRow.find(({ command }) => command.statement.shape === missed.command.statement.shape) ??
+        [...onRow, ...onTarget].find((write) => !isNoOp(write));
       const likeliest = writes.likeliest(own.filter((write) => writes.applied.includes(write)));
       const damage = likeliest.find((write) => write === dependent) ?? likeliest[0];
-      const readsInTurn = readsAfter(missed, check, serial);
+      const readsInTurn = readsAfter(run, missed, check, serial);
       const inTurn = readsInTurn.find((read) => isSameCommand(read, check));
       const differs = inTurn !== undefined && !hasSameResult(inTurn, check);
       const isChecked = writes.isSuspect(missed);
@@ -86,15 +91,28 @@ export function affects(write: Execution, read: Execution, writes: Writes): bool
   if (!usesTargetOf(read, write) || (subjects.length === 1 && isDisjoint(read.command, write.command))) return false;
   const { stored } = sqlValues(write.command);
   if (sqlOf(write).verb !== 'UPDATE' || stored.size === 0) return true;
+  const hasRows = read.reply !== undefined && !isEmptyReply(read.reply);
   return sqlValues(read.command).tokens.some(
-    (token) => token.text === '*' || stored.has(nameOf(token)?.toLowerCase() ?? ''),
+    (token) => (hasRows && token.text === '*') || stored.has(nameOf(token)?.toLowerCase() ?? ''),
   );
 }
 
 /** Returns the reads of the checking request in the serial run that starts with the writing request. */
-function readsAfter(write: Execution, check: Execution, serial: readonly CaseRun[]): Execution[] {
-  const steps = serial.find(({ planned }) => planned.order[0] === requestOf(write))?.stage.trace.steps ?? [];
-  return steps.filter((step) => check.attempt && requestOf(step) === requestOf(check) && isRead(step));
+function readsAfter(
+  { stage, planned }: CaseRun,
+  write: Execution,
+  check: Execution,
+  serial: readonly CaseRun[],
+): Execution[] {
+  const together = stage.deployment.sandbox.app.config.scenarios[planned.scenario]?.together ?? [];
+  // Identical requests share one serial run.
+  const standsFor = (request: number | undefined, { attempt }: Execution): boolean =>
+    request !== undefined &&
+    attempt !== undefined &&
+    firstEqual(together, request) === firstEqual(together, attempt.request);
+  const model = serial.find((one) => standsFor(one.planned.order[0], write));
+  const request = model?.planned.order.slice(1).find((one) => standsFor(one, check));
+  return model?.stage.trace.steps.filter((step) => requestOf(step) === request && isRead(step)) ?? [];
 }
 
 /** Returns the earlier read whose snapshot a read used under REPEATABLE READ. */

@@ -3,6 +3,7 @@
  * strings, with one character for each byte, so the server receives every value exactly as it is in the file.
  */
 import { isUtf8 } from 'node:buffer';
+import type { Connection as CoreConnection } from 'mysql2';
 import type { Connection, ResultSetHeader } from 'mysql2/promise';
 import { closeOnError } from '../../common/platform/close-resource.ts';
 import { guessEncoding } from '../../common/platform/files/text-encoding.ts';
@@ -17,6 +18,7 @@ import {
   type ScriptOptions,
   type ScriptProblem,
   type ScriptSession,
+  separator,
 } from '../scripts/session.ts';
 import { connectMariaDb, disconnect } from './connection.ts';
 
@@ -112,8 +114,7 @@ export class MariaDbScriptSession implements ScriptSession {
     if (/^LOAD (DATA|XML) LOCAL\b/i.test(head)) throw unsupportedCommand('LOAD DATA LOCAL');
     // It would empty the password cache, which lets drivers log in to MySQL without TLS.
     if (/^FLUSH PRIVILEGES$/i.test(head)) return;
-    const target = tableChange.exec(head);
-    if (replication.test(head) || ownPassword.test(head) || (target && (target[1] ?? this.#used) === 'mysql')) {
+    if (replication.test(head) || ownPassword.test(head) || this.#changesSystemTable(head)) {
       return this.#options.note(
         text('skipped, because it changes replication or system tables', '已跳过：该语句会修改复制配置或系统表'),
       );
@@ -134,6 +135,31 @@ export class MariaDbScriptSession implements ScriptSession {
     }
     if (/^USE\b/i.test(head)) this.#used = (await this.#rows('SELECT CAST(DATABASE() AS BINARY)'))[0]?.[0];
     this.#hasDropped ||= /^DROP (DATABASE|SCHEMA)\b/i.test(head);
+  }
+
+  async runBatch(inserts: readonly ScriptStatement[]): Promise<boolean> {
+    const isSpecial = ({ sql, head }: ScriptStatement): boolean =>
+      this.#changesSystemTable(head) || /\bCOLLATE\b/i.test(sql) || this.#hasSeveral(sql);
+    // Outside strict mode, each statement's warnings must be read.
+    if (inserts.some(isSpecial) || !String(await this.#rows('SELECT @@sql_mode')).includes('STRICT')) return false;
+    const { connection } = this.#client as unknown as { connection: CoreConnection };
+    let done = 0;
+    return new Promise((resolve, reject) => {
+      connection
+        .query(this.#encode(inserts.map(({ sql }) => sql).join(separator)), (error) =>
+          error ? reject(failure(error, (inserts[done] ?? inserts.at(-1))?.line ?? 1)) : resolve(true),
+        )
+        .on('fields', () => done++);
+    });
+  }
+
+  #changesSystemTable(head: string): boolean {
+    const target = tableChange.exec(head);
+    return !!target && (target[1] ?? this.#used) === 'mysql';
+  }
+
+  #hasSeveral(sql: string): boolean {
+    return sql.includes(';') && [...splitScript(sql, 'mariadb', () => this.#escapes)].length > 1;
   }
 
   async #attempt(sql: string, head: string): Promise<ServerError | undefined> {
@@ -158,8 +184,8 @@ export class MariaDbScriptSession implements ScriptSession {
     const { errno = 0, message } = error;
     const name = /'([^']*)'$/.exec(message)?.[1] ?? '';
     // With another delimiter, a query can have several statements. Skipping it would lose some, and a retry repeat some.
-    const [, second] = splitScript(sql, 'mariadb', () => this.#escapes);
-    if (second && !/^CREATE [^;]*\b(PROCEDURE|FUNCTION|TRIGGER|EVENT)\b/i.test(head)) throw failure(error, line);
+    if (this.#hasSeveral(sql) && !/^CREATE [^;]*\b(PROCEDURE|FUNCTION|TRIGGER|EVENT)\b/i.test(head))
+      throw failure(error, line);
     // Account syntax differs between versions, and the service gets its own account. The message could show a password.
     if (account.test(head)) return void note(skipped(`${account.exec(head)?.[0]}: ERROR ${errno}`));
     if ([1008, 1051, 1305, 1360, 4092].includes(errno) && withIfExists(sql) !== sql) return withIfExists(sql);
@@ -195,14 +221,18 @@ export class MariaDbScriptSession implements ScriptSession {
     await this.#send(`UNLOCK TABLES; CREATE DATABASE IF NOT EXISTS ${bytesOf(this.#client.escapeId(name))}`);
   }
 
-  /** Returns the number of warnings. */
-  async #send(sql: string): Promise<number> {
+  #encode(sql: string): { sql: string; timeout?: number } {
     // The driver encodes with this character set, and changes it after SET NAMES.
     this.#client.config.charsetNumber = binaryCharset;
-    const [result] = await this.#client.query<ResultSetHeader>({
+    return {
       sql: Buffer.from(sql, 'latin1').toString('latin1'),
       ...(this.#options.isLate && { timeout: dataTimeout }),
-    });
+    };
+  }
+
+  /** Returns the number of warnings. */
+  async #send(sql: string): Promise<number> {
+    const [result] = await this.#client.query<ResultSetHeader>(this.#encode(sql));
     if (Array.isArray(result)) return 0;
     this.#escapes = !(result.serverStatus & noBackslashEscapes);
     return result.warningStatus;

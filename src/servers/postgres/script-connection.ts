@@ -21,6 +21,8 @@ export class ScriptConnection {
   readonly client: Client;
   /** Whether a backslash escapes in an ordinary string. */
   escapes = false;
+  /** The number of INSERT statements that the latest {@link run} completed. */
+  inserted = 0;
   readonly #timeout: number;
   #isInTransaction = false;
   /** Whether the open transaction was started here and not by the script. */
@@ -32,6 +34,9 @@ export class ScriptConnection {
     this.#timeout = timeout;
     client.connection.on('readyForQuery', ({ status }) => {
       this.#isInTransaction = status !== 'I';
+    });
+    client.connection.on('commandComplete', ({ text }) => {
+      if (text.startsWith('INSERT')) this.inserted++;
     });
     client.connection.on('parameterStatus', ({ parameterName, parameterValue }) => {
       if (parameterName === 'standard_conforming_strings') this.escapes = parameterValue === 'off';
@@ -48,6 +53,7 @@ export class ScriptConnection {
    * @param input the data for `COPY … FROM stdin`
    */
   async run(sql: string, input?: string): Promise<unknown[][]> {
+    this.inserted = 0;
     const release = this.#hasSavepoint ? `RELEASE ${savepoint}` : '';
     if (control.test(sql)) {
       if (this.#isImplicit) await this.commit();
@@ -68,8 +74,13 @@ export class ScriptConnection {
       await this.#query(`ROLLBACK TO ${savepoint}`).catch(() => Promise.reject(error));
       if (!this.#isImplicit || !needsCommit.includes(error.code ?? '')) throw error;
       await this.commit();
+      this.inserted = 0;
       return this.#query(sql, input);
     }
+  }
+
+  async commitImplicit(): Promise<void> {
+    if (this.#isImplicit) await this.commit();
   }
 
   async commit(): Promise<void> {

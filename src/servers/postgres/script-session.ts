@@ -13,6 +13,7 @@ import {
   type ScriptOptions,
   type ScriptProblem,
   type ScriptSession,
+  separator,
 } from '../scripts/session.ts';
 import { ScriptConnection } from './script-connection.ts';
 
@@ -119,6 +120,8 @@ export class PostgresScriptSession implements ScriptSession {
     for (let sql: string | undefined = statement.sql.slice(isCommand ? 1 : 0); sql !== undefined; ) {
       try {
         this.#result = await this.#connection.run(sql, rows?.text);
+        // The value is unusable until then, and repeating a batch of inserts would skip IDs.
+        if (/^ALTER TYPE .* ADD VALUE/i.test(head)) await this.#connection.commitImplicit();
         return;
       } catch (caught) {
         const error = caught as DatabaseError;
@@ -126,6 +129,23 @@ export class PostgresScriptSession implements ScriptSession {
         seen.add(error.message);
         sql = await this.#recover({ ...statement, sql }, error);
       }
+    }
+  }
+
+  async runBatch(inserts: readonly ScriptStatement[]): Promise<boolean> {
+    try {
+      await this.#connection.run(inserts.map(({ sql }) => sql).join(separator));
+      return true;
+    } catch (caught) {
+      const error = caught as DatabaseError;
+      let position = Number(error.position);
+      for (const [i, insert] of inserts.entries()) {
+        const length = [...insert.sql].length + separator.length;
+        if (error.position ? position <= length : i === this.#connection.inserted)
+          throw failure(Object.assign(error, { position: String(position) }), insert);
+        position -= length;
+      }
+      throw error;
     }
   }
 

@@ -1,4 +1,4 @@
-/** Runs a SQL file, and the files that it includes, one statement at a time. */
+/** Runs a SQL file, and the files that it includes. */
 import { existsSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { unlessAborted } from '../../common/platform/timeouts.ts';
@@ -9,6 +9,7 @@ import { readScript } from './read-script.ts';
 import { ScriptError, type ScriptOptions, type ScriptSession } from './session.ts';
 
 const maxDepth = 16;
+const batchLimits = { statements: 200, statementLength: 10_000 } as const;
 const include = /^(source|\\\.|\\ir?|\\include(?:_relative)?)\s+(['"]?)(.+?)\2[;\s]*$/i;
 const copyFromFile = /^(\\copy\s.+?\bfrom)\s+(?!program\b)(?:'([^']+)'|([^\s;]+))(.*)/is;
 
@@ -58,15 +59,34 @@ export async function loadScript(
     const lines = countLines(bytes);
     place = { file, line: 1 };
     const statements = await session.read(bytes);
-    for (const statement of statements) {
-      place = { file, line: statement.line };
-      progress(file, statement.line, lines);
+    const reach = ({ line }: ScriptStatement): void => {
+      place = { file, line };
+      progress(file, line, lines);
       signal.throwIfAborted();
+    };
+    const waiting: ScriptStatement[] = [];
+    const flush = async (): Promise<void> => {
+      const inserts = waiting.splice(0);
+      if (inserts.length > 1 && (await session.runBatch(inserts))) return;
+      for (const insert of inserts) {
+        reach(insert);
+        await session.run(insert, [].values());
+      }
+    };
+    for (const statement of statements) {
+      const canWait = /^INSERT\b/i.test(statement.sql) && statement.sql.length < batchLimits.statementLength;
+      if (!canWait || waiting.length === batchLimits.statements) await flush();
+      reach(statement);
+      if (canWait) {
+        waiting.push(statement);
+        continue;
+      }
       if (/^\\q(uit)?$/.test(statement.head)) return;
       const [, command = '', , name] = (statement.isCommand && include.exec(statement.sql)) || [];
       if (!name) await session.run(await withRows(statement, file), statements);
       else await load(/ir|relative/.test(command) ? join(dirname(file), name) : locate(name, file), depth + 1);
     }
+    await flush();
   }
 
   try {

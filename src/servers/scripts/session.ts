@@ -18,6 +18,11 @@ export interface ScriptSession {
    * @throws ScriptError
    */
   run(statement: ScriptStatement, rest: Iterator<ScriptStatement, void>): Promise<void>;
+  /**
+   * Runs INSERT statements in one round trip. Returns false, having run none, if they must be run separately.
+   * @throws ScriptError
+   */
+  runBatch(inserts: readonly ScriptStatement[]): Promise<boolean>;
   /** Commits any open transaction. Returns the database that the script switched to last, if any. */
   finish(): Promise<string | undefined>;
   close(): Promise<void>;
@@ -53,3 +58,6 @@ export class ScriptError extends Error {
 }
 
 export const lineBreaksIn = (text: string): number => text.match(/\n/g)?.length ?? 0;
+
+/** The line break ends a trailing comment. */
+export const separator = '\n;';

@@ -101,6 +101,14 @@ export function describeDumps(kind: 'postgres' | 'mariadb' | 'mysql'): void {
       await assert.rejects(loader.before(one), /before\.sql:1 failed.*"prepare"/);
     });
 
+    itInFullSuite('runs each of many inserts once, and names the one that fails', async () => {
+      const good = `INSERT INTO t VALUES ('😀;') -- a\n;`.repeat(250);
+      await load([`CREATE TABLE t (v text NOT NULL); ${good}`]);
+      assert.deepEqual(await rows('SELECT v, count(*) FROM t GROUP BY v'), [['😀;', '250']]);
+      await assert.rejects(load([`${good}INSERT INTO t VALUES (NULL);\n${good}`]), /1\.sql:251 failed/);
+      await assert.rejects(load([`${good}INSERT INTO t VALUES\n(,);\n${good}`]), /1\.sql:252 failed/);
+    });
+
     itInFullSuite('shows progress and can be canceled during a statement', async () => {
       const [controller, shown] = [new AbortController(), []];
       const progress = ({ en }) => {

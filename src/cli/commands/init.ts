@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { isCurl, readCurl } from '../../break-my-service/service-file/requests/curl.ts';
 import {
   environmentNames,
@@ -28,6 +29,13 @@ export async function init({ values }: Arguments<'init'>): Promise<number> {
   const imported = curl
     ? readCurl(curl === '-' ? await readInput() : curl)
     : http && (await fromHttpFile(http, values));
+  if (service !== undefined && existsSync(defaultAppFile))
+    warn(
+      text(
+        `--service was ignored, because ${defaultAppFile} exists. For another service, run dlab init in its folder, or first rename the file to <name>.app.json.`,
+        `${defaultAppFile} 已存在，因此忽略了 --service。如需测试另一个服务，请在它的文件夹中运行 dlab init，或先把该文件重命名为 <名称>.app.json。`,
+      ),
+    );
   const shown = app ?? defaultAppFile;
   const command = `dlab break --app ${shown.includes(' ') ? `"${shown}"` : shown}`;
   if (imported) {

@@ -39,6 +39,12 @@ export function faultRanks(
       const next = later.find((one) => subjectsOf(one).includes(name));
       return step.command.statement.role === 'read' && next && isWrite(next);
     });
+    // A transaction that updates several rows of a table can deadlock once it holds the first.
+    const { transaction, statement } = step.command;
+    const [first, second] = trace.steps.filter(
+      ({ command }) => command.transaction === transaction && command.statement.label === statement.label,
+    );
+    if (transaction && second && first === step && statement.label.startsWith('UPDATE')) guarded.push(...shared);
     if (guarded.length > 0) return guarded.some((name) => checked.has(name.toLowerCase())) ? 0 : 1;
     if (!conflicts(footprintOf([step], catalogs), written)) return 4;
     return shared.length > 0 && later.some(({ isDurable }) => isDurable) ? 2 : 3;

@@ -1,6 +1,7 @@
 /** Generates the table in docs/programs.md that lists the operations a program must implement for each lab. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { protocolOf } from '../../src/common/protocol/server-kinds.ts';
 import { type Language, text } from '../../src/common/protocol/text.ts';
 import type { Lab, Scene } from '../../src/course/lab.ts';
 import { root } from '../setup/project-paths.ts';
@@ -18,7 +19,9 @@ const reachedIn = (lab: Lab): Lab['services'] =>
 
 /** Returns whether there is a wire decoder for every server that the learner's code connects to. */
 export function takesPrograms(lab: Lab): boolean {
-  return reachedIn(lab).every(({ kind }) => existsSync(join(root, 'src', 'servers', kind, 'connector', 'wire.ts')));
+  return reachedIn(lab).every(({ kind }) =>
+    existsSync(join(root, 'src', 'servers', protocolOf(kind), 'connector', 'wire.ts')),
+  );
 }
 
 function rowOf(lab: Lab): string {

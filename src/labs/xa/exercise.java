@@ -61,7 +61,11 @@ class Exercise {
     }
 
     static List<String> prepared(Database database) throws Exception {
-        return database.query("XA RECOVER FORMAT='SQL'").stream().map(row -> row.getString("data")).toList();
+        return database.query("XA RECOVER").stream().map(row -> {
+            String data = row.get("data") instanceof byte[] bytes ? new String(bytes) : row.getString("data");
+            int length = row.getInt("gtrid_length");
+            return "'" + data.substring(0, length) + "','" + data.substring(length) + "'";
+        }).toList();
     }
 
     static boolean runTwoPhases(String id, List<Branch> branches) throws Exception {

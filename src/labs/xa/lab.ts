@@ -115,7 +115,7 @@ export const xa: Lab = defineLab({
   id: 'xa',
   track: 'transactions',
   position: 100,
-  services: databases.map((id) => ({ id, kind: 'mariadb', content: tables[id] })),
+  services: databases.map((id) => ({ id, kind: 'mysql', content: tables[id] })),
   clients: [
     { id: 'naive', title: text('Postgres-style', '照搬 Postgres') },
     { ...referenceClient, file: 'solution.ts' },

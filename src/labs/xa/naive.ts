@@ -20,7 +20,7 @@ const branches = ({ id, customer, amount }: Order): Record<Name, Statement[]> =>
   ],
 });
 
-/** MariaDB's error code for an unknown branch ("Unknown XID"). */
+/** The error code for an unknown branch ("Unknown XID"). */
 const notFound = 'ER_XAER_NOTA';
 
 /** Uses Postgres-style recovery, which assumes that a branch reported as unknown has already been resolved. */
@@ -77,10 +77,10 @@ export const coordinator = ({ databases }: DatabasesTools<Name>) => {
 
     async recover() {
       for (const name of names) {
-        const { rows } = await databases[name].query<{ data: string }>(`XA RECOVER FORMAT='SQL'`);
-        for (const { data: xid } of rows) {
-          const [, id = ''] = xid.split(`'`);
-          await end(databases[name], xid, await decide(id, 'abort'));
+        const { rows } = await databases[name].query<{ data: string; gtrid_length: number }>('XA RECOVER');
+        for (const { data, gtrid_length: n } of rows) {
+          const id = String(data.slice(0, n));
+          await end(databases[name], `'${id}','${data.slice(n)}'`, await decide(id, 'abort'));
         }
       }
     },

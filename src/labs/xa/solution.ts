@@ -20,7 +20,7 @@ const branches = ({ id, customer, amount }: Order): Record<Name, Statement[]> =>
   ],
 });
 
-/** MariaDB's error code for an unknown branch ("Unknown XID"). */
+/** The error code for an unknown branch ("Unknown XID"). */
 const notFound = 'ER_XAER_NOTA';
 
 /** Takes a named lock for each branch, so recovery can find and kill the branch's connection. */
@@ -57,8 +57,8 @@ export const coordinator = ({ databases, pause }: DatabasesTools<Name>) => {
   }
 
   async function prepared(name: Name): Promise<string[]> {
-    const { rows } = await databases[name].query<{ data: string }>(`XA RECOVER FORMAT='SQL'`);
-    return rows.map(({ data }) => data);
+    const { rows } = await databases[name].query<{ data: string; gtrid_length: number }>('XA RECOVER');
+    return rows.map(({ data, gtrid_length: n }) => `'${data.slice(0, n)}','${data.slice(n)}'`);
   }
 
   /** Resolves another process's branch. "Unknown XID" can mean that a connection still owns it and must be killed. */

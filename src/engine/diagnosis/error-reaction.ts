@@ -29,7 +29,7 @@ interface Attempts {
 
 /** Error replies that are ordinary results of a command, regardless of faults. */
 const ordinaryErrors =
-  /NodeExists|NoNode|BadVersion|BUSYGROUP|XAER_NOTA|duplicate (?:key|entry)|violates|CONSTRAINT .* failed|does not exist|already in use/i;
+  /NodeExists|NoNode|BadVersion|BUSYGROUP|XAER_NOTA|duplicate (?:key|entry)|violate[sd]|CONSTRAINT .* failed|does not exist|already in use/i;
 
 export function errorReaction(evidence: Evidence): Reaction | undefined {
   const attempts = attemptsOf(evidence);

@@ -49,6 +49,7 @@ const reasons: readonly (readonly [RegExp, string, string])[] = [
   [/connect ECONN/, 'cannot connect', '无法连接'],
   [/ECONNRESET|socket hang up|Connection ?(Loss|lost|terminated|is closed)/, 'connection lost', '连接断开'],
   [/(?:check constraint "|CONSTRAINT `)\w+?[_.]([a-z]+)/, '$1 check violated', '违反 $1 的检查约束'],
+  [/Check constraint '(\w+?)(?:_chk_\d+)?'/, '$1 check violated', '违反 $1 的检查约束'],
   [/foreign key/, 'foreign key violation', '违反外键约束'],
   [/duplicate (key|entry)/i, 'duplicate key', '唯一键冲突'],
   [/deadlock/i, 'deadlock', '死锁'],

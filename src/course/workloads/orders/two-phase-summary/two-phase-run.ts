@@ -87,13 +87,15 @@ export function twoPhaseOrders(run: CheckedRun, databases: readonly string[]): T
         .sort((a, b) => a.invoke.time - b.invoke.time),
       inDoubt: gids.flatMap((gid) => remaining.get(`prepared/${gid}`) ?? []),
       decision: state && { outcome: JSON.parse(state.value ?? '{}').outcome, state },
-      veto: model.childrenOf(order.request).find(({ error = '' }) => /account[_.]balance|stock_quantity/.test(error)),
+      veto: model
+        .childrenOf(order.request)
+        .find(({ error = '' }) => /account[_.](balance|chk)|stock_quantity/.test(error)),
       blocked: waits.findLast(({ behind }) => gids.some((gid) => behind.includes(gid))),
     };
   });
 }
 
-/** Returns whether MariaDB refused to end a branch, which it does while another connection owns the branch. */
+/** Returns whether the server refused to end a branch, which it does while another connection owns the branch. */
 export const isUnknownXid = ({ error = '' }: RunOperation): boolean => /XAER_NOTA|Unknown XID/.test(error);
 
 export const isKill = (command: Operation): boolean => analyzeCommand(command.invoke).words[0] === 'KILL';

@@ -58,7 +58,12 @@ export function explain(run: CaseRun, replays: Replays, serial: readonly CaseRun
     guilty: blamed?.invoke?.op,
     line: lineOf(blamed, cause, trace),
     cause: isFaultFree ? describeFaultFree(run) : warning?.name === invariant ? undefined : warning?.message,
-    summary: { ...summary, evidence: [...new Set([...evidence, ...statements.flatMap(({ op }) => op ?? [])])] },
+    summary: {
+      ...summary,
+      // The statements of a race replace the reaction.
+      ...(!isFaultFree && cited.some(({ role }) => role === 'missed') && { explanation: fault }),
+      evidence: [...new Set([...evidence, ...statements.flatMap(({ op }) => op ?? [])])],
+    },
     diagnosis: { fault, reaction, advice, replays },
     finding: { invariant, rows, output, lesson, proposed, statements },
   });

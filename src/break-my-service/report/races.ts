@@ -6,7 +6,17 @@ import type { Execution } from '../run/trace.ts';
 import { firstEqual } from '../search/baseline.ts';
 import { isEmptyReply } from '../system/statements.ts';
 import { isDisjoint, sqlValues } from './sql-values.ts';
-import { isBookkeeping, isNoOp, isRoutine, sentAt, sqlOf, targetsOf, usesTargetOf, type Writes } from './writes.ts';
+import {
+  isBookkeeping,
+  isNoOp,
+  isRoutine,
+  sentAt,
+  sqlOf,
+  targetsOf,
+  usesLockKey,
+  usesTargetOf,
+  type Writes,
+} from './writes.ts';
 
 export interface Race {
   readonly check: Execution;
@@ -57,6 +67,8 @@ export function findRace(run: CaseRun, writes: Writes, serial: readonly CaseRun[
       const inTurn = readsInTurn.find((read) => isSameCommand(read, check));
       const differs = inTurn !== undefined && !hasSameResult(inTurn, check);
       const isChecked = writes.isSuspect(missed);
+      // Concurrent requests of one user always race on the session's access time.
+      if (isBookkeeping(missed) && !usesLockKey(missed) && !isChecked) continue;
       if (!differs && !dependent && !(isChecked && damage)) continue;
       const signs: [isPresent: unknown, weight: number][] = [
         [differs, 8],
@@ -67,7 +79,7 @@ export function findRace(run: CaseRun, writes: Writes, serial: readonly CaseRun[
         [differs && inTurn === readsInTurn.at(-1), 1],
         [isRoutine(missed), -3],
         [isDisjoint(check.command, missed.command), -6],
-        [isBookkeeping(missed) && !isChecked, -10],
+        [usesLockKey(missed), -10],
       ];
       const score = signs.reduce((sum, [isPresent, weight]) => sum + (isPresent ? weight : 0), 0);
       // In a tie, the latest read and the first write that it missed win.

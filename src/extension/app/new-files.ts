@@ -83,7 +83,7 @@ async function show(file: string, scenario?: string): Promise<void> {
   // An open document may not have been reloaded yet.
   const { json } = toPlainJson(await readAppSource('', file));
   const line = positionOf(json, offsetOf(json, ['scenarios', scenario])).line - 1;
-  editor.revealRange(new vscode.Range(line, 0, line, 0), vscode.TextEditorRevealType.AtTop);
+  editor.revealRange(new vscode.Range(line, 0, line, 0), vscode.TextEditorRevealType.InCenter);
 }
 
 async function chooseDestination(): Promise<Destination | undefined> {

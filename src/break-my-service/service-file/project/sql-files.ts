@@ -3,7 +3,8 @@ import { readFile, stat } from 'node:fs/promises';
 import { join, posix } from 'node:path';
 import { mebibyte } from '../../../common/platform/files/size-limits.ts';
 import { encodingOf } from '../../../common/platform/files/text-encoding.ts';
-import { captures, compareNaturally, type Plan, type Service } from './service.ts';
+import { outlineOf, type ScriptOutline } from '../../../common/sql/script-outline.ts';
+import { compareNaturally, type Plan, type Service } from './service.ts';
 
 const limits = { files: 500, bytes: 64 * mebibyte } as const;
 /** A path is better evidence than the content, which can include any text as data. */
@@ -23,46 +24,25 @@ const dialects = [
 const otherProduct = /nacos|seata|xxl.job|zipkin|apollo/i;
 const upgrade = /update|upgrade|patch|alter|backup|升级|更新|增量/i;
 
-interface Script {
+interface Script extends ScriptOutline {
   readonly path: string;
   readonly dialect: string | undefined;
-  readonly database: string | undefined;
-  readonly creates: readonly string[];
-  readonly fills: readonly string[];
-  /** The tables that must exist already. */
-  readonly needs: readonly string[];
-  readonly hasRoutines: boolean;
   readonly isChange: boolean;
 }
 
-/** Returns nothing for a file of queries, such as those of sqlc. */
-async function readScript(root: string, path: string): Promise<Script[]> {
+/** Returns nothing for another dialect, or for a file of queries, such as those of sqlc. */
+async function readScript(root: string, path: string, wanted: string | undefined): Promise<Script[]> {
   const info = await stat(join(root, path));
   const isReadable = info.isFile() && info.size <= limits.bytes && path.endsWith('.sql');
   const bytes = isReadable ? await readFile(join(root, path)) : Buffer.alloc(0);
   const source = new TextDecoder(encodingOf(bytes)).decode(bytes);
-  const sql = source.replace(/^[ \t]*(?:(?:--|#).*|\/\*(?!!)[\s\S]*?\*\/)/gm, '');
-  const after = (words: string): string[] => [
-    ...new Set(
-      captures(sql, new RegExp(`${words}\\s+(?:[\`"\\w-]+\\.)?[\`"]?([\\w-]+)`, 'gim')).map((name) =>
-        name.toLowerCase(),
-      ),
-    ),
-  ];
-  const start = '(?:^|;)[ \\t]*';
-  const creates = after(`${start}CREATE\\s+TABLE(?:\\s+IF NOT EXISTS)?`);
-  const hasRoutines = /\bCREATE\s+(?:OR REPLACE\s+|DEFINER\s*=\s*\S+\s+)?(?:PROCEDURE|FUNCTION|TRIGGER|VIEW)\b/i.test(
-    sql,
-  );
-  const fills =
-    hasRoutines && creates.length === 0 ? [] : after(`${start}(?:(?:INSERT|REPLACE)(?:\\s+IGNORE)?\\s+INTO|COPY)`);
-  const alters = after(`${start}ALTER\\s+TABLE(?: IF EXISTS)?(?: ONLY)?`).filter((table) => !creates.includes(table));
-  const needs = [...fills, ...after('\\bREFERENCES')].filter((table) => !creates.includes(table));
-  if (/^-- name:/m.test(source) || (isReadable && !hasRoutines && [...creates, ...fills, ...alters].length === 0))
-    return [];
-  const dialect = (dialects.find((one) => one.path.test(path)) ?? dialects.find((one) => one.content.test(sql)))?.name;
-  const isChange = alters.length > 0 || upgrade.test(path);
-  return [{ path, dialect, database: after(`${start}USE`)[0], creates, fills, needs, hasRoutines, isChange }];
+  const dialect = (dialects.find((one) => one.path.test(path)) ?? dialects.find((one) => one.content.test(source)))
+    ?.name;
+  if ((dialect ?? wanted) !== wanted || /^-- name:/m.test(source)) return [];
+  const outline = outlineOf(source, wanted === 'postgres' ? 'postgres' : 'mariadb');
+  const { creates, fills, alters, hasRoutines } = outline;
+  if (isReadable && !hasRoutines && [...creates, ...fills, ...alters].length === 0) return [];
+  return [{ ...outline, path, dialect, isChange: alters.length > 0 || upgrade.test(path) }];
 }
 
 function migrationFolder({ path }: Script): string | undefined {
@@ -79,10 +59,9 @@ export async function chooseScripts(
 ): Promise<{ load: string[]; skipped: string[] }> {
   const dialect = plan.database === 'mariadb' ? 'mysql' : plan.database;
   const all: Script[] = [];
-  for (const path of paths.slice(0, limits.files)) all.push(...(await readScript(files.root, path).catch(() => [])));
-  const scripts = all.filter(
-    (one) => (one.dialect ?? dialect) === dialect && (!otherProduct.test(one.path) || otherProduct.test(id)),
-  );
+  for (const path of paths.slice(0, limits.files))
+    all.push(...(await readScript(files.root, path, dialect).catch(() => [])));
+  const scripts = all.filter((one) => !otherProduct.test(one.path) || otherProduct.test(id));
   const isNamed = ({ database, path }: Script): boolean =>
     (database ?? posix.parse(path).name) === plan.databaseName?.toLowerCase();
   const rank = (one: Script): number[] => [

@@ -1,0 +1,34 @@
+/** Lists the tables that a dump or migration creates and uses. Names are lowercase and have no schema. */
+import { splitScript } from './script.ts';
+
+export interface ScriptOutline {
+  readonly database: string | undefined;
+  readonly creates: readonly string[];
+  readonly fills: readonly string[];
+  /** The tables that are altered but not created. */
+  readonly alters: readonly string[];
+  /** The tables that are filled or referenced but not created. */
+  readonly needs: readonly string[];
+  readonly hasRoutines: boolean;
+}
+
+export function outlineOf(...script: Parameters<typeof splitScript>): ScriptOutline {
+  const statements = [...splitScript(...script)];
+  const heads = statements.map(({ head }) => head).join('\n');
+  const after = (words: string, sql = heads): string[] => {
+    const matches = sql.matchAll(new RegExp(`${words}\\s+(?:[\`"\\w-]+\\.)?[\`"]?([\\w-]+)`, 'gim'));
+    return [...new Set(Array.from(matches, ([, name = '']) => name.toLowerCase()))];
+  };
+  const creates = after('^CREATE TABLE(?: IF NOT EXISTS)?');
+  const fills = after('^(?:(?:INSERT|REPLACE)(?: IGNORE)? INTO|COPY)');
+  const definitions = statements.flatMap(({ head, sql }) => (/^(?:CREATE|ALTER) /i.test(head) ? sql : [])).join('\n');
+  const isForeign = (table: string): boolean => !creates.includes(table);
+  return {
+    database: after('^USE')[0],
+    creates,
+    fills,
+    alters: after('^ALTER TABLE(?: IF EXISTS)?(?: ONLY)?(?!.*ABLE KEYS)').filter(isForeign),
+    needs: [...fills, ...after('\\bREFERENCES', definitions)].filter(isForeign),
+    hasRoutines: /^CREATE (?!TABLE)[^(\n]*\b(?:PROCEDURE|FUNCTION|TRIGGER|VIEW)\b/im.test(heads),
+  };
+}

@@ -20,7 +20,9 @@ export function outlineOf(...script: Parameters<typeof splitScript>): ScriptOutl
     return [...new Set(Array.from(matches, ([, name = '']) => name.toLowerCase()))];
   };
   const creates = after('^CREATE TABLE(?: IF NOT EXISTS)?');
-  const fills = after('^(?:(?:INSERT|REPLACE)(?: IGNORE)? INTO|COPY)');
+  const hasRoutines = /^CREATE (?!TABLE)[^(\n]*\b(?:PROCEDURE|FUNCTION|TRIGGER|VIEW)\b/im.test(heads);
+  // Without DELIMITER, the body of a routine is split into statements.
+  const fills = hasRoutines && creates.length === 0 ? [] : after('^(?:(?:INSERT|REPLACE)(?: IGNORE)? INTO|COPY)');
   const definitions = statements.flatMap(({ head, sql }) => (/^(?:CREATE|ALTER) /i.test(head) ? sql : [])).join('\n');
   const isForeign = (table: string): boolean => !creates.includes(table);
   return {
@@ -29,6 +31,6 @@ export function outlineOf(...script: Parameters<typeof splitScript>): ScriptOutl
     fills,
     alters: after('^ALTER TABLE(?: IF EXISTS)?(?: ONLY)?(?!.*ABLE KEYS)').filter(isForeign),
     needs: [...fills, ...after('\\bREFERENCES', definitions)].filter(isForeign),
-    hasRoutines: /^CREATE (?!TABLE)[^(\n]*\b(?:PROCEDURE|FUNCTION|TRIGGER|VIEW)\b/im.test(heads),
+    hasRoutines,
   };
 }

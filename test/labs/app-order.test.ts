@@ -13,6 +13,7 @@ import { scratchFolder } from '../support/scratch-folder.ts';
 
 const common = `${['other', 'item', 'flag', 'source', 'parent'].map((name) => `CREATE TABLE ${name} (id integer PRIMARY KEY);`).join('')}
   CREATE TABLE child (id integer, FOREIGN KEY (id) REFERENCES parent (id) ON DELETE CASCADE);
+  CREATE TABLE follower (id integer, FOREIGN KEY (id) REFERENCES parent (id) ON UPDATE CASCADE);
   CREATE TABLE sale (id integer); CREATE VIEW listing AS SELECT id FROM item; INSERT INTO parent VALUES (1);`;
 const schemas = {
   postgres: `${common}
@@ -76,6 +77,8 @@ describe('the order of work in Break My Service', function () {
       const requests = {
         'unrelated table': [padded(read('item')), [insert('flag')]],
         'unrelated key': [padded(['GET', 'probe']), [['SET', 'a', 1]]],
+        'unrelated cascade': [padded(read('child')), ['UPDATE parent SET id = 2']],
+        'update cascade': [padded(read('follower')), ['UPDATE parent SET id = 2']],
         table: [padded(read('item')), [insert('item')]],
         view: [padded(read('listing')), [insert('item')]],
         'write to a view': [padded(read('item')), [insert('listing')]],
@@ -112,7 +115,7 @@ describe('the order of work in Break My Service', function () {
           if (map.isSkipped(pauses[at])) skipped.push(name);
         }
       }).finally(() => provider.close());
-      assert.deepEqual(skipped, ['unrelated table', 'unrelated key']);
+      assert.deepEqual(skipped, ['unrelated table', 'unrelated key', 'unrelated cascade']);
     });
 
     itInFullSuite(`loads B while A migrates ${server}, and checks the file on A`, () => {

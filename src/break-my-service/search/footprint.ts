@@ -77,8 +77,11 @@ function tablesOf({ operation, args, connection, statement }: AppCommand, catalo
     if (!/^(SELECT|INSERT|UPDATE|DELETE|REPLACE)$/.test(one.verb)) return undefined;
     if (one.lock) writes.push(...named);
     if (one.verb === 'SELECT' && one.writes.length === 0) continue;
-    const onlyAdds = one.verb === 'INSERT' && one.writes.length === 1 && !one.onConflict;
-    const use = withForeignKeys(named, onlyAdds, catalog);
+    const use = withForeignKeys(
+      named,
+      one.writes.length === 1 && !one.onConflict && words[0] !== 'with' ? one.verb : undefined,
+      catalog,
+    );
     if (!use) return undefined;
     reads.push(...(use.reads ?? []));
     writes.push(...(use.writes ?? []));
@@ -87,15 +90,15 @@ function tablesOf({ operation, args, connection, statement }: AppCommand, catalo
 }
 
 /** A write checks the rows on both sides of its foreign keys, and can cascade unless it only adds rows. */
-function withForeignKeys(tables: readonly string[], onlyAdds: boolean, catalog: Catalog): Use {
+function withForeignKeys(tables: readonly string[], verb: string | undefined, catalog: Catalog): Use {
   const reads: string[] = [];
   const writes = new Set(tables);
   for (const table of writes) {
     if (catalog.triggered.has(table) || catalog.indirect.has(table)) return undefined;
     for (const { child, parent, cascades } of catalog.foreignKeys) {
       if (child === table) reads.push(parent);
-      if (parent !== table || onlyAdds) continue;
-      if (cascades) writes.add(child);
+      if (parent !== table || verb === 'INSERT') continue;
+      if (cascades === 'any' || (cascades === 'delete' && verb !== 'UPDATE')) writes.add(child);
       else reads.push(child);
     }
   }

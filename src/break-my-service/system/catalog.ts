@@ -16,8 +16,8 @@ export interface Catalog {
 interface ForeignKey {
   readonly child: string;
   readonly parent: string;
-  /** Whether a change to the parent can change the child. */
-  readonly cascades: boolean;
+  /** The changes to the parent that can change the child. */
+  readonly cascades: 'never' | 'delete' | 'any';
 }
 
 /** Postgres assigns lower object IDs to everything that is built in. */
@@ -31,18 +31,20 @@ UNION SELECT 'triggered', relname, '' FROM pg_class WHERE relhasrules OR oid IN 
   SELECT tgrelid FROM pg_trigger WHERE NOT tgisinternal
   UNION SELECT coalesce(adrelid, conrelid) FROM pg_depend JOIN pg_proc p ON p.oid = refobjid AND probin IS NULL
     LEFT JOIN pg_attrdef a ON a.oid = objid LEFT JOIN pg_constraint k ON k.oid = objid)
-UNION SELECT CASE WHEN confupdtype IN ('a', 'r') AND confdeltype IN ('a', 'r') THEN 'key' ELSE 'cascade' END, c.relname, p.relname
+UNION SELECT CASE WHEN confupdtype NOT IN ('a', 'r') THEN 'any' WHEN confdeltype IN ('a', 'r') THEN 'never' ELSE 'delete' END,
+  c.relname, p.relname
   FROM pg_constraint JOIN pg_class c ON c.oid = conrelid JOIN pg_class p ON p.oid = confrelid
 UNION SELECT 'database', current_database(), ''`;
 
 const own = `NOT IN ('mysql', 'sys', 'information_schema', 'performance_schema')`;
+const inert = `('RESTRICT', 'NO ACTION')`;
 /** The queries are separate because the catalog's columns have different collations. */
 const mysql = [
   `SELECT IF(engine IN ('InnoDB', 'MyISAM') AND table_type = 'BASE TABLE', 'table', 'indirect'), table_name
      FROM information_schema.tables WHERE table_schema ${own}`,
   `SELECT 'indirect', routine_name FROM information_schema.routines WHERE routine_schema ${own}`,
   `SELECT 'triggered', event_object_table FROM information_schema.triggers WHERE trigger_schema ${own}`,
-  `SELECT IF(CONCAT(update_rule, delete_rule) REGEXP 'CASCADE|SET', 'cascade', 'key'), table_name, referenced_table_name
+  `SELECT IF(update_rule IN ${inert}, IF(delete_rule IN ${inert}, 'never', 'delete'), 'any'), table_name, referenced_table_name
      FROM information_schema.referential_constraints`,
   `SELECT 'event' FROM information_schema.events`,
 ];
@@ -68,7 +70,7 @@ export async function readCatalogs({ data, log }: AppSandbox): Promise<Map<strin
       indirect: new Set(names('indirect')),
       triggered: new Set(names('triggered')),
       foreignKeys: rows.flatMap(([type, child = '', parent]) =>
-        parent ? { child, parent, cascades: type === 'cascade' } : [],
+        parent ? { child, parent, cascades: type === 'never' || type === 'delete' ? type : 'any' } : [],
       ),
     });
   }

@@ -2,7 +2,7 @@
 
 import { html, nothing, type TemplateResult } from 'lit';
 import { keyed } from 'lit/directives/keyed.js';
-import { reviewNotice } from '../../src/common/protocol/app/evidence.ts';
+import { reviewNotice } from '../../src/common/protocol/app/finding-text.ts';
 import { isAppRun } from '../../src/common/protocol/app/lab-info.ts';
 import { mine } from '../../src/common/protocol/client-ids.ts';
 import { diagnosisRows, withoutAdvice } from '../../src/common/protocol/diagnosis.ts';

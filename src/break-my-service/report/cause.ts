@@ -1,5 +1,6 @@
 /** Derives the statements behind a violation from the run's trace, and a remedy if they support one. */
 import type { AppWarning } from '../../common/protocol/app/results.ts';
+import { isDisjoint } from '../../common/sql/values.ts';
 import { backgroundRace } from '../run/background-race.ts';
 import type { CaseRun } from '../run/run-case.ts';
 import type { Execution } from '../run/trace.ts';
@@ -8,7 +9,6 @@ import { interruptionCause } from './interruptions.ts';
 import { raceRemedy } from './race-remedy.ts';
 import { affects, findRace, type Race } from './races.ts';
 import { adviceByWarning } from './remedies.ts';
-import { isDisjoint } from './sql-values.ts';
 import { isBookkeeping, isSql, sentAt, Writes } from './writes.ts';
 
 /** @param serial the scenario's runs without faults */

@@ -1,10 +1,11 @@
 /** Explains a crash or a lost reply by comparing the run's writes with those of a run without faults. */
+
+import { sqlValues } from '../../common/sql/values.ts';
 import type { CaseRun } from '../run/run-case.ts';
 import type { Injected } from '../run/stage.ts';
 import type { Execution } from '../run/trace.ts';
 import { type Cause, cite, mayCheckOutside } from './citations.ts';
 import type { RemedyName } from './remedies.ts';
-import { sqlValues } from './sql-values.ts';
 import { isBookkeeping, isSql, sqlOf, Writes } from './writes.ts';
 
 const alike = (step: Execution, steps: readonly Execution[]): Execution[] =>

@@ -1,9 +1,9 @@
 /** Classifies a race by its statements and their values. */
 import { asRow } from '../../common/run-model/json-rows.ts';
+import { isDisjoint, isSameValue, sqlValues } from '../../common/sql/values.ts';
 import type { Execution } from '../run/trace.ts';
 import type { Race } from './races.ts';
 import type { RemedyName } from './remedies.ts';
-import { isDisjoint, isSameValue, sqlValues } from './sql-values.ts';
 import { isNoOp, isSql, sqlOf, usesLockKey } from './writes.ts';
 
 const versionColumn = /(^|_|lock|row)(version|ver|revision)$|(updat|modif)\w*(time|at|date|on)$|modified$|stamp$/;

@@ -1,11 +1,11 @@
 /** Finds the read that a race made stale, the write that it missed, and the write that then broke the invariant. */
 import { dialectOf } from '../../common/sql/analyze.ts';
 import { nameOf } from '../../common/sql/tables.ts';
+import { isDisjoint, sqlValues } from '../../common/sql/values.ts';
 import type { CaseRun } from '../run/run-case.ts';
 import type { Execution } from '../run/trace.ts';
 import { firstEqual } from '../search/baseline.ts';
 import { isEmptyReply } from '../system/statements.ts';
-import { isDisjoint, sqlValues } from './sql-values.ts';
 import {
   isBookkeeping,
   isNoOp,

@@ -3,12 +3,13 @@ import type { CitedStatement } from '../../common/protocol/app/evidence.ts';
 import { mask } from '../../common/redaction/credential-patterns.ts';
 import { isCredential, withoutCredentials } from '../../common/redaction/http-credentials.ts';
 import { isStatement } from '../../common/sql/analyze.ts';
+import { withShortLists } from '../../common/sql/short-lists.ts';
+import { sqlValues, valueText } from '../../common/sql/values.ts';
 import { commandName } from '../../engine/checkers/core/message-formatting.ts';
 import { abbreviateText } from '../../inspector/abbreviate.ts';
 import type { DecodedCommand } from '../../servers/instrumentation/wire/decoder.ts';
-import { sqlValues, valueText } from './sql-values.ts';
 
-const limits = { value: 60, list: 70, short: 320, full: 20_000 } as const;
+const limits = { value: 60, short: 320, full: 20_000 } as const;
 
 /** @param redact runs before anything is shortened or escaped, because that would hide a credential from it */
 export function statementText(
@@ -38,30 +39,4 @@ export function statementText(
   const text =
     short.length > limits.short ? `${short.slice(0, limits.short / 2)} … ${short.slice(-limits.short / 2)}` : short;
   return text === fullText ? { text } : { text, fullText };
-}
-
-/** Keeps the first items of each long list of columns, assignments or values. */
-function withShortLists(parts: readonly string[]): string[] {
-  const kept: string[] = [];
-  /** The length so far of the list at each open parenthesis. */
-  const outer: number[] = [];
-  let length = 0;
-  let skippedDepth = Number.POSITIVE_INFINITY;
-  for (const part of parts) {
-    const endsList =
-      part === ')' || /^(select|from|set|where|values|returning|on|order|group|having|limit|for|lock|;)$/i.test(part);
-    if (endsList && outer.length === skippedDepth) {
-      skippedDepth = Number.POSITIVE_INFINITY;
-      if (part !== ')') kept.push(' ');
-    }
-    if (outer.length < skippedDepth) {
-      const isCut = part === ',' && length > limits.list;
-      kept.push(isCut ? ', …' : part);
-      if (isCut) skippedDepth = outer.length;
-    }
-    if (part === '(') outer.push(length);
-    if (part === ')') length += outer.pop() ?? 0;
-    else length = endsList || part === '(' ? 0 : length + part.length;
-  }
-  return kept;
 }

@@ -21,7 +21,7 @@ export function targetsOf(step: Execution): readonly string[] {
 
 /** Returns whether a write calls a stored procedure or function, whose tables the traffic does not show. */
 export const isRoutine = (step: Execution): boolean =>
-  /^(CALL|SELECT|DO|EXECUTE)$/.test(sqlOf(step).verb) &&
+  ['CALL', 'SELECT', 'DO', 'EXECUTE'].includes(sqlOf(step).verb) &&
   targetsOf(step).length === 0 &&
   !sqlOf(step).calls.includes('nextval');
 

@@ -1,6 +1,7 @@
 /** Formats the results of Break My Service. */
 import { basename } from 'node:path';
-import { type CitedStatement, reviewNotice, rowLines } from '../../common/protocol/app/evidence.ts';
+import { type CitedStatement, rowLines } from '../../common/protocol/app/evidence.ts';
+import { reviewNotice } from '../../common/protocol/app/finding-text.ts';
 import type { AppReplayResult, AppSearchResult, AppWarning } from '../../common/protocol/app/results.ts';
 import { type CallSite, hasCallers, stackText } from '../../common/protocol/call-stack.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';

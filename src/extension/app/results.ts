@@ -5,7 +5,7 @@ import type { App } from '../../break-my-service/service-file/read.ts';
 import { offsetOf, positionOf } from '../../common/history/json-position.ts';
 import { readHistory } from '../../common/history/read.ts';
 import type { AppCase } from '../../common/protocol/app/cases.ts';
-import { reviewNotice } from '../../common/protocol/app/evidence.ts';
+import { reviewNotice } from '../../common/protocol/app/finding-text.ts';
 import { appLabInfo } from '../../common/protocol/app/lab-info.ts';
 import { type AppReport, lessonLabel } from '../../common/protocol/app/panel-report.ts';
 import type { AppReplayResult, AppSearchResult, AppWarning } from '../../common/protocol/app/results.ts';

@@ -1,7 +1,8 @@
 /** Derives a source line and its messages from a verdict. `line-problems.ts` displays them in VS Code. */
 import { isAbsolute } from 'node:path';
 import { wrap } from '../../common/platform/wrap-text.ts';
-import { type CitedStatement, reviewNotice, statementLine } from '../../common/protocol/app/evidence.ts';
+import type { CitedStatement } from '../../common/protocol/app/evidence.ts';
+import { reviewNotice, statementLine } from '../../common/protocol/app/finding-text.ts';
 import { framesOf } from '../../common/protocol/call-stack.ts';
 import { mine } from '../../common/protocol/client-ids.ts';
 import { diagnosisLines } from '../../common/protocol/diagnosis.ts';

@@ -1,6 +1,6 @@
 /** Converts verdicts to Test Explorer outcomes. */
 import { isAbsolute } from 'node:path';
-import { reviewNotice, statementLine } from '../../common/protocol/app/evidence.ts';
+import { reviewNotice, statementLine } from '../../common/protocol/app/finding-text.ts';
 import type { AppReplayResult } from '../../common/protocol/app/results.ts';
 import { stackText } from '../../common/protocol/call-stack.ts';
 import { failureRemains } from '../../common/protocol/exercise-results.ts';

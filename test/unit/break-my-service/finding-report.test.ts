@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
-import { isDisjoint, sqlValues } from '../../../src/break-my-service/report/sql-values.ts';
 import { statementText } from '../../../src/break-my-service/report/statement-text.ts';
 import { formatAppReplay, formatAppSearch } from '../../../src/cli/output/app-result.ts';
 import { junitXml } from '../../../src/cli/output/junit-xml.ts';
 import { text } from '../../../src/common/protocol/text.ts';
 import { redactEvent } from '../../../src/common/redaction/events.ts';
+import { isDisjoint, sqlValues } from '../../../src/common/sql/values.ts';
 import { randomFrom, shuffled } from '../../../src/engine/search/random.ts';
 import { outcomeOf } from '../../../src/extension/app/search-report.ts';
 import { blamedLineOf } from '../../../src/extension/editor/blamed-line.ts';

@@ -2,7 +2,6 @@
 import * as v from 'valibot';
 import { lesson } from '../lesson.ts';
 import { callStack, sourceLine } from '../source-line.ts';
-import { type Text, text } from '../text.ts';
 import { bilingual } from '../text-schema.ts';
 
 /** The `lab` field in the header of a history that Break My Service recorded. Its `scene` is the scenario's name. */
@@ -53,17 +52,6 @@ export const appFinding = v.object({
   proposed: v.optional(v.literal(true)),
 });
 export type AppFinding = v.InferOutput<typeof appFinding>;
-
-export const reviewLabel: Text = text('Difference to review', '待确认的差异');
-
-export const reviewNotice: Text = text(
-  `${reviewLabel.en}: this is not a pass, but it fails a build only after you accept the invariant.`,
-  `${reviewLabel['zh-cn']}：这不算通过；接受该不变量之后，它才会使构建失败。`,
-);
-
-/** Formats a statement with its caption on one line. */
-export const statementLine = ({ caption, text: sent }: CitedStatement): Text =>
-  text(`${caption.en} ${sent}`, `${caption['zh-cn']}${sent}`);
 
 /** Formats rows as a plain text table, with the column names first. */
 export function rowLines(rows: OffendingRows | undefined): string[] {

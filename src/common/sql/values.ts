@@ -1,9 +1,7 @@
 /** Reads the values that a SQL statement stores and compares. Anything but a plain `column = constant` stays unknown. */
-import { dialectOf, isStatement } from '../../common/sql/analyze.ts';
-import { nameOf } from '../../common/sql/tables.ts';
-import { stringValue, type Token, tokenize } from '../../common/sql/tokens.ts';
-import { toHistoryValue } from '../../servers/instrumentation/tracer.ts';
-import type { DecodedCommand } from '../../servers/instrumentation/wire/decoder.ts';
+import { analyzeCommand, dialectOf, isStatement } from './analyze.ts';
+import { nameOf } from './tables.ts';
+import { stringValue, type Token, tokenize } from './tokens.ts';
 
 export interface BoundToken extends Token {
   /** The value of a literal or a parameter, as text. */
@@ -22,11 +20,15 @@ export interface SqlValues {
   readonly required: ReadonlyMap<string, string>;
 }
 
-type Command = Pick<DecodedCommand, 'operation' | 'args'>;
+interface Command {
+  readonly operation: string;
+  readonly args: readonly unknown[];
+}
 
 export function valueText(value: unknown): string {
-  const plain = typeof value === 'string' || Buffer.isBuffer(value) ? String(value) : toHistoryValue(value);
-  return typeof plain === 'string' ? plain : JSON.stringify(plain);
+  if (value instanceof Uint8Array) return new TextDecoder().decode(value);
+  if (typeof value !== 'object') return String(value ?? null);
+  return JSON.stringify(value, (_, item: unknown) => (typeof item === 'bigint' ? String(item) : item));
 }
 
 function bind({ operation, args: [sql, ...parameters] }: Command): BoundToken[] {
@@ -112,7 +114,7 @@ export function isSameValue(one: string | undefined, other: string | undefined):
 /** Returns whether a write provably concerns other rows than those that a statement on the same table selects. */
 export function isDisjoint(statement: Command, write: Command): boolean {
   const { stored, required } = sqlValues(write);
-  const isInsert = /^\s*insert\b/i.test(String(write.args[0]));
+  const isInsert = analyzeCommand({ operation: write.operation, value: write.args }).verb === 'INSERT';
   return [...sqlValues(statement).required].some(([column, value]) => {
     const other = isInsert ? stored.get(column) : stored.has(column) ? undefined : required.get(column);
     return other !== undefined && other !== 'null' && !isSameValue(value, other);

@@ -11,9 +11,12 @@ import { type Catalogs, conflicts, type Footprint, footprintOf, union } from './
 
 const endsTransaction = ({ command }: Execution): boolean => /commit|rollback/.test(command.statement.role);
 
+/** The shapes of the commands with which pools test a connection. */
+const pings: ReadonlySet<string> = new Set(['', 'PING', 'SELECT ?']);
+
 /** Other setup commands can release a lock, as `ROLLBACK TO` and `SET autocommit` do. */
 const isInert = ({ command: { statement } }: Execution): boolean =>
-  statement.role === 'setup' && /^(|PING|SELECT \?)$/i.test(statement.shape);
+  statement.role === 'setup' && pings.has(statement.shape.toUpperCase());
 
 export class EquivalentPauses {
   readonly #catalogs: Catalogs;

@@ -74,7 +74,7 @@ function tablesOf({ operation, args, connection, statement }: AppCommand, catalo
     if (one.kind === 'session' || (one.step && !one.isTwoPhase)) continue;
     const tables = [...one.reads, ...one.writes.map(({ table }) => table)];
     if (tables.some((table) => !named.includes(table.toLowerCase()))) return undefined;
-    if (!/^(SELECT|INSERT|UPDATE|DELETE|REPLACE)$/.test(one.verb)) return undefined;
+    if (one.verb !== 'SELECT' && one.kind !== 'write') return undefined;
     if (one.lock) writes.push(...named);
     if (one.verb === 'SELECT' && one.writes.length === 0) continue;
     const use = withForeignKeys(

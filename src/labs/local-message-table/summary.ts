@@ -44,8 +44,8 @@ function summarizePoison({ events, orders, verdict }: TracedRun, poison: OrderTr
   const rejections = rejectionsOf(poison);
   const deadLetter = lastStates(events).find((state) => parked(state)?.id === poison.id);
   const later = orders.filter(({ row }) => row && poison.row && row.index > poison.row.index);
-  const { same = [], others = [] } = Object.groupBy(later, ({ customer }) =>
-    customer === poison.customer ? 'same' : 'others',
+  const { same = [], others = [] } = Object.fromEntries(
+    Map.groupBy(later, ({ customer }) => (customer === poison.customer ? 'same' : 'others')),
   );
   const overtaking = same.find(({ withdrawals }) => withdrawals.length > 0);
   const blocked = others.find(({ withdrawals }) => withdrawals.length === 0);

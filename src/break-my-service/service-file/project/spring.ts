@@ -165,9 +165,11 @@ export function springPlan(
 
 /** The name of a variable cannot express a map key such as `slave_1`, so such properties are passed as JSON. */
 function variablesFor(properties: Readonly<Record<string, string>>): Record<string, string> {
-  const { exact, plain = [] } = Object.groupBy(
-    Object.entries(properties).filter(([name]) => !standard.test(name)),
-    ([name]) => (/[-_A-Z].*\./.test(name) ? 'exact' : 'plain'),
+  const { exact, plain = [] } = Object.fromEntries(
+    Map.groupBy(
+      Object.entries(properties).filter(([name]) => !standard.test(name)),
+      ([name]) => (/[-_A-Z].*\./.test(name) ? 'exact' : 'plain'),
+    ),
   );
   return {
     ...Object.fromEntries(plain.map(([name, value]) => [variableFor(name), value])),

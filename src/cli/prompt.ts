@@ -2,7 +2,7 @@
 import { createInterface } from 'node:readline';
 import { type Text, text } from '../common/protocol/text.ts';
 import { language } from './arguments/language-and-usage-error.ts';
-import { formatLine, progress } from './output/output.ts';
+import { formatLine, progress, warn } from './output/output.ts';
 import { Interrupted } from './signals.ts';
 
 /** How long to wait for the rest of a paste, in milliseconds. The shell would run any lines that are left unread. */
@@ -38,7 +38,7 @@ export function prompt(
       reader.close();
     });
     reader.on('close', () => {
-      if (lines.length === 0) process.stderr.write('\n');
+      if (lines.length === 0) warn(text('', ''));
       resolve(lines.join('\n'));
     });
     reader.prompt();

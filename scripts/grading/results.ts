@@ -54,7 +54,7 @@ export function isExpected({ kind, verdict }: Outcome): boolean {
 }
 
 export function formatTotals(results: readonly Outcome[]): string {
-  const groups = Object.groupBy(results, categoryOf);
+  const groups = Object.fromEntries(Map.groupBy(results, categoryOf));
   const wrong = results.filter(({ kind }) => kind === 'wrong').length;
   const counts = categories.map((category) => `${groups[category]?.length ?? 0} ${category}`);
   return `${wrong} wrong and ${results.length - wrong} correct solutions: ${counts.join(', ')}`;

@@ -75,3 +75,7 @@ const mayLock = { postgres: /advisory|\bfor\s|;\s*\S/i, mariadb: /lock|\bfor\s|;
  */
 export const isPlainRead = (sql: string, dialect: SqlDialect): boolean =>
   /^\s*select\b/i.test(sql) && !mayLock[dialect].test(sql);
+
+/** Analyzes only a statement's leading words, because a statement in a dump can have megabytes. */
+export const analyzeStart = (sql: string, dialect: SqlDialect = 'postgres'): Statement =>
+  analyze(/^\w*\s*\w*/.exec(sql)?.[0] ?? '', dialect);

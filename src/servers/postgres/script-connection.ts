@@ -3,11 +3,11 @@
  * SET LOCAL depend on that. A savepoint before each statement keeps a failure from undoing the earlier ones.
  */
 import type { Client, DatabaseError } from 'pg';
+import { analyzeStart } from '../../common/sql/predicates.ts';
 import type { Endpoint } from '../core/admin.ts';
 import { connectPostgres, disconnect } from './connection.ts';
 
 const savepoint = 'SAVEPOINT distributed_lab;';
-const control = /^(BEGIN|START|COMMIT|END|ROLLBACK|ABORT|SAVEPOINT|RELEASE|(PREPARE|SET) TRANSACTION)\b/i;
 /** The errors of a statement that cannot run in a transaction, or needs the earlier statements to be committed. */
 const needsCommit = ['25001', '2D000', '55P04', '55006', '53200'];
 const chunkBytes = 1 << 20;
@@ -55,7 +55,8 @@ export class ScriptConnection {
   async run(sql: string, input?: string): Promise<unknown[][]> {
     this.inserted = 0;
     const release = this.#hasSavepoint ? `RELEASE ${savepoint}` : '';
-    if (control.test(sql)) {
+    const { kind, words } = analyzeStart(sql, 'postgres');
+    if (kind === 'transaction' || (kind === 'session' && words[1] === 'TRANSACTION')) {
       if (this.#isImplicit) await this.commit();
       else if (release) await this.#query(release);
       this.#hasSavepoint = false;

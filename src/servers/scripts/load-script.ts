@@ -4,6 +4,7 @@ import { dirname, join, resolve } from 'node:path';
 import { unlessAborted } from '../../common/platform/timeouts.ts';
 import { errorMessage } from '../../common/protocol/errors.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
+import { analyzeStart } from '../../common/sql/predicates.ts';
 import type { ScriptStatement } from '../../common/sql/script.ts';
 import { readScript } from './read-script.ts';
 import { ScriptError, type ScriptOptions, type ScriptSession } from './session.ts';
@@ -74,7 +75,8 @@ export async function loadScript(
       }
     };
     for (const statement of statements) {
-      const canWait = /^INSERT\b/i.test(statement.sql) && statement.sql.length < batchLimits.statementLength;
+      const canWait =
+        analyzeStart(statement.sql).verb === 'INSERT' && statement.sql.length < batchLimits.statementLength;
       if (!canWait || waiting.length === batchLimits.statements) await flush();
       reach(statement);
       if (canWait) {

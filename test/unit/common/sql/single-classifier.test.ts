@@ -16,7 +16,9 @@ const exceptions = {
   'src/inspector/sql/statements.ts': 'extracts the arguments of advisory lock calls',
   'src/servers/mariadb/connector/statement.ts': "recognizes the drivers' handshakes",
   'src/servers/mariadb/innodb-status.ts': "parses InnoDB's status report",
+  'src/servers/mariadb/script-session.ts': 'extracts the database that a dump statement changes',
   'src/servers/postgres/external/run-traffic.ts': 'searches raw bytes without statement boundaries',
+  'src/servers/postgres/script-session.ts': 'recognizes the cleanup statements of pg_dump',
   'webview/sequence/model/app/commands.ts': 'shortens statements for display',
 };
 

@@ -69,6 +69,11 @@ describe('the statements and the suggestion of a finding', function () {
         remedies.redis,
         ({ diagnosis }) => assert.match(diagnosis.reaction.en, /resumed, sent CALL grant_coupon/),
       ],
+      [
+        { together: posts('ticket', {}, {}), noRows: oneCoupon },
+        /^check GET used\nmissed SET used 1\nwrite CALL/,
+        undefined,
+      ],
       [{ together: posts('save', { earns: 1 }, { earns: 1 }), noRows: counted }, overwrite, remedies.lostUpdate],
       [
         { together: posts('save', { name: 'new' }, { bio: 'new' }), noRows: memberWith('name <> bio') },

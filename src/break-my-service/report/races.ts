@@ -3,7 +3,7 @@ import { dialectOf } from '../../common/sql/analyze.ts';
 import { nameOf } from '../../common/sql/tables.ts';
 import { isDisjoint, sqlValues } from '../../common/sql/values.ts';
 import type { CaseRun } from '../run/run-case.ts';
-import type { Execution } from '../run/trace.ts';
+import type { Attempt, Execution } from '../run/trace.ts';
 import { firstEqual } from '../search/baseline.ts';
 import { isEmptyReply } from '../system/statements.ts';
 import {
@@ -118,12 +118,16 @@ function readsAfter(
 ): Execution[] {
   const together = stage.deployment.sandbox.app.config.scenarios[planned.scenario]?.together ?? [];
   // Identical requests share one serial run.
-  const standsFor = (request: number | undefined, { attempt }: Execution): boolean =>
+  const standsFor = (request: number | undefined, attempt: Attempt | undefined): boolean =>
     request !== undefined &&
     attempt !== undefined &&
     firstEqual(together, request) === firstEqual(together, attempt.request);
-  const model = serial.find((one) => standsFor(one.planned.order[0], write));
-  const request = model?.planned.order.slice(1).find((one) => standsFor(one, check));
+  // A request can leave a write, such as a cache eviction, to the background.
+  const writer =
+    write.attempt ??
+    stage.trace.attempts.findLast((one) => one.gateway === write.command.connection.gateway && one !== check.attempt);
+  const model = serial.find((one) => standsFor(one.planned.order[0], writer));
+  const request = model?.planned.order.slice(1).find((one) => standsFor(one, check.attempt));
   return model?.stage.trace.steps.filter((step) => requestOf(step) === request && isRead(step)) ?? [];
 }
 

@@ -4,12 +4,15 @@ import { isComplete } from '../../common/protocol/search-result.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
 import { formatList } from '../../engine/checkers/core/message-formatting.ts';
 import { searchResultOf } from '../report/search-result.ts';
+import { finalAttempts } from '../run/invariants.ts';
+import type { CaseRun } from '../run/run-case.ts';
 import { responsesIn } from '../search/baseline.ts';
 import type { ScenarioRunner } from '../search/scenario-runner.ts';
 import { type SearchLimits, searchScenario } from '../search/search-scenario.ts';
 import { requireSharedSession } from '../search/shared-session.ts';
 import { canFailBuild, proposalsOf } from '../service-file/invariant-lists.ts';
 import type { AppScenario } from '../service-file/schema.ts';
+import { describeResponse } from '../system/http.ts';
 
 export async function searchWithProposals(runner: ScenarioRunner, limits: SearchLimits): Promise<AppSearchResult> {
   const { app, signal } = runner.deployment.sandbox;
@@ -24,7 +27,7 @@ export async function searchWithProposals(runner: ScenarioRunner, limits: Search
   const result = await searchResultOf(runner, first, limits.seed);
   const run = first.failure?.run;
   if (proposalsOf(scenario).length === 0 || (run && !run.violation?.proposed)) return result;
-  result.notes.unshift(...reviewNotes(runner, scenario));
+  result.notes.unshift(...(run ? outcomeNotes(run) : []), ...reviewNotes(runner, scenario));
   if (!canFailBuild(config, scenario)) {
     result.scope?.unshift(...limitsOf(runner, scenario));
     return result;
@@ -35,6 +38,19 @@ export async function searchWithProposals(runner: ScenarioRunner, limits: Search
   const second = await searchResultOf(runner, await searchScenario(runner, limits), limits.seed);
   const hasPassed = !second.search.found && !second.interrupted && isComplete(second.search);
   return hasPassed ? result : { ...second, notes: [run.verdict.sentence, ...second.notes] };
+}
+
+/** Serial runs do not show how a service reports an error, so a failure may have been counted as a success. */
+function outcomeNotes({ stage, violation }: CaseRun): Text[] {
+  const { response } = finalAttempts(stage).find((attempt) => stage.hasFailedCommand(attempt)) ?? {};
+  if (!response || (response.status ?? 500) >= 400 || violation?.query?.includes('{count.') === false) return [];
+  const shown = describeResponse(response);
+  return [
+    text(
+      `The response after the fault counted as a success (${shown}). If it reports a failure, describe that in "outcome".`,
+      `故障之后的响应被计为成功（${shown}）。如果它表示失败，请用 "outcome" 加以说明。`,
+    ),
+  ];
 }
 
 function reviewNotes({ deployment }: ScenarioRunner, scenario: AppScenario): Text[] {

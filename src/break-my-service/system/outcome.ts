@@ -86,8 +86,10 @@ export function inferOutcome(responses: readonly HttpResponse[]): OutcomeRule | 
   const [first, ...others] = successes.map(wrapperField);
   if (first && others.every((field) => String(field) === String(first)))
     return { success: { [`$.${first[0]}`]: first[1] } };
-  const isGraphQl = (response: HttpResponse): boolean => String(fieldsOf(response).map(([name]) => name)) === 'data';
-  return successes.some(isGraphQl) ? { success: { '$.errors': null } } : undefined;
+  // JSON-RPC and GraphQL have a field that only failures show.
+  const names = new Set(successes.flatMap(fieldsOf).map(([name]) => name));
+  if (names.has('result')) return { success: { '$.error': null } };
+  return names.has('data') && names.size === 1 ? { success: { '$.errors': null } } : undefined;
 }
 
 /** Returns the fields of a 2xx body that conventionally carry an outcome, in a form that is equal for equal outcomes. */

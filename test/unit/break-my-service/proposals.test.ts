@@ -71,6 +71,7 @@ describe('proposed invariants', () => {
     const ruleFor = (...bodies) => inferOutcome(bodies.map(ok))?.success;
     assert.deepEqual(ruleFor({ errno: 0, errmsg: '成功' }), { '$.errno': 0 });
     assert.deepEqual(ruleFor({ code: 1, success: true, data: 4 }), { '$.success': true });
+    assert.deepEqual(ruleFor({ jsonrpc: '2.0', id: 1, result: {} }), { '$.error': null });
     assert.equal(ruleFor({ id: 1, status: 0 }), undefined);
     assert.equal(ruleFor({ code: 'A1' }, { code: 'B2' }), undefined);
     assert.deepEqual(

@@ -78,7 +78,11 @@ async function installedJdks(files: ProjectFiles): Promise<{ home: string; versi
   return [
     java ? join(await realpath(java), '../..').replace(/[/\\]jre$/, '') : '',
     ...others.filter((home) => files.has(join(home, isWindows ? 'bin/javac.exe' : 'bin/javac'))),
-  ].map((home) => ({ home, version: majorOf(/JAVA_VERSION="(.*)"/.exec(files.read(join(home, 'release')))?.[1]) }));
+  ].map((home) => {
+    const declared = majorOf(/JAVA_VERSION="(.*)"/.exec(files.read(join(home, 'release')))?.[1]);
+    // Several distributions of JDK 8 have no such file.
+    return { home, version: declared || (files.has(join(home, 'jre/lib/rt.jar')) ? 8 : 0) };
+  });
 }
 
 /** Any recent Maven will do and needs no download, but a Gradle build depends on its wrapper's version. */

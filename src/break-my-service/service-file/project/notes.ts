@@ -54,6 +54,10 @@ const templates = {
     'Once the service reads the address of its database from a variable, add a "run" step for % to "prepare".',
     '服务改为从变量读取数据库地址后，请在 "prepare" 中添加运行 % 的 "run" 步骤。',
   ),
+  fixedPort: text(
+    'The project does not seem to read %. The sandbox uses random ports, so the service must take the port from a variable or a URL.',
+    '项目似乎没有读取 %。沙箱使用随机端口，因此服务必须从变量或 URL 中获取端口。',
+  ),
   password: text(
     "No password setting was found beside %. The sandbox's Redis requires the password in REDIS_PASSWORD.",
     '没有找到与 % 配套的密码设置。沙箱的 Redis 需要 REDIS_PASSWORD 中的密码。',

@@ -108,6 +108,10 @@ export function connectionsOf(
   notes.push(
     ...note('address', ...needed.filter((kind) => !servers.includes(kind)).map(serverName)),
     ...note('port', !hasPort && !Object.keys(env).some((name) => httpPort.test(name)) && 'PORT'),
+    ...note(
+      'fixedPort',
+      ...Object.keys(env).filter((name) => env[name]?.endsWith('.port}') && !names.includes(name) && name !== 'PGPORT'),
+    ),
     ...note('unset', ...unset),
   );
   return { database, env, notes, servers: [...needed, ...servers] };

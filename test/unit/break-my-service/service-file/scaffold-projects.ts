@@ -59,6 +59,20 @@ export const projects: { name: string; files: Record<string, string>; has: strin
   { name: 'an empty folder', files: {}, has: ['start command could not be determined'], lacks: ['node', 'ready'] },
   { name: 'a damaged package.json', files: { 'package.json': '{', 'app.js': '' }, has: ['"node app.js"'] },
   {
+    name: 'a database without a port setting',
+    files: { 'package.json': '{"dependencies":{"pg":"8"}}', 'app.js': 'connect(process.env.DB_HOST)' },
+    has: ['does not seem to read DB_PORT'],
+  },
+  {
+    name: 'a database with a port setting',
+    files: {
+      'package.json': '{"dependencies":{"pg":"8"}}',
+      'app.js': 'connect(process.env.DB_HOST, process.env.DB_PORT)',
+    },
+    has: ['<postgres.port>'],
+    lacks: ['没有读取'],
+  },
+  {
     name: 'Maven modules',
     files: reactor,
     has: [

@@ -36,7 +36,10 @@ export async function createServiceFile(): Promise<void> {
 /** @param target may name the `.http` file to read, or the service file to change */
 export async function addServiceRequest({ path }: Target): Promise<void> {
   requireFolders();
-  const uri = path === undefined ? undefined : vscode.Uri.file(path);
+  // The palette passes no file, and the title button does not always pass one.
+  const active = vscode.window.activeTextEditor?.document.uri;
+  const open = active && isHttpFile(active) ? active : undefined;
+  const uri = path === undefined ? open : vscode.Uri.file(path);
   const imported = await (uri && isHttpFile(uri) ? chooseHttpRequest(uri) : chooseRequest());
   if (!imported) return;
   const destination = uri && !isHttpFile(uri) ? serviceFileAt(uri) : await chooseDestination();

@@ -64,7 +64,10 @@ describe('the verdicts of Break My Service', function () {
     const together = [post('private', { name: 'Buy', times: 2, headers, json: { user: variable('id') } })];
     const { buy } = await searchAll({ env: wrapped }, { buy: { before, together, proposed: {} } });
     const { finding, sentence, diagnosis } = buy.search?.verdict ?? assert.fail(buy.message);
-    assert.match(sentence.en, /proposed invariant "account.balance \(id = 'ann'\) stays between 0 and 100"/);
+    assert.match(
+      sentence.en,
+      /proposed invariant "account.balance \(id = 'ann'\) stays between 0 and 100".*: the value was -100/,
+    );
     assert.match(diagnosis.fault.en, /Buy/);
     assert.equal(finding.proposed, true);
     const saved = JSON.parse(readFileSync(folder.path('app.json'), 'utf8'));
@@ -80,6 +83,12 @@ describe('the verdicts of Break My Service', function () {
     assertError(results.refused, /every response body reports a failure/);
     for (const result of [results.spend, results.transfer]) assertPassed(result);
     assert.match(english(results.transfer.scope), /Only proposed invariants.*\nNo serial request was refused/);
+  });
+
+  itInFullSuite('says when proposals pass although the writes are not atomic', async () => {
+    const { split } = await searchAll({ faults: ['pause'] }, { split: proposing('split') });
+    assertPassed(split);
+    assert.match(english(split.scope), /commits its writes separately \(job → account\)/);
   });
 
   itInFullSuite('does not pass a scenario whose session exists on only one instance', async () => {

@@ -97,8 +97,10 @@ export async function propose(runner: ScenarioRunner, language: Language): Promi
   const samples = await sample(runner, tables);
   const alone = responsesIn(samples.flatMap(({ run }) => (run.planned.order.length === 1 ? run : [])));
   const inferred = config.outcome ? undefined : inferOutcome(alone);
-  // A new rule would change the results of the invariants that the user has already accepted.
-  const outcome = Object.values(config.scenarios).some((one) => canFailBuild(config, one)) ? undefined : inferred;
+  // A new rule must not change the results of accepted invariants, or reject the other responses of a login.
+  const isAffected = (one: AppScenario): boolean =>
+    canFailBuild(config, one) || (inferred?.success['$'] !== undefined && !!one.before?.some((step) => 'send' in step));
+  const outcome = Object.values(config.scenarios).some(isAffected) ? undefined : inferred;
   const status = alone.some((response) => matchesStatus('2xx', response.status)) ? '2xx' : '3xx';
   const isSuccess = (response: HttpResponse): boolean => matchesStatus(status, withOutcome(response, outcome).status);
   const successesIn = (run: CaseRun): number => responsesIn([run]).filter(isSuccess).length;

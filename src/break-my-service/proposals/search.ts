@@ -4,6 +4,7 @@ import { isComplete } from '../../common/protocol/search-result.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
 import { formatList } from '../../engine/checkers/core/message-formatting.ts';
 import { searchResultOf } from '../report/search-result.ts';
+import { isSql, targetsOf, Writes } from '../report/writes.ts';
 import { finalAttempts } from '../run/invariants.ts';
 import type { CaseRun } from '../run/run-case.ts';
 import { responsesIn } from '../search/baseline.ts';
@@ -13,6 +14,7 @@ import { requireSharedSession } from '../search/shared-session.ts';
 import { canFailBuild, proposalsOf } from '../service-file/invariant-lists.ts';
 import type { AppScenario } from '../service-file/schema.ts';
 import { describeResponse } from '../system/http.ts';
+import { isBookkeeping } from './measures.ts';
 
 export async function searchWithProposals(runner: ScenarioRunner, limits: SearchLimits): Promise<AppSearchResult> {
   const { app, signal } = runner.deployment.sandbox;
@@ -76,6 +78,7 @@ function limitsOf({ effects, baseline }: ScenarioRunner, { proposed }: AppScenar
       '只检查了建议的不变量。它们限定行数、数值和成功次数，不检查 Redis、被覆盖的文本，也不检查对不同表的写入是否同时生效。',
     ),
   ];
+  limits.push(...separateCommits(baseline.runs[0] as CaseRun));
   if (unchecked.length > 0)
     limits.push(text(`No invariant checks the changes to ${names.en}.`, `没有不变量检查 ${names['zh-cn']} 的改动。`));
   if (responsesIn(baseline.runs).every(({ status = 500 }) => status < 400)) {
@@ -87,4 +90,21 @@ function limitsOf({ effects, baseline }: ScenarioRunner, { proposed }: AppScenar
     );
   }
   return limits;
+}
+
+/** Only the user knows whether a later write is essential or best-effort, so this is not proposed as an invariant. */
+function separateCommits(run: CaseRun): Text[] {
+  const writes = new Writes(run);
+  const own = writes.applied.filter((step) => isSql(step) && step.attempt === run.stage.trace.attempts[0]);
+  const groups = Array.from(Map.groupBy(own, (step) => writes.visibleAt(step)).values(), (steps) =>
+    [...new Set(steps.flatMap(targetsOf))].filter((table) => !isBookkeeping(table)).join(' + '),
+  );
+  const commits = [...new Set(groups)].filter(Boolean);
+  if (commits.length < 2) return [];
+  return [
+    text(
+      `The request commits its writes separately (${commits.join(' → ')}), so a failure can leave only the earlier ones. If these tables must agree, add a "noRows" query that compares them.`,
+      `该请求分多次提交写入（${commits.join(' → ')}），出错时可能只留下前面的写入。如果这些表必须保持一致，请添加比较它们的 "noRows" 查询。`,
+    ),
+  ];
 }

@@ -99,8 +99,14 @@ async function queries({ stage, path, scenario, variables }: Context): Promise<V
       );
     }
     if (count === 0) continue;
-    const observed = text(`the query returned ${count} ${count === 1 ? 'row' : 'rows'}`, `查询返回了 ${count} 行`);
-    return { kind: 'noRows', invariant, query, observed, rows: tableOf(result) };
+    const rows = tableOf(result);
+    // "Returned 1 row" would contradict a count of 2.
+    const isAmount = path.at(-1) === 'proposed' || /^(count|sum)\b/i.test(String(rows.columns));
+    const value = isAmount && count * rows.columns.length === 1 && rows.values[0]?.[0];
+    const observed = value
+      ? text(`the value was ${value}`, `实际值为 ${value}`)
+      : text(`the query returned ${count} ${count === 1 ? 'row' : 'rows'}`, `查询返回了 ${count} 行`);
+    return { kind: 'noRows', invariant, query, observed, rows };
   }
   return undefined;
 }

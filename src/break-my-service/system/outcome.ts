@@ -86,6 +86,8 @@ export function inferOutcome(responses: readonly HttpResponse[]): OutcomeRule | 
   const [first, ...others] = successes.map(wrapperField);
   if (first && others.every((field) => String(field) === String(first)))
     return { success: { [`$.${first[0]}`]: first[1] } };
+  const word = successes.find(({ body }) => /^(success|true)$/i.test(body));
+  if (word) return { success: { $: word.body } };
   // JSON-RPC and GraphQL have a field that only failures show.
   const names = new Set(successes.flatMap(fieldsOf).map(([name]) => name));
   if (names.has('result')) return { success: { '$.error': null } };

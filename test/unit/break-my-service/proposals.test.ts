@@ -72,6 +72,7 @@ describe('proposed invariants', () => {
     assert.deepEqual(ruleFor({ errno: 0, errmsg: '成功' }), { '$.errno': 0 });
     assert.deepEqual(ruleFor({ code: 1, success: true, data: 4 }), { '$.success': true });
     assert.deepEqual(ruleFor({ jsonrpc: '2.0', id: 1, result: {} }), { '$.error': null });
+    assert.deepEqual(inferOutcome([{ status: 200, body: 'success' }]).success, { $: 'success' });
     assert.equal(ruleFor({ id: 1, status: 0 }), undefined);
     assert.equal(ruleFor({ code: 'A1' }, { code: 'B2' }), undefined);
     assert.deepEqual(

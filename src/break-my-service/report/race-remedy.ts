@@ -27,6 +27,8 @@ export function raceRemedy(race: Race, steps: readonly Execution[]): RemedyName 
   if (!dependent) return damage && !isSql(damage) && /set/i.test(damage.command.operation) ? 'staleCopy' : undefined;
   if (isNoOp(dependent)) return damage && 'ignoredResult';
   const [own, other] = [sqlOf(dependent), sqlOf(missed)];
+  // The verb describes only the last write, which may not be the one that conflicts.
+  if (own.writes.length > 1 || other.writes.length > 1) return undefined;
   if (own.verb === 'INSERT') return other.verb === 'INSERT' && !own.onConflict ? 'insertRace' : undefined;
   if (sqlOf(check).lock)
     return check.transaction && check.transaction === dependent.transaction ? undefined : 'shortLock';

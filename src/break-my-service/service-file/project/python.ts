@@ -16,6 +16,9 @@ import {
 } from './service.ts';
 import { configuredPort, connectionsOf } from './variables.ts';
 
+/** A function that runs only when the user invokes it, such as `flask createdb`. */
+const cliCommand = /^@[\w.]+\.command\b.*(?:\r?\n@.*)*\r?\n(?:async )?def .*(?:[\r\n]+[ \t].*)*/gm;
+
 const manifest = /^(?:pyproject\.toml|requirements\.txt|Pipfile|setup\.py|manage\.py)$/;
 const requirementFiles = ['', '/local', '/dev', '/base'].map((name) => `requirements${name}.txt`);
 const optionalTables = /^\[(?:project\.optional-dependencies|dependency-groups)\].*(?:\r?\n(?!\[).*)*/gm;
@@ -157,6 +160,8 @@ function planOf(service: Service, entry: Entry, driver: string): Plan {
     start: `${python} ${entry.start}`,
     build,
     migrate: migrate && !isFixed ? `${python} ${migrate}` : undefined,
-    atStartup: /\.create_all\b|generate_schemas|create table if not exists/i.test(code) ? 'creates-tables' : undefined,
+    atStartup: /\.create_all\b|generate_schemas|create table if not exists/i.test(code.replace(cliCommand, ''))
+      ? 'creates-tables'
+      : undefined,
   };
 }

@@ -38,6 +38,18 @@ describe('scaffolding a service file', () => {
     });
   }
 
+  it('does not assume that a command creates the tables at startup', async () => {
+    const notesFor = async (prefix, code) => {
+      const root = await write(
+        { 'requirements.txt': 'flask\npymysql', 'app.py': `app = Flask(__name__)\n${code}` },
+        prefix,
+      );
+      return (await scaffoldApp(root, 'en')).notes.map(({ en }) => en).join();
+    };
+    assert.match(await notesFor('a/', '@click.command()\ndef createdb():\n    db.create_all()'), /migration/);
+    assert.doesNotMatch(await notesFor('b/', 'db.create_all()'), /migration/);
+  });
+
   it('chooses among services by route, port or name', async () => {
     const root = await write(reactor);
     const first = async (path: string, port?: number) => (await findServices(root, { path, port }))[0]?.id;

@@ -19,7 +19,7 @@ export const driversIn = (dependencies: string): InspectedKind[] =>
 export const databasesIn = (dependencies: string): Database[] =>
   driversIn(dependencies).filter(isDatabase) as Database[];
 
-/** The last word of a setting's name, by the part of a connection that the setting holds. */
+/** Maps each connection parameter to the suffixes of the settings that specify it. */
 const parts = Object.entries({
   url: 'jdbc[-_]?url|ur[li]|dsn|(?<!data)source|conn(?:ect(?:ion)?)?[-_]?str(?:ing)?',
   host: 'host(?:[-_]?name)?|server|ip',

@@ -24,7 +24,15 @@ export function describeFault({
     `${side} ${name} ${within.en}`,
     `${within['zh-cn']}，在 ${name} ${side === 'before' ? '之前' : '之后'}`,
   );
-  return serviceFaults[fault].describe({ who, command: name, within, where, error, length: ms * 1e6 });
+  return serviceFaults[fault].describe({
+    who,
+    command: name,
+    within,
+    where,
+    error,
+    callee: command.call && command.connection.server,
+    length: ms * 1e6,
+  });
 }
 
 /** Returns whether a request or a driver sent the command with the dropped reply again. */

@@ -80,7 +80,7 @@ export async function searchResultOf(
       shrunk: injected.map(describeFault),
       faults: injected.map(({ fault: { fault, ...point }, step: { command } }) => ({
         kind: fault,
-        target: command.connection.client.id,
+        target: point.callee ? point.server : command.connection.client.id,
         command: command.statement.label,
         ...point,
       })),

@@ -22,6 +22,6 @@ export class Behavior {
   reaction = 0;
 }
 
-export function originOf({ statement, origin }: AppCommand): string {
-  return `${statement.shape} ${origin?.line?.file}:${origin?.line?.line}`;
+export function originOf({ statement, origin, connection }: AppCommand): string {
+  return `${connection.gateway.service} ${statement.shape} ${origin?.line?.file}:${origin?.line?.line}`;
 }

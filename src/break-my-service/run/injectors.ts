@@ -2,7 +2,7 @@
 
 import type { AppFault, AppFaultKind } from '../../common/protocol/app/cases.ts';
 import type { FaultInjector } from '../../engine/plan.ts';
-import type { AppConnection } from '../system/gateway.ts';
+import { callEffects, linkName } from './call-faults.ts';
 import type { AppStage, Injected, PointListener } from './stage.ts';
 import { pointKey } from './trace.ts';
 
@@ -41,16 +41,26 @@ export const measureLeases: FaultInjector<AppStage> = listening((stage) => ({ si
 /** The command or its reply waits for the returned promise. */
 type Effect = (stage: AppStage, injected: Injected) => Promise<void> | undefined;
 
-const linkName = ({ client, server }: AppConnection): string => `${client.id}>${server}`;
-
 const effects: Readonly<Record<AppFaultKind, Effect>> = {
-  pause(stage, { fault, step }) {
+  ...callEffects,
+  async pause(stage, { fault, step }) {
+    // A caller can time out while it waits for the response.
+    if (!step.command.call) stage.trace.completed(step, step.reply);
+    await stage.pause(step, fault.side);
     stage.trace.completed(step, step.reply);
-    return stage.pause(step, fault.side);
   },
-  async crash(stage, { step }) {
+  async crash(stage, { fault, step }) {
+    const { connection } = step.command;
+    if (fault.callee) {
+      return stage.apply(() => {
+        const replaced = stage.crash(stage.deployment.named(connection.server));
+        stage.trace.completed(step, undefined);
+        connection.link.sever();
+        return replaced;
+      });
+    }
     stage.trace.completed(step, step.reply);
-    const victim = stage.deployment.running.find(({ gateway }) => gateway === step.command.connection.gateway);
+    const victim = stage.deployment.running.find(({ gateway }) => gateway === connection.gateway);
     if (victim) await stage.apply(() => stage.crash(victim));
   },
   async 'skip-time'(stage, { fault, step }) {

@@ -5,6 +5,7 @@ import { abbreviateText } from '../../inspector/abbreviate.ts';
 import type { AppRequest } from '../service-file/schema.ts';
 import { parseDuration } from '../service-file/syntax.ts';
 import { instanceNames } from '../system/deployment.ts';
+import { isToServer } from '../system/gateway.ts';
 import {
   defaultRequestTimeout,
   describeResponse,
@@ -40,8 +41,6 @@ export class Requests {
   readonly #definitions: readonly AppRequest[];
   readonly #variables: RunVariables;
   readonly #open = new Map<Attempt, Exchange & { readonly instance: ServiceProcess }>();
-  /** When a pause was last in effect, in nanoseconds. Timeouts do not count paused time. */
-  #pausedAt = 0;
   #rescues = 0;
 
   constructor(stage: AppStage, definitions: readonly AppRequest[], variables: RunVariables) {
@@ -82,8 +81,12 @@ export class Requests {
         if (attempt.response) await this.#ended(attempt, attempt.response, instance);
       const running = [...this.#open.keys()].filter(({ resumed }) => !resumed);
       const isPaused = stage.pauses.length > 0;
+      const isDelayed = stage.awaitsTimeout && stage.delayed?.attempt !== undefined;
+      if (isDelayed) stage.heldAt = stage.trace.now();
       const isBlocked =
-        (isPaused || stage.isDamaged) && (await Promise.all(running.map((one) => this.#isBlocked(one)))).every(Boolean);
+        !isDelayed &&
+        (isPaused || stage.isDamaged) &&
+        (await Promise.all(running.map((one) => this.#isBlocked(one)))).every(Boolean);
       if (running.length === 0 || (isPaused && isBlocked)) return stage.supervise();
       if (isBlocked) await this.#rescue();
       this.#enforceTimeout(running);
@@ -93,7 +96,7 @@ export class Requests {
 
   /** Ends the oldest pause. */
   resume(): void {
-    this.#pausedAt = this.#stage.trace.now();
+    this.#stage.heldAt = this.#stage.trace.now();
     this.#stage.pauses.shift()?.();
   }
 
@@ -146,7 +149,7 @@ export class Requests {
     if (response || silence < timing.poll) return false;
     if (isSpinning) return true;
     const connection = step?.command.connection;
-    const server = connection && deployment.sandbox.data.get(connection.kind);
+    const server = connection && isToServer(connection) ? deployment.sandbox.data.get(connection.kind) : undefined;
     if (connection?.session && !step?.reply && (await server?.isWaiting?.(connection.session))) return true;
     return silence > 3 * behavior.longestStep + (server?.expiring ? timing.silentAfterKey : timing.silent);
   }
@@ -167,7 +170,7 @@ export class Requests {
     for (const attempt of running) {
       const { invoke, step } = attempt;
       const exchange = this.#open.get(attempt);
-      if (!exchange || trace.now() - Math.max(invoke.time, this.#pausedAt) < parseDuration(limit) * 1e6) continue;
+      if (!exchange || trace.now() - Math.max(invoke.time, this.#stage.heldAt) < parseDuration(limit) * 1e6) continue;
       exchange.cancel('timeout');
       this.stuck.add(exchange.instance);
       const message = text(

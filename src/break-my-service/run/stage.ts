@@ -6,13 +6,14 @@ import { text } from '../../common/protocol/text.ts';
 import { wholeSystem } from '../../common/protocol/time-skips.ts';
 import { commandText } from '../../servers/instrumentation/crash-points.ts';
 import type { DecodedReply } from '../../servers/instrumentation/wire/decoder.ts';
+import type { Call } from '../calls/call.ts';
 import { parseDuration } from '../service-file/syntax.ts';
 import type { Deployment } from '../system/deployment.ts';
-import type { AppCommand, AppConnection, Interceptor } from '../system/gateway.ts';
+import { type AppCommand, type AppConnection, type Interceptor, isToServer } from '../system/gateway.ts';
 import type { ServiceProcess } from '../system/service-process.ts';
 import { keyFamily } from '../system/statements.ts';
 import type { Behavior } from './behavior.ts';
-import { type Attempt, type Execution, Trace } from './trace.ts';
+import { type Attempt, type Delivery, type Execution, Trace } from './trace.ts';
 import { RunWarnings } from './warnings.ts';
 
 export interface Injected {
@@ -20,8 +21,9 @@ export interface Injected {
   readonly step: Execution;
 }
 
-/** Returns whether a fault makes the driver report an error for a command. */
-export const failsCommand = ({ fault }: AppFault): boolean => fault === 'drop-reply' || fault === 'server-error';
+/** Returns whether a fault makes the driver report an error for a command or a call. */
+export const failsCommand = ({ fault, callee, service }: AppFault): boolean =>
+  fault === 'crash' ? Boolean(callee ?? service) : fault !== 'pause' && fault !== 'skip-time' && fault !== 'duplicate';
 
 /** Called at each injection point. The command or its reply waits for the returned promise. */
 export type PointListener = (point: AppPoint, step: Execution) => Promise<void> | undefined;
@@ -47,6 +49,12 @@ export class AppStage implements Interceptor {
   usedSpare = false;
   /** Whether a process has lost a connection or session, or was replaced. */
   isDamaged = false;
+  /** The call that a `late-request` fault holds, until its caller gives up. */
+  delayed: Execution | undefined;
+  /** Whether a `late-request` fault ended before the caller gave up. */
+  callerKeptWaiting = false;
+  /** When a fault last held the requests up, in nanoseconds. Timeouts count from this moment. */
+  heldAt = 0;
   readonly #mayUseSpare: boolean;
   /** The faults whose effects are still being applied. */
   #work: Promise<unknown> = Promise.resolve();
@@ -62,9 +70,19 @@ export class AppStage implements Interceptor {
     this.#mayUseSpare = mayUseSpare;
   }
 
-  /** Whether a fault other than a pause was injected. A pause only selects an interleaving. */
+  /** Whether a fault other than a pause was injected. A pause only selects an interleaving, unless a call times out. */
   get isDisrupted(): boolean {
-    return this.injected.some(({ fault }) => fault.fault !== 'pause');
+    return this.injected.some(({ fault }) => fault.fault !== 'pause' || this.#hasTimedOut);
+  }
+
+  /** Whether a caller is still waiting for a delayed call. It may also give up without closing the connection. */
+  get awaitsTimeout(): boolean {
+    const { delayed } = this;
+    return delayed !== undefined && (delayed.within ?? delayed.attempt)?.response === undefined;
+  }
+
+  get #hasTimedOut(): boolean {
+    return this.trace.steps.some(({ command }) => command.call?.isClosed);
   }
 
   /** Returns whether a fault made one of an attempt's commands fail. */
@@ -74,6 +92,7 @@ export class AppStage implements Interceptor {
 
   async before(command: AppCommand): Promise<void> {
     const step = this.trace.stepOf(command, true);
+    if (command.call) this.#follow(step, command.call);
     // A paused request sends nothing, even on its other connections.
     if (step.attempt?.resumed) await step.attempt.resumed;
     if (step.before) await this.onPoint?.(step.before, step);
@@ -97,7 +116,7 @@ export class AppStage implements Interceptor {
   }
 
   closed(connection: AppConnection): void {
-    this.warnings.closed(connection);
+    if (isToServer(connection)) this.warnings.closed(connection);
   }
 
   /** Ends the current {@link wait}. */
@@ -205,6 +224,25 @@ export class AppStage implements Interceptor {
     end(ms * 1e6);
   }
 
+  /** Records each delivery of a call, and the moment at which its caller gives up. */
+  #follow(step: Execution, call: Call): void {
+    const { trace } = this;
+    void call.closed.then(() => {
+      if (this.deployment.observer !== this) return;
+      trace.completed(step, undefined);
+      // A caller that timed out during a pause may need background work to recover.
+      this.isDamaged ||= this.injected.length > 0;
+    });
+    call.route = async (deliver) => {
+      let delivery: Delivery | undefined;
+      const response = await deliver(({ gateway }) => {
+        delivery = trace.beginDelivery(step, gateway);
+      });
+      if (delivery) trace.endDelivery(delivery, response);
+      return response;
+    };
+  }
+
   async #replace(old: ServiceProcess, reason: string): Promise<void> {
     const { trace, deployment } = this;
     this.isDamaged = true;
@@ -214,5 +252,9 @@ export class AppStage implements Interceptor {
     trace.record({ type: 'life', time: trace.now(), of: old.name, phase: 'start' });
     if (await deployment.replace(old, this.#mayUseSpare)) this.usedSpare = true;
     trace.record({ type: 'life', time: trace.now(), of: old.name, phase: 'ready' });
+    if (!old.gateway.service) return;
+    // The requests have been waiting for the service.
+    this.heldAt = trace.now();
+    this.resetProgress();
   }
 }

@@ -7,8 +7,9 @@ import type { Fault, HistoryEvent, Invoke, Unrecorded } from '../../common/proto
 import { withoutCredentials } from '../../common/redaction/http-credentials.ts';
 import { toHistoryValue } from '../../servers/instrumentation/recorded-values.ts';
 import type { DecodedReply } from '../../servers/instrumentation/wire/decoder.ts';
+import { type CallResponse, replayHeader } from '../calls/call.ts';
 import type { AppRequest } from '../service-file/schema.ts';
-import type { AppCommand, Gateway } from '../system/gateway.ts';
+import { type AppCommand, type Gateway, replyOf } from '../system/gateway.ts';
 import { type HttpResponse, parsedBody } from '../system/http.ts';
 import { isEmptyReply } from '../system/statements.ts';
 import { type Behavior, originOf } from './behavior.ts';
@@ -31,12 +32,27 @@ export interface Attempt {
   isSpinning: boolean;
 }
 
+/** A callee's handling of a call. */
+export interface Delivery {
+  readonly call: Execution;
+  /** Undefined for a test double. */
+  readonly gateway: Gateway | undefined;
+  readonly invoke: Invoke;
+  task?: string | undefined;
+  /** Null if the connection to the callee failed. */
+  response?: CallResponse | null;
+  /** Whether the callee made a durable write or, if its data is not visible, accepted a call that is not a read or a replay. */
+  tookEffect: boolean;
+}
+
 /** One execution of a command in a run. Its points are undefined where no fault may be injected. */
 export interface Execution {
   readonly command: AppCommand;
-  /** Undefined for background work. */
+  /** The call that a named service was handling when it sent the command. */
+  readonly within?: Delivery | undefined;
+  /** The request that caused the command, directly or through calls. Undefined for background work. */
   readonly attempt: Attempt | undefined;
-  /** The `op` of the request or the background operation. */
+  /** The `op` of the request, the delivery or the background operation. */
   readonly parent: number;
   /** For background work, the request that began the command's transaction and has already responded. */
   outlives?: Attempt | undefined;
@@ -44,6 +60,10 @@ export interface Execution {
   after?: AppPoint | undefined;
   invoke?: Invoke;
   reply?: DecodedReply;
+  /** Whether the history has the command's outcome. */
+  isComplete?: boolean;
+  /** Whether the sender was left without a reply. */
+  isUnanswered?: boolean;
   /** When the program issued the command, in nanoseconds. */
   readonly issuedAt: number;
   /** When the reply arrived or, until then, when the command was issued. In nanoseconds. */
@@ -63,6 +83,7 @@ export class Trace {
   readonly events: HistoryEvent[] = [];
   readonly attempts: Attempt[] = [];
   readonly steps: Execution[] = [];
+  readonly deliveries: Delivery[] = [];
   /** When background work last did more than poll, in nanoseconds. */
   backgroundAt = 0;
   readonly #epoch = performance.now();
@@ -123,15 +144,40 @@ export class Trace {
       });
   }
 
+  beginDelivery(call: Execution, gateway: Gateway | undefined): Delivery {
+    const { connection, statement } = call.command;
+    const { op: parent, value } = this.sent(call);
+    const invoke = this.#invoke({ process: connection.server, operation: statement.label, parent, value });
+    const delivery = { call, gateway, invoke, tookEffect: false };
+    this.deliveries.push(delivery);
+    return delivery;
+  }
+
+  endDelivery(delivery: Delivery, response: CallResponse | undefined): void {
+    const { call, gateway, invoke } = delivery;
+    const isReplay = response?.headers[replayHeader] === 'true';
+    const isAccepted = response !== undefined && response.status < 400 && call.command.statement.role === 'write';
+    const own = this.steps.filter(({ within }) => within === delivery);
+    delivery.response = response ?? null;
+    delivery.tookEffect = gateway && own.length > 0 ? own.some(({ isDurable }) => isDurable) : isAccepted && !isReplay;
+    call.isDurable ||= delivery.tookEffect;
+    if (response)
+      this.#complete(invoke, 'ok', { ...Object(replyOf(response).value), ...(isReplay && { replayed: true }) });
+    else this.#complete(invoke, 'info', undefined, 'Connection is closed.');
+  }
+
   /** Returns a command's step. A command that was sent before the run began gets its step when its reply arrives. */
   stepOf(command: AppCommand, isNew: boolean): Execution {
     const known = this.#byCommand.get(command);
     if (known) return known;
-    const attempt = isNew ? this.#senderOf(command) : undefined;
+    const { service } = command.connection.gateway;
+    const within = isNew && service ? this.#deliveryOf(command) : undefined;
+    const attempt = isNew && !service ? this.#senderOf(command) : within?.call.attempt;
     const step: Execution = {
       command,
+      within,
       attempt,
-      parent: attempt?.invoke.op ?? this.#backgroundOf(command.connection.gateway),
+      parent: (within ?? attempt)?.invoke.op ?? this.#backgroundOf(command.connection.gateway),
       issuedAt: this.now(),
     };
     step.time = step.issuedAt;
@@ -141,7 +187,8 @@ export class Trace {
     if (isNew && (attempt || !this.#isPoll(command) || this.#productive.has(command.transaction)))
       step.before = this.#point(step, 'before');
     if (attempt) attempt.step = step;
-    if (attempt && step.before) attempt.task ??= command.origin?.task;
+    const handler = within ?? attempt;
+    if (handler && step.before) handler.task ??= command.origin?.task;
     return step;
   }
 
@@ -169,12 +216,16 @@ export class Trace {
       return;
     }
     if (role === 'setup' || role === 'begin') return;
-    const isProductive = !isEmptyReply(reply) || this.#productive.has(transaction);
+    const isProductive = !command.call && (!isEmptyReply(reply) || this.#productive.has(transaction));
     if (connection.transaction && !this.#openers.has(connection.transaction))
       this.#openers.set(connection.transaction, step);
     if (connection.transaction && isProductive) this.#productive.add(connection.transaction);
-    step.isDurable =
-      !reply.error && !connection.transaction && (role === 'write' || (role === 'commit' && transaction?.has('write')));
+    if (command.call && attempt && !step.isComplete) attempt.step = step;
+    if (!command.call)
+      step.isDurable =
+        !reply.error &&
+        !connection.transaction &&
+        (role === 'write' || (role === 'commit' && transaction?.has('write')));
     step.overtakes = this.attempts.some((other) => other !== attempt && other.resumed);
     if (!attempt && !isProductive && this.#isPoll(command)) return;
     step.after = this.#point(step, 'after');
@@ -186,7 +237,9 @@ export class Trace {
 
   /** Records a command's outcome. Without a reply, the outcome is unknown to the program. */
   completed(step: Execution, reply: DecodedReply | undefined): void {
-    if (!step.invoke) return;
+    if (!step.invoke || step.isComplete) return;
+    step.isComplete = true;
+    step.isUnanswered = !reply;
     if (!reply) this.#complete(step.invoke, 'info', undefined, 'Connection is closed.');
     else if (reply.error) this.#complete(step.invoke, 'fail', undefined, reply.error.message);
     else this.#complete(step.invoke, 'ok', reply.value ?? null);
@@ -197,10 +250,30 @@ export class Trace {
     const opener = this.#openers.get(command.transaction);
     // Some programs leave a read-only transaction open from one request to the next.
     if (opener && !opener.attempt?.response) return opener.attempt;
+    return this.#choose(command, open, ({ resumed }) => !resumed);
+  }
+
+  #deliveryOf(command: AppCommand): Delivery | undefined {
+    const open = this.deliveries.filter(
+      (one) => one.gateway === command.connection.gateway && one.response === undefined,
+    );
+    const opener = this.#openers.get(command.transaction);
+    if (opener && opener.within?.response === undefined) return opener.within;
     const task = command.origin?.task;
-    const byTask = task === undefined ? undefined : open.find((attempt) => attempt.task === task);
+    // A task that no call has shown yet belongs to a call that has sent nothing.
+    const fresh = open.some((one) => one.task === task) ? [] : open.filter((one) => !one.task).slice(0, 1);
+    return this.#choose(command, task && fresh.length > 0 ? fresh : open, ({ call }) => !call.attempt?.resumed);
+  }
+
+  #choose<T extends Attempt | Delivery>(
+    command: AppCommand,
+    open: readonly T[],
+    isRunning: (one: T) => boolean,
+  ): T | undefined {
+    const task = command.origin?.task;
+    const byTask = task === undefined ? undefined : open.find((one) => one.task === task);
     if (!task?.startsWith('request:') && this.#behavior.background.has(originOf(command))) return undefined;
-    return byTask ?? open.findLast(({ resumed }) => !resumed) ?? open.at(-1);
+    return byTask ?? open.findLast(isRunning) ?? open.at(-1);
   }
 
   #isPoll({ statement }: AppCommand): boolean {
@@ -210,19 +283,23 @@ export class Trace {
   #point(step: Execution, side: AppPoint['side']): AppPoint | undefined {
     const {
       statement: { role, shape, subjects },
-      connection: { server },
+      connection: { server, gateway },
       key,
+      call,
     } = step.command;
     const isIgnored = (subject: string): boolean =>
       this.#ignored.some((name) =>
-        key === undefined ? subject.toLowerCase() === name.toLowerCase().split('.').at(-1) : subject.startsWith(name),
+        key === undefined && !call
+          ? subject.toLowerCase() === name.toLowerCase().split('.').at(-1)
+          : subject.startsWith(name),
       );
     if (role === 'setup' || role === 'begin' || (subjects.length > 0 && subjects.every(isIgnored))) return undefined;
-    return { request: step.attempt?.request, side, server, statement: shape, occurrence: this.#count(step, side, 1) };
+    const sender = { request: step.attempt?.request, ...(gateway.service && { service: gateway.service }) };
+    return { ...sender, side, server, statement: shape, occurrence: this.#count(step, side, 1) };
   }
 
   #count({ attempt, command }: Execution, side: AppPoint['side'], change: number): number {
-    const key = `${attempt?.request} ${side} ${command.connection.server} ${command.statement.shape}`;
+    const key = `${attempt?.request} ${command.connection.gateway.service} ${side} ${command.connection.server} ${command.statement.shape}`;
     const count = (this.#occurrences.get(key) ?? 0) + change;
     this.#occurrences.set(key, count);
     return count;
@@ -252,6 +329,6 @@ export class Trace {
 }
 
 /** Returns a key that is equal for the same command boundary in different runs. */
-export function pointKey({ request, side, server, statement, occurrence }: AppPoint): string {
-  return `${request} ${side} ${occurrence} ${server} ${statement}`;
+export function pointKey({ request, service, side, server, statement, occurrence }: AppPoint): string {
+  return `${request} ${service} ${side} ${occurrence} ${server} ${statement}`;
 }

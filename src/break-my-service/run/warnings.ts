@@ -8,7 +8,7 @@ import { Inspector } from '../../inspector/inspector.ts';
 import type { Command, Connection } from '../../inspector/traffic.ts';
 import type { DecodedReply } from '../../servers/instrumentation/wire/decoder.ts';
 import type { Deployment } from '../system/deployment.ts';
-import type { AppCommand } from '../system/gateway.ts';
+import { type AppCommand, isToServer } from '../system/gateway.ts';
 
 /** The warnings that any fault can cause in correct code. */
 const restatements: readonly AppWarning['name'][] = [
@@ -56,6 +56,7 @@ export class RunWarnings {
   sent(command: AppCommand): void {
     const { traffic, now } = this.#inspector;
     const { connection, operation, key, args, origin } = command;
+    if (!isToServer(connection)) return;
     if (!this.#connections.has(connection)) traffic.opened(connection);
     this.#connections.add(connection);
     if (operation === 'redis.evalsha') {

@@ -48,11 +48,15 @@ export class Workload {
     const longest = settleTime(this.#config);
     do {
       while (stage.pauses.length > 0) {
-        // Background work gets a chance to overtake the paused request.
-        await this.#settle(0);
+        const isLate = stage.injected.some(({ fault }) => fault.fault === 'late-request');
+        while (stage.awaitsTimeout) await stage.wait(50);
+        // Background work gets a chance to overtake the paused request or the delayed call.
+        await this.#settle(isLate && this.#mayRecover() ? longest : 0);
         requests.resume();
         await requests.advance();
       }
+      // A callee can still be handling a call that its caller has given up on.
+      if (this.#hasFailedCall()) await stage.deployment.untilIdle();
       await this.#settle(observes ? longest : 0);
       if (stage.pauses.length === 0 && this.#mayRecover()) await this.#settle(longest);
     } while (stage.pauses.length > 0);
@@ -67,7 +71,8 @@ export class Workload {
       stage.deployment.observer = stage;
     };
     await evaluate();
-    if (stage.behavior.reaction === 0 && this.#config.settle === undefined && !this.#config.workers) return;
+    const hasBackground = stage.behavior.reaction > 0 || this.#config.settle !== undefined || this.#config.workers;
+    if (!hasBackground && !this.#hasFailedCall()) return;
     // Background work may still repair the data, perhaps only after a timeout.
     for (const ms of [0, ...(stage.isDamaged && stage.behavior.reaction > 0 ? stage.skips : [])]) {
       if (!this.violation || this.violation.kind === 'responses') return;
@@ -78,11 +83,20 @@ export class Workload {
     }
   }
 
+  #hasFailedCall(): boolean {
+    const { injected, trace } = this.#stage;
+    return (
+      injected.some(({ fault, step }) => failsCommand(fault) && (step.command.call ?? step.within)) ||
+      trace.steps.some(({ command }) => command.call?.isClosed)
+    );
+  }
+
   /** Returns whether a fault may have started background work that fault-free runs do not show, such as a retry. */
   #mayRecover(): boolean {
     const { behavior, injected, isDisrupted } = this.#stage;
     if (behavior.polls.size > 0 || this.#config.workers) return isDisrupted;
     const hasTimers = behavior.reaction > 0 || this.#config.settle !== undefined;
+    if (this.#hasFailedCall()) return hasTimers;
     return hasTimers && injected.some(({ fault, step }) => fault.error || (failsCommand(fault) && step.isDurable));
   }
 

@@ -17,6 +17,7 @@ import {
 } from '../../common/protocol/faults.ts';
 import type { PointResult } from '../../common/protocol/injection-results.ts';
 import type { PublishedCaseName } from '../../common/protocol/published-faults.ts';
+import { callEffects } from '../run/call-faults.ts';
 import { type CaseRun, isReached } from '../run/run-case.ts';
 import type { Injected } from '../run/stage.ts';
 import { type Execution, pointKey } from '../run/trace.ts';
@@ -29,15 +30,25 @@ import { conflicts, type Footprint, footprintOf } from './footprint.ts';
 import type { ScenarioRunner } from './scenario-runner.ts';
 
 /** Returns the name that labs use for the same fault case. */
-function caseName({ fault, error }: AppFault): PublishedCaseName {
+function caseName({ fault, error, callee }: AppFault): PublishedCaseName {
+  if (callee) return faultCases['kill:callee'].name;
   const [first] = faultCaseIds.filter((id) => faultKindOf(id) === serviceFaults[fault].kind);
   return faultCases[error ? (`reject:${error}` as const) : (first as FaultCaseId)].name;
+}
+
+const callFaults = Object.keys(callEffects).map((fault) => ({ fault }) as Variant);
+
+/** Returns a call's name for messages. It is equal for calls from different instances. */
+export function callName({ command: { connection, statement } }: Execution): string {
+  return `${statement.label} (${[connection.gateway.service ?? [], connection.server].flat().join(' → ')})`;
 }
 
 /** Background work repeats the same commands, so only their first executions are tested. */
 const maxBackgroundOccurrence = 2;
 /** Up to this many pauses take so little time that all of them run. */
 const fewPauses = 30;
+
+type Variant = Omit<AppFault, keyof AppPoint>;
 
 interface Entry extends Injected {
   readonly rank: number;
@@ -57,6 +68,10 @@ export class CaseMap {
   readonly #hasScripts: boolean;
   readonly kinds: readonly AppFaultKind[];
   readonly isSmall: boolean;
+  /** The calls whose callers did not give up, so that they could not be delivered late. */
+  readonly awaitedCalls = new Set<string>();
+  /** Every call that a run has made, including those that only a fault leads to. */
+  readonly calls = new Set<string>();
 
   /** @param kinds overrides the service file's `faults` */
   constructor(runner: ScenarioRunner, kinds?: readonly AppFaultKind[]) {
@@ -84,16 +99,18 @@ export class CaseMap {
         before,
         after,
         isDurable,
-        command: { possibleErrors },
+        command: { possibleErrors, call, connection },
       } = step;
       if (!after || (!after.request && after.occurrence > maxBackgroundOccurrence)) continue;
       const request = after.request && firstEqual(scenario.together, after.request);
-      const add = (point: AppPoint, faults: readonly Pick<AppFault, 'fault' | 'ms' | 'error'>[]): void =>
+      const own = config.services?.[call ? connection.server : (after.service ?? '')]?.faults;
+      const allowed = own?.filter((kind) => (kinds ?? scenario.faults)?.includes(kind) ?? true) ?? this.kinds;
+      const add = (point: AppPoint, faults: readonly Variant[]): void =>
         this.#add(
           pointKey({ ...point, request }),
           planned,
           step,
-          faults.map((fault) => ({ ...fault, ...point })),
+          faults.filter(({ fault }) => allowed.includes(fault)).map((fault) => ({ ...fault, ...point })),
           rankOf,
         );
       const canBeOvertaken = hasBackground || after.request !== planned.order.at(-1);
@@ -101,13 +118,14 @@ export class CaseMap {
       const skips = config.skipTime?.map(parseDuration) ?? [leases.get(step) ?? []].flat();
       // Between two durable writes, every crash leaves the same data. The first and last moments differ only in what
       // the service has told its callers and outside services, so both are tested.
-      const crash = isDurable ? [{ fault: 'crash' } as const] : [];
+      const crash = isDurable || (call && !this.#isVisible(step)) ? [{ fault: 'crash' } as const] : [];
       const errors = possibleErrors?.().map((error) => ({ fault: 'server-error', error }) as const) ?? [];
-      if (before) add(before, [...pause, ...crash, ...errors]);
+      if (before) add(before, [...pause, ...crash, ...errors, ...(call ? callFaults : [])]);
       add(after, [
         ...pause,
         { fault: 'drop-reply' },
         ...crash,
+        ...(call && isDurable && this.#isVisible(step) ? [{ fault: 'crash', callee: true } as const] : []),
         ...skips.map((ms) => ({ fault: 'skip-time', ms }) as const),
       ]);
     }
@@ -119,15 +137,18 @@ export class CaseMap {
     return this.#hasScripts || this.#runner.deployment.sandbox.isolation.connections.mayCallOut;
   }
 
-  /** Returns whether a case need not run, because it is equivalent to one that passed. */
+  /** Returns whether a case need not run, because it is equivalent to one that passed, or its caller never gives up. */
   isSkipped(planned: AppCase): boolean {
+    const entry = this.#entries.get(planned);
+    if (entry?.fault.fault === 'late-request')
+      return entry.result.outcome === 'untried' && this.awaitedCalls.has(callName(entry.step));
     if (this.isSmall || this.hasOutsideState || this.#runner.deployment.sandbox.app.config.allPauses) return false;
-    return this.#entries.get(planned)?.result.outcome === 'untried' && this.#equivalent.has(planned);
+    return entry?.result.outcome === 'untried' && this.#equivalent.has(planned);
   }
 
-  /** The number of skipped cases. They have no outcome, and are not part of {@link places}. */
+  /** The number of skipped pauses. They have no outcome, and are not part of {@link places}. */
   get skipped(): number {
-    return [...this.#entries.keys()].filter((planned) => this.isSkipped(planned)).length;
+    return this.singles('pause').filter((planned) => this.isSkipped(planned)).length;
   }
 
   /** Returns the cases with one pause on the given side of a command. */
@@ -163,7 +184,9 @@ export class CaseMap {
   record(run: CaseRun): void {
     const { planned, violation, verdict, stage } = run;
     const entry = this.#entries.get(planned);
+    for (const step of stage.trace.steps) if (step.command.call && step.before) this.calls.add(callName(step));
     if (!entry) return;
+    if (stage.callerKeptWaiting && !violation) return void this.awaitedCalls.add(callName(entry.step));
     entry.result = violation
       ? { outcome: 'broke', sentence: verdict.sentence }
       : { outcome: isReached(run) ? 'holds' : 'unreached' };
@@ -226,20 +249,26 @@ export class CaseMap {
     rankOf: (one: Injected) => number,
   ): void {
     if (this.#points.has(key)) return;
-    const [first, ...others] = faults
-      .filter(({ fault }) => this.kinds.includes(fault))
-      .map(
-        (fault): Entry => ({
-          fault,
-          step,
-          rank: rankOf({ fault, step }),
-          planned: { ...serial, faults: [fault] },
-          result: { outcome: 'untried' },
-        }),
-      );
+    const [first, ...others] = faults.map(
+      (fault): Entry => ({
+        fault,
+        step,
+        rank: rankOf({ fault, step }),
+        planned: { ...serial, faults: [fault] },
+        result: { outcome: 'untried' },
+      }),
+    );
     if (!first) return;
     this.#points.set(key, [first, ...others]);
     for (const entry of [first, ...others]) this.#entries.set(entry.planned, entry);
+  }
+
+  /** Returns whether a call's callee keeps its data in the sandbox. A crash would erase the memory of a test double. */
+  #isVisible({ command }: Execution): boolean {
+    const { server } = command.connection;
+    return this.#runner.baseline.runs.some(({ stage }) =>
+      stage.trace.steps.some(({ after }) => after?.service === server),
+    );
   }
 
   /** A SQL read of tables that nobody writes has the same result in every interleaving. */

@@ -45,7 +45,8 @@ export class EquivalentPauses {
     const [{ fault, step: paused } = {}] = injected;
     const attempt = paused?.attempt;
     if (!attempt || fault?.side !== 'after') return;
-    // Requests on one instance also share its memory.
+    // Requests on one instance also share its memory, as do the calls to one service.
+    if (trace.deliveries.length > 0) return;
     if (
       trace.attempts.some(
         (one) => one !== attempt && one.gateway === attempt.gateway && one.invoke.time > paused.issuedAt,

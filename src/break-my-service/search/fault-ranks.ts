@@ -55,7 +55,7 @@ export function faultRanks(
     const { attempt, isDurable, command } = step;
     if (!isDurable || !(isWrite(step) || command.statement.role === 'commit')) return isWrite(step) ? 5 : 6;
     if (fault.side === 'before') return 4;
-    if (!attempt) return 0;
+    if (!attempt || command.call) return 0;
     return command.key !== undefined ? 3 : laterThan(step).some((one) => one.isDurable) ? 1 : 2;
   }
 

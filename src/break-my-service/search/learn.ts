@@ -11,9 +11,9 @@ const backgroundSteps = ({ steps }: Trace): Execution[] =>
 const reactionMargin = 30;
 
 function learnOrigins(behavior: Behavior, trace: Trace): void {
-  for (const { command } of backgroundSteps(trace)) {
+  for (const { command, within } of backgroundSteps(trace)) {
     // Without a source line, a worker's statement could be mistaken for a request's.
-    if (!command.connection.client.id.startsWith('worker')) behavior.background.add(originOf(command));
+    if (!within && !command.connection.client.id.startsWith('worker')) behavior.background.add(originOf(command));
   }
 }
 
@@ -47,7 +47,9 @@ export function learnBackground(behavior: Behavior, trace: Trace): void {
 export function learnPace(behavior: Behavior, trace: Trace): void {
   for (const attempt of trace.attempts) {
     let previous = attempt.invoke.time;
-    for (const { after, time = previous } of trace.steps.filter((step) => step.attempt === attempt)) {
+    // A call ends after the commands that it causes.
+    const steps = trace.steps.filter((step) => step.attempt === attempt).sort((a, b) => (a.time ?? 0) - (b.time ?? 0));
+    for (const { after, time = previous } of steps) {
       behavior.longestStep = Math.max(behavior.longestStep, (time - previous) / 1e6);
       previous = time;
       if (after)

@@ -50,9 +50,9 @@ export class ScenarioRunner implements SerialRunner {
   readonly #condition: Condition;
   readonly #warnings = new Map<string, AppWarning>();
   #keepsStateInMemory = false;
-  /** The servers whose drivers have recovered from a dropped reply, so that further drops need no check. */
+  /** The links whose drivers have recovered from a dropped reply, so that further drops need no check. */
   readonly #reconnecting = new Set<string | undefined>();
-  /** The server whose reply to a request the latest run dropped. */
+  /** The link on which the latest run dropped a request's reply or disturbed its call. */
   #dropped: string | undefined;
 
   constructor(deployment: Deployment, behavior: Behavior, condition: Condition, scenario: string) {
@@ -111,12 +111,13 @@ export class ScenarioRunner implements SerialRunner {
     const condition = this.#condition;
     const kinds = planned.faults.map(({ fault }) => fault);
     // An interleaving needs two warm instances, because a slow request looks like a blocked one.
-    if (condition.health === 'suspect' || (!kinds.includes('crash') && !planned.faults.some(failsCommand)))
-      await this.recover();
+    const mayBeCold = kinds.includes('crash') || kinds.includes('duplicate') || planned.faults.some(failsCommand);
+    if (condition.health === 'suspect' || !mayBeCold) await this.recover();
+    const crashesCallee = planned.faults.some((one) => one.fault === 'crash' && failsCommand(one));
     const mayUseSpare =
       this.crashesLeft > 0 && !condition.recoversAtStartup && deployment.sandbox.app.config.spare !== false;
     if (mayUseSpare) deployment.stockSpares(this.crashesLeft);
-    if (mayUseSpare && kinds.includes('crash')) await deployment.untilSpareIsReady();
+    if (mayUseSpare && kinds.includes('crash') && !crashesCallee) await deployment.untilSpareIsReady();
     const run = await this.#execute(planned, { mayUseSpare });
     if (!isReached(run) && planned.faults[0]?.request && run.stage.injected.length === 0) condition.health = 'suspect';
     if (!run.violation || !run.stage.usedSpare) return this.#withWarnings(run);
@@ -150,9 +151,11 @@ export class ScenarioRunner implements SerialRunner {
       return runCase(deployment, behavior, planned, mode);
     });
     this.effects.record(run);
-    const { fault, server, request } = run.stage.injected[0]?.fault ?? {};
+    const [first] = run.stage.injected;
+    const { fault, service, server, request } = first?.fault ?? {};
+    const isDropped = fault === 'drop-reply' || (fault !== 'crash' && first?.step.command.call);
     // A ZooKeeper client that reconnects can still own a znode that it does not know about.
-    this.#dropped = fault === 'drop-reply' && request && server !== 'zookeeper' ? server : undefined;
+    this.#dropped = isDropped && request && server !== 'zookeeper' ? `${service}>${server}` : undefined;
     if (run.stage.isDamaged)
       this.#condition.health = this.#reconnecting.has(this.#dropped) || wasReplaced(run) ? 'cold' : 'suspect';
     return run;

@@ -9,6 +9,7 @@ import { searchLoop } from '../../engine/search/search-loop.ts';
 import { shrink } from '../../engine/search/shrink.ts';
 import { describeFault } from '../report/descriptions.ts';
 import { type CaseRun, isEvident, isReached } from '../run/run-case.ts';
+import { failsCommand } from '../run/stage.ts';
 import { CaseMap } from './case-map.ts';
 import { Gaps } from './gaps.ts';
 import type { ScenarioRunner } from './scenario-runner.ts';
@@ -74,7 +75,7 @@ export async function searchScenario(
   };
   // Later evidence can show that a skipped pause must run after all.
   const missed = (): AppCase[] => [...map.withOutcome('unreached'), ...map.withOutcome('untried')];
-  const crashes = new Set(map.singles('crash'));
+  const crashes = new Set(map.singles('crash').filter(({ faults }) => !faults.some(failsCommand)));
   const status = (): Text => {
     const more = map.pairs.slice(pairsRun);
     const required = [...map.withOutcome('untried'), ...more.splice(0, Math.max(0, count - pairsRun))];
@@ -98,9 +99,12 @@ export async function searchScenario(
         () => map.pauses('before'),
         () => map.singles('skip-time'),
         () => map.singles('drop-reply'),
+        () => map.singles('unavailable', 'drop-request', 'duplicate'),
         () => map.singles('server-error'),
         // Each crash costs a start of the service.
         () => map.singles('crash'),
+        // Each of these waits for a timeout.
+        () => map.singles('late-request'),
         missed,
         missed,
         firstPairs,

@@ -186,6 +186,25 @@ const scenario = v.strictObject({
   ),
 });
 
+const service = v.strictObject({
+  start: optional(command, 'The command that starts the service.', '启动该服务的命令。'),
+  url: optional(
+    filled,
+    'The loopback address of a test double that is already running.',
+    '已在运行的测试替身的回环地址。',
+  ),
+  faults: optional(
+    faults,
+    'The faults to inject at calls to the service and at its commands. Default: the top-level "faults".',
+    '在对该服务的调用及其命令处注入的故障。默认为顶层的 "faults"。',
+  ),
+  gatewayTimeout: optional(
+    duration,
+    'The time after which a delayed call to the service gets a 504, as from a gateway. By default, only the caller can give up.',
+    '对该服务的调用被延迟多久之后，像网关那样返回 504。默认只由调用方自行放弃。',
+  ),
+});
+
 export const appFile = v.strictObject({
   $schema: v.optional(v.string()),
   root: optional(
@@ -204,6 +223,11 @@ export const appFile = v.strictObject({
     v.array(command),
     'Commands that each start a separate background process.',
     '启动独立后台进程的命令，每条命令启动一个进程。',
+  ),
+  services: optional(
+    v.record(v.string(), service),
+    'The services, test doubles and helpers that the service uses, by name.',
+    '服务用到的其他服务、测试替身和辅助程序，以名称为键。',
   ),
   env: optional(scalars, 'Environment variables for all commands.', '所有命令使用的环境变量。'),
   servers: optional(
@@ -242,8 +266,8 @@ export const appFile = v.strictObject({
   ),
   ignore: optional(
     v.array(filled),
-    'Tables and key prefixes whose commands get no faults. Their data is still reset.',
-    '不注入故障的表和键前缀。其中的数据仍会被重置。',
+    'Tables, key prefixes and path prefixes whose commands get no faults. Their data is still reset.',
+    '不注入故障的表、键前缀和路径前缀。其中的数据仍会被重置。',
   ),
   settle: optional(
     duration,
@@ -257,8 +281,8 @@ export const appFile = v.strictObject({
   ),
   faults: optional(
     faults,
-    'The faults to inject, from "pause", "crash", "drop-reply", "skip-time" and "server-error". Default: all except "server-error".',
-    '要注入的故障，可选 "pause"、"crash"、"drop-reply"、"skip-time" 和 "server-error"。默认为除 "server-error" 之外的全部故障。',
+    'The faults to inject, from "pause", "crash", "drop-reply", "skip-time", "server-error" and, at calls, "drop-request", "unavailable", "late-request" and "duplicate". Default: all except "server-error" and "duplicate".',
+    '要注入的故障，可选 "pause"、"crash"、"drop-reply"、"skip-time"、"server-error"，以及用于调用的 "drop-request"、"unavailable"、"late-request" 和 "duplicate"。默认为除 "server-error" 和 "duplicate" 之外的全部故障。',
   ),
   failOn: optional(
     v.array(v.picklist(['warnings', ...appWarningNames])),

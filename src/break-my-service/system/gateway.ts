@@ -1,13 +1,16 @@
-/** One process's ports to the sandbox servers. Each process has its own, so a command's sender is known without hooks. */
+/** One process's ports to the servers and named services. Each process has its own, so no hook must identify a sender. */
+
 import { createServer, type Server, type Socket } from 'node:net';
 import type { RunHeader } from '../../common/protocol/history.ts';
 import type { InspectedKind, InspectedProtocol } from '../../common/protocol/inspector/records.ts';
 import { protocolOf } from '../../common/protocol/server-kinds.ts';
+import { withoutCredentials } from '../../common/redaction/http-credentials.ts';
 import type { SourceLines } from '../../inspector/origins/source-lines.ts';
 import { decoders } from '../../inspector/proxy/traffic-reporter.ts';
 import type { Command, Connection } from '../../inspector/traffic.ts';
 import type { Endpoint } from '../../servers/core/admin.ts';
 import type { ErrorInjector, PossibleErrors } from '../../servers/core/error-injector.ts';
+import type { OriginReader } from '../../servers/driver-hooks/origin-reader.ts';
 import { errorInjectorFor } from '../../servers/error-injectors.ts';
 import type { DecodedReply } from '../../servers/instrumentation/wire/decoder.ts';
 import { RelayConnection } from '../../servers/instrumentation/wire/relay-connection.ts';
@@ -20,8 +23,11 @@ import * as postgres from '../../servers/postgres/connector/wire.ts';
 import * as redis from '../../servers/redis/connector/wire.ts';
 import * as zookeeper from '../../servers/zookeeper/connector/wire.ts';
 import { endSession } from '../../servers/zookeeper/end-session.ts';
+import type { Call, Callee, CallResponse, Deliver } from '../calls/call.ts';
+import { CallRelay } from '../calls/call-relay.ts';
 import type { Credentials } from '../isolation/credentials.ts';
-import { type Statement, statementOf } from './statements.ts';
+import { parsedBody } from './http.ts';
+import { callStatement, type Statement, statementOf } from './statements.ts';
 
 const wires: Readonly<Record<InspectedProtocol, WireProtocol>> = { postgres, mariadb, redis, zookeeper };
 
@@ -29,19 +35,22 @@ const maxShapes = 1000;
 
 export type Endpoints = ReadonlyMap<InspectedKind, Endpoint>;
 
-export interface AppConnection extends Connection {
+export interface AppConnection extends Omit<Connection, 'kind'> {
+  /** For 'http', `server` is the name of the called service. */
+  readonly kind: InspectedKind | 'http';
   readonly gateway: Gateway;
   readonly socket: Socket;
   /** Carries only this connection, so that a fault at one command spares the process's other requests. */
   readonly link: Link;
-  readonly errorInjector: ErrorInjector | undefined;
+  readonly errorInjector?: ErrorInjector | undefined;
   /** The command whose reply the program has not received yet. */
   pending?: AppCommand | undefined;
   /** The open SQL transaction, with the roles of its statements. */
   transaction?: Set<Statement['role']> | undefined;
 }
 
-export interface AppCommand extends Omit<Command, 'time'> {
+export interface AppCommand extends Omit<Command, 'time' | 'connection'> {
+  readonly call?: Call;
   readonly connection: AppConnection;
   readonly statement: Statement;
   /** The transaction that was open when the command was sent. */
@@ -49,6 +58,13 @@ export interface AppCommand extends Omit<Command, 'time'> {
   /** Returns the errors that the server could have returned. Set when the reply arrives. */
   possibleErrors?: PossibleErrors | undefined;
 }
+
+export const isToServer = (connection: AppConnection): connection is AppConnection & Connection =>
+  connection.kind !== 'http';
+
+export const replyOf = (response: CallResponse): DecodedReply => ({
+  value: { status: response.status, body: withoutCredentials(parsedBody(response)) },
+});
 
 /** Traffic on a connection waits until the returned promises resolve. */
 export interface Interceptor {
@@ -62,12 +78,20 @@ export interface GatewayOptions extends Pick<RunHeader, 'services'> {
   readonly endpoints: Endpoints;
   readonly sourceLines: SourceLines;
   readonly credentials: Credentials;
+  readonly callees: ReadonlyMap<string, Callee>;
 }
 
 export class Gateway {
   /** The process's name, which changes when a spare takes over. */
   readonly client: { id: string };
   readonly endpoints = new Map<InspectedKind, Endpoint>();
+  /** The process's entry in `services`. Undefined for an instance or a worker. */
+  readonly service: string | undefined;
+  /** The loopback port of the link to each named service. */
+  readonly callPorts = new Map<string, number>();
+  readonly #relays = new Map<string, CallRelay>();
+  /** The number of calls that a callee is handling. A call can outlive its connection. */
+  #deliveries = 0;
   /** The servers that the process has connected to. */
   readonly reached = new Set<InspectedKind>();
   /** The shapes of the first commands that the process has sent. */
@@ -84,6 +108,7 @@ export class Gateway {
 
   private constructor(name: string, options: GatewayOptions, interceptor: Interceptor | undefined) {
     this.client = { id: name };
+    this.service = options.callees.has(name) ? name : undefined;
     this.#options = options;
     this.#interceptor = interceptor;
   }
@@ -91,17 +116,25 @@ export class Gateway {
   static async open(name: string, options: GatewayOptions, interceptor?: Interceptor): Promise<Gateway> {
     const gateway = new Gateway(name, options, interceptor);
     for (const [kind, server] of options.endpoints) {
-      const listener = createServer((socket) => gateway.#accept(kind, server, socket)).unref();
-      gateway.#listeners.push(listener);
-      const port = await listenOnLoopback(listener);
+      const port = await gateway.#listen((socket) => gateway.#accept(kind, server, socket));
       gateway.endpoints.set(kind, { ...server, host: '127.0.0.1', port });
-      await options.sourceLines.listen(String(port), port);
+    }
+    for (const [service, callee] of options.callees) {
+      const relay = new CallRelay(callee, options.credentials);
+      gateway.#relays.set(service, relay);
+      gateway.callPorts.set(service, await gateway.#listen((socket) => gateway.#acceptCalls(service, relay, socket)));
     }
     return gateway;
   }
 
+  /** The named services to which the process has sent traffic that was not decoded. */
+  get undecoded(): string[] {
+    return [...this.#relays].flatMap(([name, { hasUndecoded }]) => (hasUndecoded ? name : []));
+  }
+
   /** Whether the process has a command in progress, or an open transaction that holds locks. */
   get isBusy(): boolean {
+    if (this.#deliveries > 0) return true;
     return [...this.#connections].some(
       ({ pending, transaction }) =>
         (pending && !pending.statement.blocks) || transaction?.has('write') || transaction?.has('lock'),
@@ -120,7 +153,65 @@ export class Gateway {
   async close(): Promise<void> {
     for (const listener of this.#listeners.splice(0)) listener.close();
     for (const { socket } of this.#connections) socket.destroy();
-    await Promise.all([...this.endpoints.values()].map(({ port }) => this.#options.sourceLines.forget(String(port))));
+    for (const relay of this.#relays.values()) relay.close();
+    const ports = [...this.callPorts.values(), ...Array.from(this.endpoints.values(), ({ port }) => port)];
+    await Promise.all(ports.map((port) => this.#options.sourceLines.forget(String(port))));
+  }
+
+  async #listen(accept: (socket: Socket) => void): Promise<number> {
+    const listener = createServer(accept).unref();
+    this.#listeners.push(listener);
+    const port = await listenOnLoopback(listener);
+    await this.#options.sourceLines.listen(String(port), port);
+    return port;
+  }
+
+  /** Tracks a connection until it closes, and returns the reader of its hook records. */
+  #track(connection: AppConnection): OriginReader | undefined {
+    const { socket, clientPort } = connection;
+    const origins = this.#options.sourceLines.readerFor(String(socket.localPort), clientPort);
+    this.#connections.add(connection);
+    socket.once('close', () => {
+      origins?.close();
+      this.#connections.delete(connection);
+      this.#interceptor?.closed(connection);
+    });
+    return origins;
+  }
+
+  #acceptCalls(server: string, relay: CallRelay, socket: Socket): void {
+    const link = new Link(server, () => ({ host: '127.0.0.1', port: socket.localPort ?? 0 }));
+    const clientPort = socket.remotePort ?? 0;
+    const connection: AppConnection = {
+      server,
+      kind: 'http',
+      client: this.client,
+      clientPort,
+      gateway: this,
+      socket,
+      link,
+    };
+    relay.accept(socket, {
+      link,
+      origins: this.#track(connection),
+      pass: async (call, origin, deliver) => {
+        const { path, body, idempotencyKey } = call;
+        const statement = callStatement(call, (one) => this.#options.credentials.text(one));
+        const args = [withoutCredentials(path), withoutCredentials(body), ...(idempotencyKey ? [idempotencyKey] : [])];
+        const operation = `call ${statement.label}`;
+        const counted: Deliver = (arrived) => {
+          this.#deliveries++;
+          return deliver(arrived).finally(() => this.#deliveries--);
+        };
+        let response: CallResponse | undefined;
+        await this.#pass({ operation, args, connection, origin, transaction: undefined, statement, call }, async () => {
+          response = await call.route(counted);
+          if (!response) throw new Error('Connection is closed.');
+          return replyOf(response);
+        });
+        return response;
+      },
+    });
   }
 
   #accept(kind: InspectedKind, server: Endpoint, socket: Socket): void {
@@ -133,14 +224,8 @@ export class Gateway {
     link.accept(linkEnd);
     const identity: Connection = { server: kind, kind, client: this.client, clientPort };
     const connection: AppConnection = { ...identity, gateway: this, socket, link, errorInjector };
-    const origins = this.#options.sourceLines.readerFor(String(socket.localPort), clientPort);
+    const origins = this.#track(connection);
     this.reached.add(kind);
-    this.#connections.add(connection);
-    socket.once('close', () => {
-      origins?.close();
-      this.#connections.delete(connection);
-      this.#interceptor?.closed(connection);
-    });
     new RelayConnection(socket, {
       server: relayEnd,
       wire: { ...wires[protocolOf(kind)], decoder: (listener) => new decoders[protocolOf(kind)](listener) },

@@ -71,7 +71,18 @@ export async function withSandbox<T>(options: AppOptions, use: (sandbox: AppSand
       AbortSignal.any([options.signal, isolation.connections.signal]),
       set.runtime?.kind ?? '',
     ];
-    const sandbox = { ...options, signal, sourceLines, endpoints, data, services, runtime, isolation, credentials };
+    const sandbox = {
+      ...options,
+      signal,
+      sourceLines,
+      endpoints,
+      data,
+      services,
+      runtime,
+      isolation,
+      credentials,
+      callees: new Map(),
+    };
     return await guarded(sandbox, () => use(sandbox));
   } finally {
     await Promise.all([...data.values(), sourceLines, isolation].map((resource) => resource.close()));

@@ -8,6 +8,7 @@ import { type SqlDialect, withoutLiterals } from '../../common/sql/tokens.ts';
 import { commandName } from '../../engine/checkers/core/message-formatting.ts';
 import { abbreviateText } from '../../inspector/abbreviate.ts';
 import type { DecodedCommand, DecodedReply } from '../../servers/instrumentation/wire/decoder.ts';
+import type { Call } from '../calls/call.ts';
 
 export interface Statement {
   /** The command without its literals and generated names. Saved regression tests store it, so it must not change. */
@@ -37,6 +38,23 @@ export function statementOf(
   const statement = sqlStatements.get(analysis) ?? { shape: storedShape(sql, dialect), ...classify(analysis) };
   sqlStatements.set(analysis, statement);
   return statement;
+}
+
+/** Matches a path segment that is probably an ID. A version, such as 'v1', and a word, such as 'oauth2', are not. */
+const generatedSegment = /^(?!v\d$|oauth2$).*\d|[a-f]{8}|(?:[A-Z][^A-Z]*){6}/;
+
+/** The subject of a call is its path, with '*' in place of IDs. */
+export function callStatement(
+  { method, path }: Pick<Call, 'method' | 'path'>,
+  redact: (path: string) => string,
+): Statement {
+  const segments = redact(path.split('?', 1)[0] ?? '')
+    .replaceAll(mask, '0')
+    .split('/');
+  const route = segments.map((one) => (one.length > 64 || generatedSegment.test(one) ? '*' : one)).join('/');
+  const shape = `${method} ${route}`;
+  const role = /^(GET|HEAD|OPTIONS)$/.test(method) ? 'read' : 'write';
+  return { shape, label: abbreviateText(shape, 60), role, subjects: [route], blocks: false, isStructural: false };
 }
 
 /** Returns a key's first segment, because later segments often contain random IDs. */

@@ -29,10 +29,10 @@ export interface FaultBehavior {
    */
   readonly duration: 'heals' | 'instant' | 'stays';
   /**
-   * Set if the fault requires a server cluster ('group'), a crash point, a search or step mode. Such faults are
+   * Set if the fault requires a server cluster ('group'), a crash point, a search, step mode or a call. Such faults are
    * unavailable in workspace labs.
    */
-  readonly needs?: 'group' | 'crash-point' | 'search' | 'step-mode';
+  readonly needs?: 'group' | 'crash-point' | 'search' | 'step-mode' | 'call';
   /** Set if the fault can make a client or server unresponsive. */
   readonly silences?: true;
   /** Set if the fault slows a run down but is rarely the cause of a failure. */
@@ -88,11 +88,16 @@ export const caseGroups = {
   partition: caseGroup({ on: 'server', group: text('network partitions', '网络分区') }),
   timeSkip: caseGroup({ on: 'client', group: text('time skips', '时间跳过') }),
   serverError: caseGroup({ on: 'link', group: text('server errors', '服务器报错') }),
+  unavailable: caseGroup({ on: 'link', group: text('503 responses', '503 响应') }),
+  lateDelivery: caseGroup({ on: 'link', group: text('late deliveries', '延迟送达') }),
+  duplicateDelivery: caseGroup({ on: 'link', group: text('duplicate deliveries', '重复送达') }),
 };
 
 /** The parts of a sentence about a fault in the user's service. */
 export interface ServiceNames extends Pick<TargetNames, 'who' | 'length' | 'error'> {
   readonly command: string;
+  /** The called service, if the command is an HTTP call. */
+  readonly callee?: string | undefined;
   /** The command's request, such as 'in POST /orders'. */
   readonly within: Text;
   /** The injection point, such as 'before COMMIT in POST /orders'. */

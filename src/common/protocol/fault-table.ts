@@ -2,6 +2,7 @@
  * Defines every fault of the labs, the Inspector and Break My Service. Histories store the keys, and every `name` is a
  * published alias, so neither may change. `src/engine/faults/effects.ts` implements the faults.
  */
+import { callFaultTable } from './call-fault-table.ts';
 import { caseGroups, type FaultBehavior, type FaultCaseDefinition, type FaultDefinition } from './fault-definition.ts';
 import { type ServerErrorCode, serverErrorCodes, serverErrorName } from './server-errors.ts';
 import { type Text, text } from './text.ts';
@@ -101,6 +102,7 @@ export const faultTable = {
     },
     cases: {
       kill: crash('dies', 'crashes', '宕机'),
+      'kill:callee': crash('callee-crash', 'calls a service that crashes', '调用的服务宕机'),
       'kill:under-load': crash('crash-under-load', 'crashes under load and restarts late', '繁忙时宕机，很久才重启'),
       'kill:unsent': crash(
         'crash-before-send',
@@ -157,6 +159,11 @@ export const faultTable = {
       'cut:server': partition('cut-off', 'uses a partitioned server', '请求的节点与其他节点断开'),
     },
     severed: { name: 'drop' },
+    service: {
+      name: 'drop-request',
+      describe: ({ who, command, within }) =>
+        text(`${who}'s ${command} ${within.en} is lost.`, `${who} ${within['zh-cn']}发出的 ${command} 在途中丢失。`),
+    },
     inspector: {
       name: 'cut',
       label: text('Network cut', '网络切断'),
@@ -182,10 +189,10 @@ export const faultTable = {
     severed: { name: 'lose', diagram: text('link drops responses', '链路丢弃响应') },
     service: {
       name: 'drop-reply',
-      describe: ({ who, command, within }) =>
+      describe: ({ who, command, within, callee }) =>
         text(
-          `The server runs ${who}'s ${command} ${within.en}, but the reply is lost.`,
-          `${who} ${within['zh-cn']}发出的 ${command} 已被服务器执行，但响应丢失。`,
+          `${callee ?? 'The server'} runs ${who}'s ${command} ${within.en}, but the reply is lost.`,
+          `${who} ${within['zh-cn']}发出的 ${command} 已被${callee ? ` ${callee} ` : '服务器'}执行，但响应丢失。`,
         ),
     },
   },
@@ -338,4 +345,5 @@ export const faultTable = {
       describe: ({ who, to }) => text(`${who}’s ${to} session expires`, `${who} 的 ${to} 会话过期`),
     },
   },
+  ...callFaultTable,
 } as const satisfies Readonly<Record<string, FaultDefinition>>;

@@ -87,6 +87,10 @@ const onLink: Effects<'link', Link> = {
   'expire-session': ({ interceptor, target }) => interceptor?.expire && { inject: () => interceptor.expire?.(target) },
   // This fault needs options, so `ActiveFaults.reject` injects it.
   reject: () => undefined,
+  // Only Break My Service decodes HTTP calls.
+  unavailable: () => undefined,
+  late: () => undefined,
+  duplicate: () => undefined,
 };
 
 /** Returns the target type and the fault's effect. The effect is undefined if the target does not support the fault. */

@@ -2,7 +2,7 @@
  * A TCP proxy that injects network faults between one client and one service. Each link has its own loopback port,
  * which stays the same when the service restarts.
  */
-import { connect, createServer, type Server, type Socket } from 'node:net';
+import { connect, createServer, type Server } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { listenOnLoopback } from './listen.ts';
 import { type Flow, Pipe, type PipeOptions, reset } from './pipe.ts';
@@ -14,7 +14,7 @@ export interface Address {
 
 interface Connection {
   readonly client: Duplex;
-  readonly server: Socket;
+  readonly server: Duplex;
   readonly requests: Pipe;
   readonly replies: Pipe;
 }
@@ -159,7 +159,7 @@ export class Link {
   }
 
   /** Routes an existing pair of sockets through the link. `server` must be connected to the link's target. */
-  carry(client: Duplex, server: Socket, options?: Record<Direction, PipeOptions>): void {
+  carry(client: Duplex, server: Duplex, options?: Record<Direction, PipeOptions>): void {
     const connection: Connection = {
       client,
       server,

@@ -17,6 +17,9 @@ export const appPoint = v.object({
   /** The request's position in `together`, counted from 1. Absent for background work in any process. */
   request: v.optional(ordinal),
   side: v.picklist(['before', 'after']),
+  /** The named service that sends the command. Absent for the instances and workers. */
+  service: v.optional(v.string()),
+  /** The server or, for a call, the called service. */
   server: v.string(),
   /** The command without its literals and generated names. */
   statement: v.string(),
@@ -28,6 +31,8 @@ export type AppPoint = v.InferOutput<typeof appPoint>;
 export const appFault = v.object({
   fault: v.picklist(appFaultKinds),
   ...appPoint.entries,
+  /** Set if a `crash` kills the called service instead of the caller. */
+  callee: v.optional(v.literal(true)),
   /** The time that a `skip-time` fault skips, in milliseconds. */
   ms: v.optional(ordinal),
   /** The error that a `server-error` fault injects. */

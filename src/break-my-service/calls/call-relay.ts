@@ -1,0 +1,139 @@
+/** Relays one process's calls to one named service, so that a handler can intervene before and after each of them. */
+import { Agent, createServer, type IncomingMessage, type ServerResponse } from 'node:http';
+import type { Socket } from 'node:net';
+import { setTimeout as delay, setImmediate as nextTurn } from 'node:timers/promises';
+import { originHeader } from '../../servers/driver-hooks/channel.ts';
+import { type CommandOrigin, type OriginReader, originInHeader } from '../../servers/driver-hooks/origin-reader.ts';
+import { Link } from '../../servers/network/link.ts';
+import { streamPair } from '../../servers/network/pipe.ts';
+import type { Credentials } from '../isolation/credentials.ts';
+import type { Call, Callee, CallResponse, Deliver } from './call.ts';
+import { contentOf, forward, maxHeaderSize, readBody, textOf } from './http-messages.ts';
+
+export interface CallHandler {
+  readonly link: Link;
+  readonly origins: OriginReader | undefined;
+  /** The caller receives the response when the returned promise resolves. */
+  pass(call: Call, origin: CommandOrigin | undefined, deliver: Deliver): Promise<CallResponse | undefined>;
+}
+
+const http1 = /^(?!PRI |CONNECT )[A-Z]+(?: \/| http:| ?$)/;
+const stream = /^(?:upgrade: *websocket|accept: *text\/event-stream)/im;
+/** How long a call that waited for a restart may delay the next one, in milliseconds. */
+const turnLimit = 1000;
+
+export class CallRelay {
+  /** Whether any traffic was not decoded, such as HTTPS or gRPC. */
+  hasUndecoded = false;
+  readonly #callee: Callee;
+  readonly #credentials: Credentials;
+  /** Idle connections are closed early, so that a call never races with the callee's keep-alive timeout. */
+  readonly #agent = new Agent({ keepAlive: true, timeout: 1000 });
+  /** The last of the calls that wait for the callee to restart. */
+  #backlog: Promise<unknown> | undefined;
+
+  constructor(callee: Callee, credentials: Credentials) {
+    this.#callee = callee;
+    this.#credentials = credentials;
+  }
+
+  accept(socket: Socket, handler: CallHandler): void {
+    socket.setNoDelay(true).on('error', () => {});
+    socket.once('data', (first: Buffer) => {
+      socket.pause().unshift(first);
+      const head = first.toString('latin1').split('\r\n\r\n', 1)[0] ?? '';
+      if (http1.test(head) && !stream.test(head)) this.#decode(socket, handler);
+      else this.#tunnel(socket).catch(() => socket.destroy());
+    });
+  }
+
+  close(): void {
+    this.#agent.destroy();
+  }
+
+  async #tunnel(socket: Socket): Promise<void> {
+    this.hasUndecoded = true;
+    const address = await this.#callee.address();
+    if (!socket.destroyed) new Link('undecoded', () => address).accept(socket.resume());
+  }
+
+  #decode(socket: Socket, handler: CallHandler): void {
+    const [linkEnd, relayEnd] = streamPair();
+    let offset = 0;
+    const options = { keepAliveTimeout: 0, requireHostHeader: false, maxHeaderSize };
+    const server = createServer(options, (request, response) => {
+      const origin = originInHeader(request.headers[originHeader]) ?? handler.origins?.originAt(offset);
+      request.once('end', () => {
+        offset = socket.bytesRead;
+      });
+      this.#relay(request, response, (call, deliver) => handler.pass(call, origin, deliver)).catch((error) => {
+        this.#failed(error);
+        handler.link.sever();
+      });
+    });
+    server.emit('connection', relayEnd);
+    handler.link.carry(socket.resume(), linkEnd, { requests: { lingers: true }, replies: {} });
+    relayEnd.once('close', () => linkEnd.readableEnded || socket.destroySoon());
+  }
+
+  async #relay(
+    request: IncomingMessage,
+    response: ServerResponse,
+    pass: (call: Call, deliver: Deliver) => Promise<CallResponse | undefined>,
+  ): Promise<void> {
+    const bytes = await readBody(request);
+    const { method = '', url: path = '' } = request;
+    const headers = Object.entries(request.headers).map(([name, value]): [string, string] => [name, String(value)]);
+    const key = headers.find(([name]) => name.includes('idempoten'));
+    const body = textOf(request, bytes);
+    this.#credentials.sent(
+      path,
+      headers.filter((header) => header !== key),
+      body,
+    );
+    const closed = Promise.withResolvers<void>();
+    const call: Call = {
+      method,
+      path,
+      body: contentOf(request, body),
+      idempotencyKey: key?.[1],
+      closed: closed.promise,
+      isClosed: false,
+      route: (deliver) => deliver(),
+    };
+    response.once('close', () => {
+      call.isClosed = !response.writableEnded;
+      if (call.isClosed) closed.resolve();
+    });
+    const reply = await pass(call, (arrived) =>
+      this.#inTurn(async () => {
+        const address = await this.#callee.address();
+        arrived?.(this.#callee);
+        const received = await forward(address, this.#agent, request, bytes);
+        this.#credentials.received(received.headers['set-cookie'], received.body);
+        return received;
+      }).catch((error) => this.#failed(error)),
+    );
+    if (!reply) throw new Error('The call has no response.');
+    response.writeHead(reply.status, [...reply.rawHeaders]).end(reply.bytes);
+  }
+
+  /** Keeps the order of the calls that arrive during a restart, so that a crash does not also reorder them. */
+  async #inTurn(send: () => Promise<CallResponse>): Promise<CallResponse> {
+    const ready = this.#callee.address();
+    if ((await Promise.race([ready, nextTurn()])) && !this.#backlog) return send();
+    const turn = Promise.all([ready, this.#backlog]);
+    const sent = turn.then(send);
+    const done = Promise.race([sent, turn.then(() => delay(turnLimit, undefined, { ref: false }))])
+      .catch(() => {})
+      .then(() => {
+        if (this.#backlog === done) this.#backlog = undefined;
+      });
+    this.#backlog = done;
+    return sent;
+  }
+
+  #failed(error: unknown): undefined {
+    this.hasUndecoded ||= error instanceof RangeError;
+  }
+}

@@ -1,0 +1,45 @@
+/** An HTTP call from one of the user's processes to a named service. */
+import type { Address } from '../../servers/network/link.ts';
+import type { Gateway } from '../system/gateway.ts';
+import type { HttpResponse } from '../system/http.ts';
+
+/** An entry of `services` whose traffic is decoded. */
+export interface Callee {
+  /** Waits while the service restarts. */
+  address(): Promise<Address>;
+  /** The gateway of its current process. A test double has none. */
+  readonly gateway: Gateway | undefined;
+}
+
+/** Marks the response to a repeated idempotency key. Stripe's API uses the same header. */
+export const replayHeader = 'idempotent-replayed';
+
+/** Resolves with undefined if the connection to the callee fails. `arrived` is called when the callee can take the call. */
+export type Deliver = (arrived?: (callee: Callee) => void) => Promise<CallResponse | undefined>;
+
+export interface CallResponse extends HttpResponse {
+  readonly status: number;
+  readonly rawHeaders: readonly string[];
+  readonly bytes: Buffer;
+}
+
+export interface Call {
+  readonly method: string;
+  /** Includes the query. */
+  readonly path: string;
+  /** A JSON or form body as a value, and any other body as text. */
+  readonly body: unknown;
+  /** The value of a header such as Idempotency-Key. */
+  readonly idempotencyKey: string | undefined;
+  /** Resolves if the connection closes before the caller has its response. */
+  readonly closed: Promise<void>;
+  isClosed: boolean;
+  /** Decides when and how often the call is delivered. Without a response, the caller's connection is reset. */
+  route(deliver: Deliver): Promise<CallResponse | undefined>;
+}
+
+/** Returns the response of a gateway that did not get one from the callee. */
+export function gatewayError(status: number, error: string): CallResponse {
+  const body = JSON.stringify({ error });
+  return { status, headers: {}, rawHeaders: ['Content-Type', 'application/json'], body, bytes: Buffer.from(body) };
+}

@@ -1,0 +1,85 @@
+/** The faults that decide whether, when and how often a call is delivered. */
+import { type CallResponse, gatewayError } from '../calls/call.ts';
+import { parseDuration } from '../service-file/syntax.ts';
+import type { AppConnection } from '../system/gateway.ts';
+import type { AppStage, Injected } from './stage.ts';
+import type { Execution } from './trace.ts';
+
+/** How long a caller gets to give up on a delayed call, unless the service file sets `gatewayTimeout`. In milliseconds. */
+export const callerPatience = 6000;
+
+export const linkName = ({ client, server }: AppConnection): string => `${client.id}>${server}`;
+
+type Send = () => Promise<CallResponse | undefined>;
+
+function rerouting(
+  route: (stage: AppStage, step: Execution, send: Send) => ReturnType<Send>,
+): (stage: AppStage, injected: Injected) => undefined {
+  return (stage, { step }) => {
+    const { call } = step.command;
+    if (!call) return;
+    const usual = call.route;
+    call.route = (deliver) => route(stage, step, () => usual(deliver));
+    stage.isDamaged = true;
+  };
+}
+
+export const callEffects = {
+  'drop-request': rerouting(async ({ trace }, step) => {
+    const link = linkName(step.command.connection);
+    const end = trace.fault('cut', link);
+    trace.fault('sever', link)();
+    trace.completed(step, undefined);
+    end();
+    return undefined;
+  }),
+  unavailable: rerouting(async ({ trace }, { command }) => {
+    trace.fault('unavailable', linkName(command.connection))();
+    return gatewayError(503, 'Service Unavailable');
+  }),
+  duplicate: rerouting(async ({ trace }, { command }, send) => {
+    const response = await send();
+    trace.fault('duplicate', linkName(command.connection))();
+    await send();
+    return response;
+  }),
+  'late-request': rerouting(deliverLate),
+} as const;
+
+/**
+ * Holds a call while its caller times out and reacts. The workload ends the hold as it ends a pause. A caller that keeps
+ * waiting gets the callee's response, because nothing can overtake its call.
+ */
+function deliverLate(stage: AppStage, step: Execution, send: Send): ReturnType<Send> {
+  const { connection, call } = step.command;
+  const { gatewayTimeout } = stage.deployment.sandbox.app.config.services?.[connection.server] ?? {};
+  const { promise: response, resolve: respond } = Promise.withResolvers<CallResponse | undefined>();
+  const end = stage.trace.fault('late', linkName(connection));
+  const stopWaiting = (): void => {
+    clearTimeout(timer);
+    stage.delayed = undefined;
+    stage.resetProgress();
+    stage.wake();
+  };
+  const release = (): void => {
+    stopWaiting();
+    end();
+    respond(send());
+  };
+  const timer = setTimeout(
+    () => {
+      const isWaiting = stage.awaitsTimeout;
+      stopWaiting();
+      if (gatewayTimeout) return respond(gatewayError(504, 'Gateway Timeout'));
+      if (!isWaiting) return;
+      stage.callerKeptWaiting = true;
+      stage.pauses.splice(stage.pauses.indexOf(release), 1);
+      release();
+    },
+    gatewayTimeout ? parseDuration(gatewayTimeout) : callerPatience,
+  );
+  stage.delayed = step;
+  stage.pauses.push(release);
+  void call?.closed.then(stopWaiting);
+  return response;
+}

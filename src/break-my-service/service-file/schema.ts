@@ -1,9 +1,25 @@
 /** The schema of a service file, such as `.distributed-lab/app.json`. See docs/service-file.md. */
 import * as v from 'valibot';
-import { appFaultKinds } from '../../common/protocol/app/cases.ts';
 import { appWarningNames } from '../../common/protocol/app/results.ts';
 import { inspectedKinds } from '../../common/protocol/inspector/records.ts';
 import { about } from '../../common/protocol/text-schema.ts';
+import {
+  command,
+  database,
+  duration,
+  faults,
+  filled,
+  matching,
+  optional,
+  prepareSteps,
+  readyRequests,
+  redisStep,
+  requestLine,
+  scalars,
+  sqlStep,
+  status,
+} from './schema-parts.ts';
+import { service } from './service-schema.ts';
 import { patterns } from './syntax.ts';
 
 /** The default path of the service file, relative to the workspace root. */
@@ -12,29 +28,7 @@ export const defaultAppFile = '.distributed-lab/app.json';
 /** The maximum number of requests in `together`. */
 export const maxTogether = 6;
 
-function optional<Schema extends v.GenericSchema>(
-  schema: Schema,
-  en: string,
-  zhCn: string,
-): v.OptionalSchema<v.GenericSchema<v.InferInput<Schema>, v.InferOutput<Schema>>, undefined> {
-  return v.optional(v.pipe(schema, about(en, zhCn)));
-}
-
-const filled = v.pipe(v.string(), v.nonEmpty());
-const matching = (pattern: RegExp): v.GenericSchema<string> => v.pipe(v.string(), v.regex(pattern));
-const command = v.union([filled, v.pipe(v.array(v.string()), v.minLength(1))]);
-const duration = matching(patterns.duration);
-const requestLine = matching(patterns.request);
-const status = v.pipe(v.number(), v.integer(), v.minValue(100), v.maxValue(599));
-const scalars = v.record(v.string(), v.union([v.string(), v.number(), v.boolean()]));
-const faults = v.pipe(v.array(v.picklist(appFaultKinds)), v.minLength(1));
 const servers = v.array(v.picklist(inspectedKinds));
-const database = optional(
-  v.picklist(['postgres', 'mysql', 'mariadb']),
-  'The database to use if the service has both. Default: postgres.',
-  '服务同时使用两种数据库时，指定要使用的数据库。默认为 postgres。',
-);
-
 const bodyValue = v.nullable(v.union([v.string(), v.number(), v.boolean()]));
 const bodyFields = v.record(v.string(), v.union([bodyValue, v.pipe(v.array(bodyValue), v.minLength(1))]));
 
@@ -77,6 +71,11 @@ const request = v.strictObject({
     requestLine,
     about('The method and path, such as "POST /orders".', '请求方法和路径，例如 "POST /orders"。'),
   ),
+  service: optional(
+    filled,
+    'The entry of "services" that receives a request in "before" or "after". Default: the main service.',
+    '接收 "before" 或 "after" 中请求的 "services" 条目。默认为主服务。',
+  ),
   headers: optional(scalars, 'The request headers.', '请求头。'),
   json: optional(v.unknown(), 'A JSON body.', 'JSON 请求体。'),
   form: optional(scalars, 'A URL-encoded form body.', 'URL 编码的表单请求体。'),
@@ -99,34 +98,6 @@ const request = v.strictObject({
   ),
 });
 
-const sqlStep = v.strictObject({
-  sql: v.pipe(
-    filled,
-    about('The path of a SQL file, a dump or a folder of migrations.', 'SQL 文件、转储文件或迁移文件夹的路径。'),
-  ),
-  server: database,
-});
-const runStep = v.strictObject({
-  run: v.pipe(
-    command,
-    about('A command that must connect to the sandbox, such as a migration.', '必须连接沙箱的命令，例如数据库迁移。'),
-  ),
-});
-const buildStep = v.strictObject({
-  build: v.pipe(
-    command,
-    about('A command that needs no server, such as a compiler.', '不需要服务器的命令，例如编译。'),
-  ),
-});
-
-const redisStep = v.strictObject({
-  redis: v.pipe(command, about('A Redis command, such as "SET stock:1 100".', 'Redis 命令，例如 "SET stock:1 100"。')),
-  db: optional(
-    v.pipe(v.number(), v.integer(), v.minValue(0)),
-    'The number of the Redis database. Default: 0.',
-    'Redis 数据库的编号。默认为 0。',
-  ),
-});
 const scenarioSteps = [
   request,
   v.strictObject({ ...redisStep.entries, ...stepFields }),
@@ -186,25 +157,6 @@ const scenario = v.strictObject({
   ),
 });
 
-const service = v.strictObject({
-  start: optional(command, 'The command that starts the service.', '启动该服务的命令。'),
-  url: optional(
-    filled,
-    'The loopback address of a test double that is already running.',
-    '已在运行的测试替身的回环地址。',
-  ),
-  faults: optional(
-    faults,
-    'The faults to inject at calls to the service and at its commands. Default: the top-level "faults".',
-    '在对该服务的调用及其命令处注入的故障。默认为顶层的 "faults"。',
-  ),
-  gatewayTimeout: optional(
-    duration,
-    'The time after which a delayed call to the service gets a 504, as from a gateway. By default, only the caller can give up.',
-    '对该服务的调用被延迟多久之后，像网关那样返回 504。默认只由调用方自行放弃。',
-  ),
-});
-
 export const appFile = v.strictObject({
   $schema: v.optional(v.string()),
   root: optional(
@@ -236,7 +188,7 @@ export const appFile = v.strictObject({
     '除本文件中的变量所引用的服务器之外，还要启动的服务器。',
   ),
   ready: optional(
-    v.union([requestLine, v.pipe(v.array(requestLine), v.minLength(1))]),
+    readyRequests,
     'One or more read-only requests that return a status below 400 when an instance is ready. By default, an instance is ready when its port is open.',
     '一个或多个只读请求，实例就绪时应返回小于 400 的状态码。默认以端口可连接为就绪。',
   ),
@@ -250,11 +202,7 @@ export const appFile = v.strictObject({
     'Database, Redis and ZooKeeper servers outside the sandbox that the service may use, as "host:port". They get no faults, and their data is not reset.',
     '允许服务使用的、位于沙箱之外的数据库、Redis 和 ZooKeeper 服务器，写作 "host:port"。这些服务器不会被注入故障，其中的数据也不会重置。',
   ),
-  prepare: optional(
-    v.array(v.union([runStep, sqlStep, buildStep, redisStep])),
-    'Steps that run once, before the service starts.',
-    '服务启动之前执行一次的步骤。',
-  ),
+  prepare: optional(prepareSteps, 'Steps that run once, before the service starts.', '服务启动之前执行一次的步骤。'),
   scenarios: v.pipe(
     v.record(v.string(), scenario),
     about('The scenarios to test, by name.', '要测试的场景，以名称为键。'),

@@ -11,10 +11,13 @@ export function mainDatabase(servers: ReadonlyMap<InspectedKind, unknown>): Insp
   return inspectedKinds.find((kind) => isDatabase(kind) && servers.has(kind));
 }
 
-export function connectionVariables(endpoints: ReadonlyMap<InspectedKind, Endpoint>): Variables {
+export function connectionVariables(
+  endpoints: ReadonlyMap<InspectedKind, Endpoint>,
+  main = mainDatabase(endpoints),
+): Variables {
   const variables: Variables = {};
   for (const [kind, endpoint] of endpoints) {
-    if (kind === mainDatabase(endpoints)) Object.assign(variables, dataSourceVariables(kind, endpoint));
+    if (kind === main) Object.assign(variables, dataSourceVariables(kind, endpoint));
     Object.assign(variables, serverVariables(kind, endpoint));
     if (kind === 'mariadb' && !endpoints.has('mysql')) Object.assign(variables, serverVariables('mysql', endpoint));
   }

@@ -1,0 +1,33 @@
+/** Determines the SQL server and the database that each service uses. */
+import type { InspectedKind } from '../../common/protocol/inspector/records.ts';
+import { isDatabase } from '../../common/protocol/server-kinds.ts';
+import type { App } from '../service-file/read.ts';
+import type { Endpoints } from './gateway.ts';
+
+/** Returns the name of a service's own database. Here and below, an undefined service is the main one. */
+export const ownDatabase = ({ config }: App, service: string | undefined): string | undefined =>
+  service === undefined ? undefined : config.services?.[service]?.database;
+
+/** Returns the names of the services' own databases. Each exists on every SQL server. */
+export const ownDatabases = ({ config }: App): string[] => [
+  ...new Set(Object.values(config.services ?? {}).flatMap(({ database }) => database ?? [])),
+];
+
+/** Returns the server that a service's `DATABASE_URL` and SQL refer to by default. */
+export function sqlServerOf({ config, servers }: App, service?: string): InspectedKind | undefined {
+  const kinds = servers.filter(isDatabase);
+  if (kinds.length < 2) return kinds[0];
+  const namedIn = (part: unknown): InspectedKind[] =>
+    kinds.filter((kind) => new RegExp(`\\$\\{${kind}\\.|"server":"${kind}"`).test(JSON.stringify(part ?? '')));
+  const { services, start, workers, env } = config;
+  const [ofMain, ofOthers] = [namedIn([start, workers, env]), namedIn(services)];
+  const main = kinds.find((kind) => ofMain.includes(kind) || !ofOthers.includes(kind)) ?? kinds[0];
+  return namedIn(service && services?.[service])[0] ?? main;
+}
+
+/** Points the SQL servers' endpoints at a service's own database. */
+export function endpointsOf(app: App, endpoints: Endpoints, service: string | undefined): Endpoints {
+  const database = ownDatabase(app, service);
+  if (!database) return endpoints;
+  return new Map([...endpoints].map(([kind, one]) => [kind, isDatabase(kind) ? { ...one, database } : one]));
+}

@@ -8,9 +8,16 @@ import { type CheckResult, passed } from '../../engine/checkers/core/check-resul
 
 export interface Violation extends Omit<AppFinding, 'lesson'> {
   /** The field of the service file that states the requirement. */
-  readonly kind: 'noRows' | 'responses' | 'commands' | 'after' | 'failOn';
+  readonly kind: 'noRows' | 'responses' | 'calls' | 'commands' | 'after' | 'failOn';
   /** The SQL of a 'noRows' invariant. */
   readonly query?: string;
+  /** What a 'calls' invariant counted. `deliveries` has the `op` of each delivery that took effect. */
+  readonly calls?: {
+    readonly service: string;
+    readonly route: string;
+    readonly tooMany: boolean;
+    readonly deliveries: readonly number[];
+  };
   readonly proposed?: true | undefined;
   /** A clause that describes the violation. For 'failOn', it is the warning's message. */
   readonly observed: Text;

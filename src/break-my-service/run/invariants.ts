@@ -1,4 +1,4 @@
-/** Evaluates a scenario's invariants against the servers and the responses. */
+/** Evaluates a scenario's invariants against the servers, the responses and the calls. */
 
 import type { JsonPath } from '../../common/history/json-position.ts';
 import type { OffendingRows } from '../../common/protocol/app/evidence.ts';
@@ -6,10 +6,12 @@ import { errorMessage } from '../../common/protocol/errors.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
 import { processRedactor } from '../../common/redaction/process-secrets.ts';
 import type { QueryResult } from '../../servers/core/app-data.ts';
+import { countedCalls } from '../calls/call-counts.ts';
 import { AppFileError } from '../service-file/app-file-error.ts';
+import { callVariablesIn, routesFor } from '../service-file/call-conditions.ts';
 import { stringifyExact } from '../service-file/exact-json.ts';
 import type { AppScenario } from '../service-file/schema.ts';
-import { matchesStatus, parseCondition, type ResponseCondition } from '../service-file/syntax.ts';
+import { matchesStatus, parseCallCondition, parseCondition, type ResponseCondition } from '../service-file/syntax.ts';
 import { countVariable, expand, type Variables, variablesIn } from '../service-file/variables.ts';
 import { parsedBody } from '../system/http.ts';
 import { databaseOf } from '../system/sandbox.ts';
@@ -24,7 +26,8 @@ const limits = { rows: 20, valueLength: 200, bodyForCommands: 4000 } as const;
 interface Context {
   readonly stage: AppStage;
   readonly path: JsonPath;
-  readonly scenario: Pick<AppScenario, 'noRows' | 'responses' | 'commands'>;
+  readonly scenario: Pick<AppScenario, 'noRows' | 'responses' | 'calls' | 'commands'>;
+  readonly together: AppScenario['together'];
   readonly variables: Variables;
   /** The last attempt of each request, in the order of `together`. */
   readonly attempts: readonly Attempt[];
@@ -53,9 +56,11 @@ export async function evaluateInvariants(
     const status = countVariable.exec(variable)?.[1];
     if (status) variables[variable] = attempts.filter(({ response }) => matchesStatus(status, response?.status)).length;
   }
+  for (const [variable, filter] of callVariablesIn(scenario))
+    variables[variable] = countedCalls(stage, filter, {}).length;
   const check = async (context: Context): Promise<Violation | undefined> =>
-    (await queries(context)) ?? conditions(context) ?? (await commands(context));
-  const context = { stage, path: ['scenarios', name], scenario, variables, attempts };
+    (await queries(context)) ?? conditions(context) ?? calls(context) ?? (await commands(context));
+  const context = { stage, path: ['scenarios', name], scenario, together: scenario.together, variables, attempts };
   const violation =
     (await runAfter(stage, name, { A: variables, B: { ...variables, ...saved.B } })) ?? (await check(context));
   if (violation || !scenario.proposed || !stage.behavior.checksProposals) return violation;
@@ -138,6 +143,44 @@ function conditions({ stage: { isDisrupted }, scenario, attempts }: Context): Vi
       invariant,
       observed,
       rows: tableOf({ columns: ['instance', 'request', 'status', 'body'], rows }),
+    };
+  }
+  return undefined;
+}
+
+/** A request that a fault made fail owes no call. One call is still owed if an identical request reported success. */
+function owesCalls({ stage, together, attempts }: Context, min: number): boolean {
+  const contentOf = ({ request }: Attempt): string => JSON.stringify({ ...together[request - 1], name: undefined });
+  const successes = attempts.filter(({ response }) => (response?.status ?? 500) < 400);
+  if (!stage.isDisrupted || successes.length === attempts.length) return true;
+  return min === 1 && attempts.every((one) => successes.map(contentOf).includes(contentOf(one)));
+}
+
+function calls(context: Context): Violation | undefined {
+  const { stage, scenario, variables } = context;
+  const { app, credentials } = stage.deployment.sandbox;
+  for (const [invariant, condition] of Object.entries(scenario.calls ?? {})) {
+    const parsed = parseCallCondition(condition);
+    const counted = countedCalls(stage, parsed, variables);
+    const count = counted.length;
+    const tooMany = count > parsed.max;
+    if (!tooMany && (count >= parsed.min || !owesCalls(context, parsed.min))) continue;
+    const rows = counted.map(({ call: { invoke, command } }) => {
+      const [path, body, key] = command.args;
+      return [invoke?.process, path, key, body].map((one) =>
+        one === undefined ? null : credentials.text(typeof one === 'string' ? one : stringifyExact(one)),
+      );
+    });
+    const service = routesFor(app.config, parsed)[0]?.service ?? '';
+    return {
+      kind: 'calls',
+      invariant,
+      observed: text(
+        `expected ${condition}, but ${count || 'none'} took effect`,
+        `要求 ${condition}，实际生效 ${count} 次`,
+      ),
+      calls: { service, route: parsed.route, tooMany, deliveries: counted.map(({ invoke }) => invoke.op) },
+      ...(count > 0 && { rows: tableOf({ columns: ['caller', 'path', 'key', 'body'], rows }) }),
     };
   }
   return undefined;

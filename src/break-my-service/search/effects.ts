@@ -48,10 +48,11 @@ export class Effects {
   record({ stage, tableChanges }: CaseRun): void {
     this.#schema = tableChanges ?? this.#schema;
     for (const table of tableChanges?.changed ?? []) this.#written.add(table);
+    this.#wroteKey ||= stage.trace.deliveries.some(({ tookEffect }) => tookEffect);
     const steps = stage.trace.steps;
     for (const [i, { command, reply, isDurable }] of steps.entries()) {
       const { statement, connection, operation, args } = command;
-      if (statement.role !== 'write' || !reply || reply.error) continue;
+      if (command.call || statement.role !== 'write' || !reply || reply.error) continue;
       if (connection.kind === 'redis' || connection.kind === 'zookeeper')
         this.#wroteKey ||= !statement.blocks && !/EXPIRE/.test(statement.shape);
       else if (!isEmptyReply(reply) && (isDurable || !wasRolledBack(steps.slice(i))))

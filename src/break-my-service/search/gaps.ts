@@ -15,8 +15,8 @@ export function missingInvariant(config: AppConfig, name: string): Text | undefi
   const scenario = config.scenarios[name] as AppScenario;
   if (canFailBuild(config, scenario) || proposalsOf(scenario).length > 0) return undefined;
   return text(
-    'This scenario has no invariant, so nothing was checked. Add "noRows", "responses" or "commands".',
-    '这个场景没有不变量，因此没有做任何检查。请添加 "noRows"、"responses" 或 "commands"。',
+    'This scenario has no invariant, so nothing was checked. Add "noRows", "responses", "calls" or "commands".',
+    '这个场景没有不变量，因此没有做任何检查。请添加 "noRows"、"responses"、"calls" 或 "commands"。',
   );
 }
 

@@ -7,7 +7,7 @@ export interface Proposal {
 }
 
 export function proposalsOf({ proposed }: Pick<AppScenario, 'proposed'>): Proposal[] {
-  return (['noRows', 'responses'] as const).flatMap((kind) =>
+  return (['noRows', 'responses', 'calls'] as const).flatMap((kind) =>
     Object.keys(proposed?.[kind] ?? {}).map((name) => ({ kind, name })),
   );
 }
@@ -19,8 +19,11 @@ export function laterChecks({ after = [] }: AppScenario): ScenarioStep[] {
 
 /** Returns whether a scenario has a requirement other than its proposals. */
 export function canFailBuild({ failOn = [] }: AppConfig, scenario: AppScenario): boolean {
-  const { noRows, responses, commands } = scenario;
+  const { noRows, responses, calls, commands } = scenario;
   return (
-    Object.keys({ ...noRows, ...responses, ...commands }).length + laterChecks(scenario).length + failOn.length > 0
+    Object.keys({ ...noRows, ...responses, ...calls, ...commands }).length +
+      laterChecks(scenario).length +
+      failOn.length >
+    0
   );
 }

@@ -118,6 +118,11 @@ const invariants = {
     'Named conditions on the responses, such as "at most one 200".',
     '响应必须满足的条件，以名称为键，例如 "at most one 200"。',
   ),
+  calls: optional(
+    v.record(v.string(), matching(patterns.callCondition)),
+    'Named conditions on the calls that took effect at a built-in test double, such as "at most one POST /refunds".',
+    '在内置测试替身上生效的调用必须满足的条件，以名称为键，例如 "at most one POST /refunds"。',
+  ),
 };
 
 const scenario = v.strictObject({

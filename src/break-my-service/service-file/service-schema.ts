@@ -1,5 +1,6 @@
 /** The schema of an entry of `services`. */
 import * as v from 'valibot';
+import { route } from './route-schema.ts';
 import { command, duration, faults, filled, optional, prepareSteps, readyRequests, scalars } from './schema-parts.ts';
 
 export const service = v.strictObject({
@@ -29,6 +30,11 @@ export const service = v.strictObject({
     filled,
     'The loopback address of a test double that is already running.',
     '已在运行的测试替身的回环地址。',
+  ),
+  routes: optional(
+    v.record(v.string(), route),
+    'The responses of a built-in test double, by method and path, such as "POST /refunds".',
+    '内置测试替身的响应，以请求方法和路径为键，例如 "POST /refunds"。',
   ),
   reset: optional(
     command,

@@ -1,7 +1,9 @@
-/** Parsers for the strings in a service file: durations, response conditions, selectors and commands. */
+/** Parsers for the strings in a service file: durations, conditions, selectors and commands. */
 import { type Text, text } from '../../common/protocol/text.ts';
 
 const numberWords = ['zero', 'one', 'two', 'three', 'four', 'five', 'six'];
+const bound = `(?:no|(at most|at least|exactly) (\\d{1,4}|${numberWords.join('|')}))`;
+const callFilter = '([A-Za-z]+ /[^\\s?]*)(?: to (\\S+))?(?: containing (.+))?';
 
 export const patterns = {
   duration: /^(\d{1,7}(?:\.\d+)?) ?(ms|s|m|min|h|d)$/,
@@ -10,6 +12,8 @@ export const patterns = {
   condition: new RegExp(
     `^(?:no|(at most|at least|exactly) (\\d|${numberWords.join('|')})) ([1-5](?:\\d\\d|xx))(?: containing (.+))?$`,
   ),
+  callCondition: new RegExp(`^${bound} ${callFilter}$`),
+  callSelector: /^(?:\$(?:\.[^.[\]]+|\[\d+\])*|(?:header|query|path|regex):.+)$/,
   selector: /^(?:\$(?:\.[^.[\]]+|\[\d+\])*|status|(?:header|cookie|regex):.+)$/,
 } as const;
 
@@ -29,6 +33,20 @@ export const patternDescriptions: ReadonlyMap<unknown, Text> = new Map([
     ),
   ],
   [
+    patterns.callCondition,
+    text(
+      'a condition such as "at most one POST /refunds" or "no POST /refunds to payments containing order-1"',
+      '条件，例如 "at most one POST /refunds" 或 "no POST /refunds to payments containing order-1"',
+    ),
+  ],
+  [
+    patterns.callSelector,
+    text(
+      'a selector such as "header:Idempotency-Key", "$.orderId", "query:key" or "path:id"',
+      '选择器，例如 "header:Idempotency-Key"、"$.orderId"、"query:key" 或 "path:id"',
+    ),
+  ],
+  [
     patterns.selector,
     text(
       'a selector such as "$.items[0].id", "header:Location" or "cookie:session"',
@@ -45,9 +63,17 @@ export function parseDuration(duration: string): number {
   return Math.round(Number(amount) * (units[unit] ?? Number.NaN));
 }
 
-export interface ResponseCondition {
+interface Bounds {
   readonly min: number;
   readonly max: number;
+}
+
+function boundsOf(words: string | undefined, amount = '0'): Bounds {
+  const count = numberWords.includes(amount) ? numberWords.indexOf(amount) : Number(amount);
+  return { min: words === 'at most' ? 0 : count, max: words === 'at least' ? Number.POSITIVE_INFINITY : count };
+}
+
+export interface ResponseCondition extends Bounds {
   /** A status such as '200', or a class such as '2xx'. */
   readonly status: string;
   /** Text that the body must contain. */
@@ -56,14 +82,28 @@ export interface ResponseCondition {
 
 /** Parses a valid condition, such as 'at most one 200'. */
 export function parseCondition(condition: string): ResponseCondition {
-  const [, bound, amount = '0', status = '', containing = ''] = patterns.condition.exec(condition) ?? [];
-  const count = numberWords.includes(amount) ? numberWords.indexOf(amount) : Number(amount);
-  return {
-    min: bound === 'at most' ? 0 : count,
-    max: bound === 'at least' ? Number.POSITIVE_INFINITY : count,
-    status,
-    containing,
-  };
+  const [, words, amount, status = '', containing = ''] = patterns.condition.exec(condition) ?? [];
+  return { ...boundsOf(words, amount), status, containing };
+}
+
+export interface CallFilter {
+  /** A method and a path, which can have parameters and variables. */
+  readonly route: string;
+  readonly service: string | undefined;
+  /** Text that the path, the query or the body must contain. */
+  readonly containing: string;
+}
+
+/** Parses text such as 'POST /refunds to payments containing order-1'. */
+export function parseCallFilter(filter: string): CallFilter | undefined {
+  const [, route, service, containing = ''] = new RegExp(`^${callFilter}$`).exec(filter) ?? [];
+  return route ? { route, service, containing } : undefined;
+}
+
+/** Parses a valid condition, such as 'at most one POST /refunds'. */
+export function parseCallCondition(condition: string): CallFilter & Bounds {
+  const [, words, amount, route = '', service, containing = ''] = patterns.callCondition.exec(condition) ?? [];
+  return { ...boundsOf(words, amount), route, service, containing };
 }
 
 export function matchesStatus(pattern: string, status: number | undefined): boolean {
@@ -75,10 +115,10 @@ export function regexOf(selector: string): RegExp | undefined {
   return selector.startsWith('regex:') ? new RegExp(selector.slice('regex:'.length), 's') : undefined;
 }
 
-export function isSelector(selector: string): boolean {
+export function isSelector(selector: string, pattern: RegExp = patterns.selector): boolean {
   try {
     regexOf(selector);
-    return patterns.selector.test(selector);
+    return pattern.test(selector);
   } catch {
     return false;
   }

@@ -1,0 +1,161 @@
+/** The built-in test double: a loopback HTTP server that answers from the `routes` of a service file. */
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
+import type { Address } from '../../servers/network/link.ts';
+import { listenOnLoopback } from '../../servers/network/listen.ts';
+import { stringifyExact } from '../service-file/exact-json.ts';
+import { bySpecificity, matchRoute } from '../service-file/route-patterns.ts';
+import type { Route, Routes } from '../service-file/route-schema.ts';
+import { valueAt } from '../service-file/syntax.ts';
+import { expand, expandJson, type Variables } from '../service-file/variables.ts';
+import { type HttpResponse, parsedBody, select } from '../system/http.ts';
+import { type Callee, replayHeader } from './call.ts';
+import { contentOf, maxHeaderSize, readBody, textOf } from './http-messages.ts';
+
+interface Reply extends HttpResponse {
+  readonly status: number;
+}
+
+/** A call that matches a route. */
+interface Routed {
+  /** The route's key in `routes`. */
+  readonly name: string;
+  readonly route: Route;
+  readonly path: string;
+  readonly key: string | undefined;
+  read(selector: string): unknown;
+}
+
+const maxUnrouted = 20;
+
+const asText = (value: unknown): string => stringifyExact(value ?? '').replace(/^".*"$/s, () => String(value ?? ''));
+
+function failure(status: number, message: string): Reply {
+  return { status, headers: { 'content-type': 'application/json' }, body: JSON.stringify({ error: { message } }) };
+}
+
+export class TestDouble implements Callee {
+  readonly gateway = undefined;
+  /** The request lines that matched no route. They survive a reset, so that none goes unreported. */
+  readonly unrouted = new Set<string>();
+  readonly #routes: readonly [string, Route][];
+  readonly #server = createServer({ maxHeaderSize, requireHostHeader: false }, (request, response) => {
+    this.#serve(request, response).catch(() => response.destroy());
+  }).unref();
+  #port = 0;
+  /** The calls that took effect, oldest first. */
+  #records: (Routed & { readonly reply: Reply })[] = [];
+  /** It is above the IDs in typical seed data. It is never reset, because a service may remember IDs between runs. */
+  #lastId = 100_000;
+
+  private constructor(routes: Routes) {
+    this.#routes = Object.entries(routes).sort(([a], [b]) => bySpecificity(a, b));
+  }
+
+  static async start(routes: Routes): Promise<TestDouble> {
+    const double = new TestDouble(routes);
+    double.#port = await listenOnLoopback(double.#server);
+    return double;
+  }
+
+  async address(): Promise<Address> {
+    return { host: '127.0.0.1', port: this.#port };
+  }
+
+  keyOf(request: IncomingMessage, body: string): string | undefined {
+    return this.#route(request, body)?.key;
+  }
+
+  reset(): void {
+    this.#records = [];
+  }
+
+  close(): Promise<void> {
+    return new Promise((resolve) => this.#server.close(() => resolve()).closeAllConnections());
+  }
+
+  async #serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    const call = this.#route(request, textOf(request, await readBody(request)));
+    if (!call && this.unrouted.size < maxUnrouted) this.unrouted.add(`${request.method} ${targetOf(request).path}`);
+    const { status, headers, body } = call ? this.#answer(call) : failure(501, 'The test double has no such route.');
+    response.writeHead(status, headers).end(Buffer.from(body));
+  }
+
+  #route(request: IncomingMessage, body: string): Routed | undefined {
+    const { method, headers } = request;
+    const { path, query } = targetOf(request);
+    for (const [name, route] of this.#routes) {
+      const parameters = matchRoute(name, `${method} ${path}`);
+      if (!parameters) continue;
+      const content = contentOf(request, body);
+      const read = (selector: string): unknown => {
+        if (selector.startsWith('$')) return fieldOf(content, selector);
+        const [, part, field = ''] = /^(path|query): *(.+)/.exec(selector) ?? [];
+        if (part) return (part === 'path' ? parameters : query).get(field) ?? undefined;
+        return select({ status: undefined, headers, body }, selector);
+      };
+      const { idempotencyKey } = route;
+      const usual = Object.entries(headers).find(([header]) => header.includes('idempoten'))?.[1];
+      const key = idempotencyKey ? asText(idempotencyKey === true ? usual : read(idempotencyKey)) : '';
+      return { name, route, path, key: key || undefined, read };
+    }
+    return undefined;
+  }
+
+  #answer(call: Routed): Reply {
+    const { name, route, path, key } = call;
+    const first = key && this.#records.find((one) => one.key === key && one.name === name && one.path === path);
+    if (first) return { ...first.reply, headers: { ...first.reply.headers, [replayHeader]: 'true' } };
+    const found = route.list ? this.#lookUp(call) : this.#lookUp(call).at(-1);
+    if (route.find && found === undefined) return failure(404, 'No such record.');
+    const id = ++this.#lastId;
+    const variables = variablesFrom((one) => {
+      if (one.startsWith('found')) return valueAt(found, one.replace('found', '$'));
+      return one === 'id' ? id : call.read(one);
+    });
+    const { status = 200, json, body } = route;
+    const headers = Object.entries(route.headers ?? {}).map(([header, value]) => [
+      header.toLowerCase(),
+      Buffer.from(expand(String(value), variables).replace(/\p{Cc}/gu, '')).toString('latin1'),
+    ]);
+    const [type, content] =
+      body === undefined
+        ? ['application/json', stringifyExact(json === undefined ? (found ?? {}) : expandJson(json, variables))]
+        : ['text/plain; charset=utf-8', expand(body, variables)];
+    const reply = { status, headers: { 'content-type': type, ...Object.fromEntries(headers) }, body: content };
+    if (status < 400) this.#records.push({ ...call, reply });
+    return reply;
+  }
+
+  /** A list is not filtered by a value that the call omits. */
+  #lookUp({ route: { list, find, where = {} }, read }: Routed): unknown[] {
+    const filters = Object.entries(where)
+      .map(([selector, template]) => [selector, expandJson(template, variablesFrom(read))] as const)
+      .filter(([, value]) => find || value !== null);
+    return this.#records
+      .filter(({ name }) => name === (list ?? find))
+      .filter((record) =>
+        filters.every(
+          ([selector, value]) =>
+            value !== null && asText(select(record.reply, selector) ?? record.read(selector)) === asText(value),
+        ),
+      )
+      .map(({ reply }) => parsedBody(reply));
+  }
+}
+
+/** A missing value is null. */
+function variablesFrom(read: (name: string) => unknown): Variables {
+  return new Proxy({}, { get: (_, name) => read(String(name)) ?? null });
+}
+
+function targetOf({ url = '' }: IncomingMessage): { path: string; query: URLSearchParams } {
+  const [path = ''] = url.split('?', 1);
+  return { path, query: new URLSearchParams(url.slice(path.length)) };
+}
+
+/** A form writes the field '$.metadata.order' as 'metadata[order]'. */
+function fieldOf(content: unknown, selector: string): unknown {
+  const inForm = selector.slice(2).replace(/\.([^.[]+)/g, '[$1]');
+  const isInForm = content instanceof Object && Object.hasOwn(content, inForm);
+  return isInForm ? Reflect.get(content, inForm) : valueAt(content, selector);
+}

@@ -1,0 +1,24 @@
+/** Finds the calls that a scenario's invariants count. */
+import { routesOverlap } from './route-patterns.ts';
+import type { Route } from './route-schema.ts';
+import type { AppConfig } from './schema.ts';
+import { type CallFilter, parseCallFilter } from './syntax.ts';
+import { variablesIn } from './variables.ts';
+
+/** Returns the variables such as `calls.POST /charges` in the strings of a value. */
+export function callVariablesIn(value: unknown): [name: string, filter: CallFilter][] {
+  if (typeof value !== 'string') return Object.values(value ?? {}).flatMap(callVariablesIn);
+  return variablesIn(value).flatMap((name): [string, CallFilter][] => {
+    const filter = name.startsWith('calls.') && parseCallFilter(name.slice('calls.'.length));
+    return filter ? [[name, filter]] : [];
+  });
+}
+
+/** Returns the routes that can answer the calls of a filter. In a valid file, they belong to one test double. */
+export function routesFor({ services = {} }: AppConfig, filter: CallFilter): { service: string; route: Route }[] {
+  return Object.entries(services)
+    .filter(([service]) => service === (filter.service ?? service))
+    .flatMap(([service, { routes = {} }]) =>
+      Object.entries(routes).flatMap(([name, route]) => (routesOverlap(name, filter.route) ? { service, route } : [])),
+    );
+}

@@ -1,9 +1,11 @@
 /** Formats everything that the history records about a command, without abbreviating it. */
 
+import { fieldOf } from '../../src/common/run-model/json-rows.ts';
 import type { RunOperation } from '../../src/common/run-model/model-types.ts';
 import { analyzeCommand, isStatement } from '../../src/common/sql/analyze.ts';
 import { countsRows } from '../../src/common/sql/predicates.ts';
 import { commandName, replyState, sourceLineText } from '../model/format.ts';
+import { httpCallOf } from '../model/http-calls.ts';
 import { recordedValue } from '../model/money.ts';
 
 export interface CommandDetails {
@@ -31,8 +33,18 @@ export function detailsOf(command: RunOperation): CommandDetails {
   if (cached?.outcome === outcome) return cached.details;
   const { statement, parameters } = requestOf(command);
   const { reply, rowCount } = replyOf(command);
-  const status = replyState(command) === 'refused' ? 'refused' : outcome;
-  const searchText = [process, service, statement, parameters, reply, line && sourceLineText(line)]
+  const code = httpCallOf(command) ? Number(fieldOf(command.reply, 'status')) : 0;
+  const status = code >= 500 ? 'fail' : code >= 400 || replyState(command) === 'refused' ? 'refused' : outcome;
+  const idempotencyKey = httpCallOf(command)?.idempotencyKey;
+  const searchText = [
+    process,
+    service,
+    statement,
+    parameters,
+    ...(idempotencyKey ? [idempotencyKey] : []),
+    reply,
+    line && sourceLineText(line),
+  ]
     .join(' ')
     .toLowerCase();
   const details: CommandDetails = { status, statement, parameters, reply, rowCount, searchText };
@@ -40,7 +52,10 @@ export function detailsOf(command: RunOperation): CommandDetails {
   return details;
 }
 
-function requestOf({ name, args }: RunOperation): Pick<CommandDetails, 'statement' | 'parameters'> {
+function requestOf(command: RunOperation): Pick<CommandDetails, 'statement' | 'parameters'> {
+  const { name, args } = command;
+  const call = httpCallOf(command);
+  if (call) return { statement: call.requestLine, parameters: call.body === '' ? '' : plain(call.body) };
   if (!Array.isArray(args) || name.startsWith('call ')) {
     return { statement: commandName(name), parameters: args === null ? '' : json(args) };
   }

@@ -3,6 +3,7 @@ import { html, nothing, type TemplateResult } from 'lit';
 import type { Text } from '../../src/common/protocol/text.ts';
 import type { RunOperation } from '../../src/common/run-model/model-types.ts';
 import { formatTime, sourceLineText } from '../model/format.ts';
+import { httpCallOf } from '../model/http-calls.ts';
 import type { RunModel } from '../model/run-model.ts';
 import { type Frame, localize } from '../state/frame.ts';
 import { detailsOf } from './command-details.ts';
@@ -23,6 +24,7 @@ export function commandRow(frame: Frame, model: RunModel, command: RunOperation)
     </div>
     <div class="command-text">${statement}</div>
     ${field(frame, strings.parameters, parameters)}
+    ${field(frame, strings.idempotencyKey, httpCallOf(command)?.idempotencyKey ?? '')}
     ${field(frame, error === undefined ? strings.reply : strings.error, result)}`;
 }
 

@@ -11,6 +11,7 @@ export const strings = {
   next: text('Next page', '下一页'),
   latest: text('Show latest', '显示最新'),
   parameters: text('Parameters', '参数'),
+  idempotencyKey: text('Idempotency key', '幂等键'),
   reply: text('Reply', '响应'),
   error: text('Error', '错误'),
   sentFrom: text('Selected command:', '所选命令：'),

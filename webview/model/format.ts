@@ -3,10 +3,11 @@
  */
 
 import type { SourceLine } from '../../src/common/protocol/history.ts';
-import { argumentsOf, asRow, parseRow, rowIdOf } from '../../src/common/run-model/json-rows.ts';
+import { argumentsOf, asRow, fieldOf, parseRow, rowIdOf } from '../../src/common/run-model/json-rows.ts';
 import type { RunOperation } from '../../src/common/run-model/model-types.ts';
 import { type SqlCommand, sqlOf } from '../../src/common/run-model/sql-commands.ts';
 import { analyzeCommand } from '../../src/common/sql/analyze.ts';
+import { httpCallOf } from './http-calls.ts';
 
 /** Formats a time as seconds with three decimals, so that the readout keeps a constant width. */
 export function formatTime(ns: number): string {
@@ -116,8 +117,8 @@ export function shorten(token: string, max = 12): string {
 
 /** Returns a command's display name, such as 'SET' for 'redis.set'. */
 export function commandName(operation: string): string {
-  // A name without a dot is a call between services. Display such names unchanged.
-  if (!operation.includes('.')) return operation;
+  // A name without a dot, or with a space, is a request or a call. Display such names unchanged.
+  if (!operation.includes('.') || operation.includes(' ')) return operation;
   return operation.slice(operation.lastIndexOf('.') + 1).toUpperCase();
 }
 
@@ -128,6 +129,8 @@ export function commandName(operation: string): string {
 export function commandText(operation: RunOperation): string {
   const args = argumentsOf(operation);
   if (sqlOf(operation)) return truncate(String(args[0]).trim().replace(/\s+/g, ' '), longestStatement);
+  const call = httpCallOf(operation);
+  if (call) return truncate(call.requestLine, longestStatement);
   const id = asRow(operation.args)?.['id'];
   if (typeof id === 'string') return `${commandName(operation.name)} ${argument(id)}`;
   return [commandName(operation.name), ...args.map(argument)].join(' ');
@@ -169,6 +172,7 @@ export function markText(operation: RunOperation): string {
 export function replyText(operation: RunOperation): string | undefined {
   if (operation.error !== undefined) return operation.error;
   if (operation.outcome === 'pending' || operation.reply === undefined) return undefined;
+  if (httpCallOf(operation)) return fieldOf(operation.reply, 'status');
   return operation.reply === null ? 'nil' : (replyState(operation) ?? argument(operation.reply));
 }
 

@@ -4,6 +4,7 @@ import { html, nothing, type TemplateResult } from 'lit';
 import { guard } from 'lit/directives/guard.js';
 import { repeat } from 'lit/directives/repeat.js';
 import { lastIndex, timeOf } from '../../src/common/run-model/sorted-lists.ts';
+import { handlersAt, spansServices } from '../model/http-calls.ts';
 import type { RunModel } from '../model/run-model.ts';
 import type { FaultSpan } from '../model/run-types.ts';
 import { covers } from '../model/state-at-time.ts';
@@ -94,7 +95,7 @@ function content(frame: Frame, model: RunModel, selected: number): TemplateResul
   const pinned = model.position?.actors.flatMap(({ process }) =>
     model.linksOf(process).flatMap((link) => link.split('>')),
   );
-  const layout = layoutOf(participants, shown, { ...optionsOf(frame), pinned });
+  const layout = layoutOf(participants, shown, { ...optionsOf(frame), pinned, showsSource: spansServices(model) });
   const indexes = shown.map(({ time }) => lastIndex(rows, time, timeOf));
   const missing = frame.live ? [] : rows.flatMap((row, index) => (isEvent(row) ? [] : index));
   const eventsUpTo = (index: number): number => index + 1 - missing.filter((one) => one < index).length;
@@ -127,6 +128,7 @@ function content(frame: Frame, model: RunModel, selected: number): TemplateResul
             isSelected: indexes[i] === selected,
             isTabStop: one.row === tabStop,
             impaired: faults.filter((fault) => covers(fault, one.row.time)).map(({ target }) => target),
+            handlers: handlersAt(model, one.row.time).filter((id) => layout.columns.has(id)),
             select: () => select(one.row),
           }),
       )}</ol>

@@ -1,5 +1,6 @@
 /** Computes the columns of a sequence diagram and the position of each label. The sizes match sequence.css. */
 import type { Language } from '../../src/common/protocol/text.ts';
+import { sourceLineText } from '../model/format.ts';
 import { type LabelBox, placeLabels } from './label-placement.ts';
 import { withColon } from './model/phrases.ts';
 import type { Participant, SequenceRow } from './model/sequence-types.ts';
@@ -10,12 +11,14 @@ export interface LayoutOptions {
   readonly language: Language;
   /** The participants that get a column even before they take part. */
   readonly pinned?: readonly string[] | undefined;
+  /** Whether each call and command is labeled with its source line. */
+  readonly showsSource?: boolean;
   /** Returns the width of a label's text in pixels. */
   readonly measure: (text: string, isBold: boolean) => number;
 }
 
 export interface Label extends LabelBox {
-  readonly kind: 'label' | 'change';
+  readonly kind: 'label' | 'change' | 'source';
   readonly text: string;
   /** The response, which follows the text. */
   readonly reply: string;
@@ -42,7 +45,7 @@ export interface DiagramLayout {
 /** The width of the row numbers. */
 const gutter = 22;
 const labelPadding = 10;
-/** The relative font size of headings that would otherwise need a second line. */
+/** The relative font size of source lines, and of headings that would otherwise need a second line. */
 const compactScale = 10 / 12;
 export const heights = { line: 17, arrow: 6, rowPadding: 3, heading: 21 } as const;
 
@@ -101,7 +104,7 @@ function placeColumns(
 function labelsOf(
   row: SequenceRow,
   columns: ReadonlyMap<string, number>,
-  { language, measure }: LayoutOptions,
+  { language, measure, showsSource, width: right }: LayoutOptions,
 ): Label[] {
   const { kind, label, from, to, count, status, role } = row;
   const name = kind === 'missing' ? strings.neverSent(label) : kind === 'fault' ? strings.fault(label) : label;
@@ -118,7 +121,14 @@ function labelsOf(
     const left = at === from && to.length > 0 ? x - size / 2 : x + 3;
     return { kind: 'change', text: text[language], reply: '', width: size, left, anchor: [x - 8, x + 8] };
   });
-  return [{ kind: 'label', text, reply, width, left, anchor }, ...changes];
+  const labels: Label[] = [{ kind: 'label', text, reply, width, left, anchor }, ...changes];
+  if (!showsSource || !row.line || !/^(call|command)-/.test(row.id)) return labels;
+  const source = sourceLineText(row.line);
+  const size = Math.ceil((measure(source, false) + labelPadding) * compactScale);
+  return [
+    ...labels,
+    { kind: 'source', text: source, reply: '', width: size, left: right - size, anchor: [right - 1, right] },
+  ];
 }
 
 function heightOf({ row, lines }: RowLayout, width: number): number {

@@ -16,6 +16,8 @@ export interface RowState {
   readonly isTabStop: boolean;
   /** The participants that are paused, down or partitioned during this row. */
   readonly impaired: readonly string[];
+  /** The services that are handling a call during this row. */
+  readonly handlers: readonly string[];
   readonly select: () => void;
 }
 
@@ -28,6 +30,7 @@ export function drawRow(frame: Frame, { columns }: DiagramLayout, layout: RowLay
       aria-description=${descriptionOf(frame, row)} aria-current=${state.isSelected ? 'step' : 'false'}
       tabindex=${state.isTabStop ? 0 : -1} @click=${state.select}
       @dblclick=${() => row.line && frame.act.post({ type: 'goto', line: row.line })}>
+      ${state.handlers.map((id) => html`<span class="handling" .style=${`left:${columns.get(id)}px`}></span>`)}
       ${state.impaired.map((id) => html`<span class="impaired" .style=${`left:${columns.get(id)}px`}></span>`)}
       ${row.leaders.filter((id) => columns.has(id)).map((id) => html`<span class="leading" .style=${`left:${columns.get(id)}px`}></span>`)}
       <i>${state.number}</i>${labelLine(first)}${arrow(row, columns)}${others.map(labelLine)}
@@ -36,8 +39,14 @@ export function drawRow(frame: Frame, { columns }: DiagramLayout, layout: RowLay
 }
 
 /** Describes what a row shows only through its position and color. */
-function descriptionOf(frame: Frame, { role, from, to }: SequenceRow): string {
-  return [...(role ? [roleLabels[role]] : []), strings.route(from, to)].map((part) => localize(frame, part)).join('. ');
+function descriptionOf(frame: Frame, { role, kind, from, to }: SequenceRow): string {
+  return [
+    ...(role ? [roleLabels[role]] : []),
+    ...(kind === 'response' ? [strings.response] : []),
+    strings.route(from, to),
+  ]
+    .map((part) => localize(frame, part))
+    .join('. ');
 }
 
 /** Returns a label's position as CSS. Assign it to the `style` property, because the content policy blocks the attribute. */
@@ -58,14 +67,17 @@ function arrow(
   columns: DiagramLayout['columns'],
 ): TemplateResult | typeof nothing {
   if (to.length === 0) return nothing;
-  const start = columns.get(from) ?? 0;
-  const isLost = status === 'undelivered' || (kind === 'response' && status === 'unanswered');
-  const isLink = kind === 'fault' || kind === 'recovery';
+  const sender = columns.get(from) ?? 0;
+  // A delayed request stops halfway, and continues from there in a later row.
+  const halfway = (sender + (columns.get(to[0] ?? '') ?? 0)) / 2;
+  const start = status === 'late' ? halfway : sender;
+  const isLost = status === 'undelivered' || (kind !== 'message' && status === 'unanswered');
+  const isLink = (kind === 'fault' || kind === 'recovery') && (status === 'ok' || status === 'delayed');
   const y = heights.arrow / 2 - 0.5;
   const parts = to.map((id) => {
     const target = columns.get(id) ?? 0;
     const direction = Math.sign(target - start);
-    const end = isLost ? target - direction * 16 : target;
+    const end = isLost ? target - direction * 16 : status === 'delayed' ? halfway : target;
     const head = isLost ? `M${end - 4} ${y - 4}l8 8m0 -8l-8 8` : `M${end} ${y}l${-7 * direction} -3v6z`;
     return svg`<path class="shaft" d="M${start} ${y}H${end}"></path>
       <path class="head" d=${isLink ? `M${end} ${y - 3}v6` : head}></path>`;

@@ -13,6 +13,7 @@ export const strings = {
   storage: (stores: readonly string[]): Text => text(`Storage: ${stores.join(', ')}`, `存储：${stores.join('、')}`),
   neverSent: ({ en, 'zh-cn': zhCn }: Text): Text => text(`${en}: never sent`, `${zhCn}：从未发出`),
   fault: ({ en, 'zh-cn': zhCn }: Text): Text => text(`Fault: ${en}`, `故障：${zhCn}`),
+  response: text('Response', '响应'),
   result: text('Result', '结果'),
   columns: [text('Before', '之前'), text('After', '之后'), text('Expected', '预期')],
   wrong: text('Wrong', '错误'),

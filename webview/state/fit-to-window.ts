@@ -1,5 +1,6 @@
 /** Shrinks the view of a finished run, so that the verdict and the diagram fit in the window together. */
 import { isAppRun } from '../../src/common/protocol/app/lab-info.ts';
+import { spansServices } from '../model/http-calls.ts';
 import type { RunModel } from '../model/run-model.ts';
 
 /**
@@ -15,9 +16,10 @@ const fewer: Partial<Record<Lanes, Lanes>> = { story: 'clients', clients: 'none'
 
 /**
  * Heights of a sequence diagram in pixels. If less than `comfortable` is available, the page scrolls past the scene's
- * description to make room. The diagram of a user's service has the height `app`, whatever the size of the window.
+ * description to make room. The diagram of a user's service has the height `app`, whatever the size of the window, or
+ * `calls` if it spans services.
  */
-const diagramHeights = { live: 260, comfortable: 220, minimum: 140, app: 680 } as const;
+const diagramHeights = { live: 260, comfortable: 220, minimum: 140, app: 680, calls: 1000 } as const;
 const bottomMargin = 4;
 
 export class Fit {
@@ -36,7 +38,7 @@ export class Fit {
     this.#model = model;
     this.#fittedFor = layoutKey;
     this.lanes = 'story';
-    this.diagramHeight = diagramHeights[isAppRun(model) ? 'app' : 'live'];
+    this.diagramHeight = diagramHeights[model && spansServices(model) ? 'calls' : isAppRun(model) ? 'app' : 'live'];
     this.needsScroll = false;
     this.#isMeasured = isAppRun(model);
   }

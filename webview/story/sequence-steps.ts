@@ -1,5 +1,6 @@
 /** Turns the most important rows of a run's sequence diagram into its list of steps. */
 import { type Text, text } from '../../src/common/protocol/text.ts';
+import { spansServices } from '../model/http-calls.ts';
 import type { RunModel } from '../model/run-model.ts';
 import { listOf, phrase, withColon } from '../sequence/model/phrases.ts';
 import { sequenceOf } from '../sequence/model/sequence.ts';
@@ -8,13 +9,16 @@ import { statusLabels, strings } from '../sequence/strings.ts';
 import type { StoryStep } from './story-event.ts';
 
 const maxSteps = 5;
+/** A timeout, a compensation and a late arrival take more steps to tell. */
+const maxStepsWithCalls = 8;
 /** A step lists only as many changes as fit in this many characters. */
 const maxLength = 105;
 
-function rankOf({ role, kind, status, changes, priority }: SequenceRow): number {
+function rankOf({ id, role, kind, status, changes, priority }: SequenceRow): number {
   if (priority < essential) return priority;
   if (role) return priority + 5;
   if (kind === 'fault' || kind === 'missing') return priority + 3;
+  if (/^(call|timeout)-/.test(id)) return priority + (status === 'ok' ? 2.5 : 3);
   return priority + (status !== 'ok' && status !== 'pending' ? 2 : Math.min(changes.length, 1));
 }
 
@@ -23,7 +27,7 @@ export function sequenceSteps(model: RunModel): StoryStep[] {
   const rows = all
     .filter(({ kind, role, priority }) => priority > 0 && (kind !== 'recovery' || role))
     .sort((a, b) => rankOf(b) - rankOf(a) || b.time - a.time)
-    .slice(0, maxSteps)
+    .slice(0, spansServices(model) ? maxStepsWithCalls : maxSteps)
     .sort((a, b) => a.time - b.time);
   // A measurement only repeats one operation, so it has no steps unless the verdict points to an event.
   const isRoutine =
@@ -43,7 +47,7 @@ export function sequenceSteps(model: RunModel): StoryStep[] {
   }));
 }
 
-function stepText({ kind, from, to, label, reply, status, changes, count }: SequenceRow): Text {
+function stepText({ id, kind, from, to, label, reply, status, changes, count }: SequenceRow): Text {
   const route = strings.route(from, to);
   if (kind === 'missing') return withColon(route, strings.neverSent(label));
   const result = reply ?? (kind === 'message' ? statusLabels[status] : undefined);
@@ -51,7 +55,7 @@ function stepText({ kind, from, to, label, reply, status, changes, count }: Sequ
   for (let shown = changes.length; shown > 0; shown--) {
     const list = listOf(changes.slice(0, shown).map((change) => change.text));
     const full = text(`${action.en} (${list.en})`, `${action['zh-cn']}（${list['zh-cn']}）`);
-    if (full.en.length <= maxLength) return full;
+    if (full.en.length <= maxLength || id.startsWith('call-')) return full;
   }
   return action;
 }

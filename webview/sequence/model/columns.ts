@@ -1,6 +1,7 @@
 /** Assigns a run's processes and servers to the columns of its sequence diagram. */
 import { isAppRun } from '../../../src/common/protocol/app/lab-info.ts';
 import { isDatabase } from '../../../src/common/protocol/server-kinds.ts';
+import { httpCallsOf } from '../../model/http-calls.ts';
 import type { RunModel } from '../../model/run-model.ts';
 import type { Participant } from './sequence-types.ts';
 
@@ -17,10 +18,12 @@ export function columnsOf(model: RunModel): Columns {
   const targets = new Map(processes.map((name) => [name, model.linksOf(name).map((link) => link.split('>')[1] ?? '')]));
   const targetsOf = (process: string): string[] => targets.get(process) ?? [];
   if (isAppRun(model)) {
-    // The servers go between the two instances, so that each request has its own side of the diagram.
-    const ids = processes.toSpliced(1, 0, ...services.map(({ id }) => id));
+    // The servers and callees go between the two instances, so that each request has its own side of the diagram.
+    const callees = httpCallsOf(model).flatMap(({ service }) => service ?? []);
+    const uncalled = model.verdict?.summary?.missing.map(({ to }) => to) ?? [];
+    const ids = [...new Set(processes.toSpliced(1, 0, ...services.map(({ id }) => id), ...callees, ...uncalled))];
     return {
-      participants: ids.map((id) => ({ id, isServer: !targets.has(id), stores: [] })),
+      participants: ids.map((id) => ({ id, isServer: model.service(id) !== undefined, stores: [] })),
       of: (name) => name,
       targetsOf,
     };

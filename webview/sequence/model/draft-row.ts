@@ -15,6 +15,8 @@ export interface DraftRow {
   reply: Text | undefined;
   status: SequenceRow['status'];
   changes: Change[];
+  /** A fact about a call that is shown at its receiver, as a change is. */
+  remark?: Text | undefined;
   count: number;
   events: number[];
   line: SourceLine | undefined;

@@ -3,6 +3,7 @@
 import { isAppRun } from '../../../src/common/protocol/app/lab-info.ts';
 import type { FaultInterval } from '../../../src/common/run-model/model-types.ts';
 import { lastIndex } from '../../../src/common/run-model/sorted-lists.ts';
+import { spansServices } from '../../model/http-calls.ts';
 import { covers } from '../../model/state-at-time.ts';
 import { type DraftRow, draftRow, weights } from './draft-row.ts';
 import { faultLabelsOf } from './fault-labels.ts';
@@ -77,6 +78,8 @@ export function faultRows(run: RunIndex): DraftRow[] {
       weight: weights.fault,
     });
     const restart = kind === 'kill' && run.model.client(target) ? addExit(run, row) : undefined;
+    // Other services react to a crash before the exit is recorded.
+    if (spansServices(run.model)) row.time = fault.from;
     // The end of a pause can be recorded after the process has already sent its next command.
     const resumed = receiver === undefined && next && to - next.from < briefStop ? Math.min(to, next.from - 1) : to;
     const time = kind === 'kill' ? (restart?.time ?? to) : resumed;

@@ -42,9 +42,10 @@ export interface SequenceRow {
   readonly reply?: Text | undefined;
   /**
    * 'undelivered' means that the request never arrived. 'unanswered' means that its sender received no response. A
-   * request stays 'pending' if a later row shows its refusal or error.
+   * request stays 'pending' if a later row shows its refusal or error. A 'delayed' request is held in the network,
+   * and a 'late' one arrives from there.
    */
-  readonly status: 'ok' | 'pending' | 'refused' | 'failed' | 'undelivered' | 'unanswered';
+  readonly status: 'ok' | 'pending' | 'refused' | 'failed' | 'undelivered' | 'unanswered' | 'delayed' | 'late';
   readonly changes: readonly StateChange[];
   /** In step mode, the number of the move that this row shows. */
   readonly move?: number | undefined;

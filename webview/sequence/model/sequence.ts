@@ -5,6 +5,7 @@ import type { Position } from '../../../src/common/protocol/step/step-state.ts';
 import { type Text, text } from '../../../src/common/protocol/text.ts';
 import { cachedIndex, isCall } from '../../../src/common/run-model/operations.ts';
 import { sqlOf } from '../../../src/common/run-model/sql-commands.ts';
+import { spansServices } from '../../model/http-calls.ts';
 import type { RunModel } from '../../model/run-model.ts';
 import { appRows } from './app/rows.ts';
 import { callRows } from './call-rows.ts';
@@ -83,7 +84,7 @@ export function finishRows(
       changes: changesOf(run, draft),
       count,
       events,
-      line: (isBlamed && line) || lineOf(run, draft),
+      line: (spansServices(run.model) && draft.line) || (isBlamed && line) || lineOf(run, draft),
       requestId,
       involved: [draft.from, ...draft.to],
       leaders: leadersAt(run, time).map(({ service }) => service),
@@ -135,7 +136,8 @@ const maxChanges = 8;
 /** Inserted rows share a line of up to this many characters. */
 const maxInsertsLength = 42;
 
-function changesOf(run: RunIndex, { changes, label, requestId }: DraftRow): StateChange[] {
+function changesOf(run: RunIndex, { changes, label, requestId, remark, to }: DraftRow): StateChange[] {
+  if (remark) return to.map((at) => ({ at, text: remark }));
   if (changes.length === 0) return [];
   const all = displayedChanges(run, changes);
   const listed = all.filter(({ state }, i) => i < maxChanges || run.cited.has(state.index));

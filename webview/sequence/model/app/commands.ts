@@ -8,15 +8,16 @@ import { type SqlCommand, sqlOf, wroteRows } from '../../../../src/common/run-mo
 import type { Statement } from '../../../../src/common/sql/analyze.ts';
 import { lockFunctionOf } from '../../../../src/common/sql/predicates.ts';
 import { commandName, truncate } from '../../../model/format.ts';
+import { httpCallOf } from '../../../model/http-calls.ts';
 import { commandsInScript } from '../command-labels.ts';
 import { phrase, reasonText, rowCount, verbatim } from '../phrases.ts';
-import { fieldsText, valueText } from './values.ts';
+import { fieldsText, httpResponseText, valueText } from './values.ts';
 
 export interface AppCommand {
   readonly label: Text;
   readonly reply: Text | undefined;
   /** 'begin' and 'end' are the boundaries of a transaction. */
-  readonly kind: 'setup' | 'begin' | 'end' | 'read' | 'write' | 'lock';
+  readonly kind: 'setup' | 'begin' | 'end' | 'read' | 'write' | 'lock' | 'call';
   /** The tables or keys that the command accesses. */
   readonly subjects: readonly string[];
   /** Whether the command is known to have changed nothing. */
@@ -45,6 +46,11 @@ export function updatedColumns(command: RunOperation): string[] {
 
 /** @param updated the columns that the run updates, which are the most useful part of a query's result */
 export function describeCommand(command: RunOperation, updated: ReadonlySet<string>): AppCommand {
+  const call = httpCallOf(command);
+  if (call) {
+    const label = phrase(valueText(call.requestLine, 60), valueText(call.body));
+    return { label, reply: verbatim(httpResponseText(command.reply)), kind: 'call', subjects: [], isIdle: false };
+  }
   const sql = sqlOf(command);
   const described = sql ? describeSql(command, sql, updated) : describeKeyCommand(command);
   const { outcome, error = '' } = command;

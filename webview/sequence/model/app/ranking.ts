@@ -1,8 +1,11 @@
 /** Ranks a service's commands by how much they help to explain the verdict. */
+
+import { fieldOf } from '../../../../src/common/run-model/json-rows.ts';
 import type { RunOperation } from '../../../../src/common/run-model/model-types.ts';
 import type { DraftRow } from '../draft-row.ts';
 import type { RunIndex } from '../run-index.ts';
 import { essential } from '../sequence-types.ts';
+import { callFaults } from './calls.ts';
 import type { AppCommand } from './commands.ts';
 
 export interface CommandRow extends AppCommand {
@@ -34,7 +37,7 @@ const shortLoop = 4;
 export function rankCommands(run: RunIndex, commands: readonly CommandRow[]): void {
   const subjectsOf = (some: readonly CommandRow[]): Set<string> => new Set(some.flatMap(({ subjects }) => subjects));
   const cited = new Set([
-    ...commands.filter(({ operation }) => run.isCited(operation)),
+    ...commands.filter(({ operation }) => run.isCited(operation) || callFaults(run.model).has(operation)),
     ...faultedCommands(run, commands),
   ]);
   const suspects = subjectsOf([...cited]);
@@ -43,6 +46,7 @@ export function rankCommands(run: RunIndex, commands: readonly CommandRow[]): vo
   const read = subjectsOf(commands.filter(({ kind }) => kind === 'read'));
 
   const priorityOf = ({ kind, subjects, isBackground, isIdle, row }: CommandRow): number => {
+    if (kind === 'call') return essential;
     const isEmptyPoll =
       isBackground &&
       isIdle &&
@@ -56,9 +60,10 @@ export function rankCommands(run: RunIndex, commands: readonly CommandRow[]): vo
     if (subjects.some((one) => written.has(one) && read.has(one))) return priorities.contended;
     return kind === 'read' && commands.length > shortRun ? 0 : priorities[kind];
   };
-  const loops = Map.groupBy(
-    commands.filter(priorityOf),
-    ({ task, row }) => `${task} ${row.label.en.replace(/'[^']*'|\b\d+/g, '')}`,
+  const loops = Map.groupBy(commands.filter(priorityOf), ({ task, row, kind, operation: { service, name, reply } }) =>
+    kind === 'call'
+      ? `${task} ${service} ${name} ${fieldOf(reply, 'status')}`
+      : `${task} ${row.label.en.replace(/'[^']*'|\b\d+/g, '')}`,
   );
   for (const loop of loops.values()) {
     for (const [i, command] of loop.entries()) {
@@ -66,7 +71,27 @@ export function rankCommands(run: RunIndex, commands: readonly CommandRow[]): vo
       command.row.weight = isInner ? 0 : priorityOf(command);
     }
   }
-  for (const { row } of cited) row.weight = essential;
+  rankWithinCalls(run, commands, cited);
+}
+
+/** A command is shown only with the calls that led to it, and a call is always shown with the writes that it caused. */
+function rankWithinCalls({ model }: RunIndex, commands: readonly CommandRow[], cited: ReadonlySet<CommandRow>): void {
+  const byOp = new Map(commands.map((one) => [one.operation.op, one]));
+  const callOf = ({ operation }: CommandRow): CommandRow | undefined =>
+    byOp.get(model.parentOf(operation)?.parent ?? -1);
+  const decisive = new Set(cited);
+  for (const command of decisive) {
+    command.row.weight = essential;
+    decisive.add(callOf(command) ?? command);
+  }
+  for (const command of commands) {
+    const { row, kind, operation } = command;
+    const call = callOf(command);
+    if (!call) continue;
+    if (call.row.weight === 0) row.weight = 0;
+    else if (row.weight > 0 && (kind === 'write' || kind === 'end' || operation.outcome !== 'ok'))
+      row.weight = essential;
+  }
 }
 
 /** Returns the command before or after which each fault was injected. */

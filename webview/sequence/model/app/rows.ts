@@ -1,24 +1,28 @@
-/** Builds the rows for a run of the user's service: its requests, commands and faults. */
+/** Builds the rows for a run of the user's service: its requests, calls, commands and faults. */
 import { backgroundOperation } from '../../../../src/common/protocol/app/evidence.ts';
 import { text } from '../../../../src/common/protocol/text.ts';
-import { argumentsOf, asRow, fieldOf } from '../../../../src/common/run-model/json-rows.ts';
+import { argumentsOf, fieldOf } from '../../../../src/common/run-model/json-rows.ts';
 import type { RunOperation } from '../../../../src/common/run-model/model-types.ts';
-import { lastIndex } from '../../../../src/common/run-model/sorted-lists.ts';
+import { lastIndex, timeOf } from '../../../../src/common/run-model/sorted-lists.ts';
 import { sqlOf } from '../../../../src/common/run-model/sql-commands.ts';
+import { withMissingCalls } from '../cited-rows.ts';
 import { absorb, type DraftRow, draftRow } from '../draft-row.ts';
 import { faultRows } from '../fault-rows.ts';
 import { phrase, verbatim, withColon } from '../phrases.ts';
 import type { RunIndex } from '../run-index.ts';
 import { essential } from '../sequence-types.ts';
+import { callFaults, httpCallRows } from './calls.ts';
 import { describeCommand, updatedColumns } from './commands.ts';
 import { type CommandRow, rankCommands } from './ranking.ts';
-import { valueText } from './values.ts';
+import { httpResponseText, valueText } from './values.ts';
 
 const statuses = { ok: 'ok', fail: 'failed', info: 'unanswered', pending: 'pending' } as const;
 
 /** A failure, such as a deadlock, releases its locks when the error is returned. */
 const effectTime = ({ operation: { outcome, from, to = from } }: CommandRow): number =>
   outcome === 'fail' ? to : from;
+
+const byTime = (a: DraftRow, b: DraftRow): number => a.time - b.time;
 
 /** Returns the rows in order. Each row's `weight` is its priority. */
 export function appRows(run: RunIndex): DraftRow[] {
@@ -29,15 +33,30 @@ export function appRows(run: RunIndex): DraftRow[] {
       ({ isIdle, kind, isBackground, row }) => !isIdle || row.status === 'failed' || (kind === 'lock' && !isBackground),
     )
     .sort((a, b) => effectTime(a) - effectTime(b));
-  const requests = run.operations.filter(({ service, name }) => service === undefined && name !== backgroundOperation);
-  return [
-    ...requests.flatMap((request) => requestRows(run, request)),
-    ...commands.flatMap((command) => withLateResponse(command, effects)),
-    // A link recovers as soon as its reply has been dropped.
-    ...faultRows(run)
-      .filter(({ kind, to }) => kind === 'fault' || to.length === 0)
-      .map((row) => ({ ...row, weight: essential })),
-  ].sort((a, b) => a.time - b.time);
+  const requests = run.model.requests.filter(
+    ({ service, name }) => service === undefined && name !== backgroundOperation,
+  );
+  const others = [...requests.flatMap((request) => requestRows(run, request)), ...separateFaults(run)];
+  const shown = [...others, ...commands.map(({ row }) => row)].filter(({ weight }) => weight > 0).sort(byTime);
+  const isQuiet = (from: number, to: number): boolean =>
+    lastIndex(shown, from, timeOf) === lastIndex(shown, to, timeOf);
+  const sent = commands.flatMap((one) =>
+    one.kind === 'call' ? httpCallRows(run, one.operation, one.row, isQuiet) : withLateResponse(one, effects),
+  );
+  return withMissingCalls(run, [...sent, ...others].sort(byTime)).map((row) =>
+    row.kind === 'missing' ? { ...row, weight: essential } : row,
+  );
+}
+
+/** Returns the rows of the faults that are not part of a call's rows. */
+function separateFaults(run: RunIndex): DraftRow[] {
+  const atCalls = Array.from(callFaults(run.model).values(), ({ begin }) => begin.index);
+  // A link recovers as soon as its reply has been dropped.
+  return faultRows(run)
+    .filter(
+      ({ kind, to, events }) => (kind === 'fault' || to.length === 0) && !events.some((one) => atCalls.includes(one)),
+    )
+    .map((row) => ({ ...row, weight: essential }));
 }
 
 function requestRows(run: RunIndex, request: RunOperation): DraftRow[] {
@@ -47,14 +66,12 @@ function requestRows(run: RunIndex, request: RunOperation): DraftRow[] {
   const received = draftRow({ ...common, id: `request-${op}`, time: from, label, events: run.startOf(request) });
   if (to === undefined) return [received];
   const status = fieldOf(reply, 'status');
-  const body = valueText(asRow(reply)?.['body'] ?? '');
-  const isPage = body.trimStart().startsWith('<');
   const response = draftRow({
     ...common,
     id: `response-${op}`,
     time: to,
     label: verbatim(valueText(name, 60)),
-    reply: status ? phrase(status, !isPage && body) : text('no response', '无响应'),
+    reply: status ? verbatim(httpResponseText(reply)) : text('no response', '无响应'),
     status: Number(fieldOf(reply, 'countsAs') ?? status) >= 400 ? 'refused' : statuses[outcome],
     events: run.endOf(request),
   });

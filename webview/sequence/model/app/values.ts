@@ -1,4 +1,6 @@
 /** Abbreviates the values in the traffic of a user's service. The Commands tab shows them in full. */
+
+import { asRow, fieldOf } from '../../../../src/common/run-model/json-rows.ts';
 import { shorten } from '../../../model/format.ts';
 
 const maxFields = 3;
@@ -17,6 +19,12 @@ export function valueText(value: unknown, length = 40): string {
     .replace(timestamp, '$1')
     .replace(randomToken, (token) => shorten(token));
   return line.length > length ? `${line.slice(0, length / 2)}…${line.slice(-length / 2)}` : line;
+}
+
+/** Formats a response's status and, unless it is a web page, its body. */
+export function httpResponseText(reply: unknown): string {
+  const body = valueText(asRow(reply)?.['body'] ?? '').trim();
+  return `${fieldOf(reply, 'status')} ${body.startsWith('<') ? '' : body}`.trim();
 }
 
 /**

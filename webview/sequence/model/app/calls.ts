@@ -1,0 +1,166 @@
+/** Builds the rows of an HTTP call. An injected fault is drawn on the request or response that it affected. */
+import { formatDuration } from '../../../../src/common/protocol/duration.ts';
+import { type Text, text } from '../../../../src/common/protocol/text.ts';
+import { asRow } from '../../../../src/common/run-model/json-rows.ts';
+import type { FaultInterval, RunOperation } from '../../../../src/common/run-model/model-types.ts';
+import { cachedIndex } from '../../../../src/common/run-model/operations.ts';
+import { httpCallOf, httpCallsOf } from '../../../model/http-calls.ts';
+import type { RunModel } from '../../../model/run-model.ts';
+import { type DraftRow, draftRow } from '../draft-row.ts';
+import { isRefusal, listOf, phrase, verbatim, withColon } from '../phrases.ts';
+import type { RunIndex } from '../run-index.ts';
+import { httpResponseText, valueText } from './values.ts';
+
+type Outcome = Pick<DraftRow, 'status' | 'reply'>;
+
+/** The faults that stop a request on its way. */
+const stoppedRequests: Partial<Record<FaultInterval['kind'], Outcome>> = {
+  cut: { status: 'undelivered', reply: text('request lost', '请求丢失') },
+  unavailable: { status: 'undelivered', reply: text('503, not delivered', '503，未送达') },
+  late: { status: 'delayed', reply: text('delayed in the network', '滞留在网络中') },
+};
+
+/** Maps calls to the faults that were injected at them. A history names only the link, which calls can share. */
+export const callFaults: (model: RunModel) => ReadonlyMap<RunOperation, FaultInterval> = cachedIndex(
+  (model: RunModel) => {
+    const matches = ({ kind, target, from, to }: FaultInterval, call: RunOperation): boolean => {
+      if (target !== `${call.process}>${call.service}` || call.from > from) return false;
+      const deliveries = model.childrenOf(call);
+      if (kind === 'duplicate') return deliveries.length > 1;
+      if (kind === 'hold') return call.to !== undefined && call.to >= from && call.to <= to;
+      return kind in stoppedRequests && deliveries.every((one) => one.from >= to);
+    };
+    return new Map(
+      model.faults.flatMap((fault) => {
+        const call = httpCallsOf(model).findLast((one) => matches(fault, one));
+        return call ? [[call, fault] as const] : [];
+      }),
+    );
+  },
+);
+
+const nameOf = (call: RunOperation): string => valueText(httpCallOf(call)?.requestLine ?? call.name, 60);
+
+function contentOf(call: RunOperation): string {
+  const { requestLine, body } = httpCallOf(call) ?? {};
+  return JSON.stringify([call.service, requestLine, body]);
+}
+
+const equalCalls = cachedIndex((model: RunModel) => Map.groupBy(httpCallsOf(model), contentOf));
+
+/** Shows a call's idempotency key, and compares it with the key of the previous call that had the same content. */
+function keyRemark(model: RunModel, call: RunOperation): Text | undefined {
+  const previous = equalCalls(model)
+    .get(contentOf(call))
+    ?.findLast(({ from }) => from < call.from);
+  const [key, previousKey] = [call, previous].map((one) => one && httpCallOf(one)?.idempotencyKey);
+  if (key === undefined) {
+    const isRetry = previous?.outcome === 'info' && /^call (POST|PATCH) /.test(call.name);
+    return isRetry ? text('sent again, no idempotency header', '再次发送，没有幂等键请求头') : undefined;
+  }
+  if (previousKey === undefined) return withColon(text('idempotency key', '幂等键'), valueText(key));
+  return withColon(
+    key === previousKey ? text('same idempotency key', '相同的幂等键') : text('new idempotency key', '新的幂等键'),
+    valueText(key),
+  );
+}
+
+/**
+ * Returns the rows of a call's request, deliveries and responses.
+ * @param row the call as a single row
+ * @param isQuiet whether no other row is shown between two times
+ */
+export function httpCallRows(
+  run: RunIndex,
+  call: RunOperation,
+  row: DraftRow,
+  isQuiet: (from: number, to: number) => boolean,
+): DraftRow[] {
+  const { model } = run;
+  const fault = callFaults(model).get(call);
+  const stopped = fault && stoppedRequests[fault.kind];
+  const deliveries = model.childrenOf(call);
+  const [first] = deliveries;
+  const request: DraftRow = {
+    ...row,
+    id: `call-${call.op}`,
+    reply: undefined,
+    status: first || call.outcome === 'pending' ? 'ok' : 'undelivered',
+    remark: keyRemark(model, call),
+    ...(stopped && { kind: 'fault', ...stopped }),
+  };
+  if (stopped?.status === 'undelivered') return [request];
+  const isAnswered = call.outcome === 'ok' && first?.outcome === 'ok' && (first.to ?? 0) <= (call.to ?? 0);
+  const rows = [request];
+  const add = (fields: Pick<DraftRow, 'id' | 'time' | 'label'> & Partial<DraftRow>): void =>
+    void rows.push(draftRow({ from: call.process, line: call.line, weight: row.weight, ...fields }));
+
+  for (const delivery of deliveries) {
+    const { op, process, from, to, outcome, reply } = delivery;
+    // A call can also be late because it waited for its callee to restart.
+    if (delivery !== first || stopped || from > (call.to ?? Infinity)) {
+      add({
+        id: `call-${op}`,
+        kind: delivery === first ? 'message' : 'fault',
+        time: from,
+        to: [process],
+        label: phrase(
+          nameOf(call),
+          delivery === first ? text('arrives late', '延迟到达') : text('arrives again', '再次到达'),
+        ),
+        status: 'late',
+        events: run.startOf(delivery),
+      });
+    }
+    if (outcome !== 'ok' || to === undefined) continue;
+    const isReceived = isAnswered && delivery === first;
+    const isDropped = fault?.kind === 'hold';
+    const status = !isReceived ? 'unanswered' : isRefusal(reply) ? 'refused' : 'ok';
+    const isReplay = asRow(reply)?.['replayed'] === true;
+    const response = phrase(httpResponseText(reply), isReplay && text('(replayed)', '（重放的响应）'));
+    if (isReceived && !stopped && model.childrenOf(delivery).length === 0 && isQuiet(call.from, to)) {
+      Object.assign(request, { status, reply: response });
+      continue;
+    }
+    add({
+      id: `reply-${op}`,
+      kind: isDropped ? 'fault' : 'response',
+      time: to,
+      from: process,
+      to: [call.process],
+      label: response,
+      reply: isReceived
+        ? undefined
+        : isDropped
+          ? text('response lost', '响应丢失')
+          : text('not received', '调用方未收到'),
+      status,
+      events: run.endOf(delivery),
+    });
+  }
+  const ending = isAnswered || fault?.kind === 'hold' ? undefined : endingOf(model, call);
+  if (ending)
+    add({
+      id: `timeout-${call.op}`,
+      time: call.to ?? 0,
+      label: verbatim(nameOf(call)),
+      reply: ending,
+      status: 'unanswered',
+    });
+  return rows;
+}
+
+/** Describes how a call ended for a caller that did not get the callee's response. A caller's crash has its own row. */
+function endingOf(model: RunModel, call: RunOperation): Text | undefined {
+  const { process, service, from, to, outcome, reply } = call;
+  if (to === undefined) return undefined;
+  const killed = model.faults.filter((one) => one.kind === 'kill' && one.from >= from && one.from <= to);
+  if (killed.some(({ target }) => target === process)) return undefined;
+  const length = formatDuration(to - from);
+  const timeout = text(`timed out after ${length}`, `${length} 后超时`);
+  if (outcome === 'ok') return listOf([valueText(asRow(reply)?.['status']), timeout]);
+  const [delivery] = model.childrenOf(call);
+  if (killed.some(({ target }) => target === service) || (delivery?.outcome === 'info' && (delivery.to ?? 0) <= to))
+    return text('connection lost', '连接断开');
+  return callFaults(model).has(call) ? timeout : text(`no response after ${length}`, `${length} 后仍无响应`);
+}

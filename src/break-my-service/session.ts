@@ -22,6 +22,7 @@ import { AppFileError } from './service-file/app-file-error.ts';
 import { canFailBuild, proposalsOf } from './service-file/invariant-lists.ts';
 import type { App } from './service-file/read.ts';
 import type { AppScenario } from './service-file/schema.ts';
+import { rootOf, servicesOf } from './service-file/services.ts';
 import { splitCommand } from './service-file/syntax.ts';
 import { Deployment } from './system/deployment.ts';
 import { prepare } from './system/prepare.ts';
@@ -48,9 +49,13 @@ export function withAppSession<T>(options: AppOptions, use: (session: AppSession
   });
 }
 
-function usesJava({ root, config: { start, workers = [] } }: App): boolean {
-  const isJavaProject = ['pom.xml', 'build.gradle', 'build.gradle.kts'].some((name) => existsSync(join(root, name)));
-  return isJavaProject || [start, ...workers].flatMap(splitCommand).some(startsJava);
+function usesJava(app: App): boolean {
+  const services = servicesOf(app.config).filter(([, { start, helper }]) => start && !helper);
+  const isJavaProject = [app.root, ...services.map(([name]) => rootOf(app, name))].some((root) =>
+    ['pom.xml', 'build.gradle', 'build.gradle.kts'].some((name) => existsSync(join(root, name))),
+  );
+  const commands = [app.config.start, ...(app.config.workers ?? []), ...services.map(([, { start = [] }]) => start)];
+  return isJavaProject || commands.flatMap(splitCommand).some(startsJava);
 }
 
 interface SearchOptions extends Omit<SearchLimits, 'seed'> {

@@ -19,6 +19,8 @@ import {
   kindAtPort,
   kindNamed,
 } from '../service-file/server-addresses.ts';
+import { parseServiceUrl, servicesOf } from '../service-file/services.ts';
+import { expand } from '../service-file/variables.ts';
 import type { Program } from '../system/program.ts';
 import { describeServer, describeSetting, howToRedirect, type OutsideServer } from './bypass.ts';
 
@@ -46,6 +48,8 @@ export class ConnectionWatch {
   /** The addresses that are known to be allowed or harmless. */
   readonly #accepted = new Set<string>();
   readonly #unfaulted = new Map<string, Host>();
+  /** The address of each helper that has a `url`, and undefined for the others. */
+  readonly #helpers: readonly (Host | undefined)[];
   readonly #folder: string;
   #programs = 0;
   #lastCost = 0;
@@ -68,6 +72,9 @@ export class ConnectionWatch {
   ) {
     this.#app = app;
     this.#configured = configured;
+    this.#helpers = servicesOf(app.config).flatMap(([, { helper, url = '' }]) =>
+      helper ? [parseServiceUrl(expand(url, {}))] : [],
+    );
     this.#folder = folder;
     this.#source = source;
     this.#hasGaps = !source;
@@ -80,7 +87,7 @@ export class ConnectionWatch {
 
   /** Whether the service may have connected to anything outside the sandbox, such as a test double. */
   get mayCallOut(): boolean {
-    return this.#hasGaps || this.#unfaulted.size > 0 || this.#callsItself;
+    return this.#hasGaps || this.#unfaulted.size > 0 || this.#callsItself || this.#helpers.length > 0;
   }
 
   /** Whether this system failed to show some connections. */
@@ -126,6 +133,11 @@ export class ConnectionWatch {
     if (program.pid !== undefined) this.#watched.set(program.pid, { program, who, listensOn: new Set(), log });
     this.#schedule(0);
     return program;
+  }
+
+  /** Accepts connections to loopback ports that belong to the session, such as those of links. */
+  allow(ports: readonly number[]): void {
+    for (const port of ports) this.#sandbox.set(`127.0.0.1:${port}`, { host: '127.0.0.1', port });
   }
 
   /** Takes a sample now. @throws HumanError 'app-not-connected' if any program has bypassed the sandbox. */
@@ -202,7 +214,8 @@ export class ConnectionWatch {
       const server = this.#accepted.has(address) ? undefined : await this.#forbidden(remote);
       if (server) return this.#refuseConnection(who, server, false);
       this.#accepted.add(address);
-      if (!who && !isAmong(this.#unfaulted)) this.#unfaulted.set(address, remote);
+      const isHelper = this.#helpers.some((one) => one && isSameServer(one, remote));
+      if (!who && !isHelper && !isAmong(this.#unfaulted)) this.#unfaulted.set(address, remote);
     }
   }
 

@@ -8,6 +8,7 @@ import { type Text, text } from '../../common/protocol/text.ts';
 import { formatList } from '../../engine/checkers/core/message-formatting.ts';
 import { listenOnLoopback } from '../../servers/network/listen.ts';
 import type { App } from '../service-file/read.ts';
+import { servicesOf } from '../service-file/services.ts';
 import { describeServer, describeSetting, howToRedirect } from './bypass.ts';
 import { type Configuration, checkConfiguration, type DoubtfulVariable } from './configuration-check.ts';
 import { ConnectionWatch } from './connection-watch.ts';
@@ -60,7 +61,15 @@ export class Isolation {
           `串行运行没有连接 ${name}，因此没有测试对它的使用。`,
         ),
       );
-    return [...unused, ...this.connections.notes, ...(this.withheld ? [this.withheld] : [])];
+    const helpers = servicesOf(this.#app.config)
+      .filter(([, { helper }]) => helper)
+      .map(([name]) =>
+        text(
+          `Traffic to the helper ${name} was not decoded and received no faults.`,
+          `与辅助程序 ${name} 之间的流量没有解码，也没有注入故障。`,
+        ),
+      );
+    return [...unused, ...helpers, ...this.connections.notes, ...(this.withheld ? [this.withheld] : [])];
   }
 
   /** Directs each doubtful variable to a port of our own. A connection to that port proves that the variable is used. */

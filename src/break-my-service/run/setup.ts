@@ -79,7 +79,7 @@ export async function runAfter(
 }
 
 function labelOf(step: ScenarioStep): string {
-  if ('send' in step) return step.send;
+  if ('send' in step) return step.service ? `${step.send} (${step.service})` : step.send;
   return splitCommand('run' in step ? step.run : step.redis)
     .slice(0, 2)
     .join(' ');
@@ -108,9 +108,10 @@ async function runOn(
   attempts: number,
 ): Promise<Failure | undefined> {
   const label = labelOf(step);
+  const usable = { ...deployment.sandbox.directory.variables(), ...variables };
   const { read, shown, failure } = await ('send' in step
-    ? request(deployment, instance, step, variables, attempts)
-    : command(deployment, step, path, { ...variables, port: instance.port }));
+    ? request(deployment, instance, step, usable, attempts)
+    : command(deployment, step, path, { ...usable, port: instance.port }));
   if (failure) return failure;
   for (const [name, selector] of Object.entries(step.save ?? {})) {
     variables[name] = read(selector);
@@ -146,21 +147,27 @@ async function request(
   saved: Saved,
   attempts: number,
 ): Promise<StepResult> {
-  const { app, signal } = deployment.sandbox;
+  const { app, signal, directory } = deployment.sandbox;
   const limit = parseDuration(app.config.requestTimeout ?? defaultRequestTimeout);
-  const response = withOutcome(await unlessAborted(signal, send(instance, step, limit, saved)), app.config.outcome);
+  const { service } = step;
+  const received = await unlessAborted(
+    signal,
+    send(service ? directory.target(service) : instance, step, limit, saved),
+  );
+  // The `outcome` rule describes only the main service's responses.
+  const response = service ? received : withOutcome(received, app.config.outcome);
   const { status } = response;
   const isServerError = (status ?? 500) >= 500;
   if (isServerError && attempts > 1) return request(deployment, instance, step, saved, attempts - 1);
   const result = { read: (selector: string): unknown => select(response, selector), shown: describeResponse(response) };
   if (status !== undefined && (status < 400 || step.mayRefuse?.includes(status) || step.expect?.status)) return result;
-  const why = text(`${step.send} failed (${result.shown})`, `${step.send} 失败（${result.shown}）`);
+  const why = text(`${labelOf(step)} failed (${result.shown})`, `${labelOf(step)} 失败（${result.shown}）`);
   const next = text(
     'Correct the request, or add the data that it needs to "prepare".',
     '请修正该请求，或在 "prepare" 中准备它需要的数据。',
   );
-  const hasDetails = isServerError && instance.program.output;
-  return { ...result, failure: { why, next: hasDetails ? instance.program.withOutput(next) : next } };
+  const program = (service ? deployment.processes.find(({ name }) => name === service) : instance)?.program;
+  return { ...result, failure: { why, next: isServerError && program?.output ? program.withOutput(next) : next } };
 }
 
 async function command(

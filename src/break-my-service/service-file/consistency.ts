@@ -12,8 +12,11 @@ import {
   type ScenarioStep,
 } from './schema.ts';
 import { isAllowed, serversIn } from './server-addresses.ts';
+import { serviceProblems, urlProblems } from './service-consistency.ts';
+import type { ServiceConfig } from './service-schema.ts';
+import { addressVariables, resetRequest, servicesOf } from './services.ts';
 import { isSelector, parseDuration, patterns, shellSyntaxIn, splitCommand } from './syntax.ts';
-import { countVariable, serverProperties, variablesIn } from './variables.ts';
+import { countVariable, expand, inheritedName, serverProperties, stringsIn, variablesIn } from './variables.ts';
 
 export type Problem = readonly [path: JsonPath, why: Text, next?: Text];
 
@@ -23,13 +26,6 @@ const processVariables = [
 ];
 const sandboxAddress = /\.(?:url|jdbcUrl|port|hosts)$/;
 const reference = (name: string): string => `\${${name}}`;
-
-function* stringsIn(value: unknown, path: JsonPath): Generator<[string, JsonPath]> {
-  if (typeof value === 'string') yield [value, path];
-  if (typeof value !== 'object' || value === null) return;
-  for (const [key, inner] of Object.entries(value))
-    yield* stringsIn(inner, [...path, Array.isArray(value) ? Number(key) : key]);
-}
 
 /** Returns the servers that the file lists or refers to. SQL without a database implies Postgres. */
 export function serversOf(config: AppConfig): InspectedKind[] {
@@ -53,14 +49,16 @@ export function serversOf(config: AppConfig): InspectedKind[] {
 }
 
 export function* problemsIn(config: AppConfig): Generator<Problem, undefined> {
-  yield* commandProblems(config.start, ['start']);
-  for (const [i, worker] of (config.workers ?? []).entries()) yield* commandProblems(worker, ['workers', i]);
-  for (const [i, step] of (config.prepare ?? []).entries()) {
-    if ('run' in step) yield* commandProblems(step.run, ['prepare', i, 'run']);
-    if ('build' in step) yield* commandProblems(step.build, ['prepare', i, 'build']);
-    if ('redis' in step) yield* redisProblems(step.redis, ['prepare', i, 'redis'], []);
+  const addresses = addressVariables(config);
+  yield* serviceProblems(config);
+  yield* processProblems(config, [], addresses);
+  for (const [i, worker] of (config.workers ?? []).entries()) yield* commandProblems(worker, ['workers', i], addresses);
+  for (const [name, service] of servicesOf(config)) {
+    const [path, request] = [['services', name], resetRequest(service)];
+    yield* processProblems(service, path, addresses);
+    yield* unknownVariables({ url: service.url, reset: request }, path, []);
+    if (service.reset && !request) yield* commandProblems(service.reset, [...path, 'reset'], addresses);
   }
-  yield* unknownVariables(config.env, ['env'], processVariables);
   yield* outsideAddresses(config);
   for (const field of ['settle', 'startTimeout', 'requestTimeout'] as const) {
     if (parseDuration(config[field] ?? '1s') > 3600e3)
@@ -74,8 +72,8 @@ export function* problemsIn(config: AppConfig): Generator<Problem, undefined> {
   if (config.outcome) yield* outcomeProblems(config.outcome);
   const scenarios = Object.entries(config.scenarios);
   if (scenarios.length === 0) yield [['scenarios'], text('"scenarios" must not be empty', '"scenarios" 不能为空')];
-  for (const [name, scenario] of scenarios) yield* scenarioProblems(scenario, ['scenarios', name]);
-  if (serversOf(config).length > 0) return;
+  for (const [name, scenario] of scenarios) yield* scenarioProblems(scenario, ['scenarios', name], addresses);
+  if (serversOf(config).length > 0 || servicesOf(config).some(([, { helper }]) => !helper)) return;
   yield [
     ['env'],
     text('the file does not say which servers the service uses', '文件没有说明服务使用哪些服务器'),
@@ -84,6 +82,40 @@ export function* problemsIn(config: AppConfig): Generator<Problem, undefined> {
       `请在 "env" 中使用 ${reference('postgres.url')} 等变量，或在 "servers" 中列出服务器。`,
     ),
   ];
+}
+
+/** Finds the mistakes that depend on the environment. They are checked only when a session starts. */
+export function* environmentProblems(config: AppConfig): Generator<Problem, undefined> {
+  for (const [template, path] of stringsIn(config, [])) {
+    const name = variablesIn(template)
+      .map(inheritedName)
+      .find((one) => one && process.env[one] === undefined);
+    if (!name) continue;
+    yield [
+      path,
+      text(`the environment variable ${name} is not set`, `没有设置环境变量 ${name}`),
+      text(
+        'Set it before you run dlab or start the editor, or write the value in the file.',
+        '请在运行 dlab 或启动编辑器之前设置它，或把值直接写入文件。',
+      ),
+    ];
+  }
+  for (const [name, { url }] of servicesOf(config)) if (url) yield* urlProblems(config, name, expand(url, {}));
+  yield* outsideAddresses(config, (word) => expand(word, {}));
+}
+
+function* processProblems(
+  { start, prepare = [], env }: Pick<ServiceConfig, 'start' | 'prepare' | 'env'>,
+  path: JsonPath,
+  addresses: readonly string[],
+): Generator<Problem> {
+  if (start) yield* commandProblems(start, [...path, 'start'], addresses);
+  for (const [i, step] of prepare.entries()) {
+    if ('run' in step) yield* commandProblems(step.run, [...path, 'prepare', i, 'run'], addresses);
+    if ('build' in step) yield* commandProblems(step.build, [...path, 'prepare', i, 'build'], addresses);
+    if ('redis' in step) yield* redisProblems(step.redis, [...path, 'prepare', i, 'redis'], []);
+  }
+  yield* unknownVariables(env, [...path, 'env'], [...addresses, ...processVariables]);
 }
 
 function* outcomeProblems(rule: OutcomeRule): Generator<Problem> {
@@ -106,10 +138,11 @@ function* outcomeProblems(rule: OutcomeRule): Generator<Problem> {
 function* scenarioProblems(
   { before = [], together, after = [], noRows, proposed, commands = {} }: AppScenario,
   path: JsonPath,
+  addresses: readonly string[],
 ): Generator<Problem> {
   const known = ['port', 'run'];
   for (const [i, step] of before.entries())
-    if (!('sql' in step)) yield* stepProblems(step, [...path, 'before', i], known);
+    if (!('sql' in step)) yield* stepProblems(step, [...path, 'before', i], known, addresses);
   let total = 0;
   for (const [i, request] of together.entries()) {
     const at = [...path, 'together', i];
@@ -120,7 +153,7 @@ function* scenarioProblems(
         text(`"together" can have at most ${maxTogether} requests`, `"together" 最多只能有 ${maxTogether} 个请求`),
       ];
     yield* requestProblems(request, at, known);
-    for (const field of ['save', 'expect', 'perInstance'].filter((one) => one in request))
+    for (const field of ['save', 'expect', 'perInstance', 'service'].filter((one) => one in request))
       yield [
         [...at, field],
         text(`"${field}" is allowed only in "before" and "after"`, `"${field}" 只能用于 "before" 和 "after"`),
@@ -128,18 +161,24 @@ function* scenarioProblems(
   }
   const used = [...stringsIn([after, noRows, proposed, commands], [])].flatMap(([value]) => variablesIn(value));
   known.push('count.2xx', ...used.filter((name) => countVariable.test(name)));
-  for (const [i, step] of after.entries()) yield* stepProblems(step, [...path, 'after', i], known);
+  for (const [i, step] of after.entries()) yield* stepProblems(step, [...path, 'after', i], known, addresses);
   yield* unknownVariables({ noRows, proposed: { noRows: proposed?.noRows } }, path, known);
   for (const [name, command] of Object.entries(commands))
-    yield* commandProblems(command, [...path, 'commands', name], known);
+    yield* commandProblems(command, [...path, 'commands', name], [...known, ...addresses]);
 }
 
 /** Adds the variables that the step saves to `known`. */
-function* stepProblems(step: ScenarioStep, path: JsonPath, known: string[]): Generator<Problem> {
+function* stepProblems(
+  step: ScenarioStep,
+  path: JsonPath,
+  known: string[],
+  addresses: readonly string[],
+): Generator<Problem> {
+  const usable = [...known, ...addresses];
   const { save = {}, expect = {} } = step;
-  if ('send' in step) yield* requestProblems(step, path, known);
-  else if ('run' in step) yield* commandProblems(step.run, [...path, 'run'], known);
-  else yield* redisProblems(step.redis, [...path, 'redis'], known);
+  if ('send' in step) yield* requestProblems(step, path, usable);
+  else if ('run' in step) yield* commandProblems(step.run, [...path, 'run'], usable);
+  else yield* redisProblems(step.redis, [...path, 'redis'], usable);
   yield* unknownVariables({ expect }, path, known);
   if ('times' in step)
     yield [[...path, 'times'], text('"times" is allowed only in "together"', '"times" 只能用于 "together"')];
@@ -218,7 +257,9 @@ function* commandProblems(command: CommandLine, path: JsonPath, known: readonly 
 }
 
 /** Rejects a fixed server address before a migration can change that server's data. */
-function* outsideAddresses({ start, workers, prepare = [], env, scenarios, outside }: AppConfig): Generator<Problem> {
+function* outsideAddresses(config: AppConfig, resolve: (word: string) => string = String): Generator<Problem> {
+  const { start, workers, prepare, env, scenarios, outside } = config;
+  const services = Object.fromEntries(servicesOf(config).map(([name, one]) => [name, { ...one, routes: undefined }]));
   const scripts = (steps: AppScenario['before']): unknown => steps?.map((step) => 'run' in step && { run: step.run });
   const checks = Object.fromEntries(
     Object.entries(scenarios).map(([name, { commands, before, after }]) => [
@@ -227,11 +268,11 @@ function* outsideAddresses({ start, workers, prepare = [], env, scenarios, outsi
     ]),
   );
   const [, path] =
-    [...stringsIn({ start, workers, prepare, env, scenarios: checks }, [])].find(([value, [field]]) =>
-      (field === 'env' ? [value] : value.split(/\s+/)).some(
+    [...stringsIn({ start, workers, prepare, env, services, scenarios: checks }, [])].find(([value, at]) =>
+      (at.at(-2) === 'env' ? [value] : value.split(/\s+/)).some(
         (word) =>
           !variablesIn(word).some((name) => sandboxAddress.test(name)) &&
-          serversIn(word).some((server) => !isAllowed(outside, server)),
+          serversIn(resolve(word)).some((server) => !isAllowed(outside, server)),
       ),
     ) ?? [];
   if (!path) return;
@@ -250,11 +291,12 @@ function* outsideAddresses({ start, workers, prepare = [], env, scenarios, outsi
 
 function* unknownVariables(value: unknown, at: JsonPath, known: readonly string[]): Generator<Problem> {
   for (const [template, path] of stringsIn(value, at)) {
-    const name = variablesIn(template).find((one) => !known.includes(one));
+    const name = variablesIn(template).find((one) => !known.includes(one) && !inheritedName(one));
     if (name === undefined) continue;
     const related = known.filter((one) => one.startsWith(`${name.split('.')[0]}.`));
     const choices = [
       ...new Set(related.length > 0 ? related : known.filter((one) => /^[^.]*$|\.(url|2xx)$/.test(one))),
+      ...(related.length > 0 ? [] : ['env:NAME']),
     ].map(reference);
     yield [
       path,

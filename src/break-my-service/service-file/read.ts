@@ -12,6 +12,7 @@ import { problemsIn, serversOf } from './consistency.ts';
 import { parseExact } from './exact-json.ts';
 import { readJsonSource, toPlainJson, validate } from './json-file.ts';
 import { type AppConfig, appFile } from './schema.ts';
+import { rootOf } from './services.ts';
 
 export interface App extends JsonSource {
   /** The absolute path of the folder that commands and paths are relative to. */
@@ -46,10 +47,11 @@ export function parseApp(workspace: string, original: JsonSource): App {
   return { ...source, root, path, home, config, servers: serversOf(config) };
 }
 
-/** A repeated name would silently drop a scenario, its requests or an invariant. */
+/** A repeated name would silently drop a service, a scenario, its requests or an invariant. */
 function requireUniqueNames(source: JsonSource): void {
   const repeated = repeatedKeys(source.json).find(
-    ({ path }) => path[0] === 'scenarios' && path.length <= (path[2] === 'proposed' ? 5 : 4),
+    ({ path }) =>
+      (path[0] === 'scenarios' || path[0] === 'services') && path.length <= (path[2] === 'proposed' ? 5 : 4),
   );
   if (!repeated) return;
   const name = repeated.path.at(-1);
@@ -70,16 +72,21 @@ function requireUniqueNames(source: JsonSource): void {
  */
 export async function readApp(workspace: string, file: string): Promise<App> {
   const app = parseApp(workspace, await readAppSource(workspace, file));
-  if ((await stat(app.root).catch(() => undefined))?.isDirectory()) return app;
-  throw new AppFileError(
-    app,
-    ['root'],
-    text(`${app.root} is not a folder`, `${app.root} 不是文件夹`),
-    text(
-      'Set "root" to the folder of the service, relative to this file.',
-      '请把 "root" 设为服务所在的文件夹（相对于本文件）。',
-    ),
-  );
+  for (const name of [undefined, ...Object.keys(app.config.services ?? {})]) {
+    const root = rootOf(app, name);
+    if ((await stat(root).catch(() => undefined))?.isDirectory()) continue;
+    const base = name ? text(app.root, ` ${app.root}`) : text('this file', '本文件');
+    throw new AppFileError(
+      app,
+      name ? ['services', name, 'root'] : ['root'],
+      text(`${root} is not a folder`, `${root} 不是文件夹`),
+      text(
+        `Set "root" to the folder of the service, relative to ${base.en}.`,
+        `请把 "root" 设为服务所在的文件夹（相对于${base['zh-cn']}）。`,
+      ),
+    );
+  }
+  return app;
 }
 
 /** @throws HumanError if the file cannot be read. */

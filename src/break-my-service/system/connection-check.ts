@@ -39,7 +39,9 @@ export async function requireConnections(sandbox: AppSandbox, processes: readonl
   const required = app.servers.filter((kind) => !app.config.lazy?.includes(kind));
   // A worker's connections say nothing about an instance that has none.
   const isIsolated = (): boolean =>
-    !app.config.lazy?.length && processes.some(({ gateway }) => gateway.reached.size === 0);
+    !app.config.lazy?.length &&
+    sandbox.directory.started.size === 0 &&
+    processes.some(({ gateway, worker }) => !worker && gateway.reached.size === 0);
   const missing = (): InspectedKind[] => (isIsolated() ? required : unreached(required, processes));
   const deadline = performance.now() + graceMs;
   while (missing().length > 0 && performance.now() < deadline && !signal.aborted) await delay(20);

@@ -1,10 +1,11 @@
-/** The service's running processes: instances A and B, the workers and the spares. They outlive individual runs. */
+/** The running processes: instances A and B, the workers, the spares and the named services. They outlive runs. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { errorMessage, HumanError } from '../../common/protocol/errors.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
 import type { CommandLine } from '../service-file/schema.ts';
 import { requireConnections } from './connection-check.ts';
 import type { AppCommand, Interceptor } from './gateway.ts';
+import { NamedServices } from './named-services.ts';
 import type { AppSandbox } from './sandbox.ts';
 import { ServiceProcess } from './service-process.ts';
 import { mayFollow, StartupGate } from './startup-gate.ts';
@@ -13,8 +14,6 @@ export const instanceNames = ['A', 'B'] as const;
 const spareName = 'spare';
 /** How long a process may keep a command or transaction open after a run, in milliseconds. */
 const busyLimit = 2000;
-/** How long a restarted worker may take to send its first poll, in milliseconds. */
-const pollingLimit = 30_000;
 /** An instance that starts faster than this is simply waited for. In milliseconds. */
 const slowStart = 3000;
 /** An instance has finished seeding when it has written nothing for this long, in milliseconds. */
@@ -35,6 +34,7 @@ export class Deployment {
   /** The `performance.now()` of the latest write. */
   #wroteAt = 0;
   readonly #active = new Map<string, ServiceProcess>();
+  readonly #services: NamedServices;
   readonly #all = new Set<ServiceProcess>();
   readonly #starts = new Set<Promise<unknown>>();
   /** Each promise resolves with a ready spare, or with undefined if the spare failed to start. */
@@ -50,16 +50,20 @@ export class Deployment {
 
   constructor(sandbox: AppSandbox) {
     this.sandbox = sandbox;
+    this.#services = new NamedServices(sandbox, async (name, previous) => {
+      if (previous) await this.#stop(previous);
+      return this.#launch(name, undefined, previous ? undefined : this.#waiting(name));
+    });
   }
 
-  /** The instances and workers. */
+  /** The named services, instances and workers. */
   get processes(): ServiceProcess[] {
-    return [...this.#active.values()];
+    return [...this.#services.processes, ...this.#active.values()];
   }
 
   /** The processes that can send commands in a run, including ready spares. */
   get running(): ServiceProcess[] {
-    return [...this.#all].filter(({ isReady, isStopped }) => isReady && !isStopped);
+    return [...this.#all].filter(({ isReady, isStopped, service }) => isReady && !isStopped && !service?.helper);
   }
 
   /** Whether instance B has yet to {@link join}. Until then, A takes its requests. */
@@ -68,20 +72,21 @@ export class Deployment {
   }
 
   named(name: string): ServiceProcess {
-    const found = this.#active.get(name === 'B' && this.isAlone ? 'A' : name);
+    const found = this.processes.find((one) => one.name === (name === 'B' && this.isAlone ? 'A' : name));
     if (!found) throw new Error(`No process is named ${name}.`);
     return found;
   }
 
-  /** Starts A and the workers one at a time, because each may migrate the schema. B loads in the meantime. */
+  /** Starts the processes one at a time, because each may migrate the schema. B loads while A starts. */
   async start(): Promise<void> {
     const { sandbox } = this;
+    await this.#services.startAll();
     const began = performance.now();
     const follow = (): void => {
       this.#second ??= this.#launch('B', undefined, this.#waiting('B'), this.#gate).catch(() => undefined);
     };
     const timer = setInterval(() => {
-      const [first, second] = [...this.#all].filter(({ isStopped }) => !isStopped);
+      const [first, second] = [...this.#all].filter(({ isStopped, service }) => !isStopped && !service);
       if (first?.name === 'A' && mayFollow(sandbox, first, performance.now() - began)) return follow();
       if (!second) return;
       // A has connected to something unknown, which may be a real database.
@@ -146,6 +151,7 @@ export class Deployment {
   }
 
   async untilSpareIsReady(): Promise<void> {
+    await this.#services.startAll();
     await this.#spares[0];
   }
 
@@ -160,37 +166,28 @@ export class Deployment {
     const { name, worker } = old;
     await this.#stop(old);
     if (name === spareName) return true;
+    if (old.service) return this.#services.start(name).then(() => false);
     // A spare that writes during startup cannot become ready until the run ends.
     const isAvailable = this.#spares.length > 0 && (!this.#run || (await Promise.race([this.#spares[0], undefined])));
     const spare = mayUseSpare && !worker && isAvailable ? await this.#spares.shift() : undefined;
     const isUsable = spare !== undefined && !spare.program.ending;
     if (isUsable) spare.gateway.client.id = name;
     this.#active.set(name, isUsable ? spare : await this.#launch(name, worker));
-    if (worker) await this.#untilPolling(this.named(name), old);
+    // A worker can connect long before it takes jobs, so its replacement is ready only when it polls too.
+    if (worker) await this.named(name).untilPolling([...old.gateway.shapes].filter((one) => this.#polls.has(one)));
     return isUsable;
   }
 
-  /** A worker can connect long before it takes jobs, so its replacement is ready only when it polls too. */
-  async #untilPolling({ gateway, program }: ServiceProcess, old: ServiceProcess): Promise<void> {
-    const polls = [...old.gateway.shapes].filter((shape) => this.#polls.has(shape));
-    const deadline = performance.now() + pollingLimit;
-    while (
-      polls.length > 0 &&
-      !polls.some((shape) => gateway.shapes.has(shape)) &&
-      !program.ending &&
-      performance.now() < deadline
-    ) {
-      this.sandbox.signal.throwIfAborted();
-      await delay(20);
-    }
-  }
-
-  /** Replaces every process, so that no state remains in memory. */
+  /** Replaces every process except the helpers, so that no state remains in memory. */
   async restartAll(): Promise<void> {
-    await Promise.all(this.processes.map((one) => this.#stop(one)));
+    const own = [...this.#active.values()];
+    await Promise.all(own.map((one) => this.#stop(one)));
+    // A starting spare may still need the named services.
     await this.#untilSparesHaveWritten();
+    await Promise.all(this.#services.processes.map((one) => this.#stop(one)));
     await this.#restore();
-    for (const one of this.processes) await this.replace(one);
+    await this.#services.startAll();
+    for (const one of own) await this.replace(one);
   }
 
   /** Waits until no command or transaction is in progress. Returns the processes that are still busy at the limit. */
@@ -205,23 +202,28 @@ export class Deployment {
     return stuck;
   }
 
-  /** Resets the servers' data, and calls `run` while no spare can change it. */
+  /** Resets the state of the servers and named services, and calls `run` while no spare can change it. */
   async withCleanState<T>(run: () => Promise<T>): Promise<T> {
     if (!this.#isSaved) return run();
+    await this.#services.startAll();
     const dead = this.processes.filter(({ program }) => program.ending);
     for (const one of new Set([...dead, ...(await this.untilIdle())])) await this.replace(one);
     await this.#untilSparesHaveWritten();
     const { promise, resolve } = Promise.withResolvers<void>();
     this.#run = promise;
     try {
+      // Leftover messages must not reach the restored data, but a service's reset may need that data.
+      await this.#services.reset('helpers');
       await this.#restore().catch(async (error: unknown) => {
         this.sandbox.log(`Restarting the service. ${errorMessage(error)}`);
         await this.discardSpares();
         await this.restartAll();
         await this.#restore();
       });
+      await this.#services.reset('services');
       const result = await run();
       await this.sandbox.isolation.connections.check();
+      await this.#services.requireHelpers();
       return result;
     } finally {
       this.observer = undefined;
@@ -238,7 +240,7 @@ export class Deployment {
   }
 
   async #untilSparesHaveWritten(): Promise<void> {
-    if (this.#isSpareWriting) await Promise.all(this.#spares);
+    if (this.#isSpareWriting) await Promise.all([...this.#spares, this.#services.startAll()]);
     this.#isSpareWriting = false;
   }
 
@@ -271,21 +273,26 @@ export class Deployment {
   ): Promise<ServiceProcess> {
     let launched: ServiceProcess | undefined;
     const isStartingSpare = (): boolean => name === spareName && !launched?.isReady;
-    const isGated = (): boolean => gate !== undefined && !launched?.isReady;
+    const service = this.sandbox.app.config.services?.[name];
+    const isUnobserved = (): boolean => service?.helper || (gate !== undefined && !launched?.isReady);
     const interceptor: Interceptor = {
       before: (command) => {
         const held = gate?.hold(command);
         if (held) return held.then(() => interceptor.before(command));
         this.#note(command);
-        const writes = command.statement.role === 'write' || command.statement.role === 'lock';
-        this.#startupWrites ||= writes && !worker && !launched?.isReady;
-        if (isGated()) return undefined;
+        const { call, connection, statement } = command;
+        // A process that is starting must not wait for a service whose turn comes later.
+        if (call && name !== spareName && !launched?.isReady) this.#services.start(connection.server).catch(() => {});
+        const writes = statement.role === 'write' || statement.role === 'lock' || call !== undefined;
+        this.#startupWrites ||= writes && !worker && !service && !launched?.isReady;
+        if (isUnobserved()) return undefined;
         if (!isStartingSpare()) return this.observer?.before(command);
         // Startup code may seed or recover data. It waits for the current run, and the next run waits for it.
         this.#isSpareWriting ||= writes;
         return writes ? this.#run : undefined;
       },
-      after: (command, reply) => (isStartingSpare() || isGated() ? undefined : this.observer?.after(command, reply)),
+      after: (command, reply) =>
+        isStartingSpare() || isUnobserved() ? undefined : this.observer?.after(command, reply),
       closed: (connection) => this.observer?.closed(connection),
     };
     const start = ServiceProcess.launch(this.sandbox, name, interceptor, worker).then(async (one) => {

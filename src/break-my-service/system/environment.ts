@@ -5,8 +5,10 @@ import { connectionVariables } from '../../inspector/sandbox/environment-variabl
 import { connectionUrl, jdbcUrl } from '../../servers/core/connection-url.ts';
 import type { App } from '../service-file/read.ts';
 import type { CommandLine } from '../service-file/schema.ts';
+import { rootOf } from '../service-file/services.ts';
 import { splitCommand } from '../service-file/syntax.ts';
 import { expand, type serverProperties, type Variables } from '../service-file/variables.ts';
+import { endpointsOf, sqlServerOf } from './databases.ts';
 import type { Endpoints } from './gateway.ts';
 
 export interface Launch {
@@ -31,34 +33,45 @@ function serverVariables(endpoints: Endpoints): Variables {
 
 /** Returns a launch with only the variables that the sandbox and the service file set. */
 export function ownLaunchOf(
-  { root, config }: App,
+  app: App,
   command: CommandLine,
   endpoints: Endpoints,
   own: Variables & { readonly port: number },
+  service?: string,
 ): Launch {
-  const variables = { ...own, ...serverVariables(endpoints) };
-  const configured = Object.entries(config.env ?? {}).map(([name, value]) => [name, expand(String(value), variables)]);
+  const env = { ...app.config.env, ...(service && app.config.services?.[service]?.env) };
+  const servers = endpointsOf(app, endpoints, service);
+  const variables = { ...own, ...serverVariables(servers) };
+  const configured = Object.entries(env).map(([name, value]) => [name, expand(String(value), variables)]);
   return {
     argv: splitCommand(command).map((word) => expand(word, variables)),
-    cwd: root,
+    cwd: rootOf(app, service),
     env: {
       PYTHONUNBUFFERED: '1',
       PORT: String(own.port),
       SERVER_PORT: String(own.port),
-      ...connectionVariables(endpoints),
+      ...connectionVariables(servers, sqlServerOf(app, service)),
       ...Object.fromEntries(configured),
     },
   };
 }
 
-/** @param isolation has the changes to the inherited environment */
+interface Surroundings {
+  readonly app: App;
+  /** Has the changes to the inherited environment. */
+  readonly isolation: { readonly variables: NodeJS.ProcessEnv };
+  readonly directory: { variables(): Variables };
+}
+
+/** @param service the entry of `services` whose `root` and `env` apply */
 export function launchOf(
-  { app, isolation }: { readonly app: App; readonly isolation: { readonly variables: NodeJS.ProcessEnv } },
+  { app, isolation, directory }: Surroundings,
   command: CommandLine,
   endpoints: Endpoints,
   own: Variables & { readonly port: number },
+  service?: string,
 ): Launch {
-  const launch = ownLaunchOf(app, command, endpoints, own);
+  const launch = ownLaunchOf(app, command, endpoints, { ...directory.variables(), ...own }, service);
   // libpq prefers an inherited PGHOSTADDR or PGSERVICE to PGHOST.
   const { ELECTRON_RUN_AS_NODE, PGHOSTADDR, PGSERVICE, ...inherited } = process.env;
   return { ...launch, env: { ...inherited, ...isolation.variables, ...launch.env, ...ownerEnvironment() } };

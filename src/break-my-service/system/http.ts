@@ -1,5 +1,6 @@
 /** Sends a service file's requests to an instance. Redirects are never followed, so requests stay on this machine. */
 import { type Agent, request as httpRequest, type IncomingHttpHeaders } from 'node:http';
+import { type Text, text } from '../../common/protocol/text.ts';
 import type { Credentials } from '../isolation/credentials.ts';
 import { parseExact, stringifyExact } from '../service-file/exact-json.ts';
 import type { AppRequest } from '../service-file/schema.ts';
@@ -86,6 +87,27 @@ export async function send(
   const { response, cancel } = startRequest(target, request, saved);
   const timer = setTimeout(cancel, limit, 'timeout');
   return response.finally(() => clearTimeout(timer));
+}
+
+export interface Obstacle {
+  readonly reason: Text;
+  readonly status?: number | undefined;
+}
+
+/** Sends readiness requests, and describes the first that fails. `limit` is in milliseconds. */
+export async function readinessObstacle(
+  target: HttpTarget,
+  ready: string | string[] | undefined,
+  limit: number,
+): Promise<Obstacle | undefined> {
+  for (const line of [ready ?? []].flat()) {
+    const response = await send(target, { send: line }, limit);
+    if (response.status !== undefined && response.status < 400) continue;
+    const result = describeResponse(response);
+    const reason = text(`${line} failed (${result})`, `${line} 失败（${result}）`);
+    return { reason: target.credentials?.json(reason) ?? reason, status: response.status };
+  }
+  return undefined;
 }
 
 /** Returns a JSON body as a value, and any other body as text. */

@@ -18,8 +18,11 @@ import { RedisData } from '../../servers/redis/app-data.ts';
 import { ZooKeeperData } from '../../servers/zookeeper/app-data.ts';
 import { Credentials } from '../isolation/credentials.ts';
 import { Isolation } from '../isolation/isolation.ts';
+import { AppFileError } from '../service-file/app-file-error.ts';
+import { environmentProblems } from '../service-file/consistency.ts';
 import type { App } from '../service-file/read.ts';
 import type { GatewayOptions } from './gateway.ts';
+import { ServiceDirectory } from './service-directory.ts';
 
 const dataTypes: Readonly<Record<InspectedKind, new (endpoint: Endpoint) => AppData>> = {
   postgres: PostgresData,
@@ -41,6 +44,7 @@ export interface AppOptions extends Omit<ServerOptions, 'progress'> {
 export interface AppSandbox extends AppOptions, GatewayOptions, Pick<RunHeader, 'runtime'> {
   readonly data: ReadonlyMap<InspectedKind, AppData>;
   readonly isolation: Isolation;
+  readonly directory: ServiceDirectory;
 }
 
 /**
@@ -49,11 +53,15 @@ export interface AppSandbox extends AppOptions, GatewayOptions, Pick<RunHeader, 
  */
 export async function withSandbox<T>(options: AppOptions, use: (sandbox: AppSandbox) => Promise<T>): Promise<T> {
   const credentials = new Credentials(options.app.config);
+  const problem = environmentProblems(options.app.config).next().value;
+  if (problem) throw new AppFileError(options.app, ...problem);
+  const directory = new ServiceDirectory(credentials);
   const isolation = await Isolation.open(options.app);
   const sourceLines = await SourceLines.open();
   const set = new ServerSet({ log: options.log });
   const data = new Map<InspectedKind, AppData>();
   try {
+    await directory.open(options.app);
     const wanted = await Promise.all(
       options.app.servers.map(async (kind) => ({ kind, ...(await accessFor(undefined, kind, () => {})) })),
     );
@@ -81,11 +89,12 @@ export async function withSandbox<T>(options: AppOptions, use: (sandbox: AppSand
       runtime,
       isolation,
       credentials,
-      callees: new Map(),
+      directory,
+      callees: directory.callees,
     };
     return await guarded(sandbox, () => use(sandbox));
   } finally {
-    await Promise.all([...data.values(), sourceLines, isolation].map((resource) => resource.close()));
+    await Promise.all([...data.values(), sourceLines, isolation, directory].map((resource) => resource.close()));
     await set.close();
   }
 }

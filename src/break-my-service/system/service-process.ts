@@ -1,4 +1,4 @@
-/** An instance of the service or a worker, with its own ports to the servers. */
+/** An instance of the main service, a worker, a named service or a helper, with its own ports to the servers. */
 import { Agent } from 'node:http';
 import { setTimeout as delay } from 'node:timers/promises';
 import { freePort } from '../../common/platform/free-port.ts';
@@ -9,10 +9,12 @@ import { joinSentences } from '../../engine/checkers/core/message-formatting.ts'
 import { isListening } from '../../servers/network/listen.ts';
 import type { Credentials } from '../isolation/credentials.ts';
 import type { CommandLine } from '../service-file/schema.ts';
+import type { ServiceConfig } from '../service-file/service-schema.ts';
+import { listens, rootOf } from '../service-file/services.ts';
 import { parseDuration, splitCommand } from '../service-file/syntax.ts';
 import { launchOf } from './environment.ts';
 import { Gateway, type Interceptor } from './gateway.ts';
-import { describeResponse, type HttpTarget, send } from './http.ts';
+import { type HttpTarget, type Obstacle, readinessObstacle } from './http.ts';
 import type { Program } from './program.ts';
 import type { AppSandbox } from './sandbox.ts';
 import { startProgram } from './start-program.ts';
@@ -25,6 +27,8 @@ const timing = {
   /** Startup work is over when the process has sent nothing for this long, or after `startupWork` at the latest. */
   quiet: 60,
   startupWork: 1000,
+  /** How long a restarted worker may take to send its first poll. */
+  firstPoll: 30_000,
 } as const;
 
 export class ServiceProcess implements HttpTarget {
@@ -35,21 +39,30 @@ export class ServiceProcess implements HttpTarget {
   readonly credentials: Credentials;
   readonly gateway: Gateway;
   readonly program: Program;
-  /** The worker's command, or undefined for an instance. */
+  /** The worker's command, or undefined for any other process. */
   readonly worker: CommandLine | undefined;
+  /** The process's entry in `services`, if it has one. */
+  readonly service: ServiceConfig | undefined;
   isReady = false;
+  readonly #command: CommandLine;
   readonly #sandbox: AppSandbox;
   #stopped: Promise<void> | undefined;
 
   private constructor(sandbox: AppSandbox, gateway: Gateway, port: number, worker: CommandLine | undefined) {
-    const { app, log } = sandbox;
+    const { app, log, directory, isolation } = sandbox;
     this.#sandbox = sandbox;
     this.credentials = sandbox.credentials;
     this.gateway = gateway;
     this.port = port;
     this.worker = worker;
-    const launch = launchOf(sandbox, worker ?? app.config.start, gateway.endpoints, { port });
-    this.program = startProgram(sandbox, launch, gateway.endpoints, (line) => log(`${this.name}: ${line}`));
+    this.service = app.config.services?.[this.name];
+    this.#command = worker ?? this.service?.start ?? app.config.start;
+    // A service's own address is the one that it must listen on.
+    const own = { ...directory.variables(new Map(gateway.callPorts).set(this.name, port)), port };
+    const launch = launchOf(sandbox, this.#command, gateway.endpoints, own, this.service && this.name);
+    const helper = this.service?.helper ? this.#subject : undefined;
+    isolation.connections.allow([...gateway.callPorts.values(), ...(helper ? [port] : [])]);
+    this.program = startProgram(sandbox, launch, gateway.endpoints, (line) => log(`${this.name}: ${line}`), helper);
   }
 
   static async launch(
@@ -58,7 +71,9 @@ export class ServiceProcess implements HttpTarget {
     interceptor: Interceptor,
     worker?: CommandLine,
   ): Promise<ServiceProcess> {
-    return new ServiceProcess(sandbox, await Gateway.open(name, sandbox, interceptor), await freePort(), worker);
+    // A helper has no link, so other processes need its port in advance.
+    const port = sandbox.app.config.services?.[name]?.helper ? sandbox.directory.target(name).port : await freePort();
+    return new ServiceProcess(sandbox, await Gateway.open(name, sandbox, interceptor), port, worker);
   }
 
   get name(): string {
@@ -70,6 +85,10 @@ export class ServiceProcess implements HttpTarget {
     return this.#stopped !== undefined;
   }
 
+  get isRunning(): boolean {
+    return !this.isStopped && !this.program.ending;
+  }
+
   /**
    * @param waiting receives the reason why the process is not ready, whenever that reason changes
    * @throws HumanError 'app-start-failed', or the signal's reason.
@@ -79,14 +98,14 @@ export class ServiceProcess implements HttpTarget {
     let deadline = performance.now() + parseDuration(app.config.startTimeout ?? '2m');
     for (let previous = ''; ; await delay(timing.poll)) {
       const obstacle = await unlessAborted(signal, this.obstacle(Math.max(1000, deadline - performance.now())));
-      if (this.program.ending) throw this.#failed(await this.program.ended);
+      if (this.program.ending) throw this.failure(await this.program.ended);
       if (!obstacle) break;
       const { reason, status = 0 } = obstacle;
       if (reason.en !== previous) waiting(reason);
       previous = reason.en;
       if (status >= 400 && status < 500) deadline = Math.min(deadline, performance.now() + timing.refused);
       if (performance.now() > deadline)
-        throw this.#failed(text(`did not become ready: ${reason.en}`, `未能就绪：${reason['zh-cn']}`));
+        throw this.failure(text(`did not become ready: ${reason.en}`, `未能就绪：${reason['zh-cn']}`));
     }
     const { gateway } = this;
     const began = performance.now();
@@ -98,26 +117,31 @@ export class ServiceProcess implements HttpTarget {
   }
 
   /** Returns the reason why the process is not ready, if there is one. `limit` is in milliseconds. */
-  async obstacle(limit: number): Promise<{ readonly reason: Text; readonly status?: number | undefined } | undefined> {
+  async obstacle(limit: number): Promise<Obstacle | undefined> {
     if (this.worker) {
-      return this.gateway.reached.size > 0
+      return this.gateway.reached.size > 0 || this.gateway.shapes.size > 0
         ? undefined
         : { reason: text('it has not connected through the sandbox', '它还没有连接沙箱') };
     }
-    const requests = [this.#sandbox.app.config.ready ?? []].flat();
+    const { config } = this.#sandbox.app;
+    if (this.service?.helper && !listens(config, this.name)) return undefined;
+    const { ready } = this.service ?? config;
     // A server that listens on 'localhost' may have only an IPv6 address.
-    if (!(this.isReady && requests.length > 0) && !(await isListening(this))) {
+    if (!(this.isReady && ready) && !(await isListening(this))) {
       if (await isListening({ host: '::1', port: this.port })) this.host = '::1';
       else return { reason: text(`nothing is listening on port ${this.port}`, `端口 ${this.port} 上没有程序在监听`) };
     }
-    for (const line of requests) {
-      const response = await send(this, { send: line }, limit);
-      if (response.status !== undefined && response.status < 400) continue;
-      const result = describeResponse(response);
-      const reason = this.credentials.json(text(`${line} failed (${result})`, `${line} 失败（${result}）`));
-      return { reason, status: response.status };
+    return readinessObstacle(this, ready, limit);
+  }
+
+  /** Waits until the process has sent a command with one of these shapes, if there are any. */
+  async untilPolling(polls: readonly string[]): Promise<void> {
+    const deadline = performance.now() + timing.firstPoll;
+    const isWaiting = (): boolean => polls.length > 0 && !polls.some((shape) => this.gateway.shapes.has(shape));
+    while (isWaiting() && this.isRunning && performance.now() < deadline) {
+      this.#sandbox.signal.throwIfAborted();
+      await delay(timing.poll);
     }
-    return undefined;
   }
 
   /** Kills the process, and then closes its connections and sessions. */
@@ -130,25 +154,41 @@ export class ServiceProcess implements HttpTarget {
     return this.#stopped;
   }
 
-  #failed(what: Text): HumanError {
-    const { root, config } = this.#sandbox.app;
-    const command = splitCommand(this.worker ?? config.start).join(' ');
-    const who = this.worker ? text('The worker', '后台进程') : text(`Instance ${this.name}`, `实例 ${this.name}`);
+  /** @param what a clause such as 'exited with code 1' */
+  failure(what: Text): HumanError {
+    const command = splitCommand(this.#command).join(' ');
+    const [who, next] = [this.#subject, this.#advice];
     const cause = text(`${who.en} (${command}) ${what.en}.`, `${who['zh-cn']}（${command}）${what['zh-cn']}。`);
-    const next = this.worker
-      ? text(
-          `Check "workers" and "env". The command runs in ${root}.`,
-          `请检查 "workers" 和 "env"。命令在 ${root} 中运行。`,
-        )
-      : text(
-          `Check "start", "env" and "ready". The command runs in ${root} and must stay in the foreground. Several instances run at once, so each must listen only on \${port}.`,
-          `请检查 "start"、"env" 和 "ready"。命令在 ${root} 中运行，且必须保持在前台。多个实例会同时运行，因此每个实例只能监听 \${port}。`,
-        );
     const { withheld } = this.#sandbox.isolation;
     return new HumanError(
       'app-start-failed',
       this.program.withOutput(cause),
       withheld ? joinSentences([next, withheld]) : next,
+    );
+  }
+
+  get #subject(): Text {
+    const { name, service, worker } = this;
+    if (service?.helper) return text(`The helper ${name}`, `辅助程序 ${name}`);
+    if (service) return text(`The service ${name}`, `服务 ${name}`);
+    return worker ? text('The worker', '后台进程') : text(`Instance ${name}`, `实例 ${name}`);
+  }
+
+  get #advice(): Text {
+    const root = rootOf(this.#sandbox.app, this.name);
+    if (this.worker)
+      return text(
+        `Check "workers" and "env". The command runs in ${root}. List an HTTP service, a test double or a broker in "services" instead.`,
+        `请检查 "workers" 和 "env"。命令在 ${root} 中运行。HTTP 服务、测试替身和消息代理应改写在 "services" 中。`,
+      );
+    if (this.service)
+      return text(
+        `Check its "start", "env" and "ready". The command runs in ${root}, and must stay in the foreground and listen on \${port}. If it needs another service during startup, refer to that service in its own "env".`,
+        `请检查它的 "start"、"env" 和 "ready"。命令在 ${root} 中运行，必须保持在前台并监听 \${port}。如果它在启动期间需要另一个服务，请在它自己的 "env" 中引用该服务。`,
+      );
+    return text(
+      `Check "start", "env" and "ready". The command runs in ${root} and must stay in the foreground. Several instances run at once, so each must listen only on \${port}.`,
+      `请检查 "start"、"env" 和 "ready"。命令在 ${root} 中运行，且必须保持在前台。多个实例会同时运行，因此每个实例只能监听 \${port}。`,
     );
   }
 }

@@ -51,15 +51,17 @@ export interface Script {
   readonly path: JsonPath;
   readonly variables: Variables & { readonly port: number };
   readonly env?: NodeJS.ProcessEnv;
+  /** The entry of `services` whose `root` and `env` apply. */
+  readonly service?: string;
 }
 
 /** @throws AppFileError if the script does not exit in time. */
 export async function runScript(
   sandbox: AppSandbox,
-  { name, command, path, variables, env }: Script,
+  { name, command, path, variables, env, service }: Script,
 ): Promise<{ program: Program; ending: Text }> {
   const { app, endpoints, signal } = sandbox;
-  const launch = launchOf(sandbox, command, endpoints, variables);
+  const launch = launchOf(sandbox, command, endpoints, variables, service);
   const who = text(`The command "${name}"`, `命令“${name}”`);
   const program = startProgram(sandbox, { ...launch, env: { ...launch.env, ...env } }, endpoints, () => {}, who);
   const timeout = new AbortController();

@@ -1,0 +1,82 @@
+/** What the entries of `services` refer to, and the order in which they start. */
+import { resolve } from 'node:path';
+import type { AppConfig } from './schema.ts';
+import type { ServiceConfig } from './service-schema.ts';
+import { patterns } from './syntax.ts';
+import { variablesUnder } from './variables.ts';
+
+export const servicesOf = ({ services = {} }: AppConfig): [string, ServiceConfig][] => Object.entries(services);
+
+/** Returns the folder in which the commands of a named service, or else of the main service, run. */
+export function rootOf({ root, config }: { root: string; config: AppConfig }, service?: string): string {
+  const own = service && config.services?.[service]?.root;
+  return own ? resolve(root, own) : root;
+}
+
+export const hasAddress = ({ helper, start, url }: ServiceConfig): boolean => !helper || Boolean(start ?? url);
+
+/** Returns the names of the variables that hold the services' addresses. */
+export function addressVariables(config: AppConfig): string[] {
+  return servicesOf(config).flatMap(([name, service]) =>
+    hasAddress(service) ? [`${name}.url`, `${name}.host`, `${name}.port`] : [],
+  );
+}
+
+/** Returns `reset` if it is a request. A command such as `node /opt/purge.js` has the same form, but no HTTP method. */
+export function resetRequest({ reset }: ServiceConfig): string | undefined {
+  const method = typeof reset === 'string' && patterns.request.exec(reset)?.[1];
+  return method && /^(?:GET|POST|PUT|PATCH|DELETE)$/i.test(method) ? reset : undefined;
+}
+
+export const refersTo = (value: unknown, name: string): boolean =>
+  variablesUnder(value).some((variable) => variable.startsWith(`${name}.`));
+
+/** Returns the other processes that an entry's own `start` and `env` refer to. */
+export function dependenciesOf(config: AppConfig, name: string): string[] {
+  const { start, env } = config.services?.[name] ?? {};
+  return servicesOf(config).flatMap(([other, service]) =>
+    other !== name && service.start && refersTo([start, env], other) ? other : [],
+  );
+}
+
+/**
+ * Returns the entries that have `start`, each after its dependencies. Every entry inherits the top-level `env`, so a
+ * reference there is only a preference: helpers come first, and then the services that it names.
+ */
+export function startOrder(config: AppConfig): string[] {
+  const rank = ([name, { helper }]: [string, ServiceConfig]): number =>
+    helper ? 0 : refersTo(config.env, name) ? 1 : 2;
+  const order = new Set<string>();
+  const add = (name: string): void => {
+    if (!order.has(name)) dependenciesOf(config, name).forEach(add);
+    order.add(name);
+  };
+  for (const [name, { start }] of servicesOf(config).sort((a, b) => rank(a) - rank(b))) if (start) add(name);
+  return [...order];
+}
+
+/** Returns whether a started entry listens on a known port. A helper may have a fixed port, or none. */
+export function listens(config: AppConfig, name: string): boolean {
+  const service = config.services?.[name] ?? {};
+  const { helper, url, ready, start, env } = service;
+  const isUsed = refersTo(config, name) || variablesUnder([start, env]).includes('port');
+  return !helper || isUsed || Boolean(url ?? ready ?? resetRequest(service));
+}
+
+export interface ServiceUrl {
+  /** The scheme and any credentials, as in `http://`. */
+  readonly prefix: string;
+  readonly host: string;
+  readonly port: number;
+  /** The base path and any query. */
+  readonly suffix: string;
+}
+
+/** Returns undefined unless the URL has a host and a known port. The other parts stay as they were written. */
+export function parseServiceUrl(written: string): ServiceUrl | undefined {
+  const [, prefix, suffix = ''] = /^([a-z][\w+.-]*:\/\/(?:[^\s/?#\\]*@)?)[^\s/?#\\]+(\S*)$/i.exec(written.trim()) ?? [];
+  if (!prefix || !URL.canParse(written)) return undefined;
+  const url = new URL(written);
+  const port = Number(url.port || { 'http:': 80, 'https:': 443 }[url.protocol]);
+  return port ? { prefix, host: url.hostname.replace(/^\[|\]$/g, ''), port, suffix } : undefined;
+}

@@ -9,6 +9,7 @@ export const preloadBundle = {
   format: 'cjs',
   platform: 'node',
   target: 'node12',
+  supported: { 'dynamic-import': true },
   sourcemap: false,
   banner: { js: "'use strict';\nif (parseInt(process.versions.node, 10) >= 18) try { (() => {" },
   footer: { js: '})(); } catch (_) {}' },

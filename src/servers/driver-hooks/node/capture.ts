@@ -18,16 +18,18 @@ const maxFrames = 40;
 const budgets = {
   lock: budget(500, 2000),
   sql: budget(500, 2000),
+  call: budget(500, 2000),
   other: budget(200, 1000),
 };
 
-function stackFrames(): NodeJS.CallSite[] {
+/** Returns the callers of `boundary`. */
+export function stackFrames(boundary: (...args: never[]) => unknown = stackFrames): NodeJS.CallSite[] {
   const { prepareStackTrace, stackTraceLimit } = Error;
   try {
     Error.prepareStackTrace = (_error, frames) => frames;
     Error.stackTraceLimit = maxFrames;
     const holder = { stack: [] };
-    Error.captureStackTrace(holder, captureOrigin);
+    Error.captureStackTrace(holder, boundary);
     return holder.stack;
   } finally {
     Error.prepareStackTrace = prepareStackTrace;
@@ -45,7 +47,7 @@ function nameOf(frame: NodeJS.CallSite): string | undefined {
 function callerOrigin(): Origin | undefined {
   const own: StackFrame[] = [];
   const libraries: NodeJS.CallSite[] = [];
-  for (const frame of stackFrames()) {
+  for (const frame of stackFrames(captureOrigin)) {
     const name = frame.getFileName();
     if (!name || name === __filename || !(name.startsWith('file:') || isAbsolute(name))) continue;
     if (isLibrary(name)) {

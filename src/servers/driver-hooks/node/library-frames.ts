@@ -9,6 +9,7 @@ const plumbing = new Set(
     'ioredis @ioredis redis @redis redis-parser standard-as-callback',
     'typeorm sequelize @sequelize sequelize-typescript knex objection bookshelf kysely drizzle-orm @mikro-orm @prisma .prisma',
     'tarn generic-pool sequelize-pool retry-as-promised async bluebird lodash rxjs tslib @babel @opentelemetry @sentry dd-trace',
+    'undici axios follow-redirects got p-cancelable ky node-fetch superagent',
     'express router body-parser raw-body koa koa-compose @koa fastify hono @nestjs graphql @graphql-tools @apollo dataloader',
   ].flatMap((names) => names.split(' ')),
 );

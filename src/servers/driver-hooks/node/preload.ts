@@ -7,10 +7,11 @@ import { Module } from 'node:module';
 import { channelVariable } from '../channel.ts';
 import { blockedVariable, logVariable } from '../connection-log.ts';
 import { hookConnections } from './connections.ts';
+import { hookCalls } from './http-calls.ts';
 import { ioredisHooks } from './ioredis.ts';
 import { mysql2Hooks } from './mysql2.ts';
 import { nodeRedisHooks } from './node-redis.ts';
-import { afterMethod, beforeMethod } from './patch.ts';
+import { afterMethod, beforeMethod, safely } from './patch.ts';
 import { pgHooks } from './pg.ts';
 import { poolHooks } from './pools.ts';
 import { hookRequests } from './request-context.ts';
@@ -21,9 +22,15 @@ import { zooKeeperHooks } from './zookeeper.ts';
 const hooks = [...ioredisHooks, ...mysql2Hooks, ...nodeRedisHooks, ...pgHooks, ...poolHooks, ...zooKeeperHooks];
 /** Nested sandboxes with different cache folders each add their own copy of the preload. */
 const installed = Symbol.for('distributed-lab.source-lines');
+/** Set only by Break My Service, which is also the only reader of the origins of HTTP calls. */
+const connectionLog = process.env[logVariable];
 
 function hookModules(channel: string): void {
   let hasDriver = false;
+  if (connectionLog) {
+    hookRequests();
+    hooks.push(...(safely(() => hookCalls(channel)) ?? []));
+  }
   beforeMethod(Module.prototype, '_compile', (_module, [code, file]) => noteCompiled(String(file), String(code)));
   afterMethod<Module, void>(Module.prototype, 'load', (loaded) => {
     const path = loaded.filename.replaceAll('\\', '/');
@@ -32,7 +39,7 @@ function hookModules(channel: string): void {
     if (!hasDriver) {
       hasDriver = true;
       hookSockets(channel);
-      hookRequests();
+      if (!connectionLog) hookRequests();
     }
     for (const [, install] of matching) install(loaded.exports as never);
   });
@@ -44,5 +51,4 @@ if (channel && !(installed in Module)) {
   hookModules(channel);
 }
 
-const connectionLog = process.env[logVariable];
 if (connectionLog) hookConnections(connectionLog, (process.env[blockedVariable] ?? '').split(' '));

@@ -69,6 +69,18 @@ function startRecording(channel: string, socket: Socket): void {
   });
 }
 
+/** Attributes the next byte that is written to a socket, which may still be connecting. */
+export function recordNextByte(channel: string, socket: Socket, origin: Origin | undefined): void {
+  const from = socket.bytesWritten;
+  const record = (): void => {
+    if (!recordings.has(socket)) startRecording(channel, socket);
+    if (origin) recordings.get(socket)?.writer.write(from, from + 1, origin);
+  };
+  // Pending writes also wait for this event, so the listener must come first.
+  if (socket.connecting) socket.prependOnceListener('connect', () => safely(record));
+  else record();
+}
+
 export function hookSockets(channel: string): void {
   const net = require('node:net') as typeof import('node:net');
   beforeMethod<Socket>(net.Socket.prototype, 'write', (socket, args) => {

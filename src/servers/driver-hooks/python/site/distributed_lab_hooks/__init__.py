@@ -16,6 +16,8 @@ _HOOKS = {
     "socket": ("sockets", "hook_sockets"),
     "asyncio.selector_events": ("sockets", "hook_selector_transport"),
     "asyncio.proactor_events": ("sockets", "hook_proactor_transport"),
+    "uvloop": ("http_calls", "hook_uvloop"),
+    "aiohttp.http_writer": ("http_calls", "hook_aiohttp"),
     "redis.connection": ("redis", "hook_connection"),
     "redis.client": ("redis", "hook_pipeline"),
     "redis.asyncio.connection": ("redis", "hook_async_connection"),

@@ -83,6 +83,11 @@ class ByteRecording:
             self._sent += sent
         self._is_writing = False
 
+    def describe_next_byte(self) -> None:
+        """Attributes the next command to the current caller, whichever task writes it."""
+        if self._writer.is_active():
+            self._describe([b" "])
+
     def end(self) -> None:
         self._writer.end()
 

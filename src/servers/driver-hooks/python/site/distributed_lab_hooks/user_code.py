@@ -20,7 +20,7 @@ _PLUMBING = (
     "redis kazoo psycopg psycopg2 psycopg_pool asyncpg pg8000 pymysql aiomysql asyncmy mysql urllib3 requests httpx "
     "httpcore sqlalchemy sqlmodel peewee.py playhouse tortoise databases aiosql dbutils django/db django/core "
     "django/utils django/middleware asgiref anyio gevent eventlet starlette fastapi flask werkzeug uvicorn gunicorn "
-    "click opentelemetry sentry_sdk"
+    "aiohttp click opentelemetry sentry_sdk"
 )
 _PLUMBING_PREFIXES = tuple(f"{name}/" for name in _PLUMBING.split())
 

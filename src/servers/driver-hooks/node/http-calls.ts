@@ -1,0 +1,67 @@
+/**
+ * Records the origin of each outgoing HTTP call at the request's first byte. The request itself is not changed.
+ *
+ * Clients are built on node:http or undici. Most reach them while the caller is still on the stack. For the others, the
+ * origin is captured where the program enters the client, and follows the client's promises and retry timers.
+ */
+import type { ClientRequest } from 'node:http';
+import type { Socket } from 'node:net';
+import type { Origin } from '../channel.ts';
+import { captureOrigin, stackFrames } from './capture.ts';
+import { beforeMethod, type Class, type ModuleHook, safely, wrapMethod } from './patch.ts';
+import { recordNextByte } from './sockets.ts';
+
+/** Returns the hooks for clients that are CommonJS modules. */
+export function hookCalls(channel: string): ModuleHook[] {
+  const { AsyncLocalStorage } = require('node:async_hooks') as typeof import('node:async_hooks');
+  const { subscribe } = require('node:diagnostics_channel') as typeof import('node:diagnostics_channel');
+  const http = require('node:http') as typeof import('node:http');
+  const entered = new AsyncLocalStorage<Origin | undefined>();
+  /** The first request takes the origin, because a full pool sends other callers' requests in the same context. */
+  const fetching = new AsyncLocalStorage<(Origin | undefined)[]>();
+  const origins = new WeakMap<object, Origin | undefined>();
+
+  function callOrigin(): Origin | undefined {
+    const origin = captureOrigin('call');
+    return origin?.file ? origin : (entered.getStore() ?? origin);
+  }
+  const hookEntry = (target: object, name: string): void =>
+    wrapMethod(target, name, (enter, self, args) => entered.run(callOrigin(), () => enter.apply(self, args)));
+  const hookFetch = (target: object): void =>
+    wrapMethod(target, 'fetch', (fetch, self, args) => fetching.run([callOrigin()], () => fetch.apply(self, args)));
+  const hookStripe = ({ RequestSender }: { RequestSender: Class }): void =>
+    hookEntry(RequestSender.prototype, '_request');
+
+  // Source: https://undici.nodejs.org/#/docs/api/DiagnosticsChannel
+  const onUndici = (name: string, listener: (message: { request: object; socket: Socket }) => void): void =>
+    subscribe(`undici:${name}`, (message) => safely(() => listener(message as never)));
+  onUndici('request:create', ({ request }) =>
+    origins.set(request, fetching.getStore()?.pop() ?? captureOrigin('call')),
+  );
+  onUndici('client:sendHeaders', ({ request, socket }) => recordNextByte(channel, socket, origins.get(request)));
+  hookFetch(globalThis);
+
+  beforeMethod(http.Agent.prototype, 'addRequest', (_agent, [request]) => origins.set(request as object, callOrigin()));
+  beforeMethod<ClientRequest>(http.ClientRequest.prototype, 'onSocket', (request, [socket]) =>
+    recordNextByte(channel, socket as Socket, origins.get(request)),
+  );
+
+  // ES modules cannot be hooked as they load. Stripe's is recognized by the agents that it creates at that time.
+  beforeMethod(http.Agent.prototype, 'on', (agent, [event]) => {
+    if (event !== 'free' || Object.getPrototypeOf(agent) !== http.Agent.prototype) return;
+    const files = stackFrames().map((frame) => frame.getFileName() ?? '');
+    const client = files.find((file) => /^file:.*\/stripe\/esm\/net\/NodeHttpClient\.js$/.test(file));
+    if (client) import(new URL('../RequestSender.js', client).href).then(hookStripe).catch(() => {});
+  });
+  // A request of got 12 or later is a stream whose constructor listens for 'pipe'.
+  const { Duplex } = require('node:stream') as typeof import('node:stream');
+  beforeMethod<object>(Duplex.prototype, 'on', (stream, [event]) => {
+    if (event === 'pipe' && '_makeRequest' in stream) hookEntry(stream, 'flush');
+  });
+
+  return [
+    [/\/undici\/index\.js$/, hookFetch],
+    [/\/stripe\/cjs\/RequestSender\.js$/, hookStripe],
+    [/\/got\/dist\/source\/as-promise\/index\.js$/, (exports) => hookEntry(exports, 'default')],
+  ];
+}

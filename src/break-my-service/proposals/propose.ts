@@ -1,8 +1,7 @@
 /** Repeats a scenario's serial runs to propose its invariants, and writes them to the service file. */
 import { HumanError } from '../../common/protocol/errors.ts';
-import type { InspectedKind } from '../../common/protocol/inspector/records.ts';
 import { type Language, type Text, text } from '../../common/protocol/text.ts';
-import type { AppData, Column } from '../../servers/core/app-data.ts';
+import type { Column } from '../../servers/core/app-data.ts';
 import type { CaseRun } from '../run/run-case.ts';
 import { responsesIn, serialResponses } from '../search/baseline.ts';
 import type { ScenarioRunner } from '../search/scenario-runner.ts';
@@ -13,9 +12,9 @@ import { canFailBuild, proposalsOf } from '../service-file/invariant-lists.ts';
 import { readApp } from '../service-file/read.ts';
 import type { AppScenario, Proposals, SqlStep } from '../service-file/schema.ts';
 import { matchesStatus } from '../service-file/syntax.ts';
+import { catalogDatabases, type SqlDatabase, sqlServerOf } from '../system/databases.ts';
 import type { HttpResponse } from '../system/http.ts';
 import { inferOutcome, looksRefused, withOutcome } from '../system/outcome.ts';
-import { databaseOf } from '../system/sandbox.ts';
 import { deriveInvariants } from './derive.ts';
 import { expressionOf, isBookkeeping, type Row } from './measures.ts';
 
@@ -25,8 +24,7 @@ const maxRows = 50_000;
 
 interface Table {
   readonly name: string;
-  readonly server: InspectedKind;
-  readonly database: AppData;
+  readonly database: SqlDatabase;
   readonly columns: readonly Column[];
 }
 
@@ -41,11 +39,12 @@ async function tablesOf({ deployment: { sandbox }, effects }: ScenarioRunner): P
   const ignored = sandbox.app.config.ignore?.map((name) => name.toLowerCase());
   const tables: Table[] = [];
   for (const name of effects.writtenTables.filter((one) => !isBookkeeping(one) && !ignored?.includes(one))) {
-    for (const [server, database] of sandbox.data) {
-      const all = ((await database.columns?.(name)) ?? []).filter(({ type, key }) => key || type !== 'other');
+    for (const database of catalogDatabases(sandbox)) {
+      const prefix = database.service === undefined ? '' : `${database.name}.`;
+      const all = (await database.data.columns(name)).filter(({ type, key }) => key || type !== 'other');
       for (const [table, columns] of Map.groupBy(all, (column) => column.table)) {
-        const size = Number((await database.query?.(`SELECT count(*) FROM ${table}`))?.rows[0]?.[0]);
-        if (size <= maxRows) tables.push({ name: table.replace(/["`]/g, ''), server, database, columns });
+        const size = Number((await database.data.query(`SELECT count(*) FROM ${table}`)).rows[0]?.[0]);
+        if (size <= maxRows) tables.push({ name: prefix + table.replace(/["`]/g, ''), database, columns });
       }
     }
   }
@@ -55,9 +54,9 @@ async function tablesOf({ deployment: { sandbox }, effects }: ScenarioRunner): P
 async function readRows(tables: readonly Table[]): Promise<Row[][]> {
   const all: Row[][] = [];
   for (const { database, columns } of tables) {
-    const result = await database.query?.(`SELECT ${columns.map(expressionOf)} FROM ${columns[0]?.table}`);
+    const result = await database.data.query(`SELECT ${columns.map(expressionOf)} FROM ${columns[0]?.table}`);
     // Long text is never compared.
-    all.push(result?.rows.map((row) => row.map((value) => (value && value.length > 100 ? '…' : value))) ?? []);
+    all.push(result.rows.map((row) => row.map((value) => (value && value.length > 100 ? '…' : value))));
   }
   return all;
 }
@@ -106,7 +105,9 @@ export async function propose(runner: ScenarioRunner, language: Language): Promi
   const successesIn = (run: CaseRun): number => responsesIn([run]).filter(isSuccess).length;
 
   const proposed: Proposals = {};
-  for (const [i, { name: table, columns, server, database }] of tables.entries()) {
+  for (const [i, { name: table, columns, database }] of tables.entries()) {
+    const { kind, service } = database;
+    const server = kind === sqlServerOf(app, service) ? undefined : (kind as SqlStep['server']);
     const ofTable = samples.map(({ run, before, after }) => ({
       order: run.planned.order,
       successes: successesIn(run),
@@ -118,7 +119,7 @@ export async function propose(runner: ScenarioRunner, language: Language): Promi
       if (deployment.sandbox.credentials.text(query) !== query) continue;
       proposed.noRows ??= {};
       proposed.noRows[name[language]] =
-        database === databaseOf(deployment.sandbox) ? query : { query, server: server as SqlStep['server'] };
+        server || service ? { query, ...(service && { service }), ...(server && { server }) } : query;
     }
   }
   const most = Math.max(...[...samples.map(({ run }) => run), ...baseline.runs].map(successesIn));

@@ -2,7 +2,6 @@
 
 import type { JsonPath } from '../../common/history/json-position.ts';
 import type { OffendingRows } from '../../common/protocol/app/evidence.ts';
-import { errorMessage } from '../../common/protocol/errors.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
 import { processRedactor } from '../../common/redaction/process-secrets.ts';
 import type { QueryResult } from '../../servers/core/app-data.ts';
@@ -12,9 +11,9 @@ import { callVariablesIn, routesFor } from '../service-file/call-conditions.ts';
 import { stringifyExact } from '../service-file/exact-json.ts';
 import type { AppScenario } from '../service-file/schema.ts';
 import { matchesStatus, parseCallCondition, parseCondition, type ResponseCondition } from '../service-file/syntax.ts';
-import { countVariable, expand, type Variables, variablesIn } from '../service-file/variables.ts';
+import { countVariable, type Variables, variablesIn } from '../service-file/variables.ts';
 import { parsedBody } from '../system/http.ts';
-import { databaseOf } from '../system/sandbox.ts';
+import { runQuery } from '../system/queries.ts';
 import { runScript } from '../system/steps.ts';
 import type { Violation } from './checker.ts';
 import { type RunVariables, runAfter } from './setup.ts';
@@ -82,18 +81,9 @@ function tableOf({ columns, rows }: QueryResult): OffendingRows {
 async function queries({ stage, path, scenario, variables }: Context): Promise<Violation | undefined> {
   const { sandbox } = stage.deployment;
   for (const [invariant, entry] of Object.entries(scenario.noRows ?? {})) {
-    const { query, server } = typeof entry === 'string' ? { query: entry, server: undefined } : entry;
+    const { query, ...target } = typeof entry === 'string' ? { query: entry } : entry;
     const invalid = (why: Text): AppFileError => new AppFileError(sandbox.app, [...path, 'noRows', invariant], why);
-    const database = databaseOf(sandbox, server);
-    const sql = expand(query, variables, database?.escape);
-    const result = await database?.query?.(sql).catch((error: unknown) => {
-      throw invalid(
-        text(
-          `the query "${invariant}" failed: ${errorMessage(error)}`,
-          `查询“${invariant}”执行失败：${errorMessage(error)}`,
-        ),
-      );
-    });
+    const result = await runQuery(sandbox, { query, ...target }, [...path, 'noRows', invariant], variables);
     const count = result?.rows.length ?? 0;
     if (!result || result.columns.length + count === 0) {
       throw invalid(

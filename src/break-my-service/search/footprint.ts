@@ -15,8 +15,9 @@ export type Catalogs = ReadonlyMap<string, Catalog>;
 export function footprintOf(steps: readonly Execution[], catalogs: Catalogs): Footprint {
   return union(
     steps.map(({ command }) => {
-      const { kind } = command.connection;
-      const use = isStatement(command.operation) ? tablesOf(command, catalogs.get(kind)) : keysOf(command);
+      const { kind, database } = command.connection;
+      const catalog = catalogs.get(`${kind} ${database}`) ?? catalogs.get(kind);
+      const use = isStatement(command.operation) ? tablesOf(command, catalog) : keysOf(command);
       const items = (names: readonly string[] = []): Set<string> => new Set(names.map((name) => `${kind} ${name}`));
       return { reads: items(use?.reads), writes: use ? items(use.writes) : new Set([kind]) };
     }),

@@ -2,6 +2,7 @@
 import type { JsonPath } from '../../common/history/json-position.ts';
 import { type InspectedKind, inspectedKinds } from '../../common/protocol/inspector/records.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
+import { databaseProblems } from './database-consistency.ts';
 import {
   type AppConfig,
   type AppRequest,
@@ -33,8 +34,9 @@ export function serversOf(config: AppConfig): InspectedKind[] {
     variablesIn(value).map((name) => /^(\w+)\./.exec(name)?.[1]),
   );
   const scenarios = Object.values(config.scenarios);
+  const services = Object.values(config.services ?? {});
   const steps = [
-    ...(config.prepare ?? []),
+    ...[config, ...services].flatMap(({ prepare = [] }) => prepare),
     ...scenarios.flatMap(({ before = [], after = [] }) => [...before, ...after]),
   ];
   const sql = [
@@ -43,7 +45,8 @@ export function serversOf(config: AppConfig): InspectedKind[] {
   ];
   const databases = sql.map((one) => (typeof one === 'string' ? undefined : one.server));
   const named = new Set([...(config.servers ?? []), ...(config.lazy ?? []), ...referenced, ...databases]);
-  if (sql.length > 0 && !named.has('mysql') && !named.has('mariadb')) named.add('postgres');
+  const hasSql = sql.length > 0 || services.some(({ database }) => database);
+  if (hasSql && !named.has('mysql') && !named.has('mariadb')) named.add('postgres');
   if (steps.some((step) => 'redis' in step)) named.add('redis');
   return inspectedKinds.filter((kind) => named.has(kind));
 }
@@ -51,6 +54,7 @@ export function serversOf(config: AppConfig): InspectedKind[] {
 export function* problemsIn(config: AppConfig): Generator<Problem, undefined> {
   const addresses = addressVariables(config);
   yield* serviceProblems(config);
+  yield* databaseProblems(config);
   yield* processProblems(config, [], addresses);
   for (const [i, worker] of (config.workers ?? []).entries()) yield* commandProblems(worker, ['workers', i], addresses);
   for (const [name, service] of servicesOf(config)) {

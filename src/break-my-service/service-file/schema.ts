@@ -107,9 +107,15 @@ const scenarioSteps = [
   }),
 ] as const;
 
+const sqlService = optional(
+  filled,
+  'The entry of "services" in whose database the SQL runs. Default: the main service.',
+  '在 "services" 中哪个条目的数据库里执行该 SQL。默认为主服务。',
+);
+
 const invariants = {
   noRows: optional(
-    v.record(v.string(), v.union([filled, v.strictObject({ query: filled, server: database })])),
+    v.record(v.string(), v.union([filled, v.strictObject({ query: filled, server: database, service: sqlService })])),
     'Named SQL queries that must return no rows.',
     '不得返回任何行的 SQL 查询，以名称为键。',
   ),
@@ -127,7 +133,7 @@ const invariants = {
 
 const scenario = v.strictObject({
   before: optional(
-    v.array(v.union([...scenarioSteps, sqlStep])),
+    v.array(v.union([...scenarioSteps, v.strictObject({ ...sqlStep.entries, service: sqlService })])),
     'Requests, Redis commands, scripts and SQL files that set up each run. They run in order, without faults.',
     '每次运行前用于准备数据的请求、Redis 命令、脚本和 SQL 文件。它们按顺序执行，不注入故障。',
   ),

@@ -1,4 +1,5 @@
 /** Reads the parts of a database's schema through which a statement can reach tables that it does not name. */
+import { catalogDatabases } from './databases.ts';
 import type { AppSandbox } from './sandbox.ts';
 
 /** All names are in lowercase, without their schemas. */
@@ -49,22 +50,24 @@ const mysql = [
   `SELECT 'event' FROM information_schema.events`,
 ];
 
-/** Returns each SQL server's catalog. A server has none if it changes data on its own, or if a query fails. */
-export async function readCatalogs({ data, log }: AppSandbox): Promise<Map<string, Catalog>> {
+/**
+ * Returns the catalogs by server, or by '<server> <database>' for a service's own Postgres database. A server has none
+ * if it changes data on its own, or if a query fails.
+ */
+export async function readCatalogs(sandbox: AppSandbox): Promise<Map<string, Catalog>> {
   const catalogs = new Map<string, Catalog>();
-  for (const [kind, server] of data) {
-    if (!server.query) continue;
+  for (const { kind, name, service, data } of catalogDatabases(sandbox)) {
     const rows: string[][] = [];
     try {
       for (const sql of kind === 'postgres' ? [postgres] : mysql)
-        for (const row of (await server.query(sql)).rows) rows.push(row.map((value) => String(value).toLowerCase()));
+        for (const row of (await data.query(sql)).rows) rows.push(row.map((value) => String(value).toLowerCase()));
     } catch (error) {
-      log(`Could not read the schema: ${error}`);
+      sandbox.log(`Could not read the schema: ${error}`);
       continue;
     }
     const names = (type: string): string[] => rows.flatMap(([one, name = '']) => (one === type ? name : []));
     if (names('event').length > 0) continue;
-    catalogs.set(kind, {
+    catalogs.set(service === undefined ? kind : `${kind} ${name}`, {
       database: names('database')[0],
       tables: new Set(names('table')),
       indirect: new Set(names('indirect')),

@@ -1,6 +1,8 @@
 /** Determines the SQL server and the database that each service uses. */
 import type { InspectedKind } from '../../common/protocol/inspector/records.ts';
 import { isDatabase } from '../../common/protocol/server-kinds.ts';
+import type { SqlDialect } from '../../common/sql/tokens.ts';
+import type { AppData, SqlData } from '../../servers/core/app-data.ts';
 import type { App } from '../service-file/read.ts';
 import type { Endpoints } from './gateway.ts';
 
@@ -31,3 +33,44 @@ export function endpointsOf(app: App, endpoints: Endpoints, service: string | un
   if (!database) return endpoints;
   return new Map([...endpoints].map(([kind, one]) => [kind, isDatabase(kind) ? { ...one, database } : one]));
 }
+
+/** The fields with which a query or a SQL step chooses its database. */
+export interface SqlTarget {
+  readonly server?: InspectedKind | undefined;
+  readonly service?: string | undefined;
+}
+
+export interface SqlDatabase {
+  readonly kind: InspectedKind;
+  readonly dialect: SqlDialect;
+  readonly name: string;
+  readonly service: string | undefined;
+  readonly data: SqlData;
+}
+
+interface Servers {
+  readonly app: App;
+  readonly endpoints: Endpoints;
+  readonly data: ReadonlyMap<InspectedKind, AppData>;
+}
+
+export function databaseOf(sandbox: Servers, { server, service }: SqlTarget = {}): SqlDatabase | undefined {
+  const kind = server ?? sqlServerOf(sandbox.app, service);
+  if (!kind) return undefined;
+  const name = ownDatabase(sandbox.app, service) ?? sandbox.endpoints.get(kind)?.database ?? '';
+  const data = sandbox.data.get(kind)?.in?.(name);
+  return data && { kind, dialect: kind === 'postgres' ? kind : 'mariadb', name, service, data };
+}
+
+/** Lists every database once. The main service comes first, and so does each service's default server. */
+export function databasesOf(sandbox: Servers): SqlDatabase[] {
+  const { config, servers } = sandbox.app;
+  const all = [undefined, ...Object.keys(config.services ?? {})].flatMap((service) =>
+    [undefined, ...servers].flatMap((server) => databaseOf(sandbox, { server, service }) ?? []),
+  );
+  return all.filter((one) => one === all.find(({ data }) => data === one.data));
+}
+
+/** Lists the databases that have separate catalogs. One MySQL connection sees its whole server. */
+export const catalogDatabases = (sandbox: Servers): SqlDatabase[] =>
+  databasesOf(sandbox).filter(({ kind, service }) => kind === 'postgres' || service === undefined);

@@ -1,6 +1,7 @@
 /** Points the service, later steps and the invariants at the database that the SQL files have created. */
 import type { InspectedKind } from '../../common/protocol/inspector/records.ts';
 import { text } from '../../common/protocol/text.ts';
+import { ownDatabases } from './databases.ts';
 import type { AppSandbox } from './sandbox.ts';
 
 export class DefaultDatabases {
@@ -24,10 +25,11 @@ export class DefaultDatabases {
    * @param used the database that the file switched to last
    */
   async update(kind: InspectedKind, used: string | undefined): Promise<void> {
-    const { data, endpoints, progress, log } = this.#sandbox;
+    const { app, data, endpoints, progress, log } = this.#sandbox;
     const [server, endpoint] = [data.get(kind), endpoints.get(kind)];
     if (!server?.databases || !endpoint?.database || this.#settled.has(kind)) return;
     const tables = await server.databases();
+    for (const name of ownDatabases(app)) if (name !== endpoint.database) tables.delete(name);
     const initial = this.#initial.get(kind)?.database ?? '';
     // Once a step has relied on the default database, changing it would hide that step's work.
     if (tables.get(endpoint.database) && (used === undefined || endpoint.database === initial))

@@ -12,11 +12,13 @@ import { migrationFiles } from '../../servers/scripts/migrations.ts';
 import { ScriptError } from '../../servers/scripts/session.ts';
 import { AppFileError } from '../service-file/app-file-error.ts';
 import type { CommandLine, SqlStep } from '../service-file/schema.ts';
+import { rootOf, servicesOf } from '../service-file/services.ts';
 import { splitCommand } from '../service-file/syntax.ts';
+import { databaseOf, ownDatabase, ownDatabases, type SqlDatabase, type SqlTarget } from './databases.ts';
 import { DefaultDatabases } from './default-database.ts';
 import { launchOf } from './environment.ts';
 import { Gateway } from './gateway.ts';
-import { type AppSandbox, databaseOf } from './sandbox.ts';
+import type { AppSandbox } from './sandbox.ts';
 import { sqlAdvice } from './sql-advice.ts';
 import { startProgram } from './start-program.ts';
 import { runRedis } from './steps.ts';
@@ -28,21 +30,31 @@ const maxNotes = 100;
 /** @throws HumanError 'app-prepare-failed', 'app-not-connected' or 'bad-app-file' */
 export async function prepare(sandbox: AppSandbox): Promise<void> {
   const defaults = new DefaultDatabases(sandbox);
-  for (const [i, step] of (sandbox.app.config.prepare ?? []).entries()) {
-    if ('sql' in step) await runSqlFile(sandbox, step, ['prepare', i], defaults);
-    else if ('redis' in step) await runRedis(sandbox, step, ['prepare', i]);
-    else await runStep(sandbox, 'run' in step ? step.run : step.build, 'run' in step);
-    if ('run' in step) defaults.settleChanged();
+  const { config } = sandbox.app;
+  for (const name of ownDatabases(sandbox.app)) for (const server of sandbox.data.values()) await server.create?.(name);
+  for (const [service, { prepare = [] }] of [[undefined, config] as const, ...servicesOf(config)]) {
+    for (const [i, step] of prepare.entries()) {
+      const path = [...(service ? ['services', service] : []), 'prepare', i];
+      if ('sql' in step) await runSqlFile(sandbox, { ...step, service }, path, defaults);
+      else if ('redis' in step) await runRedis(sandbox, step, path);
+      else await runStep(sandbox, 'run' in step ? step.run : step.build, 'run' in step, service);
+      if ('run' in step) defaults.settleChanged();
+    }
   }
 }
 
-async function runStep(sandbox: AppSandbox, command: CommandLine, mustConnect: boolean): Promise<void> {
-  const { app, signal, progress, log } = sandbox;
+async function runStep(
+  sandbox: AppSandbox,
+  command: CommandLine,
+  mustConnect: boolean,
+  service?: string,
+): Promise<void> {
+  const { signal, progress, log } = sandbox;
   const name = splitCommand(command).join(' ');
   signal.throwIfAborted();
   progress(text(`Running ${name}`, `正在运行 ${name}`));
   const gateway = await Gateway.open('prepare', sandbox);
-  const launch = launchOf(sandbox, command, gateway.endpoints, { port: await freePort() });
+  const launch = launchOf(sandbox, command, gateway.endpoints, { port: await freePort() }, service);
   const who = text(`The prepare step "${name}"`, `准备步骤“${name}”`);
   const program = startProgram(sandbox, launch, gateway.endpoints, log, who);
   const ending = await program.finish(signal).finally(() => gateway.close());
@@ -56,8 +68,8 @@ async function runStep(sandbox: AppSandbox, command: CommandLine, mustConnect: b
       'app-prepare-failed',
       program.withOutput(text(`${who.en} ${ending.en}.`, `${who['zh-cn']}${ending['zh-cn']}。`)),
       text(
-        `Fix the command, which runs in ${app.root}.${hint.en}`,
-        `请修正这条命令，它在 ${app.root} 中运行。${hint['zh-cn']}`,
+        `Fix the command, which runs in ${launch.cwd}.${hint.en}`,
+        `请修正这条命令，它在 ${launch.cwd} 中运行。${hint['zh-cn']}`,
       ),
     );
   }
@@ -85,12 +97,12 @@ async function filesOf(root: string, name: string): Promise<string[]> {
   throw new ScriptError('unreadable', text(`${name} contains no SQL migrations`, `${name} 中没有 SQL 迁移文件`));
 }
 
-function loadOptions({ app, signal, progress, log }: AppSandbox, isLate: boolean): LoadOptions {
+function loadOptions({ signal, progress, log }: AppSandbox, root: string, isLate: boolean): LoadOptions {
   // A quick `before` step must not replace the progress of the search.
   let due = isLate ? performance.now() + progressIntervalMs : 0;
   let notes = 0;
   return {
-    root: app.root,
+    root,
     signal,
     isLate,
     note: ({ en }) => (notes++ < maxNotes ? log(en) : undefined),
@@ -109,22 +121,26 @@ function loadOptions({ app, signal, progress, log }: AppSandbox, isLate: boolean
  */
 export async function runSqlFile(
   sandbox: AppSandbox,
-  step: SqlStep,
+  step: SqlStep & SqlTarget,
   path: JsonPath,
   defaults?: DefaultDatabases,
 ): Promise<void> {
-  const [kind, data] = [...sandbox.data].find(([, one]) => one === databaseOf(sandbox, step.server)) ?? [];
-  const open = data?.openScript?.bind(data);
-  if (!kind || !open) return;
-  const options = loadOptions(sandbox, !defaults);
+  const kind = databaseOf(sandbox, step)?.kind;
+  if (!kind) return;
+  // Each file can change the default database.
+  const current = (): SqlDatabase => databaseOf(sandbox, step) as SqlDatabase;
+  const isOwn = ownDatabase(sandbox.app, step.service) !== undefined;
+  const options = loadOptions(sandbox, rootOf(sandbox.app, step.service), !defaults);
+  let other: string | undefined;
   try {
     for (const file of await filesOf(options.root, step.sql)) {
-      const used = await loadScript(open, file, options);
-      await defaults?.update(kind, used);
-      const { database } = sandbox.endpoints.get(kind) ?? {};
-      if (used && used !== database)
-        sandbox.log(`${file} uses the database "${used}", but the default is "${database}"`);
+      const used = await loadScript((settings) => current().data.openScript(settings), file, options);
+      if (!isOwn) await defaults?.update(kind, used);
+      if (!used || used === current().name) continue;
+      sandbox.log(`${file} uses the database "${used}", but the default is "${current().name}"`);
+      other = used;
     }
+    if (isOwn && other) await requireTables(sandbox, current(), other, path);
   } catch (error) {
     if (!(error instanceof ScriptError)) throw error;
     const { file, line, why, problem } = error;
@@ -136,4 +152,25 @@ export async function runSqlFile(
       sqlAdvice(problem, { ...options, server: service ? productName(service) : kind }),
     );
   }
+}
+
+async function requireTables(
+  { app, data }: AppSandbox,
+  { kind, name }: SqlDatabase,
+  used: string,
+  path: JsonPath,
+): Promise<void> {
+  if ((await data.get(kind)?.databases?.())?.get(name)) return;
+  throw new AppFileError(
+    app,
+    path,
+    text(
+      `this SQL switches to the database "${used}", and leaves the service's database "${name}" empty`,
+      `该 SQL 切换到了数据库“${used}”，而服务的数据库“${name}”仍然是空的`,
+    ),
+    text(
+      `Set "database" to "${used}". If the service uses both, move this step to the top-level "prepare".`,
+      `请把 "database" 设为 "${used}"。如果服务同时使用这两个数据库，请把这一步移到顶层的 "prepare"。`,
+    ),
+  );
 }

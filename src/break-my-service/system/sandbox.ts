@@ -7,7 +7,6 @@ import type { Text } from '../../common/protocol/text.ts';
 import { ServerSet } from '../../engine/servers/server-set.ts';
 import { SourceLines } from '../../inspector/origins/source-lines.ts';
 import { applicationAccount } from '../../inspector/sandbox/accounts.ts';
-import { mainDatabase } from '../../inspector/sandbox/environment-variables.ts';
 import { accessFor } from '../../inspector/sandbox/saved-access.ts';
 import { type ServerOptions, startServers } from '../../inspector/sandbox/servers.ts';
 import type { Endpoint } from '../../servers/core/admin.ts';
@@ -106,10 +105,4 @@ export async function guarded<T>({ isolation, credentials }: AppSandbox, work: (
   } catch (error) {
     throw credentials.error(error);
   }
-}
-
-/** Returns the named SQL database, or the default one. */
-export function databaseOf({ data }: AppSandbox, server?: InspectedKind): AppData | undefined {
-  const kind = server ?? mainDatabase(data);
-  return kind && data.get(kind);
 }

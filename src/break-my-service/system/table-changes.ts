@@ -1,5 +1,6 @@
 /** Finds the tables that a run changes by comparing the data, so it also sees the writes of triggers and procedures. */
 import type { TableStamps } from '../../servers/core/app-data.ts';
+import { catalogDatabases } from './databases.ts';
 import type { AppSandbox } from './sandbox.ts';
 
 /** All names are in lowercase, without their schemas. */
@@ -11,9 +12,8 @@ export interface TableChanges {
 }
 
 /** Returns a function that lists the changes since this call. */
-export async function watchTables({ data }: AppSandbox): Promise<() => Promise<TableChanges>> {
-  const read = async (): Promise<TableStamps[]> =>
-    (await Promise.all([...data.values()].map((server) => server.stamps?.() ?? []))).flat();
+export async function watchTables(sandbox: AppSandbox): Promise<() => Promise<TableChanges>> {
+  const read = (): Promise<TableStamps[]> => Promise.all(catalogDatabases(sandbox).map(({ data }) => data.stamps()));
   const earlier = new Set((await read()).flatMap(({ tables }) => tables.map(({ stamp }) => stamp)));
   return async () => {
     const current = await read();

@@ -11,7 +11,7 @@ export interface QueryResult {
 
 export interface TableStamps {
   /** A stamp identifies a table and its content, so it differs after the content has changed. */
-  readonly tables: readonly { readonly name: string; readonly stamp: string }[];
+  readonly tables: readonly { readonly database: string; readonly name: string; readonly stamp: string }[];
   /** The names of the views, functions and partitioned tables, which have no content of their own. */
   readonly derived: readonly string[];
 }
@@ -28,6 +28,9 @@ export interface Column {
   /** Whether a counter supplies the values, as in an auto-increment, serial or identity column. */
   readonly generated: boolean;
 }
+
+/** Access to one database of a SQL server. */
+export type SqlData = Required<Pick<AppData, 'query' | 'escape' | 'stamps' | 'columns' | 'openScript'>>;
 
 export interface AppData {
   /** Configures the server before the application connects. */
@@ -57,6 +60,10 @@ export interface AppData {
   databases?(): Promise<Map<string, number>>;
   /** Changes the default database of scripts and queries. It must be called before {@link save}. */
   use?(database: string): Promise<void>;
+  /** Creates a database unless it exists. */
+  create?(database: string): Promise<void>;
+  /** Returns access to a database, which lasts until {@link use} or {@link close}. */
+  in?(database: string): SqlData;
   /** Returns whether a SQL session is waiting for a lock. */
   isWaiting?(session: string): Promise<boolean>;
   /** Returns the keys that can expire, with the milliseconds after which they will have expired. */

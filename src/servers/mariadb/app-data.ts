@@ -1,7 +1,14 @@
 /** Resets an application's MySQL or MariaDB data by deleting and refilling the tables whose checksums changed. */
 import type { Connection, FieldPacket } from 'mysql2/promise';
 import type { Endpoint } from '../core/admin.ts';
-import { type AppData, type Column, dataTimeout, type QueryResult, type TableStamps } from '../core/app-data.ts';
+import {
+  type AppData,
+  type Column,
+  dataTimeout,
+  type QueryResult,
+  type SqlData,
+  type TableStamps,
+} from '../core/app-data.ts';
 import type { ScriptOptions, ScriptSession } from '../scripts/session.ts';
 import { systemDatabases } from './admin.ts';
 import { connectMariaDb, disconnect } from './connection.ts';
@@ -134,6 +141,7 @@ async function withoutTriggers(client: Connection, statements: ReadonlyMap<Table
 
 export class MariaDbData implements AppData {
   #endpoint: Endpoint;
+  readonly #others = new Map<string, MariaDbData>();
   readonly #saved = new Map<string, SavedTable>();
   /** Keyed by the statement that configures the connection. */
   readonly #clients = new Map<string, Promise<Connection>>();
@@ -196,7 +204,11 @@ export class MariaDbData implements AppData {
       `SELECT table_name FROM information_schema.views WHERE table_schema NOT IN ${systemDatabases}
        UNION SELECT routine_name FROM information_schema.routines WHERE routine_schema NOT IN ${systemDatabases}`,
     );
-    const tables = (await tablesOf(client)).map(({ name, id, checksum }) => ({ name, stamp: `${id} ${checksum}` }));
+    const tables = (await tablesOf(client)).map(({ schema, name, id, checksum }) => ({
+      database: schema,
+      name,
+      stamp: `${id} ${checksum}`,
+    }));
     return { tables, derived: derived.flat() };
   }
 
@@ -230,8 +242,21 @@ export class MariaDbData implements AppData {
     return new Map(rows.map(([name = '', count]) => [name, Number(count)]));
   }
 
+  async create(database: string): Promise<void> {
+    const client = await this.#connect(setup);
+    await run(client, `CREATE DATABASE IF NOT EXISTS ??`, [database]);
+  }
+
+  in(database: string): SqlData {
+    if (database === this.#endpoint.database) return this;
+    const other = this.#others.get(database) ?? new MariaDbData({ ...this.#endpoint, database });
+    this.#others.set(database, other);
+    return other;
+  }
+
   async use(database: string): Promise<void> {
     await this.close();
+    this.#others.clear();
     this.#clients.clear();
     this.#endpoint = { ...this.#endpoint, database };
   }
@@ -267,6 +292,7 @@ export class MariaDbData implements AppData {
   }
 
   async close(): Promise<void> {
+    await Promise.all([...this.#others.values()].map((other) => other.close()));
     await Promise.allSettled([...this.#clients.values()].map((client) => client.then(disconnect)));
   }
 

@@ -4,7 +4,14 @@
  */
 import type { Client, QueryArrayConfig, QueryArrayResult } from 'pg';
 import type { Endpoint } from '../core/admin.ts';
-import { type AppData, type Column, dataTimeout, type QueryResult, type TableStamps } from '../core/app-data.ts';
+import {
+  type AppData,
+  type Column,
+  dataTimeout,
+  type QueryResult,
+  type SqlData,
+  type TableStamps,
+} from '../core/app-data.ts';
 import type { ScriptOptions, ScriptSession } from '../scripts/session.ts';
 import { connectPostgres, disconnect, withPostgres } from './connection.ts';
 import { PostgresScriptSession } from './script-session.ts';
@@ -127,6 +134,7 @@ class DatabaseSnapshot {
 
 export class PostgresData implements AppData {
   #endpoint: Endpoint;
+  readonly #others = new Map<string, PostgresData>();
   readonly #snapshots: DatabaseSnapshot[] = [];
   #reader: Promise<Client> | undefined;
 
@@ -145,7 +153,9 @@ export class PostgresData implements AppData {
   }
 
   async restore(thorough: boolean): Promise<void> {
-    for (const snapshot of this.#snapshots) await snapshot.restore(thorough);
+    // A failure must not leave another reset running.
+    for (const result of await Promise.allSettled(this.#snapshots.map((snapshot) => snapshot.restore(thorough))))
+      if (result.status === 'rejected') throw result.reason;
   }
 
   async query(sql: string): Promise<QueryResult> {
@@ -163,9 +173,11 @@ export class PostgresData implements AppData {
 
   async stamps(): Promise<TableStamps> {
     const { rows } = await this.query(namesQuery);
+    const { database = '' } = this.#endpoint;
     const tables: TableStamps['tables'][number][] = [];
     for (const [name, id] of rows)
-      if (name && id) tables.push({ name, stamp: `${id} ${(await this.query(`SELECT ${stampOf(id)}`)).rows}` });
+      if (name && id)
+        tables.push({ database, name, stamp: `${database} ${id} ${(await this.query(`SELECT ${stampOf(id)}`)).rows}` });
     return { tables, derived: rows.flatMap(([name, id]) => (name && !id ? name : [])) };
   }
 
@@ -190,8 +202,23 @@ export class PostgresData implements AppData {
     return counts;
   }
 
+  async create(database: string): Promise<void> {
+    await withPostgres(this.#endpoint, async (client) => {
+      const { rows } = await run(client, databasesQuery);
+      if (!rows.flat().includes(database)) await run(client, `CREATE DATABASE ${client.escapeIdentifier(database)}`);
+    });
+  }
+
+  in(database: string): SqlData {
+    if (database === this.#endpoint.database) return this;
+    const other = this.#others.get(database) ?? new PostgresData({ ...this.#endpoint, database });
+    this.#others.set(database, other);
+    return other;
+  }
+
   async use(database: string): Promise<void> {
     await this.close();
+    this.#others.clear();
     this.#reader = undefined;
     this.#endpoint = { ...this.#endpoint, database };
   }
@@ -205,6 +232,7 @@ export class PostgresData implements AppData {
   }
 
   async close(): Promise<void> {
+    await Promise.all([...this.#others.values()].map((other) => other.close()));
     await Promise.allSettled([
       this.#reader?.then(disconnect),
       ...this.#snapshots.map(({ client }) => disconnect(client)),

@@ -94,11 +94,21 @@ export async function saveHistory(
   { planned, startedAt, stage: { trace, deployment } }: CaseRun,
   verdict: Verdict,
 ): Promise<string> {
-  const { runtime, services, settings, credentials } = deployment.sandbox;
+  const { runtime, services, settings, credentials, app } = deployment.sandbox;
   const events = trace.events.slice(0, verdict.index);
-  const processes = [
-    ...new Set([...instanceNames, ...events.flatMap((event) => (event.type === 'invoke' ? event.process : []))]),
+  const calls = [
+    ...trace.steps.flatMap(({ command, invoke }) =>
+      command.call && invoke ? { from: invoke.process, to: command.connection.server } : [],
+    ),
+    ...(verdict.summary?.missing ?? []),
   ];
+  const senders = events.flatMap((event) => (event.type === 'invoke' ? event.process : []));
+  const processes = [...new Set([...instanceNames, ...senders, ...calls.map(({ to }) => to)])];
+  const partOf = (name: string): string => {
+    const named = app.config.services?.[name];
+    if (named) return named.start ? 'named-service' : 'test-double';
+    return name.startsWith('worker') ? 'worker' : 'service';
+  };
   const header: RunHeader = {
     type: 'run',
     format: 1,
@@ -109,8 +119,11 @@ export async function saveHistory(
     runtime,
     startedAt: startedAt.toISOString(),
     processes,
-    links: processes.flatMap((name) => services.map(({ id }) => `${name}>${id}`)),
-    parts: Object.fromEntries(processes.map((name) => [name, name.startsWith('worker') ? 'worker' : 'service'])),
+    links: [
+      ...processes.flatMap((name) => (partOf(name) === 'test-double' ? [] : services.map(({ id }) => `${name}>${id}`))),
+      ...new Set(calls.map(({ from, to }) => `${from}>${to}`)),
+    ],
+    parts: Object.fromEntries(processes.map((name) => [name, partOf(name)])),
     services,
   };
   const writer = await HistoryWriter.create(await newHistoryFile(settings.historyFolder, header.run), header);

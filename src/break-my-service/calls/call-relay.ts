@@ -4,7 +4,7 @@ import type { Socket } from 'node:net';
 import { setTimeout as delay, setImmediate as nextTurn } from 'node:timers/promises';
 import { originHeader } from '../../servers/driver-hooks/channel.ts';
 import { type CommandOrigin, type OriginReader, originInHeader } from '../../servers/driver-hooks/origin-reader.ts';
-import { Link } from '../../servers/network/link.ts';
+import type { Address, Link } from '../../servers/network/link.ts';
 import { streamPair } from '../../servers/network/pipe.ts';
 import type { Credentials } from '../isolation/credentials.ts';
 import type { Call, Callee, CallResponse, Deliver } from './call.ts';
@@ -25,6 +25,8 @@ const turnLimit = 1000;
 export class CallRelay {
   /** Whether any traffic was not decoded, such as HTTPS or gRPC. */
   hasUndecoded = false;
+  /** The address to which a link forwards the traffic that is not decoded. */
+  target: Address = { host: '127.0.0.1', port: 0 };
   readonly #callee: Callee;
   readonly #credentials: Credentials;
   /** Idle connections are closed early, so that a call never races with the callee's keep-alive timeout. */
@@ -43,7 +45,7 @@ export class CallRelay {
       socket.pause().unshift(first);
       const head = first.toString('latin1').split('\r\n\r\n', 1)[0] ?? '';
       if (http1.test(head) && !stream.test(head)) this.#decode(socket, handler);
-      else this.#tunnel(socket).catch(() => socket.destroy());
+      else this.#tunnel(socket, handler.link).catch(() => socket.destroy());
     });
   }
 
@@ -51,10 +53,10 @@ export class CallRelay {
     this.#agent.destroy();
   }
 
-  async #tunnel(socket: Socket): Promise<void> {
+  async #tunnel(socket: Socket, link: Link): Promise<void> {
     this.hasUndecoded = true;
-    const address = await this.#callee.address();
-    if (!socket.destroyed) new Link('undecoded', () => address).accept(socket.resume());
+    this.target = await this.#callee.address();
+    if (!socket.destroyed) link.accept(socket.resume());
   }
 
   #decode(socket: Socket, handler: CallHandler): void {

@@ -13,6 +13,10 @@ const serverErrorsOff = text(
   'Server errors, such as deadlocks, were not injected. To test them, list "server-error" in "faults".',
   '没有注入死锁等服务器错误。如需测试，请在 "faults" 中列出 "server-error"。',
 );
+const unlistedCalls = text(
+  'To test calls to another service or a test double, list it in "services".',
+  '如需测试对其他服务或测试替身的调用，请把它列入 "services"。',
+);
 const errorHeadings = {
   tested: text('Server errors tested', '已测试的服务器错误'),
   missed: text('Server errors not tested', '未测试的服务器错误'),
@@ -27,7 +31,16 @@ export function scopeOf({ baseline, deployment }: ScenarioRunner, map: CaseMap):
   );
   const responses = serialResponses(baseline.runs);
   const lines = [text(`Serial responses: ${responses}`, `串行运行的响应：${responses}`)];
-  if (faulted?.length) {
+  const called = Object.keys(config.services ?? {}).filter((name) => tested.has(name));
+  if (called.length > 0) {
+    const names = formatList([...(faulted ?? []), ...called]);
+    lines.push(
+      text(
+        `Only commands and HTTP calls to ${names.en} received faults. HTTPS, gRPC and all other connections received none.`,
+        `只有发往 ${names['zh-cn']} 的命令和 HTTP 调用被注入了故障。HTTPS、gRPC 和其他连接都没有被注入故障。`,
+      ),
+    );
+  } else if (faulted?.length) {
     const names = formatList(faulted);
     lines.push(
       text(
@@ -36,6 +49,7 @@ export function scopeOf({ baseline, deployment }: ScenarioRunner, map: CaseMap):
       ),
     );
   }
+  if (!config.services && deployment.sandbox.isolation.connections.mayCallOut) lines.push(unlistedCalls);
   if (spared?.length) {
     const names = formatList(spared);
     lines.push(text(`Connections to ${names.en} received no faults.`, `与 ${names['zh-cn']} 的连接没有被注入故障。`));
@@ -49,7 +63,12 @@ export function scopeOf({ baseline, deployment }: ScenarioRunner, map: CaseMap):
       ),
     );
   }
-  return [...lines, ...pauseScope(map), ...serverErrorScope(deployment.sandbox, map)];
+  return [
+    ...lines,
+    ...map.calls.limits(config, tested),
+    ...pauseScope(map),
+    ...serverErrorScope(deployment.sandbox, map),
+  ];
 }
 
 function pauseScope({ skipped, isSmall, hasOutsideState }: CaseMap): Text[] {
@@ -65,7 +84,8 @@ function pauseScope({ skipped, isSmall, hasOutsideState }: CaseMap): Text[] {
 }
 
 function serverErrorScope({ services }: AppSandbox, map: CaseMap): Text[] {
-  if (!map.kinds.includes('server-error')) return [serverErrorsOff];
+  if (services.length === 0) return [];
+  if (!map.kinds.includes('server-error') && map.singles('server-error').length === 0) return [serverErrorsOff];
   const planned = new Set(map.singles('server-error').map(({ faults }) => faults[0]?.error));
   const tested = new Set(map.withOutcome('holds').map(({ faults }) => faults[0]?.error));
   const codes = [...new Set(services.flatMap(errorsOf))];

@@ -97,8 +97,8 @@ function noFaultApplies({ scenario, deployment: { sandbox } }: ScenarioRunner): 
     ['scenarios', scenario, 'together'],
     text('the scenario tested nothing, because no fault could be injected', '该场景没有起到测试作用：无法注入任何故障'),
     text(
-      'Check "faults" and "ignore". A pause needs a second request or background work, a crash needs a write, a time skip needs a lease or "skipTime", and a server error needs a Postgres, MariaDB or Redis command.',
-      '请检查 "faults" 和 "ignore"。暂停需要第二个请求或后台任务，宕机需要写入操作，时间跳跃需要租约或 "skipTime"，服务器报错需要发往 Postgres、MariaDB 或 Redis 的命令。',
+      'Check "faults" and "ignore". A pause needs a second request or background work, a crash needs a write, a time skip needs a lease or "skipTime", and a server error needs a Postgres, MariaDB or Redis command. The faults at calls need a call to an entry of "services", and a late delivery needs a caller that times out or "gatewayTimeout".',
+      '请检查 "faults" 和 "ignore"。暂停需要第二个请求或后台任务，宕机需要写入操作，时间跳跃需要租约或 "skipTime"，服务器报错需要发往 Postgres、MariaDB 或 Redis 的命令。调用处的故障需要对 "services" 中某一项的调用，延迟送达还需要调用方会超时，或设置了 "gatewayTimeout"。',
     ),
   );
 }

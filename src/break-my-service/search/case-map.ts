@@ -24,6 +24,7 @@ import { type Execution, pointKey } from '../run/trace.ts';
 import type { AppScenario } from '../service-file/schema.ts';
 import { parseDuration } from '../service-file/syntax.ts';
 import { firstEqual } from './baseline.ts';
+import { CallCoverage } from './call-coverage.ts';
 import { EquivalentPauses, snapshotReads } from './equivalent-pauses.ts';
 import { faultRanks } from './fault-ranks.ts';
 import { conflicts, type Footprint, footprintOf } from './footprint.ts';
@@ -37,11 +38,6 @@ function caseName({ fault, error, callee }: AppFault): PublishedCaseName {
 }
 
 const callFaults = Object.keys(callEffects).map((fault) => ({ fault }) as Variant);
-
-/** Returns a call's name for messages. It is equal for calls from different instances. */
-export function callName({ command: { connection, statement } }: Execution): string {
-  return `${statement.label} (${[connection.gateway.service ?? [], connection.server].flat().join(' → ')})`;
-}
 
 /** Background work repeats the same commands, so only their first executions are tested. */
 const maxBackgroundOccurrence = 2;
@@ -68,10 +64,7 @@ export class CaseMap {
   readonly #hasScripts: boolean;
   readonly kinds: readonly AppFaultKind[];
   readonly isSmall: boolean;
-  /** The calls whose callers did not give up, so that they could not be delivered late. */
-  readonly awaitedCalls = new Set<string>();
-  /** Every call that a run has made, including those that only a fault leads to. */
-  readonly calls = new Set<string>();
+  readonly calls: CallCoverage;
 
   /** @param kinds overrides the service file's `faults` */
   constructor(runner: ScenarioRunner, kinds?: readonly AppFaultKind[]) {
@@ -80,6 +73,7 @@ export class CaseMap {
     const scenario = config.scenarios[runner.scenario] as AppScenario;
     const hasBackground = runner.behavior.reaction > 0;
     this.#runner = runner;
+    this.calls = new CallCoverage(runs);
     this.kinds = kinds ?? scenario.faults ?? config.faults ?? defaultAppFaults;
     this.#equivalent = new EquivalentPauses(runs, runner.catalogs);
     this.#hasScripts = Object.keys(scenario.commands ?? {}).length > 0 || !!scenario.after?.some((one) => 'run' in one);
@@ -134,14 +128,15 @@ export class CaseMap {
 
   /** Whether requests may affect each other between their commands, so that no two pauses are known to be equivalent. */
   get hasOutsideState(): boolean {
-    return this.#hasScripts || this.#runner.deployment.sandbox.isolation.connections.mayCallOut;
+    const { app, isolation } = this.#runner.deployment.sandbox;
+    return this.#hasScripts || app.config.services !== undefined || isolation.connections.mayCallOut;
   }
 
   /** Returns whether a case need not run, because it is equivalent to one that passed, or its caller never gives up. */
   isSkipped(planned: AppCase): boolean {
     const entry = this.#entries.get(planned);
     if (entry?.fault.fault === 'late-request')
-      return entry.result.outcome === 'untried' && this.awaitedCalls.has(callName(entry.step));
+      return entry.result.outcome === 'untried' && this.calls.isAwaited(entry.step);
     if (this.isSmall || this.hasOutsideState || this.#runner.deployment.sandbox.app.config.allPauses) return false;
     return entry?.result.outcome === 'untried' && this.#equivalent.has(planned);
   }
@@ -184,9 +179,8 @@ export class CaseMap {
   record(run: CaseRun): void {
     const { planned, violation, verdict, stage } = run;
     const entry = this.#entries.get(planned);
-    for (const step of stage.trace.steps) if (step.command.call && step.before) this.calls.add(callName(step));
-    if (!entry) return;
-    if (stage.callerKeptWaiting && !violation) return void this.awaitedCalls.add(callName(entry.step));
+    this.calls.record(run);
+    if (!entry || (stage.callerKeptWaiting && !violation)) return;
     entry.result = violation
       ? { outcome: 'broke', sentence: verdict.sentence }
       : { outcome: isReached(run) ? 'holds' : 'unreached' };

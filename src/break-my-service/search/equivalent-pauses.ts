@@ -45,8 +45,7 @@ export class EquivalentPauses {
     const [{ fault, step: paused } = {}] = injected;
     const attempt = paused?.attempt;
     if (!attempt || fault?.side !== 'after') return;
-    // Requests on one instance also share its memory, as do the calls to one service.
-    if (trace.deliveries.length > 0) return;
+    // Requests on one instance also share its memory.
     if (
       trace.attempts.some(
         (one) => one !== attempt && one.gateway === attempt.gateway && one.invoke.time > paused.issuedAt,

@@ -1,4 +1,5 @@
 /** Replays a saved case. */
+
 import type { AppCase } from '../../common/protocol/app/cases.ts';
 import { isConfirmed } from '../../common/protocol/failure-kinds.ts';
 import type { Verdict } from '../../common/protocol/history.ts';
@@ -7,6 +8,7 @@ import { notReproduced, unconfirmedFailure } from '../../common/protocol/scene-e
 import { type Text, text } from '../../common/protocol/text.ts';
 import { explain } from '../report/explain.ts';
 import { type CaseRun, isEvident, isReached } from '../run/run-case.ts';
+import { lateDeliveryNotTested } from './call-coverage.ts';
 import { missingInvariant } from './gaps.ts';
 import type { ScenarioRunner } from './scenario-runner.ts';
 import { searchScenario } from './search-scenario.ts';
@@ -43,6 +45,8 @@ export async function replayCase(runner: ScenarioRunner, planned: AppCase): Prom
     return inconclusive(run, notReproduced, unconfirmedFailure(verdict));
   const unchecked = missingInvariant(runner.deployment.sandbox.app.config, planned.scenario);
   if (unchecked && !run.violation) return inconclusive(run, 'no-invariant', unchecked);
+  if (run.stage.callerKeptWaiting && !run.violation)
+    return inconclusive(run, 'no-timeout', lateDeliveryNotTested(run.stage.injected.map(({ step }) => step)));
   if (run.violation || isReached(run)) return { run, verdict };
   const sentence = text(
     'The fault was not injected, because the service did not send the expected command.',

@@ -180,7 +180,7 @@ export class Gateway {
   }
 
   #acceptCalls(server: string, relay: CallRelay, socket: Socket): void {
-    const link = new Link(server, () => ({ host: '127.0.0.1', port: socket.localPort ?? 0 }));
+    const link = new Link(server, () => relay.target);
     const clientPort = socket.remotePort ?? 0;
     const connection: AppConnection = {
       server,

@@ -33,6 +33,9 @@ export function serviceFileReference(language: Language): Record<string, string>
     'service fields': fields(file),
     'outcome fields': fields(file.properties?.['outcome']),
     'scenario fields': fields(scenario),
+    'route fields': fields(
+      file.properties?.['services']?.additionalProperties?.properties?.['routes']?.additionalProperties,
+    ),
     'request fields': fields(scenario?.properties?.['together']?.items),
   };
 }

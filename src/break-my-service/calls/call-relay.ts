@@ -8,7 +8,7 @@ import type { Address, Link } from '../../servers/network/link.ts';
 import { streamPair } from '../../servers/network/pipe.ts';
 import type { Credentials } from '../isolation/credentials.ts';
 import type { Call, Callee, CallResponse, Deliver } from './call.ts';
-import { contentOf, forward, maxHeaderSize, readBody, textOf } from './http-messages.ts';
+import { contentOf, forward, keyInHeaders, maxHeaderSize, readBody, textOf } from './http-messages.ts';
 
 export interface CallHandler {
   readonly link: Link;
@@ -86,11 +86,10 @@ export class CallRelay {
     const bytes = await readBody(request);
     const { method = '', url: path = '' } = request;
     const headers = Object.entries(request.headers).map(([name, value]): [string, string] => [name, String(value)]);
-    const key = headers.find(([name]) => name.includes('idempoten'));
     const body = textOf(request, bytes);
     this.#credentials.sent(
       path,
-      headers.filter((header) => header !== key),
+      headers.filter(([name]) => !name.includes('idempoten')),
       body,
     );
     const closed = Promise.withResolvers<void>();
@@ -98,7 +97,7 @@ export class CallRelay {
       method,
       path,
       body: contentOf(request, body),
-      idempotencyKey: key?.[1],
+      idempotencyKey: this.#callee.keyOf?.(request, body) ?? keyInHeaders(request),
       closed: closed.promise,
       isClosed: false,
       route: (deliver) => deliver(),

@@ -1,4 +1,5 @@
 /** An HTTP call from one of the user's processes to a named service. */
+import type { IncomingMessage } from 'node:http';
 import type { Address } from '../../servers/network/link.ts';
 import type { Gateway } from '../system/gateway.ts';
 import type { HttpResponse } from '../system/http.ts';
@@ -9,6 +10,8 @@ export interface Callee {
   address(): Promise<Address>;
   /** The gateway of its current process. A test double has none. */
   readonly gateway: Gateway | undefined;
+  /** Returns the idempotency key that the callee is known to honor. */
+  keyOf?(request: IncomingMessage, body: string): string | undefined;
 }
 
 /** Marks the response to a repeated idempotency key. Stripe's API uses the same header. */
@@ -29,7 +32,7 @@ export interface Call {
   readonly path: string;
   /** A JSON or form body as a value, and any other body as text. */
   readonly body: unknown;
-  /** The value of a header such as Idempotency-Key. */
+  /** The key that the callee honors, or else the value of a header such as Idempotency-Key. */
   readonly idempotencyKey: string | undefined;
   /** Resolves if the connection closes before the caller has its response. */
   readonly closed: Promise<void>;

@@ -56,6 +56,13 @@ export function contentOf({ headers }: IncomingMessage, body: string): unknown {
   return isForm ? Object.fromEntries(new URLSearchParams(body)) : parsed;
 }
 
+/** Returns the value of a header such as Idempotency-Key. */
+export function keyInHeaders({ headers }: IncomingMessage): string | undefined {
+  return Object.entries(headers)
+    .find(([name]) => name.includes('idempoten'))?.[1]
+    ?.toString();
+}
+
 export async function forward(to: Address, agent: Agent, call: IncomingMessage, sent: Buffer): Promise<CallResponse> {
   const headers = forwardedHeaders(call, sent);
   // Node.js would otherwise send the empty body in chunks, which some servers cannot read.

@@ -8,8 +8,8 @@ import type { Route, Routes } from '../service-file/route-schema.ts';
 import { valueAt } from '../service-file/syntax.ts';
 import { expand, expandJson, type Variables } from '../service-file/variables.ts';
 import { type HttpResponse, parsedBody, select } from '../system/http.ts';
-import { type Callee, replayHeader } from './call.ts';
-import { contentOf, maxHeaderSize, readBody, textOf } from './http-messages.ts';
+import { type Call, type Callee, replayHeader } from './call.ts';
+import { contentOf, keyInHeaders, maxHeaderSize, readBody, textOf } from './http-messages.ts';
 
 interface Reply extends HttpResponse {
   readonly status: number;
@@ -27,7 +27,8 @@ interface Routed {
 
 const maxUnrouted = 20;
 
-const asText = (value: unknown): string => stringifyExact(value ?? '').replace(/^".*"$/s, () => String(value ?? ''));
+const asText = (value: unknown): string =>
+  typeof value === 'string' ? value : value == null ? '' : stringifyExact(value);
 
 function failure(status: number, message: string): Reply {
   return { status, headers: { 'content-type': 'application/json' }, body: JSON.stringify({ error: { message } }) };
@@ -35,8 +36,8 @@ function failure(status: number, message: string): Reply {
 
 export class TestDouble implements Callee {
   readonly gateway = undefined;
-  /** The request lines that matched no route. They survive a reset, so that none goes unreported. */
-  readonly unrouted = new Set<string>();
+  /** The calls that matched no route. They survive a reset, so that none goes unreported. */
+  readonly unrouted: Pick<Call, 'method' | 'path'>[] = [];
   readonly #routes: readonly [string, Route][];
   readonly #server = createServer({ maxHeaderSize, requireHostHeader: false }, (request, response) => {
     this.#serve(request, response).catch(() => response.destroy());
@@ -75,7 +76,8 @@ export class TestDouble implements Callee {
 
   async #serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const call = this.#route(request, textOf(request, await readBody(request)));
-    if (!call && this.unrouted.size < maxUnrouted) this.unrouted.add(`${request.method} ${targetOf(request).path}`);
+    if (!call && this.unrouted.length < maxUnrouted)
+      this.unrouted.push({ method: request.method ?? '', path: request.url ?? '' });
     const { status, headers, body } = call ? this.#answer(call) : failure(501, 'The test double has no such route.');
     response.writeHead(status, headers).end(Buffer.from(body));
   }
@@ -94,8 +96,7 @@ export class TestDouble implements Callee {
         return select({ status: undefined, headers, body }, selector);
       };
       const { idempotencyKey } = route;
-      const usual = Object.entries(headers).find(([header]) => header.includes('idempoten'))?.[1];
-      const key = idempotencyKey ? asText(idempotencyKey === true ? usual : read(idempotencyKey)) : '';
+      const key = idempotencyKey ? asText(idempotencyKey === true ? keyInHeaders(request) : read(idempotencyKey)) : '';
       return { name, route, path, key: key || undefined, read };
     }
     return undefined;

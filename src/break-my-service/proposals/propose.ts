@@ -2,6 +2,7 @@
 import { HumanError } from '../../common/protocol/errors.ts';
 import { type Language, type Text, text } from '../../common/protocol/text.ts';
 import type { Column } from '../../servers/core/app-data.ts';
+import { countedCalls } from '../calls/call-counts.ts';
 import type { CaseRun } from '../run/run-case.ts';
 import { responsesIn, serialResponses } from '../search/baseline.ts';
 import type { ScenarioRunner } from '../search/scenario-runner.ts';
@@ -10,7 +11,8 @@ import { AppFileError } from '../service-file/app-file-error.ts';
 import { editJsonFile, type JsonEdit } from '../service-file/edit.ts';
 import { canFailBuild, proposalsOf } from '../service-file/invariant-lists.ts';
 import { readApp } from '../service-file/read.ts';
-import type { AppScenario, Proposals, SqlStep } from '../service-file/schema.ts';
+import type { AppConfig, AppScenario, Proposals, SqlStep } from '../service-file/schema.ts';
+import { servicesOf } from '../service-file/services.ts';
 import { matchesStatus } from '../service-file/syntax.ts';
 import { catalogDatabases, type SqlDatabase, sqlServerOf } from '../system/databases.ts';
 import type { HttpResponse } from '../system/http.ts';
@@ -127,6 +129,8 @@ export async function propose(runner: ScenarioRunner, language: Language): Promi
     const claim = text(`at most ${most} of the requests can succeed`, `最多 ${most} 个请求成功`);
     proposed.responses = { [claim[language]]: `at most ${most} ${status}` };
   }
+  for (const [claim, condition] of callLimits(config, samples))
+    proposed.calls = { ...proposed.calls, [claim[language]]: condition };
   if (proposalsOf({ proposed }).length === 0) {
     return [
       text(
@@ -138,6 +142,19 @@ export async function propose(runner: ScenarioRunner, language: Language): Promi
   scenario.proposed = proposed;
   config.outcome ??= outcome;
   return save(runner, proposed, outcome ? [{ path: ['outcome'], value: outcome, before: 'scenarios' }] : []);
+}
+
+/** Limits the calls that may not be safe to repeat. HTTP defines the other methods as idempotent. */
+function* callLimits(config: AppConfig, samples: readonly Sample[]): Generator<[claim: Text, condition: string]> {
+  for (const [service, { routes = {} }] of servicesOf(config)) {
+    for (const [route, { list, find }] of Object.entries(routes)) {
+      if (!/^(POST|PATCH) \//i.test(route) || list || find) continue;
+      const filter = { route, service, containing: '' };
+      const most = Math.max(...samples.map(({ run }) => countedCalls(run.stage, filter, {}).length));
+      const claim = text(`${service} accepts at most ${most} ${route}`, `${service} 最多接受 ${most} 次 ${route}`);
+      if (most > 0) yield [claim, `at most ${most} ${route} to ${service}`];
+    }
+  }
 }
 
 function requireEffect({ scenario, deployment, baseline, effects }: ScenarioRunner): void {

@@ -45,6 +45,7 @@ export async function searchWithProposals(runner: ScenarioRunner, limits: Search
 /** Serial runs do not show how a service reports an error, so a failure may have been counted as a success. */
 function outcomeNotes({ stage, violation }: CaseRun): Text[] {
   const { response } = finalAttempts(stage).find((attempt) => stage.hasFailedCommand(attempt)) ?? {};
+  if (violation?.calls?.tooMany) return [];
   if (!response || (response.status ?? 500) >= 400 || violation?.query?.includes('{count.') === false) return [];
   const shown = describeResponse(response);
   return [
@@ -74,8 +75,8 @@ function limitsOf({ effects, baseline }: ScenarioRunner, { proposed }: AppScenar
   const names = formatList(unchecked);
   const limits = [
     text(
-      'Only proposed invariants were checked. They bound row counts, amounts and successes. They do not check Redis, overwritten text, or that the writes to different tables happen together.',
-      '只检查了建议的不变量。它们限定行数、数值和成功次数，不检查 Redis、被覆盖的文本，也不检查对不同表的写入是否同时生效。',
+      'Only proposed invariants were checked. They bound row counts, amounts, successes and calls to built-in test doubles. They do not check Redis, overwritten text, or that the writes to different tables happen together.',
+      '只检查了建议的不变量。它们限定行数、数值、成功次数和对内置测试替身的调用次数，不检查 Redis、被覆盖的文本，也不检查对不同表的写入是否同时生效。',
     ),
   ];
   limits.push(...separateCommits(baseline.runs[0] as CaseRun));

@@ -23,6 +23,10 @@ export interface Violation extends Omit<AppFinding, 'lesson'> {
   readonly observed: Text;
 }
 
+/** Returns whether no later work can undo a violation. */
+export const isFinal = ({ kind, calls }: Violation): boolean =>
+  kind === 'responses' || kind === 'failOn' || calls?.tooMany === true;
+
 const prefix = 'invariant/';
 const recorded = v.pipe(
   v.string(),

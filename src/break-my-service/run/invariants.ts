@@ -5,7 +5,7 @@ import type { OffendingRows } from '../../common/protocol/app/evidence.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
 import { processRedactor } from '../../common/redaction/process-secrets.ts';
 import type { QueryResult } from '../../servers/core/app-data.ts';
-import { countedCalls } from '../calls/call-counts.ts';
+import { countedCalls, recordCalls } from '../calls/call-counts.ts';
 import { AppFileError } from '../service-file/app-file-error.ts';
 import { callVariablesIn, routesFor } from '../service-file/call-conditions.ts';
 import { stringifyExact } from '../service-file/exact-json.ts';
@@ -55,11 +55,22 @@ export async function evaluateInvariants(
     const status = countVariable.exec(variable)?.[1];
     if (status) variables[variable] = attempts.filter(({ response }) => matchesStatus(status, response?.status)).length;
   }
-  for (const [variable, filter] of callVariablesIn(scenario))
-    variables[variable] = countedCalls(stage, filter, {}).length;
-  const check = async (context: Context): Promise<Violation | undefined> =>
-    (await queries(context)) ?? conditions(context) ?? calls(context) ?? (await commands(context));
+  const countCalls = (): void => {
+    for (const [variable, filter] of callVariablesIn(scenario)) {
+      variables[variable] = countedCalls(stage, filter, {}).length;
+      if (variables[variable]) stage.matchedCalls.add(variable);
+    }
+  };
+  const check = async (context: Context): Promise<Violation | undefined> => {
+    recordCalls(stage, false);
+    countCalls();
+    const found = (await queries(context)) ?? conditions(context) ?? calls(context);
+    recordCalls(stage, true);
+    return found ?? commands(context);
+  };
   const context = { stage, path: ['scenarios', name], scenario, together: scenario.together, variables, attempts };
+  recordCalls(stage, true);
+  countCalls();
   const violation =
     (await runAfter(stage, name, { A: variables, B: { ...variables, ...saved.B } })) ?? (await check(context));
   if (violation || !scenario.proposed || !stage.behavior.checksProposals) return violation;
@@ -153,6 +164,7 @@ function calls(context: Context): Violation | undefined {
     const parsed = parseCallCondition(condition);
     const counted = countedCalls(stage, parsed, variables);
     const count = counted.length;
+    if (count > 0) stage.matchedCalls.add(condition);
     const tooMany = count > parsed.max;
     if (!tooMany && (count >= parsed.min || !owesCalls(context, parsed.min))) continue;
     const rows = counted.map(({ call: { invoke, command } }) => {

@@ -5,6 +5,7 @@ import type { AppWarning } from '../../common/protocol/app/results.ts';
 import type { Verdict } from '../../common/protocol/history.ts';
 import { type PlanSteps, runCheckers, runWorkload } from '../../engine/plan.ts';
 import { measureLoad } from '../../engine/scheduling/machine-load.ts';
+import { requireAnswered } from '../calls/double-check.ts';
 import type { AppScenario } from '../service-file/schema.ts';
 import type { Deployment } from '../system/deployment.ts';
 import { type TableChanges, watchTables } from '../system/table-changes.ts';
@@ -50,7 +51,7 @@ export function runCase(
   const { app, signal } = deployment.sandbox;
   const scenario = app.config.scenarios[planned.scenario] as AppScenario;
   signal.throwIfAborted();
-  return deployment.withCleanState(async () => {
+  const run = deployment.withCleanState(async () => {
     const variables = planned.order.length > 0 ? await runSetup(deployment, planned.scenario) : { A: {}, B: {} };
     // A setup request may still release a lock after it has responded.
     if (scenario.before && (purpose || behavior.reaction > 0)) await delay(20);
@@ -95,4 +96,5 @@ export function runCase(
     };
     return { planned, stage, startedAt, verdict, violation, warnings, tableChanges: await changes?.() };
   });
+  return run.finally(() => requireAnswered(deployment));
 }

@@ -1,6 +1,6 @@
 /** Recognizes the violations that a slow service can cause. */
 import { backgroundRace } from './background-race.ts';
-import type { Violation } from './checker.ts';
+import { isFinal, type Violation } from './checker.ts';
 import type { AppStage } from './stage.ts';
 
 /** Returns whether a request timed out, or background work may not have finished when the data was checked. */
@@ -10,5 +10,5 @@ export function mayBeUnsettled({ trace, behavior, deployment }: AppStage, violat
     return true;
   const { settle, workers } = deployment.sandbox.app.config;
   const hasBackground = behavior.reaction > 0 || settle !== undefined || workers !== undefined;
-  return hasBackground && violation.kind !== 'responses' && violation.kind !== 'failOn' && !backgroundRace(trace);
+  return hasBackground && !isFinal(violation) && !backgroundRace(trace);
 }

@@ -3,7 +3,7 @@
 import type { AppCase } from '../../common/protocol/app/cases.ts';
 import type { AppConfig, AppScenario } from '../service-file/schema.ts';
 import { parseDuration } from '../service-file/syntax.ts';
-import type { Violation } from './checker.ts';
+import { isFinal, type Violation } from './checker.ts';
 import { evaluateInvariants } from './invariants.ts';
 import { Requests } from './requests.ts';
 import type { RunVariables } from './setup.ts';
@@ -75,7 +75,7 @@ export class Workload {
     if (!hasBackground && !this.#hasFailedCall()) return;
     // Background work may still repair the data, perhaps only after a timeout.
     for (const ms of [0, ...(stage.isDamaged && stage.behavior.reaction > 0 ? stage.skips : [])]) {
-      if (!this.violation || this.violation.kind === 'responses') return;
+      if (!this.violation || isFinal(this.violation)) return;
       if (ms > 0) await stage.skipTime(ms);
       else if (stage.isDamaged) await stage.expireLeases();
       await this.#settle(longest);

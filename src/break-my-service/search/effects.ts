@@ -8,10 +8,11 @@ import { countMatches, finalAttempts } from '../run/invariants.ts';
 import type { CaseRun } from '../run/run-case.ts';
 import type { Execution } from '../run/trace.ts';
 import { AppFileError } from '../service-file/app-file-error.ts';
+import { callVariablesIn, routesFor } from '../service-file/call-conditions.ts';
 import { canFailBuild, laterChecks } from '../service-file/invariant-lists.ts';
 import type { App } from '../service-file/read.ts';
 import type { AppScenario, Proposals } from '../service-file/schema.ts';
-import { parseCondition } from '../service-file/syntax.ts';
+import { parseCallCondition, parseCondition } from '../service-file/syntax.ts';
 import { variablesIn } from '../service-file/variables.ts';
 import { isEmptyReply } from '../system/statements.ts';
 import type { TableChanges } from '../system/table-changes.ts';
@@ -19,8 +20,10 @@ import { outcomeAdvice, serialResponses } from './baseline.ts';
 
 /** An invariant that no run could have violated. */
 interface Untested {
-  readonly path: readonly [kind: 'noRows' | 'responses', name: string];
+  readonly path: readonly [kind: 'noRows' | 'responses' | 'calls', name: string];
   readonly why: Text;
+  /** Whether a correct service can leave the invariant untested. */
+  readonly mayBeIntended?: boolean;
 }
 
 export class Effects {
@@ -32,7 +35,13 @@ export class Effects {
   /** The response conditions that have matched a response. */
   readonly #matched = new Set<string>();
   #schema: Omit<TableChanges, 'changed'> = { tables: [], derived: [] };
-  #wroteKey = false;
+  /** The call conditions and variables that have counted a call. */
+  readonly #matchedCalls = new Set<string>();
+  readonly #uncountedCalls = new Set<string>();
+  /** The named services that have received a call. */
+  readonly #called = new Set<string>();
+  /** Whether a run changed a key, a znode or state that only a callee can see. */
+  #wroteElsewhere = false;
 
   constructor(app: App, scenario: string) {
     this.#app = app;
@@ -48,13 +57,18 @@ export class Effects {
   record({ stage, tableChanges }: CaseRun): void {
     this.#schema = tableChanges ?? this.#schema;
     for (const table of tableChanges?.changed ?? []) this.#written.add(table);
-    this.#wroteKey ||= stage.trace.deliveries.some(({ tookEffect }) => tookEffect);
-    const steps = stage.trace.steps;
+    const { steps, deliveries } = stage.trace;
+    for (const one of stage.matchedCalls) this.#matchedCalls.add(one);
+    for (const one of stage.uncountedCalls) this.#uncountedCalls.add(one);
+    for (const delivery of deliveries) {
+      this.#called.add(delivery.call.command.connection.server);
+      this.#wroteElsewhere ||= delivery.tookEffect && !steps.some(({ within }) => within === delivery);
+    }
     for (const [i, { command, reply, isDurable }] of steps.entries()) {
       const { statement, connection, operation, args } = command;
       if (command.call || statement.role !== 'write' || !reply || reply.error) continue;
       if (connection.kind === 'redis' || connection.kind === 'zookeeper')
-        this.#wroteKey ||= !statement.blocks && !/EXPIRE/.test(statement.shape);
+        this.#wroteElsewhere ||= !statement.blocks && !/EXPIRE/.test(statement.shape);
       else if (!isEmptyReply(reply) && (isDurable || !wasRolledBack(steps.slice(i))))
         for (const { table } of analyzeCommand({ operation, value: args }).statements.flatMap(({ writes }) => writes))
           this.#written.add(table.toLowerCase());
@@ -69,23 +83,37 @@ export class Effects {
    */
   requireTested(serial: readonly CaseRun[]): Text[] {
     const { together, after = [], commands = {} } = this.#scenario;
-    const { noRows = {}, responses = {} } = this.#decisive;
+    const { noRows = {}, responses = {}, calls = {} } = this.#decisive;
     const checks = Object.keys(commands).length + laterChecks(this.#scenario).length;
     const limits = Object.entries(responses).filter(([, condition]) => limitsSuccesses(condition));
     const untested = [
       ...Object.entries(noRows).flatMap(([name, entry]) => {
         const query = typeof entry === 'string' ? entry : entry.query;
         const usesLaterRead = variablesIn(query).some((one) => after.some(({ save = {} }) => one in save));
-        return usesLaterRead ? [] : this.#unwritten(name, query);
+        const counts = callVariablesIn(query).map(([variable]) => variable);
+        if (usesLaterRead || counts.some((one) => this.#matchedCalls.has(one))) return [];
+        return this.#unwritten(name, query, counts.length > 0);
       }),
       ...limits.flatMap(([name]): Untested[] => (this.#matched.has(name) ? [] : [unmatched(name)])),
+      ...Object.entries(calls).flatMap(([name, condition]) => this.#uncalled(name, condition)),
     ];
-    const count = Object.keys(noRows).length + checks + limits.length;
-    const [first] = untested;
+    const count = Object.keys(noRows).length + Object.keys(calls).length + checks + limits.length;
+    const first = untested.find(({ mayBeIntended }) => !mayBeIntended);
     if (first && untested.length === count) throw this.#error(first.path, first.why, serial);
     const nothing = text('no run changed any data', '所有运行都没有改动任何数据');
     const notes = untested.map(({ why }) => text(`Not tested: ${why.en}.`, `未能测试：${why['zh-cn']}。`));
-    if (this.#wroteKey || this.#written.size > 0) return notes;
+    if (this.#uncountedCalls.size > 0 && Object.keys(calls).length + callVariablesIn(this.#scenario).length > 0) {
+      const { en, 'zh-cn': zh } = formatList([...this.#uncountedCalls]);
+      notes.push(
+        text(
+          `The calls that "after" or "commands" caused were not counted: ${en}.`,
+          `"after" 或 "commands" 引起的调用没有计入：${zh}。`,
+        ),
+      );
+    }
+    if (this.#wroteElsewhere || this.#written.size > 0) return notes;
+    // Doing nothing is what 'no POST /refunds' asks for, and reads can be counted too.
+    if (Object.keys(calls).length + this.#matchedCalls.size > 0 || (checks > 0 && this.#called.size > 0)) return notes;
     // A command can check the calls that a test double received.
     if (checks > 0 && serial[0]?.stage.deployment.sandbox.isolation.connections.mayCallOut) return notes;
     // Reads can still be tested for how they survive a fault.
@@ -102,14 +130,27 @@ export class Effects {
     return (!canFailBuild(this.#app.config, this.#scenario) && this.#scenario.proposed) || this.#scenario;
   }
 
-  #unwritten(name: string, query: string): Untested[] {
+  #uncalled(name: string, condition: string): Untested[] {
+    const parsed = parseCallCondition(condition);
+    const service = routesFor(this.#app.config, parsed)[0]?.service ?? '';
+    const [path, forbids] = [['calls', name] as const, parsed.max === 0];
+    if (this.#called.has(service)) return forbids || this.#matchedCalls.has(condition) ? [] : [uncounted(path)];
+    const why = text(
+      `the condition "${name}" concerns ${service}, but no run sent a call to \${${service}.url}`,
+      `条件“${name}”针对 ${service}，但所有运行都没有向 \${${service}.url} 发出调用`,
+    );
+    return [{ path, why, mayBeIntended: forbids }];
+  }
+
+  #unwritten(name: string, query: string, countsCalls: boolean): Untested[] {
     const sql = withoutLiterals(query, this.#app.servers.includes('postgres') ? 'postgres' : 'mariadb').toLowerCase();
     const words = new Set(sql.match(/[\p{L}\w$]+/gu));
     const isNamed = (one: string): boolean => words.has(one) || (/[^\p{L}\w$]/u.test(one) && sql.includes(one));
     const [tables, derived] = [this.#schema.tables.filter(isNamed), this.#schema.derived.filter(isNamed)];
     const isWritten =
       tables.some((table) => this.#written.has(table)) || (derived.length > 0 && this.#written.size > 0);
-    if (isWritten || tables.length + derived.length === 0) return [];
+    if (isWritten) return [];
+    if (tables.length + derived.length === 0) return countsCalls ? [uncounted(['noRows', name])] : [];
     const names = formatList([...new Set([...tables, ...derived])]);
     const why = text(
       `the invariant "${name}" reads ${names.en}, which no run changed`,
@@ -149,6 +190,10 @@ function wasRolledBack([first, ...later]: readonly Execution[]): boolean {
 function limitsSuccesses(condition: string): boolean {
   const { max, status } = parseCondition(condition);
   return max >= 1 && Number.isFinite(max) && /^[23]/.test(status);
+}
+
+function uncounted(path: Untested['path']): Untested {
+  return { path, why: text(`no call ever matched the invariant "${path[1]}"`, `没有任何调用与不变量“${path[1]}”匹配`) };
 }
 
 function unmatched(name: string): Untested {

@@ -3,12 +3,11 @@ import { routesOverlap } from './route-patterns.ts';
 import type { Route } from './route-schema.ts';
 import type { AppConfig } from './schema.ts';
 import { type CallFilter, parseCallFilter } from './syntax.ts';
-import { variablesIn } from './variables.ts';
+import { variablesUnder } from './variables.ts';
 
 /** Returns the variables such as `calls.POST /charges` in the strings of a value. */
 export function callVariablesIn(value: unknown): [name: string, filter: CallFilter][] {
-  if (typeof value !== 'string') return Object.values(value ?? {}).flatMap(callVariablesIn);
-  return variablesIn(value).flatMap((name): [string, CallFilter][] => {
+  return variablesUnder(value).flatMap((name): [string, CallFilter][] => {
     const filter = name.startsWith('calls.') && parseCallFilter(name.slice('calls.'.length));
     return filter ? [[name, filter]] : [];
   });

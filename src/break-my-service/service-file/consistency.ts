@@ -2,6 +2,7 @@
 import type { JsonPath } from '../../common/history/json-position.ts';
 import { type InspectedKind, inspectedKinds } from '../../common/protocol/inspector/records.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
+import { callProblems, headerProblems } from './call-consistency.ts';
 import { databaseProblems } from './database-consistency.ts';
 import {
   type AppConfig,
@@ -54,6 +55,7 @@ export function serversOf(config: AppConfig): InspectedKind[] {
 export function* problemsIn(config: AppConfig): Generator<Problem, undefined> {
   const addresses = addressVariables(config);
   yield* serviceProblems(config);
+  yield* callProblems(config);
   yield* databaseProblems(config);
   yield* processProblems(config, [], addresses);
   for (const [i, worker] of (config.workers ?? []).entries()) yield* commandProblems(worker, ['workers', i], addresses);
@@ -140,7 +142,7 @@ function* outcomeProblems(rule: OutcomeRule): Generator<Problem> {
 }
 
 function* scenarioProblems(
-  { before = [], together, after = [], noRows, proposed, commands = {} }: AppScenario,
+  { before = [], together, after = [], noRows, calls, proposed, commands = {} }: AppScenario,
   path: JsonPath,
   addresses: readonly string[],
 ): Generator<Problem> {
@@ -164,9 +166,13 @@ function* scenarioProblems(
       ];
   }
   const used = [...stringsIn([after, noRows, proposed, commands], [])].flatMap(([value]) => variablesIn(value));
-  known.push('count.2xx', ...used.filter((name) => countVariable.test(name)));
+  known.push('count.2xx', ...used.filter((name) => countVariable.test(name) || name.startsWith('calls.')));
   for (const [i, step] of after.entries()) yield* stepProblems(step, [...path, 'after', i], known, addresses);
-  yield* unknownVariables({ noRows, proposed: { noRows: proposed?.noRows } }, path, known);
+  yield* unknownVariables(
+    { noRows, calls, proposed: { noRows: proposed?.noRows, calls: proposed?.calls } },
+    path,
+    known,
+  );
   for (const [name, command] of Object.entries(commands))
     yield* commandProblems(command, [...path, 'commands', name], [...known, ...addresses]);
 }
@@ -227,16 +233,7 @@ function* requestProblems(request: AppRequest, path: JsonPath, known: readonly s
       [...path, second],
       text('a request can have only one of "json", "form" and "body"', '请求只能包含 "json"、"form" 和 "body" 之一'),
     ];
-  for (const [name, value] of Object.entries(request.headers ?? {})) {
-    if (/^[\w!#$%&'*+.^`|~-]+$/.test(name) && !/\p{Cc}/u.test(String(value))) continue;
-    yield [
-      [...path, 'headers', name],
-      text(
-        `the header "${name}" contains a character that HTTP does not allow`,
-        `请求头 "${name}" 含有 HTTP 不允许的字符`,
-      ),
-    ];
-  }
+  yield* headerProblems(request.headers, path);
 }
 
 function* commandProblems(command: CommandLine, path: JsonPath, known: readonly string[] = []): Generator<Problem> {

@@ -9,7 +9,11 @@ describe("the effects of a service's runs", () => {
     const sent = { operation: 'postgres.query', args: ['INSERT INTO job SELECT id FROM account'] };
     const command = { ...sent, statement: statementOf(sent), connection: { kind: 'postgres' } };
     effects.record({
-      stage: { trace: { steps: [{ command, reply: { value: { rowCount: 1 } }, isDurable: true }] } },
+      stage: {
+        matchedCalls: [],
+        uncountedCalls: [],
+        trace: { deliveries: [], steps: [{ command, reply: { value: { rowCount: 1 } }, isDurable: true }] },
+      },
       tableChanges: { tables: ['job', 'account'], derived: [], changed: [] },
     });
     const notes = effects.requireTested([]);

@@ -14,6 +14,7 @@ import { basename, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { cacheFolder } from '../../src/common/platform/files/cache-folder.ts';
 import type { Language } from '../../src/common/protocol/text.ts';
+import { sampleServices } from '../../src/extension/app/samples.ts';
 import { language } from './language.ts';
 import { root } from './project-paths.ts';
 
@@ -111,7 +112,7 @@ export function sampleWorkspace(
   const folder = free ? wanted : join(cache, 'workspace');
   mkdirSync(folder, { recursive: true });
   addSampleProgram(folder);
-  for (const name of ['shop-express', 'shop-spring']) {
+  for (const { folder: name } of sampleServices) {
     if (!existsSync(join(folder, name))) copySampleService(name, join(folder, name));
   }
   addLauncher(folder);

@@ -8,7 +8,7 @@ import { run } from './run-command.ts';
 
 const sources = [
   '{bin,src,webview,media,l10n}/**',
-  'sample/shop-*/{*,src/**}',
+  'sample/*-*/{*,inventory/*,src/**}',
   'package*.json',
   'tsconfig.json',
   '.vscodeignore',

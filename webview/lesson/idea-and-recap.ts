@@ -34,7 +34,15 @@ export function recapPage(frame: Frame, lab: LabInfo, { recap }: LabLesson): Tem
     <p class="lesson-score dim">${isSolved(lab, frame.exercise) ? t.solved : t.unsolved}
       ${answered.length > 0 ? t.score(answered.length - wrong, answered.length) : nothing} ${wrong > 0 ? t.comesBack : nothing}</p>
     <p class="lesson-links">${guideLink(frame)}${productionLink(frame, lab)}</p>
+    ${sampleOffer(frame, recap)}
   </section>`;
+}
+
+function sampleOffer(frame: Frame, { sample }: LabLesson['recap']): TemplateResult | typeof nothing {
+  if (!sample) return nothing;
+  const { practice, addSample } = frame.t.lesson;
+  const add = (): void => frame.act.post({ type: 'sample', folder: sample.folder });
+  return html`${topic(frame, practice, sample.text)}<p class="lesson-links">${link(addSample, addSample, add)}</p>`;
 }
 
 function topic(frame: Frame, title: string, body: Text): TemplateResult {

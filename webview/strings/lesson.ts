@@ -39,6 +39,8 @@ export const lessonStrings = {
   guarantees: text('What it guarantees', '它保证什么'),
   costs: text('What it costs', '它的代价'),
   alternatives: text('When to choose something else', '何时选择其他方案'),
+  practice: text('Try it in a real service', '在真实的服务中试一试'),
+  addSample: text('Add the sample to my workspace', '把示例添加到工作区'),
   score: (right: number, of: number) =>
     text(`Predictions: ${right} of ${of} right.`, `预测：${of} 题答对 ${right} 题。`),
   comesBack: text('Wrong predictions come back in interview practice.', '答错的预测会在面试练习中再次出现。'),

@@ -16,7 +16,13 @@ export const labLesson = v.object({
   /** Whether the lab is on the short path through the course. */
   core: v.optional(v.boolean()),
   idea: v.object({ problem: bilingual, pattern: bilingual, diagram }),
-  recap: v.object({ guarantees: bilingual, costs: bilingual, alternatives: bilingual }),
+  recap: v.object({
+    guarantees: bilingual,
+    costs: bilingual,
+    alternatives: bilingual,
+    /** A sample service in which to practice the pattern, and what to try in it. */
+    sample: v.optional(v.object({ folder: v.string(), text: bilingual })),
+  }),
 });
 export type LabLesson = v.InferOutput<typeof labLesson>;
 

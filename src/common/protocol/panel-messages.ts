@@ -52,6 +52,8 @@ export const fromPanel = v.variant('type', [
   v.object({ type: v.literal('reset') }),
   v.object({ type: v.literal('guide') }),
   v.object({ type: v.literal('share') }),
+  /** Adds a sample service to the workspace, and opens it. */
+  v.object({ type: v.literal('sample'), folder: name }),
   v.object({ type: v.literal('fault'), ...faultRequest.entries }),
   /** A button on the exercise card was clicked. */
   v.object({

@@ -1,7 +1,7 @@
 import * as vscode from 'vscode';
 import type { FromPanel } from '../../common/protocol/panel-messages.ts';
 import { sceneOfChallenge } from '../../common/protocol/step/moves.ts';
-import { contexts } from '../manifest-ids.ts';
+import { appCommands, contexts } from '../manifest-ids.ts';
 import { handleStepRequest, startStepMode } from '../step/step-actions.ts';
 import { isStepping, stepMode } from '../step/step-mode.ts';
 import { markDone, openExercise, showHint, showSolution, startNextLab } from './exercise-actions.ts';
@@ -38,6 +38,8 @@ export async function handlePanelMessage(host: Host, message: FromPanel): Promis
       return resetLab(host);
     case 'guide':
       return openGuide(host);
+    case 'sample':
+      return vscode.commands.executeCommand(appCommands.addSampleService, message.folder);
     case 'lesson':
       return openLesson(host, message.lesson);
     case 'scenario':

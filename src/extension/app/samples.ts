@@ -4,19 +4,33 @@ import { join } from 'node:path';
 import { errorMessage, HumanError } from '../../common/protocol/errors.ts';
 import { text } from '../../common/protocol/text.ts';
 
+const needsNode = text(
+  'Requires Node.js. The first run installs its npm packages.',
+  '需要 Node.js，首次运行时会安装所需的 npm 包。',
+);
+const shopTopics = text('Locks and database transactions', '锁与数据库事务');
+
 export const sampleServices = [
   {
     folder: 'shop-express',
     label: 'Express',
-    setup: text(
-      'Requires Node.js. The first run installs its npm packages.',
-      '需要 Node.js，首次运行时会安装所需的 npm 包。',
-    ),
+    title: text('Express shop', 'Express 商店'),
+    topics: shopTopics,
+    setup: needsNode,
   },
   {
     folder: 'shop-spring',
     label: 'Spring Boot',
+    title: text('Spring Boot shop', 'Spring Boot 商店'),
+    topics: shopTopics,
     setup: text('Requires Maven and JDK 17 or later.', '需要 Maven 和 JDK 17 或更高版本。'),
+  },
+  {
+    folder: 'orders-express',
+    label: 'Orders',
+    title: text('Express order service', 'Express 订单服务'),
+    topics: text('Calls between services, idempotency and compensation', '服务间调用、幂等与补偿'),
+    setup: needsNode,
   },
 ] as const;
 

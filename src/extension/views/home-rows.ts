@@ -294,7 +294,7 @@ const testMyService: Row = {
       appCommands.addSampleService,
       'add',
       text('Add a Sample Service…', '添加示例服务…'),
-      text('Copy a small shop with known bugs into the workspace.', '把一个带有已知缺陷的小商店复制到工作区。'),
+      text('Copy a small service with known bugs into the workspace.', '把一个带有已知缺陷的小型服务复制到工作区。'),
     ),
   ],
 };

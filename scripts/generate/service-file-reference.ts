@@ -31,6 +31,7 @@ export function serviceFileReference(language: Language): Record<string, string>
   const scenario = file.properties?.['scenarios']?.additionalProperties;
   return {
     'service fields': fields(file),
+    'named service fields': fields(file.properties?.['services']?.additionalProperties),
     'outcome fields': fields(file.properties?.['outcome']),
     'scenario fields': fields(scenario),
     'route fields': fields(

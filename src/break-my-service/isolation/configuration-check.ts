@@ -1,8 +1,11 @@
 /** Checks, before anything starts, where inherited variables and the project's files would direct the service. */
 
+import { existsSync } from 'node:fs';
+import { basename, join } from 'node:path';
 import { isDatabase, protocolOf } from '../../common/protocol/server-kinds.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
 import { registerPasswordsIn } from '../../common/redaction/process-secrets.ts';
+import { startsJava } from '../../servers/driver-hooks/java-launchers.ts';
 import { AppFileError } from '../service-file/app-file-error.ts';
 import { envFilesOf, isLoaded, isOverriding, modeOf } from '../service-file/project/env-files.ts';
 import { mentions, ProjectFiles } from '../service-file/project/project-files.ts';
@@ -10,6 +13,7 @@ import { type Lookup, pairOf, resolved, type Setting, serversNamedBy } from '../
 import { springSettingsOf, variableFor } from '../service-file/project/spring-settings.ts';
 import type { App } from '../service-file/read.ts';
 import { isAllowed } from '../service-file/server-addresses.ts';
+import { rootOf, servicesOf } from '../service-file/services.ts';
 import { ownLaunchOf } from '../system/environment.ts';
 import { describeServer, describeSetting, howToAllow, howToRedirect, type OutsideServer } from './bypass.ts';
 
@@ -33,17 +37,60 @@ const sandboxPort = 1;
 
 /** @throws AppFileError if a setting that is in effect names a server outside the sandbox. */
 export function checkConfiguration(app: App, inherited: NodeJS.ProcessEnv = process.env): Configuration {
+  const started = servicesOf(app.config).flatMap(([name, { start }]) => (start ? name : []));
+  const projects = [undefined, ...started].map((service) => projectOf(app, service));
+  const all = projects.map((project) => checkProject(app, project, projects, inherited));
+  return {
+    servers: all.flatMap(({ servers }) => servers),
+    withheld: [...new Set(all.flatMap(({ withheld }) => withheld))],
+    doubtful: all.flatMap(({ doubtful }) => doubtful),
+  };
+}
+
+/** The main service or a named one. */
+interface Project {
+  readonly service: string | undefined;
+  readonly root: string;
+  readonly commands: readonly string[];
+  /** The variables that the sandbox and the service file set. */
+  readonly own: NodeJS.ProcessEnv;
+}
+
+function projectOf(app: App, service: string | undefined): Project {
   const { config } = app;
-  const endpoints = new Map(app.servers.map((kind) => [kind, { host: '127.0.0.1', port: sandboxPort }]));
-  const steps = (config.prepare ?? []).flatMap((step) => ('run' in step ? [step.run] : []));
-  const launches = [config.start, ...(config.workers ?? []), ...steps].map((command) =>
-    ownLaunchOf(app, command, endpoints, { port: 0 }),
+  const { start = [], prepare = [] } = (service && config.services?.[service]) || config;
+  const address = { host: '127.0.0.1', port: sandboxPort };
+  const endpoints = new Map(app.servers.map((kind) => [kind, address]));
+  const addresses = servicesOf(config).flatMap(([name]) =>
+    Object.entries(address).map(([property, value]) => [`${name}.${property}`, value]),
   );
-  const own = launches[0]?.env ?? {};
-  const files = new ProjectFiles(
-    app.root,
-    launches.map(({ argv }) => argv.join(' ')),
+  const steps = prepare.flatMap((step) => ('run' in step ? [step.run] : []));
+  const launches = [start, ...((!service && config.workers) || []), ...steps].map((command) =>
+    ownLaunchOf(app, command, endpoints, { ...Object.fromEntries(addresses), port: 0 }, service),
   );
+  const commands = launches.map(({ argv }) => argv.join(' '));
+  return { service, root: rootOf(app, service), commands, own: launches[0]?.env ?? {} };
+}
+
+/** Omits the folders of other services, whose settings are checked against their own variables. */
+function filesOf({ root, commands }: Project, projects: readonly Project[]): ProjectFiles {
+  return new ProjectFiles(root, commands, (folder, own) => {
+    if (mentions(own, basename(folder))) return false;
+    const isModuleOf = (other: Project): boolean =>
+      mentions(other.commands[0] ?? '', basename(folder)) && existsSync(join(folder, 'src', 'main'));
+    return projects.some((other) => other.root === folder || isModuleOf(other));
+  });
+}
+
+function checkProject(
+  app: App,
+  project: Project,
+  projects: readonly Project[],
+  inherited: NodeJS.ProcessEnv,
+): Configuration {
+  const { config } = app;
+  const { service, root, own } = project;
+  const files = filesOf(project, projects);
   const outside = (setting: string, lookup: Lookup, place?: string): OutsideServer[] =>
     serversNamedBy(setting, lookup)
       .filter((server) => server.port !== sandboxPort && !isAllowed(config.outside, server))
@@ -54,9 +101,11 @@ export function checkConfiguration(app: App, inherited: NodeJS.ProcessEnv = proc
   const env = { ...Object.fromEntries(Object.entries(inherited).filter(([name]) => !withheld.includes(name))), ...own };
 
   const spring = springSettingsOf(files, env);
-  for (const { name, place } of spring.effective) {
+  // A script in the main service's folder does not load that service's Spring settings.
+  const mayUseSpring = !service || root !== app.root || files.commands.split(/\s+/).some(startsJava);
+  for (const { name, place } of mayUseSpring ? spring.effective : []) {
     const [server] = outside(name, spring.lookup, place);
-    if (server) throw refusal(app, server, howToRedirect(app, server, variableFor(name)));
+    if (server) throw refusal(app, service, server, howToRedirect(app, server, variableFor(name)));
   }
   const servers = [...fromShell, ...serversOf(spring.all, outside)];
   const doubtful: DoubtfulVariable[] = [];
@@ -68,7 +117,7 @@ export function checkConfiguration(app: App, inherited: NodeJS.ProcessEnv = proc
     if (!named[0] || !isLoaded(file, files, mode)) continue;
     registerPasswordsIn(file.settings.map(({ value }) => value));
     if (isOverriding(file, files) || env['DOTENV_CONFIG_OVERRIDE'] === 'true')
-      throw refusal(app, named[0], howToStopOverriding(named[0]));
+      throw refusal(app, service, named[0], howToStopOverriding(named[0]));
     const lookup: Lookup = (name) => env[name] ?? inFile(name);
     for (const { name, place } of file.settings.filter((setting) => env[setting.name] === undefined)) {
       const [server] = outside(name, lookup, place);
@@ -76,8 +125,10 @@ export function checkConfiguration(app: App, inherited: NodeJS.ProcessEnv = proc
       const redirect = (port: number): Record<string, string> => redirected(name, lookup, port);
       const trial = redirect(sandboxPort);
       const isRedirectable = outside(name, (one) => trial[one] ?? lookup(one)).length === 0;
-      if (!isRedirectable || isInUse(app, server, name, files, mode))
-        throw refusal(app, server, howToRedirect(app, server, name));
+      // The code that reads the variable may belong to a service that replaces it.
+      const isReplaced = projects.some((other) => other.root === root && name in other.own);
+      if (!isRedirectable || (!isReplaced && isInUse(app, server, name, files, mode)))
+        throw refusal(app, service, server, howToRedirect(app, server, name));
       doubtful.push({ ...server, setting: name, redirect });
     }
   }
@@ -127,11 +178,11 @@ function howToStopOverriding(server: OutsideServer): Text {
   );
 }
 
-function refusal(app: App, server: OutsideServer, next: Text): AppFileError {
+function refusal(app: App, service: string | undefined, server: OutsideServer, next: Text): AppFileError {
   const [setting, target] = [describeSetting(server) ?? text('', ''), describeServer(server)];
   return new AppFileError(
     app,
-    [app.config.env ? 'env' : app.config.servers ? 'servers' : 'start'],
+    service ? ['services', service] : [app.config.env ? 'env' : app.config.servers ? 'servers' : 'start'],
     text(
       `${setting.en} points to ${target.en}, outside the sandbox, so nothing was started`,
       `${setting['zh-cn']} 指向沙箱之外${target['zh-cn']}，因此没有启动任何程序`,

@@ -15,10 +15,13 @@ import { processRedactor, registerPassword, registerPasswordsIn } from '../../co
 import { mapStrings } from '../../common/redaction/redactor.ts';
 import { mapData } from '../../common/redaction/word-like-passwords.ts';
 import type { AppConfig } from '../service-file/schema.ts';
+import { expand, inheritedName, variablesIn, variablesUnder } from '../service-file/variables.ts';
 
 /** Paths, names from the service file and enumerations. They must stay valid even if a password is the same word. */
 const keptField =
   /^(?:|file|history|test|app|scenario|invariant|type|kind|name|fault|phase|side|outcome|server|service|process|target|of|by|lab|scene)$/;
+
+const secretName = /(password|passwd|secret|token|(api|secret|access)_?key)$/i;
 
 type Mask = (text: string) => string;
 
@@ -27,12 +30,21 @@ export class Credentials {
   readonly #probes = new Map<string, string>();
   #compiled: { readonly key: string; readonly mask: Mask } | undefined;
 
-  /** Starts with the credentials that are written in the service file. */
-  constructor({ env = {}, ready = [], scenarios }: AppConfig) {
-    for (const [name, value] of Object.entries(env)) {
-      if (typeof value !== 'string' || value.includes('${')) continue;
-      if (/(password|passwd|secret|token|(api|secret|access)_?key)$/i.test(name)) registerPassword(value);
+  /** Starts with the credentials that the service file contains or takes from the environment. */
+  constructor(config: AppConfig) {
+    const { scenarios, services = {} } = config;
+    const entries = [config, ...Object.values(services)];
+    const ready = entries.flatMap((entry) => entry.ready ?? []);
+    for (const [name, template] of entries.flatMap(({ env = {} }) => Object.entries(env))) {
+      if (typeof template !== 'string' || !variablesIn(template).every(inheritedName)) continue;
+      const value = expand(template, {});
+      if (secretName.test(name)) registerPassword(value);
       else if (value.includes('://')) registerPasswordsIn(value);
+    }
+    for (const { url = '' } of Object.values(services)) registerPasswordsIn(expand(url, {}));
+    for (const name of variablesUnder(config).flatMap((variable) => inheritedName(variable) ?? [])) {
+      const value = process.env[name];
+      if (value && (secretName.test(name) || /_(?:key|pass|pwd)$/i.test(name))) this.#add([value], registerPassword);
     }
     const steps = Object.values(scenarios).flatMap(({ before = [], together, after = [] }) => [
       ...before,

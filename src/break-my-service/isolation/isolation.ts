@@ -21,6 +21,8 @@ export class Isolation {
   readonly withheld: Text | undefined;
   /** The `lazy` servers that no serial run has used. It is undefined before the first run. */
   unused: readonly InspectedKind[] | undefined;
+  /** The services that have connected to no server in any serial run. Undefined stands for the main service. */
+  unconnected: readonly (string | undefined)[] = [];
   /** Whether the user chose to go on although some connections cannot be observed. */
   areGapsAccepted = false;
   readonly #app: App;
@@ -69,7 +71,19 @@ export class Isolation {
           `与辅助程序 ${name} 之间的流量没有解码，也没有注入故障。`,
         ),
       );
-    return [...unused, ...helpers, ...this.connections.notes, ...(this.withheld ? [this.withheld] : [])];
+    const unconnected = this.unconnected.map((name) =>
+      text(
+        `${name ?? 'The main service'} used no sandbox server in the serial runs. Any storage of its own received no faults.`,
+        `${name ? `${name} ` : '主服务'}在串行运行中没有使用沙箱中的服务器。如果它有自己的存储，该存储没有注入故障。`,
+      ),
+    );
+    return [
+      ...unused,
+      ...unconnected,
+      ...helpers,
+      ...this.connections.notes,
+      ...(this.withheld ? [this.withheld] : []),
+    ];
   }
 
   /** Directs each doubtful variable to a port of our own. A connection to that port proves that the variable is used. */

@@ -7,7 +7,9 @@ import { type Text, text } from '../../common/protocol/text.ts';
 import { formatList, joinSentences } from '../../engine/checkers/core/message-formatting.ts';
 import { startsJava } from '../../servers/driver-hooks/java-launchers.ts';
 import { editJsonFile } from '../service-file/edit.ts';
+import { refersTo } from '../service-file/services.ts';
 import { splitCommand } from '../service-file/syntax.ts';
+import { sqlServerOf } from './databases.ts';
 import { describeResponse, type HttpResponse } from './http.ts';
 import type { AppSandbox } from './sandbox.ts';
 import type { ServiceProcess } from './service-process.ts';
@@ -30,6 +32,31 @@ function unreached(servers: readonly InspectedKind[], processes: readonly Servic
   return servers.filter((kind) => !processes.some(({ gateway }) => gateway.reached.has(kind)));
 }
 
+interface Unconnected {
+  /** Undefined for the main service. */
+  readonly name: string | undefined;
+  /** The servers that the file gives the service. Without any, it may simply have no database. */
+  readonly expected: readonly InspectedKind[];
+}
+
+/** Returns the services that have connected to no server. A worker's connections say nothing about an instance. */
+function unconnected({ app }: AppSandbox, processes: readonly ServiceProcess[]): Unconnected[] {
+  if (app.servers.length === 0) return [];
+  const isSilent = ({ gateway }: ServiceProcess): boolean => gateway.reached.size === 0;
+  const named = processes.filter(({ service }) => service);
+  const silent = named.filter(isSilent).map(({ name, service: { database, start, env } = {} }) => ({
+    name,
+    expected: app.servers.filter(
+      (kind) => refersTo([start, env], kind) || (database && kind === sqlServerOf(app, name)),
+    ),
+  }));
+  if (!processes.every((one) => one.worker || one.service || isSilent(one))) return silent;
+  const isPrepared = app.config.prepare?.some((step) => 'sql' in step || 'run' in step);
+  const hasOwnData = isPrepared && named.every((one) => one.service?.database || isSilent(one));
+  const expected = app.servers.filter((kind) => named.length === 0 || (hasOwnData && kind === sqlServerOf(app)));
+  return [{ name: undefined, expected }, ...silent];
+}
+
 /**
  * @throws HumanError 'app-not-connected' unless the service has connected to every server that is not `lazy`, or the
  * user confirms that the others are lazy too.
@@ -37,26 +64,27 @@ function unreached(servers: readonly InspectedKind[], processes: readonly Servic
 export async function requireConnections(sandbox: AppSandbox, processes: readonly ServiceProcess[]): Promise<void> {
   const { app, signal, isolation } = sandbox;
   const required = app.servers.filter((kind) => !app.config.lazy?.includes(kind));
-  // A worker's connections say nothing about an instance that has none.
-  const isIsolated = (): boolean =>
-    !app.config.lazy?.length &&
-    sandbox.directory.started.size === 0 &&
-    processes.some(({ gateway, worker }) => !worker && gateway.reached.size === 0);
-  const missing = (): InspectedKind[] => (isIsolated() ? required : unreached(required, processes));
+  const silent = (): Unconnected | undefined =>
+    unconnected(sandbox, processes).find(
+      ({ expected }) => expected.length > 0 && expected.every((kind) => required.includes(kind)),
+    );
+  const missing = (): readonly InspectedKind[] => silent()?.expected ?? unreached(required, processes);
   const deadline = performance.now() + graceMs;
   while (missing().length > 0 && performance.now() < deadline && !signal.aborted) await delay(20);
   signal.throwIfAborted();
   const servers = missing();
   if (servers.length === 0) return;
   await isolation.connections.check();
-  if (await confirmLazy(sandbox, servers)) return;
+  const name = silent()?.name;
+  const who = name ? text(`The service ${name}`, `服务 ${name} `) : text('The service', '服务');
+  if (await confirmLazy(sandbox, servers, who)) return requireConnections(sandbox, processes);
   const names = namesOf(servers);
   const lazy = `"lazy": ${JSON.stringify([...(app.config.lazy ?? []), ...servers])}`;
   throw new HumanError(
     'app-not-connected',
     text(
-      `The service did not connect to ${names.en} through the sandbox, so it may be using a real server. No scenario request was sent.`,
-      `服务没有通过沙箱连接 ${names['zh-cn']}，可能正在使用真实的服务器。尚未发送任何场景请求。`,
+      `${who.en} did not connect to ${names.en} through the sandbox, so it may be using a real server. No scenario request was sent.`,
+      `${who['zh-cn']}没有通过沙箱连接 ${names['zh-cn']}，可能正在使用真实的服务器。尚未发送任何场景请求。`,
     ),
     text(
       `If the service connects on first use, as Spring Boot does, run dlab again with --lazy, or add ${lazy} to the file. Otherwise, pass the sandbox address in "env", under the name that the service reads.`,
@@ -65,12 +93,12 @@ export async function requireConnections(sandbox: AppSandbox, processes: readonl
   );
 }
 
-async function confirmLazy(sandbox: AppSandbox, servers: readonly InspectedKind[]): Promise<boolean> {
+async function confirmLazy(sandbox: AppSandbox, servers: readonly InspectedKind[], who: Text): Promise<boolean> {
   const { app, isolation, log } = sandbox;
   const names = namesOf(servers);
   const question = text(
-    `The service has not connected to ${names.en} yet. Send the requests anyway?`,
-    `服务尚未连接 ${names['zh-cn']}。仍要发送请求吗？`,
+    `${who.en} has not connected to ${names.en} yet. Send the requests anyway?`,
+    `${who['zh-cn']}尚未连接 ${names['zh-cn']}。仍要发送请求吗？`,
   );
   const detail = joinSentences([
     text(
@@ -104,27 +132,37 @@ export async function requireTraffic(
   processes: readonly ServiceProcess[],
   responses: readonly (HttpResponse | undefined)[] = [],
 ): Promise<void> {
-  const { app, isolation } = sandbox;
-  if (isolation.unused?.length === 0) return;
+  const { app, isolation, directory } = sandbox;
+  if (isolation.unused?.length === 0 && isolation.unconnected.length === 0) return;
   requireReadable(processes);
-  const instances = processes.filter(({ worker }) => !worker);
-  const isIsolated = !isolation.unused && instances.every(({ gateway }) => gateway.reached.size === 0);
-  const unused = unreached(isolation.unused ?? app.config.lazy ?? [], isIsolated ? [] : processes);
-  isolation.unused = unused;
+  const silent = unconnected(sandbox, processes).filter(
+    ({ name }) => !isolation.unused || isolation.unconnected.includes(name),
+  );
+  isolation.unconnected = silent.map(({ name }) => name);
+  isolation.unused = unreached(isolation.unused ?? app.config.lazy ?? [], processes);
+  const suspect = silent.find(
+    ({ name, expected }) => expected.length > 0 && (!name || directory.started.get(name)?.wasCalled),
+  );
+  const unused = suspect?.expected ?? isolation.unused;
   if (unused.length === 0) return;
 
+  const isIsolated = suspect !== undefined && !suspect.name;
+  const { start = [] } = (suspect?.name && app.config.services?.[suspect.name]) || app.config;
+  const who = suspect?.name
+    ? text(`The calls to ${suspect.name}`, `对 ${suspect.name} 的调用`)
+    : text('The requests', '这些请求');
   const names = namesOf(unused);
   const refusal = (...next: Text[]): HumanError =>
     new HumanError(
       'app-not-connected',
       text(
-        `The requests did not connect to ${names.en} through the sandbox, so they may have used a real server. No further request was sent.`,
-        `这些请求没有通过沙箱连接 ${names['zh-cn']}，可能使用了真实的服务器。之后没有再发送请求。`,
+        `${who.en} did not connect to ${names.en} through the sandbox, so they may have used a real server. No further request was sent.`,
+        `${who['zh-cn']}没有通过沙箱连接 ${names['zh-cn']}，可能使用了真实的服务器。之后没有再发送请求。`,
       ),
       joinSentences(next),
     );
   // Except in Java, a SQL driver may default to a Unix socket, which is not observed.
-  if (isIsolated || (unused.some(isDatabase) && !splitCommand(app.config.start).some(startsJava)))
+  if (isIsolated || (unused.some(isDatabase) && !splitCommand(start).some(startsJava)))
     throw refusal(
       ...responseAdvice(responses),
       text(

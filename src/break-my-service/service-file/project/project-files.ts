@@ -26,7 +26,8 @@ export class ProjectFiles {
   #size = 0;
   #sources: string[] | undefined;
 
-  constructor(root: string, commands: readonly string[]) {
+  /** @param omits receives the full path of a folder, and {@link commands} */
+  constructor(root: string, commands: readonly string[], omits?: (folder: string, commands: string) => boolean) {
     this.root = root;
     this.commands = commands.flatMap((command) => [command, this.#scriptOf(command)]).join('\n');
     const folders = [''];
@@ -34,6 +35,7 @@ export class ProjectFiles {
       for (const entry of this.#entriesOf(folder)) {
         const path = posix.join(folder, entry.name);
         if (!entry.isDirectory()) this.paths.push(path);
+        else if (omits?.(join(root, path), this.commands)) continue;
         else if ((!skippedFolder.test(entry.name) || javaPackage.test(path)) && folders.length < limits.folders)
           folders.push(path);
       }

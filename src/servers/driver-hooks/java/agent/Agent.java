@@ -22,7 +22,10 @@ public final class Agent implements ClassFileTransformer {
     private Agent(boolean tracksClasses) {
         this.tracksClasses = tracksClasses;
         for (Hook hook : Hook.values()) {
-            targets.add(hook.owner);
+            // A lab program loads every target at startup, and makes its calls with HttpURLConnection.
+            if (tracksClasses || !hook.isForHttp()) {
+                targets.add(hook.owner);
+            }
         }
     }
 

@@ -14,6 +14,7 @@ final class CallStack {
         "org.eclipse.persistence.", "org.apache.ibatis.", "org.mybatis.", "com.baomidou.", "com.github.pagehelper.",
         "org.springframework.", "org.aspectj.", "io.micrometer.", "io.opentelemetry.", "org.apache.catalina.",
         "org.apache.coyote.", "org.apache.tomcat.", "org.eclipse.jetty.", "io.undertow.", "org.jboss.", "org.xnio.",
+        "org.apache.http.", "org.apache.hc.", "okhttp3.", "okio.", "retrofit2.", "feign.", "cn.hutool.http.",
     };
     /** The parts of Spring that send commands for their own purposes. */
     private static final String[] FEATURES =

@@ -9,8 +9,11 @@ import java.util.function.Function;
  * commands from callbacks, for example when it repeats a script call after a NOSCRIPT error.
  */
 final class Callbacks {
-    /** The class name prefix by which a wrapper is recognized in a stack trace. */
-    static final String WRAPPER_PREFIX = "distributedlab.agent.Callbacks$";
+    /** The class name prefixes by which a wrapper is recognized in a stack trace. Each calls {@link #enter}. */
+    static final String[] WRAPPERS = {
+        "distributedlab.agent.Callbacks$", "okhttp3.RealCall$AsyncCall",
+        "okhttp3.internal.connection.RealCall$AsyncCall",
+    };
     private static final ThreadLocal<Origin> RUNNING = new ThreadLocal<>();
 
     private Callbacks() {
@@ -69,7 +72,7 @@ final class Callbacks {
         return callback;
     }
 
-    private static Origin enter(Origin origin) {
+    static Origin enter(Origin origin) {
         Origin outer = RUNNING.get();
         RUNNING.set(origin);
         return outer;

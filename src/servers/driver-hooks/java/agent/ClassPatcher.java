@@ -2,11 +2,14 @@ package distributedlab.agent;
 
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.UnaryOperator;
 import org.objectweb.asm.ClassReader;
 import org.objectweb.asm.ClassVisitor;
 import org.objectweb.asm.ClassWriter;
+import org.objectweb.asm.FieldVisitor;
 import org.objectweb.asm.Label;
 import org.objectweb.asm.MethodVisitor;
 import org.objectweb.asm.Opcodes;
@@ -58,10 +61,20 @@ public final class ClassPatcher implements UnaryOperator<byte[]>, Opcodes {
 
     private static final class PatchedClass extends ClassVisitor {
         private final String owner;
+        /** The descriptors of the instance fields that hold objects, keyed by ".name". ASM visits fields first. */
+        private final Map<String, String> fields = new HashMap<>();
 
         PatchedClass(ClassVisitor next, String owner) {
             super(ASM9, next);
             this.owner = owner;
+        }
+
+        @Override
+        public FieldVisitor visitField(int access, String name, String descriptor, String generic, Object value) {
+            if ((access & ACC_STATIC) == 0 && descriptor.startsWith("L")) {
+                fields.put("." + name, descriptor);
+            }
+            return super.visitField(access, name, descriptor, generic, value);
         }
 
         @Override
@@ -73,10 +86,10 @@ public final class ClassPatcher implements UnaryOperator<byte[]>, Opcodes {
                 }
                 List<Integer> slots = new ArrayList<>();
                 for (String value : hook.values) {
-                    slots.add(slotOf(value, access, descriptor));
+                    slots.add(slotOf(fields.containsKey(value) ? Hook.THIS : value, access, descriptor));
                 }
                 if (!slots.contains(-1) && (access & ACC_BRIDGE) == 0) {
-                    visitor = new PatchedMethod(visitor, hook, slots, Type.getReturnType(descriptor));
+                    visitor = new PatchedMethod(visitor, hook, slots, fields, Type.getReturnType(descriptor));
                 }
             }
             return visitor;
@@ -146,12 +159,14 @@ public final class ClassPatcher implements UnaryOperator<byte[]>, Opcodes {
     private static final class PatchedMethod extends MethodVisitor {
         private final Hook hook;
         private final List<Integer> slots;
+        private final Map<String, String> fields;
         private final Type result;
 
-        PatchedMethod(MethodVisitor next, Hook hook, List<Integer> slots, Type result) {
+        PatchedMethod(MethodVisitor next, Hook hook, List<Integer> slots, Map<String, String> fields, Type result) {
             super(ASM9, next);
             this.hook = hook;
             this.slots = slots;
+            this.fields = fields;
             this.result = result;
         }
 
@@ -200,8 +215,12 @@ public final class ClassPatcher implements UnaryOperator<byte[]>, Opcodes {
 
         /** Calls the bridge with the top {@code onStack} values of the operand stack, followed by the hook's values. */
         private void callHook(int onStack) {
-            for (int slot : slots) {
-                mv.visitVarInsn(ALOAD, slot);
+            for (int index = 0; index < slots.size(); index++) {
+                String value = hook.values[index];
+                mv.visitVarInsn(ALOAD, slots.get(index));
+                if (fields.containsKey(value)) {
+                    mv.visitFieldInsn(GETFIELD, hook.owner, value.substring(1), fields.get(value));
+                }
             }
             for (int count = onStack + slots.size(); count < BRIDGE_VALUES; count++) {
                 mv.visitInsn(ACONST_NULL);

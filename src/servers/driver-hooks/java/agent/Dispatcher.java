@@ -5,6 +5,7 @@ import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.function.Function;
 
 /**
@@ -67,6 +68,38 @@ public final class Dispatcher implements Function<Object[], Object> {
                 break;
             case ZOOKEEPER_WRITE:
                 ZooKeeperPackets.writing((SocketChannel) first, (ByteBuffer) second);
+                break;
+            case JDK_CREATED:
+            case OKHTTP_CREATED:
+            case OKHTTP_3_CREATED:
+            case WEB_CLIENT_CREATED:
+            case REST_CLIENT_CREATED:
+                QueuedCommands.created(first, Budget.REQUEST);
+                break;
+            case JDK_ATTEMPTED:
+            case JDK_ASSIGNED:
+            case WEB_CLIENT_COPIED:
+            case WEB_CLIENT_BUILT:
+                QueuedCommands.inherit(first, second);
+                break;
+            case JDK_CONNECTED:
+                HttpCalls.jdkConnected(first, (SocketChannel) second);
+                break;
+            case JDK_QUEUED:
+                HttpCalls.jdkQueued(first, second, (List<?>) third);
+                break;
+            case OKHTTP_RUNNING:
+            case OKHTTP_3_RUNNING:
+                Callbacks.enter(QueuedCommands.take(first));
+                break;
+            case WEB_CLIENT_ASSIGNED:
+                QueuedCommands.inherit(Members.call(Members.read(second, "request"), "channel"), first);
+                break;
+            case REST_CLIENT_ASSIGNED:
+                QueuedCommands.inherit(Members.call(second, "channel"), first);
+                break;
+            case NETTY_HTTP_ENCODED:
+                HttpCalls.nettyEncoded(Members.call(first, "channel"), (List<?>) second);
                 break;
             default:
                 break;

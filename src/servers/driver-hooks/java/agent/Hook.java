@@ -32,7 +32,33 @@ enum Hook {
 
     ZOOKEEPER_CREATED("org/apache/zookeeper/ClientCnxn$Packet", Hook.EXIT, "<init>", Hook.THIS),
     ZOOKEEPER_ENCODED("org/apache/zookeeper/ClientCnxn$Packet", Hook.EXIT, "createBB", Hook.THIS),
-    ZOOKEEPER_WRITE("org/apache/zookeeper/ClientCnxnSocketNIO", Hook.CHANNEL_WRITE, null);
+    ZOOKEEPER_WRITE("org/apache/zookeeper/ClientCnxnSocketNIO", Hook.CHANNEL_WRITE, null),
+
+    // The remaining hooks are for HTTP clients.
+    JDK_CREATED("jdk/internal/net/http/MultiExchange", Hook.EXIT, "<init>", Hook.THIS),
+    JDK_ATTEMPTED("jdk/internal/net/http/MultiExchange", Hook.RESULT, "getExchange", Hook.THIS),
+    JDK_ASSIGNED("jdk/internal/net/http/Http1Exchange", Hook.EXIT, "<init>",
+        Hook.THIS, "jdk/internal/net/http/Exchange"),
+    JDK_CONNECTED("jdk/internal/net/http/PlainHttpConnection", Hook.ENTRY, "getConnectionFlow", Hook.THIS, ".chan"),
+    JDK_QUEUED("jdk/internal/net/http/Http1Exchange", Hook.ENTRY, "appendToOutgoing",
+        Hook.THIS, ".connection", "java/util/List"),
+
+    OKHTTP_CREATED("okhttp3/internal/connection/RealCall$AsyncCall", Hook.EXIT, "<init>", Hook.THIS),
+    OKHTTP_RUNNING("okhttp3/internal/connection/RealCall$AsyncCall", Hook.ENTRY, "run", Hook.THIS),
+    OKHTTP_3_CREATED("okhttp3/RealCall$AsyncCall", Hook.EXIT, "<init>", Hook.THIS),
+    OKHTTP_3_RUNNING("okhttp3/RealCall$AsyncCall", Hook.ENTRY, "execute", Hook.THIS),
+
+    WEB_CLIENT_CREATED(Hook.WEB_CLIENT_BUILDER, Hook.EXIT, "<init>", Hook.THIS, "java/net/URI"),
+    WEB_CLIENT_COPIED(Hook.WEB_CLIENT_BUILDER, Hook.EXIT, "<init>",
+        Hook.THIS, "org/springframework/web/reactive/function/client/ClientRequest"),
+    WEB_CLIENT_BUILT(Hook.WEB_CLIENT_BUILDER, Hook.RESULT, "build", Hook.THIS),
+    WEB_CLIENT_ASSIGNED(Hook.WEB_CLIENT_BUILDER + "$BodyInserterRequest", Hook.ENTRY, "writeTo",
+        Hook.THIS, "org/springframework/http/client/reactive/ClientHttpRequest"),
+    REST_CLIENT_CREATED(Hook.REST_CLIENT_REQUEST, Hook.ENTRY, "executeInternal", Hook.THIS),
+    REST_CLIENT_ASSIGNED(Hook.REST_CLIENT_REQUEST, Hook.ENTRY, "send",
+        Hook.THIS, "reactor/netty/http/client/HttpClientRequest"),
+    NETTY_HTTP_ENCODED("io/netty/handler/codec/http/HttpClientCodec$Encoder", Hook.EXIT, "encode",
+        Hook.CONTEXT, "java/util/List");
 
     /** At the start of the method. */
     static final int ENTRY = 0;
@@ -48,13 +74,16 @@ enum Hook {
     static final String THIS = "this";
     private static final String CONTEXT = "io/netty/channel/ChannelHandlerContext";
     private static final String BUFFER = "io/netty/buffer/ByteBuf";
+    private static final String WEB_CLIENT_BUILDER =
+        "org/springframework/web/reactive/function/client/DefaultClientRequestBuilder";
+    private static final String REST_CLIENT_REQUEST = "org/springframework/http/client/ReactorClientHttpRequest";
 
     /** The internal name of the class. */
     final String owner;
     final int point;
     /** The method's name, or null for all methods. */
     final String method;
-    /** The values that the hook receives. Each is {@link #THIS} or the internal name of a parameter's type. */
+    /** The values that the hook receives. Each is {@link #THIS}, ".field" or a parameter's internal type name. */
     final String[] values;
 
     Hook(String owner, int point, String method, String... values) {
@@ -62,5 +91,9 @@ enum Hook {
         this.point = point;
         this.method = method;
         this.values = values;
+    }
+
+    boolean isForHttp() {
+        return compareTo(JDK_CREATED) >= 0;
     }
 }

@@ -3,8 +3,10 @@ package distributedlab.agent;
 /** The line of the user's code that called a driver, and the thread that ran it. */
 final class Origin {
     /** The drivers that write each command to the socket during the call that issues it. */
-    static final String[] BLOCKING_DRIVERS =
-        {"org.postgresql.", "com.mysql.", "org.mariadb.jdbc.", "sun.net.www."};
+    static final String[] BLOCKING_DRIVERS = {
+        "org.postgresql.", "com.mysql.", "org.mariadb.jdbc.", "sun.net.www.", "org.apache.http.", "org.apache.hc.",
+        "okhttp3.",
+    };
     /**
      * Classes that run work on behalf of other callers. The frames below them belong to the code that happened to
      * trigger the work, for example by releasing a connection, so they do not show who issued the command.
@@ -52,7 +54,7 @@ final class Origin {
         int index = 0;
         for (; index < frames.length && !runsOtherWork(frames[index]); index++) {
             StackTraceElement frame = frames[index];
-            if (frame.getClassName().startsWith(Callbacks.WRAPPER_PREFIX)) {
+            if (isIn(Callbacks.WRAPPERS, frame) && !isBeingCreated(frame)) {
                 return inDriver ? Callbacks.runningOrigin() : null;
             }
             String file = SourceFiles.pathOf(frame);
@@ -66,6 +68,12 @@ final class Origin {
         }
         CallStack stack = CallStack.ofLibraries(frames, inDriver ? index : 0);
         return stack.isEmpty() ? null : new Origin(SourceFiles.UNKNOWN, 0, 0, stack);
+    }
+
+    /** A patched constructor calls its hook through a method that the agent has added to the same class. */
+    private static boolean isBeingCreated(StackTraceElement frame) {
+        String method = frame.getMethodName();
+        return method.equals("<init>") || method.startsWith("distributedLab$");
     }
 
     /** Returns the index of the scheduler that runs a callback, or the number of frames if there is none. */

@@ -20,6 +20,20 @@ final class QueuedCommands {
         }
     }
 
+    /** Passes a command's origin on to the object that carries the command next. */
+    static void inherit(Object carrier, Object command) {
+        synchronized (ORIGINS) {
+            ORIGINS.put(carrier, ORIGINS.get(command));
+        }
+    }
+
+    /** Returns an origin only once, because the carrier may be reused for another command. */
+    static Origin take(Object carrier) {
+        synchronized (ORIGINS) {
+            return ORIGINS.remove(carrier);
+        }
+    }
+
     static Origin originOf(Object command) {
         synchronized (ORIGINS) {
             return ORIGINS.get(command);

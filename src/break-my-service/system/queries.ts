@@ -26,8 +26,10 @@ export async function runQuery(
   const home = databaseOf(sandbox, entry);
   if (!home) return undefined;
   const name = path.at(-1);
+  const unknown: (readonly string[])[] = [];
   const sourceOf = async (parts: readonly string[]): Promise<string | undefined> => {
     const table = await tableNamed(sandbox, home, parts);
+    if (!table) unknown.push(parts);
     if (!table || (home.dialect !== 'postgres' && table.database.kind === home.kind)) return undefined;
     const source = table.database.data === home.data ? table.id : await copyOf(table, home);
     if (source) return source;
@@ -52,7 +54,12 @@ export async function runQuery(
     if (error instanceof AppFileError) throw error;
     const message = errorMessage(error);
     const why = text(`the query "${name}" failed: ${message}`, `查询“${name}”执行失败：${message}`);
-    throw new AppFileError(sandbox.app, path, why, await adviceFor(sandbox, home, message).catch(() => undefined));
+    throw new AppFileError(
+      sandbox.app,
+      path,
+      why,
+      await adviceFor(sandbox, home, message, unknown).catch(() => undefined),
+    );
   }
 }
 
@@ -74,7 +81,13 @@ async function tableNamed(
   return known.get(id);
 }
 
-async function adviceFor(sandbox: AppSandbox, home: SqlDatabase, message: string): Promise<Text | undefined> {
+/** @param unknown the qualified names that are not tables of any service */
+async function adviceFor(
+  sandbox: AppSandbox,
+  home: SqlDatabase,
+  message: string,
+  unknown: readonly (readonly string[])[],
+): Promise<Text | undefined> {
   if (ownDatabases(sandbox.app).length === 0) return undefined;
   if (/^operator does not exist:.* text\b/.test(message)) {
     return text(
@@ -82,12 +95,14 @@ async function adviceFor(sandbox: AppSandbox, home: SqlDatabase, message: string
       '来自其他数据库的枚举按文本读取。请把另一个值也转换为文本，例如 status::text。',
     );
   }
-  const table = /^(?:relation|Table) ["'](?:.*\.)?(.+)["'] does(?: not|n't) exist/.exec(message)?.[1];
-  if (!table && !/^(Unknown database|cross-database)/.test(message)) return undefined;
+  const table =
+    /^(?:relation|Table) ["'](?:.*\.)?(.+)["'] does(?: not|n't) exist/.exec(message)?.[1] ??
+    unknown.find(([database]) => message === `Unknown database '${database}'`)?.at(-1);
+  if (!table) return undefined;
   const quote = (name: string): string => (/^[a-z_][a-z\d_]*$/.test(name) ? name : quoteName(name, home.dialect));
   const databases = databasesOf(sandbox);
   for (const database of databases) {
-    if (!table || !(await findTable(database, table))) continue;
+    if (!(await findTable(database, table))) continue;
     const name = `${quote(database.name)}.${quote(table)}`;
     return text(
       `The database "${database.name}" has this table. Write ${name}.`,

@@ -7,6 +7,7 @@ import { emptyView, type View } from '../../src/common/protocol/panel-state.ts';
 import { text } from '../../src/common/protocol/text.ts';
 import { earlyUnlock } from '../support/app-history.ts';
 import { findingsOf } from '../support/axe.ts';
+import { recordedCalls } from '../support/recorded-calls.ts';
 import { assertFits, assertReadable, onePanel } from './panel-fixture.ts';
 
 const lesson = { lab: 'redis-lock', scene: 'crash' };
@@ -83,6 +84,30 @@ describe("a run of the user's service", () => {
     ]);
     await page.getByRole('button', { name: 'Full SQL' }).press('Enter');
     await page.getByText('SELECT a, b FROM t').waitFor();
+  });
+
+  it('shows a call that its compensation overtook in every tab, and follows it into the callee by keyboard', async () => {
+    const panel = await open({ width: 490 });
+    const { page } = panel;
+    await panel.snapshot(viewOf(recordedCalls().late));
+    const story = /POST \/reserve.*delayed.*timed out.*POST \/cancel.*arrives late.*INSERT INTO reservation/s;
+    assert.match(await page.locator('.sequence').innerText(), story);
+    const arrival = page.getByRole('button', { name: /arrives late.*orders\.mjs:10/ });
+    assert.match((await arrival.getAttribute('aria-description')) ?? '', /A to inventory/);
+    await arrival.press('ArrowDown');
+    const write = page.locator('.row[aria-current=step]:focus', { hasText: 'inventory.mjs:6' });
+    await write.locator('.handling').waitFor();
+    assert.deepEqual(await findingsOf(page), []);
+    await panel.selectTab('Timeline');
+    assert.match(await page.getByRole('tabpanel').innerText(), story);
+    await panel.selectTab('Commands');
+    assert.match(
+      await page.getByRole('tabpanel').innerText(),
+      /Outcome unknown\s+POST \/reserve\s+Parameters \{"order":7\}/,
+    );
+    await panel.selectTab('Sequence');
+    await assertFits(panel, 'app-calls');
+    await assertReadable(panel);
   });
 
   it('shows a proposed finding as a difference to review', async () => {

@@ -119,10 +119,17 @@ function labelsOf(
   const changes = row.changes.map(({ at, text }): Label => {
     const [x, size] = [columns.get(at) ?? 0, Math.ceil(measure(text[language], false)) + labelPadding];
     const left = at === from && to.length > 0 ? x - size / 2 : x + 3;
-    return { kind: 'change', text: text[language], reply: '', width: size, left, anchor: [x - 8, x + 8] };
+    return {
+      kind: 'change',
+      text: text[language],
+      reply: '',
+      width: size,
+      left,
+      anchor: row.isHttp ? anchor : [x - 8, x + 8],
+    };
   });
   const labels: Label[] = [{ kind: 'label', text, reply, width, left, anchor }, ...changes];
-  if (!showsSource || !row.line || !/^(call|command)-/.test(row.id)) return labels;
+  if (!showsSource || !row.line || kind === 'response' || kind === 'missing' || to.length === 0) return labels;
   const source = sourceLineText(row.line);
   const size = Math.ceil((measure(source, false) + labelPadding) * compactScale);
   return [

@@ -26,7 +26,7 @@ export function drawRow(frame: Frame, { columns }: DiagramLayout, layout: RowLay
   const [first = [], ...others] = lines;
   const title = [formatTime(row.time), row.line && sourceLineText(row.line)].filter(Boolean).join(' · ');
   return html`<li class=${state.followsGap ? 'after-gap' : nothing}>
-    <button class="row is-${row.kind} is-${row.status} ${row.role ? `has-role is-${row.role}` : ''}" title=${title}
+    <button class="row is-${row.kind} is-${row.status} ${row.isHttp ? 'is-http' : ''} ${row.role ? `has-role is-${row.role}` : ''}" title=${title}
       aria-description=${descriptionOf(frame, row)} aria-current=${state.isSelected ? 'step' : 'false'}
       tabindex=${state.isTabStop ? 0 : -1} @click=${state.select}
       @dblclick=${() => row.line && frame.act.post({ type: 'goto', line: row.line })}>
@@ -67,20 +67,18 @@ function arrow(
   columns: DiagramLayout['columns'],
 ): TemplateResult | typeof nothing {
   if (to.length === 0) return nothing;
-  const sender = columns.get(from) ?? 0;
-  // A delayed request stops halfway, and continues from there in a later row.
-  const halfway = (sender + (columns.get(to[0] ?? '') ?? 0)) / 2;
-  const start = status === 'late' ? halfway : sender;
+  const start = columns.get(from) ?? 0;
   const isLost = status === 'undelivered' || (kind !== 'message' && status === 'unanswered');
-  const isLink = (kind === 'fault' || kind === 'recovery') && (status === 'ok' || status === 'delayed');
+  const isLink = (kind === 'fault' || kind === 'recovery') && status === 'ok';
   const y = heights.arrow / 2 - 0.5;
   const parts = to.map((id) => {
     const target = columns.get(id) ?? 0;
     const direction = Math.sign(target - start);
-    const end = isLost ? target - direction * 16 : status === 'delayed' ? halfway : target;
+    const end = isLost || status === 'delayed' ? target - direction * 16 : target;
     const head = isLost ? `M${end - 4} ${y - 4}l8 8m0 -8l-8 8` : `M${end} ${y}l${-7 * direction} -3v6z`;
+    const pauseSign = `M${end} ${y - 4}v8m${4 * direction} 0v-8`;
     return svg`<path class="shaft" d="M${start} ${y}H${end}"></path>
-      <path class="head" d=${isLink ? `M${end} ${y - 3}v6` : head}></path>`;
+      <path class="head" d=${isLink ? `M${end} ${y - 3}v6` : status === 'delayed' ? pauseSign : head}></path>`;
   });
   return html`<svg class="sequence-arrow" height=${heights.arrow} aria-hidden="true">${parts}<circle cx=${start + 0.5} cy=${y} r="2"></circle></svg>`;
 }

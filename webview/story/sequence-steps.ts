@@ -14,11 +14,11 @@ const maxStepsWithCalls = 8;
 /** A step lists only as many changes as fit in this many characters. */
 const maxLength = 105;
 
-function rankOf({ id, role, kind, status, changes, priority }: SequenceRow): number {
+function rankOf({ isHttp, role, kind, status, changes, priority }: SequenceRow): number {
   if (priority < essential) return priority;
   if (role) return priority + 5;
   if (kind === 'fault' || kind === 'missing') return priority + 3;
-  if (/^(call|timeout)-/.test(id)) return priority + (status === 'ok' ? 2.5 : 3);
+  if (isHttp && kind !== 'response') return priority + (status === 'ok' ? 2.5 : 3);
   return priority + (status !== 'ok' && status !== 'pending' ? 2 : Math.min(changes.length, 1));
 }
 
@@ -47,7 +47,7 @@ export function sequenceSteps(model: RunModel): StoryStep[] {
   }));
 }
 
-function stepText({ id, kind, from, to, label, reply, status, changes, count }: SequenceRow): Text {
+function stepText({ isHttp, kind, from, to, label, reply, status, changes, count }: SequenceRow): Text {
   const route = strings.route(from, to);
   if (kind === 'missing') return withColon(route, strings.neverSent(label));
   const result = reply ?? (kind === 'message' ? statusLabels[status] : undefined);
@@ -55,7 +55,7 @@ function stepText({ id, kind, from, to, label, reply, status, changes, count }: 
   for (let shown = changes.length; shown > 0; shown--) {
     const list = listOf(changes.slice(0, shown).map((change) => change.text));
     const full = text(`${action.en} (${list.en})`, `${action['zh-cn']}（${list['zh-cn']}）`);
-    if (full.en.length <= maxLength || id.startsWith('call-')) return full;
+    if (full.en.length <= maxLength || isHttp) return full;
   }
   return action;
 }

@@ -17,6 +17,7 @@ export interface DraftRow {
   changes: Change[];
   /** A fact about a call that is shown at its receiver, as a change is. */
   remark?: Text | undefined;
+  isHttp?: boolean;
   count: number;
   events: number[];
   line: SourceLine | undefined;

@@ -46,6 +46,8 @@ export interface SequenceRow {
    * and a 'late' one arrives from there.
    */
   readonly status: 'ok' | 'pending' | 'refused' | 'failed' | 'undelivered' | 'unanswered' | 'delayed' | 'late';
+  /** Whether the row is part of an HTTP call between the user's services. */
+  readonly isHttp?: boolean | undefined;
   readonly changes: readonly StateChange[];
   /** In step mode, the number of the move that this row shows. */
   readonly move?: number | undefined;

@@ -81,10 +81,12 @@ export function finishRows(
       label,
       reply,
       status,
+      isHttp: draft.isHttp,
       changes: changesOf(run, draft),
       count,
       events,
-      line: (spansServices(run.model) && draft.line) || (isBlamed && line) || lineOf(run, draft),
+      // A diagram across services prints each line, so no other line may stand in for it.
+      line: spansServices(run.model) ? draft.line : (isBlamed && line) || lineOf(run, draft),
       requestId,
       involved: [draft.from, ...draft.to],
       leaders: leadersAt(run, time).map(({ service }) => service),

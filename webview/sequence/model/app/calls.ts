@@ -1,5 +1,8 @@
 /** Builds the rows of an HTTP call. An injected fault is drawn on the request or response that it affected. */
+
+import { framesOf } from '../../../../src/common/protocol/call-stack.ts';
 import { formatDuration } from '../../../../src/common/protocol/duration.ts';
+import type { SourceLine } from '../../../../src/common/protocol/history.ts';
 import { type Text, text } from '../../../../src/common/protocol/text.ts';
 import { asRow } from '../../../../src/common/run-model/json-rows.ts';
 import type { FaultInterval, RunOperation } from '../../../../src/common/run-model/model-types.ts';
@@ -84,8 +87,10 @@ export function httpCallRows(
   const request: DraftRow = {
     ...row,
     id: `call-${call.op}`,
+    line: lineOfCall(model, call),
     reply: undefined,
     status: first || call.outcome === 'pending' ? 'ok' : 'undelivered',
+    isHttp: true,
     remark: keyRemark(model, call),
     ...(stopped && { kind: 'fault', ...stopped }),
   };
@@ -93,7 +98,10 @@ export function httpCallRows(
   const isAnswered = call.outcome === 'ok' && first?.outcome === 'ok' && (first.to ?? 0) <= (call.to ?? 0);
   const rows = [request];
   const add = (fields: Pick<DraftRow, 'id' | 'time' | 'label'> & Partial<DraftRow>): void =>
-    void rows.push(draftRow({ from: call.process, line: call.line, weight: row.weight, ...fields }));
+    void rows.push({
+      ...draftRow({ from: call.process, line: request.line, weight: row.weight, ...fields }),
+      isHttp: true,
+    });
 
   for (const delivery of deliveries) {
     const { op, process, from, to, outcome, reply } = delivery;
@@ -128,12 +136,8 @@ export function httpCallRows(
       time: to,
       from: process,
       to: [call.process],
-      label: response,
-      reply: isReceived
-        ? undefined
-        : isDropped
-          ? text('response lost', '响应丢失')
-          : text('not received', '调用方未收到'),
+      label: isDropped ? text(`response lost (${response.en})`, `响应丢失（${response['zh-cn']}）`) : response,
+      reply: isReceived || isDropped ? undefined : text('not received', '调用方未收到'),
       status,
       events: run.endOf(delivery),
     });
@@ -163,4 +167,19 @@ function endingOf(model: RunModel, call: RunOperation): Text | undefined {
   if (killed.some(({ target }) => target === service) || (delivery?.outcome === 'info' && (delivery.to ?? 0) <= to))
     return text('connection lost', '连接断开');
   return callFaults(model).has(call) ? timeout : text(`no response after ${length}`, `${length} 后仍无响应`);
+}
+
+const lineKey = ({ file, line }: SourceLine): string => `${file}:${line}`;
+
+/** The lines that lead to calls of several routes, as those of an HTTP helper do. */
+const sharedLines = cachedIndex((model: RunModel) => {
+  const uses = httpCallsOf(model).flatMap(({ name, invoke }) => framesOf(invoke).map((frame) => ({ name, frame })));
+  const byLine = [...Map.groupBy(uses, ({ frame }) => lineKey(frame))];
+  return new Set(byLine.flatMap(([key, same]) => (same.some(({ name }) => name !== same[0]?.name) ? key : [])));
+});
+
+/** Returns the innermost line that is specific to a call's route. */
+function lineOfCall(model: RunModel, { invoke, line }: RunOperation): SourceLine | undefined {
+  const own = framesOf(invoke).find((frame) => !frame.library && !sharedLines(model).has(lineKey(frame)));
+  return own ? { file: own.file, line: own.line } : line;
 }

@@ -2,6 +2,7 @@
 
 import { fieldOf } from '../../../../src/common/run-model/json-rows.ts';
 import type { RunOperation } from '../../../../src/common/run-model/model-types.ts';
+import { httpCallOf } from '../../../model/http-calls.ts';
 import type { DraftRow } from '../draft-row.ts';
 import type { RunIndex } from '../run-index.ts';
 import { essential } from '../sequence-types.ts';
@@ -60,18 +61,25 @@ export function rankCommands(run: RunIndex, commands: readonly CommandRow[]): vo
     if (subjects.some((one) => written.has(one) && read.has(one))) return priorities.contended;
     return kind === 'read' && commands.length > shortRun ? 0 : priorities[kind];
   };
-  const loops = Map.groupBy(commands.filter(priorityOf), ({ task, row, kind, operation: { service, name, reply } }) =>
-    kind === 'call'
-      ? `${task} ${service} ${name} ${fieldOf(reply, 'status')}`
-      : `${task} ${row.label.en.replace(/'[^']*'|\b\d+/g, '')}`,
-  );
+  const loops = Map.groupBy(commands.filter(priorityOf), loopOf);
   for (const loop of loops.values()) {
     for (const [i, command] of loop.entries()) {
       const isInner = loop.length > shortLoop && command.kind !== 'end' && i > 0 && i < loop.length - 1;
-      command.row.weight = isInner ? 0 : priorityOf(command);
+      const mayBeRetry = command.kind === 'call' && cited.has(loop[i - 1] ?? command);
+      command.row.weight = isInner && !mayBeRetry ? 0 : priorityOf(command);
     }
   }
   rankWithinCalls(run, commands, cited);
+}
+
+/** Returns a key that is equal for the iterations of a loop. Calls to one route can name different actions in their bodies. */
+function loopOf({ task, row, kind, operation }: CommandRow): string {
+  if (kind !== 'call') return `${task} ${row.label.en.replace(/'[^']*'|\b\d+/g, '')}`;
+  const { service, name, reply } = operation;
+  const words = JSON.stringify(httpCallOf(operation)?.body ?? '')
+    .split(/[^\w-]+/)
+    .filter((word) => !/\d/.test(word));
+  return [task, service, name, fieldOf(reply, 'status'), ...words].join(' ');
 }
 
 /** A command is shown only with the calls that led to it, and a call is always shown with the writes that it caused. */

@@ -224,7 +224,7 @@ describe('Break My Service in VS Code', function () {
 
   it('adds a sample, and offers to run it', async () => {
     await window.clear();
-    await window.command('Distributed Lab: Add a Sample Service…', 'Express');
+    await window.command('Distributed Lab: Add a Sample Service…', 'Express shop');
     await window.message('Added shop-express').getByRole('button', { name: 'Find Its Bugs' }).waitFor();
     assert.ok((await readdir(join(folder, 'shop-express'))).includes('buggy.mjs'));
   });

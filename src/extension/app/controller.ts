@@ -66,7 +66,7 @@ export class AppController {
       case 'acceptInvariants':
         return acceptInvariants(target);
       case 'addSampleService':
-        return addSampleService(this.#host.dist);
+        return addSampleService(this.#host.dist, argument);
       case 'showServiceResult':
         return this.#results.showSearch();
       case 'replayServiceCase':

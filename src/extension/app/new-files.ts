@@ -53,16 +53,24 @@ export async function addServiceRequest({ path }: Target): Promise<void> {
   offer(message, text('Run Scenario', '运行场景'), 'breakMyService', { path: file, scenario });
 }
 
-export async function addSampleService(dist: string): Promise<void> {
+/** @param wanted the folder name of a sample. With any other value, the user chooses one. */
+export async function addSampleService(dist: string, wanted: unknown): Promise<void> {
   const root = await chooseFolder();
-  const items = sampleServices.map((value) => ({ label: value.label, detail: localize(value.setup), value }));
-  const sample = root && (await pick(items, vscode.l10n.t('Choose a sample service')));
+  const items = sampleServices.map((value) => ({
+    label: localize(value.title),
+    description: localize(value.topics),
+    detail: localize(value.setup),
+    value,
+  }));
+  const named = sampleServices.find(({ folder }) => folder === wanted);
+  const sample = root && (named ?? (await pick(items, vscode.l10n.t('Choose a sample service'))));
   if (!root || !sample) return;
   const { folder, setup } = sample;
   const outcome = (await copySample(dist, folder, root))
     ? text(`Added ${folder}.`, `已添加 ${folder}。`)
     : unchanged(folder);
   const path = join(root, folder, 'buggy.app.json');
+  if (existsSync(path)) await show(path);
   offer([outcome, setup], text('Find Its Bugs', '查找其中的缺陷'), 'breakMyService', { path });
 }
 

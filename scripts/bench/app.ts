@@ -1,59 +1,24 @@
 /**
- * Compares the cost of a Break My Service run with the cost of its requests, on the fixed Express sample.
- * It then counts the runs of a search on a larger service. Usage: `npm run bench:app -- [cost|order]`
+ * Compares the cost of a Break My Service run with the cost of its requests, on the fixed Express samples.
+ * It then counts the runs of a search on a larger service. Usage: `npm run bench:app -- [cost|calls|order]`
  */
-import { Agent } from 'node:http';
 import { join } from 'node:path';
 import type { CaseRun } from '../../src/break-my-service/run/run-case.ts';
 import { CaseMap } from '../../src/break-my-service/search/case-map.ts';
 import type { ScenarioRunner } from '../../src/break-my-service/search/scenario-runner.ts';
 import { readApp } from '../../src/break-my-service/service-file/read.ts';
 import { type AppSession, withAppSession } from '../../src/break-my-service/session.ts';
-import { launchOf } from '../../src/break-my-service/system/environment.ts';
-import { type HttpTarget, startRequest } from '../../src/break-my-service/system/http.ts';
-import { Program } from '../../src/break-my-service/system/program.ts';
-import type { AppSandbox } from '../../src/break-my-service/system/sandbox.ts';
-import { freePort } from '../../src/common/platform/free-port.ts';
-import { retryUntilReady } from '../../src/common/platform/timeouts.ts';
 import { parseSettings } from '../../src/common/protocol/settings.ts';
 import { releaseAll } from '../../src/servers/runtimes/cleanup/sweep.ts';
 import { root } from '../setup/project-paths.ts';
+import { measureCalls } from './app-calls.ts';
+import { DirectServices, rowOf, type Sample } from './app-direct.ts';
 import { measureOrder } from './app-order.ts';
-import { digits, median, printTable, timed } from './statistics.ts';
-
-/** The duration of a run, and of the direct requests just before it, in milliseconds. */
-interface Sample {
-  readonly trial: number;
-  readonly plain: number;
-}
+import { printTable } from './statistics.ts';
 
 const samples = 200;
 const app = await readApp(join(root, 'sample/shop-express'), 'fixed.app.json');
-const direct: (HttpTarget & { readonly program: Program })[] = [];
-
-/** Starts an instance that connects straight to the servers and has no driver hooks. */
-async function startDirect(sandbox: AppSandbox): Promise<void> {
-  const port = await freePort();
-  const launch = launchOf(sandbox, app.config.start, sandbox.endpoints, { port });
-  const program = new Program({ ...launch, env: { ...launch.env, PGAPPNAME: `direct-${direct.length}` } }, () => {});
-  const target = { host: '127.0.0.1', port, agent: new Agent({ keepAlive: true, timeout: 1000 }), program };
-  direct.push(target);
-  await retryUntilReady(AbortSignal.timeout(60_000), 50, async () => {
-    if ((await startRequest(target, { send: 'GET /health' }).response).status !== 200) throw new Error('Not ready.');
-  });
-}
-
-/** Times the scenario's requests, sent one after another. The reset is not timed. */
-function timeDirect({ deployment, scenario }: ScenarioRunner): Promise<number> {
-  return deployment.withCleanState(() =>
-    timed(async () => {
-      for (const [i, request] of (app.config.scenarios[scenario]?.together ?? []).entries()) {
-        const { status } = await startRequest(direct[i % 2] as HttpTarget, request).response;
-        if (status !== 201 && status !== 409) throw new Error(`${request.send} returned ${status}.`);
-      }
-    }),
-  );
-}
+const direct = new DirectServices();
 
 /** Returns whether the second request had to wait for the paused one. */
 const waited = ({ stage }: CaseRun): boolean => !stage.trace.attempts[1]?.step?.overtakes;
@@ -63,23 +28,18 @@ async function measureReconnection(runner: ScenarioRunner): Promise<string[]> {
   const postgres = runner.deployment.sandbox.data.get('postgres');
   const times: Sample[] = [];
   for (let i = 0; i < samples / 10; i++) {
-    const plain = await timeDirect(runner);
+    const plain = await direct.time(runner);
     await postgres?.query?.(
       `SELECT pg_terminate_backend(pid, 5000) FROM pg_stat_activity WHERE application_name = 'direct-0'`,
     );
-    times.push({ plain, trial: await timeDirect(runner) });
+    times.push({ plain, trial: await direct.time(runner) });
   }
   return rowOf(runner.scenario, 'direct, reconnecting', times);
 }
 
-function rowOf(scenario: string, label: string, times: readonly Sample[]): string[] {
-  const [trial, plain] = [median(times.map((one) => one.trial)), median(times.map((one) => one.plain))];
-  return [scenario, label, String(times.length), digits(plain, 1), digits(trial, 1), digits(trial / plain, 2)];
-}
-
 async function measure(runner: ScenarioRunner): Promise<string[][]> {
   const { deployment, scenario } = runner;
-  while (direct.length < 2) await startDirect(deployment.sandbox);
+  await direct.start(deployment.sandbox);
   const map = new CaseMap(runner);
   const rows: string[][] = [];
   for (const [kind, count, hasSpare] of [
@@ -96,7 +56,7 @@ async function measure(runner: ScenarioRunner): Promise<string[][]> {
         deployment.stockSpares(count);
         await deployment.untilSpareIsReady();
       }
-      const plain = await timeDirect(runner);
+      const plain = await direct.time(runner);
       const began = performance.now();
       const run = await runner.run(planned);
       const label = kind === 'pause' && waited(run) ? 'pause, lock wait' : hasSpare ? 'crash, spare ready' : kind;
@@ -117,7 +77,7 @@ async function measureCost(session: AppSession): Promise<void> {
     for (const scenario of Object.keys(app.config.scenarios))
       rows.push(...(await measure(await session.runnerFor(scenario))));
   } finally {
-    await Promise.all(direct.map(({ program }) => program.kill()));
+    await direct.stop();
   }
   process.stdout.write('Medians. A run includes the reset, the requests, the warnings and the invariants.\n');
   printTable(['scenario', 'fault', 'runs', 'direct ms', 'run ms', 'ratio'], rows);
@@ -130,9 +90,14 @@ const options = {
   progress() {},
   log() {},
 };
+const parts = Object.entries({
+  cost: () => withAppSession({ ...options, app }, measureCost),
+  calls: () => measureCalls(options),
+  order: () => measureOrder(options),
+}).filter(([name]) => name === (process.argv[2] ?? name));
+if (parts.length === 0) throw new Error('Usage: npm run bench:app -- [cost|calls|order]');
 try {
-  if (process.argv[2] !== 'order') await withAppSession({ ...options, app }, measureCost);
-  if (process.argv[2] !== 'cost') await measureOrder(options);
+  for (const [, run] of parts) await run();
 } finally {
   await releaseAll();
 }

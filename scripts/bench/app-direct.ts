@@ -1,0 +1,71 @@
+/** The baseline of a run's cost: the same requests, sent to processes that have no links and no driver hooks. */
+import { Agent } from 'node:http';
+import type { ScenarioRunner } from '../../src/break-my-service/search/scenario-runner.ts';
+import type { CommandLine } from '../../src/break-my-service/service-file/schema.ts';
+import { servicesOf } from '../../src/break-my-service/service-file/services.ts';
+import { launchOf } from '../../src/break-my-service/system/environment.ts';
+import { type HttpTarget, startRequest } from '../../src/break-my-service/system/http.ts';
+import { Program } from '../../src/break-my-service/system/program.ts';
+import type { AppSandbox } from '../../src/break-my-service/system/sandbox.ts';
+import { freePort } from '../../src/common/platform/free-port.ts';
+import { retryUntilReady } from '../../src/common/platform/timeouts.ts';
+import { digits, median, timed } from './statistics.ts';
+
+/** The duration of a run, and of the direct requests just before it, in milliseconds. */
+export interface Sample {
+  readonly trial: number;
+  readonly plain: number;
+}
+
+export function rowOf(scenario: string, label: string, times: readonly Sample[]): string[] {
+  const [trial, plain] = [median(times.map((one) => one.trial)), median(times.map((one) => one.plain))];
+  return [scenario, label, String(times.length), digits(plain, 1), digits(trial, 1), digits(trial / plain, 2)];
+}
+
+export class DirectServices {
+  readonly #programs: Program[] = [];
+  readonly #instances: HttpTarget[] = [];
+  readonly #ports = new Map<string, number>();
+
+  /** Starts the named services and two instances, unless they are running. */
+  async start(sandbox: AppSandbox): Promise<void> {
+    if (this.#programs.length > 0) return;
+    const { config } = sandbox.app;
+    for (const [name, { start }] of servicesOf(config))
+      if (start) this.#ports.set(name, (await this.#launch(sandbox, start, name)).port);
+    while (this.#instances.length < 2) this.#instances.push(await this.#launch(sandbox, config.start));
+  }
+
+  /** Times the scenario's `together` and `after` requests, sent one after another. The reset is not timed. */
+  time({ deployment, scenario }: ScenarioRunner): Promise<number> {
+    const { together = [], after = [] } = deployment.sandbox.app.config.scenarios[scenario] ?? {};
+    const requests = [...together, ...after.filter((step) => 'send' in step)];
+    return deployment.withCleanState(() =>
+      timed(async () => {
+        for (const [i, request] of requests.entries()) {
+          const instance = this.#instances[i < together.length ? i % 2 : 0] as HttpTarget;
+          const { status } = await startRequest(instance, request).response;
+          if (!status || (status >= 300 && !request.mayRefuse?.includes(status)))
+            throw new Error(`${request.send} returned ${status}.`);
+        }
+      }),
+    );
+  }
+
+  async stop(): Promise<void> {
+    await Promise.all(this.#programs.map((program) => program.kill()));
+  }
+
+  async #launch(sandbox: AppSandbox, command: CommandLine, service?: string): Promise<HttpTarget> {
+    const port = await freePort();
+    const own = { ...sandbox.directory.variables(this.#ports), port };
+    const launch = launchOf(sandbox, command, sandbox.endpoints, own, service);
+    const env = { ...launch.env, PGAPPNAME: `direct-${service ?? this.#instances.length}` };
+    this.#programs.push(new Program({ ...launch, env }, () => {}));
+    const target = { host: '127.0.0.1', port, agent: new Agent({ keepAlive: true, timeout: 1000 }) };
+    await retryUntilReady(AbortSignal.timeout(60_000), 50, async () => {
+      if ((await startRequest(target, { send: 'GET /health' }).response).status !== 200) throw new Error('Not ready.');
+    });
+    return target;
+  }
+}

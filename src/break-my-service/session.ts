@@ -7,6 +7,7 @@ import type { AppReplayResult, AppSearchResult } from '../common/protocol/app/re
 import { type Language, text } from '../common/protocol/text.ts';
 import { newSeed } from '../engine/search/random.ts';
 import { startsJava } from '../servers/driver-hooks/java-launchers.ts';
+import { requireAnswered } from './calls/double-check.ts';
 import { propose } from './proposals/propose.ts';
 import { searchWithProposals } from './proposals/search.ts';
 import { saveHistory } from './report/explain.ts';
@@ -39,9 +40,9 @@ export function withAppSession<T>(options: AppOptions, use: (session: AppSession
     const agent = usesJava(options.app) ? sandbox.sourceLines.prepareJava() : Promise.resolve();
     const deployment = new Deployment(sandbox);
     try {
-      await prepare(sandbox);
+      await prepare(sandbox).finally(() => requireAnswered(deployment));
       await unlessAborted(options.signal, agent);
-      await deployment.start();
+      await deployment.start().finally(() => requireAnswered(deployment));
       return await use(new AppSession(deployment));
     } finally {
       await deployment.close();

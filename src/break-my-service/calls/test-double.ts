@@ -154,9 +154,14 @@ function targetOf({ url = '' }: IncomingMessage): { path: string; query: URLSear
   return { path, query: new URLSearchParams(url.slice(path.length)) };
 }
 
-/** A form writes the field '$.metadata.order' as 'metadata[order]'. */
+/** A form writes the field '$.metadata.order' as 'metadata[order]'. The field '$.metadata' is then an object. */
 function fieldOf(content: unknown, selector: string): unknown {
-  const inForm = selector.slice(2).replace(/\.([^.[]+)/g, '[$1]');
-  const isInForm = content instanceof Object && Object.hasOwn(content, inForm);
-  return isInForm ? Reflect.get(content, inForm) : valueAt(content, selector);
+  const value = valueAt(content, selector);
+  if (value !== undefined || !(content instanceof Object)) return value;
+  const name = selector.slice(2).replace(/\.([^.[]+)/g, '[$1]');
+  const fields = new Map(Object.entries(content));
+  const inner = [...fields].flatMap(([key, one]) =>
+    key.startsWith(`${name}[`) ? [[key.slice(name.length + 1).replace(']', ''), one]] : [],
+  );
+  return inner.length > 0 ? Object.fromEntries(inner) : fields.get(name);
 }

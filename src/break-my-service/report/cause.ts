@@ -1,22 +1,28 @@
 /** Derives the statements behind a violation from the run's trace, and a remedy if they support one. */
+
 import type { AppWarning } from '../../common/protocol/app/results.ts';
 import { isDisjoint } from '../../common/sql/values.ts';
 import { backgroundRace } from '../run/background-race.ts';
 import type { CaseRun } from '../run/run-case.ts';
 import type { Execution } from '../run/trace.ts';
+import { withCalls } from './calls/call-cause.ts';
+import type { Calls } from './calls/calls.ts';
 import { type Cause, type Citation, cite, mayCheckOutside } from './citations.ts';
 import { interruptionCause } from './interruptions.ts';
 import { raceRemedy } from './race-remedy.ts';
 import { affects, findRace, type Race } from './races.ts';
 import { adviceByWarning } from './remedies.ts';
-import { isBookkeeping, isSql, sentAt, Writes } from './writes.ts';
+import { isBookkeeping, isSql, sentAt, sharesStore, type Writes } from './writes.ts';
 
 /** @param serial the scenario's runs without faults */
-export function causeOf(run: CaseRun, serial: readonly CaseRun[]): Cause {
+export function causeOf(calls: Calls, serial: readonly CaseRun[]): Cause {
+  return withCalls(calls, commandCause(calls.run, calls.writes, serial));
+}
+
+function commandCause(run: CaseRun, writes: Writes, serial: readonly CaseRun[]): Cause {
   const { violation, warnings, stage } = run;
   const [first] = stage.injected;
   const kind = first?.fault.fault;
-  const writes = new Writes(run);
   const isInterleaving = kind === 'pause' || kind === 'skip-time';
   const forbidden =
     violation?.kind === 'failOn' ? warnings.find(({ name }) => name === violation.invariant) : undefined;
@@ -54,7 +60,8 @@ function interleavingCause(run: CaseRun, writes: Writes, serial: readonly CaseRu
     const remedy = raceRemedy(race, trace.steps);
     const isSameWork = dependent?.command.statement.shape === missed.command.statement.shape;
     const isUnclaimed =
-      isSameWork && (mayCheckOutside(run) || (!check.attempt && !missed.attempt && remedy !== 'lostUpdate'));
+      isSameWork &&
+      (mayCheckOutside(run) || (!check.attempt && !check.within && !missed.attempt && remedy !== 'lostUpdate'));
     return { cited: raceCitations(race), remedy: isUnclaimed ? 'unclaimedWork' : remedy };
   }
   const [conflict, check] = backgroundRace(trace) ?? [];
@@ -79,14 +86,16 @@ function earlyJob({ parent }: Execution, steps: readonly Execution[], writes: Wr
 
 /** Returns the latest earlier command with which another request wrote or locked the same rows or key. */
 function conflictOf(step: Execution, steps: readonly Execution[]): Execution | undefined {
-  return steps.findLast(
-    ({ parent, command, time = 0 }) =>
-      parent !== step.parent &&
-      time < sentAt(step) &&
-      ['write', 'lock'].includes(command.statement.role) &&
-      command.statement.subjects.some((one) => step.command.statement.subjects.includes(one)) &&
-      !isDisjoint(step.command, command),
-  );
+  return steps
+    .filter((one) => sharesStore(one, step))
+    .findLast(
+      ({ parent, command, time = 0 }) =>
+        parent !== step.parent &&
+        time < sentAt(step) &&
+        ['write', 'lock'].includes(command.statement.role) &&
+        command.statement.subjects.some((one) => step.command.statement.subjects.includes(one)) &&
+        !isDisjoint(step.command, command),
+    );
 }
 
 function warningCitations(

@@ -32,17 +32,28 @@ const captions = {
   ),
   uncommitted: text('responded, but never committed', '已经响应，但这次写入始终没有提交'),
   retried: text('reached the same command in the retry', '在重试中再次执行到这条命令'),
-  fault: text('hit the injected fault at', '在这条命令处被注入故障'),
+  lost: text('sent this write, which was never committed', '发送了这次写入，但它始终没有提交'),
+  abandoned: text('then handled it as a failure', '随后按失败处理'),
+  continued: text('continued as it does after a success', '仍然按成功继续处理'),
+  compensation: text('sent a compensation, which took effect', '发出了补偿，补偿已经生效'),
+  overtaking: text('then made a call that overtook the first', '随后发出的调用先于前一次调用执行'),
+  early: text('ran this before the first call took effect', '在前一次调用生效之前执行'),
+  late: text('then applied the delayed call', '之后才执行迟到的调用'),
+  fault: text('hit the injected fault at', '在这里被注入故障'),
 } as const satisfies Record<string, Text>;
 type Role = keyof typeof captions;
 
 export interface Citation {
   readonly role: Role;
   readonly step: Execution;
+  /** Replaces the role's usual caption. */
+  readonly caption?: Text;
 }
 
 export interface Cause {
   readonly cited: readonly Citation[];
+  /** The step whose code must change, if it is not the first cited one. */
+  readonly blamed?: Execution;
   readonly remedy?: RemedyName | undefined;
   /** The warning that identifies the mistake. */
   readonly warning?: AppWarning | undefined;
@@ -53,7 +64,7 @@ export function cite(steps: { readonly [R in Role]?: Execution | undefined }): C
   return Object.entries(steps).flatMap(([role, step]) => (step ? { role: role as Role, step } : []));
 }
 
-/** Returns whether the violated invariant can concern a call to another service, which the trace does not contain. */
+/** Returns whether the violated invariant can concern a call that the trace does not contain. */
 export const mayCheckOutside = ({ violation, stage }: CaseRun): boolean =>
   violation?.kind === 'commands' && stage.deployment.sandbox.isolation.connections.mayCallOut;
 
@@ -61,13 +72,14 @@ export function citedStatements({ stage }: CaseRun, cited: readonly Citation[]):
   const { credentials } = stage.deployment.sandbox;
   // The name of a request helps only if the requests differ.
   const namesRequests = new Set(stage.trace.attempts.map(({ invoke }) => invoke.operation)).size > 1;
-  return cited.map(({ role, step }) => {
+  return cited.map(({ role, step, caption: own }) => {
     // A missing write comes from another run, in which another process may have sent it.
-    const { invoke, attempt, outlives, command } = role === 'missing' ? (cited[0]?.step ?? step) : step;
+    const { invoke, attempt, outlives, within, command } =
+      role === 'missing' ? (cited.find((one) => one.role !== 'missing')?.step ?? step) : step;
     const process = (invoke ?? attempt?.invoke)?.process ?? command.connection.client.id;
-    const request = (attempt ?? outlives)?.invoke.operation;
+    const request = (within ?? attempt ?? outlives)?.invoke.operation;
     const task = request
-      ? namesRequests && text(request, request)
+      ? (namesRequests || within) && text(request, request)
       : !process.startsWith('worker') && text('background', '后台');
     const who = task
       ? text(`${process} (${task.en}) `, `${process}（${task['zh-cn']}）`)
@@ -75,7 +87,7 @@ export function citedStatements({ stage }: CaseRun, cited: readonly Citation[]):
     const caption =
       role === 'write' && isNoOp(step)
         ? text('then sent a write that changed nothing', '随后发送的写入没有改动任何数据')
-        : captions[role];
+        : (own ?? captions[role]);
     return {
       role,
       op: role === 'missing' ? undefined : invoke?.op,

@@ -10,16 +10,30 @@ import type { CaseRun } from '../run/run-case.ts';
 import type { Injected } from '../run/stage.ts';
 import type { Attempt, Execution } from '../run/trace.ts';
 import type { HttpResponse } from '../system/http.ts';
-import { sqlOf, Writes } from './writes.ts';
+import { describeArrivals, describeFailedCall } from './calls/call-descriptions.ts';
+import { type Calls, withCallers } from './calls/calls.ts';
+import { sqlOf } from './writes.ts';
 
 export function describeFault({
-  fault: { fault, side, occurrence, error, ms = 0 },
-  step: { command, attempt, outlives, invoke },
+  fault: { fault, side, occurrence, error, ms = 0, callee },
+  step: { command, attempt, outlives, invoke, within: delivery },
 }: Injected): Text {
   const who = invoke?.process ?? command.connection.client.id;
   const name = command.statement.label + (occurrence > 1 ? ` #${occurrence}` : '');
-  const request = (attempt ?? outlives)?.invoke.operation;
-  const within = request ? text(`in ${request}`, `处理 ${request} 时`) : text('in background work', '执行后台任务时');
+  const request = (delivery ?? attempt ?? outlives)?.invoke.operation;
+  const caller = delivery?.call.invoke?.process;
+  const within = caller
+    ? text(`in ${request} (called by ${caller})`, `处理来自 ${caller} 的 ${request} 时`)
+    : request
+      ? text(`in ${request}`, `处理 ${request} 时`)
+      : text('in background work', '执行后台任务时');
+  if (callee) {
+    const { server } = command.connection;
+    return text(
+      `${server} runs ${who}'s ${name} ${within.en}, but crashes before it responds.`,
+      `${who} ${within['zh-cn']}发出的 ${name} 已被 ${server} 执行，但 ${server} 在响应之前宕机。`,
+    );
+  }
   const where = text(
     `${side} ${name} ${within.en}`,
     `${within['zh-cn']}，在 ${name} ${side === 'before' ? '之前' : '之后'}`,
@@ -125,13 +139,23 @@ export function describeFaultFree({ planned, stage }: CaseRun): Text {
 }
 
 /** Describes what the requests did during a pause, how each attempt ended, and what background work did after a fault. */
-export function describeReaction(run: CaseRun): Text {
+export function describeReaction(calls: Calls): Text {
+  const { run, writes: all } = calls;
   const { trace, injected } = run.stage;
-  const stepsOf = (attempt?: Attempt): Execution[] => trace.steps.filter((step) => step.attempt === attempt);
+  const stepsOf = (attempt?: Attempt): Execution[] =>
+    trace.steps.filter((step) => step.attempt === attempt && !step.within);
   const { operations } = runModelOf(trace.events);
   const endOf = ({ invoke }: Attempt): number => (operations.get(invoke.op)?.completion ?? invoke).index;
-  const all = new Writes(run);
-  const suspects = all.applied.filter((write) => all.isSuspect(write));
+  const suspects = [
+    ...all.applied.filter((write) => all.isSuspect(write)),
+    ...calls.all.filter((call) => calls.mayBeChecked(call)),
+  ];
+  // A refusal after a pause is an ordinary result of the interleaving.
+  const failed = injected.flatMap(({ fault: { fault }, step }) =>
+    withCallers(step).filter((one) =>
+      fault === 'pause' || fault === 'skip-time' ? calls.hasTimedOut(one) : calls.hasFailed(one),
+    ),
+  );
   const blocked: Text[] = [];
   const endings = trace.attempts
     .toSorted((a, b) => endOf(a) - endOf(b))
@@ -150,6 +174,21 @@ export function describeReaction(run: CaseRun): Text {
         wrote ? ending(`${en}, sent ${wrote.en},`, `${zh}，发送了 ${wrote['zh-cn']}`) : ending(en, zh);
       if (trace.attempts.find((one) => one.request === request) !== attempt)
         return withWrites(`${process} received a retry of ${operation}`, `${process} 收到 ${operation} 的重试`);
+      const call = failed.find((one) => one.parent === attempt.invoke.op);
+      if (call) {
+        const { en, 'zh-cn': zh } = describeFailedCall(calls, call);
+        return ending(en.includes(', ') ? `${en},` : en, zh);
+      }
+      if (own?.step.within) {
+        const callee = own.step.within.invoke.process;
+        const next = writesAfter(own, calls.stepsIn(own.step.within), suspects);
+        return next
+          ? text(
+              `${callee} then sent ${next.en}, and ${process} ${result.en}.`,
+              `${callee} 随后发送了 ${next['zh-cn']}，${process} ${result['zh-cn']}。`,
+            )
+          : ending(`${process} continued`, `${process} 继续执行`);
+      }
       const label = own?.step.command.statement.label;
       if (own && wasResent(run)) return ending(`${process} sent ${label} again`, `${process} 再次发送 ${label}`);
       if (own?.fault.error) {
@@ -164,8 +203,12 @@ export function describeReaction(run: CaseRun): Text {
           ? ending(`${process} resumed, sent ${writes.en},`, `${process} 恢复后发送 ${writes['zh-cn']}`)
           : ending(`${process} resumed`, `${process} 恢复运行`);
       }
-      if (!steps[0]?.overtakes) return withWrites(`${process} received ${operation}`, `${process} 收到 ${operation}`);
-      const next = steps.find(({ overtakes }) => !overtakes)?.command.statement.label;
+      // A call waits where its callee does.
+      const sent = trace.steps.filter(
+        (step) => step.attempt === attempt && step.after && calls.stepsIn(calls.deliveryOf(step)).length === 0,
+      );
+      if (!sent[0]?.overtakes) return withWrites(`${process} received ${operation}`, `${process} 收到 ${operation}`);
+      const next = sent.find(({ overtakes }) => !overtakes)?.command.statement.label;
       if (!next)
         return withWrites(`During the pause, ${process} ran ${operation}`, `暂停期间，${process} 执行了 ${operation}`);
       blocked.push(
@@ -180,6 +223,11 @@ export function describeReaction(run: CaseRun): Text {
   const last = trace.steps.findLast(({ command }) => command.transaction === first?.step.command.transaction);
   if (first?.fault.error && last?.command.statement.role === 'commit' && last.reply?.tags?.includes('ROLLBACK'))
     endings.push(text('The server turned the COMMIT into a rollback.', '服务器把这次 COMMIT 变成了回滚。'));
+  const inner = failed.filter(({ within, attempt }) => within ?? !attempt);
+  const reactions = inner
+    .map((call) => describeFailedCall(calls, call))
+    .map((one) => text(`${one.en}.`, `${one['zh-cn']}。`));
+  endings.splice(first?.step.attempt ? 0 : endings.length, 0, ...reactions);
   const early =
     first &&
     writesAfter(
@@ -194,11 +242,13 @@ export function describeReaction(run: CaseRun): Text {
     );
     return joinSentences([overtook, ...blocked, ...endings]);
   }
-  const writes = first && writesAfter(first, stepsOf(), suspects);
+  const untold = stepsOf().filter(({ parent }) => !inner.some((call) => call.parent === parent));
+  const writes = first && writesAfter(first, untold, suspects);
   const background = writes
     ? text(`After the fault, background work sent ${writes.en}.`, `故障之后，后台任务发送了 ${writes['zh-cn']}。`)
     : first &&
+      inner.length === 0 &&
       !(first.step.attempt ?? first.step.outlives) &&
       text('After the fault, background work wrote nothing.', '故障之后，后台任务没有写入任何数据。');
-  return joinSentences([...blocked, ...endings, ...(background ? [background] : [])]);
+  return joinSentences([...blocked, ...endings, ...(background ? [background] : []), ...describeArrivals(calls)]);
 }

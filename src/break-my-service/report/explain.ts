@@ -1,4 +1,5 @@
 /** Adds the evidence and the explanation to a run's verdict, and saves the run as a history. */
+
 import { randomBytes } from 'node:crypto';
 import { newHistoryFile } from '../../common/history/history-folder.ts';
 import { HistoryWriter } from '../../common/history/write.ts';
@@ -7,16 +8,19 @@ import { framesOf } from '../../common/protocol/call-stack.ts';
 import { mine } from '../../common/protocol/client-ids.ts';
 import type { Replays } from '../../common/protocol/diagnosis.ts';
 import type { RunHeader, SourceLine, Verdict } from '../../common/protocol/history.ts';
+import type { MissingCall } from '../../common/protocol/run-summary.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
 import { redactEvent } from '../../common/redaction/events.ts';
 import { joinSentences } from '../../engine/checkers/core/message-formatting.ts';
 import type { CaseRun } from '../run/run-case.ts';
-import type { Execution, Trace } from '../run/trace.ts';
+import type { Execution } from '../run/trace.ts';
 import { instanceNames } from '../system/deployment.ts';
+import { Calls, calleeOf } from './calls/calls.ts';
 import { causeOf } from './cause.ts';
 import { type Cause, citedStatements } from './citations.ts';
 import { describeFault, describeFaultFree, describeReaction } from './descriptions.ts';
 import { adviceByWarning, type Remedy, remedies } from './remedies.ts';
+import { modelOf } from './writes.ts';
 
 export function describeFaults({ stage: { injected } }: CaseRun): Text {
   return injected.length > 0
@@ -31,7 +35,8 @@ export function explain(run: CaseRun, replays: Replays, serial: readonly CaseRun
     violation,
     stage: { injected, trace },
   } = run;
-  const [fault, reaction] = [describeFaults(run), describeReaction(run)];
+  const calls = new Calls(run, modelOf(run, serial));
+  const [fault, reaction] = [describeFaults(run), describeReaction(calls)];
   const isFaultFree = injected.length === 0 && violation !== undefined && violation.kind !== 'failOn';
   const evidence = injected.flatMap(({ step }) => step.invoke?.index ?? []);
   const summary = {
@@ -43,25 +48,27 @@ export function explain(run: CaseRun, replays: Replays, serial: readonly CaseRun
   };
   if (!violation) return redactEvent({ ...verdict, summary });
   const { invariant, rows, output, proposed } = violation;
-  const cause = causeOf(run, serial);
+  const cause = causeOf(calls, serial);
   const { cited, remedy, warning } = cause;
   const { lesson, advice }: Remedy = remedy
     ? remedies[remedy]
     : { lesson: warning?.lesson, advice: warning && adviceByWarning[warning.name] };
-  const blamed = (
-    remedy === 'unknownOutcome' ? cited.at(-1) : cited.find(({ role }) => role !== 'snapshot' && role !== 'conflict')
-  )?.step;
+  const blamed =
+    cause.blamed ??
+    (remedy === 'unknownOutcome' ? cited.at(-1) : cited.find(({ role }) => role !== 'snapshot' && role !== 'conflict'))
+      ?.step;
   const statements = citedStatements(run, cited);
   return redactEvent({
     ...verdict,
     operations: trace.attempts.map(({ invoke }) => invoke.op),
     guilty: blamed?.invoke?.op,
-    line: lineOf(blamed, cause, trace),
+    line: lineOf(blamed, cause, calls),
     cause: isFaultFree ? describeFaultFree(run) : warning?.name === invariant ? undefined : warning?.message,
     summary: {
       ...summary,
       // The statements of a race replace the reaction.
       ...(!isFaultFree && cited.some(({ role }) => role === 'missed') && { explanation: fault }),
+      missing: missingCalls(run, cause),
       evidence: [...new Set([...evidence, ...statements.flatMap(({ op }) => op ?? [])])],
     },
     diagnosis: { fault, reaction, advice, replays },
@@ -69,14 +76,37 @@ export function explain(run: CaseRun, replays: Replays, serial: readonly CaseRun
   });
 }
 
+/** Returns the cited calls that were never sent, for the diagram. */
+function missingCalls({ stage: { trace } }: CaseRun, { cited }: Cause): MissingCall[] {
+  const from = cited.find(({ role }) => role !== 'missing')?.step.invoke?.process;
+  const after = trace.events.findLast((event) => event.type === 'fault' && event.phase === 'begin')?.index;
+  return cited.flatMap(({ role, step }) => {
+    const {
+      call,
+      statement: { label },
+    } = step.command;
+    return role === 'missing' && call && from && after !== undefined
+      ? { from, to: calleeOf(step), label: text(label, label), after }
+      : [];
+  });
+}
+
 /** A command's own line is often in a correct helper. The mistake is in the function that also leads to the request's write. */
-function lineOf(blamed: Execution | undefined, { cited, warning }: Cause, { steps }: Trace): SourceLine | undefined {
+function lineOf(
+  blamed: Execution | undefined,
+  { cited, warning }: Cause,
+  { run, normal }: Calls,
+): SourceLine | undefined {
+  const { steps } = run.stage.trace;
   if (!blamed) return warning?.line;
-  const others = cited.flatMap(({ step, role }) =>
-    step !== blamed && role !== 'snapshot' && (step.parent === blamed.parent || role === 'missing')
-      ? framesOf(step.command.origin)
-      : [],
-  );
+  const related = blamed.command.call
+    ? [...steps, ...normal.run.stage.trace.steps].filter(
+        ({ command }) => command.statement.shape !== blamed.command.statement.shape,
+      )
+    : cited.flatMap(({ step, role }) =>
+        step !== blamed && role !== 'snapshot' && (step.parent === blamed.parent || role === 'missing') ? step : [],
+      );
+  const others = related.flatMap(({ command }) => framesOf(command.origin));
   const caller = framesOf(blamed.command.origin).find(({ file, name, line, library }) => {
     const inFunction = others.filter((other) => other.file === file && other.name === name);
     return !library && inFunction.length > 0 && inFunction.every((other) => other.line !== line);

@@ -1,22 +1,11 @@
 /** Explains a crash or a lost reply by comparing the run's writes with those of a run without faults. */
 
-import { sqlValues } from '../../common/sql/values.ts';
 import type { CaseRun } from '../run/run-case.ts';
 import type { Injected } from '../run/stage.ts';
 import type { Execution } from '../run/trace.ts';
 import { type Cause, cite, mayCheckOutside } from './citations.ts';
 import type { RemedyName } from './remedies.ts';
-import { isBookkeeping, isSql, sqlOf, Writes } from './writes.ts';
-
-const alike = (step: Execution, steps: readonly Execution[]): Execution[] =>
-  steps.filter(({ command }) => command.statement.shape === step.command.statement.shape);
-
-/** Returns whether a second execution of a write adds to the first. */
-function accumulates(write: Execution): boolean {
-  if (!isSql(write)) return /incr|decr|push|xadd|append|publish|eval|create/.test(write.command.operation);
-  if (sqlOf(write).verb !== 'UPDATE' && sqlOf(write).onConflict !== 'update') return true;
-  return [...sqlValues(write.command).stored.values()].includes(undefined);
-}
+import { accumulates, alike, hasSameArguments, isBookkeeping, isSql, modelOf, Writes } from './writes.ts';
 
 export function interruptionCause(
   run: CaseRun,
@@ -32,20 +21,20 @@ export function interruptionCause(
       return { cited: cite({ uncommitted: lost, fault: faulted }), remedy: 'earlyResponse' };
   }
   const matters = (write: Execution): boolean => writes.isSuspect(write) || !isBookkeeping(write);
-  const isOwn = (step: Execution): boolean => step.attempt?.request === attempt?.request;
+  const isOwn = (step: Execution): boolean =>
+    step.attempt?.request === attempt?.request &&
+    step.command.connection.gateway.service === command.connection.gateway.service;
   const explains = (...some: Execution[]): boolean =>
     !run.violation?.query || some.some((one) => writes.isSuspect(one));
   const own = writes.applied.filter((write) => isOwn(write) && matters(write));
   const before = own.filter((write) => write.parent === faulted.parent && writes.visibleAt(write) <= time);
   const after = own.filter((write) => writes.visibleAt(write) > time);
-  const model = serial.find(({ planned }) => planned.order[0] === run.planned.order[0]) ?? serial[0];
+  const model = modelOf(run, serial);
   const normal = model ? new Writes(model).applied : [];
   const expected = normal.filter((write) => isOwn(write) && matters(write));
 
   const originalOf = (write: Execution): Execution | undefined => {
-    const same = alike(write, before).find(
-      (one) => JSON.stringify(one.command.args) === JSON.stringify(write.command.args),
-    );
+    const same = alike(write, before).find((one) => hasSameArguments(one, write));
     return same ? (accumulates(write) ? same : undefined) : alike(write, before)[0];
   };
   const [repeated] = writes.likeliest(
@@ -68,7 +57,8 @@ export function interruptionCause(
     return { cited: cite({ fault: faulted, retried }), remedy: 'outsideEffect' };
 
   const last = attempts.findLast((one) => (attempt ? one.request === attempt.request : one.invoke.time < time));
-  if (!applied || !faulted.isDurable || !explains(applied) || (last?.response?.status ?? 0) < 400) return undefined;
+  if (!applied || command.call || !faulted.isDurable || !explains(applied) || (last?.response?.status ?? 0) < 400)
+    return undefined;
   const [write] = writes.likeliest(
     writes.applied.filter((one) => one.attempt === last && one.issuedAt > time && matters(one)),
   );

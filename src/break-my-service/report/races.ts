@@ -7,6 +7,7 @@ import type { Attempt, Execution } from '../run/trace.ts';
 import { firstEqual } from '../search/baseline.ts';
 import { isEmptyReply } from '../system/statements.ts';
 import {
+  hasSameResult,
   isBookkeeping,
   isNoOp,
   isRoutine,
@@ -30,11 +31,8 @@ export interface Race {
   readonly damage: Execution | undefined;
 }
 
-const isRead = ({ command: { statement }, after, reply }: Execution): boolean =>
-  (statement.role === 'read' || statement.role === 'lock') && after !== undefined && !reply?.error;
-
-const hasSameResult = (one: Execution, other: Execution): boolean =>
-  JSON.stringify(one.reply?.value) === JSON.stringify(other.reply?.value);
+const isRead = ({ command: { statement, call }, after, reply }: Execution): boolean =>
+  !call && (statement.role === 'read' || statement.role === 'lock') && after !== undefined && !reply?.error;
 
 const isSameCommand = (one: Execution, other: Execution): boolean =>
   one.after?.statement === other.after?.statement && one.after?.occurrence === other.after?.occurrence;
@@ -54,7 +52,10 @@ export function findRace(run: CaseRun, writes: Writes, serial: readonly CaseRun[
     for (const missed of writes.applied) {
       const visibleAt = writes.visibleAt(missed);
       const isMissed = visibleAt > ((snapshot ?? check).time ?? 0) && visibleAt < finishedAt;
-      if (!isMissed || requestOf(missed) === requestOf(check) || !affects(missed, check, writes)) continue;
+      // A call can race with its own resend.
+      const isOwn =
+        missed.within && check.within ? missed.within === check.within : requestOf(missed) === requestOf(check);
+      if (!isMissed || isOwn || !affects(missed, check, writes)) continue;
       const own = later.filter((write) => writes.visibleAt(write) > visibleAt);
       const onTarget = own.filter((write) => targetsOf(write).some((one) => targetsOf(missed).includes(one)));
       const onRow = onTarget.filter(({ command }) => !isDisjoint(command, missed.command));

@@ -4,6 +4,7 @@ import type { AppWarning } from '../../common/protocol/app/results.ts';
 import { lessonOf } from '../../common/protocol/inspector/warning-lessons.ts';
 import type { Lesson } from '../../common/protocol/lesson.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
+import { callRemedies } from './calls/call-remedies.ts';
 
 export interface Remedy {
   readonly lesson?: Lesson | undefined;
@@ -33,6 +34,7 @@ function race(lesson: Lesson, en: string, zh: string): Remedy {
 }
 
 export const remedies = {
+  ...callRemedies,
   lostUpdate: {
     lesson: lostUpdate,
     advice: text(

@@ -1,4 +1,5 @@
 /** Formats a command for a finding, with its parameters and without credentials. */
+
 import type { CitedStatement } from '../../common/protocol/app/evidence.ts';
 import { mask } from '../../common/redaction/credential-patterns.ts';
 import { isCredential, withoutCredentials } from '../../common/redaction/http-credentials.ts';
@@ -8,14 +9,17 @@ import { sqlValues, valueText } from '../../common/sql/values.ts';
 import { commandName } from '../../engine/checkers/core/message-formatting.ts';
 import { abbreviateText } from '../../inspector/abbreviate.ts';
 import type { DecodedCommand } from '../../servers/instrumentation/wire/decoder.ts';
+import { stringifyExact } from '../service-file/exact-json.ts';
+import type { AppCommand } from '../system/gateway.ts';
 
 const limits = { value: 60, short: 320, full: 20_000 } as const;
 
 /** @param redact runs before anything is shortened or escaped, because that would hide a credential from it */
 export function statementText(
-  command: DecodedCommand,
+  command: DecodedCommand & Pick<AppCommand, 'call'>,
   redact: (text: string) => string,
 ): Pick<CitedStatement, 'text' | 'fullText'> {
+  if (command.call) return callText(command.call.method, command.args, redact);
   const shown = (value: string, name = ''): string => {
     if (value !== 'null' && isCredential(name, value)) return mask;
     const line = redact(withoutCredentials(value)).replace(/\s+/g, ' ');
@@ -39,4 +43,21 @@ export function statementText(
   const text =
     short.length > limits.short ? `${short.slice(0, limits.short / 2)} … ${short.slice(-limits.short / 2)}` : short;
   return text === fullText ? { text } : { text, fullText };
+}
+
+/** The key precedes the body, so that shortening never removes it. */
+function callText(
+  method: string,
+  args: readonly unknown[],
+  redact: (text: string) => string,
+): Pick<CitedStatement, 'text' | 'fullText'> {
+  const [path = '', body = '', key] = args.map((value) =>
+    redact(typeof value === 'string' ? value : stringifyExact(value ?? null)).replace(/\s+/g, ' '),
+  );
+  const parts = [method, path, key && `[key: ${key}]`, body].map((part) =>
+    /[\p{Cc}\ufffd]/u.test(part ?? '') ? '…' : part,
+  );
+  const line = parts.filter(Boolean).join(' ');
+  const text = abbreviateText(line, limits.short);
+  return text === line ? { text } : { text, fullText: abbreviateText(line, limits.full) };
 }

@@ -1,6 +1,8 @@
 /** Determines which of a run's writes took effect, and which of them can have broken the invariant. */
+
 import { type Analysis, analyze, analyzeCommand, dialectOf, isStatement } from '../../common/sql/analyze.ts';
 import { mentionsTable } from '../../common/sql/predicates.ts';
+import { sqlValues } from '../../common/sql/values.ts';
 import type { CaseRun } from '../run/run-case.ts';
 import type { Execution } from '../run/trace.ts';
 import { isEmptyReply } from '../system/statements.ts';
@@ -12,6 +14,32 @@ export const sqlOf = ({ command: { operation, args } }: Execution): Analysis =>
 
 /** Returns when a command went to the server, which is after any pause before it. */
 export const sentAt = ({ invoke }: Execution): number => invoke?.time ?? Number.POSITIVE_INFINITY;
+
+/** Returns the steps in which the same service sends the same statement to the same server. */
+export const alike = ({ command: { statement, connection } }: Execution, steps: readonly Execution[]): Execution[] =>
+  steps.filter(
+    ({ command }) =>
+      command.statement.shape === statement.shape &&
+      command.connection.server === connection.server &&
+      command.connection.gateway.service === connection.gateway.service,
+  );
+
+export const hasSameArguments = (one: Execution, other: Execution): boolean =>
+  JSON.stringify(one.command.args) === JSON.stringify(other.command.args);
+
+export const hasSameResult = (one: Execution, other: Execution): boolean =>
+  JSON.stringify(one.reply?.value) === JSON.stringify(other.reply?.value);
+
+/** Returns the run without faults that starts with the same request. */
+export const modelOf = (run: CaseRun, serial: readonly CaseRun[]): CaseRun | undefined =>
+  serial.find(({ planned }) => planned.order[0] === run.planned.order[0]) ?? serial[0];
+
+/** Returns whether a second execution of a write adds to the first. */
+export function accumulates(write: Execution): boolean {
+  if (!isSql(write)) return /incr|decr|push|xadd|append|publish|eval|create/.test(write.command.operation);
+  if (sqlOf(write).verb !== 'UPDATE' && sqlOf(write).onConflict !== 'update') return true;
+  return [...sqlValues(write.command).stored.values()].includes(undefined);
+}
 
 /** Returns the tables or keys that a command is known to write. */
 export function targetsOf(step: Execution): readonly string[] {
@@ -25,10 +53,19 @@ export const isRoutine = (step: Execution): boolean =>
   targetsOf(step).length === 0 &&
   !sqlOf(step).calls.includes('nextval');
 
+/** Two services can have tables of the same name in their own databases. */
+export function sharesStore(
+  { command: { connection: one } }: Execution,
+  { command: { connection: other } }: Execution,
+): boolean {
+  return (
+    one.server === other.server && (one.gateway.service === other.gateway.service || one.database === other.database)
+  );
+}
+
 /** Returns whether a command uses a table or key that a write changes. */
-export const usesTargetOf = ({ command }: Execution, write: Execution): boolean =>
-  command.connection.server === write.command.connection.server &&
-  targetsOf(write).some((target) => command.statement.subjects.includes(target));
+export const usesTargetOf = (step: Execution, write: Execution): boolean =>
+  sharesStore(step, write) && targetsOf(write).some((target) => step.command.statement.subjects.includes(target));
 
 export const usesLockKey = (step: Execution): boolean => /(?<![bc])lock/i.test(step.command.key ?? '');
 
@@ -55,7 +92,7 @@ export function isNoOp(step: Execution): boolean {
 }
 
 export class Writes {
-  /** The writes that the service issued, with any result. */
+  /** The writes that the services sent to the servers, with any result. */
   readonly all: readonly Execution[];
   /** The writes that changed something and were committed. */
   readonly applied: readonly Execution[];
@@ -67,6 +104,7 @@ export class Writes {
     this.#query = violation?.query;
     this.all = steps.filter(
       (step) =>
+        !step.command.call &&
         step.command.statement.role === 'write' &&
         (step.before || step.after || step.reply?.value === 'QUEUED') &&
         (isSql(step) ? targetsOf(step).length > 0 || isRoutine(step) : !/expire|\.exec$/.test(step.command.operation)),

@@ -1,0 +1,82 @@
+/** Chooses between the causes that involve calls and the cause that the commands alone suggest. */
+import { isDisjoint } from '../../../common/sql/values.ts';
+import type { Cause } from '../citations.ts';
+import { usesTargetOf } from '../writes.ts';
+import { citeCall } from './call-citations.ts';
+import { overtakenStep, reorderedCalls, staleLookup } from './call-order.ts';
+import { type Calls, withCallers } from './calls.ts';
+import { partialWork } from './partial-work.ts';
+import { citeRepeat, findRepeat, repeatCause } from './repeated-calls.ts';
+
+/** @param local the cause without regard to calls */
+export function withCalls(calls: Calls, local: Cause): Cause {
+  const { injected, trace } = calls.run.stage;
+  if (local.warning || calls.all.length + calls.normal.all.length === 0) return local;
+  const isChecked = ({ cited }: Cause): boolean =>
+    cited.some(({ step }) => step.command.call && calls.mayBeChecked(step));
+  const overtaken = overtakenStep(calls);
+  if (overtaken && isChecked(overtaken)) return overtaken;
+
+  const [first] = injected;
+  const isInterleaving = !first || first.fault.fault === 'pause' || first.fault.fault === 'skip-time';
+  const repeat = findRepeat(calls);
+  const check = local.cited.find(({ role }) => role === 'check')?.step;
+  if (isInterleaving) {
+    const lookup = first?.fault.fault === 'skip-time' ? undefined : staleLookup(calls);
+    if (lookup) return lookup;
+    if (repeat?.some(({ call }) => call.parent === check?.parent && call.issuedAt > check.issuedAt)) {
+      // A better write after the call would not have prevented the call.
+      const write = local.cited.find(
+        ({ role, step }) => (role === 'write' || role === 'failed') && step.parent === check?.parent,
+      )?.step;
+      const isClaimed =
+        write && repeat.some(({ call }) => call.parent === write.parent && call.issuedAt > write.issuedAt);
+      return {
+        cited: [
+          ...local.cited.filter(({ step }) => isClaimed || step !== write),
+          citeCall(calls, repeat[0].call),
+          citeRepeat(repeat),
+        ],
+        remedy: isClaimed || local.remedy === 'lease' || local.remedy === 'lateLock' ? local.remedy : 'unclaimedWork',
+      };
+    }
+    if (local.remedy) return local;
+  }
+  if (repeat) return { ...repeatCause(calls, repeat), ...(first?.fault.fault === 'skip-time' && { remedy: 'lease' }) };
+  const reordered = reorderedCalls(calls);
+  if (reordered) return reordered;
+
+  const points = isInterleaving
+    ? trace.steps.filter(
+        (step) => step.command.statement.role === 'write' && (calls.hasFailed(step) || step.reply?.error),
+      )
+    : withCallers(first.step);
+  for (const at of points) {
+    const causes = partialWork(calls, at);
+    const mayReplace = (!local.remedy && !check) || isPendingRow(local);
+    const cause =
+      causes.find(isChecked) ??
+      causes.find(({ cited }) => mayReplace && cited.some(({ step }) => calls.mayBeChecked(step)));
+    if (cause) return cause;
+    // The callee did part of its own work, or did it twice, which its caller cannot repair.
+    if (
+      at.within &&
+      local.remedy &&
+      local.cited.some(({ role, step }) => (role === 'missing' || role === 'repeated') && calls.mayBeChecked(step))
+    )
+      return local;
+  }
+  return local;
+}
+
+/** Two writes to one row around a call record its progress, so one transaction is not the remedy. */
+function isPendingRow({ remedy, cited: [applied, missing] }: Cause): boolean {
+  if (remedy !== 'oneTransaction' || !applied || !missing) return false;
+  const isNew = applied.step.command.statement.label.startsWith('INSERT');
+  return (
+    usesTargetOf(missing.step, applied.step) &&
+    (isNew
+      ? missing.step.command.statement.label.startsWith('UPDATE')
+      : !isDisjoint(missing.step.command, applied.step.command))
+  );
+}

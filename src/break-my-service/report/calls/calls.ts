@@ -1,0 +1,143 @@
+/** Determines what each of a run's calls did at its callee, and what its caller saw. */
+import { TestDouble } from '../../calls/test-double.ts';
+import type { CaseRun } from '../../run/run-case.ts';
+import type { Delivery, Execution } from '../../run/trace.ts';
+import { callVariablesIn } from '../../service-file/call-conditions.ts';
+import { routesOverlap } from '../../service-file/route-patterns.ts';
+import { parsedBody } from '../../system/http.ts';
+import { alike, hasSameArguments, isBookkeeping, Writes } from '../writes.ts';
+import { fieldsOf, keyOf } from './call-keys.ts';
+
+export const calleeOf = ({ command }: Execution): string => command.connection.server;
+
+/** Returns the status that the caller received. */
+export const statusOf = ({ reply, isUnanswered }: Execution): number | undefined =>
+  isUnanswered ? undefined : (reply?.value as { status?: number } | undefined)?.status;
+
+/** Returns a step and the calls that led to it, the nearest first. */
+export const withCallers = (step: Execution): Execution[] => [
+  step,
+  ...(step.within ? withCallers(step.within.call) : []),
+];
+
+/** Returns whether one service may have sent both steps for one request. Background work can continue any request. */
+export const isSameFlow = (one: Execution, other: Execution): boolean =>
+  one.command.connection.gateway.service === other.command.connection.gateway.service &&
+  (!one.attempt || !other.attempt || one.attempt.request === other.attempt.request);
+
+export class Calls {
+  readonly run: CaseRun;
+  readonly writes: Writes;
+  /** Includes a call whose caller crashed just before sending it. */
+  readonly all: readonly Execution[];
+  /** The deliveries that changed something. Unlike `tookEffect`, this excludes a write that matched no row. */
+  readonly effective: readonly Delivery[];
+  /** The calls and the writes that changed something, in the order in which they were issued. */
+  readonly effects: readonly Execution[];
+  /** The same requests without faults. */
+  readonly normal: Calls;
+
+  constructor(run: CaseRun, model?: CaseRun) {
+    const { steps, deliveries } = run.stage.trace;
+    this.run = run;
+    this.writes = new Writes(run);
+    this.normal = model && model !== run ? new Calls(model) : this;
+    this.all = steps.filter(({ command, before, after }) => command.call && (before ?? after));
+    this.effective = deliveries.filter((one) => this.all.includes(one.call) && this.#hasChanged(one));
+    this.effects = steps.filter((step) => (step.command.call ? this.effectOf(step) : this.#isData(step)));
+  }
+
+  deliveryOf(call: Execution): Delivery | undefined {
+    return this.run.stage.trace.deliveries.find((one) => one.call === call);
+  }
+
+  effectOf(call: Execution): Delivery | undefined {
+    return this.effective.find((one) => one.call === call);
+  }
+
+  /** Returns the commands and the calls that the callee sent. */
+  stepsIn(delivery: Delivery | undefined): Execution[] {
+    return this.run.stage.trace.steps.filter(({ within, before }) => within && within === delivery && before);
+  }
+
+  /** Returns the callee's committed writes that are most likely to matter to the invariant. */
+  writesIn(delivery: Delivery | undefined): Execution[] {
+    return this.writes.likeliest(this.stepsIn(delivery).filter((step) => this.#isData(step)));
+  }
+
+  /** Returns when a delivery's effect became visible, in nanoseconds. */
+  visibleAt(delivery: Delivery): number {
+    return Math.max(delivery.invoke.time, ...this.writesIn(delivery).map((one) => this.writes.visibleAt(one)));
+  }
+
+  /** A caller can stop waiting without closing its connection. */
+  hasTimedOut(call: Execution): boolean {
+    const { injected, callerKeptWaiting } = this.run.stage;
+    if (injected.some(({ fault, step }) => step === call && fault.fault === 'late-request')) return !callerKeptWaiting;
+    return call.command.call?.isClosed === true && injected.every(({ fault }) => fault.fault === 'pause');
+  }
+
+  /** Returns whether the caller got an error or no response. */
+  hasFailed(call: Execution): boolean {
+    if (!call.invoke || !call.command.call) return false;
+    if ((statusOf(call) ?? 500) >= 400 || this.hasTimedOut(call)) return true;
+    // Some services report an exception in the body of a 200 response.
+    const delivery = this.deliveryOf(call);
+    const last = this.stepsIn(delivery).findLast(({ command }) => command.statement.role !== 'rollback');
+    const isFaulted = this.run.stage.injected.some(({ step }) => step === last);
+    if (!isFaulted || !(last?.isUnanswered || last?.reply?.error)) return false;
+    return alike(call, this.normal.all).every(
+      (one) => this.normal.deliveryOf(one)?.response?.body !== delivery?.response?.body,
+    );
+  }
+
+  /** Returns whether the violated invariant can depend on a call or a write. A script or a request can check anything. */
+  mayBeChecked(step: Execution): boolean {
+    const { kind, query, calls } = this.run.violation ?? {};
+    const { call } = step.command;
+    if (kind === 'commands' || kind === 'after') return true;
+    if (!call) return this.writes.isSuspect(step);
+    const filters = calls ? [calls] : callVariablesIn(query).map(([, filter]) => filter);
+    const isCounted = filters.some(
+      ({ service = calleeOf(step), route }) =>
+        service === calleeOf(step) && routesOverlap(route, `${call.method} ${call.path}`),
+    );
+    const caused = [this, this.normal].flatMap((one) =>
+      alike(step, one.all).flatMap((same) => one.stepsIn(one.deliveryOf(same))),
+    );
+    const nested = caused.filter((one) => withCallers(one).length > withCallers(step).length);
+    return isCounted || nested.some((one) => this.mayBeChecked(one));
+  }
+
+  /** Returns whether a call goes to a built-in test double. */
+  isBuiltIn(call: Execution): boolean {
+    return this.run.stage.deployment.sandbox.callees.get(calleeOf(call)) instanceof TestDouble;
+  }
+
+  #isData(step: Execution): boolean {
+    return Number.isFinite(this.writes.visibleAt(step)) && (this.writes.isSuspect(step) || !isBookkeeping(step));
+  }
+
+  #hasChanged(delivery: Delivery): boolean {
+    const { trace } = this.run.stage;
+    const own = this.stepsIn(delivery);
+    if (own.length > 0)
+      return own.some(
+        (step) => this.#isData(step) || trace.deliveries.some((one) => one.call === step && this.#hasChanged(one)),
+      );
+    if (this.isBuiltIn(delivery.call)) return delivery.tookEffect;
+    const earlier = trace.deliveries.slice(0, trace.deliveries.indexOf(delivery));
+    return delivery.tookEffect && !earlier.some((first) => first.tookEffect && seemsReplayed(first, delivery));
+  }
+}
+
+/** The user's own test double need not mark a replay, so the same answer to a repeatable call counts as one. */
+function seemsReplayed(first: Delivery, { call, response }: Delivery): boolean {
+  if (!response || response.body !== first.response?.body || alike(call, [first.call]).length === 0) return false;
+  if (keyOf(call) !== undefined) return keyOf(call) === keyOf(first.call);
+  const sent = [...fieldsOf(call.command.args).values()];
+  const hasOwnId = [...fieldsOf(parsedBody(response))].some(
+    ([name, value]) => /(\b|_)(id|no)$|(Id|No)$/.test(name) && !sent.includes(value),
+  );
+  return hasSameArguments(call, first.call) && (hasOwnId || /^(PUT|DELETE)$/.test(call.command.call?.method ?? ''));
+}

@@ -1,0 +1,166 @@
+/** Explains work that spans services and was only partly done. Each rule starts from the step at which the work went wrong. */
+import type { Execution } from '../../run/trace.ts';
+import { type Cause, cite } from '../citations.ts';
+import { accumulates, alike, sentAt, sqlOf } from '../writes.ts';
+import { citeCall, citeEffect } from './call-citations.ts';
+import { type Calls, calleeOf, isSameFlow, statusOf } from './calls.ts';
+import {
+  after,
+  compensationOf,
+  equivalents,
+  isUsual,
+  mayUndo,
+  reactionsTo,
+  reportedSuccess,
+  resendsOf,
+} from './reactions.ts';
+
+const isCall = ({ command }: Execution): boolean => command.call !== undefined;
+
+export function partialWork(calls: Calls, at: Execution): Cause[] {
+  return [emptyCompensation, unknownOutcome, ignoredFailure, lostCall, lostRecord].flatMap(
+    (rule) => rule(calls, at) ?? [],
+  );
+}
+
+/** Prefers the steps that the invariant can depend on. */
+function likeliest(calls: Calls, steps: readonly Execution[]): readonly Execution[] {
+  const checked = steps.filter((step) => calls.mayBeChecked(step));
+  return checked.length > 0 ? checked : steps;
+}
+
+/** Returns the effects of the run without faults that this run lacks. */
+function missingEffects({ normal, effects }: Calls, at: Execution): Execution[] {
+  const expected = normal.effects.filter((one) => isSameFlow(one, at));
+  return expected.filter((one) => equivalents(one, expected).indexOf(one) >= equivalents(one, effects).length);
+}
+
+/** Returns the usual effects that nothing has undone. */
+function remainingEffects(calls: Calls, at: Execution): Execution[] {
+  const own = calls.effects.filter((one) => isSameFlow(one, at) && isUsual(calls, one));
+  const undone = own.filter(isCall).flatMap((call) => {
+    const undo = compensationOf(calls, call);
+    return undo && !calls.hasFailed(undo) ? [call, undo] : [];
+  });
+  return own.filter((one) => !undone.includes(one));
+}
+
+/** Returns whether a call that is meant to change something failed, and no later attempt took its place. */
+function isLost(calls: Calls, call: Execution): boolean {
+  return (
+    calls.hasFailed(call) &&
+    (call.command.statement.role === 'write' || alike(call, calls.normal.effects).length > 0) &&
+    ![call, ...resendsOf(calls, call)].some((one) => calls.effectOf(one))
+  );
+}
+
+function emptyCompensation(calls: Calls, at: Execution): Cause | undefined {
+  const own = isLost(calls, at) ? [at] : [];
+  for (const step of [...own, ...missingEffects(calls, at).filter(isCall)]) {
+    const undo = step === at ? compensationOf(calls, at) : reactionsTo(calls, at).find((one) => mayUndo(one, step));
+    const delivery = undo && calls.effectOf(undo);
+    if (!delivery || !calls.mayBeChecked(undo)) continue;
+    const earlier = calls.effects.filter((one) => isSameFlow(one, at) && one.issuedAt < undo.issuedAt);
+    if (earlier.some((one) => calleeOf(one) === calleeOf(undo))) continue;
+    // A correct callee only records that the step is canceled.
+    const written = calls.writesIn(delivery);
+    const applied = written.find(
+      (one) =>
+        sqlOf(one).verb !== 'INSERT' &&
+        (accumulates(one) || calls.stepsIn(delivery).every((some) => sqlOf(some).verb !== 'INSERT')),
+    );
+    if (written.length > 0 && !applied) continue;
+    return {
+      cited: [citeCall(calls, step), ...cite({ compensation: undo, applied })],
+      blamed: applied ?? undo,
+      remedy: 'emptyCompensation',
+    };
+  }
+  return undefined;
+}
+
+function unknownOutcome(calls: Calls, at: Execution): Cause | undefined {
+  const reactions = likeliest(calls, reactionsTo(calls, at));
+  if (!isCall(at)) {
+    const abandoned = reactions.find(isCall);
+    const committed = calls.writes.applied.filter((one) => calls.writes.visibleAt(one) === sentAt(at));
+    const [applied] = calls.writes.likeliest(committed);
+    return at.isUnanswered && applied && abandoned
+      ? { cited: cite({ applied, abandoned }), blamed: abandoned, remedy: 'unknownOutcome' }
+      : undefined;
+  }
+  if (!calls.hasFailed(at) || !remainingEffects(calls, at).includes(at)) return undefined;
+  const [abandoned] = reactions;
+  // Without a fault, a refusal is a known outcome.
+  if (!calls.run.stage.isDisrupted && (statusOf(at) ?? 500) < 500) return undefined;
+  const answered = resendsOf(calls, at).find((one) => !calls.hasFailed(one));
+  if (answered && !(abandoned && abandoned.issuedAt < answered.issuedAt && calls.writes.isSuspect(abandoned)))
+    return undefined;
+  if (!abandoned && (reportedSuccess(at) || !at.attempt || missingEffects(calls, at).length > 0)) return undefined;
+  return {
+    cited: [...citeEffect(calls, at), ...cite({ abandoned })],
+    blamed: abandoned ?? at,
+    remedy: 'unknownCallOutcome',
+  };
+}
+
+function ignoredFailure(calls: Calls, at: Execution): Cause | undefined {
+  if (!isLost(calls, at) || equivalents(at, calls.normal.effects).length === 0) return undefined;
+  if (reactionsTo(calls, at).some((one) => calls.mayBeChecked(one))) return undefined;
+  if (at.attempt && !reportedSuccess(at)) return undefined;
+  const own = likeliest(
+    calls,
+    remainingEffects(calls, at).filter(({ parent }) => parent === at.parent),
+  );
+  const [continued] = after(at, own);
+  // What was committed before the call is a dual write, which no error handling can repair.
+  if (!continued && (!at.attempt || own.some((one) => calls.writes.visibleAt(one) < at.issuedAt))) return undefined;
+  return {
+    cited: [citeCall(calls, at), ...cite(continued ? { continued } : { applied: own.findLast((one) => !isCall(one)) })],
+    blamed: at,
+    remedy: 'ignoredFailure',
+  };
+}
+
+function lostCall(calls: Calls, at: Execution): Cause | undefined {
+  const missing = missingEffects(calls, at).filter(isCall);
+  const [lost] = likeliest(calls, isLost(calls, at) ? [at, ...missing] : missing);
+  if (!lost) return undefined;
+  const remaining = remainingEffects(calls, at).filter(({ issuedAt }) => issuedAt <= at.issuedAt);
+  const step = remaining.findLast((one) => isCall(one) && calls.mayBeChecked(one));
+  const applied =
+    step ??
+    likeliest(
+      calls,
+      remaining.filter((one) => !isCall(one)),
+    ).at(-1);
+  if (!applied || (!step && !calls.run.stage.isDisrupted)) return undefined;
+  const failed = equivalents(lost, calls.all).findLast((one) => isLost(calls, one));
+  const cited = [...citeEffect(calls, applied), citeCall(calls, lost === at ? at : (failed ?? lost))];
+  // A call that was answered but changed nothing was not lost.
+  if (!failed && equivalents(lost, calls.all).some((one) => one.invoke && !calls.effectOf(one))) return undefined;
+  return {
+    cited,
+    blamed: failed ?? applied,
+    remedy: !step ? 'lostCall' : failed ? 'missingCompensation' : 'interruptedSaga',
+  };
+}
+
+function lostRecord(calls: Calls, at: Execution): Cause | undefined {
+  const call = likeliest(
+    calls,
+    remainingEffects(calls, at).filter((one) => isCall(one) && one.issuedAt <= at.issuedAt),
+  ).at(-1);
+  const missed = missingEffects(calls, at).filter((one) => !isCall(one));
+  const [missing] = calls.writes.likeliest(at.reply?.error && !calls.run.stage.isDisrupted ? [at] : missed);
+  if (!call || !missing) return undefined;
+  const lost = equivalents(missing, calls.writes.all).find(
+    (one) =>
+      one.parent === call.parent && one.reply && (one.transaction || one.reply.error) && !calls.effects.includes(one),
+  );
+  return {
+    cited: [...citeEffect(calls, call), ...cite(lost ? { lost } : { missing })],
+    blamed: call,
+    remedy: 'lostRecord',
+  };
+}

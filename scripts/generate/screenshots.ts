@@ -1,7 +1,7 @@
 /**
  * `npm run pictures` regenerates the screenshots for the READMEs, walkthrough and gallery, and writes the gallery
  * pages. The gallery uses recorded runs. The README screenshots show VS Code, so run `npm run package` first.
- * Pass `gallery`, `step`, `inspector` or `service` to regenerate only those screenshots.
+ * Pass `gallery`, `step`, `inspector`, `service` or `calls` to regenerate only those screenshots.
  */
 
 import { cp, mkdir, mkdtempDisposable, symlink, writeFile } from 'node:fs/promises';
@@ -246,10 +246,15 @@ async function arrangeInspector(server: CodeServer, browser: Browser, language: 
   return window;
 }
 
-/** Shows a finding in the Express sample beside the line that causes it. */
-async function arrangeService(server: CodeServer, browser: Browser, language: Language): Promise<Window> {
-  const folder = server.folder(join(language, 'shop-express'));
-  await cp(join(root, 'sample', 'shop-express'), folder, { recursive: true });
+/** Shows a finding in an Express sample beside the line that causes it. */
+async function arrangeService(
+  server: CodeServer,
+  browser: Browser,
+  language: Language,
+  [sample, scenario]: readonly [string, string] = ['shop-express', 'two orders'],
+): Promise<Window> {
+  const folder = server.folder(join(language, sample));
+  await cp(join(root, 'sample', sample), folder, { recursive: true });
   await symlink(join(root, 'node_modules'), join(folder, '..', 'node_modules'));
   const window = await Window.open(browser, server.urlOf(folder), { width: 1500, height: 960 });
   await window.ready();
@@ -257,11 +262,22 @@ async function arrangeService(server: CodeServer, browser: Browser, language: La
   await window.command(
     language === 'en' ? 'Distributed Lab: Break My Service' : 'Distributed Lab: 攻破我的服务',
     'buggy.app.json',
-    'two orders',
+    scenario,
   );
   await window.page.getByRole('button', { name: language === 'en' ? 'Run Service' : '运行服务' }).click();
   await window.tab('buggy.mjs').waitFor({ timeout: 300_000 });
   await (await window.panel()).locator('.evidence').waitFor();
+  await window.page.mouse.move(0, 0);
+  return window;
+}
+
+/** Shows a release that overtakes its reservation, beside the callee's code. */
+async function arrangeCalls(server: CodeServer, browser: Browser, language: Language): Promise<Window> {
+  const window = await arrangeService(server, browser, language, ['orders-express', 'place an order']);
+  const panel = await window.panel();
+  await panel.locator('.sequence .row', { hasText: 'UPDATE reservation' }).click();
+  await window.line("routes.post('/release'").waitFor();
+  await panel.locator('.sequence').evaluate((diagram) => diagram.scrollIntoView({ block: 'end' }));
   await window.page.mouse.move(0, 0);
   return window;
 }
@@ -282,3 +298,4 @@ if (wants('step')) await captureEditor('step-mode', {}, arrangeStepMode);
 const wrapped = { 'editor.fontSize': 13, 'editor.wordWrap': 'bounded', 'editor.wordWrapColumn': 76 };
 if (wants('inspector')) await captureEditor('inspector', wrapped, arrangeInspector);
 if (wants('service')) await captureEditor('break-my-service', { 'editor.fontSize': 13 }, arrangeService);
+if (wants('calls')) await captureEditor('multiple-services', wrapped, arrangeCalls);

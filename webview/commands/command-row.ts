@@ -2,9 +2,10 @@
 import { html, nothing, type TemplateResult } from 'lit';
 import type { Text } from '../../src/common/protocol/text.ts';
 import type { RunOperation } from '../../src/common/run-model/model-types.ts';
-import { formatTime, sourceLineText } from '../model/format.ts';
+import { formatTime } from '../model/format.ts';
 import { httpCallOf } from '../model/http-calls.ts';
 import type { RunModel } from '../model/run-model.ts';
+import { lineName } from '../source/line-names.ts';
 import { type Frame, localize } from '../state/frame.ts';
 import { detailsOf } from './command-details.ts';
 import { isBlamed } from './list-state.ts';
@@ -19,7 +20,7 @@ export function commandRow(frame: Frame, model: RunModel, command: RunOperation)
       <time>${formatTime(from)}</time>
       <span class="command-route">${process} → ${service}</span>
       ${isBlamed(model, command) ? html`<b class="command-blame">${localize(frame, strings.blamed)}</b>` : nothing}
-      ${line ? html`<span>${sourceLineText(line)}</span>` : nothing}
+      ${line ? html`<span>${lineName(model, line)}</span>` : nothing}
       <b class="command-status">${localize(frame, statusText)}</b>
     </div>
     <div class="command-text">${statement}</div>

@@ -3,7 +3,7 @@
 import { html, nothing, type TemplateResult } from 'lit';
 import type { CallSite } from '../../src/common/protocol/call-stack.ts';
 import type { SourceLine } from '../../src/common/protocol/history.ts';
-import { sourceLineText } from '../model/format.ts';
+import { lineName } from '../source/line-names.ts';
 import { type Frame, localize } from '../state/frame.ts';
 import { stackList } from './call-stack.ts';
 
@@ -17,8 +17,9 @@ export function link(text: string, label: string, open: () => void, style?: stri
 }
 
 /** Renders a link that opens a source line in the editor. */
-export function sourceLink({ t, act }: Frame, line: SourceLine, style?: string): TemplateResult {
-  return link(sourceLineText(line), t.goTo(sourceLineText(line)), () => act.post({ type: 'goto', line }), style);
+export function sourceLink({ t, act, model }: Frame, line: SourceLine, style?: string): TemplateResult {
+  const name = lineName(model, line);
+  return link(name, t.goTo(name), () => act.post({ type: 'goto', line }), style);
 }
 
 /** Renders a command's call stack with one link per frame. */

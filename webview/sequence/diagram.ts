@@ -9,6 +9,7 @@ import type { RunModel } from '../model/run-model.ts';
 import type { FaultSpan } from '../model/run-types.ts';
 import { covers } from '../model/state-at-time.ts';
 import { moveSelection } from '../parts/arrow-keys.ts';
+import { lineName } from '../source/line-names.ts';
 import { type Frame, localize } from '../state/frame.ts';
 import { colourClass } from '../timeline/drawing-context.ts';
 import { pageFonts, textWidth } from '../timeline/text-width.ts';
@@ -95,7 +96,11 @@ function content(frame: Frame, model: RunModel, selected: number): TemplateResul
   const pinned = model.position?.actors.flatMap(({ process }) =>
     model.linksOf(process).flatMap((link) => link.split('>')),
   );
-  const layout = layoutOf(participants, shown, { ...optionsOf(frame), pinned, showsSource: spansServices(model) });
+  const layout = layoutOf(participants, shown, {
+    ...optionsOf(frame),
+    pinned,
+    nameLine: spansServices(model) ? (line) => lineName(model, line) : undefined,
+  });
   const indexes = shown.map(({ time }) => lastIndex(rows, time, timeOf));
   const missing = frame.live ? [] : rows.flatMap((row, index) => (isEvent(row) ? [] : index));
   const eventsUpTo = (index: number): number => index + 1 - missing.filter((one) => one < index).length;

@@ -1,6 +1,7 @@
 /** Computes the columns of a sequence diagram and the position of each label. The sizes match sequence.css. */
+
+import type { SourceLine } from '../../src/common/protocol/history.ts';
 import type { Language } from '../../src/common/protocol/text.ts';
-import { sourceLineText } from '../model/format.ts';
 import { type LabelBox, placeLabels } from './label-placement.ts';
 import { withColon } from './model/phrases.ts';
 import type { Participant, SequenceRow } from './model/sequence-types.ts';
@@ -11,8 +12,8 @@ export interface LayoutOptions {
   readonly language: Language;
   /** The participants that get a column even before they take part. */
   readonly pinned?: readonly string[] | undefined;
-  /** Whether each call and command is labeled with its source line. */
-  readonly showsSource?: boolean;
+  /** If set, each call and command is labeled with its source line. */
+  readonly nameLine?: ((line: SourceLine) => string) | undefined;
   /** Returns the width of a label's text in pixels. */
   readonly measure: (text: string, isBold: boolean) => number;
 }
@@ -104,7 +105,7 @@ function placeColumns(
 function labelsOf(
   row: SequenceRow,
   columns: ReadonlyMap<string, number>,
-  { language, measure, showsSource, width: right }: LayoutOptions,
+  { language, measure, nameLine, width: right }: LayoutOptions,
 ): Label[] {
   const { kind, label, from, to, count, status, role } = row;
   const name = kind === 'missing' ? strings.neverSent(label) : kind === 'fault' ? strings.fault(label) : label;
@@ -129,8 +130,8 @@ function labelsOf(
     };
   });
   const labels: Label[] = [{ kind: 'label', text, reply, width, left, anchor }, ...changes];
-  if (!showsSource || !row.line || kind === 'response' || kind === 'missing' || to.length === 0) return labels;
-  const source = sourceLineText(row.line);
+  if (!nameLine || !row.line || kind === 'response' || kind === 'missing' || to.length === 0) return labels;
+  const source = nameLine(row.line);
   const size = Math.ceil((measure(source, false) + labelPadding) * compactScale);
   return [
     ...labels,

@@ -3,6 +3,7 @@ import { RunModel } from '../../../webview/model/run-model.ts';
 import { sequenceOf } from '../../../webview/sequence/model/sequence.ts';
 import type { SequenceRow } from '../../../webview/sequence/model/sequence-types.ts';
 import { keyRows } from '../../../webview/sequence/visible-rows.ts';
+import { lineName } from '../../../webview/source/line-names.ts';
 import { recordedCalls } from '../../support/recorded-calls.ts';
 
 const runs = recordedCalls();
@@ -64,6 +65,13 @@ describe('the sequence diagram across services', () => {
     const lines = foldedRows('loop').map(textOf).join('\n');
     assert.deepEqual(lines.match(/(?<=items\/)\d+/g), ['1', '15', '15', '16', '30']);
     assert.equal(lines.match(/SET labels/g)?.length, 5);
+  });
+
+  it('tells apart files of the same name', () => {
+    const files = ['/shop/orders.mjs', '/shop/stock/src/orders.mjs'] as const;
+    const { header, events } = JSON.parse(JSON.stringify(runs.late).replaceAll('/shop/inventory.mjs', files[1]));
+    const names = files.map((file) => lineName(new RunModel(header, events), { file, line: 6 }));
+    assert.deepEqual(names, ['orders.mjs:6', 'stock/…/orders.mjs:6']);
   });
 
   it('locates each call outside the helper that sends all of them', () => {

@@ -175,12 +175,12 @@ describe('architecture', () => {
     assertNone(findFiles('src/**/{answers,recorded,*.test.ts}'));
   });
 
-  it('defines the published fault case names in only one file', () => {
+  it('defines the published fault case names only in the fault tables', () => {
     // Skip single-word names such as 'outage', which would match unrelated code.
     const names = publishedCaseNames.filter((name) => name.includes('-') && !faultKinds.some((kind) => kind === name));
     const pattern = new RegExp(`'(${names.join('|')})'`);
     const users = files.filter((file) => !file.endsWith('/lab.ts') && pattern.test(codeOf(file)));
-    assert.deepEqual(users, ['src/common/protocol/fault-table.ts']);
+    assert.deepEqual(users, ['src/common/protocol/call-fault-table.ts', 'src/common/protocol/fault-table.ts']);
   });
 
   it('restricts drivers and frameworks to their folders', () => {

@@ -2,8 +2,7 @@
 import { Agent, createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { setTimeout as delay, setImmediate as nextTurn } from 'node:timers/promises';
-import { originHeader } from '../../servers/driver-hooks/channel.ts';
-import { type CommandOrigin, type OriginReader, originInHeader } from '../../servers/driver-hooks/origin-reader.ts';
+import type { CommandOrigin, OriginReader } from '../../servers/driver-hooks/origin-reader.ts';
 import type { Address, Link } from '../../servers/network/link.ts';
 import { streamPair } from '../../servers/network/pipe.ts';
 import type { Credentials } from '../isolation/credentials.ts';
@@ -29,8 +28,6 @@ export class CallRelay {
   target: Address = { host: '127.0.0.1', port: 0 };
   readonly #callee: Callee;
   readonly #credentials: Credentials;
-  /** Idle connections are closed early, so that a call never races with the callee's keep-alive timeout. */
-  readonly #agent = new Agent({ keepAlive: true, timeout: 1000 });
   /** The last of the calls that wait for the callee to restart. */
   #backlog: Promise<unknown> | undefined;
 
@@ -49,10 +46,6 @@ export class CallRelay {
     });
   }
 
-  close(): void {
-    this.#agent.destroy();
-  }
-
   async #tunnel(socket: Socket, link: Link): Promise<void> {
     this.hasUndecoded = true;
     this.target = await this.#callee.address();
@@ -61,18 +54,26 @@ export class CallRelay {
 
   #decode(socket: Socket, handler: CallHandler): void {
     const [linkEnd, relayEnd] = streamPair();
+    // A connection to the callee is reused only if the caller reuses its own, and not near the callee's idle timeout.
+    const agent = new Agent({ keepAlive: true, timeout: 1000 });
     let offset = 0;
     const options = { keepAliveTimeout: 0, requireHostHeader: false, maxHeaderSize };
     const server = createServer(options, (request, response) => {
-      const origin = originInHeader(request.headers[originHeader]) ?? handler.origins?.originAt(offset);
+      const origin = handler.origins?.originAt(offset);
       request.once('end', () => {
         offset = socket.bytesRead;
       });
-      this.#relay(request, response, (call, deliver) => handler.pass(call, origin, deliver)).catch((error) => {
+      this.#relay(request, response, agent, (call, deliver) => handler.pass(call, origin, deliver)).catch((error) => {
         this.#failed(error);
         handler.link.sever();
       });
     });
+    // A single-threaded callee serves nobody else while a connection is open.
+    const closeIdle = (): void => {
+      if (socket.destroyed) for (const idle of Object.values(agent.freeSockets).flat()) idle?.destroy();
+    };
+    socket.once('close', closeIdle);
+    agent.on('free', closeIdle);
     server.emit('connection', relayEnd);
     handler.link.carry(socket.resume(), linkEnd, { requests: { lingers: true }, replies: {} });
     relayEnd.once('close', () => linkEnd.readableEnded || socket.destroySoon());
@@ -81,6 +82,7 @@ export class CallRelay {
   async #relay(
     request: IncomingMessage,
     response: ServerResponse,
+    agent: Agent,
     pass: (call: Call, deliver: Deliver) => Promise<CallResponse | undefined>,
   ): Promise<void> {
     const bytes = await readBody(request);
@@ -106,11 +108,13 @@ export class CallRelay {
       call.isClosed = !response.writableEnded;
       if (call.isClosed) closed.resolve();
     });
+    let deliveries = 0;
     const reply = await pass(call, (arrived) =>
       this.#inTurn(async () => {
         const address = await this.#callee.address();
         arrived?.(this.#callee);
-        const received = await forward(address, this.#agent, request, bytes);
+        const mayReuse = deliveries++ === 0 && !call.isClosed;
+        const received = await forward(address, mayReuse && agent, request, bytes);
         this.#credentials.received(received.headers['set-cookie'], received.body);
         return received;
       }).catch((error) => this.#failed(error)),

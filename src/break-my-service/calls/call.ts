@@ -1,15 +1,14 @@
 /** An HTTP call from one of the user's processes to a named service. */
 import type { IncomingMessage } from 'node:http';
 import type { Address } from '../../servers/network/link.ts';
-import type { Gateway } from '../system/gateway.ts';
 import type { HttpResponse } from '../system/http.ts';
 
 /** An entry of `services` whose traffic is decoded. */
 export interface Callee {
   /** Waits while the service restarts. */
   address(): Promise<Address>;
-  /** The gateway of its current process. A test double has none. */
-  readonly gateway: Gateway | undefined;
+  /** The gateway of its current process, which serves only to identify it. A test double has none. */
+  readonly gateway: object | undefined;
   /** Returns the idempotency key that the callee is known to honor. */
   keyOf?(request: IncomingMessage, body: string): string | undefined;
 }

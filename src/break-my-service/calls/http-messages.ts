@@ -2,7 +2,6 @@
 import { type Agent, type IncomingMessage, request } from 'node:http';
 import { brotliDecompressSync, unzipSync } from 'node:zlib';
 import { mebibyte } from '../../common/platform/files/size-limits.ts';
-import { originHeader } from '../../servers/driver-hooks/channel.ts';
 import type { Address } from '../../servers/network/link.ts';
 import { parsedBody } from '../system/http.ts';
 import type { CallResponse } from './call.ts';
@@ -16,10 +15,7 @@ const hopByHop =
 
 /** Returns a message's headers for a copy that is sent in one piece. */
 function forwardedHeaders({ rawHeaders, headers }: IncomingMessage, bytes: Buffer): string[] {
-  const kept = rawHeaders.filter((_, i) => {
-    const name = rawHeaders[i - (i % 2)] ?? '';
-    return !hopByHop.test(name) && name.toLowerCase() !== originHeader;
-  });
+  const kept = rawHeaders.filter((_, i) => !hopByHop.test(rawHeaders[i - (i % 2)] ?? ''));
   const needsLength = !headers['content-length'] && (bytes.length > 0 || headers['transfer-encoding']);
   return needsLength ? [...kept, 'Content-Length', String(bytes.length)] : kept;
 }
@@ -63,7 +59,12 @@ export function keyInHeaders({ headers }: IncomingMessage): string | undefined {
     ?.toString();
 }
 
-export async function forward(to: Address, agent: Agent, call: IncomingMessage, sent: Buffer): Promise<CallResponse> {
+export async function forward(
+  to: Address,
+  agent: Agent | false,
+  call: IncomingMessage,
+  sent: Buffer,
+): Promise<CallResponse> {
   const headers = forwardedHeaders(call, sent);
   // Node.js would otherwise send the empty body in chunks, which some servers cannot read.
   if (!/^(GET|HEAD)$/.test(call.method ?? '') && !headers.some((one) => /^content-length$/i.test(one)))

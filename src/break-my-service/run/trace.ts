@@ -7,7 +7,7 @@ import type { Fault, HistoryEvent, Invoke, Unrecorded } from '../../common/proto
 import { withoutCredentials } from '../../common/redaction/http-credentials.ts';
 import { toHistoryValue } from '../../servers/instrumentation/recorded-values.ts';
 import type { DecodedReply } from '../../servers/instrumentation/wire/decoder.ts';
-import { type CallResponse, replayHeader } from '../calls/call.ts';
+import { type Callee, type CallResponse, replayHeader } from '../calls/call.ts';
 import type { AppRequest } from '../service-file/schema.ts';
 import { type AppCommand, type Gateway, replyOf } from '../system/gateway.ts';
 import { type HttpResponse, parsedBody } from '../system/http.ts';
@@ -36,7 +36,7 @@ export interface Attempt {
 export interface Delivery {
   readonly call: Execution;
   /** Undefined for a test double. */
-  readonly gateway: Gateway | undefined;
+  readonly gateway: Callee['gateway'];
   readonly invoke: Invoke;
   task?: string | undefined;
   /** Null if the connection to the callee failed. */
@@ -144,7 +144,7 @@ export class Trace {
       });
   }
 
-  beginDelivery(call: Execution, gateway: Gateway | undefined): Delivery {
+  beginDelivery(call: Execution, gateway: Callee['gateway']): Delivery {
     const { connection, statement } = call.command;
     const { op: parent, value } = this.sent(call);
     const invoke = this.#invoke({ process: connection.server, operation: statement.label, parent, value });

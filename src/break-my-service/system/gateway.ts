@@ -153,7 +153,6 @@ export class Gateway {
   async close(): Promise<void> {
     for (const listener of this.#listeners.splice(0)) listener.close();
     for (const { socket } of this.#connections) socket.destroy();
-    for (const relay of this.#relays.values()) relay.close();
     const ports = [...this.callPorts.values(), ...Array.from(this.endpoints.values(), ({ port }) => port)];
     await Promise.all(ports.map((port) => this.#options.sourceLines.forget(String(port))));
   }

@@ -46,9 +46,3 @@ export interface Origin {
 export function segmentName(clientPort: number, index: number): string {
   return `${clientPort}.${index}`;
 }
-
-/**
- * An HTTP client's hook can report a call's origin in this request header, as percent-encoded JSON with a record's `file`,
- * `line`, `stack` and `task`. It is added only to calls through a link, which removes it.
- */
-export const originHeader = 'x-distributed-lab-origin';

@@ -2,7 +2,6 @@
 
 import { closeSync, constants, openSync, readSync, unlinkSync } from 'node:fs';
 import { isAbsolute, join, sep } from 'node:path';
-import { unescape as percentDecoded } from 'node:querystring';
 import * as v from 'valibot';
 import { type CallSite, maxStackFrames } from '../../common/protocol/call-stack.ts';
 import type { StackFrame } from '../../common/protocol/history.ts';
@@ -39,23 +38,6 @@ type OriginRecord = v.InferOutput<typeof record>;
 /** Paths are absolute and use forward slashes. */
 export interface CommandOrigin extends CallSite {
   readonly task?: string;
-}
-
-function originOf({ file, line, stack, task }: Pick<OriginRecord, keyof typeof originEntries>): CommandOrigin {
-  return { ...(file && line ? { line: { file, line } } : {}), ...(stack && { stack }), ...(task ? { task } : {}) };
-}
-
-const headerValue = v.pipe(
-  v.string(),
-  v.transform((value) => percentDecoded(value)),
-  v.parseJson(),
-  v.object(originEntries),
-);
-
-/** Reads the value of an `originHeader`. */
-export function originInHeader(value: unknown): CommandOrigin | undefined {
-  const { success, output } = v.safeParse(headerValue, value);
-  return success ? originOf(output) : undefined;
 }
 
 const scratch = Buffer.allocUnsafe(32 * 1024);
@@ -106,7 +88,9 @@ export class OriginReader {
       return undefined;
     }
     if (compare(this.#record, offset, statements) !== 'same') return undefined;
-    return originOf({ ...this.#record, stack: this.#stacks.get(this.#record.site ?? -1) });
+    const { file, line, task, site = -1 } = this.#record;
+    const stack = this.#stacks.get(site);
+    return { ...(file && line ? { line: { file, line } } : {}), ...(stack && { stack }), ...(task ? { task } : {}) };
   }
 
   close(): void {

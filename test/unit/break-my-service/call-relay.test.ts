@@ -8,7 +8,6 @@ import { gzipSync } from 'node:zlib';
 import { CallRelay } from '../../../src/break-my-service/calls/call-relay.ts';
 import { Credentials } from '../../../src/break-my-service/isolation/credentials.ts';
 import { callStatement } from '../../../src/break-my-service/system/statements.ts';
-import { originHeader } from '../../../src/servers/driver-hooks/channel.ts';
 import { Link } from '../../../src/servers/network/link.ts';
 import { listenOnLoopback } from '../../../src/servers/network/listen.ts';
 
@@ -28,15 +27,15 @@ describe('the relay of HTTP calls', () => {
       cleanups.push(() => socket.destroy());
       relay.accept(socket, { link: new Link('callee', () => relay.target), pass });
     });
-    cleanups.push(...[relay, listener, server].map((one) => () => one.close()));
+    cleanups.push(...[listener, server].map((one) => () => one.close()));
     const port = await listenOnLoopback(listener);
     return { relay, port, url: `http://127.0.0.1:${port}` };
   }
 
   it('decodes a chunked form with an upgrade offer, and removes the headers that are meant for it', async () => {
     let seen = {};
-    const { port } = await relayTo(echo(), ({ body, idempotencyKey }, origin, deliver) => {
-      seen = { body, idempotencyKey, origin };
+    const { port } = await relayTo(echo(), ({ body, idempotencyKey }, _origin, deliver) => {
+      seen = { body, idempotencyKey };
       return deliver();
     });
     const socket = connect(port, '127.0.0.1');
@@ -44,12 +43,12 @@ describe('the relay of HTTP calls', () => {
       [
         'POST /refunds HTTP/1.1\r\nHost: callee\r\nConnection: Upgrade, close\r\nUpgrade: h2c\r\nIdempotency-Key: k',
         'Content-Type: application/x-www-form-urlencoded\r\nTransfer-Encoding: chunked',
-        `${originHeader}: ${encodeURIComponent('{"task":"request:1"}')}\r\n\r\n3\r\na=1\r\n0\r\n\r\n`,
+        '\r\n3\r\na=1\r\n0\r\n\r\n',
       ].join('\r\n'),
     );
     const { headers, body } = JSON.parse((await text(socket)).split('\r\n\r\n')[1]);
-    assert.deepEqual(seen, { body: { a: '1' }, idempotencyKey: 'k', origin: { task: 'request:1' } });
-    assert.deepEqual([body, headers.upgrade, headers[originHeader]], ['a=1', undefined, undefined]);
+    assert.deepEqual(seen, { body: { a: '1' }, idempotencyKey: 'k' });
+    assert.deepEqual([body, headers.upgrade], ['a=1', undefined]);
   });
 
   it('forwards a large body whole before it closes the connection', async () => {
@@ -83,6 +82,12 @@ describe('the relay of HTTP calls', () => {
       assert.equal(JSON.parse((await delivered.promise).body).body, 'late');
     });
   }
+
+  it('reuses no connection to the callee if the caller does not', async () => {
+    const { url } = await relayTo(createServer(({ socket }, response) => response.end(`${socket.remotePort}`)));
+    const port = async () => (await fetch(url, { headers: { connection: 'close' } })).text();
+    assert.notEqual(await port(), await port());
+  });
 
   it('fails a call whose callee closes the connection', async () => {
     const { url } = await relayTo(createServer(({ socket }) => socket.destroy()));

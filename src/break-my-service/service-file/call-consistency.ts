@@ -2,7 +2,7 @@
 import type { JsonPath } from '../../common/history/json-position.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
 import { callVariablesIn, routesFor } from './call-conditions.ts';
-import type { Problem } from './consistency.ts';
+import type { Problem } from './problem.ts';
 import { segmentsOf } from './route-patterns.ts';
 import type { Route, Routes } from './route-schema.ts';
 import type { AppConfig } from './schema.ts';

@@ -1,9 +1,10 @@
 /** Finds the mistakes in a service file that its schema cannot express. */
 import type { JsonPath } from '../../common/history/json-position.ts';
 import { type InspectedKind, inspectedKinds } from '../../common/protocol/inspector/records.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
+import { text } from '../../common/protocol/text.ts';
 import { callProblems, headerProblems } from './call-consistency.ts';
 import { databaseProblems } from './database-consistency.ts';
+import type { Problem } from './problem.ts';
 import {
   type AppConfig,
   type AppRequest,
@@ -20,7 +21,7 @@ import { addressVariables, resetRequest, servicesOf } from './services.ts';
 import { isSelector, parseDuration, patterns, shellSyntaxIn, splitCommand } from './syntax.ts';
 import { countVariable, expand, inheritedName, serverProperties, stringsIn, variablesIn } from './variables.ts';
 
-export type Problem = readonly [path: JsonPath, why: Text, next?: Text];
+export type { Problem };
 
 const processVariables = [
   'port',

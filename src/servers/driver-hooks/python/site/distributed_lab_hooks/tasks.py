@@ -11,6 +11,8 @@ from _thread import _local
 from itertools import count
 from weakref import WeakKeyDictionary
 
+from .patch import safely
+
 # The interpreter reuses thread identifiers and object addresses, so tasks are numbered instead.
 _numbers = count(1)
 _asyncio_tasks: WeakKeyDictionary[object, str] = WeakKeyDictionary()
@@ -29,7 +31,9 @@ def current_task() -> str | None:
     # With these libraries, one thread runs many tasks.
     greenlet = sys.modules.get("greenlet")
     trio = sys.modules.get("trio")
-    if trio or (greenlet and greenlet.getcurrent().parent is not None):
+    # httpx imports Trio whenever it is installed.
+    is_in_trio = trio and safely(trio.lowlevel.current_task)
+    if is_in_trio or (greenlet and greenlet.getcurrent().parent is not None):
         return None
     if not hasattr(_thread, "task"):
         _thread.task = f"pythread:{next(_numbers)}"

@@ -84,10 +84,20 @@ describe('the call invariants of Break My Service', function () {
     ]),
   );
 
-  itInFullSuite('does not count the calls of steps, but counts those of background work during a check', async () => {
+  itInFullSuite('counts the calls that the service makes during the checks, but not during setup', async () => {
     await expectAll([
       [scenario('keyed', 'no POST /refunds', { before: [{ send: 'POST /keyed' }] }), /^passed/],
-      [scenario('keyed', once, { after: [{ send: 'POST /plain' }] }), /^passed.*were not counted: POST \/refunds/],
+      [scenario('keyed', once, { after: [{ send: 'POST /plain' }] }), /^found.*but 2 took effect/],
+      [scenario('keyed', once, { after: [{ service: 'payments', send: 'POST /refunds' }] }), /^passed/],
+      [
+        scenario('swallow', once, {
+          after: [
+            { send: 'POST /ask' },
+            { service: 'payments', send: 'GET /refunds', expect: { '$.length': refunds } },
+          ],
+        }),
+        /^passed(?!.*"during":"background")/,
+      ],
       [
         scenario('later', once, { faults: ['pause'], noRows: { slow: 'SELECT 1 FROM pg_sleep(1) s WHERE s IS NULL' } }),
         /^passed/,

@@ -1,6 +1,5 @@
 /** Counts the calls that took effect at the built-in test doubles during a run. */
 import { unescape as decode } from 'node:querystring';
-import { originOf } from '../run/behavior.ts';
 import type { AppStage } from '../run/stage.ts';
 import type { Delivery } from '../run/trace.ts';
 import { routesFor } from '../service-file/call-conditions.ts';
@@ -8,7 +7,7 @@ import { stringifyExact } from '../service-file/exact-json.ts';
 import { matchRoute } from '../service-file/route-patterns.ts';
 import type { CallFilter } from '../service-file/syntax.ts';
 import { expand, type Variables } from '../service-file/variables.ts';
-import type { AppCommand } from '../system/gateway.ts';
+import type { AppCommand, Interceptor } from '../system/gateway.ts';
 import { type Call, replayHeader } from './call.ts';
 
 /** Unlike `Delivery.tookEffect`, this includes reads, because a condition can name a GET route. */
@@ -28,27 +27,17 @@ export function countedCalls({ trace, deployment }: AppStage, filter: CallFilter
   });
 }
 
-/**
- * Goes on recording calls while the invariants are evaluated. A second evaluation would otherwise see the data that
- * background work stored in the meantime, but not its calls.
- * @param isProbing whether a step or command that can itself cause calls is running
- */
-export function recordCalls(stage: AppStage, isProbing: boolean): void {
-  const isBackground = (command: AppCommand): boolean =>
-    /^worker(-\d+)?$/.test(command.connection.client.id) ||
-    (stage.behavior.background.has(originOf(command)) && !command.origin?.task?.startsWith('request:'));
-  stage.deployment.observer = {
-    before: (command) => {
-      const { call, statement, connection } = command;
-      if (call && (!isProbing || isBackground(command))) return stage.before(command);
-      if (statement.role === 'write' && stage.deployment.sandbox.app.config.services?.[connection.server]?.routes)
-        stage.uncountedCalls.add(statement.label);
-      return undefined;
+/** Records only the calls to built-in test doubles. An `after` step or background work can cause them during a check. */
+export function checkObserver(stage: AppStage): Interceptor {
+  const { services = {} } = stage.deployment.sandbox.app.config;
+  const isToDouble = ({ connection }: AppCommand): boolean => services[connection.server]?.routes !== undefined;
+  return {
+    before(command) {
+      if (!isToDouble(command)) return undefined;
+      stage.trace.stepOf(command, false).isDuringCheck = true;
+      return stage.before(command);
     },
-    after: (command, reply) =>
-      command.call && stage.trace.steps.some((step) => step.command === command)
-        ? stage.after(command, reply)
-        : undefined,
+    after: (command, reply) => (isToDouble(command) ? stage.after(command, reply) : undefined),
     closed: () => {},
   };
 }

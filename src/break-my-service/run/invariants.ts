@@ -5,7 +5,7 @@ import type { OffendingRows } from '../../common/protocol/app/evidence.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
 import { processRedactor } from '../../common/redaction/process-secrets.ts';
 import type { QueryResult } from '../../servers/core/app-data.ts';
-import { countedCalls, recordCalls } from '../calls/call-counts.ts';
+import { countedCalls } from '../calls/call-counts.ts';
 import { AppFileError } from '../service-file/app-file-error.ts';
 import { callVariablesIn, routesFor } from '../service-file/call-conditions.ts';
 import { stringifyExact } from '../service-file/exact-json.ts';
@@ -55,24 +55,20 @@ export async function evaluateInvariants(
     const status = countVariable.exec(variable)?.[1];
     if (status) variables[variable] = attempts.filter(({ response }) => matchesStatus(status, response?.status)).length;
   }
-  const countCalls = (): void => {
-    for (const [variable, filter] of callVariablesIn(scenario)) {
-      variables[variable] = countedCalls(stage, filter, {}).length;
-      if (variables[variable]) stage.matchedCalls.add(variable);
-    }
-  };
-  const check = async (context: Context): Promise<Violation | undefined> => {
-    recordCalls(stage, false);
-    countCalls();
-    const found = (await queries(context)) ?? conditions(context) ?? calls(context);
-    recordCalls(stage, true);
-    return found ?? commands(context);
-  };
+  const both = { A: variables, B: { ...variables, ...saved.B } };
+  for (const [variable, filter] of new Map(callVariablesIn(scenario))) {
+    // An `after` step can cause further calls, so each use counts them again.
+    const get = (): number => {
+      const count = countedCalls(stage, filter, {}).length;
+      if (count > 0) stage.matchedCalls.add(variable);
+      return count;
+    };
+    for (const one of Object.values(both)) Object.defineProperty(one, variable, { get, enumerable: true });
+  }
+  const check = async (context: Context): Promise<Violation | undefined> =>
+    (await queries(context)) ?? conditions(context) ?? calls(context) ?? (await commands(context));
   const context = { stage, path: ['scenarios', name], scenario, together: scenario.together, variables, attempts };
-  recordCalls(stage, true);
-  countCalls();
-  const violation =
-    (await runAfter(stage, name, { A: variables, B: { ...variables, ...saved.B } })) ?? (await check(context));
+  const violation = (await runAfter(stage, name, both)) ?? (await check(context));
   if (violation || !scenario.proposed || !stage.behavior.checksProposals) return violation;
   const difference = await check({ ...context, path: [...context.path, 'proposed'], scenario: scenario.proposed });
   return difference && { ...difference, proposed: true };

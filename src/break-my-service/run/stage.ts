@@ -46,8 +46,6 @@ export class AppStage implements Interceptor {
   readonly skips: readonly number[];
   /** The conditions and variables of the invariants that counted at least one call. */
   readonly matchedCalls = new Set<string>();
-  /** The writes to built-in test doubles that `after` steps and check commands caused. */
-  readonly uncountedCalls = new Set<string>();
   onPoint: PointListener | undefined;
   /** Whether a spare replaced a process, so that the service's startup code did not run. */
   usedSpare = false;

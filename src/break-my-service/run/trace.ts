@@ -56,6 +56,8 @@ export interface Execution {
   readonly parent: number;
   /** For background work, the request that began the command's transaction and has already responded. */
   outlives?: Attempt | undefined;
+  /** Whether a call was made while the `after` steps and invariants ran. It has no injection points. */
+  isDuringCheck?: boolean;
   before?: AppPoint | undefined;
   after?: AppPoint | undefined;
   invoke?: Invoke;
@@ -227,7 +229,7 @@ export class Trace {
         !connection.transaction &&
         (role === 'write' || (role === 'commit' && transaction?.has('write')));
     step.overtakes = this.attempts.some((other) => other !== attempt && other.resumed);
-    if (!attempt && !isProductive && this.#isPoll(command)) return;
+    if (step.isDuringCheck || (!attempt && !isProductive && this.#isPoll(command))) return;
     step.after = this.#point(step, 'after');
     if (attempt) {
       attempt.isSpinning = (step.after?.occurrence ?? 0) > (this.#behavior.repetitions.get(shape) ?? 1) + 1;

@@ -1,6 +1,7 @@
 /** The workload of a service's test plan: sends the requests, waits for background work and evaluates the invariants. */
 
 import type { AppCase } from '../../common/protocol/app/cases.ts';
+import { checkObserver } from '../calls/call-counts.ts';
 import type { AppConfig, AppScenario } from '../service-file/schema.ts';
 import { parseDuration } from '../service-file/syntax.ts';
 import { isFinal, type Violation } from './checker.ts';
@@ -66,7 +67,7 @@ export class Workload {
       await stage.supervise();
       await stage.deployment.untilIdle();
       // A check command may call the service, and those commands are not part of the run.
-      stage.deployment.observer = undefined;
+      stage.deployment.observer = checkObserver(stage);
       this.violation = await evaluateInvariants(stage, name, this.#scenario, this.#variables);
       stage.deployment.observer = stage;
     };

@@ -37,7 +37,6 @@ export class Effects {
   #schema: Omit<TableChanges, 'changed'> = { tables: [], derived: [] };
   /** The call conditions and variables that have counted a call. */
   readonly #matchedCalls = new Set<string>();
-  readonly #uncountedCalls = new Set<string>();
   /** The named services that have received a call. */
   readonly #called = new Set<string>();
   /** Whether a run changed a key, a znode or state that only a callee can see. */
@@ -59,7 +58,6 @@ export class Effects {
     for (const table of tableChanges?.changed ?? []) this.#written.add(table);
     const { steps, deliveries } = stage.trace;
     for (const one of stage.matchedCalls) this.#matchedCalls.add(one);
-    for (const one of stage.uncountedCalls) this.#uncountedCalls.add(one);
     for (const delivery of deliveries) {
       this.#called.add(delivery.call.command.connection.server);
       this.#wroteElsewhere ||= delivery.tookEffect && !steps.some(({ within }) => within === delivery);
@@ -102,15 +100,6 @@ export class Effects {
     if (first && untested.length === count) throw this.#error(first.path, first.why, serial);
     const nothing = text('no run changed any data', '所有运行都没有改动任何数据');
     const notes = untested.map(({ why }) => text(`Not tested: ${why.en}.`, `未能测试：${why['zh-cn']}。`));
-    if (this.#uncountedCalls.size > 0 && Object.keys(calls).length + callVariablesIn(this.#scenario).length > 0) {
-      const { en, 'zh-cn': zh } = formatList([...this.#uncountedCalls]);
-      notes.push(
-        text(
-          `The calls that "after" or "commands" caused were not counted: ${en}.`,
-          `"after" 或 "commands" 引起的调用没有计入：${zh}。`,
-        ),
-      );
-    }
     if (this.#wroteElsewhere || this.#written.size > 0) return notes;
     // Doing nothing is what 'no POST /refunds' asks for, and reads can be counted too.
     if (Object.keys(calls).length + this.#matchedCalls.size > 0 || (checks > 0 && this.#called.size > 0)) return notes;

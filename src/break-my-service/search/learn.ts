@@ -5,7 +5,9 @@ import type { Execution, Trace } from '../run/trace.ts';
 import { keyFamily } from '../system/statements.ts';
 
 const backgroundSteps = ({ steps }: Trace): Execution[] =>
-  steps.filter(({ attempt, command }) => !attempt && command.statement.role !== 'setup');
+  steps.filter(
+    ({ attempt, command, isDuringCheck }) => !attempt && !isDuringCheck && command.statement.role !== 'setup',
+  );
 
 /** The time that is added to the observed reaction of background work, in milliseconds. */
 const reactionMargin = 30;

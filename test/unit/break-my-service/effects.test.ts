@@ -11,7 +11,7 @@ describe("the effects of a service's runs", () => {
     effects.record({
       stage: {
         matchedCalls: [],
-        uncountedCalls: [],
+
         trace: { deliveries: [], steps: [{ command, reply: { value: { rowCount: 1 } }, isDurable: true }] },
       },
       tableChanges: { tables: ['job', 'account'], derived: [], changed: [] },

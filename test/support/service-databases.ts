@@ -117,7 +117,7 @@ async function check(sandbox: AppSandbox, main: Kind, other: Kind): Promise<void
   assert.deepEqual(await values(outbox), ['7']);
   assert.deepEqual(await values('SELECT id FROM outbox', 'stock'), ['7']);
   assert.deepEqual(await values('SELECT id FROM outbox'), []);
-  assert.deepEqual((await changes()).changed, ['outbox']);
+  assert.deepEqual((await changes()).changed, ['inventory.outbox']);
   for (const server of sandbox.data.values()) await server.restore(false);
   assert.deepEqual(await values(outbox), []);
 

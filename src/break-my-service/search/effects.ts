@@ -2,7 +2,6 @@
 
 import { type Text, text } from '../../common/protocol/text.ts';
 import { analyzeCommand } from '../../common/sql/analyze.ts';
-import { withoutLiterals } from '../../common/sql/tokens.ts';
 import { formatList } from '../../engine/checkers/core/message-formatting.ts';
 import { countMatches, finalAttempts } from '../run/invariants.ts';
 import type { CaseRun } from '../run/run-case.ts';
@@ -14,8 +13,9 @@ import type { App } from '../service-file/read.ts';
 import type { AppScenario, Proposals } from '../service-file/schema.ts';
 import { parseCallCondition, parseCondition } from '../service-file/syntax.ts';
 import { variablesIn } from '../service-file/variables.ts';
+import type { SqlTarget } from '../system/databases.ts';
 import { isEmptyReply } from '../system/statements.ts';
-import type { TableChanges } from '../system/table-changes.ts';
+import { namedIn, splitTableName, type TableChanges, tableName } from '../system/table-changes.ts';
 import { outcomeAdvice, serialResponses } from './baseline.ts';
 
 /** An invariant that no run could have violated. */
@@ -49,7 +49,7 @@ export class Effects {
   }
 
   get writtenTables(): string[] {
-    return [...this.#written].sort();
+    return [...new Set([...this.#written].map((name) => splitTableName(this.#app, name).table))].sort();
   }
 
   /** The traffic shows rows that were inserted and deleted again. The tables show what triggers and procedures wrote. */
@@ -69,7 +69,7 @@ export class Effects {
         this.#wroteElsewhere ||= !statement.blocks && !/EXPIRE/.test(statement.shape);
       else if (!isEmptyReply(reply) && (isDurable || !wasRolledBack(steps.slice(i))))
         for (const { table } of analyzeCommand({ operation, value: args }).statements.flatMap(({ writes }) => writes))
-          this.#written.add(table.toLowerCase());
+          this.#written.add(tableName(this.#app, connection.database, table));
     }
     for (const [name, condition] of Object.entries(this.#decisive.responses ?? {}))
       if (countMatches(parseCondition(condition), finalAttempts(stage)) > 0) this.#matched.add(name);
@@ -86,11 +86,11 @@ export class Effects {
     const limits = Object.entries(responses).filter(([, condition]) => limitsSuccesses(condition));
     const untested = [
       ...Object.entries(noRows).flatMap(([name, entry]) => {
-        const query = typeof entry === 'string' ? entry : entry.query;
+        const { query, ...target } = typeof entry === 'string' ? { query: entry } : entry;
         const usesLaterRead = variablesIn(query).some((one) => after.some(({ save = {} }) => one in save));
         const counts = callVariablesIn(query).map(([variable]) => variable);
         if (usesLaterRead || counts.some((one) => this.#matchedCalls.has(one))) return [];
-        return this.#unwritten(name, query, counts.length > 0);
+        return this.#unwritten(name, { query, ...target }, counts.length > 0);
       }),
       ...limits.flatMap(([name]): Untested[] => (this.#matched.has(name) ? [] : [unmatched(name)])),
       ...Object.entries(calls).flatMap(([name, condition]) => this.#uncalled(name, condition)),
@@ -131,11 +131,8 @@ export class Effects {
     return [{ path, why, mayBeIntended: forbids }];
   }
 
-  #unwritten(name: string, query: string, countsCalls: boolean): Untested[] {
-    const sql = withoutLiterals(query, this.#app.servers.includes('postgres') ? 'postgres' : 'mariadb').toLowerCase();
-    const words = new Set(sql.match(/[\p{L}\w$]+/gu));
-    const isNamed = (one: string): boolean => words.has(one) || (/[^\p{L}\w$]/u.test(one) && sql.includes(one));
-    const [tables, derived] = [this.#schema.tables.filter(isNamed), this.#schema.derived.filter(isNamed)];
+  #unwritten(name: string, entry: SqlTarget & { readonly query: string }, countsCalls: boolean): Untested[] {
+    const { tables, derived } = namedIn(this.#app, entry, this.#schema);
     const isWritten =
       tables.some((table) => this.#written.has(table)) || (derived.length > 0 && this.#written.size > 0);
     if (isWritten) return [];

@@ -1,6 +1,6 @@
 /** Finds the mistakes in the services' database names, and in the SQL that names a service. */
 import { text } from '../../common/protocol/text.ts';
-import type { Problem } from './consistency.ts';
+import type { Problem } from './problem.ts';
 import type { AppConfig } from './schema.ts';
 import { servicesOf } from './services.ts';
 import { stringsIn } from './variables.ts';

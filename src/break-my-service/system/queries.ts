@@ -2,11 +2,11 @@
 import type { JsonPath } from '../../common/history/json-position.ts';
 import { errorMessage } from '../../common/protocol/errors.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
+import { quoteName, replaceTables } from '../../common/sql/qualified-tables.ts';
 import type { QueryResult, SqlData } from '../../servers/core/app-data.ts';
 import { AppFileError } from '../service-file/app-file-error.ts';
 import { expand, type Variables } from '../service-file/variables.ts';
 import { databaseOf, databasesOf, ownDatabases, type SqlDatabase, type SqlTarget } from './databases.ts';
-import { quoteName, replaceTables } from './qualified-tables.ts';
 import type { AppSandbox } from './sandbox.ts';
 import { copyOf, findTable, maxCopiedRows, type Table } from './table-copies.ts';
 

@@ -2,10 +2,11 @@
  * Turns a table into a subquery that contains its rows, so that a query in another database can read it. Nothing is
  * stored, so the service cannot see a copy, and a copy is never out of date.
  */
+
+import { quoteName } from '../../common/sql/qualified-tables.ts';
 import type { SqlDialect } from '../../common/sql/tokens.ts';
 import type { QueryResult } from '../../servers/core/app-data.ts';
 import type { SqlDatabase } from './databases.ts';
-import { quoteName } from './qualified-tables.ts';
 
 export const maxCopiedRows = 50_000;
 

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { parseApp } from '../../../src/break-my-service/service-file/read.ts';
-import { replaceTables } from '../../../src/break-my-service/system/qualified-tables.ts';
+import { namedIn } from '../../../src/break-my-service/system/table-changes.ts';
+import { replaceTables } from '../../../src/common/sql/qualified-tables.ts';
 
 const replaced = (sql: string) =>
   replaceTables(sql, 'postgres', async ([database]) => (database === 'db' ? '#' : undefined));
@@ -25,6 +26,16 @@ describe("services' own databases", () => {
       fc.asyncProperty(sql, async (one) => (await replaced(one)) === one),
       { seed: 1 },
     );
+  });
+
+  it('keep tables with the same name apart, so that an unused one is noticed', () => {
+    const app = { servers: ['mysql'], config: { services: { stock: { database: 'stock-db' } } } };
+    const named = (query: string, service?: string) =>
+      namedIn(app, { query, service }, { tables: ['item', 'stock-db.item', 'other'], derived: [] }).tables;
+    assert.deepEqual(named('SELECT * FROM item'), ['item']);
+    assert.deepEqual(named('SELECT item.id FROM `stock-db`.item'), ['stock-db.item']);
+    assert.deepEqual(named('SELECT * FROM item', 'stock'), ['stock-db.item']);
+    assert.deepEqual(named('SELECT * FROM item, main.item', 'stock'), ['item', 'stock-db.item']);
   });
 
   it('must have valid names and belong to a listed service', () => {

@@ -1,5 +1,5 @@
 /** Finds and replaces the tables that a query names as `<database>.<table>`. */
-import { type SqlDialect, type Token, tokenize } from '../../common/sql/tokens.ts';
+import { type SqlDialect, type Token, tokenize } from './tokens.ts';
 
 /** The clauses that end a list of tables. */
 const clauses = /^(SELECT|WHERE|GROUP|HAVING|WINDOW|ORDER|LIMIT|OFFSET|FETCH|FOR|UNION|INTERSECT|EXCEPT)$/i;

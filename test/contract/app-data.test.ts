@@ -98,6 +98,15 @@ describe("an application's data", function () {
       assert.deepEqual((await data.query('SELECT last_value FROM pooled')).rows, [['51']]);
     }));
 
+  it('keeps a MySQL table from which Hibernate takes blocks of IDs', () =>
+    withServer('mariadb', async (data, _, execute) => {
+      await execute('CREATE TABLE pooled AS SELECT 1 AS next_val; CREATE TABLE single AS SELECT 1 AS next_val');
+      await data.save();
+      await execute('UPDATE pooled SET next_val = 101; UPDATE single SET next_val = 3');
+      await data.restore(false);
+      assert.deepEqual((await data.query('SELECT * FROM pooled, single')).rows, [['101', '1']]);
+    }));
+
   it('is restored and aged in every Redis database', () =>
     withServer('redis', (data, endpoint) =>
       withRedis(endpoint, async (redis) => {

@@ -60,6 +60,13 @@ interface SavedTable extends Table {
   readonly refill: string;
 }
 
+/**
+ * Hibernate emulates a sequence with a table, and by default takes 50 IDs at a time. Running instances still use their
+ * blocks, so rewinding that table would cause negative and duplicate IDs.
+ */
+const rewind = (table: string, copy: string): string =>
+  `UPDATE ${table} t, ${copy} c SET t.next_val = c.next_val WHERE (t.next_val - c.next_val) % 50 <> 0`;
+
 /** Runs a statement and returns its rows, with every value as text. */
 function run(client: Connection, sql: string, values?: string[]): Promise<[string[][], FieldPacket[] | undefined]> {
   const result = client.query({
@@ -107,16 +114,16 @@ async function quoteIfNeeded(client: Connection, name: string): Promise<string> 
 
 /** Runs statements in one transaction. MariaDB cannot disable triggers, so they are dropped and then recreated. */
 async function withoutTriggers(client: Connection, statements: ReadonlyMap<Table, string>): Promise<void> {
+  if (statements.size === 0) return;
   const definitions: [context: string, sql: string][] = [];
   try {
+    const [triggers] = await run(
+      client,
+      `SELECT trigger_name, event_object_schema, event_object_table FROM information_schema.triggers
+       WHERE event_object_schema IN (${client.escape([...statements.keys()].map(({ schema }) => schema))}) ORDER BY action_order`,
+    );
     for (const { schema, name } of statements.keys()) {
-      const [triggers] = await run(
-        client,
-        `SELECT trigger_name FROM information_schema.triggers
-         WHERE event_object_schema = ? AND event_object_table = ? ORDER BY action_order`,
-        [schema, name],
-      );
-      for (const [trigger = ''] of triggers) {
+      for (const [trigger = ''] of triggers.filter((row) => row[1] === schema && row[2] === name)) {
         const [[[, mode, sql = '', , collation] = []]] = await run(client, 'SHOW CREATE TRIGGER ??.??', [
           schema,
           trigger,
@@ -166,7 +173,8 @@ export class MariaDbData implements AppData {
       await run(client, `DROP TEMPORARY TABLE IF EXISTS ${copy}`);
       await run(client, `CREATE TEMPORARY TABLE ${copy} AS SELECT ${columns} FROM ${table.id}`);
       const refill = `DELETE FROM ${table.id}; INSERT INTO ${table.id} (${columns}) SELECT ${columns} FROM ${copy}`;
-      this.#saved.set(table.id, { ...table, refill });
+      const isSequence = columns === '`next_val`' && (await run(client, `SELECT 1 FROM ${copy}`))[0].length === 1;
+      this.#saved.set(table.id, { ...table, refill: isSequence ? rewind(table.id, copy) : refill });
     }
   }
 

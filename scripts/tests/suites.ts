@@ -124,7 +124,7 @@ export const suites: readonly Suite[] = [
     ],
     needs: ['servers', 'addon', 'package'],
     processes: 'per-file',
-    exhaustive: 'test/labs/{starters,solution-client,concurrent-requests,late-fencing-token}.test.ts',
+    exhaustive: 'test/labs/{starters,solution-client,concurrent-requests,late-fencing-token,app-call-findings}.test.ts',
     // services.test.ts is CPU-intensive. It runs up to eight servers (including five JVMs) and proxies all of their
     // traffic in the test process.
     wide: '**/services.test.ts',

@@ -89,17 +89,14 @@ export class CallRelay {
     const { method = '', url: path = '' } = request;
     const headers = Object.entries(request.headers).map(([name, value]): [string, string] => [name, String(value)]);
     const body = textOf(request, bytes);
-    this.#credentials.sent(
-      path,
-      headers.filter(([name]) => !name.includes('idempoten')),
-      body,
-    );
+    const idempotencyKey = this.#callee.keyOf?.(request, body) ?? keyInHeaders(request);
+    this.#credentials.called(path, headers, body, idempotencyKey);
     const closed = Promise.withResolvers<void>();
     const call: Call = {
       method,
       path,
       body: contentOf(request, body),
-      idempotencyKey: this.#callee.keyOf?.(request, body) ?? keyInHeaders(request),
+      idempotencyKey,
       closed: closed.promise,
       isClosed: false,
       route: (deliver) => deliver(),

@@ -23,6 +23,9 @@ const keptField =
 
 const secretName = /(password|passwd|secret|token|(api|secret|access)_?key)$/i;
 
+/** Tells an API key from a key that names data, such as 'orders:pending'. */
+const looksGenerated = (value: string): boolean => /^(?=.*\d)[\w+/=%-]{20,}$/.test(value);
+
 type Mask = (text: string) => string;
 
 export class Credentials {
@@ -38,7 +41,7 @@ export class Credentials {
     for (const [name, template] of entries.flatMap(({ env = {} }) => Object.entries(env))) {
       if (typeof template !== 'string' || !variablesIn(template).every(inheritedName)) continue;
       const value = expand(template, {});
-      if (secretName.test(name)) registerPassword(value);
+      if (secretName.test(name) || (/_key$/i.test(name) && looksGenerated(value))) registerPassword(value);
       else if (value.includes('://')) registerPasswordsIn(value);
     }
     for (const { url = '' } of Object.values(services)) registerPasswordsIn(expand(url, {}));
@@ -67,6 +70,18 @@ export class Credentials {
   /** Notes a request as it is sent, with its variables expanded. */
   sent(path: string, headers: readonly [string, string][], content: string | undefined): void {
     this.#add(inRequest(path, headers, content));
+  }
+
+  /** Notes a call. Its idempotency key stays readable under a name such as 'clientToken'. */
+  called(
+    path: string,
+    headers: readonly [string, string][],
+    content: string,
+    idempotencyKey: string | undefined,
+  ): void {
+    const apiKeys = path.match(/(?<=[?&](?:key|ak)=)[^&]+/g)?.filter(looksGenerated) ?? [];
+    this.#add([...apiKeys, ...inRequest(path, [], content)].filter((value) => value !== idempotencyKey));
+    this.#add(inRequest('', headers, undefined));
   }
 
   /** Notes the credentials that a response issues. */

@@ -33,7 +33,7 @@ const captions = {
   uncommitted: text('responded, but never committed', '已经响应，但这次写入始终没有提交'),
   retried: text('reached the same command in the retry', '在重试中再次执行到这条命令'),
   lost: text('sent this write, which was never committed', '发送了这次写入，但它始终没有提交'),
-  abandoned: text('then handled it as a failure', '随后按失败处理'),
+  abandoned: text('then treated the outcome as a failure', '随后按失败处理'),
   continued: text('continued as it does after a success', '仍然按成功继续处理'),
   compensation: text('sent a compensation, which took effect', '发出了补偿，补偿已经生效'),
   overtaking: text('then made a call that overtook the first', '随后发出的调用先于前一次调用执行'),
@@ -78,9 +78,12 @@ export function citedStatements({ stage }: CaseRun, cited: readonly Citation[]):
       role === 'missing' ? (cited.find((one) => one.role !== 'missing')?.step ?? step) : step;
     const process = (invoke ?? attempt?.invoke)?.process ?? command.connection.client.id;
     const request = (within ?? attempt ?? outlives)?.invoke.operation;
-    const task = request
-      ? (namesRequests || within) && text(request, request)
-      : !process.startsWith('worker') && text('background', '后台');
+    const caller = within?.call.invoke?.process;
+    const task = caller
+      ? text(`${request} from ${caller}`, `来自 ${caller} 的 ${request}`)
+      : request
+        ? namesRequests && text(request, request)
+        : !process.startsWith('worker') && text('background', '后台');
     const who = task
       ? text(`${process} (${task.en}) `, `${process}（${task['zh-cn']}）`)
       : text(`${process} `, `${process} `);

@@ -94,15 +94,16 @@ function missingCalls({ stage: { trace } }: CaseRun, { cited }: Cause): MissingC
 /** A command's own line is often in a correct helper. The mistake is in the function that also leads to the request's write. */
 function lineOf(
   blamed: Execution | undefined,
-  { cited, warning }: Cause,
+  { cited, warning, blamed: chosen }: Cause,
   { run, normal }: Calls,
 ): SourceLine | undefined {
   const { steps } = run.stage.trace;
   if (!blamed) return warning?.line;
+  const different = [...steps, ...normal.run.stage.trace.steps].filter(
+    ({ command: { statement } }) => statement.shape !== blamed.command.statement.shape && statement.subjects.length > 0,
+  );
   const related = blamed.command.call
-    ? [...steps, ...normal.run.stage.trace.steps].filter(
-        ({ command }) => command.statement.shape !== blamed.command.statement.shape,
-      )
+    ? different
     : cited.flatMap(({ step, role }) =>
         step !== blamed && role !== 'snapshot' && (step.parent === blamed.parent || role === 'missing') ? step : [],
       );
@@ -112,6 +113,14 @@ function lineOf(
     return !library && inFunction.length > 0 && inFunction.every((other) => other.line !== line);
   });
   if (caller && (!warning || cited[0]?.role === 'release')) return { file: caller.file, line: caller.line };
+  if (!warning && (chosen ?? blamed.within)) {
+    // A line that also sends other statements is in a helper.
+    const shared = different.flatMap(({ command }) => framesOf(command.origin));
+    const own = framesOf(blamed.command.origin).find(
+      ({ file, line, library }) => !library && !shared.some((one) => one.file === file && one.line === line),
+    );
+    if (own) return { file: own.file, line: own.line };
+  }
   // A command that a framework sends has no line, so the request's closest earlier line stands in for it.
   const located = steps
     .slice(0, steps.indexOf(blamed) + 1)

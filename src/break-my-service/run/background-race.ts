@@ -3,12 +3,14 @@ import type { Execution, Trace } from './trace.ts';
 
 /** Returns two background reads in different processes that got the same data before either process wrote. */
 export function backgroundRace({ steps }: Trace): [Execution, Execution] | undefined {
-  const background = steps.filter(({ attempt, outlives, after }) => after && !attempt && !outlives);
+  const background = steps.filter(({ attempt, outlives, after, within }) => after && !within && !attempt && !outlives);
   const reads = background.flatMap((step, i) => {
     const { statement } = step.command;
-    const next = background.find(
+    const writes = background.filter(
       (one, j) => j > i && one.parent === step.parent && one.command.statement.role === 'write',
     );
+    // A call does not change the data that another poller reads.
+    const next = writes.find(({ command }) => !command.call) ?? writes[0];
     if (!next || (statement.role !== 'read' && statement.role !== 'lock')) return [];
     return { step, data: `${statement.shape} ${JSON.stringify(step.reply?.value)}`, writtenAt: next.time ?? 0 };
   });

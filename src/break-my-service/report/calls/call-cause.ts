@@ -1,7 +1,7 @@
 /** Chooses between the causes that involve calls and the cause that the commands alone suggest. */
 import { isDisjoint } from '../../../common/sql/values.ts';
 import type { Cause } from '../citations.ts';
-import { usesTargetOf } from '../writes.ts';
+import { sqlOf, usesTargetOf } from '../writes.ts';
 import { citeCall } from './call-citations.ts';
 import { overtakenStep, reorderedCalls, staleLookup } from './call-order.ts';
 import { type Calls, withCallers } from './calls.ts';
@@ -36,7 +36,7 @@ export function withCalls(calls: Calls, local: Cause): Cause {
           ...local.cited.filter(({ step }) => isClaimed || step !== write),
           citeCall(calls, repeat[0].call),
           citeRepeat(repeat),
-        ],
+        ].sort((a, b) => a.step.issuedAt - b.step.issuedAt),
         remedy: isClaimed || local.remedy === 'lease' || local.remedy === 'lateLock' ? local.remedy : 'unclaimedWork',
       };
     }
@@ -72,11 +72,9 @@ export function withCalls(calls: Calls, local: Cause): Cause {
 /** Two writes to one row around a call record its progress, so one transaction is not the remedy. */
 function isPendingRow({ remedy, cited: [applied, missing] }: Cause): boolean {
   if (remedy !== 'oneTransaction' || !applied || !missing) return false;
-  const isNew = applied.step.command.statement.label.startsWith('INSERT');
+  const isNew = sqlOf(applied.step).verb === 'INSERT';
   return (
     usesTargetOf(missing.step, applied.step) &&
-    (isNew
-      ? missing.step.command.statement.label.startsWith('UPDATE')
-      : !isDisjoint(missing.step.command, applied.step.command))
+    (isNew ? sqlOf(missing.step).verb === 'UPDATE' : !isDisjoint(missing.step.command, applied.step.command))
   );
 }

@@ -8,6 +8,8 @@ import { type Calls, calleeOf, statusOf } from './calls.ts';
 export function describeAnswer(calls: Calls, call: Execution): Text {
   const status = statusOf(call);
   if (calls.hasTimedOut(call) && status !== 504) return text('timed out', '等待超时');
+  if (status && status < 400 && calls.hasFailed(call))
+    return text(`got ${status} with an unusual body`, `收到 ${status}（响应内容与平时不同）`);
   return status ? text(`got ${status}`, `收到 ${status}`) : text('got no response', '没有收到响应');
 }
 

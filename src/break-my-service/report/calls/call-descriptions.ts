@@ -20,7 +20,7 @@ export function describeFailedCall(calls: Calls, call: Execution): Text {
       step.issuedAt > call.issuedAt &&
       (calls.all.includes(step) ||
         calls.effects.includes(step) ||
-        (step.after && step.command.statement.role === 'rollback')),
+        (step.command.transaction && step.command.statement.role === 'rollback')),
   );
   const resends = alike(call, later).filter((one) => changesBetween(call, one).every(({ isId }) => isId));
   const isResent = resends.length > 0 && alike(call, calls.all).length > alike(call, calls.normal.all).length;

@@ -18,13 +18,15 @@ export function overtakenStep(calls: Calls): Cause | undefined {
   return undefined;
 }
 
+const startOf = ({ attempt, issuedAt }: Execution): number => attempt?.invoke.time ?? issuedAt;
+
 /** Recognizes a delayed call that another request's call overtook. */
 export function reorderedCalls(calls: Calls): Cause | undefined {
   for (const late of calls.effective.filter(({ call }) => calls.mayBeChecked(call))) {
     const written = calls.writesIn(late);
     for (const early of calls.run.stage.trace.deliveries) {
       const { call } = early;
-      if (call.issuedAt <= late.call.issuedAt || early.invoke.time > calls.visibleAt(late)) continue;
+      if (startOf(call) <= startOf(late.call) || early.invoke.time > calls.visibleAt(late)) continue;
       const sharesData = written.some((write) => calls.stepsIn(early).some((step) => usesTargetOf(step, write)));
       if (!calls.effectOf(call)) {
         const usuallyChanges = alike(call, calls.normal.effects).length > 0;

@@ -36,12 +36,18 @@ export class Calls {
   readonly effects: readonly Execution[];
   /** The same requests without faults. */
   readonly normal: Calls;
+  readonly #handled = new Map<Delivery | undefined, Execution[]>();
 
   constructor(run: CaseRun, model?: CaseRun) {
     const { steps, deliveries } = run.stage.trace;
     this.run = run;
     this.writes = new Writes(run);
     this.normal = model && model !== run ? new Calls(model) : this;
+    for (const one of deliveries)
+      this.#handled.set(
+        one,
+        steps.filter(({ within, before }) => within === one && before),
+      );
     this.all = steps.filter(({ command, before, after }) => command.call && (before ?? after));
     this.effective = deliveries.filter((one) => this.all.includes(one.call) && this.#hasChanged(one));
     this.effects = steps.filter((step) => (step.command.call ? this.effectOf(step) : this.#isData(step)));
@@ -56,8 +62,8 @@ export class Calls {
   }
 
   /** Returns the commands and the calls that the callee sent. */
-  stepsIn(delivery: Delivery | undefined): Execution[] {
-    return this.run.stage.trace.steps.filter(({ within, before }) => within && within === delivery && before);
+  stepsIn(delivery: Delivery | undefined): readonly Execution[] {
+    return this.#handled.get(delivery) ?? [];
   }
 
   /** Returns the callee's committed writes that are most likely to matter to the invariant. */

@@ -96,7 +96,9 @@ function unknownOutcome(calls: Calls, at: Execution): Cause | undefined {
   const answered = resendsOf(calls, at).find((one) => !calls.hasFailed(one));
   if (answered && !(abandoned && abandoned.issuedAt < answered.issuedAt && calls.writes.isSuspect(abandoned)))
     return undefined;
-  if (!abandoned && (reportedSuccess(at) || !at.attempt || missingEffects(calls, at).length > 0)) return undefined;
+  const missing = missingEffects(calls, at);
+  const isDualWrite = missing.length > 0 && !missing.some(isCall);
+  if (!abandoned && (reportedSuccess(at) || !at.attempt || isDualWrite)) return undefined;
   return {
     cited: [...citeEffect(calls, at), ...cite({ abandoned })],
     blamed: abandoned ?? at,

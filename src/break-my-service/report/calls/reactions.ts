@@ -48,7 +48,15 @@ export function compensationOf(calls: Calls, call: Execution): Execution | undef
     one.issuedAt > failure.issuedAt &&
     one.attempt !== undefined &&
     !reportedSuccess(one);
-  return after(call, calls.all).find((one) => mayUndo(one, call) && (!isUsual(calls, one) || followsFailure(one)));
+  // One route can serve both directions, for example with a negative amount.
+  const isReversal = (one: Execution): boolean => {
+    if (failure !== call || one.parent !== call.parent || alike(call, [one]).length === 0) return false;
+    const changes = changesBetween(call, one);
+    return changes.length > 0 && !changes.some(({ isId }) => isId) && equivalents(call, calls.normal.all).length === 1;
+  };
+  return after(call, calls.all).find((one) =>
+    mayUndo(one, call) ? !isUsual(calls, one) || followsFailure(one) : isReversal(one),
+  );
 }
 
 export const mayUndo = (one: Execution, call: Execution): boolean =>

@@ -42,13 +42,14 @@ export function findRepeat(calls: Calls): Repeat | undefined {
     )
       return false;
     if (counted) return true;
+    if (!isExtra(one, () => true) && !(isSameFlow(one, other) && isExtra(one, (some) => isSameFlow(some, one))))
+      return false;
     const undo = compensationOf(calls, one);
     if (undo && calls.effectOf(undo) && undo.issuedAt < other.issuedAt) return false;
     const [before, after] = [calls.writesIn(first), calls.writesIn(second)];
     const isHarmless = (write: Execution): boolean =>
       !calls.mayBeChecked(write) || (!accumulates(write) && before.some((same) => hasSameArguments(same, write)));
-    if (after.length > 0 && after.every(isHarmless)) return false;
-    return isExtra(one, () => true) || (isSameFlow(one, other) && isExtra(one, (some) => isSameFlow(some, one)));
+    return after.length === 0 || !after.every(isHarmless);
   };
   const candidates = calls.effective
     .filter(({ call, invoke }) => (counted ? counted.deliveries.includes(invoke.op) : calls.mayBeChecked(call)))
@@ -59,8 +60,9 @@ export function findRepeat(calls: Calls): Repeat | undefined {
       : 2 * changesBetween(one, other).length + 3 * Number(!isSameFlow(one, other)) + Number(!calls.hasFailed(one));
   return candidates
     .flatMap((first, i) => candidates.slice(i + 1).map((second): Repeat => [first, second]))
-    .sort((a, b) => distance(a) - distance(b))
-    .find(isRepeat);
+    .map((pair) => ({ pair, distance: distance(pair) }))
+    .sort((a, b) => a.distance - b.distance)
+    .find(({ pair }) => isRepeat(pair))?.pair;
 }
 
 export function citeRepeat([first, { call: step }]: Repeat): Citation {

@@ -13,21 +13,18 @@ const shopTopics = text('Locks and database transactions', '锁与数据库事�
 export const sampleServices = [
   {
     folder: 'shop-express',
-    label: 'Express',
     title: text('Express shop', 'Express 商店'),
     topics: shopTopics,
     setup: needsNode,
   },
   {
     folder: 'shop-spring',
-    label: 'Spring Boot',
     title: text('Spring Boot shop', 'Spring Boot 商店'),
     topics: shopTopics,
     setup: text('Requires Maven and JDK 17 or later.', '需要 Maven 和 JDK 17 或更高版本。'),
   },
   {
     folder: 'orders-express',
-    label: 'Orders',
     title: text('Express order service', 'Express 订单服务'),
     topics: text('Calls between services, idempotency and compensation', '服务间调用、幂等与补偿'),
     setup: needsNode,

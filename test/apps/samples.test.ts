@@ -1,4 +1,4 @@
-/** Runs Break My Service on the sample shops. */
+/** Runs Break My Service on the sample services. */
 import assert from 'node:assert/strict';
 import { readFile, symlink } from 'node:fs/promises';
 import { basename, join } from 'node:path';
@@ -7,7 +7,7 @@ import { copySampleService } from '../../scripts/setup/sample-workspace.ts';
 import { scratchFolder } from '../support/scratch-folder.ts';
 import { assertFindings, assertPasses, type ExpectedFinding, testTimeout } from './support/break-service.ts';
 
-const findings: readonly ExpectedFinding[] = [
+const shopFindings: readonly ExpectedFinding[] = [
   { invariant: 'stock matches orders', faults: /^pause after SELECT FROM product$/ },
   {
     invariant: 'stock matches orders',
@@ -15,6 +15,13 @@ const findings: readonly ExpectedFinding[] = [
     warning: 'released-before-commit',
   },
   { invariant: 'one coupon per customer', faults: /^pause after SELECT FROM coupon$/ },
+];
+
+const orderFindings: readonly ExpectedFinding[] = [
+  { invariant: 'a charged order is paid', faults: /^drop-reply after POST \/charges$/, lab: 'saga' },
+  { invariant: 'refunded once', faults: /^drop-reply after POST \/refunds$/, lab: 'idempotency' },
+  { invariant: 'reservations match orders', faults: /^late-request before POST \/reserve$/, lab: 'tcc' },
+  { invariant: 'reservations match orders', faults: /^drop-reply after UPDATE orders$/, lab: 'local-message-table' },
 ];
 
 /** For each finding, the file that it points at and text that first occurs on its line. */
@@ -28,6 +35,12 @@ const sourceLines = {
     ['BuggyShop.java', 'SELECT stock FROM product'],
     ['BuggyShop.java', 'locks.release('],
     ['BuggyShop.java', 'SELECT id FROM coupon'],
+  ],
+  'orders-express': [
+    ['buggy.mjs', '/charges'],
+    ['buggy.mjs', '/refunds'],
+    ['buggy.mjs', '/reserve'],
+    ['buggy.mjs', 'post({ order: order.id })'],
   ],
 } as const;
 
@@ -43,15 +56,14 @@ for (const [name, lines] of Object.entries(sourceLines)) {
       await symlink(join(root, 'node_modules'), scratch.path('node_modules'), 'junction');
     });
 
-    it('has service files that differ only in the start command', async () => {
-      const withoutStart = async (file: string): Promise<object> => ({
-        ...JSON.parse(await readFile(join(folder, file), 'utf8')),
-        start: undefined,
-      });
+    it('has service files that differ only in the start commands', async () => {
+      const withoutStart = async (file: string): Promise<object> =>
+        JSON.parse(await readFile(join(folder, file), 'utf8'), (key, value) => (key === 'start' ? undefined : value));
       assert.deepEqual(await withoutStart('fixed.app.json'), await withoutStart('buggy.app.json'));
     });
 
     it('fails each scenario at the expected source line in the buggy version', async () => {
+      const findings = name === 'orders-express' ? orderFindings : shopFindings;
       const results = await assertFindings({ folder, file: 'buggy.app.json' }, findings);
       for (const [index, [file, code]] of lines.entries()) {
         const actual = results[index]?.line;

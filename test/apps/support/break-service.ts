@@ -29,6 +29,7 @@ export interface SearchOutput {
   readonly invariant?: string;
   readonly faults?: readonly { kind: string; side: string; command: string }[];
   readonly line?: SourceLine;
+  readonly lesson?: { lab: string };
   readonly output?: string;
   readonly test?: string;
 }
@@ -38,6 +39,7 @@ export interface ExpectedFinding {
   /** Matches the comma-separated faults, each in the form 'pause after SELECT FROM product'. */
   readonly faults: RegExp;
   readonly warning?: string;
+  readonly lab?: string;
 }
 
 /** Asserts the command's exit code, and returns one result for each line of its output. */
@@ -74,9 +76,10 @@ export async function assertFindings(service: Service, expected: readonly Expect
     results.map(({ invariant }) => invariant),
     expected.map(({ invariant }) => invariant),
   );
-  for (const [index, { faults: pattern, warning }] of expected.entries()) {
-    const { faults = [], warnings = [] } = results[index] ?? {};
+  for (const [index, { faults: pattern, warning, lab }] of expected.entries()) {
+    const { faults = [], warnings = [], lesson } = results[index] ?? {};
     assert.match(faults.map(({ kind, side, command }) => `${kind} ${side} ${command}`).join(', '), pattern);
+    if (lab) assert.equal(lesson?.lab, lab);
     if (warning)
       assert.ok(
         warnings.some(({ name }) => name === warning),

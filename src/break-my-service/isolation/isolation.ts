@@ -77,10 +77,20 @@ export class Isolation {
         `${name ? `${name} ` : '主服务'}在串行运行中没有使用沙箱中的服务器。如果它有自己的存储，该存储没有注入故障。`,
       ),
     );
+    const hasNoServer = (name: string): boolean => this.#app.servers.length === 0 || this.unconnected.includes(name);
+    const notReset = servicesOf(this.#app.config)
+      .filter(([name, { start, url, helper, reset }]) => !reset && (url || helper || (start && hasNoServer(name))))
+      .map(([name]) =>
+        text(
+          `${name} has no "reset", so any state that it keeps may have affected later runs.`,
+          `${name} 没有设置 "reset"，如果它保存了状态，可能会影响之后的运行。`,
+        ),
+      );
     return [
       ...unused,
       ...unconnected,
       ...helpers,
+      ...notReset,
       ...this.connections.notes,
       ...(this.withheld ? [this.withheld] : []),
     ];

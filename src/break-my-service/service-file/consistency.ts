@@ -21,8 +21,6 @@ import { addressVariables, resetRequest, servicesOf } from './services.ts';
 import { isSelector, parseDuration, patterns, shellSyntaxIn, splitCommand } from './syntax.ts';
 import { countVariable, expand, inheritedName, serverProperties, stringsIn, variablesIn } from './variables.ts';
 
-export type { Problem };
-
 const processVariables = [
   'port',
   ...inspectedKinds.flatMap((kind) => serverProperties.map((name) => `${kind}.${name}`)),

@@ -2,7 +2,7 @@
 import type { JsonPath } from '../../common/history/json-position.ts';
 import { inspectedKinds } from '../../common/protocol/inspector/records.ts';
 import { text } from '../../common/protocol/text.ts';
-import type { Problem } from './consistency.ts';
+import type { Problem } from './problem.ts';
 import type { AppConfig } from './schema.ts';
 import { isAllowed, isLoopback, kindAtPort } from './server-addresses.ts';
 import type { ServiceConfig } from './service-schema.ts';

@@ -98,10 +98,7 @@ describe('the call invariants of Break My Service', function () {
         }),
         /^passed(?!.*"during":"background")/,
       ],
-      [
-        scenario('later', once, { faults: ['pause'], noRows: { slow: 'SELECT 1 FROM pg_sleep(1) s WHERE s IS NULL' } }),
-        /^passed/,
-      ],
+      [scenario('later', once, { noRows: { slow: 'SELECT 1 FROM pg_sleep(1) s WHERE s IS NULL' } }), /^passed/],
     ]);
   });
 

@@ -92,6 +92,9 @@ describe("a run of the user's service", () => {
     await panel.snapshot(viewOf(recordedCalls().late));
     const story = /POST \/reserve.*delayed.*timed out.*POST \/cancel.*arrives late.*INSERT INTO reservation/s;
     assert.match(await page.locator('.sequence').innerText(), story);
+    assert.equal(await page.locator('.statements').count(), 0);
+    await page.getByRole('button', { name: 'Details' }).press('Enter');
+    await page.locator('.statements').waitFor();
     const arrival = page.getByRole('button', { name: /arrives late.*orders\.mjs:10/ });
     assert.match((await arrival.getAttribute('aria-description')) ?? '', /A to inventory/);
     await arrival.press('ArrowDown');

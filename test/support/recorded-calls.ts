@@ -23,9 +23,19 @@ const cases = {
   callerCrash: { ...charge, fault: 'crash' },
   calleeCrash: { ...reserve, fault: 'crash', side: 'after', callee: true },
   nestedCrash: { ...reserve, fault: 'crash', service: 'inventory', server: 'warehouse', statement: 'POST /picks' },
+  overlap: {
+    ...reserve,
+    scenario: 'pair',
+    fault: 'pause',
+    service: 'inventory',
+    server: 'warehouse',
+    statement: 'POST /picks',
+  },
   newKey: { ...charge, scenario: 'unsafe', fault: 'drop-reply' },
   loop: { ...reserve, scenario: 'bulk', fault: 'duplicate', statement: 'POST /items/*/label.pdf', occurrence: 15 },
 } as const;
+
+const orderOf = (scenario: string): number[] => (scenario === 'pair' ? [1, 2] : [1]);
 
 export function recordedCalls(): Record<keyof typeof cases, History> {
   return JSON.parse(brotliDecompressSync(readFileSync(file)).toString());
@@ -54,7 +64,7 @@ if (process.argv[1] === import.meta.filename) {
     scenarios: Object.fromEntries(
       Object.values(cases).map(({ scenario }) => [
         scenario,
-        { together: [{ send: `POST /${scenario}` }], ...invariants },
+        { together: orderOf(scenario).map(() => ({ send: `POST /${scenario}` })), ...invariants },
       ]),
     ),
   });
@@ -65,7 +75,7 @@ if (process.argv[1] === import.meta.filename) {
       for (const [name, { scenario, ...fault }] of Object.entries(cases)) {
         const { history } = await session.replayCase({
           scenario,
-          order: [1],
+          order: orderOf(scenario),
           faults: [{ request: 1, occurrence: 1, ...fault }],
         });
         runs[name] = (await readHistory(history)).history;

@@ -16,10 +16,14 @@ export function outcomeSign(frame: Frame, outcome: keyof typeof outcomeIcons | '
   return html`<span class="sign" role="img" aria-label=${label}>${icon}</span>`;
 }
 
-export function findingEvidence(frame: Frame, { rows, output, statements }: AppFinding): TemplateResult {
+export function findingEvidence(
+  frame: Frame,
+  { rows, output, statements }: AppFinding,
+  showsStatements: boolean,
+): TemplateResult {
   return html`${rows?.values.length ? rowsTable(frame, rows) : nothing}
     ${output ? html`<pre class="evidence" tabindex="0" role="group" aria-label=${localize(frame, strings.output)}>${output}</pre>` : nothing}
-    ${statements?.length ? html`<ol class="statements" aria-label=${localize(frame, strings.statements)}>${statements.map((one, i) => statementItem(frame, one, i))}</ol>` : nothing}`;
+    ${showsStatements && statements?.length ? html`<ol class="statements" aria-label=${localize(frame, strings.statements)}>${statements.map((one, i) => statementItem(frame, one, i))}</ol>` : nothing}`;
 }
 
 function statementItem(frame: Frame, statement: CitedStatement, index: number): TemplateResult {

@@ -13,6 +13,7 @@ import { isUntested } from '../../src/common/protocol/scene-evidence.ts';
 import { isSearchScene } from '../../src/common/protocol/search-scenes.ts';
 import { findingEvidence, lessonLink, outcomeSign } from '../app-run/finding.ts';
 import { isBusy } from '../lesson/next-action.ts';
+import { spansServices } from '../model/http-calls.ts';
 import { type Frame, localize } from '../state/frame.ts';
 import { storyOf } from '../story/story.ts';
 import { checkStrings } from '../strings/exercise.ts';
@@ -41,6 +42,8 @@ export function verdictCard(frame: Frame, verdict: Verdict | undefined): Templat
   const diagnosis = diagnosisOf(frame, verdict);
   const details = [...diagnosis.collapsed, ...detailsOf(frame, verdict)];
   const showsDetails = frame.folds.isOpen(detailsFold) === true;
+  // A diagram across services has the same statements and lines, and their list would push it out of view.
+  const showsStatements = showsDetails || !frame.model || !spansServices(frame.model);
   const toggle = html`<button class="details-toggle" aria-expanded=${showsDetails}
     @click=${() => frame.act.fold(detailsFold, !showsDetails)}>${t.details}</button>`;
   const reason = verdict.reason === undefined ? undefined : t.abortReasons[verdict.reason];
@@ -54,7 +57,7 @@ export function verdictCard(frame: Frame, verdict: Verdict | undefined): Templat
       ${verdict.incomplete ? html`<p class="incomplete">${localize(frame, verdict.incomplete.note)}</p>` : nothing}
       ${reason === undefined ? nothing : html`<p class="dim">${reason}</p>`}
       &ensp;<div class="verdict-links">${links(frame, verdict)}${lessonLink(frame, verdict.finding?.lesson)}${remark ? html`<span class="remark">${remark}</span>` : nothing}${details.length > 0 ? toggle : nothing}</div>
-      ${verdict.finding ? findingEvidence(frame, verdict.finding) : nothing}
+      ${verdict.finding ? findingEvidence(frame, verdict.finding, showsStatements) : nothing}
       ${definitionList([...diagnosis.shown, ...(showsDetails ? details : [])], format)}
       ${suggestion(frame, verdict)} ${stepModeButton(frame, verdict)}
     </div>

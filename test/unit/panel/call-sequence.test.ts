@@ -46,6 +46,7 @@ const stories: Partial<Record<Name, readonly string[]>> = {
   newKey: [...lostCharge, 'A>payments: POST /charges → 201 [new idempotency key]'],
   callerCrash: ['A>payments: POST /charges → 201 [idempotency key]', 'A: killed', 'A: POST /orders → no response'],
   calleeCrash: [insert, 'inventory>A: 201 → not received', ...crash],
+  overlap: [insert.replace(':', ': for A:'), insert.replace(':', ': for B:'), 'inventory>B: 201', 'inventory>A: 201'],
   nestedCrash: [insert, ...crash],
 };
 

@@ -6,7 +6,7 @@ import type { SourceLine } from '../../../../src/common/protocol/history.ts';
 import { type Text, text } from '../../../../src/common/protocol/text.ts';
 import { asRow } from '../../../../src/common/run-model/json-rows.ts';
 import type { FaultInterval, RunOperation } from '../../../../src/common/run-model/model-types.ts';
-import { cachedIndex } from '../../../../src/common/run-model/operations.ts';
+import { cachedIndex, endOf } from '../../../../src/common/run-model/operations.ts';
 import { httpCallOf, httpCallsOf } from '../../../model/http-calls.ts';
 import type { RunModel } from '../../../model/run-model.ts';
 import { type DraftRow, draftRow } from '../draft-row.ts';
@@ -58,7 +58,7 @@ function keyRemark(model: RunModel, call: RunOperation): Text | undefined {
     ?.findLast(({ from }) => from < call.from);
   const [key, previousKey] = [call, previous].map((one) => one && httpCallOf(one)?.idempotencyKey);
   if (key === undefined) {
-    const isRetry = previous?.outcome === 'info' && /^call (POST|PATCH) /.test(call.name);
+    const isRetry = previous?.outcome === 'info' && !/^call (GET|HEAD|OPTIONS) /.test(call.name);
     return isRetry ? text('sent again, no idempotency header', '再次发送，没有幂等键请求头') : undefined;
   }
   if (previousKey === undefined) return withColon(text('idempotency key', '幂等键'), valueText(key));
@@ -167,6 +167,19 @@ function endingOf(model: RunModel, call: RunOperation): Text | undefined {
   if (killed.some(({ target }) => target === service) || (delivery?.outcome === 'info' && (delivery.to ?? 0) <= to))
     return text('connection lost', '连接断开');
   return callFaults(model).has(call) ? timeout : text(`no response after ${length}`, `${length} 后仍无响应`);
+}
+
+/** Names the caller that a command works for, if its service is also handling a call from another process. */
+export function callerLabel(model: RunModel, command: RunOperation): Text | undefined {
+  const delivery = model.parentOf(command);
+  const call = delivery && model.parentOf(delivery);
+  if (!call) return undefined;
+  const overlaps = (other: RunOperation): boolean => other.from < endOf(delivery) && delivery.from < endOf(other);
+  const isShared = httpCallsOf(model).some(
+    (other) =>
+      other.service === call.service && other.process !== call.process && model.childrenOf(other).some(overlaps),
+  );
+  return isShared ? text(`for ${call.process}`, `处理 ${call.process} 的调用`) : undefined;
 }
 
 const lineKey = ({ file, line }: SourceLine): string => `${file}:${line}`;

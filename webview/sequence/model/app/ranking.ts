@@ -2,7 +2,8 @@
 
 import { fieldOf } from '../../../../src/common/run-model/json-rows.ts';
 import type { RunOperation } from '../../../../src/common/run-model/model-types.ts';
-import { httpCallOf } from '../../../model/http-calls.ts';
+import { isCall } from '../../../../src/common/run-model/operations.ts';
+import { httpCallOf, spansServices } from '../../../model/http-calls.ts';
 import type { DraftRow } from '../draft-row.ts';
 import type { RunIndex } from '../run-index.ts';
 import { essential } from '../sequence-types.ts';
@@ -56,6 +57,8 @@ export function rankCommands(run: RunIndex, commands: readonly CommandRow[]): vo
     if (row.status === 'failed' || row.status === 'unanswered') return priorities.error;
     if (subjects.some((one) => suspects.has(one) && written.has(one)))
       return isIdle ? priorities.suspectRead : priorities.suspectWrite;
+    // A caller's writes record what it concluded from its calls.
+    if (kind === 'write' && spansServices(run.model)) return priorities.suspectWrite;
     if (kind === 'end') return priorities.end;
     if (kind === 'lock' || subjects.some((one) => locks.has(one))) return priorities.lock;
     if (subjects.some((one) => written.has(one) && read.has(one))) return priorities.contended;
@@ -96,7 +99,10 @@ function rankWithinCalls({ model }: RunIndex, commands: readonly CommandRow[], c
     const { row, kind, operation } = command;
     const call = callOf(command);
     if (!call) continue;
-    if (call.row.weight === 0) row.weight = 0;
+    // The start of a callee's transaction matters only if a call can be inside that transaction.
+    const isRoutine =
+      kind === 'begin' && row.weight === priorities.begin && !model.childrenOf(operation.parent).some(isCall);
+    if (call.row.weight === 0 || isRoutine) row.weight = 0;
     else if (row.weight > 0 && (kind === 'write' || kind === 'end' || operation.outcome !== 'ok'))
       row.weight = essential;
   }

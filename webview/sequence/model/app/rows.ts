@@ -11,7 +11,7 @@ import { faultRows } from '../fault-rows.ts';
 import { phrase, verbatim, withColon } from '../phrases.ts';
 import type { RunIndex } from '../run-index.ts';
 import { essential } from '../sequence-types.ts';
-import { callFaults, httpCallRows } from './calls.ts';
+import { callerLabel, callFaults, httpCallRows } from './calls.ts';
 import { describeCommand, updatedColumns } from './commands.ts';
 import { type CommandRow, rankCommands } from './ranking.ts';
 import { httpResponseText, valueText } from './values.ts';
@@ -96,7 +96,11 @@ function commandRows(run: RunIndex): CommandRow[] {
       time: from,
       from: process,
       to: [service],
-      label: withColon(isBackground && !process.startsWith('worker') && text('background', '后台'), described.label),
+      label: withColon(
+        isBackground && !process.startsWith('worker') && text('background', '后台'),
+        callerLabel(run.model, operation),
+        described.label,
+      ),
       reply: described.reply,
       status: statuses[outcome],
       events: [...run.startOf(operation), ...run.endOf(operation)],

@@ -79,6 +79,7 @@ describe('the cause of a failure that involves calls', function () {
   itInFullSuite('is the key, if a call took effect twice', () =>
     assertRemedies([
       [retried('keyless'), chargedOnce, 'drop-reply crash late-request', 'missingKey'],
+      [post('checkFirst'), { ...chargedOnce, after: [post('recover')] }, 'drop-reply', 'missingKey'],
       [post('resend'), chargedOnce, 'drop-reply duplicate', 'duplicateDelivery resentCall'],
       [post('newKey'), chargedOnce, 'drop-reply late-request', 'changedKey'],
       [retried('newId'), chargedOnce, 'drop-reply', 'changedKey'],

@@ -23,8 +23,8 @@ export const callRemedies = {
   resentCall: {
     lesson: lostResponse,
     advice: text(
-      `The call got no response and was resent at once, with no recognizable idempotency key. If your code has no retry, the HTTP client resent it by itself. ${sendKey.en}`,
-      `调用没有收到响应，随即被重发，且没有可识别的幂等键。如果代码中没有重试逻辑，那就是 HTTP 客户端自动重发的。${sendKey['zh-cn']}`,
+      `The call got no response and was resent at once, with no recognizable idempotency key. If your code has no retry, the HTTP client resent it by itself, as Java's HttpURLConnection and OkHttp do. ${sendKey.en}`,
+      `调用没有收到响应，随即被重发，且没有可识别的幂等键。如果代码中没有重试逻辑，那就是 HTTP 客户端自动重发的，例如 Java 的 HttpURLConnection 和 OkHttp。${sendKey['zh-cn']}`,
     ),
   },
   changedKey: {

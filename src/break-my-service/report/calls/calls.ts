@@ -48,7 +48,9 @@ export class Calls {
         one,
         steps.filter(({ within, before }) => within === one && before),
       );
-    this.all = steps.filter(({ command, before, after }) => command.call && (before ?? after));
+    this.all = steps.filter(
+      ({ command, before, after, isDuringCheck }) => command.call && (before ?? after ?? isDuringCheck),
+    );
     this.effective = deliveries.filter((one) => this.all.includes(one.call) && this.#hasChanged(one));
     this.effects = steps.filter((step) => (step.command.call ? this.effectOf(step) : this.#isData(step)));
   }

@@ -1,7 +1,7 @@
 /** Runs Break My Service on the sample services. */
 import assert from 'node:assert/strict';
 import { readFile, symlink } from 'node:fs/promises';
-import { basename, join } from 'node:path';
+import { join, sep } from 'node:path';
 import { root } from '../../scripts/setup/project-paths.ts';
 import { copySampleService } from '../../scripts/setup/sample-workspace.ts';
 import { scratchFolder } from '../support/scratch-folder.ts';
@@ -37,10 +37,10 @@ const sourceLines = {
     ['BuggyShop.java', 'SELECT id FROM coupon'],
   ],
   'orders-express': [
-    ['buggy.mjs', '/charges'],
+    ['buggy.mjs', "'paid' : 'failed'"],
     ['buggy.mjs', '/refunds'],
-    ['buggy.mjs', '/reserve'],
-    ['buggy.mjs', 'post({ order: order.id })'],
+    ['inventory/buggy.mjs', 'db.query(sql, [order])'],
+    ['buggy.mjs', "'failed'], 'canceled'"],
   ],
 } as const;
 
@@ -70,7 +70,7 @@ for (const [name, lines] of Object.entries(sourceLines)) {
         assert.ok(actual, `The finding at "${code}" has no source line.`);
         const source = (await readFile(actual.file, 'utf8')).split('\n');
         assert.deepEqual(
-          [basename(actual.file), actual.line],
+          [actual.file.split(sep).slice(-file.split('/').length).join('/'), actual.line],
           [file, source.findIndex((line) => line.includes(code)) + 1],
         );
       }

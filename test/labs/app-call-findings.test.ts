@@ -112,6 +112,19 @@ describe('the cause of a failure that involves calls', function () {
     ]),
   );
 
+  itInFullSuite('is not a dual write, if the caller chose to cancel', () =>
+    assertRemedies([
+      [post('receipt'), never("h.units > 0 AND status = 'canceled'"), 'unavailable', 'unknownCallOutcome'],
+      [post('tcc'), never("h.units > 0 AND status = 'canceled'"), 'drop-reply', 'none'],
+    ]),
+  );
+
+  itInFullSuite('can be a call, if the query uses a value that an "after" step read', () => {
+    const after = [{ service: 'stock', send: 'GET /held', save: { held: '$.units' } }];
+    const noRows = { once: `SELECT id FROM orders WHERE ${variable('held')} > 1` };
+    return assertRemedies([[both('askFirst'), { after, noRows }, 'pause', 'staleLookup']]);
+  });
+
   itInFullSuite('is the race, if requests overlapped', () =>
     assertRemedies([
       [both('lookUp'), chargedOnce, 'pause', 'lookUpThenCreate'],

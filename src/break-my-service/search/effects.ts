@@ -8,11 +8,10 @@ import type { CaseRun } from '../run/run-case.ts';
 import type { Execution } from '../run/trace.ts';
 import { AppFileError } from '../service-file/app-file-error.ts';
 import { callVariablesIn, routesFor } from '../service-file/call-conditions.ts';
-import { canFailBuild, laterChecks } from '../service-file/invariant-lists.ts';
+import { canFailBuild, laterChecks, usesLaterRead } from '../service-file/invariant-lists.ts';
 import type { App } from '../service-file/read.ts';
 import type { AppScenario, Proposals } from '../service-file/schema.ts';
 import { parseCallCondition, parseCondition } from '../service-file/syntax.ts';
-import { variablesIn } from '../service-file/variables.ts';
 import type { SqlTarget } from '../system/databases.ts';
 import { isEmptyReply } from '../system/statements.ts';
 import { namedIn, splitTableName, type TableChanges, tableName } from '../system/table-changes.ts';
@@ -80,16 +79,15 @@ export class Effects {
    * @throws AppFileError if the runs changed none of the data that the invariants concern.
    */
   requireTested(serial: readonly CaseRun[]): Text[] {
-    const { together, after = [], commands = {} } = this.#scenario;
+    const { together, commands = {} } = this.#scenario;
     const { noRows = {}, responses = {}, calls = {} } = this.#decisive;
     const checks = Object.keys(commands).length + laterChecks(this.#scenario).length;
     const limits = Object.entries(responses).filter(([, condition]) => limitsSuccesses(condition));
     const untested = [
       ...Object.entries(noRows).flatMap(([name, entry]) => {
         const { query, ...target } = typeof entry === 'string' ? { query: entry } : entry;
-        const usesLaterRead = variablesIn(query).some((one) => after.some(({ save = {} }) => one in save));
         const counts = callVariablesIn(query).map(([variable]) => variable);
-        if (usesLaterRead || counts.some((one) => this.#matchedCalls.has(one))) return [];
+        if (usesLaterRead(this.#scenario, query) || counts.some((one) => this.#matchedCalls.has(one))) return [];
         return this.#unwritten(name, { query, ...target }, counts.length > 0);
       }),
       ...limits.flatMap(([name]): Untested[] => (this.#matched.has(name) ? [] : [unmatched(name)])),

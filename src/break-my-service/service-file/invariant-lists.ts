@@ -1,5 +1,7 @@
 /** Lists a scenario's invariants by their standing. */
+
 import type { AppConfig, AppScenario, Proposals, ScenarioStep } from './schema.ts';
+import { variablesIn } from './variables.ts';
 
 export interface Proposal {
   readonly kind: keyof Proposals;
@@ -26,4 +28,9 @@ export function canFailBuild({ failOn = [] }: AppConfig, scenario: AppScenario):
       failOn.length >
     0
   );
+}
+
+/** Returns whether a query uses a value that an `after` step has saved, and so can depend on any data. */
+export function usesLaterRead({ after = [] }: Pick<AppScenario, 'after'>, query: string): boolean {
+  return variablesIn(query).some((name) => after.some(({ save = {} }) => name in save));
 }

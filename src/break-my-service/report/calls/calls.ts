@@ -1,8 +1,10 @@
 /** Determines what each of a run's calls did at its callee, and what its caller saw. */
+
 import { TestDouble } from '../../calls/test-double.ts';
 import type { CaseRun } from '../../run/run-case.ts';
 import type { Delivery, Execution } from '../../run/trace.ts';
 import { callVariablesIn } from '../../service-file/call-conditions.ts';
+import { usesLaterRead } from '../../service-file/invariant-lists.ts';
 import { routesOverlap } from '../../service-file/route-patterns.ts';
 import { parsedBody } from '../../system/http.ts';
 import { alike, hasSameArguments, isBookkeeping, Writes } from '../writes.ts';
@@ -105,6 +107,8 @@ export class Calls {
     const { call } = step.command;
     if (kind === 'commands' || kind === 'after') return true;
     if (!call) return this.writes.isSuspect(step);
+    const scenario = this.run.stage.deployment.sandbox.app.config.scenarios[this.run.planned.scenario];
+    if (query && scenario && usesLaterRead(scenario, query)) return true;
     const filters = calls ? [calls] : callVariablesIn(query).map(([, filter]) => filter);
     const isCounted = filters.some(
       ({ service = calleeOf(step), route }) =>

@@ -18,9 +18,15 @@ import {
 const isCall = ({ command }: Execution): boolean => command.call !== undefined;
 
 export function partialWork(calls: Calls, at: Execution): Cause[] {
-  return [emptyCompensation, unknownOutcome, ignoredFailure, lostCall, lostRecord].flatMap(
-    (rule) => rule(calls, at) ?? [],
-  );
+  return [
+    emptyCompensation,
+    unknownOutcome,
+    failedLookup,
+    ignoredFailure,
+    lostCall,
+    lostRecord,
+    failedCompensation,
+  ].flatMap((rule) => rule(calls, at) ?? []);
 }
 
 /** Prefers the steps that the invariant can depend on. */
@@ -106,6 +112,26 @@ function unknownOutcome(calls: Calls, at: Execution): Cause | undefined {
   };
 }
 
+/** Recognizes a caller that gave up on a successful call because it could not read the result. */
+function failedLookup(calls: Calls, at: Execution): Cause | undefined {
+  if (!calls.hasFailed(at) || at.command.statement.role !== 'read') return undefined;
+  const call = remainingEffects(calls, at).findLast(
+    (one) => calleeOf(one) === calleeOf(at) && one.issuedAt < at.issuedAt,
+  );
+  const abandoned = reactionsTo(calls, at).find((one) => calls.mayBeChecked(one));
+  if (!call || !abandoned) return undefined;
+  const cited = [...citeEffect(calls, call), citeCall(calls, at), ...cite({ abandoned })];
+  return { cited, blamed: abandoned, remedy: 'unknownCallOutcome' };
+}
+
+/** The caller did its part. The trace does not show what the callee should have undone, so there is no remedy. */
+function failedCompensation(calls: Calls, at: Execution): Cause | undefined {
+  const compensation = calls.hasFailed(at) && calls.effectOf(at) ? compensationOf(calls, at) : undefined;
+  if (!compensation || calls.hasFailed(compensation)) return undefined;
+  const [blamed = compensation] = calls.writesIn(calls.deliveryOf(compensation));
+  return { cited: [...citeEffect(calls, at), ...cite({ compensation })], blamed };
+}
+
 function ignoredFailure(calls: Calls, at: Execution): Cause | undefined {
   if (!isLost(calls, at) || equivalents(at, calls.normal.effects).length === 0) return undefined;
   if (reactionsTo(calls, at).some((one) => calls.mayBeChecked(one))) return undefined;
@@ -136,7 +162,8 @@ function lostCall(calls: Calls, at: Execution): Cause | undefined {
       calls,
       remaining.filter((one) => !isCall(one)),
     ).at(-1);
-  if (!applied || (!step && !calls.run.stage.isDisrupted)) return undefined;
+  // A caller that has compensated omits the remaining calls on purpose.
+  if (!applied || (!step && (!calls.run.stage.isDisrupted || failedCompensation(calls, at)))) return undefined;
   const failed = equivalents(lost, calls.all).findLast((one) => isLost(calls, one));
   const cited = [...citeEffect(calls, applied), citeCall(calls, lost === at ? at : (failed ?? lost))];
   // A call that was answered but changed nothing was not lost.

@@ -108,7 +108,9 @@ export class Requests {
     const { operation } = attempt.invoke;
     this.#open.delete(attempt);
     const hasFailedCommand = stage.hasFailedCommand(attempt);
-    if ((hasFailedCommand || status === undefined) && !instance.isStopped) await this.#untilRecovered(instance);
+    // A failed call leaves the instance's connections to the servers intact.
+    const mayBeBroken = hasFailedCommand && stage.injected.some(({ step }) => !step.command.call && !step.within);
+    if ((mayBeBroken || status === undefined) && !instance.isStopped) await this.#untilRecovered(instance);
     await stage.supervise();
     if (hasFailedCommand) await stage.expireLeases();
     if (status !== undefined && (status < 500 || mayRefuse?.includes(status))) return;

@@ -76,8 +76,10 @@ export function credentialsIn(value: unknown): string[] {
 }
 
 function parsed(text: string): unknown {
+  // Most header values are not JSON, and a failed parse is slow.
+  if (text.length > maxParsedLength || !/^\s*["[{]/.test(text)) return text.slice(0, maxParsedLength);
   try {
-    return text.length > maxParsedLength ? text.slice(0, maxParsedLength) : JSON.parse(text);
+    return JSON.parse(text);
   } catch {
     return text;
   }

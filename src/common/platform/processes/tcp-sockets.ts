@@ -51,8 +51,7 @@ export function parseProcTable(table: string, isWanted: (inode: string) => boole
   return sockets;
 }
 
-const readProcTable = (isWanted: (inode: string) => boolean): Map<string, TcpSocket> =>
-  parseProcTable(`${readSystemFile('/proc/net/tcp')}\n${readSystemFile('/proc/net/tcp6')}`, isWanted);
+const procTables = ['/proc/net/tcp', '/proc/net/tcp6'];
 
 function inodesOf(pid: number): string[] {
   const orNothing = <T>(read: () => T[]): T[] => {
@@ -105,16 +104,19 @@ export class ProcSockets implements SocketSource {
     }
     [this.#owners, this.#inodes] = [owners, inodes];
     const unknown = new Map([...inodes].filter(([, { socket }]) => !socket));
-    if ([...unknown.values()].some(({ retryAt }) => retryAt <= now)) {
-      const table = readProcTable((id) => unknown.has(id));
-      for (const [id, inode] of unknown)
-        Object.assign(inode, { socket: table.get(id), retryAt: now + Math.min(now - inode.seenAt, 1000) });
+    for (const path of procTables) {
+      if (![...unknown.values()].some(({ socket, retryAt }) => !socket && retryAt <= now)) break;
+      const table = parseProcTable(readSystemFile(path), (id) => unknown.has(id));
+      for (const [id, inode] of unknown) {
+        inode.socket ??= table.get(id);
+        if (path === procTables.at(-1)) inode.retryAt = now + Math.min(now - inode.seenAt, 1000);
+      }
     }
     return new Map([...owned].map(([leader, some]) => [leader, some.flatMap(({ socket }) => socket ?? [])]));
   }
 
   async listenerOn(port: number): Promise<string | undefined> {
-    const table = readProcTable(() => true);
+    const table = parseProcTable(procTables.map(readSystemFile).join('\n'), () => true);
     const listens = (id: string): boolean => table.get(id)?.localPort === port && !table.get(id)?.remote;
     const pid = listIds().find((one) => inodesOf(one).some(listens));
     if (pid === undefined) return undefined;

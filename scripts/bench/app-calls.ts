@@ -66,10 +66,10 @@ async function measure(runner: ScenarioRunner, direct: DirectServices, series: S
     const plain = await direct.time(runner);
     const began = performance.now();
     const run = await runner.run(planned);
-    const trial = performance.now() - began - (kind === 'late-request' ? callTimeout : 0);
+    const measured = performance.now() - began - (kind === 'late-request' ? callTimeout : 0);
     if (!isReached(run) || run.violation || run.stage.callerKeptWaiting)
       throw new Error(`"${scenario}" did not pass with ${label} injected.`);
-    times.push({ trial, plain, calls: run.stage.trace.steps.filter(({ command }) => command.call).length });
+    times.push({ measured, plain, calls: run.stage.trace.steps.filter(({ command }) => command.call).length });
   }
   await deployment.discardSpares();
   return [...rowOf(scenario, label, times), digits(median(times.map(({ calls }) => calls)), 0)];

@@ -13,13 +13,13 @@ import { digits, median, timed } from './statistics.ts';
 
 /** The duration of a run, and of the direct requests just before it, in milliseconds. */
 export interface Sample {
-  readonly trial: number;
+  readonly measured: number;
   readonly plain: number;
 }
 
 export function rowOf(scenario: string, label: string, times: readonly Sample[]): string[] {
-  const [trial, plain] = [median(times.map((one) => one.trial)), median(times.map((one) => one.plain))];
-  return [scenario, label, String(times.length), digits(plain, 1), digits(trial, 1), digits(trial / plain, 2)];
+  const [measured, plain] = [median(times.map((one) => one.measured)), median(times.map((one) => one.plain))];
+  return [scenario, label, String(times.length), digits(plain, 1), digits(measured, 1), digits(measured / plain, 2)];
 }
 
 export class DirectServices {

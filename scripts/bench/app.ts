@@ -32,7 +32,7 @@ async function measureReconnection(runner: ScenarioRunner): Promise<string[]> {
     await postgres?.query?.(
       `SELECT pg_terminate_backend(pid, 5000) FROM pg_stat_activity WHERE application_name = 'direct-0'`,
     );
-    times.push({ plain, trial: await direct.time(runner) });
+    times.push({ plain, measured: await direct.time(runner) });
   }
   return rowOf(runner.scenario, 'direct, reconnecting', times);
 }
@@ -60,7 +60,7 @@ async function measure(runner: ScenarioRunner): Promise<string[][]> {
       const began = performance.now();
       const run = await runner.run(planned);
       const label = kind === 'pause' && waited(run) ? 'pause, lock wait' : hasSpare ? 'crash, spare ready' : kind;
-      times.push({ label, trial: performance.now() - began, plain });
+      times.push({ label, measured: performance.now() - began, plain });
     }
     for (const [label, group] of Map.groupBy(times, (one) => one.label)) {
       rows.push(rowOf(scenario, label, group));

@@ -78,7 +78,7 @@ export class TestDouble implements Callee {
     const call = this.#route(request, textOf(request, await readBody(request)));
     if (!call && this.unrouted.length < maxUnrouted)
       this.unrouted.push({ method: request.method ?? '', path: request.url ?? '' });
-    const { status, headers, body } = call ? this.#answer(call) : failure(501, 'The test double has no such route.');
+    const { status, headers, body } = call ? this.#replyTo(call) : failure(501, 'The test double has no such route.');
     response.writeHead(status, headers).end(Buffer.from(body));
   }
 
@@ -102,7 +102,7 @@ export class TestDouble implements Callee {
     return undefined;
   }
 
-  #answer(call: Routed): Reply {
+  #replyTo(call: Routed): Reply {
     const { name, route, path, key } = call;
     const first = key && this.#records.find((one) => one.key === key && one.name === name && one.path === path);
     if (first) return { ...first.reply, headers: { ...first.reply.headers, [replayHeader]: 'true' } };

@@ -6,7 +6,7 @@ import type { AppStage, Injected } from './stage.ts';
 import type { Execution } from './trace.ts';
 
 /** How long a caller gets to give up on a delayed call, unless the service file sets `gatewayTimeout`. In milliseconds. */
-export const callerPatience = 6000;
+export const maxCallerTimeout = 6000;
 
 export const linkName = ({ client, server }: AppConnection): string => `${client.id}>${server}`;
 
@@ -76,7 +76,7 @@ function deliverLate(stage: AppStage, step: Execution, send: Send): ReturnType<S
       stage.pauses.splice(stage.pauses.indexOf(release), 1);
       release();
     },
-    gatewayTimeout ? parseDuration(gatewayTimeout) : callerPatience,
+    gatewayTimeout ? parseDuration(gatewayTimeout) : maxCallerTimeout,
   );
   stage.delayed = step;
   stage.pauses.push(release);

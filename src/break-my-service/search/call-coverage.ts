@@ -1,7 +1,7 @@
 /** Tracks which of a scenario's calls a search has tested, and states what it left out. */
 import { type Text, text } from '../../common/protocol/text.ts';
 import { formatList } from '../../engine/checkers/core/message-formatting.ts';
-import { callerPatience } from '../run/call-faults.ts';
+import { maxCallerTimeout } from '../run/call-faults.ts';
 import type { CaseRun } from '../run/run-case.ts';
 import type { Execution } from '../run/trace.ts';
 import type { AppConfig } from '../service-file/schema.ts';
@@ -12,7 +12,7 @@ function callName({ command: { connection, statement } }: Execution): string {
 }
 
 export function lateDeliveryNotTested(calls: readonly Execution[]): Text {
-  const [names, seconds] = [formatList(calls.map(callName)), callerPatience / 1000];
+  const [names, seconds] = [formatList(calls.map(callName)), maxCallerTimeout / 1000];
   return text(
     `Late delivery of ${names.en} was not tested, because the caller did not time out within ${seconds} s. Shorten its timeout, or set "gatewayTimeout" for the called service.`,
     `调用方在 ${seconds} 秒内没有超时，因此没有测试 ${names['zh-cn']} 的延迟送达。请缩短它的超时时间，或为被调用的服务设置 "gatewayTimeout"。`,

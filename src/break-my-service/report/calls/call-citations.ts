@@ -5,7 +5,7 @@ import { type Citation, cite } from '../citations.ts';
 import { type Calls, calleeOf, statusOf } from './calls.ts';
 
 /** Describes what the caller saw. */
-export function describeAnswer(calls: Calls, call: Execution): Text {
+export function describeCallResult(calls: Calls, call: Execution): Text {
   const status = statusOf(call);
   if (calls.hasTimedOut(call) && status !== 504) return text('timed out', '等待超时');
   if (status && status < 400 && calls.hasFailed(call))
@@ -22,7 +22,7 @@ export function citeCall(calls: Calls, step: Execution): Citation {
     );
     return { role: 'missing', step, caption };
   }
-  const { en, 'zh-cn': zh } = describeAnswer(calls, step);
+  const { en, 'zh-cn': zh } = describeCallResult(calls, step);
   if (!calls.effectOf(step)) {
     const fate = calls.deliveryOf(step) ? text('changed nothing', '没有生效') : text('never arrived', '没有送达');
     return {

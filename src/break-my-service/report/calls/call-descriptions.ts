@@ -3,7 +3,7 @@ import { type Text, text } from '../../../common/protocol/text.ts';
 import { formatList } from '../../../engine/checkers/core/message-formatting.ts';
 import type { Execution } from '../../run/trace.ts';
 import { alike } from '../writes.ts';
-import { describeAnswer } from './call-citations.ts';
+import { describeCallResult } from './call-citations.ts';
 import { changesBetween } from './call-keys.ts';
 import { type Calls, calleeOf } from './calls.ts';
 
@@ -13,7 +13,7 @@ const maxListed = 4;
 export function describeFailedCall(calls: Calls, call: Execution): Text {
   const who = call.invoke?.process;
   const { label } = call.command.statement;
-  const answer = describeAnswer(calls, call);
+  const result = describeCallResult(calls, call);
   const later = calls.run.stage.trace.steps.filter(
     (step) =>
       step.parent === call.parent &&
@@ -31,7 +31,7 @@ export function describeFailedCall(calls: Calls, call: Execution): Text {
     labels.length > 0
       ? text(`, then sent ${list(' again').en}`, `，随后发送了 ${list('（重发）')['zh-cn'].replace('） ', '）')}`)
       : text('', '');
-  return text(`${who} ${answer.en} on ${label}${next.en}`, `${who} 调用 ${label} 时${answer['zh-cn']}${next['zh-cn']}`);
+  return text(`${who} ${result.en} on ${label}${next.en}`, `${who} 调用 ${label} 时${result['zh-cn']}${next['zh-cn']}`);
 }
 
 /** Describes the deliveries that the caller knows nothing about. */

@@ -3,7 +3,7 @@ import { text } from '../../../common/protocol/text.ts';
 import type { Delivery, Execution } from '../../run/trace.ts';
 import { type Cause, type Citation, cite } from '../citations.ts';
 import { accumulates, alike, hasSameArguments, hasSameResult, usesTargetOf } from '../writes.ts';
-import { citeCall, describeAnswer } from './call-citations.ts';
+import { citeCall, describeCallResult } from './call-citations.ts';
 import { changesBetween } from './call-keys.ts';
 import { type Calls, calleeOf, statusOf } from './calls.ts';
 import { compensationOf, mayUndo } from './reactions.ts';
@@ -47,9 +47,9 @@ function overtaking(calls: Calls, late: Delivery, early: Delivery, remedy: 'late
   const [write] = calls.writesIn(late);
   const handled = calls.stepsIn(early).filter(({ command }) => command.statement.subjects.length > 0);
   const first = handled.find((step) => write && usesTargetOf(step, write)) ?? handled[0];
-  const answer = describeAnswer(calls, late.call);
+  const result = describeCallResult(calls, late.call);
   const caption = calls.hasFailed(late.call)
-    ? text(`called ${callee} and ${answer.en}`, `调用 ${callee}，${answer['zh-cn']}`)
+    ? text(`called ${callee} and ${result.en}`, `调用 ${callee}，${result['zh-cn']}`)
     : text(`called ${callee}, but the call was delayed`, `调用 ${callee}，但调用被延迟`);
   return {
     cited: [
@@ -61,7 +61,7 @@ function overtaking(calls: Calls, late: Delivery, early: Delivery, remedy: 'late
   };
 }
 
-/** Recognizes two requests that got the same answer from a callee and both acted on it. One at a time, they do not. */
+/** Recognizes two requests that got the same response from a callee and both acted on it. One at a time, they do not. */
 export function staleLookup(calls: Calls): Cause | undefined {
   for (const { call: write } of calls.effective.filter(({ call }) => calls.mayBeChecked(call)).reverse()) {
     for (const check of lookupsBefore(calls, write).reverse()) {

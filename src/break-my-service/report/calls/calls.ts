@@ -143,7 +143,7 @@ export class Calls {
   }
 }
 
-/** The user's own test double need not mark a replay, so the same answer to a repeatable call counts as one. */
+/** The user's own test double need not mark a replay, so the same response to a repeatable call counts as one. */
 function seemsReplayed(first: Delivery, { call, response }: Delivery): boolean {
   if (!response || response.body !== first.response?.body || alike(call, [first.call]).length === 0) return false;
   if (keyOf(call) !== undefined) return keyOf(call) === keyOf(first.call);

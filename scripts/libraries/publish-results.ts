@@ -46,7 +46,7 @@ function cellOf(library: Library, scene: string, runs: readonly SavedRun[]): Cel
 function resultOf(library: Library, { scenes, search }: LibraryRuns): Result {
   if (search.found) cpSync(search.file, join(out, `${library.id}-break.jsonl`));
   const cells = Object.fromEntries([...scenes].map(([scene, runs]) => [scene, cellOf(library, scene, runs)]));
-  return { title: library.title, version: versionOf(library), scenes: cells, places: search.places ?? [] };
+  return { title: library.title, version: versionOf(library), scenes: cells, search };
 }
 
 for (const lab of wanted) {

@@ -4,6 +4,7 @@ import { verdictSigns } from '../../src/cli/output/verdict.ts';
 import type { Verdict } from '../../src/common/protocol/history.ts';
 import { countOutcomes, describePoint, type PointResult } from '../../src/common/protocol/injection-results.ts';
 import { caseLabels } from '../../src/common/protocol/published-faults.ts';
+import { type SearchResult, solvesExercise } from '../../src/common/protocol/search-result.ts';
 import { type Language, type Text, text } from '../../src/common/protocol/text.ts';
 import { replaceSection, table, updateFile } from '../generate/generated-sections.ts';
 
@@ -19,7 +20,7 @@ export interface Result {
   readonly version: string;
   /** Results keyed by scene ID. */
   readonly scenes: Readonly<Record<string, Cell>>;
-  readonly places: readonly PointResult[];
+  readonly search: SearchResult;
 }
 
 type Titles = readonly { readonly id: string; readonly title: Text }[];
@@ -45,11 +46,11 @@ export function writeTables(lab: string, titles: Titles, results: readonly Resul
 
 function tablesOf(results: readonly Result[], titles: Titles, language: Language): string {
   const scenes = titles.map(({ id, title }) => ({ id, title: title[language] }));
-  const overview = results.map(({ title, version, scenes: cells, places }) => [
+  const overview = results.map(({ title, version, scenes: cells, search }) => [
     title,
     version,
     ...scenes.map(({ id }) => countOf(cells[id])),
-    caseCount(places, language),
+    searchCell(search, language),
   ]);
   // Libraries with identical verdicts share a row.
   const verdicts = scenes.flatMap(({ id, title }) =>
@@ -59,7 +60,9 @@ function tablesOf(results: readonly Result[], titles: Titles, language: Language
       verdict,
     ]),
   );
-  const broken = results.flatMap(({ title, places }) => brokenAt(places, language).map((point) => [title, point]));
+  const broken = results.flatMap(({ title, search }) =>
+    brokenAt(search.places ?? [], language).map((point) => [title, point]),
+  );
   const headings = (...names: readonly (keyof typeof labels)[]): string[] =>
     names.map((name) => labels[name][language]);
   const tables = [
@@ -82,13 +85,17 @@ function sentencesOf(cell: Cell | undefined, language: Language): string {
   return `${verdictSigns[cell.outcome]} ${[cell.sentence, cell.cause].flatMap((part) => part?.[language] ?? []).join(space)}`;
 }
 
-function caseCount(places: readonly PointResult[], language: Language): string {
-  const { trials, broke, untried } = countOutcomes(places);
+/** Formats the search's outcome and its number of fault cases. */
+export function searchCell(search: SearchResult, language: Language): string {
+  const { trials, broke, untried } = countOutcomes(search.places ?? []);
+  const sign = verdictSigns[search.found ? 'violated' : solvesExercise(search) ? 'holds' : 'unknown'];
+  if (search.found && broke === 0)
+    return text(`${sign} Failed outside the fault cases`, `${sign} 在故障用例之外的运行中失败`)[language];
   const tried = trials - untried;
   const left = untried > 0 ? text(`, ${untried} not run`, `，另有 ${untried} 个未运行`)[language] : '';
   return text(
-    `${broke > 0 ? '✗' : '✓'} ${broke} of ${tried} fault cases failed${left}`,
-    `${broke > 0 ? '✗' : '✓'} ${tried} 个故障用例中 ${broke} 个失败${left}`,
+    `${sign} ${broke} of ${tried} fault cases failed${left}`,
+    `${sign} ${tried} 个故障用例中 ${broke} 个失败${left}`,
   )[language];
 }
 

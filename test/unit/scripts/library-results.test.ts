@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { extraScenesOf } from '../../../scripts/libraries/long-lease-scene.ts';
+import { searchCell } from '../../../scripts/libraries/result-tables.ts';
 import { librariesIn } from '../../../src/common/protocol/library-list.ts';
 import { versionOf } from '../../../src/engine/toolchains/library-files.ts';
 import { labs } from '../../../src/labs/index.ts';
@@ -26,4 +27,14 @@ describe('the expected results of libraries', () => {
       }
     });
   }
+});
+
+describe("a library's search result", () => {
+  it('is a failure if a run failed before the first fault case', () => {
+    assert.match(searchCell({ found: true }, 'en'), /^✗/);
+  });
+
+  it('is inconclusive if the search is incomplete', () => {
+    assert.match(searchCell({ found: false }, 'en'), /^\?/);
+  });
 });

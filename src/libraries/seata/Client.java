@@ -1,6 +1,8 @@
+import java.sql.SQLException;
 import java.util.Scanner;
 import org.apache.seata.rm.fence.SpringFenceHandler;
 import org.json.JSONObject;
+import org.springframework.core.NestedExceptionUtils;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
@@ -45,6 +47,9 @@ public final class Client {
                 return "tried";
             } catch (RuntimeException error) {
                 if (error.getCause() instanceof Refused) return "refused";
+                // The fence rejects a duplicate or late Try with a unique violation. Any state but "tried" is a refusal.
+                if (NestedExceptionUtils.getRootCause(error) instanceof SQLException cause
+                        && "23505".equals(cause.getSQLState())) return "fenced";
                 throw error;
             }
         }

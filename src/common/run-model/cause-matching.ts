@@ -4,7 +4,7 @@ import type { Change, FaultInterval, RunOperation } from './model-types.ts';
 /** The parts of the run model that matching depends on. */
 export interface MatchedRun {
   readonly start: number;
-  readonly faults: readonly FaultInterval[];
+  faultsOf(kind: FaultInterval['kind']): readonly FaultInterval[];
   parentOf(command: RunOperation): RunOperation | undefined;
 }
 

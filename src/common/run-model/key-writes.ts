@@ -44,9 +44,9 @@ export class KeyWrites {
     if (cause === 'expired' || cause === 'closeSession' || key === 'standing' || tableOf(key) === 'overdue')
       return undefined;
     if (value && isStreamEntry(key)) this.#entries.set(rowIdOf(key), value);
-    const erased = this.#run.faults.findLast(
-      ({ kind, target, from }) => value === null && kind === 'restart-empty' && target === service && from <= time,
-    );
+    const erased = this.#run
+      .faultsOf('restart-empty')
+      .findLast(({ target, from }) => value === null && target === service && from <= time);
     const commands = this.#candidates(time).filter(({ from }) => from >= (erased?.from ?? 0));
     const isTaken = (command: RunOperation): boolean =>
       known(command).some(({ state }) => state.key === key || (brokerCommands.has(cause) && state.cause === cause));

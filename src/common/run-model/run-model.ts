@@ -8,7 +8,7 @@ import type { Cause } from './cause-matching.ts';
 import { ChangeCauses } from './change-causes.ts';
 import { memoized } from './interval-index.ts';
 import type { Change, FaultInterval, Operation, Operations, RunOperation } from './model-types.ts';
-import { appendTo } from './sorted-lists.ts';
+import { appendTo, latestAt } from './sorted-lists.ts';
 import type { Branch, Transaction } from './sql-transactions.ts';
 
 const models = new WeakMap<readonly HistoryEvent[] | Operations, RunModel>();
@@ -54,7 +54,7 @@ export class RunModel {
   readonly #byName = new Map<string, RunOperation[]>();
   readonly #statesByKey = new Map<string, ServerState[]>();
   readonly #activeFaults = new Map<string, FaultInterval>();
-  readonly #promotions: FaultInterval[] = [];
+  readonly #faultsByKind = new Map<FaultInterval['kind'], FaultInterval[]>();
   readonly #replicated = new Set<string | undefined>();
   readonly #causes = memoized((_service: string | undefined) => new ChangeCauses(this));
   readonly #byIndex = new Map<number, HistoryEvent>();
@@ -118,8 +118,8 @@ export class RunModel {
     return this.exits.find((exit) => exit.of === process && exit.time >= time);
   }
 
-  faultsOf(kind: FaultInterval['kind']): FaultInterval[] {
-    return this.faults.filter((fault) => fault.kind === kind);
+  faultsOf(kind: FaultInterval['kind']): readonly FaultInterval[] {
+    return this.#faultsByKind.get(kind) ?? [];
   }
 
   /** Returns the faults that were active at any time in an inclusive range. It scans all faults. */
@@ -174,8 +174,8 @@ export class RunModel {
     // Older histories name a command's server only in its operation, such as 'redis.set'.
     const { time, operation, service = /^\w+(?=\.)/.exec(operation)?.[0] } = invoke;
     // After a failover, the commands that are addressed to the primary reach the promoted replica.
-    const promotion = this.#promotions.findLast(({ from, to }) => from <= time && time < to);
-    return this.#causes(promotion && this.#replicated.has(service) ? promotion.target : service);
+    const promotion = latestAt(this.faultsOf('promote'), time);
+    return this.#causes(promotion && time < promotion.to && this.#replicated.has(service) ? promotion.target : service);
   }
 
   #invoke(invoke: Invoke): void {
@@ -230,7 +230,7 @@ export class RunModel {
     if (event.phase === 'end') return;
     const fault = { begin: event, end: undefined, id, kind, target, by, at, error, from: time, to: Infinity };
     this.faults.push(fault);
-    if (kind === 'promote') this.#promotions.push(fault);
+    appendTo(this.#faultsByKind, kind, fault);
     this.#activeFaults.set(key, fault);
   }
 }

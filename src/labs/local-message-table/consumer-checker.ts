@@ -85,6 +85,9 @@ function findDropped(run: RunModel, states: readonly ServerState[]): CheckResult
   const withdrawn = new Set(states.map((state) => withdrawalIn(state)?.id));
   const stored = states.filter(({ key }) => key.startsWith('inbox_trouble/'));
   const commands = [...run.operations.values()].filter(succeeded);
+  const writes = commands
+    .filter(({ name, args }) => name === 'redis.xadd' || String(args).includes('inbox_trouble'))
+    .map((command) => ({ ...command, json: JSON.stringify(command.args) ?? '' }));
   const acknowledgmentOf = ({ completion }: Operation): Operation | undefined =>
     commands.find((one) => one.name === 'redis.xack' && [one.args].flat(2).includes(completion?.value));
   const orders = states.flatMap((state) => rowOf<Order>('orders', state) ?? []);
@@ -93,7 +96,7 @@ function findDropped(run: RunModel, states: readonly ServerState[]): CheckResult
   for (const { id } of orders.filter(({ id, customer }) => blockedKeys.has(customer) && !withdrawn.has(id))) {
     const mention = new RegExp(`${id}(?![\\d-])`);
     if (stored.some(({ value }) => mention.test(value ?? ''))) continue;
-    const own = commands.filter(({ args }) => mention.test(JSON.stringify(args) ?? ''));
+    const own = writes.filter(({ json }) => mention.test(json));
     // The run can end before the observer reports the row.
     if (own.some(({ args }) => String(args).includes('inbox_trouble'))) continue;
     const acknowledgments = own.filter(({ name }) => name === 'redis.xadd').map(acknowledgmentOf);

@@ -3,7 +3,7 @@
 import type { HistoryEvent, ServerState } from '../../common/protocol/history.ts';
 import type { Operation, Operations, RunOperation } from '../../common/run-model/model-types.ts';
 import { succeeded } from '../../common/run-model/operations.ts';
-import { lastStates } from '../../common/run-model/row-changes.ts';
+import { lastStates, operationOf } from '../../common/run-model/row-changes.ts';
 import { runModelOf } from '../../common/run-model/run-model.ts';
 import { rowCountOf } from '../../common/run-model/sql-commands.ts';
 import { analyzeCommand } from '../../common/sql/analyze.ts';
@@ -49,6 +49,8 @@ export interface Sales {
   /** The orders that exist at the end of the history, by ID. */
   readonly orders: ReadonlyMap<string, Order>;
   readonly products: readonly Product[];
+  /** Returns the request that made an update. An order in the same transaction identifies it most reliably. */
+  requestOf(update: StockUpdate): Request | undefined;
 }
 
 export function salesOf(events: readonly HistoryEvent[]): Sales {
@@ -69,7 +71,15 @@ export function salesOf(events: readonly HistoryEvent[]): Sales {
   const products = [...Map.groupBy(productRows, ({ key }) => key.slice('product/'.length))].map(([id, states]) =>
     productOf(id, states, orders),
   );
-  return { events, operations, requests, orders: new Map(orders.map((one) => [one.id, one])), products };
+  const ordersByTransaction = Map.groupBy(orders, ({ state }) => state.transaction);
+  const requestsByOrder = new Map(requests.map((one) => [one.purchase.order, one]));
+  const requestOf = ({ state }: StockUpdate): Request | undefined => {
+    const order = ordersByTransaction.get(state.transaction)?.[0];
+    if (order) return requestsByOrder.get(order.id);
+    const sender = operationOf(operations, state);
+    return requests.find(({ invoke }) => invoke === sender?.invoke);
+  };
+  return { events, operations, requests, orders: new Map(orders.map((one) => [one.id, one])), products, requestOf };
 }
 
 function productOf(id: string, states: readonly ServerState[], orders: readonly Order[]): Product {

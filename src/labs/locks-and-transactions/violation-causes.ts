@@ -10,7 +10,7 @@ import {
   succeeded,
   wasRefused,
 } from '../../common/run-model/operations.ts';
-import { commandOf, inSameTransaction, operationOf } from '../../common/run-model/row-changes.ts';
+import { commandOf } from '../../common/run-model/row-changes.ts';
 import { runModelOf } from '../../common/run-model/run-model.ts';
 import { analyzeCommand } from '../../common/sql/analyze.ts';
 import { joinSentences } from '../../engine/checkers/core/message-formatting.ts';
@@ -22,7 +22,6 @@ import {
   type Request,
   readsStock,
   type Sales,
-  type StockUpdate,
   writesStock,
 } from './sales-history.ts';
 
@@ -60,22 +59,14 @@ export function isUnlock(command: Operation): boolean {
     : callsFunction(command, /^pg_advisory_unlock/);
 }
 
-/** Returns the request that made an update. An order in the same transaction identifies it most reliably. */
-function requestOf({ requests, orders, operations }: Sales, { state }: StockUpdate): Request | undefined {
-  const order = [...orders.values()].find((one) => inSameTransaction(one.state, state));
-  if (order) return requests.findLast(({ purchase }) => purchase.order === order.id);
-  const sender = operationOf(operations, state);
-  return requests.find(({ invoke }) => invoke === sender?.invoke);
-}
-
 function lostUpdate(sales: Sales, { updates }: Product): Cause | undefined {
   for (const [i, update] of updates.entries()) {
-    const request = requestOf(sales, update);
+    const request = sales.requestOf(update);
     if (!request) continue;
     const basis = update.after + request.purchase.quantity;
     if (basis === update.before) continue;
     const missed = updates.slice(0, i).findLast(({ before }) => before === basis);
-    const other = missed && requestOf(sales, missed);
+    const other = missed && sales.requestOf(missed);
     const read = request.commands.find(readsStock);
     if (!missed || !other || other === request || !read || read.invoke.time > latestEffect(other)) return undefined;
     const [writer, victim] = [request.invoke.process, other.invoke.process];
@@ -131,9 +122,7 @@ function lostLock({ events }: Sales, ...requests: readonly Request[]): Cause | u
 
 /** Finds a request that committed only one of its two writes. */
 function partialPurchase(sales: Sales, { id, updates }: Product): Cause | undefined {
-  const reductions = new Map(
-    updates.filter((one) => one.after < one.before).map((one) => [requestOf(sales, one), one]),
-  );
+  const reductions = new Map(updates.filter((one) => one.after < one.before).map((one) => [sales.requestOf(one), one]));
   for (const request of sales.requests.filter(({ purchase }) => purchase.product === id)) {
     const [{ process }, { order }] = [request.invoke, request.purchase];
     const [reduction, stored] = [reductions.get(request), sales.orders.get(order)];
@@ -158,7 +147,7 @@ function partialPurchase(sales: Sales, { id, updates }: Product): Cause | undefi
 
 /** Finds a request that reduced the stock again after it lost the response to its COMMIT. */
 function retriedCommit(sales: Sales, { updates }: Product): Cause | undefined {
-  for (const [request, [first, second]] of Map.groupBy(updates, (one) => requestOf(sales, one))) {
+  for (const [request, [first, second]] of Map.groupBy(updates, (one) => sales.requestOf(one))) {
     const commit = request?.commands.find((one) => isCommit(one) && isUnanswered(one));
     if (!request || !commit || !first || !second || second.after >= second.before) continue;
     const [{ process }, { order }] = [request.invoke, request.purchase];

@@ -24,6 +24,22 @@ function countReads({ history, scene }: CheckerCase, copies: number): number {
   return reads;
 }
 
+/** Counts the items that array methods visit in a check. Scans of the run model read no events. */
+function countVisits({ history, scene }: CheckerCase, copies: number): number {
+  const events = repeated(history.events, copies);
+  let visits = 0;
+  using restore = new DisposableStack();
+  for (const name of ['every', 'filter', 'find', 'findLast', 'flatMap', 'some']) {
+    const original = Array.prototype[name];
+    restore.defer(() => Object.assign(Array.prototype, { [name]: original }));
+    Array.prototype[name] = function (visit) {
+      return original.call(this, (...args) => ++visits && visit(...args));
+    };
+  }
+  scene.check(events);
+  return visits;
+}
+
 describe('checkers on long histories', () => {
   for (const lab of labs) {
     it(`${lab.id}: 10 times the events cause at most 12 times the reads`, () => {
@@ -35,6 +51,19 @@ describe('checkers on long histories', () => {
       });
       assert.deepEqual(excessive, []);
     }).timeout(120_000);
+  }
+
+  for (const name of [
+    'redis-failover/wait/lost-lock',
+    'zk-session-pause/reference/cut-off (search)',
+    'locks-and-transactions/reference/lost-update',
+    'best-effort-notification/endless/lost-reply',
+  ]) {
+    it(`${name}: does not scan the run for each operation`, () => {
+      const one = checkerCases(labs.find(({ id }) => name.startsWith(`${id}/`))).find((each) => each.name === name);
+      const ratio = countVisits(one, 200) / countVisits(one, 20);
+      assert.ok(ratio <= 10.5, `10 times the events cause ${ratio.toFixed(1)} times the visits.`);
+    });
   }
 
   const acquire: Invoke = { type: 'invoke', index: 0, time: 0, process: 'A', operation: 'acquire', op: 0, key: 'k' };

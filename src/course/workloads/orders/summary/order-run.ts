@@ -3,6 +3,7 @@
 import type { Fault } from '../../../../common/protocol/history.ts';
 import { formatMoney } from '../../../../common/protocol/money.ts';
 import { endOf, type Operation, succeeded } from '../../../../common/run-model/operations.ts';
+import { lastIndex, startTime } from '../../../../common/run-model/sorted-lists.ts';
 import {
   type TransactionOutcome,
   type Transactions,
@@ -51,9 +52,8 @@ export const isPaid = ({ done }: Order): boolean => done.includes('accounts');
 
 /** Returns the faults that began while an operation was running. */
 export function faultsDuring({ model }: CheckedRun, operation: Operation): Fault[] {
-  return model.faults.flatMap(({ from, begin }) =>
-    from >= operation.invoke.time && from <= endOf(operation) ? begin : [],
-  );
+  const begunBy = (time: number): number => lastIndex(model.faults, time, startTime) + 1;
+  return model.faults.slice(begunBy(operation.invoke.time - 1), begunBy(endOf(operation))).map(({ begin }) => begin);
 }
 
 /** Returns the fault that killed a process before it could finish an operation. */

@@ -1,9 +1,11 @@
 import { formatDuration } from '../../../../common/protocol/duration.ts';
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
 import { text } from '../../../../common/protocol/text.ts';
+import { type IntervalIndex, indexByGroup } from '../../../../common/run-model/interval-index.ts';
 import type { FaultInterval } from '../../../../common/run-model/model-types.ts';
 import { runModelOf } from '../../../../common/run-model/run-model.ts';
 import { pausedProcess } from '../../../../common/run-model/run-queries.ts';
+import { startTime } from '../../../../common/run-model/sorted-lists.ts';
 import { blame } from '../../core/blame.ts';
 import { type CheckResult, violated } from '../../core/check-result.ts';
 import { workedUntil } from '../stopped-after-loss.ts';
@@ -24,16 +26,21 @@ export function checkStoppedWhenSuspended(
   sessionTimeout: number,
 ): CheckResult | undefined {
   const run = runModelOf(events);
-  const cuts = run.faultsOf('cut');
-  const acquires = run.named('acquire', key);
+  const cuts = indexByGroup(
+    run.faultsOf('cut'),
+    ({ target }) => target,
+    startTime,
+    ({ to }) => to,
+  );
+  const acquires = indexByGroup(run.named('acquire', key), ({ process }) => process, startTime);
   const paused = new Set(events.map(pausedProcess));
   const silence = Math.round(sessionTimeout * 1e6 * suspendedAfter);
   for (const work of run.named('work', key)) {
     const { process, op, time } = work.invoke;
-    const acquired = acquires.findLast((one) => one.process === process && one.from <= time)?.completion;
+    const acquired = acquires(process).findLast({ to: time })?.completion;
     const until = workedUntil(work);
     if (acquired?.type !== 'ok' || until === undefined || paused.has(process)) continue;
-    const outage = outageAt(cuts, `${process}>zookeeper`, until);
+    const outage = outageAt(cuts(`${process}>zookeeper`), until);
     const from = Math.max((outage?.from ?? until) + silence, acquired.time);
     if (!outage || until <= from + reactionTime) continue;
     const [extra, began, limit] = [until - from, outage.from, silence].map((ns) => formatDuration(ns));
@@ -56,8 +63,7 @@ export function checkStoppedWhenSuspended(
 }
 
 /** Returns the outage that blocks a link at the given time. The end of an overlapping outage may have healed the link. */
-function outageAt(cuts: readonly FaultInterval[], link: string, at: number): FaultInterval | undefined {
-  const begun = cuts.filter(({ target, from }) => target === link && from <= at);
-  const last = begun.at(-1);
-  return last && begun.every(({ to }) => to < last.from || to > at) ? last : undefined;
+function outageAt(cuts: IntervalIndex<FaultInterval>, at: number): FaultInterval | undefined {
+  const last = cuts.findLast({ to: at });
+  return last && !cuts.find({ from: last.from, to: at }, ({ to }) => to <= at) ? last : undefined;
 }

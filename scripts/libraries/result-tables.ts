@@ -87,8 +87,9 @@ function sentencesOf(cell: Cell | undefined, language: Language): string {
 
 /** Formats the search's outcome and its number of fault cases. */
 export function searchCell(search: SearchResult, language: Language): string {
-  const { trials, broke, untried } = countOutcomes(search.places ?? []);
-  const sign = verdictSigns[search.found ? 'violated' : solvesExercise(search) ? 'holds' : 'unknown'];
+  const { trials, broke, untried, unreached } = countOutcomes(search.places ?? []);
+  const passed = trials > unreached && solvesExercise(search);
+  const sign = verdictSigns[search.found ? 'violated' : passed ? 'holds' : 'unknown'];
   if (search.found && broke === 0)
     return text(`${sign} Failed outside the fault cases`, `${sign} 在故障用例之外的运行中失败`)[language];
   const tried = trials - untried;

@@ -34,7 +34,8 @@ describe("a library's search result", () => {
     assert.match(searchCell({ found: true }, 'en'), /^✗/);
   });
 
-  it('is inconclusive if the search is incomplete', () => {
+  it('is inconclusive if the search is incomplete or injected no fault', () => {
+    assert.match(searchCell({ found: false, places: [] }, 'en'), /^\?/);
     assert.match(searchCell({ found: false }, 'en'), /^\?/);
   });
 });

@@ -87,16 +87,21 @@ function gaveUp(
   stopped: Completion,
   isOverdue: boolean,
 ): CheckResult {
-  const cause = text(
-    `${process} let its lease run down without renewing it, and signaled \`lost\` at ${formatDuration(stopped.time)}. Check that an earlier error or lock cannot disable the watchdog.`,
-    `${process} 没有续租，任由租约耗尽，然后在 ${formatDuration(stopped.time)} 触发了 \`lost\`。请检查之前的错误或之前的锁是否会让看门狗失效。`,
+  const time = formatDuration(stopped.time);
+  const early = text(
+    `${process} signaled \`lost\` at ${time}. Check the watchdog's deadline, and that the watchdog of an earlier lock stops even if \`release\` runs during a renewal.`,
+    `${process} 在 ${time} 触发了 \`lost\`。请检查看门狗的截止时间，并确认即使 \`release\` 发生在续租期间，上一把锁的看门狗也会停止。`,
+  );
+  const overdue = text(
+    `${process} let its lease run down without renewing it, and signaled \`lost\` at ${time}. Check that an earlier error or lock cannot disable the watchdog.`,
+    `${process} 没有续租，任由租约耗尽，然后在 ${time} 触发了 \`lost\`。请检查之前的错误或之前的锁是否会让看门狗失效。`,
   );
   const sentence = text(
     `${process} stopped its work under ${key}, although it could reach the server and no renewal had failed.`,
     `${process} 连得上服务器，也没有续租失败，却中止了 ${key} 保护的业务。`,
   );
   return violated('gave-up-its-lock', sentence, {
-    ...(isOverdue && { cause }),
+    cause: isOverdue ? overdue : early,
     operations: [op, stopped.op],
     ...blameLastCommand(run, op),
     interval: { from, to: stopped.time },

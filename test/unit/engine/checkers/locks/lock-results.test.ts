@@ -120,6 +120,15 @@ describe('checkRenewal', () => {
     assert.deepEqual(results, ['gave-up-its-lock', 'gave-up-its-lock', undefined]);
   });
 
+  it('explains a `lost` signal that comes early in the lease', () => {
+    const builder = newHistory();
+    builder.acquire('A', 100, 110, 'a', 600);
+    builder.operation('A', 'work', [120, 125], { reply: false });
+    builder.release('A', 126, 'redis.eval', 1, 'a');
+    const result = checkRenewal(builder.history().events, lockKey);
+    assert.match(result?.cause?.en ?? '', /^A signaled `lost` at 125 ms\. .* earlier lock/);
+  });
+
   it('excuses a holder that was cut off, or that stopped working after a fault', () => {
     assert.equal(expiresDuringWork(650), undefined);
     assert.equal(expiresDuringWork(220, true), undefined);

@@ -81,8 +81,10 @@ export async function runSearch(
 ): Promise<SearchReport> {
   const inconclusive: Verdict[] = [];
   const lines: string[] = [];
+  let firstFailure: RunResult | undefined;
   const onRun = (run: RunResult): void => {
     const { verdict } = run;
+    if (isFailure(verdict)) firstFailure ??= run;
     if (verdict.outcome === 'holds' || isFailure(verdict)) return;
     inconclusive.push(verdict);
     lines.push(`Inconclusive run (${verdict.reason ?? verdict.name}): ${saveHistory(run)}`);
@@ -91,6 +93,7 @@ export async function runSearch(
     session.search(code, { ...limits, onRun }, signal, progress);
   const result = await withCode(lab, subject, signal, search);
   lines.unshift(searchSummary(result).en, ...(result.found ? [`History: ${result.file}`] : []));
+  if (!result.found && firstFailure) lines.push(`Unconfirmed failure: ${saveHistory(firstFailure)}`);
   return { result, inconclusive, lines };
 }
 

@@ -6,6 +6,7 @@
 import type { HistoryEvent } from '../../../common/protocol/history.ts';
 import { longestFaultFree } from '../../../common/run-model/fault-intervals.ts';
 import { faultsByProcess, indexStates } from '../../../common/run-model/history-indexes.ts';
+import { argumentsOf } from '../../../common/run-model/json-rows.ts';
 import type { FaultInterval, RunOperation } from '../../../common/run-model/model-types.ts';
 import { observerLag, succeeded, successfulAcquires } from '../../../common/run-model/operations.ts';
 import { type RunModel, runModelOf } from '../../../common/run-model/run-model.ts';
@@ -123,11 +124,17 @@ function waitedForItself(run: RunModel, key: string, limits: number): CheckResul
   const faultsOf = faultsByProcess(run.received);
   const wrong = findUnknownGrants(run.received, key)
     .filter(isSelfWait)
-    .find(({ process, unanswered, grantedAt }) => {
+    .find(({ process, op, unanswered, grantedAt }) => {
       const detectedAt = run.operations.get(unanswered.op)?.completion?.time;
       if (detectedAt === undefined) return false;
       const gone = states.find({ from: grantedAt }, ({ time, owner }) => time > grantedAt && owner !== process);
       const wait = { from: detectedAt, to: gone?.time ?? grantedAt };
+      // A client learns nothing from a retry whose response is also lost.
+      for (const retry of run.childrenOf(op)) {
+        if (retry.from < detectedAt || retry.from >= wait.to || !argumentsOf(retry).includes(key)) continue;
+        if (retry.completion?.type !== 'info') break;
+        wait.from = retry.completion.time;
+      }
       return longestFaultFree(wait, faultsOf(process).filter(wait)) >= limits;
     });
   return wrong && selfWaitViolation(run.operations, key, wrong);

@@ -128,6 +128,22 @@ describe('checkLockUnderFaults', () => {
       assert.equal(result.line?.line, 9);
     });
 
+    it('restarts the time limit only if the next response about the lock is also lost', () => {
+      const afterCommands = (...commands: [at: number, type: 'ok' | 'info', key?: string][]): string => {
+        const builder = lostReply();
+        const parent = builder.history().events.find((event) => event.type === 'invoke')?.op;
+        for (const [at, type, key = lockKey] of commands)
+          builder.operation('A', 'redis.get', [at, at + 10], { parent, args: [key], type });
+        return check(builder).outcome;
+      };
+      assert.equal(afterCommands([600, 'info']), 'holds');
+      assert.equal(afterCommands([200, 'ok', 'other'], [600, 'info']), 'holds');
+      assert.equal(afterCommands([130, 'info']), 'violated');
+      assert.equal(afterCommands([200, 'ok'], [600, 'info']), 'violated');
+      assert.equal(afterCommands([600, 'info', 'other']), 'violated');
+      assert.equal(afterCommands([720, 'info']), 'violated');
+    });
+
     it('passes when the client received the error too late', () => {
       assert.equal(check(lostReply({ failsAt: 500 })).outcome, 'holds');
     });

@@ -1,4 +1,4 @@
-/** The RocketMQ client passed to the code under test. Every request is traced and is never retried. */
+/** The RocketMQ client passed to the code under test. Every call is traced and is never retried. */
 
 import type { RocketMq, RocketMqMessage } from '../../common/learner-api/api.ts';
 import type { ClientLink } from '../../common/protocol/client-messages.ts';
@@ -22,7 +22,9 @@ import {
 const longPoll = 1000;
 
 export async function connect(link: ClientLink, tracer: Tracer, service: string): Promise<RocketMq> {
-  const checks: StoredMessage[] = [];
+  let checks: StoredMessage[] = [];
+  /** IDs of the messages for which the broker has acknowledged a response to a status check. */
+  const answered = new Set<string>();
   let checked = Promise.withResolvers<undefined>();
   let connection: Remoting | undefined;
 
@@ -31,7 +33,10 @@ export async function connect(link: ClientLink, tracer: Tracer, service: string)
     if (connection?.isOpen) return connection;
     connection = new Remoting(link, ({ code, body }) => {
       if (code !== requests.check) return;
-      checks.push(...messagesIn(body));
+      for (const copy of messagesIn(body)) {
+        if (answered.has(copy.id)) discard(copy);
+        else checks.push(copy);
+      }
       checked.resolve(undefined);
       checked = Promise.withResolvers();
     });
@@ -39,6 +44,23 @@ export async function connect(link: ClientLink, tracer: Tracer, service: string)
   }
 
   const producers = await producersOf(broker());
+
+  /**
+   * Removes a redundant copy of a half message without delivering it. The broker makes a new copy whenever a response
+   * takes longer than the lab's shortened check interval, so a slow producer could otherwise never stop the checks.
+   */
+  function discard(copy: StoredMessage): void {
+    endTransaction(broker(), copy, 'rollback').catch(() => {
+      // The broker repeats the check.
+    });
+  }
+
+  async function end(half: StoredMessage, outcome: 'commit' | 'rollback'): Promise<void> {
+    await endTransaction(broker(), half, outcome);
+    if (!half.checks) return;
+    answered.add(half.id);
+    checks = checks.filter(({ id }) => id !== half.id);
+  }
 
   async function nextCheck(): Promise<StoredMessage> {
     const open = broker();
@@ -80,10 +102,8 @@ export async function connect(link: ClientLink, tracer: Tracer, service: string)
 
   return {
     prepare: (key, body) => traced('prepare', { key }, () => prepare(broker(), producers, key, body)),
-    commit: (half) =>
-      traced('commit', summarize(half), () => endTransaction(broker(), half as StoredMessage, 'commit')),
-    rollback: (half) =>
-      traced('rollback', summarize(half), () => endTransaction(broker(), half as StoredMessage, 'rollback')),
+    commit: (half) => traced('commit', summarize(half), () => end(half as StoredMessage, 'commit')),
+    rollback: (half) => traced('rollback', summarize(half), () => end(half as StoredMessage, 'rollback')),
     nextCheck: () => traced('check', [], nextCheck),
     receive: () => traced('receive', [], receive),
     acknowledge: (message) =>

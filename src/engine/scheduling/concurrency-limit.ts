@@ -1,5 +1,6 @@
 /** Limits the number of parallel runs. Admits another run while there is spare CPU and scheduling lag stays low. */
-import { availableParallelism, cpus } from 'node:os';
+import { availableParallelism, cpus, totalmem } from 'node:os';
+import type { EngineSize } from '../../servers/runtimes/runtime.ts';
 
 /**
  * Maximum acceptable scheduling lag in milliseconds. This limit is far below the lease durations and timeouts that labs
@@ -23,8 +24,8 @@ const spare = { run: 0.2, servers: 0.75 };
 
 export interface Machine {
   readonly processors: number;
-  /** Returns the available memory in bytes. */
-  memory(): number;
+  /** Returns the available memory in bytes while this number of runs is in progress. */
+  memory(running: number): number;
   /**
    * Starts measuring CPU usage. Returns a function that reports the average number of idle processors since the
    * measurement began.
@@ -34,14 +35,34 @@ export interface Machine {
 
 const idleTime = (): number => cpus().reduce((sum, { times }) => sum + times.idle, 0);
 
+/**
+ * Returns the available memory in bytes. On macOS, libuv before 1.52 counts only unused pages, and the system keeps few
+ * of those. The estimate there is that the runs may use half of the memory.
+ * Source: https://github.com/libuv/libuv/issues/3897
+ */
+function availableMemory(running: number): number {
+  const [major = 0, minor = 0] = process.versions.uv.split('.').map(Number);
+  const isUnderstated = process.platform === 'darwin' && major === 1 && minor < 52;
+  return Math.max(process.availableMemory(), isUnderstated ? totalmem() / 2 - running * memoryPerRun : 0);
+}
+
 export const thisMachine: Machine = {
   processors: availableParallelism(),
-  memory: () => process.availableMemory(),
+  memory: availableMemory,
   idle() {
     const [began, before] = [performance.now(), idleTime()];
     return () => (idleTime() - before) / (performance.now() - began);
   },
 };
+
+/**
+ * Returns how many sets of `servers` servers fit on a container engine. The host's idle processors say nothing about an
+ * engine that has fewer of them, so that engine gets one set for each.
+ */
+export function setsThatFit(engine: EngineSize, host: Machine, servers: number): number {
+  const byMemory = Math.floor(engine.memory / (memoryPerRun * Math.min(1, servers / 3)));
+  return Math.max(1, engine.processors < host.processors ? Math.min(engine.processors, byMemory) : byMemory);
+}
 
 /** The machine's load at the time a run requests admission. */
 export interface Load {
@@ -73,7 +94,7 @@ export class ConcurrencyLimit {
   /** Returns whether another run may start. */
   admits({ running, idle, hasServers }: Load): boolean {
     if (running === 0) return true;
-    if (running + 1 > this.#limit || this.#machine.memory() < memoryPerRun) return false;
+    if (running + 1 > this.#limit || this.#machine.memory(running) < memoryPerRun) return false;
     return running < this.least || idle >= (hasServers ? spare.run : spare.servers);
   }
 

@@ -2,12 +2,8 @@
 
 import type { ServerSet } from '../servers/server-set.ts';
 import type { ServerSpec } from '../servers/server-spec.ts';
-import { ConcurrencyLimit, loadSampleInterval, type Machine } from './concurrency-limit.ts';
+import { ConcurrencyLimit, loadSampleInterval } from './concurrency-limit.ts';
 import { ServerPool, type ServerPoolOptions } from './server-pool.ts';
-
-export interface SchedulerOptions extends ServerPoolOptions {
-  readonly machine: Machine;
-}
 
 /** The effect of machine load on a run. */
 export interface RunTiming {
@@ -35,7 +31,7 @@ const attempts = 6;
 const idleTimeout = 10_000;
 
 export class RunScheduler {
-  readonly #options: SchedulerOptions;
+  readonly #options: ServerPoolOptions;
   readonly #pace: ConcurrencyLimit;
   readonly #pool: ServerPool;
   readonly #waiting: Waiting[] = [];
@@ -47,7 +43,7 @@ export class RunScheduler {
   #spare = 0;
   #begun = Promise.withResolvers<void>();
 
-  constructor(options: SchedulerOptions) {
+  constructor(options: ServerPoolOptions) {
     this.#options = options;
     this.#pace = new ConcurrencyLimit(options.machine);
     this.#pool = new ServerPool(options);

@@ -4,8 +4,10 @@ import { unlessAborted } from '../../common/platform/timeouts.ts';
 import type { Runtime } from '../../servers/runtimes/runtime.ts';
 import type { ServerSet } from '../servers/server-set.ts';
 import type { ServerSpec } from '../servers/server-spec.ts';
+import { type Machine, setsThatFit } from './concurrency-limit.ts';
 
 export interface ServerPoolOptions {
+  readonly machine: Machine;
   /**
    * The primary server set, which is used for the run shown in the panel. Background runs also use it when it is free.
    */
@@ -29,6 +31,8 @@ export class ServerPool {
   #freed = Promise.withResolvers<void>();
   /** The maximum number of server sets. This limit is lowered when a set fails to start. */
   #capacity = Number.POSITIVE_INFINITY;
+  /** The number of servers that the latest run needed. */
+  #servers = 1;
 
   constructor(options: ServerPoolOptions) {
     this.#options = options;
@@ -40,9 +44,12 @@ export class ServerPool {
     return this.#made.size + 1;
   }
 
-  /** The maximum number of server sets, which is 1 when external servers are used. */
+  /** The maximum number of server sets. It is 1 for external servers, and depends on the engine for containers. */
   get capacity(): number {
-    return this.#options.first.runtime?.kind === 'external' ? 1 : this.#capacity;
+    const { kind, engineSize } = this.#options.first.runtime ?? {};
+    if (kind === 'external') return 1;
+    if (!engineSize) return this.#capacity;
+    return Math.min(this.#capacity, setsThatFit(engineSize, this.#options.machine, this.#servers));
   }
 
   /**
@@ -52,6 +59,7 @@ export class ServerPool {
    * @throws The signal's reason if the signal is aborted.
    */
   async take(specs: readonly ServerSpec[], signal: AbortSignal): Promise<ServerSet> {
+    this.#servers = specs.length;
     for (;;) {
       const ready = this.#free.filter((services) => services.has(specs));
       // Prefer the primary server set, because the user can inspect those servers after the run.

@@ -75,8 +75,17 @@ export interface ServerNode {
   onDown(listener: (reason: string) => void): void;
 }
 
+/** The machine that a container engine runs on. On Windows and macOS, it is a virtual machine. */
+export interface EngineSize {
+  readonly processors: number;
+  /** The total memory in bytes. */
+  readonly memory: number;
+}
+
 export interface Runtime {
   readonly kind: RuntimeKind;
+  /** Known once a server has started in a container. */
+  readonly engineSize?: EngineSize | undefined;
   /**
    * Starts a server and waits until it responds to a real request. Cluster members must be started in parallel, because
    * an ensemble responds only once it has a quorum.

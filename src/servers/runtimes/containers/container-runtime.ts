@@ -10,11 +10,11 @@ import { registerPassword } from '../../../common/redaction/process-secrets.ts';
 import { adminOf, servers } from '../../registry.ts';
 import { ManagedNode } from '../managed-server.ts';
 import { NodeSet } from '../node-set.ts';
-import type { Runtime, ServerNode, StartOptions } from '../runtime.ts';
+import type { EngineSize, Runtime, ServerNode, StartOptions } from '../runtime.ts';
 import { ContainerNetwork } from './cluster-network.ts';
 import { ContainerInstance } from './container-instance.ts';
 import type { DockerApi } from './docker-api.ts';
-import { findContainerEngine } from './docker-api.ts';
+import { engineSize, findContainerEngine } from './docker-api.ts';
 import { sweepContainers, windowLabels } from './labels-and-removal.ts';
 import type { PublishedHost } from './published-host.ts';
 import { findPublishedHost } from './published-host.ts';
@@ -23,6 +23,7 @@ import { hasImage, pullImage } from './pull-image.ts';
 /** Starts containers on one engine. If the engine is local, ports are published on the loopback interface. */
 export class ContainerRuntime implements Runtime {
   readonly kind = 'containers';
+  engineSize: EngineSize | undefined;
   readonly #settings: Settings;
   readonly #owner: Owner;
   readonly #nodes = new NodeSet();
@@ -78,6 +79,7 @@ export class ContainerRuntime implements Runtime {
   async #connect(log: (line: string) => void): Promise<{ engine: DockerApi; at: PublishedHost }> {
     const engine = await findContainerEngine();
     const at = await findPublishedHost(engine);
+    this.engineSize = await engineSize(engine);
     log(`Containers run on ${engine.address}, and their ports are reachable at ${at.host}.`);
     if (at.publishAt === undefined) {
       log(

@@ -12,6 +12,7 @@ import {
 } from '../../../common/platform/executables/install-hints.ts';
 import { HumanError } from '../../../common/protocol/errors.ts';
 import { text } from '../../../common/protocol/text.ts';
+import type { EngineSize } from '../runtime.ts';
 import type { EngineAddress } from './docker-address.ts';
 import { certificates, engineAddresses, parseEngineAddress } from './docker-address.ts';
 
@@ -143,6 +144,12 @@ export async function engineName(engine: DockerApi): Promise<string> {
   // Detect Podman from the component list, because its `Platform` field contains the operating system name.
   const isPodman = Components.some(({ Name }) => Name?.startsWith('Podman'));
   return `${isPodman ? 'Podman' : Platform?.Name || 'Docker'} ${Version}`;
+}
+
+/** Returns undefined if the engine does not report its size. */
+export async function engineSize(engine: DockerApi): Promise<EngineSize | undefined> {
+  const { NCPU, MemTotal } = (await engine.requestOk('/info')) as { NCPU?: number; MemTotal?: number };
+  return NCPU && MemTotal ? { processors: NCPU, memory: MemTotal } : undefined;
 }
 
 /**

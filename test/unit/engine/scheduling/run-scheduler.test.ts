@@ -1,7 +1,15 @@
 /** Tests parallel scheduling with stub servers and runs that finish immediately. */
 import assert from 'node:assert/strict';
+import { syncBuiltinESMExports } from 'node:module';
+import os from 'node:os';
+import { mock } from 'node:test';
 import { unlessAborted } from '../../../../src/common/platform/timeouts.ts';
-import { ConcurrencyLimit, type Machine, maxLag } from '../../../../src/engine/scheduling/concurrency-limit.ts';
+import {
+  ConcurrencyLimit,
+  type Machine,
+  maxLag,
+  thisMachine,
+} from '../../../../src/engine/scheduling/concurrency-limit.ts';
 import { RunScheduler, type RunTiming } from '../../../../src/engine/scheduling/run-scheduler.ts';
 import { ServerSet } from '../../../../src/engine/servers/server-set.ts';
 import { redisLock } from '../../../../src/labs/redis-lock/lab.ts';
@@ -24,10 +32,12 @@ function setUp(
   most = Number.POSITIVE_INFINITY,
   kind: Runtime['kind'] = 'processes',
   starting: (signal: AbortSignal) => Promise<void> = noop,
+  { host = machine, engineSize = undefined as Runtime['engineSize'] } = {},
 ) {
   let count = 0;
   const runtime = (): Runtime => ({
     kind,
+    engineSize,
     start: async (id, service, { signal }): Promise<ServerNode> => {
       if (++count > most) throw new Error('server limit reached');
       if (count > 1) await starting(signal);
@@ -46,12 +56,16 @@ function setUp(
   const more = (): ServerSet =>
     new ServerSet({ serviceOf: () => ({}) as ServerAdmin, changed: () => {}, log: () => {} });
   const first = more();
-  const scheduler = new RunScheduler({ machine, first, more, another: async () => runtime(), log: () => {} });
+  const scheduler = new RunScheduler({ machine: host, first, more, another: async () => runtime(), log: () => {} });
   return { sideBySide: scheduler, open: () => first.start(runtime(), redisLock.services, never, () => {}) };
 }
 
 /** Schedules overlapping runs, and returns the peak concurrency and the number of server sets used. */
-async function runConcurrently(scheduler: RunScheduler, runs: number): Promise<{ most: number; servers: number }> {
+async function runConcurrently(
+  scheduler: RunScheduler,
+  runs: number,
+  specs = redisLock.services,
+): Promise<{ most: number; servers: number }> {
   const inUse = new Set<ServerSet>();
   const used = new Set<ServerSet>();
   let most = 0;
@@ -64,7 +78,7 @@ async function runConcurrently(scheduler: RunScheduler, runs: number): Promise<{
     inUse.delete(services);
     return good;
   };
-  await Promise.all(Array.from({ length: runs }, () => scheduler.schedule(redisLock.services, never, run)));
+  await Promise.all(Array.from({ length: runs }, () => scheduler.schedule(specs, never, run)));
   return { most, servers: used.size };
 }
 
@@ -103,6 +117,46 @@ describe('the run scheduler', () => {
     assert.deepEqual(await runConcurrently(scheduler, 20), { most: 1, servers: 1 });
     assert.equal(scheduler.width, 1);
     await scheduler.close();
+  });
+
+  for (const [processors, gibibytes, servers, sets] of [
+    [2, 16, 1, 2],
+    [10, 2, 1, 5],
+    [10, 2, 3, 1],
+    [10, 0.25, 1, 1],
+  ]) {
+    it(`starts ${sets} sets of ${servers} servers on a ten-core host whose engine has ${processors} CPUs and ${gibibytes} GiB`, async () => {
+      const host = { ...machine, processors: 10, idle: () => () => 10 };
+      const engineSize = { processors, memory: gibibytes * 2 ** 30 };
+      const { sideBySide: scheduler, open } = setUp(undefined, 'containers', noop, { host, engineSize });
+      await open();
+      const specs = Array.from({ length: servers }, (_, i) => ({ ...redisLock.services[0], id: `redis-${i}` }));
+      assert.equal((await runConcurrently(scheduler, 40, specs)).servers, sets);
+      assert.equal(scheduler.width, sets);
+      await scheduler.close();
+    });
+  }
+
+  it('distrusts the available memory that an older Node reports on macOS', () => {
+    const real = { platform: process.platform, versions: process.versions };
+    const admitted = (platform: string, uv: string): number => {
+      Object.defineProperties(process, { platform: { value: platform }, versions: { value: { uv } } });
+      const limit = new ConcurrencyLimit({ ...thisMachine, processors: 10 });
+      return [0, 1, 2, 3, 4, 5, 6, 7].filter((running) => limit.admits({ running, idle: 10, hasServers: true })).length;
+    };
+    mock.method(process, 'availableMemory', () => 0.2 * 2 ** 30);
+    mock.method(os, 'totalmem', () => 8 * 2 ** 30);
+    syncBuiltinESMExports();
+    try {
+      assert.deepEqual(
+        [admitted('darwin', '1.51.0'), admitted('darwin', '1.52.0'), admitted('linux', '1.46.0')],
+        [3, 1, 1],
+      );
+    } finally {
+      Object.defineProperties(process, { platform: { value: real.platform }, versions: { value: real.versions } });
+      mock.restoreAll();
+      syncBuiltinESMExports();
+    }
   });
 
   it('runs sequentially on external servers', async () => {

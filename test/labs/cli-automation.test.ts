@@ -5,8 +5,11 @@ import { mkdtemp, readFile, realpath, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import manifest from '../../package.json' with { type: 'json' };
+import { labs } from '../../src/labs/index.ts';
+import { fakeEngine } from '../contract/support/fake-engine.ts';
 import { itInFullSuite } from '../support/full-suite.ts';
 import { junitCases } from '../support/junit.ts';
+import { withEnvironment } from '../support/with-environment.ts';
 import { fixtureFile, writeLab } from '../support/workspace-lab.ts';
 
 const entry = join(import.meta.dirname, '../../bin/dlab.mjs');
@@ -243,6 +246,18 @@ export default () => ({ acquire: async () => {}, release: async () => true });`,
       if (signal === 'SIGINT') assert.match(err, /--seed 7/);
     });
   }
+
+  it('goes on to verify the next lab when a server cannot be downloaded', async () => {
+    const engine = await fakeEngine((response) => response.writeHead(404).end('{"message":"manifest unknown"}'));
+    const { code, err } = await withEnvironment({ DOCKER_HOST: engine.address }, () =>
+      dlab('verify --json --runtime containers --junit reports/junit.xml'),
+    ).finally(() => engine.close());
+    assert.deepEqual(
+      records(err).map(({ lab, code }) => [lab, code]),
+      labs.map(({ id }) => [id, 'image-refused']),
+    );
+    assert.deepEqual([code, (await statuses()).filter((status) => status === 'error').length], [1, labs.length]);
+  });
 
   itInFullSuite('reports only the finished scenes after Ctrl+C', async () => {
     const { code, out, err } = await dlab(`run redis-lock --quiet ${reported}`, { interruptAt: /^✓/ });

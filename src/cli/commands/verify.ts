@@ -8,11 +8,15 @@ import { type Arguments, verifySeed } from '../arguments/command-definitions.ts'
 import { language, usageError } from '../arguments/language-and-usage-error.ts';
 import { allLabs, knownLab, unknownName } from '../find-labs.ts';
 import { collectResults, type Result } from '../output/collect-results.ts';
-import { indented, progress, verbatim, warn } from '../output/output.ts';
+import { failureOf } from '../output/errors-and-exit-codes.ts';
+import { indented, printFailure, progress, verbatim, warn } from '../output/output.ts';
 import { incompleteJson, untestedSign } from '../output/scene-result.ts';
 import { incompleteSearch, searchStatus } from '../output/search-result.ts';
 import { readSettings } from '../settings-file.ts';
 import { withLabSession } from '../with-lab-session.ts';
+
+/** The errors that mean that one of a lab's servers is missing. Other labs may not need that server. */
+const missingServer = ['not-fetched', 'no-server-binary', 'image-refused', 'image-stalled'];
 
 /** `dlab verify [<lab>]` */
 export function verify({ values, positionals: [wanted] }: Arguments<'verify'>): Promise<number> {
@@ -42,8 +46,15 @@ export function verify({ values, positionals: [wanted] }: Arguments<'verify'>): 
       for (const lab of labs) {
         progress.step(text(`Verifying ${lab.id}`, `正在验证 ${lab.id}`));
         const { info } = knownLab(all, lab.id);
-        for await (const claim of verifyLab(lab, info, session, signal, seconds, options)) {
-          report(formatClaim(lab.id, claim, strict));
+        try {
+          for await (const claim of verifyLab(lab, info, session, signal, seconds, options)) {
+            report(formatClaim(lab.id, claim, strict));
+          }
+        } catch (error) {
+          const failure = failureOf(error, 'verify');
+          if (wanted !== undefined || !missingServer.includes(failure.code)) throw error;
+          printFailure({ ...failure, lab: lab.id });
+          report({ suite: lab.id, name: 'servers', status: 'error', message: `${failure.message} ${failure.next}` });
         }
       }
     });

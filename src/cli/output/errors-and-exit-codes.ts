@@ -15,6 +15,8 @@ export interface Failure {
   readonly exitCode: number;
   /** The scenario that could not be tested, if the command went on with the others. */
   readonly scenario?: string;
+  /** The lab that could not be verified, if the command went on with the others. */
+  readonly lab?: string;
 }
 
 /** Error codes for invalid arguments or input files. */

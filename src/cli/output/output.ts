@@ -4,7 +4,7 @@
  */
 
 import { wrap } from '../../common/platform/wrap-text.ts';
-import type { Text } from '../../common/protocol/text.ts';
+import { type Text, text } from '../../common/protocol/text.ts';
 import { printable, printableLines } from '../../common/redaction/control-characters.ts';
 import { processRedactor, redact } from '../../common/redaction/process-secrets.ts';
 import { language } from '../arguments/language-and-usage-error.ts';
@@ -29,6 +29,10 @@ let delayedUpdate: NodeJS.Timeout | undefined;
 
 export function openOutput(chosen: typeof mode): void {
   mode = chosen;
+  // Node would print its warnings as plain text, which is not valid JSON Lines. Deprecations concern only developers.
+  process.removeAllListeners('warning').on('warning', ({ name, message }) => {
+    if (name !== 'DeprecationWarning') warn(text(message, message));
+  });
   for (const stream of [process.stdout, process.stderr]) {
     // A closed pipe (`dlab list | head`) or terminal is not a failure, and must not prevent cleanup.
     stream.on('error', (error: NodeJS.ErrnoException) => {
@@ -94,7 +98,8 @@ export function printFailure(failure: Failure): void {
   const blocks = [failure.message, failure.next, failure.stack].map((part) =>
     part ? `${printableLines(redact(part)).replaceAll('\n', '\n  | ')}\n` : '',
   );
-  const heading = formatLines(failure.scenario === undefined ? [] : [`! ${failure.scenario}`]);
+  const subject = failure.scenario ?? failure.lab;
+  const heading = formatLines(subject === undefined ? [] : [`! ${subject}`]);
   write(process.stderr, mode.json ? formatJson({ type: 'error', ...failure }) : heading + blocks.join(''));
 }
 

@@ -45,7 +45,7 @@ function waitForGrant(stage: Stage, service: (typeof redisServers)[number]): Pro
 
 /** Kills the primary, promotes the replica, and waits for `activeClients` to connect to the new primary. */
 async function failOver(stage: Stage, activeClients: readonly ClientHandle[]): Promise<void> {
-  const connected = Promise.all(activeClients.map((client) => client.connects('primary')));
+  const connected = inBackground(() => Promise.all(activeClients.map((client) => client.connects('primary'))));
   await stage.fault('kill', 'primary');
   await stage.fault('promote', 'replica');
   await connected;

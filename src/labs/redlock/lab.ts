@@ -155,7 +155,7 @@ async function bareMajority(stage: Stage, length: number, mayDecline = false): P
  * to reach a majority.
  */
 async function reachable(stage: Stage, ids: readonly string[], run: () => Promise<void>): Promise<void> {
-  const connected = Promise.all(ids.map((id) => stage.client('B').connects(id)));
+  const connected = inBackground(() => Promise.all(ids.map((id) => stage.client('B').connects(id))));
   await run();
   await connected;
 }

@@ -20,7 +20,10 @@ export interface ServerInstance {
   /** The server's address, available after `boot`. */
   readonly endpoint: Endpoint;
   readonly peers: PeerNetwork | undefined;
-  /** Starts the server. Resolves once it is running, which may be before it accepts requests. */
+  /**
+   * Starts the server. Resolves once it is running, which may be before it accepts requests.
+   * @throws EarlyExitError if the server is no longer running.
+   */
   boot(signal: AbortSignal): Promise<Running>;
   /** Returns whether a retry could succeed after the server exited during startup, for example on another port. */
   canRetry(): Promise<boolean>;
@@ -50,8 +53,8 @@ const tries = 5;
 
 /** Thrown when a server was started but never responded. */
 class NotReadyError extends Error {}
-/** Thrown when a server exits before its first response. */
-class EarlyExitError extends NotReadyError {}
+/** Thrown when a server exits, or has to be killed, before its first response. */
+export class EarlyExitError extends NotReadyError {}
 
 export class ManagedNode implements ServerNode {
   readonly id: string;

@@ -1,5 +1,6 @@
 /** A server that runs in a container. */
 import { randomUUID } from 'node:crypto';
+import { setTimeout as delay } from 'node:timers/promises';
 import * as v from 'valibot';
 import type { Owner } from '../../../common/platform/processes/process-identity.ts';
 import { serialQueue } from '../../../common/platform/serial-queue.ts';
@@ -8,7 +9,7 @@ import { errorMessage, HumanError } from '../../../common/protocol/errors.ts';
 import type { Settings } from '../../../common/protocol/settings.ts';
 import { text } from '../../../common/protocol/text.ts';
 import type { Endpoint } from '../../core/admin.ts';
-import type { Running, ServerInstance } from '../managed-server.ts';
+import { EarlyExitError, type Running, type ServerInstance } from '../managed-server.ts';
 import type { PeerNetwork } from '../runtime.ts';
 import type { ContainerNetwork } from './cluster-network.ts';
 import { ContainerLog } from './container-log.ts';
@@ -23,10 +24,17 @@ import { container } from './testcontainers.ts';
  */
 const startLimit = 60_000;
 
+/**
+ * Time allowed for a running container's port to appear, in milliseconds. Docker Desktop reports ports late, and
+ * sometimes never.
+ * Sources: https://github.com/docker/for-mac/issues/5445 and https://github.com/docker/desktop-feedback/issues/338
+ */
+const portLimit = 10_000;
+
 const inspected = v.object({
-  State: v.object({ Running: v.boolean(), Paused: v.boolean(), ExitCode: v.number() }),
+  State: v.object({ Running: v.boolean(), ExitCode: v.number(), FinishedAt: v.string() }),
   NetworkSettings: v.object({
-    Ports: v.record(v.string(), v.nullable(v.array(v.object({ HostIp: v.string(), HostPort: v.string() })))),
+    Ports: v.nullish(v.record(v.string(), v.nullable(v.array(v.object({ HostPort: v.string() }))))),
   }),
 });
 
@@ -56,6 +64,8 @@ export class ContainerInstance implements ServerInstance {
   #creating: Promise<unknown> | undefined;
   #ended: Promise<string> = Promise.resolve('');
   #endpoint: Endpoint | undefined;
+  /** Whether the latest start failed because the engine published no port. */
+  #lostPort = false;
   readonly #membership: Membership | undefined;
   /** Whether the container is disconnected from its cluster network. */
   #isolated = false;
@@ -86,19 +96,42 @@ export class ContainerInstance implements ServerInstance {
   }
 
   async boot(signal: AbortSignal): Promise<Running> {
-    const before = new Date();
-    const started = this.#id ? this.#startAgain(this.#id) : this.#create(signal);
+    const existing = this.#id;
+    // Use the engine's own time, because the clock of its virtual machine can differ from the host's.
+    const since = existing ? Date.parse((await this.#inspect(signal)).State.FinishedAt) : 0;
+    this.#lostPort = false;
+    const started = existing ? this.#startAgain(existing) : this.#create(signal);
     await within(startLimit, started, () => notStarted(this.#spec.image, 'startup timed out'), signal);
-    const id = this.#id as string;
-    const { State, NetworkSettings } = v.parse(
-      inspected,
-      await this.#engine.requestOk(`/containers/${id}/json`, { signal }),
-    );
-    this.#log.follow(this.#engine, id, before, this.#cancellation.signal);
-    if (!State.Running) return { ended: Promise.resolve(`exit code ${State.ExitCode}`) };
-    const port = NetworkSettings.Ports[`${this.#spec.port}/tcp`]?.[0]?.HostPort;
-    this.#endpoint = { host: this.#at.host, port: Number(port), ...this.#spec.access };
+    this.#log.follow(this.#engine, this.#id as string, new Date(since), this.#cancellation.signal);
+    const port = await this.#publishedPort(signal);
+    if (port === undefined) {
+      await this.kill();
+      // An existing container is only started again, because it holds the server's data.
+      if (!existing) await this.clear();
+      this.#lostPort = true;
+      throw new EarlyExitError('the container engine did not publish its port');
+    }
+    this.#endpoint = { host: this.#at.host, port, ...this.#spec.access };
     return { ended: this.#ended };
+  }
+
+  /**
+   * Waits for the container's port on the host. Returns undefined if it does not appear in time.
+   * @throws EarlyExitError if the container exits.
+   */
+  async #publishedPort(signal: AbortSignal): Promise<number | undefined> {
+    for (const deadline = performance.now() + portLimit; ; await delay(50)) {
+      const isLate = performance.now() > deadline;
+      const { State, NetworkSettings } = await this.#inspect(signal);
+      if (!State.Running) throw new EarlyExitError(`it exited (exit code ${State.ExitCode})`);
+      const port = Number(NetworkSettings.Ports?.[`${this.#spec.port}/tcp`]?.[0]?.HostPort);
+      if (port > 0) return port;
+      if (isLate) return undefined;
+    }
+  }
+
+  async #inspect(signal: AbortSignal): Promise<v.InferOutput<typeof inspected>> {
+    return v.parse(inspected, await this.#engine.requestOk(`/containers/${this.#id}/json`, { signal }));
   }
 
   /**
@@ -119,7 +152,6 @@ export class ContainerInstance implements ServerInstance {
   }
 
   async #create(signal: AbortSignal): Promise<void> {
-    const created = Promise.withResolvers<void>();
     const builder = await container(this.#engine, this.#at.host, {
       spec: this.#spec,
       labels: this.#labels,
@@ -131,15 +163,12 @@ export class ContainerInstance implements ServerInstance {
           this.#isolated ? Promise.resolve() : network.connect(id, member),
         );
         this.#ended = this.#watchEnd(id);
-        created.resolve();
       },
     });
     signal.throwIfAborted();
-    const started = builder.start();
-    this.#creating = started;
+    this.#creating = builder.start();
     try {
-      // Stop waiting if the container exits. Testcontainers would otherwise wait 10 s for the ports to be published.
-      await Promise.race([started, created.promise.then(() => this.#ended)]);
+      await this.#creating;
     } catch (error) {
       throw notStarted(this.#spec.image, errorMessage(error));
     }
@@ -167,7 +196,7 @@ export class ContainerInstance implements ServerInstance {
   }
 
   canRetry(): Promise<boolean> {
-    return Promise.resolve(false);
+    return Promise.resolve(this.#lostPort);
   }
 
   async kill(): Promise<void> {

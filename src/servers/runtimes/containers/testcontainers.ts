@@ -21,6 +21,8 @@ export interface ContainerOptions {
 }
 
 let loading: Promise<typeof import('testcontainers')> | undefined;
+/** The connection options of the engine that was chosen most recently. */
+let target: object = {};
 
 /**
  * The environment variables that affect container engine discovery. Testcontainers uses the first engine that it finds.
@@ -33,14 +35,12 @@ const engineVariables = ['DOCKER_HOST', 'DOCKER_TLS_VERIFY', 'DOCKER_CERT_PATH']
  * Ryuk, the Testcontainers resource reaper, is disabled because it exposes a port to the network and cannot recover if
  * it crashes. Cleanup relies on ownership records and labels instead.
  */
-async function load(engine: DockerApi, host: string): Promise<typeof import('testcontainers')> {
+async function load(host: string): Promise<typeof import('testcontainers')> {
   const [{ default: module }, { default: Modem }] = await Promise.all([
     // Use the default exports, because CommonJS packages have no named exports after bundling.
     import('testcontainers'),
     import('docker-modem'),
   ]);
-  const { secure, ...transport } = parseEngineAddress(engine.address);
-  const target = { ...transport, protocol: secure ? 'https' : 'http', ...(secure && (await certificates())) };
   const { dial } = Modem.prototype;
   Modem.prototype.dial = function (...args): void {
     Object.assign(this, { host: undefined, socketPath: undefined, port: undefined }, target);
@@ -53,7 +53,7 @@ async function load(engine: DockerApi, host: string): Promise<typeof import('tes
   try {
     const { container: client } = await module.getContainerRuntimeClient();
     const inspect = client.inspect.bind(client);
-    client.inspect = async (container) => withoutUnpublishedPorts(await inspect(container));
+    client.inspect = async (container) => withoutPorts(await inspect(container));
     return module;
   } finally {
     // Testcontainers has read the overrides, so restore the environment before child processes inherit it.
@@ -65,20 +65,25 @@ async function load(engine: DockerApi, host: string): Promise<typeof import('tes
 }
 
 /**
- * Removes null port bindings. Podman reports a null binding for each port that is exposed but not published.
- * Testcontainers would otherwise wait for those ports to be published.
+ * Hides a container's ports from Testcontainers, so that it does not wait for them. It would also wait for a container
+ * that has exited, and on Podman for ports that are exposed but not published.
  */
-export function withoutUnpublishedPorts<T extends { HostConfig: { PortBindings?: object | null } }>(details: T): T {
-  const published = Object.entries(details.HostConfig.PortBindings ?? {}).filter(([, bindings]) => bindings !== null);
-  return { ...details, HostConfig: { ...details.HostConfig, PortBindings: Object.fromEntries(published) } };
+export function withoutPorts<T extends { HostConfig: object; NetworkSettings: object }>(details: T): T {
+  return {
+    ...details,
+    HostConfig: { ...details.HostConfig, PortBindings: {} },
+    NetworkSettings: { ...details.NetworkSettings, Ports: {} },
+  };
 }
 
 /**
  * Returns a configured container. Its `start()` resolves once the container is running, so the caller must still wait
- * for the server inside to become ready.
+ * for its port to be published, and for the server inside to become ready.
  */
 export async function container(engine: DockerApi, host: string, options: ContainerOptions): Promise<GenericContainer> {
-  loading ??= load(engine, host);
+  const { secure, ...transport } = parseEngineAddress(engine.address);
+  target = { ...transport, protocol: secure ? 'https' : 'http', ...(secure && (await certificates())) };
+  loading ??= load(host);
   loading.catch(() => {
     loading = undefined;
   });

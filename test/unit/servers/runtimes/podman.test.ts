@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { killContainer } from '../../../../src/servers/runtimes/containers/container-instance.ts';
 import { DockerApi, engineName } from '../../../../src/servers/runtimes/containers/docker-api.ts';
 import { canPull } from '../../../../src/servers/runtimes/containers/pull-image.ts';
-import { withoutUnpublishedPorts } from '../../../../src/servers/runtimes/containers/testcontainers.ts';
+import { withoutPorts } from '../../../../src/servers/runtimes/containers/testcontainers.ts';
 import { type FakeEngine, fakeEngine } from '../../../contract/support/fake-engine.ts';
 
 describe('Podman @posix', () => {
@@ -46,8 +46,9 @@ describe('Podman @posix', () => {
 
   it('is not expected to publish ports that an image only exposes', () => {
     const published = { '8500/tcp': [{ HostIp: '127.0.0.1', HostPort: '40401' }] };
-    const details = withoutUnpublishedPorts({ HostConfig: { PortBindings: { '8300/tcp': null, ...published } } });
-    assert.deepEqual(details.HostConfig.PortBindings, published);
+    const HostConfig = { PortBindings: { '8300/tcp': null, ...published } };
+    const details = withoutPorts({ HostConfig, NetworkSettings: { Ports: published } });
+    assert.ok(!('8300/tcp' in details.HostConfig.PortBindings));
   });
 
   it('is reported by its name', async () => {

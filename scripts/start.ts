@@ -10,7 +10,7 @@ import { installChinese } from './setup/chinese-language-pack.ts';
 import { end, endOnSignals, interrupted } from './setup/cleanup-on-exit.ts';
 import { installCodeServer, installExtension, serve, setLocale } from './setup/code-server.ts';
 import { provideConsul } from './setup/consul.ts';
-import { hasDesktop, openInDesktop } from './setup/desktop-vscode.ts';
+import { findDesktop, hasScreen, openInDesktop } from './setup/desktop-vscode.ts';
 import { locale, localize } from './setup/language.ts';
 import { printMessage, step } from './setup/progress.ts';
 import { vsixFile } from './setup/project-paths.ts';
@@ -21,6 +21,11 @@ import { provideExtension } from './setup/vsix.ts';
 const next = text(
   'In VS Code, press F1, type "Distributed Lab: Start a Lab…" and choose a lab.',
   '在 VS Code 中按 F1，输入“Distributed Lab: 开始实验…”（英文界面里是 Start a Lab…），选择一个实验。',
+);
+
+const noDesktop = text(
+  'VS Code was not found, so VS Code for the browser will be used. To use your own, add its `code` command to the PATH.',
+  '没有找到 VS Code，将使用浏览器版 VS Code。要使用自己的 VS Code，请把它的 `code` 命令加入 PATH。',
 );
 
 /**
@@ -61,10 +66,10 @@ async function provideServers(found: InstalledRuntimes): Promise<void> {
 }
 
 /** Opens the user's own VS Code. Returns false if it cannot run the extension. */
-async function openDesktop(workspace: string): Promise<boolean> {
+async function openDesktop(code: string, workspace: string): Promise<boolean> {
   const title = text('Opening VS Code', '打开 VS Code');
   try {
-    await step(title, () => openInDesktop(vsixFile, workspace));
+    await step(title, () => openInDesktop(code, vsixFile, workspace));
   } catch (error) {
     interrupted.throwIfAborted();
     console.log(errorMessage(error));
@@ -111,10 +116,11 @@ async function provideBrowserVsCode(): Promise<void> {
 
 async function start(): Promise<void> {
   checkLocale(locale);
-  const desktop = await hasDesktop();
+  const desktop = hasScreen() ? await findDesktop() : undefined;
+  if (hasScreen() && !desktop) printMessage(localize(noDesktop));
   const [id] = await Promise.all([provideExtension(), provideRuntime(), desktop ? undefined : provideBrowserVsCode()]);
   const workspace = sampleWorkspace();
-  if (desktop && (await openDesktop(workspace))) return;
+  if (desktop && (await openDesktop(desktop, workspace))) return;
   await provideBrowserVsCode();
   await openInBrowser(workspace, id);
 }

@@ -1,6 +1,7 @@
 /** Lints Go with gofmt and go vet. */
 import { copyFileSync, existsSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, posix } from 'node:path';
+import { provideGo } from '../setup/go.ts';
 import { root } from '../setup/project-paths.ts';
 import { run } from '../setup/run-command.ts';
 import { type Check, type Problem, runTool } from './check.ts';
@@ -8,6 +9,7 @@ import { checkInProject } from './exercise-project.ts';
 import { exemptFiles, isLabCode } from './source-files.ts';
 
 export const gofmt: Check = async (files, { repository, scratch }) => {
+  await provideGo();
   const program = join((await run('go', ['env', 'GOROOT'])).trim(), 'bin', 'gofmt');
   const problems: Problem[] = [];
   for (const file of files) {
@@ -26,6 +28,7 @@ export const gofmt: Check = async (files, { repository, scratch }) => {
 };
 
 export const goVet: Check = async (files, context) => {
+  await provideGo();
   const { repository, scratch } = context;
   const problems: Problem[] = [];
   for (const file of files.filter(isLabCode)) {

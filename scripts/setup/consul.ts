@@ -9,9 +9,11 @@ import { install, mayInstall, missing } from './apt.ts';
 import { type Detail, step } from './progress.ts';
 import { run } from './run-command.ts';
 
-/** The apt source for the last Debian release that packaged Consul. The Consul binary is self-contained. */
-const source =
-  'deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] http://deb.debian.org/debian bullseye main\n';
+/**
+ * The repositories that may hold the last Debian release that packaged Consul. A release moves from the first to the
+ * second some time after its support ends. The Consul binary is self-contained.
+ */
+const repositories = ['http://deb.debian.org/debian', 'http://archive.debian.org/debian'];
 
 /**
  * Downloads Consul unless it is already available.
@@ -33,27 +35,40 @@ async function fetchConsul(detail: Detail): Promise<void> {
   if (keyring.length > 0) await install(keyring, detail);
   const dir = mkdtempSync(join(tmpdir(), 'distributed-lab-consul-'));
   try {
-    for (const folder of ['lists/partial', 'cache/archives/partial']) mkdirSync(join(dir, folder), { recursive: true });
-    const list = join(dir, 'sources.list');
-    writeFileSync(list, source);
-    const settings = {
-      'Dir::Etc::SourceList': list,
-      'Dir::Etc::SourceParts': '/dev/null',
-      'Dir::State::Lists': join(dir, 'lists'),
-      'Dir::Cache': join(dir, 'cache'),
-      // When run as root, apt would otherwise download as an unprivileged user that cannot write to this folder.
-      'APT::Sandbox::User': 'root',
-      // Debian stops re-signing the repository metadata for old releases, so the metadata may have expired.
-      'Acquire::Check-Valid-Until': 'false',
-    };
-    const options = Object.entries(settings).flatMap(([name, value]) => ['-o', `${name}=${value}`]);
-    const limit = 5 * 60_000;
-    await run('apt-get', [...options, 'update'], { line: detail, limit });
-    await run('apt-get', [...options, 'download', 'consul'], { cwd: dir, line: detail, limit });
+    await downloadPackage(dir, detail);
     await run('sh', ['-c', 'dpkg -x consul_*.deb unpacked'], { cwd: dir });
     keep(join(dir, 'unpacked', 'usr', 'bin', 'consul'));
   } finally {
     rmSync(dir, { recursive: true, force: true });
+  }
+}
+
+/**
+ * Downloads Consul's package into `dir` from the first repository that has it.
+ * @throws CommandFailed for the last repository if none has it.
+ */
+export async function downloadPackage(dir: string, detail: Detail, [first, ...others] = repositories): Promise<void> {
+  for (const folder of ['lists/partial', 'cache/archives/partial']) mkdirSync(join(dir, folder), { recursive: true });
+  const list = join(dir, 'sources.list');
+  writeFileSync(list, `deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] ${first} bullseye main\n`);
+  const settings = {
+    'Dir::Etc::SourceList': list,
+    'Dir::Etc::SourceParts': '/dev/null',
+    'Dir::State::Lists': join(dir, 'lists'),
+    'Dir::Cache': join(dir, 'cache'),
+    // When run as root, apt would otherwise download as an unprivileged user that cannot write to this folder.
+    'APT::Sandbox::User': 'root',
+    // Debian stops re-signing the repository metadata for old releases, so the metadata may have expired.
+    'Acquire::Check-Valid-Until': 'false',
+  };
+  const options = Object.entries(settings).flatMap(([name, value]) => ['-o', `${name}=${value}`]);
+  const limit = 5 * 60_000;
+  try {
+    await run('apt-get', [...options, 'update'], { line: detail, limit });
+    await run('apt-get', [...options, 'download', 'consul'], { cwd: dir, line: detail, limit });
+  } catch (error) {
+    if (others.length === 0) throw error;
+    await downloadPackage(dir, detail, others);
   }
 }
 

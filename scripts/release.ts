@@ -50,7 +50,9 @@ async function release(options: Options): Promise<void> {
   const servers = options['official-images'] ? await officialImages() : localProcesses;
   const needs = new Set<Prerequisite>(desktop ? [] : ['browser', 'vscode']);
   if (servers === localProcesses) needs.add('servers');
-  await Promise.all(installPrerequisites(needs).values());
+  await Promise.all(
+    installPrerequisites(needs, (name, why) => console.log(`Could not install ${name}: ${why}`)).values(),
+  );
 
   const base = await mkdtemp(join(tmpdir(), 'distributed-lab-release-'));
   onExit(() => rm(base, { recursive: true, force: true }), 30_000);

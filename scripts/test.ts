@@ -11,7 +11,7 @@ import type { Lane } from './tests/parallel.ts';
 import { lanes, outputQueue } from './tests/parallel.ts';
 import { installPrerequisites } from './tests/prerequisites.ts';
 import type { Stage } from './tests/stages.ts';
-import { selectStages } from './tests/stages.ts';
+import { isDefaultRun, omittedSuites, selectStages } from './tests/stages.ts';
 import type { Tally, Time } from './tests/tally.ts';
 import { add, failureSummary, heading, isEmpty, none, oneFailed, timingSummary, totalsLine } from './tests/tally.ts';
 
@@ -70,7 +70,9 @@ async function runStage({ name, needs, run, after, exclusive }: Stage, rank: num
   turn.end();
 }
 
-const provided = installPrerequisites(new Set(stages.flatMap(({ needs }) => needs)));
+const provided = installPrerequisites(new Set(stages.flatMap(({ needs }) => needs)), (name, why) => {
+  total = add(total, oneFailed(`installing ${name}`, `${why}\nThe tests that need it fail too.`));
+});
 const settingUp = setUp(provided);
 for (const [rank, stage] of stages.entries()) ends.set(stage.name, runStage(stage, rank));
 await Promise.all([settingUp, ...ends.values()]);
@@ -78,4 +80,5 @@ if (isEmpty(total)) total = oneFailed('the selection', `no test matches: ${proce
 console.log(failureSummary(total));
 console.log(timingSummary(times));
 for (const line of options.saved?.summary() ?? []) console.log(line);
+if (isDefaultRun(names)) console.log(omittedSuites());
 await end(total.failures.length > 0 ? 1 : 0, totalsLine(total));

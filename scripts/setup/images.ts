@@ -19,7 +19,7 @@ import { run, succeeds } from './run-command.ts';
 /** All images share one root file system, so it is built and stored only once. */
 const base = 'distributed-lab-standin-base';
 /** Increment this whenever the base image's build steps below or `base.sh` change. */
-const recipe = 'trixie-3';
+const recipe = 'trixie-4';
 const packages = [
   ...['redis-server', 'postgresql-17', 'libzookeeper-java', 'default-jre-headless'],
   ...['mariadb-server-core', 'mariadb-client-core'],
@@ -51,13 +51,11 @@ export async function buildImages(kinds: readonly ServerKind[], detail: Detail):
   const debian = (await mayInstall()) !== undefined;
   const baseImage = `${base}:${recipe}`;
   if (debian && !(await succeeds('docker', ['image', 'inspect', baseImage]))) await importBase(baseImage, detail);
-  const build = (kind: ServerKind): Promise<string> => {
+  const build = async (kind: ServerKind): Promise<string> => {
     const from = debian ? baseImage : serverKindInfo[kind].image;
     const steps = debian && existsSync(join(folder, kind)) ? kind : 'official';
     const args = ['--build-arg', `BASE=${from}`, '--label', `${label}=${version()}`, '--tag', standInImages[kind]];
-    // MySQL is not in the base image, so its installation is the build context.
-    if (steps === 'mysql') cpSync(join(folder, steps), mySqlFolder, { recursive: true });
-    return run('docker', ['build', ...args, steps === 'mysql' ? mySqlFolder : join(folder, steps)], {
+    return run('docker', ['build', ...args, await contextOf(steps)], {
       line: detail,
       limit: 10 * 60_000,
       // The classic builder uses a local base image without contacting a registry, and needs no plugin.
@@ -69,6 +67,15 @@ export async function buildImages(kinds: readonly ServerKind[], detail: Detail):
   await run('docker', ['image', 'prune', '--force', '--filter', `label=${label}`]);
 }
 
+/** Returns an image's build context. Debian has no MySQL or Consul for the base image, so their contexts hold them. */
+async function contextOf(steps: string): Promise<string> {
+  if (steps !== 'mysql' && steps !== 'consul') return join(folder, steps);
+  const context = steps === 'mysql' ? mySqlFolder : join(cacheFolder(), 'images', steps);
+  cpSync(join(folder, steps), context, { recursive: true });
+  if (steps === 'consul') cpSync((await consulExecutable.find()).path, join(context, steps), { dereference: true });
+  return context;
+}
+
 async function importBase(image: string, detail: Detail): Promise<void> {
   const cache = join(cacheFolder(), 'images');
   const file = join(cache, `${base}-${recipe}.tar`);
@@ -77,15 +84,10 @@ async function importBase(image: string, detail: Detail): Promise<void> {
     // Write to a temporary file so that the cache never contains a partial archive. Keep the `.tar` extension, because
     // mmdebstrap uses it to choose the output format.
     const part = file.replace(/\.tar$/, `.${process.pid}.tar`);
-    const consul = (await consulExecutable.find()).path;
     const args = [
       // Extracting the packages is three times as fast as installing them.
       ...['--variant=extract', `--include=${packages.join(',')}`],
-      // The current Debian release has no Consul package.
-      ...[
-        `--extract-hook=install -D '${consul}' "$1/usr/local/bin/consul"`,
-        `--extract-hook=${join(folder, 'base.sh')}`,
-      ],
+      `--extract-hook=${join(folder, 'base.sh')}`,
       ...['trixie', part, 'http://deb.debian.org/debian'],
     ];
     await asRoot(['mmdebstrap', ...args], { line: detail, limit: 15 * 60_000 });

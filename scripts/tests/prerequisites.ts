@@ -1,7 +1,8 @@
 /** Installs the suites' prerequisites automatically on Debian and Ubuntu. On other systems, reports what to install. */
 import { existsSync } from 'node:fs';
+import { errorMessage } from '../../src/common/protocol/errors.ts';
 import type { DoctorFinding } from '../../src/common/protocol/lab-process-messages.ts';
-import { allKinds, type ServerKind } from '../../src/common/protocol/server-kinds.ts';
+import { allKinds, type ServerKind, serverName } from '../../src/common/protocol/server-kinds.ts';
 import { text } from '../../src/common/protocol/text.ts';
 import { buildZooKeeperAddon } from '../../src/engine/toolchains/zookeeper-addon.ts';
 import { findPgBouncer } from '../../test/contract/patterns/conditions/support/pgbouncer.ts';
@@ -14,6 +15,7 @@ import { interrupted } from '../setup/cleanup-on-exit.ts';
 import { installCodeServer } from '../setup/code-server.ts';
 import { provideConsul } from '../setup/consul.ts';
 import { isEngineRunning, startEngine } from '../setup/container-engine.ts';
+import { provideGo } from '../setup/go.ts';
 import { buildImages, imagesAreBuilt } from '../setup/images.ts';
 import { localize } from '../setup/language.ts';
 import { provideMySql } from '../setup/mysql.ts';
@@ -24,32 +26,60 @@ import { installedRuntimes, packagesOf } from '../setup/servers.ts';
 import { provideExtension } from '../setup/vsix.ts';
 import type { Prerequisite } from './suites.ts';
 
+/** Receives the name of a download that failed, and the cause. */
+export type ReportMissing = (name: string, why: string) => void;
+
 /**
  * Starts installing missing prerequisites, in parallel where possible. Each promise resolves when its prerequisite is
- * ready, or rejects with a user-facing message.
+ * ready, or rejects with a user-facing message. A download that only some of a suite's tests need does not hold back
+ * the suite. Its failure goes to `report` instead.
  */
-export function installPrerequisites(needs: ReadonlySet<Prerequisite>): ReadonlyMap<Prerequisite, Promise<unknown>> {
+export function installPrerequisites(
+  needs: ReadonlySet<Prerequisite>,
+  report: ReportMissing,
+): ReadonlyMap<Prerequisite, Promise<unknown>> {
+  const attempt = (works: Downloads): Promise<unknown> => attemptEach(works, report);
   const packages = providePackages(needs);
-  const servers = needs.has('servers') ? packages.then(provideServers) : packages;
-  // The images include the Consul binary, which is downloaded with the servers.
+  const go = packages.then(() => (needs.has('servers') || needs.has('linters')) && attempt({ Go: provideGo }));
+  const servers = needs.has('servers') ? packages.then(serverDownloads).then(attempt) : packages;
+  const images = allKinds.filter((kind) => kind !== 'mysql' && kind !== 'consul');
   const engine = needs.has('engine')
-    ? Promise.all([packages.then(provideEngine), servers]).then(() =>
-        provideImages(allKinds.filter((kind) => kind !== 'mysql')),
+    ? Promise.all([packages.then(provideEngine).then(() => provideImages(images)), servers]).then(() =>
+        attempt({ "Consul's image": () => provideImages(['consul']) }),
       )
     : packages;
+  const buildAddon = (): Promise<void> => buildZooKeeperAddon((message) => console.log(localize(message)), interrupted);
   const works: Readonly<Record<Prerequisite, () => Promise<unknown>>> = {
-    servers: () => servers,
+    servers: () => Promise.all([servers, go]),
     engine: () => engine,
     mysql: () => Promise.all([provideMySql(), engine]).then(() => provideImages(['mysql'])),
-    addon: () => packages.then(() => buildZooKeeperAddon((message) => console.log(localize(message)), interrupted)),
+    addon: () => packages.then(() => attempt({ 'the ZooKeeper addon': buildAddon })),
     browser: () => packages.then(provideBrowser),
-    vscode: () => Promise.all([installCodeServer(), installChinese()]),
+    vscode: () => Promise.all([installCodeServer(), attempt({ 'the Chinese language pack': installChinese })]),
     'oldest-vscode': () => packages.then(installOldestEditor),
     package: provideExtension,
     pip: () => packages,
-    linters: () => packages.then(() => Promise.all([installCheckstyle(), installPythonTools()])),
+    linters: () =>
+      packages.then(() =>
+        Promise.all([go, attempt({ Checkstyle: installCheckstyle, 'Ruff and mypy': installPythonTools })]),
+      ),
   };
   return new Map(Array.from(needs, (need) => [need, works[need]()]));
+}
+
+/** Downloads by name. */
+type Downloads = Readonly<Record<string, () => Promise<unknown>>>;
+
+/** Runs the downloads in parallel, and reports each one that fails. */
+function attemptEach(downloads: Downloads, report: ReportMissing): Promise<unknown> {
+  return Promise.all(
+    Object.entries(downloads).map(([name, work]) =>
+      work().catch((error: unknown) => {
+        interrupted.throwIfAborted();
+        report(name, errorMessage(error));
+      }),
+    ),
+  );
 }
 
 /**
@@ -66,8 +96,6 @@ async function providePackages(needs: ReadonlySet<Prerequisite>): Promise<readon
   }
   if (needs.has('servers'))
     packages.push(...(await missing(['python3', 'python3-venv', 'python3-redis', 'python3-kazoo', 'python3-psycopg'])));
-  if ((needs.has('servers') || needs.has('linters')) && !(await succeeds('go', ['version'])))
-    packages.push('golang-go');
   if (needs.has('servers') && isFullSuite && !(await succeeds('mvn', ['--version']))) packages.push('maven');
   if (needs.has('servers') && isFullSuite && !(await succeeds('javac', ['-version'])))
     packages.push('default-jdk-headless');
@@ -85,14 +113,17 @@ async function providePackages(needs: ReadonlySet<Prerequisite>): Promise<readon
   return [];
 }
 
-/** @throws Error with installation instructions if a server is missing. */
-async function provideServers(lacking: readonly DoctorFinding[]): Promise<void> {
+/**
+ * Returns the downloads of the servers that Debian does not package.
+ * @throws Error with installation instructions if any other server is missing.
+ */
+async function serverDownloads(lacking: readonly DoctorFinding[]): Promise<Downloads> {
   if (lacking.length > 0) {
     throw new Error(lacking.map((finding) => `${localize(finding.text)} ${finding.fix ?? ''}`).join('\n'));
   }
   const { servers } = await import('../../src/servers/registry.ts');
-  const never = new AbortController().signal;
-  await Promise.all([provideConsul(), ...Object.values(servers).map((server) => server.fetch?.(never, () => {}))]);
+  const jars = allKinds.map((kind) => [serverName(kind), async () => servers[kind].fetch?.(interrupted, () => {})]);
+  return { ...Object.fromEntries(jars), Consul: provideConsul };
 }
 
 async function provideEngine(): Promise<void> {

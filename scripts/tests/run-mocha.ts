@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, unwatchFile, watchFile, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { delimiter, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { killTree } from '../../src/common/platform/processes/process-tree.ts';
 import { onExit } from '../setup/cleanup-on-exit.ts';
@@ -62,7 +62,7 @@ interface Ending {
 
 /** Runs Mocha and resolves when it exits. */
 function runMocha(
-  { timeout = 60_000, limit = defaultLimit, env, needs }: Suite,
+  { timeout = 60_000, limit = defaultLimit, env, path, needs }: Suite,
   files: readonly string[],
   results: string,
   { folder: cwd = root, grace = 10_000, write, grep, list }: MochaOptions,
@@ -90,6 +90,7 @@ function runMocha(
       env: {
         ...process.env,
         ...env,
+        ...(path ? { PATH: [process.env.PATH, path].join(delimiter) } : {}),
         NODE_COMPILE_CACHE: join(root, 'node_modules', '.cache', 'compiled'),
         ...(needs.includes('package') ? { DISTRIBUTED_LAB_CLIENTS: 'built' } : {}),
         ...(process.stdout.isTTY ? { FORCE_COLOR: '1' } : {}),

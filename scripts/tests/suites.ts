@@ -1,6 +1,6 @@
 /** Defines each test suite's files and prerequisites. */
 
-import { delimiter, join } from 'node:path';
+import { join } from 'node:path';
 import { isFullSuite } from '../../test/support/full-suite.ts';
 import { mySqlFolder } from '../setup/mysql.ts';
 
@@ -42,8 +42,13 @@ export interface Suite {
    * at the same time.
    */
   readonly exclusive?: boolean;
-  /** Whether the suite runs only if it is named, or with `all`. */
-  readonly optional?: boolean;
+  /**
+   * The part that `npm test` runs without arguments: some of the files, optionally only the tests that name one of
+   * `labs`, or nothing. The whole suite if omitted.
+   */
+  readonly byDefault?: 'nothing' | { readonly files: readonly string[]; readonly labs?: readonly string[] };
+  /** A folder to append to the tests' PATH. */
+  readonly path?: string;
   /** Additional environment variables for the tests. */
   readonly env?: Readonly<Record<string, string>>;
 }
@@ -53,6 +58,12 @@ export const defaultLimit: number = (isFullSuite ? 240 : 60) * minute;
 
 /** The exhaustive cases include timing failures, which a search cannot confirm while other suites load the machine. */
 const needIdleMachine: readonly string[] = isFullSuite ? ['test/labs/search-mechanisms.test.ts'] : [];
+
+/** The editor tests that follow the main path of a feature. */
+const mainPaths: readonly string[] = [
+  ...['labs', 'commands', 'step-mode', 'exercise', 'debug', 'test-explorer', 'break'],
+  ...['inspector', 'break-my-service', 'terminal', 'manual'],
+];
 
 const oldestEditor: Suite = {
   name: 'oldest-editor',
@@ -96,6 +107,7 @@ export const suites: readonly Suite[] = [
     exhaustive: 'test/e2e/{first-lab,lesson-sample,multiple-services,privacy,redis-deployment}.test.ts',
     // These tests run both an editor and a browser.
     wide: '**',
+    byDefault: { files: [`test/e2e/{${mainPaths.join(',')}}.test.ts`] },
   },
   {
     name: 'panel',
@@ -113,6 +125,7 @@ export const suites: readonly Suite[] = [
     wide: '**',
     // Chromium aborts its pending requests whenever a network is added or removed.
     after: 'e2e',
+    byDefault: 'nothing',
   },
   ...(isFullSuite ? [oldestEditor] : []),
   // The contract tests spend most of their time waiting. Run them alongside the editor tests, which is much faster
@@ -140,6 +153,10 @@ export const suites: readonly Suite[] = [
     // services.test.ts is CPU-intensive. It runs up to eight servers (including five JVMs) and proxies all of their
     // traffic in the test process.
     wide: '**/services.test.ts',
+    byDefault: {
+      files: ['test/labs/{locks,transactions}.test.ts'],
+      labs: ['redis-lock', 'zk-sequential-lock', 'two-phase-commit'],
+    },
   },
   {
     name: 'mysql',
@@ -148,11 +165,12 @@ export const suites: readonly Suite[] = [
       'test/contract/{mariadb-wire,inspector/mariadb-transactions,inspector/sql-causes}.test.ts',
     ],
     needs: ['servers', 'mysql', 'engine', 'pip'],
-    env: { DISTRIBUTED_LAB_TEST_MYSQL: '1', PATH: [process.env.PATH, join(mySqlFolder, 'bin')].join(delimiter) },
+    env: { DISTRIBUTED_LAB_TEST_MYSQL: '1' },
+    path: join(mySqlFolder, 'bin'),
     timeout: 240_000,
     processes: 3,
     after: 'containers',
-    optional: !isFullSuite,
+    byDefault: 'nothing',
   },
   ...(isFullSuite ? [libraries, apps] : []),
   {
@@ -161,5 +179,6 @@ export const suites: readonly Suite[] = [
     needs: ['servers', 'addon', 'browser', 'vscode', 'package'],
     perTest: '**/{busy-machine,sample-answers,solutions}.test.ts',
     exclusive: true,
+    byDefault: 'nothing',
   },
 ];

@@ -1,5 +1,9 @@
 import assert from 'node:assert/strict';
-import { selectStages, titlePattern } from '../../../scripts/tests/stages.ts';
+import { globSync } from 'node:fs';
+import { sep } from 'node:path';
+import { root } from '../../../scripts/setup/project-paths.ts';
+import { omittedSuites, selectStages, titlePattern } from '../../../scripts/tests/stages.ts';
+import { suites } from '../../../scripts/tests/suites.ts';
 import { isFullSuite } from '../../support/full-suite.ts';
 
 function selected(...names: string[]): string[] {
@@ -16,9 +20,31 @@ describe('selecting tests by name', () => {
     );
   });
 
-  it('runs the MySQL suite only on request or in the full suite', () => {
-    assert.equal(selected().includes('mysql'), isFullSuite);
-    assert.deepEqual(new Set(selected('all')), new Set([...selected(), ...selected('mysql')]));
+  it('needs a container engine only on request or in the full suite', () => {
+    for (const names of [[], ['redis-lock']]) {
+      const needs = selectStages(names).flatMap(({ needs }) => needs);
+      assert.equal(needs.includes('engine') || needs.includes('mysql'), isFullSuite);
+    }
+  });
+
+  it('names every suite that only `all` runs', () => {
+    const omitted = selected('all').filter((name) => !selected().includes(name));
+    assert.deepEqual(omitted, isFullSuite ? [] : ['containers', 'mysql', 'search']);
+    for (const name of [...omitted, 'e2e', 'labs']) assert.match(omittedSuites(), new RegExp(` ${name}\\b`));
+  });
+
+  it('runs every test file with `all`, and only those files by default', () => {
+    const filesOf = (patterns) => globSync(patterns, { cwd: root });
+    const all = selectStages(['all']).flatMap(({ files = [] }) => filesOf(files));
+    const expected = filesOf(`test/${isFullSuite ? '*' : '!(apps|libraries)'}/**/*.test.ts`);
+    assert.deepEqual(new Set(all), new Set(expected.filter((file) => !file.includes('fixtures'))));
+    for (const { byDefault } of suites) {
+      for (const name of /\{(.*)\}/.exec(byDefault?.files?.[0] ?? '')?.[1].split(',') ?? [])
+        assert.ok(
+          all.some((file) => file.endsWith(`${sep}${name}.test.ts`)),
+          name,
+        );
+    }
   });
 
   it('combines labs with suites', () => {

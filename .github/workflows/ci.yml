@@ -33,6 +33,15 @@ jobs:
       - uses: actions/setup-node@v6
         with: { node-version: 24, cache: npm }
       - run: npm run check
+      # Neither runner can start Linux containers. The Windows image has MySQL, but no Redis.
+      - if: runner.os == 'macOS'
+        run: brew install redis
+      - if: runner.os != 'Linux'
+        run: npm run build
+      - if: runner.os == 'macOS'
+        run: node bin/dlab.mjs run redis-lock --runtime processes
+      - if: runner.os == 'Windows'
+        run: node bin/dlab.mjs run xa --scene all-or-none --runtime processes
 
   test:
     runs-on: ubuntu-24.04
@@ -40,7 +49,7 @@ jobs:
     steps:
       - uses: actions/checkout@v6
       - run: npx --yes "$DEVCONTAINER" up --workspace-folder .
-      - run: npx --yes "$DEVCONTAINER" exec --workspace-folder . npm test
+      - run: npx --yes "$DEVCONTAINER" exec --workspace-folder . sh -c 'npm test -- all'
       - if: failure()
         uses: actions/upload-artifact@v6
         with: { name: test-screenshots, path: out/screenshots }

@@ -5,6 +5,12 @@ import { fileURLToPath } from 'node:url';
 import { maxStackFrames } from '../../protocol/call-stack.ts';
 import type { SourceLine, StackFrame } from '../../protocol/history.ts';
 
+/**
+ * Matches `at name (path:1:2)`, `at path:1:2` and the `path:1` that precedes a syntax error. A path can contain
+ * parentheses, so it starts at the first root and extends to the end of the line.
+ */
+const location = /^(?:\s*at (?:async )?(?:.*? \()??)?((?:file:\/\/|\/|[A-Za-z]:\\|\\\\).*?):(\d+)(?::\d+)?\)?$/;
+
 /** Cache of resolved file names. Every command captures a stack trace, and the same few files appear in all of them. */
 const known = new Map<string, string | undefined>();
 
@@ -21,8 +27,8 @@ export function clientSourceLine(stack: string, labs: string): SourceLine | unde
 export function clientFrames(stack: string, labs: string): StackFrame[] {
   const frames: StackFrame[] = [];
   for (const frame of stack.split('\n')) {
-    const found = /(?:^|[\s(])((?:file:\/\/|\/|[A-Za-z]:\\)[^()]*?):(\d+)(?::\d+)?\)?$/.exec(frame);
-    if (!found?.[1]) continue;
+    const found = location.exec(frame);
+    if (!found?.[1] || frame.includes('(eval at ')) continue;
     const id = `${labs} ${found[1]}`;
     if (!known.has(id)) known.set(id, clientSourceFile(found[1], labs));
     const file = known.get(id);

@@ -24,7 +24,13 @@ describe('compileProblems', () => {
 
   it('finds every error among other output, on any platform', () => {
     const problem = fc.record({
-      file: fc.constantFrom('C:\\My Labs\\exercise.go', '/home/张三/a:b/exercise.py', 'exercise/Exercise.java'),
+      file: fc.constantFrom(
+        'C:\\My Labs\\exercise.go',
+        '/home/张三/a:b/exercise.py',
+        'exercise/Exercise.java',
+        'C:\\Program Files (x86)\\a b\\Exercise.java',
+        '../lab (1)/实验（二）/exercise.go',
+      ),
       line: fc.integer({ min: 1, max: 99_999 }),
       message: fc.stringMatching(/^undefined: [a-z .:()]{0,20}[a-z]$/),
     });

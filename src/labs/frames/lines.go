@@ -148,12 +148,12 @@ func (c *lineConn) SyscallConn() (syscall.RawConn, error) {
 	return c.Conn.(syscall.Conn).SyscallConn()
 }
 
-// hasRoom replaces a full segment once the lab has opened and deleted it.
+// hasRoom replaces a full segment once the lab has deleted the previous one. Windows cannot delete an open file.
 func (c *lineConn) hasRoom() bool {
 	if c.size < maxSegmentBytes {
 		return true
 	}
-	if _, err := os.Stat(c.segment.Name()); err == nil {
+	if _, err := os.Stat(fmt.Sprintf("%s.%d", c.prefix, c.index-1)); err == nil {
 		return false
 	}
 	next := c.create(c.index + 1)

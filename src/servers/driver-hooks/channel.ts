@@ -12,7 +12,8 @@
  *    count the bytes sent on the connection. Commands may be left out, and records contain no application data.
  * 4. The sandbox deletes each segment as soon as it has opened the file. Once a full segment has been deleted, the hook
  *    creates the next segment and appends `{"continued":true}` to the full one. To limit disk usage, the hook drops
- *    records while a full segment is waiting to be deleted.
+ *    records while a full segment is waiting to be deleted. On Windows, a file that Python or Go has open cannot be
+ *    deleted. Their hooks wait for the deletion of the segment before the full one, which the sandbox therefore retries.
  * 5. A hook that cannot count the bytes of a Postgres connection replaces `from` and `to` in all of that connection's
  *    records with the command's position in src/common/protocol/statement-position.ts: `{"statement":3,"checksum":81,...}`.
  *    Such a record applies only to a command for which the proxy computes the same two numbers.

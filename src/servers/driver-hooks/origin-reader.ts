@@ -96,13 +96,16 @@ export class OriginReader {
   close(): void {
     this.#closed = true;
     this.#closeSegment();
-    this.#remove(this.#segment);
-    this.#remove(this.#segment + 1);
+    for (const offset of [-1, 0, 1, 2]) this.#remove(this.#segment + offset);
   }
 
   #nextRecord(): OriginRecord | undefined {
     const line = this.#nextLine(this.#descriptor ?? this.#openSegment());
-    if (line === undefined) return undefined;
+    if (line === undefined) {
+      // The hook may be dropping records because it closed the previous segment only after the last attempt.
+      this.#remove(this.#segment - 1);
+      return undefined;
+    }
     const parsed = v.parse(message, JSON.parse(line));
     if ('ended' in parsed) throw new Error('The hook has lost track of the connection.');
     if (!('continued' in parsed)) {
@@ -110,7 +113,7 @@ export class OriginReader {
       return parsed;
     }
     this.#closeSegment();
-    this.#segment++;
+    this.#remove(this.#segment++);
     return this.#nextRecord();
   }
 
@@ -152,6 +155,7 @@ export class OriginReader {
   }
 
   #remove(segment: number): void {
+    if (segment < 0) return;
     try {
       unlinkSync(this.#path(segment));
     } catch {

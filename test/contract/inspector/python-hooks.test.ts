@@ -11,6 +11,7 @@ import { type CommandOrigin, OriginReader } from '../../../src/servers/driver-ho
 import { installPythonHooks, withPythonHooks } from '../../../src/servers/driver-hooks/python/install.ts';
 import { listenOnLoopback } from '../../../src/servers/network/listen.ts';
 import { scratchFolder } from '../../support/scratch-folder.ts';
+import { withWindowsFileSharing } from '../../support/simulated-windows.ts';
 
 describe('Python hooks', function () {
   this.timeout(120_000);
@@ -132,9 +133,9 @@ describe('Python hooks', function () {
       '__tracebackhide__ = True',
       'def call(): urllib.build_opener(urllib.ProxyHandler({})).open("http://127.0.0.1:" + os.environ["PORT"], b"{}").close()',
     ];
-    await scratch.write('源码 "a"/lab.py', lab.join('\n'));
-    await run(['from lab import call', 'call()', 'call()'], '源码 "a"/app.py');
-    const file = realpathSync(scratch.path('源码 "a"/app.py'));
+    await scratch.write('源码 "a" (1)/lab.py', lab.join('\n'));
+    await run(['from lab import call', 'call()', 'call()'], '源码 "a" (1)/app.py');
+    const file = realpathSync(scratch.path('源码 "a" (1)/app.py'));
     assert.deepEqual(origins, [
       { file, line: 2 },
       { file, line: 3 },
@@ -229,6 +230,23 @@ describe('Python hooks', function () {
     assert.deepEqual(
       origins.map((origin) => origin?.line?.line),
       [...Array(2000).fill(3), ...Array(100).fill(undefined)],
+    );
+  });
+
+  it('continues in new segments on a system that cannot delete an open file', async () => {
+    const origins = await listenForBytes();
+    const program = [connect, 'for _ in range(2000): server.sendall(b"1"); server.recv(1)', 'server.close()'];
+    await withWindowsFileSharing(() => run(program, `${`${'x'.repeat(250)}/`.repeat(3)}app.py`));
+    assert.equal(origins.filter((origin) => origin?.line?.line === 2).length, 2000);
+  });
+
+  it('writes at most two segments while the reader is idle', async () => {
+    await listen(createTcpServer((socket) => socket.resume()));
+    const program = [connect, 'for _ in range(2000): server.sendall(b"1")', 'server.close()'];
+    await run(program, `${`${'x'.repeat(250)}/`.repeat(3)}app.py`);
+    assert.deepEqual(
+      readdirSync(join(channel(), String(port))).map((name) => name.split('.')[1]),
+      ['0', '1'],
     );
   });
 });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { closeSync, mkdtempSync, openSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -14,6 +14,7 @@ import { budget } from '../../../src/servers/driver-hooks/node/token-bucket.ts';
 import { OriginReader } from '../../../src/servers/driver-hooks/origin-reader.ts';
 import { PostgresDecoder } from '../../../src/servers/postgres/connector/decoder.ts';
 import { message } from '../../support/postgres-messages.ts';
+import { withWindowsFileSharing } from '../../support/simulated-windows.ts';
 
 describe('source line channel @posix', () => {
   const line = { file: '/应用/shop.mjs', line: 7 };
@@ -105,6 +106,19 @@ describe('source line channel @posix', () => {
     reader.close();
     assert.deepEqual(readdirSync(folder), []);
   });
+
+  it('deletes a full segment that the hook closes only after the reader has left it', () =>
+    withWindowsFileSharing(() => {
+      const own = header.replace('5', String(process.pid));
+      writeFileSync(join(folder, '1.0'), `${own}{"continued":true}\n`);
+      writeFileSync(join(folder, '1.1'), own + record());
+      const [held, reader] = [openSync(join(folder, '1.0'), 'a'), new OriginReader(folder, 1, process.pid)];
+      assert.deepEqual(reader.originAt(0), { line });
+      closeSync(held);
+      assert.equal(reader.originAt(9), undefined);
+      assert.ok(!readdirSync(folder).includes('1.0'));
+      reader.close();
+    }));
 
   it('gives each command its stack across segments, and keeps the line if the stack is unusable', () => {
     const [writer, reader] = [new OriginWriter(folder, 1), new OriginReader(folder, 1, process.pid)];

@@ -80,7 +80,8 @@ class OriginWriter:
         if self._descriptor is None or room < 0:
             return
         if self._size >= _SEGMENT_BYTES:
-            if exists(f"{self._prefix}{self._segment}"):
+            # On Windows, the reader can delete only the segments that this process has closed.
+            if exists(f"{self._prefix}{self._segment - 1}"):
                 return
             full = self._descriptor
             self._create(self._segment + 1)

@@ -3,7 +3,7 @@ import type { ChildProcess } from 'node:child_process';
 import { stripVTControlCharacters } from 'node:util';
 import spawn from 'cross-spawn';
 import { forgetProcess, recordProcess } from '../../common/platform/processes/owned-resources.ts';
-import { killTree } from '../../common/platform/processes/process-tree.ts';
+import { killChild } from '../../common/platform/processes/process-tree.ts';
 import { unlessAborted } from '../../common/platform/timeouts.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
 import { redactOutput } from '../../common/redaction/process-secrets.ts';
@@ -20,6 +20,7 @@ export class Program {
   /** The start of the standard output. It is not redacted. */
   stdout = '';
   readonly #child: ChildProcess;
+  readonly #log: (line: string) => void;
   readonly #lines: string[] = [];
   #lineCount = 0;
   #killed: Promise<void> | undefined;
@@ -29,6 +30,7 @@ export class Program {
     const detached = process.platform !== 'win32';
     const child = spawn(executable, args, { cwd, env, detached, windowsHide: true, stdio: ['ignore', 'pipe', 'pipe'] });
     this.#child = child;
+    this.#log = log;
     if (child.pid !== undefined) recordProcess(child.pid);
     for (const stream of [child.stdout, child.stderr]) {
       let partial = '';
@@ -36,12 +38,13 @@ export class Program {
         if (stream === child.stdout && this.stdout.length < limits.stdout) this.stdout += chunk;
         const lines = (partial + chunk).split('\n').map((line) => line.slice(0, limits.lineLength));
         partial = lines.pop() ?? '';
-        for (const line of lines) this.#add(line, log);
+        for (const line of lines) this.#add(line);
       });
-      stream?.on('end', () => this.#add(partial, log));
+      stream?.on('end', () => this.#add(partial));
     }
     this.ended = new Promise((resolve) => {
-      child.on('error', ({ code }: NodeJS.ErrnoException) => {
+      child.on('error', ({ code, syscall }: NodeJS.ErrnoException) => {
+        if (syscall === 'kill') return;
         this.ending =
           code === 'ENOENT'
             ? text(`could not run because ${executable} was not found`, `无法运行：找不到 ${executable}`)
@@ -104,20 +107,21 @@ export class Program {
   async #kill(): Promise<void> {
     const { pid, stdout, stderr } = this.#child;
     if (pid === undefined) return;
-    if (!this.ending) await killTree(pid);
+    // A survivor is only logged, because the caller must still close its connections.
+    await killChild(this.#child).catch((error: Error) => this.#log(error.message));
     try {
       if (process.platform !== 'win32') process.kill(-pid, 'SIGKILL');
     } catch {
       // The process group is already empty.
     }
-    await this.ended;
+    if (this.ending) await this.ended;
     for (const stream of [stdout, stderr]) stream?.destroy();
   }
 
-  #add(raw: string, log: (line: string) => void): void {
+  #add(raw: string): void {
     const line = stripVTControlCharacters(raw).trimEnd();
     if (line === '') return;
     if (this.#lines.push(line) > limits.keptLines) this.#lines.shift();
-    if (++this.#lineCount <= limits.loggedLines) log(redactOutput(line));
+    if (++this.#lineCount <= limits.loggedLines) this.#log(redactOutput(line));
   }
 }

@@ -42,7 +42,8 @@ export function runIn(
         report(text(`${name}: ${line}`, `${name}：${line}`));
       });
     }
-    const [code, killedBy] = await once(child, 'close').catch((error: NodeJS.ErrnoException) => {
+    // A descendant can keep the pipes open after the tool has exited.
+    const [code, killedBy] = await once(child, 'close', { signal }).catch((error: NodeJS.ErrnoException) => {
       throw error.code === 'ENOENT' ? noBuilder(name, program) : error;
     });
     if (code !== 0) throw buildError(name, program, output, killedBy ?? `exit code ${code}`);

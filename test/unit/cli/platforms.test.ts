@@ -60,8 +60,8 @@ describe('dlab on each platform', () => {
     });
 
     /** cross-spawn reads the platform when it loads, so this needs a new process. `shell` stands in for cmd.exe. */
-    async function onWindows(program: string, shell: string): Promise<string> {
-      await script('taskkill', 'echo "taskkill $3 $4" > "$0.log"; kill -9 $2');
+    async function onWindows(program: string, shell: string, kill = 'kill -9 $2'): Promise<string> {
+      await script('taskkill', `echo "taskkill $3 $4" > "$0.log"; ${kill}`);
       await chmod(await scratch.write('npm.cmd', ''), 0o755);
       const code = `Object.defineProperty(process, 'platform', { value: 'win32' });
         const { runCommand } = await import(process.argv[1]);
@@ -81,6 +81,10 @@ describe('dlab on each platform', () => {
     it('is stopped with its descendants on Windows @posix', async () => {
       assert.equal(await onWindows('npm', 'kill -USR2 $PPID; exec /bin/sleep 20'), '129\n');
       assert.equal(await readFile(scratch.path('taskkill.log'), 'utf8'), 'taskkill /T /F\n');
+    });
+
+    it('is stopped on Windows even if taskkill fails @posix', async () => {
+      assert.equal(await onWindows('npm', 'kill -USR2 $PPID; /bin/sleep 5 >&- 2>&-; echo survived', 'exit 1'), '129\n');
     });
 
     it('is recognized as Java behind a shell', () => {

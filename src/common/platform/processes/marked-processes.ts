@@ -45,6 +45,9 @@ function markedInProc(entry: string): number[] {
 }
 
 async function markedInPs(entry: string): Promise<number[]> {
-  const { stdout } = await runCommand('ps', ['-axEww', '-o', 'pid=,command='], { maxBuffer: 64 * 2 ** 20 });
+  const { stdout } = await runCommand('ps', ['-axEww', '-o', 'pid=,command='], {
+    maxBuffer: 64 * 2 ** 20,
+    timeout: 5000,
+  });
   return stdout.split('\n').flatMap((line) => (line.includes(entry) ? [Number.parseInt(line, 10)] : []));
 }

@@ -1,5 +1,10 @@
 /** Kills process trees on Linux, macOS and Windows, and freezes them on Linux and macOS. */
+import type { ChildProcess } from 'node:child_process';
+import type { Socket } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
+import { HumanError } from '../../protocol/errors.ts';
+import { text } from '../../protocol/text.ts';
+import { within } from '../timeouts.ts';
 import type { ProcessIdentity } from './process-identity.ts';
 import { isAlive } from './process-identity.ts';
 import { listIds, readStat } from './procfs.ts';
@@ -96,6 +101,30 @@ export async function killTree(pid: number): Promise<void> {
     return;
   }
   for (const id of await freezeTree(pid)) signal(id, 'SIGKILL');
+}
+
+/**
+ * Kills a child with its descendants, or alone if the system's tools fail, and waits up to 5 s for its exit.
+ * @throws HumanError 'not-killed' if the child is still running.
+ */
+export async function killChild(child: ChildProcess): Promise<void> {
+  const { pid } = child;
+  if (pid === undefined || child.exitCode !== null || child.signalCode !== null) return;
+  const exited = new Promise((resolve) => child.once('exit', resolve));
+  await killTree(pid).catch(() => {});
+  // A refusal is emitted as an error. The timeout reports it.
+  child.on('error', () => {}).kill('SIGKILL');
+  // A survivor must not keep this process alive.
+  for (const handle of [child, child.stdout as Socket | null, child.stderr as Socket | null]) handle?.unref();
+  await within(5000, exited, () => notKilled(pid));
+}
+
+function notKilled(pid: number): HumanError {
+  return new HumanError(
+    'not-killed',
+    text(`Process ${pid} is still running after it was killed.`, `进程 ${pid} 在强制终止后仍在运行。`),
+    text('End it in your task manager, then try again.', '请在任务管理器中结束它，然后重试。'),
+  );
 }
 
 /**

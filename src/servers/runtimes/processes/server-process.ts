@@ -8,7 +8,7 @@ import { identify } from '../../../common/platform/processes/process-identity.ts
 import {
   descendants,
   freezeTree,
-  killTree,
+  killChild,
   signal,
   waitForExit,
 } from '../../../common/platform/processes/process-tree.ts';
@@ -84,9 +84,8 @@ export class ServerProcess {
   /** Kills the server and its children, waits for them to exit and releases any shared memory that they leaked. */
   async kill(): Promise<void> {
     if (this.#child.exitCode === null && this.#child.signalCode === null) {
-      const children = (await this.#children()).map(identify);
-      await killTree(this.#pid);
-      await this.ended;
+      const children = (await this.#children().catch(() => [])).map(identify);
+      await killChild(this.#child);
       // Poll, because only direct children emit an exit event. A killed process can take a moment to free a large
       // amount of memory.
       await waitForExit(children);

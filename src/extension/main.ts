@@ -27,6 +27,7 @@ import { LabPanel } from './panel/lab-panel.ts';
 import { PastRuns } from './panel/past-runs.ts';
 import { forkOptions } from './processes/fork-options.ts';
 import { LabProcess } from './processes/lab-process.ts';
+import { localFolders } from './settings/current-settings.ts';
 import { forgetPlayOnLeaving } from './step/play.ts';
 import { registerTests } from './test-explorer/test-controller.ts';
 import { onLanguageChange } from './ui/display-language.ts';
@@ -60,6 +61,7 @@ export function activate(context: vscode.ExtensionContext): void {
       panel.update(session.receive(message));
     },
     log: (level, line) => log[level](line),
+    folders: localFolders,
     // The panel is still showing the previous lab process's state.
     up: (process) => void process.request({ method: 'snapshot' }).catch(() => undefined),
     down: (error) => {

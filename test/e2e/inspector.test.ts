@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readFile, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Frame } from 'playwright-core';
 import { theServer } from '../support/editor.ts';
@@ -31,6 +31,10 @@ describe('the Inspector', function () {
   }
 
   before(async () => {
+    // Node reports real paths, which differ from the editor's paths in a linked workspace.
+    const server = await theServer();
+    await mkdir(server.folder('inspector-target'));
+    await symlink(server.folder('inspector-target'), server.folder('inspector'));
     [window, folder] = await openInspectorWorkspace('inspector');
     editor = new InspectorEditor(window);
   });
@@ -62,6 +66,8 @@ describe('the Inspector', function () {
     await window.status(`Ln ${lineWith(orderProgram, 'redis.set')}, Col 1`).waitFor();
     await editor.note('redis.set', /^holds lock:order, .* left$/);
     await editor.note('UPDATE stock', /^waits for a row in stock/);
+    const opened = await window.page.locator('.monaco-editor[data-uri$="order.mjs"]').getAttribute('data-uri');
+    assert.match(opened ?? '', /\/inspector\/order\.mjs$/);
     await window.page.locator('.tab.active', { hasText: 'Inspector' }).waitFor();
     await window.tab('Inspector').locator('.monaco-icon-label:not(.italic)').waitFor();
     await window.screenshot('inspector-blocked');

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { homedir, tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { brotliDecompressSync } from 'node:zlib';
 import { after, afterEach, before, describe, it } from 'mocha';
@@ -67,7 +67,7 @@ describe('a shared run page', () => {
       lab: await describeLab(labOf(history.header.lab)),
       mine: own,
       step,
-      isOwn: (path) => path === own,
+      isOwn: (path) => resolve(path) === own,
       package: join(labsFolder, '..'),
       assets: join(folder, 'assets'),
       language: 'en',
@@ -196,6 +196,20 @@ describe('a shared run page', () => {
     assert.equal(await page.locator('.lines code').first().textContent(), code.split('\n')[0]);
     assert.equal(await page.locator('img').count(), 0);
     assert.ok((await page.title()).startsWith('B and C both held'));
+  });
+
+  it("includes the learner's file once if the history spells its path differently, as on Windows", async () => {
+    const own = join(folder, 'once.ts');
+    await writeFile(own, 'await release();');
+    const changed = JSON.stringify({ ...run, header: { ...run.header, client: mine } }).replaceAll(
+      'redis-lock/naive.ts',
+      `${folder}/./once.ts`,
+    );
+    const shared = await readShared(await share(JSON.parse(changed) as History, own));
+    assert.deepEqual(
+      shared?.files.map(({ file }) => file).filter((file) => file.startsWith('once')),
+      ['once.ts'],
+    );
   });
 
   it('does not apply TypeScript highlighting to other languages', async () => {

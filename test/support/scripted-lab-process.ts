@@ -31,6 +31,12 @@ const open: Readonly<Record<string, (id: number) => void>> = {
 
 process.on('message', (request: Request) => {
   if (request.method === 'open') return open[request.lab]?.(request.id);
+  if (request.method === 'search') {
+    // The program stands for the path that a runtime reports for the learner's file.
+    const place = { process: 'A', during: 'release', side: 'after', command: 'GET', trials: [] };
+    const places = [{ ...place, line: { file: request.program, line: 4 } }];
+    return send({ type: 'result', id: request.id, result: { found: false, seed: 1, tries: 1, ms: 1, places } });
+  }
   if (request.method === 'snapshot') return send({ type: 'result', id: request.id, result: 'loaded' });
   if (request.method === 'cancel' && waiting.has(request.request)) {
     send({ type: 'error', id: request.request, error: { code: 'cancelled', text: text('Canceled.', '已取消。') } });

@@ -1,7 +1,6 @@
 /** The Inspector's state as lines of text. */
 
-import { sep } from 'node:path';
-import { type CallSite, hasCallers, stackText } from '../../common/protocol/call-stack.ts';
+import { type CallSite, hasCallers, lineText, stackText } from '../../common/protocol/call-stack.ts';
 import { formatDuration } from '../../common/protocol/duration.ts';
 import type { SourceLine } from '../../common/protocol/history.ts';
 import {
@@ -77,8 +76,7 @@ function shortened(value: string): string {
 }
 
 function location(source: SourceLine | undefined): string | undefined {
-  const folder = process.cwd() + sep;
-  return source && `${source.file.startsWith(folder) ? source.file.slice(folder.length) : source.file}:${source.line}`;
+  return source && lineText(source, process.cwd());
 }
 
 function withStack(title: string, site: CallSite): string[] {

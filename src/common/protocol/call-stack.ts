@@ -27,17 +27,24 @@ export function hasCallers(site: CallSite | undefined): boolean {
 
 /** Returns false for a library frame whose source is not on disk, such as a class in a JAR. */
 export function hasSource({ file, library }: StackFrame): boolean {
-  return !library || file.includes('/');
+  return !library || /[/\\]/.test(file);
 }
 
 /**
- * Formats one line per frame, such as `at release (src/locks.ts:48)`.
+ * Formats a recorded line, such as `src/locks.ts:48`.
  * @param folder paths inside this folder become relative
  */
+export function lineText({ file, line }: SourceLine, folder?: string): string {
+  const comparable = (path: string): string =>
+    path.replaceAll('\\', '/').replace(/^[a-z]:/, (drive) => drive.toUpperCase());
+  const prefix = folder === undefined ? '' : comparable(folder).replace(/\/?$/, '/');
+  return `${comparable(file).startsWith(prefix) ? file.slice(prefix.length) : file}:${line}`;
+}
+
+/** Formats one line per frame, such as `at release (src/locks.ts:48)`. */
 export function stackText(site: CallSite | undefined, folder?: string): string[] {
-  const prefix = folder?.replaceAll('\\', '/').replace(/\/?$/, '/') ?? '';
-  return framesOf(site).map(({ file, line, name }) => {
-    const place = `${file.startsWith(prefix) ? file.slice(prefix.length) : file}:${line}`;
-    return name ? `at ${name} (${place})` : `at ${place}`;
+  return framesOf(site).map((frame) => {
+    const place = lineText(frame, folder);
+    return frame.name ? `at ${frame.name} (${place})` : `at ${place}`;
   });
 }

@@ -34,10 +34,11 @@ function isInside(file: string, folder: string): boolean {
   return sep === '/' ? file.startsWith(folder) : withSlashes(file).toLowerCase().startsWith(folder.toLowerCase());
 }
 
-/** Changes the path of every source line and stack frame. `value` and `rows` are application data. */
-function mapFiles<T>(item: T, change: (file: string) => string): T {
+/** Changes the path of every source line, stack frame and covered file. `value` and `rows` are application data. */
+export function mapFiles<T>(item: T, change: (file: string) => string): T {
   if (typeof item !== 'object' || item === null) return item;
-  if ('file' in item && typeof item.file === 'string' && 'line' in item) return { ...item, file: change(item.file) };
+  const isSource = ('line' in item && typeof item.line === 'number') || 'unexecuted' in item;
+  if (isSource && 'file' in item && typeof item.file === 'string') return { ...item, file: change(item.file) };
   let copy: T | undefined;
   for (const field in item) {
     const mapped = field === 'value' || field === 'rows' ? item[field] : mapFiles(item[field], change);

@@ -1,5 +1,6 @@
 /** Exports a run as a single HTML file that opens offline, without Distributed Lab installed. */
 
+import { relative } from 'node:path';
 import { historyElement, jsonInPage } from '../../common/history/html-embedding.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
 import { clientFile, languageOfRun } from '../../common/protocol/client-choices.ts';
@@ -50,8 +51,10 @@ async function withFiles(history: History, sharing: ShareOptions): Promise<Whole
   const { folder, card, exercise, challenges, ...lab } = withSceneOf(sharing.lab, history.header);
   const main =
     client === mine ? sharing.mine : clientFile(sharing.lab, client, languageOfRun(sharing.lab, history.events));
-  // List the client's main source file first.
-  const named = [...new Set([...(main === undefined ? [] : [main]), ...filesNamed(history, step)])];
+  const cited = filesNamed(history, step);
+  // List the client's main source file first, in the history's spelling, which differs on Windows.
+  const first = main === undefined ? [] : [cited.find((file) => relative(main, file) === '') ?? main];
+  const named = [...new Set([...first, ...cited])];
   const files = await readFiles(named, history.header.startedAt, sharing);
   const scenes = lab.scenes.filter(({ id }) => id === scene);
   const whole: WholeRun = {

@@ -19,7 +19,6 @@ import { text } from '../../common/protocol/text.ts';
 import { section } from '../manifest-ids.ts';
 import type { LabRequestOptions } from '../processes/lab-process.ts';
 import { readSearchResult } from '../processes/message-validation.ts';
-import { withEditorPaths } from '../search/coverage-paths.ts';
 import { CoverageView } from '../search/coverage-view.ts';
 import { SearchDecorations } from '../search/gutter-decorations.ts';
 import type { Host, Target } from './host.ts';
@@ -69,7 +68,7 @@ export async function searchForFaults(
     // After an edit, the line numbers may no longer match.
     const isCurrent = host.session.progressOf(lab.id)?.revision === attempt.revision;
     faultMap.show([code.mine], (isCurrent && result.places) || [], blamedBy(result));
-    if (finished) await showCoverage(coverage, result, code.mine);
+    if (finished) showCoverage(coverage, result, code.mine);
     if (result.found) await setLatestHistory(host, result.file);
   };
   coverage.beginSearch();
@@ -129,7 +128,7 @@ function blamedBy(result: SearchResult): SourceLine | undefined {
   return result.found ? (result.verdict.line ?? result.verdict.places?.[0]?.line) : undefined;
 }
 
-async function showCoverage(coverage: CoverageView, result: SearchResult, file: string): Promise<void> {
+function showCoverage(coverage: CoverageView, result: SearchResult, file: string): void {
   const report = coverageToShow(result);
-  if (report) coverage.show({ mine: file, complete: isComplete(result), report: await withEditorPaths(report, file) });
+  if (report) coverage.show({ mine: file, complete: isComplete(result), report });
 }

@@ -15,7 +15,7 @@ import { text } from '../../common/protocol/text.ts';
 import { registerPasswordsIn } from '../../common/redaction/process-secrets.ts';
 import { readShared } from '../../course/sharing/read-run-page.ts';
 import { sharePage } from '../../course/sharing/run-page.ts';
-import { inEditorPaths } from '../app/editor-paths.ts';
+import { inEditorPaths } from '../editor/editor-paths.ts';
 import { findLab } from '../labs/catalogue.ts';
 import { currentSettings, localFolders } from '../settings/current-settings.ts';
 import { noPosition } from '../step/step-errors.ts';
@@ -71,7 +71,7 @@ export async function replayFailure(host: Host, scene: string): Promise<void> {
     await leaveReplay(host);
     return setSelection(host, { scene, client });
   }
-  const { header, events } = (await readHistory(failure)).history;
+  const { header, events } = await inEditorPaths((await readHistory(failure)).history, localFolders());
   const lab = listed ?? labOf(header, await host.catalogue());
   host.panel.replay(failure, { ...state, lab, scene, client, run: { header, events: [...events] } });
 }

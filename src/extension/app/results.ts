@@ -16,12 +16,12 @@ import { text } from '../../common/protocol/text.ts';
 import type { Host } from '../actions/host.ts';
 import { setLatestHistory } from '../actions/run-scene.ts';
 import { blamedLineOf } from '../editor/blamed-line.ts';
+import { inEditorPaths } from '../editor/editor-paths.ts';
 import { type LineProblem, LineProblems } from '../editor/line-problems.ts';
 import { appCommands, contexts } from '../manifest-ids.ts';
 import { SearchDecorations } from '../search/gutter-decorations.ts';
 import { localize, withoutLinks } from '../ui/notifications.ts';
 import type { EditTracker } from './edit-tracker.ts';
-import { inEditorPaths } from './editor-paths.ts';
 import { outcomeOf, summaryOf } from './search-report.ts';
 import type { ServiceFile } from './service-files.ts';
 

@@ -19,6 +19,7 @@ import { outsideCallsNotice } from '../../common/protocol/app/results.ts';
 import { cancelledError, reportOf } from '../../common/protocol/errors.ts';
 import { text } from '../../common/protocol/text.ts';
 import type { Host } from '../actions/host.ts';
+import { editorPaths } from '../editor/editor-paths.ts';
 import { saveAllFiles } from '../editor/save-documents.ts';
 import { forkOptions } from '../processes/fork-options.ts';
 import { type RequestOptions, RequestProcess, type WithoutId } from '../processes/request-process.ts';
@@ -26,7 +27,6 @@ import { currentProxy, currentSettings } from '../settings/current-settings.ts';
 import { requireTrust } from '../settings/workspace-trust.ts';
 import { displayLanguage } from '../ui/display-language.ts';
 import { localize } from '../ui/notifications.ts';
-import { editorPaths } from './editor-paths.ts';
 import type { ServiceFile } from './service-files.ts';
 
 const noticeKey = 'outsideCallsAccepted';
@@ -72,7 +72,7 @@ export class AppRunner {
   run({ root, file }: ServiceFile, jobs: AppJob[], options: SessionOptions): Promise<void> {
     if (this.#process) options.progress?.(text('Waiting for the previous run', '正在等待上一次运行结束'), undefined);
     return this.#enqueue(async () => {
-      const converted = await editorPaths(root);
+      const converted = editorPaths([root]);
       if (this.#isClosed) throw cancelledError();
       const process = this.#createProcess((message) =>
         message.type === 'job' ? options.finished(converted(readJob(message.job))) : void this.#ask(message),

@@ -12,9 +12,10 @@ import { lessonOf } from '../../common/protocol/inspector/warning-lessons.ts';
 import type { Lesson } from '../../common/protocol/lesson.ts';
 import { text } from '../../common/protocol/text.ts';
 import type { DocumentViewer } from '../editor/document-viewer.ts';
+import { editorPath } from '../editor/editor-paths.ts';
 import { contexts, type InspectorCommand } from '../manifest-ids.ts';
 import { forkOptions } from '../processes/fork-options.ts';
-import { currentSettings } from '../settings/current-settings.ts';
+import { currentSettings, localFolders } from '../settings/current-settings.ts';
 import { onLanguageChange } from '../ui/display-language.ts';
 import { localize, showError } from '../ui/notifications.ts';
 import { withProgress } from '../ui/progress-indicator.ts';
@@ -176,7 +177,8 @@ export class InspectorController {
   async #openLine(source: SourceLine): Promise<void> {
     const { code, log } = this.#parts;
     if (!this.#lines.has(source)) return log.warn('Ignored a link to a source line that no program has reported.');
-    await code.showLine(source, source.file).catch((cause: unknown) => {
+    const file = editorPath(source.file, localFolders());
+    await code.showLine({ file, line: source.line }, file).catch((cause: unknown) => {
       throw new HumanError(
         'unknown-file',
         text(`${source.file} cannot be opened.`, `无法打开 ${source.file}。`),

@@ -7,8 +7,10 @@ import type { SourceLine } from '../../common/protocol/history.ts';
 import { labels } from '../../common/protocol/inspector/labels.ts';
 import type { WarningRecord } from '../../common/protocol/inspector/records.ts';
 import { text } from '../../common/protocol/text.ts';
+import { editorPath } from '../editor/editor-paths.ts';
 import { lineAfter } from '../editor/line-tracking.ts';
 import { inspectorCommands } from '../manifest-ids.ts';
+import { localFolders } from '../settings/current-settings.ts';
 import { displayLanguage, onLanguageChange } from '../ui/display-language.ts';
 import { localize } from '../ui/notifications.ts';
 import { CurrentWarnings } from './current-warnings.ts';
@@ -96,7 +98,7 @@ export class Annotations implements vscode.Disposable {
     const byFile = Map.groupBy(anchored, ({ anchor }) => anchor.uri.toString());
     for (const editor of vscode.window.visibleTextEditors) {
       const { document } = editor;
-      const byLine = Map.groupBy(byFile.get(document.uri.toString()) ?? [], ({ anchor }) => anchor.line);
+      const byLine = Map.groupBy(byFile.get(inWorkspace(document.uri).toString()) ?? [], ({ anchor }) => anchor.line);
       const decorations = [...byLine].flatMap(([line, own]): vscode.DecorationOptions[] => {
         if (line === undefined || line >= document.lineCount) return [];
         const severity = own.some(({ waiting }) => waiting) ? 'editorWarning' : 'editorInfo';
@@ -150,14 +152,15 @@ export class Annotations implements vscode.Disposable {
 
   #anchor(owner: string, { file, line }: SourceLine): Anchor {
     const key = `${owner}:${line}:${file}`;
-    const anchor = this.#anchors.get(key) ?? { uri: vscode.Uri.file(file), line: line - 1 };
+    const anchor = this.#anchors.get(key) ?? { uri: inWorkspace(vscode.Uri.file(file)), line: line - 1 };
     this.#anchors.set(key, anchor);
     return anchor;
   }
 
   #followEdit({ document, contentChanges }: vscode.TextDocumentChangeEvent): void {
+    const edited = inWorkspace(document.uri).toString();
     for (const anchor of this.#anchors.values()) {
-      if (anchor.line === undefined || anchor.uri.toString() !== document.uri.toString()) continue;
+      if (anchor.line === undefined || anchor.uri.toString() !== edited) continue;
       anchor.line = lineAfter(anchor.line, contentChanges, document);
       this.#schedule();
     }
@@ -169,6 +172,11 @@ export class Annotations implements vscode.Disposable {
     this.#shown.set(target, json);
     return true;
   }
+}
+
+/** A linked file can be open under both of its paths, because the debugger opens the real one. */
+function inWorkspace(uri: vscode.Uri): vscode.Uri {
+  return uri.scheme === 'file' ? vscode.Uri.file(editorPath(uri.fsPath, localFolders())) : uri;
 }
 
 function problemText({ message, inferred, advice }: WarningRecord): string {

@@ -2,6 +2,7 @@
 import type * as vscode from 'vscode';
 import type { View } from '../../common/protocol/panel-state.ts';
 import type { WindowSession } from '../labs/window-session.ts';
+import { localFolders } from '../settings/current-settings.ts';
 import type { LabPanel } from './lab-panel.ts';
 
 export class PastRuns {
@@ -53,8 +54,9 @@ export class PastRuns {
   /** Reads a history. Returns undefined if the file has been pruned or is corrupted. */
   async #read(file: string): Promise<NonNullable<View['run']> | undefined> {
     const { readHistory } = await import('../../common/history/read.ts');
+    const { inEditorPaths } = await import('../editor/editor-paths.ts');
     try {
-      const { header, events } = (await readHistory(file)).history;
+      const { header, events } = await inEditorPaths((await readHistory(file)).history, localFolders());
       return { header, events: [...events] };
     } catch (error) {
       this.#log.debug(String(error));

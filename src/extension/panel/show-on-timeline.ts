@@ -64,7 +64,7 @@ export class ShowOnTimeline implements vscode.Disposable {
     if (!header || header.run === this.#outdated) return undefined;
     if (uri.scheme === scheme) return { file: posix.relative('/labs', uri.path), line };
     if (header.client !== mine || !state.mine || !this.#isMine(uri)) return undefined;
-    return { file: state.mine.replaceAll('\\', '/'), line };
+    return { file: state.mine, line };
   }
 
   #isMine(uri: vscode.Uri): boolean {

@@ -16,6 +16,8 @@ export type LabRequest = WithoutId<Request>;
 
 export interface Listeners extends Pick<ProcessDefinition<never, never, never>, 'log' | 'down'> {
   readonly view?: (message: ViewMessage) => void;
+  /** Returns the workspace folders. Source paths in them are converted to the editor's spelling. */
+  readonly folders?: () => readonly string[];
   /** Called when a new process starts. It has none of the previous process's state. */
   readonly up?: (process: LabProcess) => void;
 }
@@ -39,7 +41,7 @@ export class LabProcess extends RequestProcess<LabRequest, Exclude<LabProcessMes
         fork,
         longRequests: ['open', 'compile', 'build', 'run', 'step', 'search', 'doctor', 'reset', 'close', 'maskable'],
         // Imported here so that activation does not build the message schemas.
-        read: async (message) => (await import('./message-validation.ts')).readAnswer(message),
+        read: async (message) => (await import('./message-validation.ts')).readAnswer(message, listeners.folders?.()),
         notify: (notification, optionsOf) => {
           if (notification.type === 'view') listeners.view?.(notification.message);
           else optionsOf(notification.id)?.debugger?.(notification.process, notification.port);

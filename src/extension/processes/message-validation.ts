@@ -12,6 +12,7 @@ import { fromPanel } from '../../common/protocol/panel-messages.ts';
 import { batchMessage, change, snapshotMessage, view } from '../../common/protocol/panel-state.ts';
 import type { SearchResult } from '../../common/protocol/search-result.ts';
 import { searchResult } from '../../common/protocol/search-result.ts';
+import { editorPaths } from '../editor/editor-paths.ts';
 
 // Skip validation of run events, because the panel validates them. Validating 40,000 events here would block the
 // extension host for 100 ms.
@@ -29,11 +30,11 @@ const forwarded = v.variant('type', [
 ]);
 const viewNotification = v.object({ type: v.literal('view'), message: forwarded });
 
-/** Parses a {@link LabProcessMessage}. Returns undefined if the message is invalid. */
-export function readAnswer(message: unknown): LabProcessMessage | undefined {
+/** Parses a {@link LabProcessMessage} and converts its source paths. Returns undefined if the message is invalid. */
+export function readAnswer(message: unknown, folders: readonly string[] = []): LabProcessMessage | undefined {
   const isView = typeof message === 'object' && message !== null && 'type' in message && message.type === 'view';
   const parsed = v.safeParse(isView ? viewNotification : labProcessMessage, message);
-  return parsed.success ? parsed.output : undefined;
+  return parsed.success ? editorPaths(folders)(parsed.output) : undefined;
 }
 
 const runResponse = v.object({ verdict, file: v.string(), duration: v.number(), output: v.array(logLine) });

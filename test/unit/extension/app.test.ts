@@ -4,10 +4,10 @@ import { testsFolder } from '../../../src/break-my-service/service-file/saved-te
 import { defaultAppFile } from '../../../src/break-my-service/service-file/schema.ts';
 import type { AppSearchResult } from '../../../src/common/protocol/app/results.ts';
 import type { Verdict } from '../../../src/common/protocol/history.ts';
-import { editorPaths } from '../../../src/extension/app/editor-paths.ts';
 import { isServiceFile, testsFolderName } from '../../../src/extension/app/file-names.ts';
 import { copySample } from '../../../src/extension/app/samples.ts';
 import { outcomeOf, searchesOf, summaryOf } from '../../../src/extension/app/search-report.ts';
+import { editorPaths } from '../../../src/extension/editor/editor-paths.ts';
 import { regressionOutcome } from '../../../src/extension/test-explorer/test-outcome.ts';
 import { AppHistory } from '../../support/app-history.ts';
 import { scratchFolder } from '../../support/scratch-folder.ts';
@@ -52,11 +52,9 @@ describe('Break My Service in the extension host', () => {
   it('converts source paths in a workspace that is a symbolic link @posix', async () => {
     const file = await realpath(await folder.write('real/db.js', ''));
     await symlink(folder.path('real'), folder.path('link'));
-    const convert = await editorPaths(folder.path('link'));
-    assert.deepEqual(convert([{ file }, { file: '/other.js' }]), [
-      { file: folder.path('link/db.js') },
-      { file: '/other.js' },
-    ]);
+    const convert = editorPaths([folder.path('link')]);
+    const lines = (...files: string[]) => files.map((one) => ({ file: one, line: 1 }));
+    assert.deepEqual(convert(lines(file, '/other.js')), lines(folder.path('link/db.js'), '/other.js'));
   });
 
   it('copies a sample only once', async () => {

@@ -2,11 +2,16 @@ import assert from 'node:assert/strict';
 import type { ChildProcess } from 'node:child_process';
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
+import { realpath, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { HumanError } from '../../../src/common/protocol/errors.ts';
 import type { ViewMessage } from '../../../src/common/protocol/panel-state.ts';
 import { LabProcess } from '../../../src/extension/processes/lab-process.ts';
+import { readSearchResult } from '../../../src/extension/processes/message-validation.ts';
 import type { Limits } from '../../../src/extension/processes/request-process.ts';
+import { resultsByLine } from '../../../src/extension/search/line-results.ts';
+import { scratchFolder } from '../../support/scratch-folder.ts';
+import { withWindowsPaths } from '../../support/simulated-windows.ts';
 
 const script = join(import.meta.dirname, '..', '..', 'support', 'scripted-lab-process.ts');
 
@@ -17,6 +22,8 @@ describe("the host's connection to the lab process", () => {
     logs: [],
     downs: [],
   };
+  const scratch = scratchFolder();
+  let workspace = '';
   let lab: LabProcess;
   let down: Promise<void>;
 
@@ -34,6 +41,7 @@ describe("the host's connection to the lab process", () => {
       {
         view: (message) => seen.views.push(message),
         log: (level, line) => seen.logs.push(`${level}: ${line}`),
+        folders: () => (workspace ? [workspace] : []),
         up: () => {},
         down: (error) => {
           seen.downs.push(error);
@@ -46,6 +54,7 @@ describe("the host's connection to the lab process", () => {
 
   beforeEach(() => {
     children.length = 0;
+    workspace = '';
     seen.views = [];
     seen.logs = [];
     seen.downs = [];
@@ -160,5 +169,29 @@ describe("the host's connection to the lab process", () => {
     await lab.dispose();
     await waiting;
     assert.equal(children[0]?.exitCode, 0);
+  });
+
+  /** Returns the lines of the editor's file that get a mark if the search reports line 4 of another spelling. */
+  async function markedLines(mine: string, reported: string): Promise<number[]> {
+    const answer = await lab.request({ method: 'search', client: 'mine', mine, program: reported, seconds: 1 });
+    return resultsByLine(mine, readSearchResult(answer).places ?? []).map(({ line }) => line + 1);
+  }
+
+  it("reports source lines under the editor's paths on Windows", () =>
+    withWindowsPaths(async () => {
+      workspace = 'c:\\lab (1)';
+      const mine = 'c:\\lab (1)\\练习\\lock.ts';
+      assert.deepEqual(await markedLines(mine, 'c:/lab (1)/练习/lock.ts'), [4]);
+      assert.deepEqual(await markedLines(mine, 'C:/lab (1)/练习/lock.ts'), [4]);
+      assert.deepEqual(await markedLines(mine, 'd:/lab (1)/练习/lock.ts'), []);
+    }));
+
+  it("reports source lines under the editor's paths in a workspace that is a symbolic link @posix", async () => {
+    const real = await scratch.write('real/lock.ts', '');
+    workspace = scratch.path('link');
+    await symlink(scratch.path('real'), workspace);
+    const mine = scratch.path('link/lock.ts');
+    assert.deepEqual(await markedLines(mine, await realpath(real)), [4]);
+    assert.deepEqual(await markedLines(mine, mine), [4]);
   });
 });

@@ -9,7 +9,7 @@ import { probeFunction } from '../../../../src/common/protocol/coverage-probes.t
 import { CodeCoverage } from '../../../../src/engine/coverage/code-coverage.ts';
 import { coverageLimits, instrumentProgram } from '../../../../src/engine/coverage/instrumented-program.ts';
 import { RunCoverage } from '../../../../src/engine/coverage/run-coverage.ts';
-import { withEditorPaths } from '../../../../src/extension/search/coverage-paths.ts';
+import { editorPaths } from '../../../../src/extension/editor/editor-paths.ts';
 import { scratchFolder } from '../../../support/scratch-folder.ts';
 
 const source = `try {
@@ -71,7 +71,7 @@ describe('code coverage', () => {
     assert.ok(report);
     await symlink(scratch.path('a'), scratch.path('link'), 'junction');
     const mine = scratch.path('link/lock.js');
-    assert.equal((await withEditorPaths(report, mine)).files[0]?.file, mine);
+    assert.equal(editorPaths([scratch.path('link')])(report).files[0]?.file, mine);
   });
 
   it('appears in the CLI with a caveat for an incomplete search, and is hidden after a failure', async () => {

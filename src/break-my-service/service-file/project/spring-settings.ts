@@ -1,12 +1,17 @@
 /** Works out which settings of a Spring Boot project are in effect, given its profiles, variables and arguments. */
-import { posix } from 'node:path';
-import { isMap, isScalar, isSeq, LineCounter, parseAllDocuments } from 'yaml';
+import { isAbsolute, posix } from 'node:path';
+import { isAlias, isMap, isScalar, isSeq, LineCounter, type Pair, parseAllDocuments } from 'yaml';
 import { mentions, type ProjectFiles } from './project-files.ts';
 import { type Lookup, resolved, type Setting } from './settings.ts';
 
-const configurationFile = /(?:^|\/)(?:application|bootstrap)(?:-([\w.-]+))?\.(?:ya?ml|properties)$/;
-const onClassPath = /^(?:(.*)\/)?src\/main\/resources\/(?:config\/)?[^/]+$/;
-const besideProgram = /^(?:config\/(?:[^/]+\/)?)?[^/]+$/;
+const configurationFile = /(?:^|\/)(?:application|bootstrap)(?:-[\w.-]+)?\.(?:ya?ml|properties)$/;
+const importName = /^spring\.config\.import(?:\[\d+\])?$/;
+/** In these lists, later entries override earlier ones. Semicolons join the locations of a group. */
+const defaultLocations = 'classpath:/;classpath:/config/,./;config/;config/*/';
+const extensions = ['.yaml', '.yml', '.properties'];
+const usualNames = ['bootstrap', 'application'].flatMap((name) => extensions.map((extension) => name + extension));
+/** YAML aliases can form a cycle, or stand for billions of settings. */
+const maxAliases = 200;
 
 /** Spring matches names regardless of case and punctuation. */
 const keyOf = (name: string): string => name.toLowerCase().replace(/[^a-z\d]/g, '');
@@ -17,17 +22,29 @@ export const variableFor = (name: string): string => name.replace(/[-\]]/g, '').
 /** Returns the settings of each document in a YAML file. The service itself reports any syntax error. */
 export function parseYaml(path: string, content: string): Setting[][] {
   const lineCounter = new LineCounter();
-  const flatten = (node: unknown, name: string): Setting[] => {
-    if (isMap(node)) return node.items.flatMap(({ key, value }) => flatten(value, name ? `${name}.${key}` : `${key}`));
-    if (isSeq(node)) return node.items.flatMap((item, i) => flatten(item, `${name}[${i}]`));
-    if (!isScalar(node)) return [];
-    return [
-      { name, value: String(node.value ?? ''), place: `${path}:${lineCounter.linePos(node.range?.[0] ?? 0).line}` },
-    ];
-  };
   // Maven replaces @name@ during the build. YAML does not allow an unquoted value to start that way.
   const quoted = content.replace(/: +(@[\w.-]+@.*)/g, (_, value: string) => `: ${JSON.stringify(value)}`);
-  return parseAllDocuments(quoted, { lineCounter, schema: 'failsafe' }).map(({ contents }) => flatten(contents, ''));
+  return parseAllDocuments(quoted, { lineCounter, schema: 'failsafe' }).map((document) => {
+    let aliases = 0;
+    const follow = (node: unknown): unknown =>
+      isAlias(node) && aliases++ < maxAliases ? node.resolve(document) : node;
+    /** A map's own keys replace merged ones, and the first of several merged maps wins. */
+    const pairsOf = (node: unknown): Pair[] => {
+      if (!isMap(node)) return isSeq(node) ? node.items.map(follow).reverse().flatMap(pairsOf) : [];
+      const pairs = [...pairsOf(follow(node.get('<<', true))), ...node.items.filter(({ key }) => `${key}` !== '<<')];
+      return [...new Map(pairs.map((pair) => [`${pair.key}`, pair])).values()];
+    };
+    const flatten = (written: unknown, name: string): Setting[] => {
+      const node = follow(written);
+      if (isMap(node))
+        return pairsOf(node).flatMap(({ key, value }) => flatten(value, name ? `${name}.${key}` : `${key}`));
+      if (isSeq(node)) return node.items.flatMap((item, i) => flatten(item, `${name}[${i}]`));
+      if (!isScalar(node)) return [];
+      const { line } = lineCounter.linePos(node.range?.[0] ?? 0);
+      return [{ name, value: String(node.value ?? ''), place: `${path}:${line}` }];
+    };
+    return flatten(document.contents, '');
+  });
 }
 
 /** Returns the settings of each document in a properties file. */
@@ -53,10 +70,12 @@ interface Document {
   readonly profile: string | undefined;
 }
 
-function documentsIn(files: ProjectFiles, path: string): Document[] {
+type Source = Omit<Document, 'settings'>;
+
+function documentsIn(files: ProjectFiles, path: string, ofFile?: string): Document[] {
   return (path.endsWith('.properties') ? parseProperties : parseYaml)(path, files.read(path)).map((settings) => {
     const condition = valuesOf(settings, /^spring\.(?:config\.activate\.on-profile|profiles)(?:\[\d+\])?$/).join(',');
-    return { path, settings, profile: condition || configurationFile.exec(path)?.[1] };
+    return { path, settings, profile: condition || ofFile };
   });
 }
 
@@ -76,20 +95,27 @@ function modulesOf(files: ProjectFiles, commands: string): string[] {
   return [...(used.size > 0 ? used : all), ''];
 }
 
-/** Returns the files that Spring can load, from the lowest precedence to the highest. */
-function locationsOf(files: ProjectFiles, commands: string): string[] {
-  const candidates = files.paths.filter((path) => configurationFile.test(path));
-  const resources = modulesOf(files, commands).flatMap((module) =>
-    candidates.filter((path) => onClassPath.test(path) && (onClassPath.exec(path)?.[1] ?? '') === module),
-  );
-  // Of the resources with the same name, only the first on the class path is loaded.
-  const visible = [...Map.groupBy(resources, (path) => path.split('src/main/resources/')[1]).values()];
-  const named = commands.split(/[\s=,"']+|file:/).filter((word) => /\.(?:ya?ml|properties)$/.test(word));
-  return [
-    ...visible.flatMap((same) => same.slice(0, 1)),
-    ...candidates.filter((path) => besideProgram.test(path)),
-    ...(/spring.config/i.test(commands) ? named : []),
-  ];
+/** Returns a function that lists the files of each group of locations. A bare location is relative to `folder`. */
+function locatorFor(files: ProjectFiles, commands: string): (list: string, folder?: string) => Source[][] {
+  const classPath = modulesOf(files, commands).map((module) => posix.join(module, 'src/main/resources'));
+  const candidates = files.paths.filter((path) => extensions.includes(posix.extname(path)));
+  const variantsOf = (file: string): Source[] => {
+    const escaped = file.replace(/[^\w*]/g, '\\$&').replace(/\*+/g, '[^/]+');
+    const pattern = new RegExp(`^${escaped.replace(/\\\.\w+$/, '(?:-([\\w.-]+))?$&')}$`);
+    const paths = new Set([...(files.has(file) ? [file] : []), ...candidates.filter((path) => pattern.test(path))]);
+    return Array.from(paths, (path) => ({ path, profile: pattern.exec(path)?.[1] }));
+  };
+  const sourcesAt = (location: string, folder: string): Source[] => {
+    const [, prefix, file = ''] = /^(?:optional:)?(classpath:|file:)?(.*)$/s.exec(location.trim()) ?? [];
+    if (file.endsWith('/')) return usualNames.flatMap((name) => sourcesAt(location.trim() + name, folder));
+    if (!extensions.includes(posix.extname(file))) return [];
+    if (prefix !== 'classpath:') return variantsOf(posix.join(prefix || isAbsolute(file) ? '' : folder, file));
+    // Of the resources with the same name, only the first on the class path is loaded.
+    const found = classPath.flatMap((root) => variantsOf(posix.join(root, file)));
+    return found.filter((one) => one === found.find(({ profile }) => profile === one.profile));
+  };
+  return (list, folder = '') =>
+    list.split(',').map((group) => group.split(';').flatMap((one) => sourcesAt(one, folder)));
 }
 
 function isActive(expression: string, profiles: ReadonlySet<string>): boolean {
@@ -112,27 +138,26 @@ export function springSettingsOf(
   env: NodeJS.ProcessEnv,
   commands = files.commands,
 ): SpringSettings {
-  const options = `${env['JAVA_TOOL_OPTIONS']} ${env['JAVA_OPTS']} ${commands}`.matchAll(
-    /(?:--|-D)([\w.[\]-]+)=(?!["']?-[-D])([^\s,]\S*)/g,
+  const line = `${env['JAVA_TOOL_OPTIONS']} ${env['JAVA_OPTS']} ${commands}`;
+  const options = [...line.matchAll(/(--|-D)([\w.[\]-]+)=(?!["']?-[-D])([^\s,]\S*)/g)].map(
+    ([, mark, name = '', value]) => ({
+      mark,
+      name: name.replace(/^spring-boot\.run\.profiles$/, 'spring.profiles.active'),
+      value,
+    }),
   );
-  const overrides = new Map([
-    ...Object.entries(env).map(([name, value]) => [keyOf(name), value] as const),
-    ...parseYaml('', env['SPRING_APPLICATION_JSON'] ?? '').flatMap((settings) =>
-      settings.map(({ name, value }) => [keyOf(name), value] as const),
-    ),
-    ...Array.from(
-      options,
-      ([, name = '', value]) =>
-        [keyOf(name.replace(/^spring-boot\.run\.profiles$/, 'spring.profiles.active')), value] as const,
-    ),
-  ]);
-  const located = locationsOf(
-    files,
-    `${commands} ${Object.entries(env)
-      .filter(([name]) => name.startsWith('SPRING_CONFIG'))
-      .flat()
-      .join(' ')}`,
-  ).flatMap((path) => documentsIn(files, path));
+  const given = [
+    ...Object.entries(env).map(([name, value]) => ({ name, value })),
+    ...options.filter(({ mark }) => mark === '-D'),
+    ...parseYaml('', env['SPRING_APPLICATION_JSON'] ?? '').flat(),
+    ...options.filter(({ mark }) => mark === '--'),
+  ];
+  const overrides = new Map(given.map(({ name, value }) => [keyOf(name), value]));
+  const locate = locatorFor(files, commands);
+  const named = (option: string): Source[][] =>
+    locate(overrides.get(keyOf(`spring.config.${option}`))?.replace(/["']/g, '') ?? '');
+  const main = named('location').flat().length > 0 ? named('location') : locate(defaultLocations);
+  const groups = [...main, ...named('additional-location'), ...named('import')];
   const merge = (documents: readonly Document[]): { settings: Setting[]; lookup: Lookup } => {
     const byKey = new Map(documents.flatMap(({ settings }) => settings.map((one) => [keyOf(one.name), one] as const)));
     return {
@@ -151,29 +176,36 @@ export function springSettingsOf(
       .map((item) => item.trim())
       .filter(Boolean);
 
-  const common = located.filter(({ profile }) => !profile);
-  const base = merge(common);
+  /** Returns the active documents from the lowest precedence to the highest. Without profiles, only the common ones. */
+  const load = (lookup: Lookup, profiles?: ReadonlySet<string>): Document[] => {
+    const seen = new Set<string>();
+    const applies = ({ profile }: Source): boolean => !profile || (!!profiles && isActive(profile, profiles));
+    const rank = ({ profile }: Source): number => (profile ? [...(profiles ?? [])].indexOf(profile) : -2);
+    const importsOf = ({ path, settings }: Document): Source[][] =>
+      locate(resolved(valuesOf(settings, importName).join(), lookup), posix.dirname(path));
+    const read = (group: readonly Source[]): Document[] =>
+      group
+        .filter((source) => applies(source) && !seen.has(source.path) && seen.add(source.path))
+        .sort((a, b) => rank(a) - rank(b))
+        .flatMap(({ path, profile }) => documentsIn(files, path, profile))
+        .filter(applies)
+        .flatMap((document) => [document, ...importsOf(document).flatMap(read)]);
+    return groups.flatMap(read);
+  };
+
+  // The first pass finds the values of the placeholders in imports.
+  const base = merge(load(merge(load(merge([]).lookup)).lookup));
   const chosen = [listIn(base, 'spring.profiles.active'), listIn(base, 'spring.profiles.default'), ['default']];
   const profiles = new Set([
     ...listIn(base, 'spring.profiles.include'),
     ...(chosen.find(({ length }) => length > 0) ?? []),
   ]);
   for (const profile of profiles) {
-    const own = merge(located.filter((document) => document.profile === profile));
+    const own = merge(load(base.lookup, profiles).filter((document) => document.profile === profile));
     for (const more of [...listIn(base, `spring.profiles.group.${profile}`), ...listIn(own, 'spring.profiles.include')])
       profiles.add(more);
   }
-  const rank = ({ profile = '' }: Document): number => [...profiles].indexOf(profile);
-  const active = [
-    ...common,
-    ...located.filter(({ profile }) => profile && isActive(profile, profiles)).sort((a, b) => rank(a) - rank(b)),
-  ];
-  const imported = listIn(merge(active), 'spring.config.import').flatMap((location) => {
-    const name = `/${location.replace(/^.*:\.?\/?/, '')}`;
-    const path = /\.(?:ya?ml|properties)$/.test(name) && files.paths.find((one) => `/${one}`.endsWith(name));
-    return path ? documentsIn(files, path).filter(({ profile }) => !profile || isActive(profile, profiles)) : [];
-  });
-  const { settings, lookup } = merge([...active, ...imported]);
+  const { settings, lookup } = merge(load(merge(load(base.lookup, profiles)).lookup, profiles));
   const others = files.paths.filter((path) => configurationFile.test(path)).flatMap((path) => documentsIn(files, path));
   return {
     all: others.flatMap((document) => document.settings),

@@ -111,6 +111,13 @@ function wordsOf(pasted: string, notes: Text[]): string[] {
         'shell 变量和嵌套命令已按字面文本复制，请把它们替换为实际的值。',
       ),
     );
+  if (command.words.some((word) => /^[^"]*\\"/.test(word)))
+    notes.push(
+      text(
+        'The backslashes before quotes were kept, as in bash. If the command is for Windows PowerShell, remove them.',
+        '引号前的反斜杠已按 bash 的规则保留。如果该命令是为 Windows PowerShell 编写的，请删除这些反斜杠。',
+      ),
+    );
   return command.words.slice(1);
 }
 

@@ -1,4 +1,4 @@
-/** Splits a pasted command into words, in the quoting of bash or of cmd. Nothing is expanded or run. */
+/** Splits a pasted command into words, in the quoting of bash, cmd or Windows PowerShell. Nothing is expanded or run. */
 import { isUtf8 } from 'node:buffer';
 
 export interface ShellCommand {
@@ -51,13 +51,21 @@ const cmd: readonly Piece[] = [
   [/([^\s"^|]+)/y, String],
 ];
 
+/** Windows PowerShell passes a string's quotes on as they are, so they are escaped for the program. */
+const decodePowerShell = (content: string): string =>
+  content.replaceAll("''", "'").replace(/\\+"?/g, (run) => (run.endsWith('"') ? run.slice(run.length / 2) : run));
+const powerShell: readonly Piece[] = [[/'((?:[^']|'')*)'/y, decodePowerShell], ...bash];
+/** Only Windows PowerShell needs backslashes in single-quoted JSON, and only there is `curl` another command. */
+const fromPowerShell = /^curl\.exe\s.*?[\s=]'(?=[^'"]*\\")[^'"]*[{[]/is;
+
 /** Spaces and line continuations, which may have lost their line break or their mark when they were pasted. */
 const separator = /(?:[^\S\n]|[\\^`](?:\s+|$)|\n\s*(?=-))*/y;
 
 export function splitShellCommand(pasted: string): ShellCommand {
   const source = pasted.replace(/\r\n?/g, '\n').trim();
   const beforeSingleQuotes = source.split(/\s\$?'/, 1)[0] ?? '';
-  const pieces = /\s\^["\s]|\^\\\^"|[{[]\s*""[^\s"]/.test(beforeSingleQuotes) ? cmd : bash;
+  const isCmd = /\s\^["\s]|\^\\\^"|[{[]\s*""[^\s"]/.test(beforeSingleQuotes);
+  const pieces = isCmd ? cmd : fromPowerShell.test(source) ? powerShell : bash;
   const words: string[] = [];
   let [at, hasExpansion] = [0, false];
   const take = (pattern: RegExp): string | undefined => {

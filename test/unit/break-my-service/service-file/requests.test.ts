@@ -30,6 +30,10 @@ describe('reading a curl command', () => {
   --data-raw "^{^\^"note^\^":^\^"it's 书^!^\^"^}" --compressed`,
     Firefox: raw`curl 'http://shop.test/orders?a=%20&b=[1]' --globoff -X POST -H 'User-Agent: Mozilla/5.0' -H 'Accept: */*' -H 'Content-Type: application/json' -H 'TE: trailers' --data-raw $'{"note":"it\'s \u4e66\041"}'`,
     'Firefox (Windows)': `curl.exe "http://shop.test/orders?a="%"20&b=[1]" -X POST -H "Content-Type: application/json" --data-raw "{""note"":""it's 书!""}"`,
+    'a guide for Windows PowerShell': [
+      'curl.exe -X POST "http://shop.test/orders?a=%20&b=[1]" -H \'Content-Type: application/json\'',
+      raw`-d '{\"note\":\"it''s 书!\"}'`,
+    ].join(' `\n  '),
     Postman: raw`curl --location --globoff 'shop.test/orders?a=%20&b=[1]' \
 --header 'Content-Type: application/json' \
 --data '{
@@ -65,6 +69,29 @@ describe('reading a curl command', () => {
     const body = `{"id":1851234567890123777,"\${key}":"\${run} $\${run}"}`;
     assert.equal(stringifyExact(expandJson(readCurl(`curl shop.test --json '${body}'`).request.json, {})), body);
     assert.equal(readCurl(`curl shop.test --json '[19.90]'`).request.body, '[19.90]');
+  });
+
+  it('keeps the backslashes of a bash command, and says so if it may be meant for Windows PowerShell', () => {
+    for (const [program, body, notes] of [
+      ['curl', raw`{\"a\":1}`, /backslashes .* Windows PowerShell/],
+      ['curl.exe', raw`a=\"b\"`, /backslashes .* Windows PowerShell/],
+      ['curl', raw`{"a":"{\"b\":1}"}`, /^$/],
+      ['curl.exe', raw`{"a":"{\"b\":1}"}`, /^$/],
+    ]) {
+      const imported = readCurl(`${program} shop.test -H 'Content-Type: text/plain' -d '${body}'`);
+      assert.equal(imported.request.body, body);
+      assert.match(imported.notes.map(({ en }) => en).join(), notes);
+    }
+  });
+
+  it('recovers any JSON that is escaped for Windows PowerShell', () => {
+    const property = fc.property(textOf(...'a书 \'"\\^$%{}`'), (note) => {
+      const escaped = JSON.stringify({ note })
+        .replace(/(\\*)"/g, '$1$1\\"')
+        .replaceAll("'", "''");
+      assert.deepEqual(expandJson(readCurl(`curl.exe shop.test --json '${escaped}'`).request.json, {}), { note });
+    });
+    fc.assert(property, { seed: 1, numRuns: 200 });
   });
 
   it('says what is unsupported, without quoting any value', () => {

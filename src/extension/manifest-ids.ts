@@ -142,6 +142,7 @@ export const settingKeys = [
   'search.seconds',
   'language',
   'sandbox.servers',
+  'sandbox.lowerCaseTableNames',
   'inspector.lockKeys',
   'inspector.ignoreKeys',
   'pythonPath',

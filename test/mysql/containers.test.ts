@@ -19,6 +19,15 @@ describe('MySQL in a container', () => {
     assert.equal(await query(sandbox, 'mysql', 'SELECT n FROM kept'), '42');
   });
 
+  for (const kind of ['mysql', 'mariadb'] as const)
+    it(`lets ${kind} ignore the case of table names, also after a restart`, async () => {
+      const settings = { sandbox: { lowerCaseTableNames: true } };
+      sandbox = await testSandbox([kind], { runtime: 'containers', settings });
+      await query(sandbox, kind, 'CREATE TABLE qrtz_locks AS SELECT 42 AS n');
+      await sandbox.inject({ kind: 'restart', server: kind });
+      assert.equal(await query(sandbox, kind, 'SELECT n FROM QRTZ_LOCKS'), '42');
+    });
+
   it("uses MariaDB's image, and says so, if its own cannot be pulled", async () => {
     const images = { ...standInImages, mysql: `127.0.0.1:${await freePort()}/mysql:8.4` };
     sandbox = await testSandbox(['mysql'], { runtime: 'containers', settings: { images } });

@@ -203,6 +203,11 @@ export const appFile = v.strictObject({
     'Whether Redis requires a password. Set it to false if the service cannot be given one. Only programs on this machine can then connect without it. Default: true.',
     'Redis 是否需要密码。如果服务无法配置密码，请设为 false，此时只有本机的程序可以免密码连接。默认为 true。',
   ),
+  lowerCaseTableNames: optional(
+    v.boolean(),
+    'Whether MySQL and MariaDB ignore the case of table and database names, as they do on Windows. Default: false.',
+    'MySQL 和 MariaDB 是否像在 Windows 上一样忽略表名和数据库名的大小写。默认为 false。',
+  ),
   ready: optional(
     readyRequests,
     'One or more read-only requests that return a status below 400 when an instance is ready. By default, an instance is ready when its port is open.',

@@ -15,6 +15,10 @@ export const ownDatabases = ({ config }: App): string[] => [
   ...new Set(Object.values(config.services ?? {}).flatMap(({ database }) => database ?? [])),
 ];
 
+/** Returns a database's name as the server lists it. MySQL may store names in lower case. */
+export const listedName = (listed: ReadonlyMap<string, number> | undefined, name: string): string =>
+  listed?.has(name) ? name : name.toLowerCase();
+
 /** Returns the server that a service's `DATABASE_URL` and SQL refer to by default. */
 export function sqlServerOf({ config, servers }: App, service?: string): InspectedKind | undefined {
   const kinds = servers.filter(isDatabase);

@@ -1,7 +1,7 @@
 /** Points the service, later steps and the invariants at the database that the SQL files have created. */
 import type { InspectedKind } from '../../common/protocol/inspector/records.ts';
 import { text } from '../../common/protocol/text.ts';
-import { ownDatabases } from './databases.ts';
+import { listedName, ownDatabases } from './databases.ts';
 import type { AppSandbox } from './sandbox.ts';
 
 export class DefaultDatabases {
@@ -29,7 +29,8 @@ export class DefaultDatabases {
     const [server, endpoint] = [data.get(kind), endpoints.get(kind)];
     if (!server?.databases || !endpoint?.database || this.#settled.has(kind)) return;
     const tables = await server.databases();
-    for (const name of ownDatabases(app)) if (name !== endpoint.database) tables.delete(name);
+    for (const name of ownDatabases(app).map((one) => listedName(tables, one)))
+      if (name !== endpoint.database) tables.delete(name);
     const initial = this.#initial.get(kind)?.database ?? '';
     // Once a step has relied on the default database, changing it would hide that step's work.
     if (tables.get(endpoint.database) && (used === undefined || endpoint.database === initial))
@@ -53,12 +54,14 @@ export class DefaultDatabases {
     const { env, start, workers, scenarios } = this.#sandbox.app.config;
     const settings = JSON.stringify([env, start, workers]);
     const queries = JSON.stringify(Object.values(scenarios).map(({ noRows }) => noRows));
-    const qualifiers = [...queries.matchAll(/\b(?:FROM|JOIN) (?:`?([\w-]+)`?\.|`?\w)/gi)].map(([, name]) => name);
+    const namesIn = (source: string, pattern: RegExp): (string | undefined)[] =>
+      Array.from(source.matchAll(pattern), ([, name]) => name && listedName(tables, name));
+    const qualifiers = namesIn(queries, /\b(?:FROM|JOIN) (?:`?([\w-]+)`?\.|`?\w)/gi);
     const isPinned =
       new RegExp(`(\\}/|(database|db|db_?name|database_name)(":"|=))${initial}["? ]`, 'i').test(settings) ||
       qualifiers.includes(initial);
     if (isPinned) return undefined;
-    const inUrls = [...settings.matchAll(/\.(?:port|hosts)\}\)?\/([^"?; ]+)/g)].map(([, name]) => name);
+    const inUrls = namesIn(settings, /\.(?:port|hosts)\}\)?\/([^"?; ]+)/g);
     // A service that also uses the default database names only its additional ones.
     const usesDefault = new RegExp(`\\{${kind}\\.(url|jdbcUrl|database)\\}`).test(settings);
     const named = usesDefault ? undefined : inUrls.find((name) => tables.has(name ?? ''));

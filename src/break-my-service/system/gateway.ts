@@ -27,7 +27,7 @@ import type { Call, Callee, CallResponse, Deliver } from '../calls/call.ts';
 import { CallRelay } from '../calls/call-relay.ts';
 import type { Credentials } from '../isolation/credentials.ts';
 import { parsedBody } from './http.ts';
-import { ServerErrors } from './server-errors.ts';
+import { diagnoseMissingTable, ServerErrors } from './server-errors.ts';
 import { callStatement, type Statement, statementOf } from './statements.ts';
 
 const wires: Readonly<Record<InspectedProtocol, WireProtocol>> = { postgres, mariadb, redis, zookeeper };
@@ -273,6 +273,8 @@ export class Gateway {
     connection.transaction = isOpen
       ? (command.transaction ?? new Set<Statement['role']>()).add(statement.role)
       : undefined;
+    if (reply?.error?.code === '1146' && isToServer(connection))
+      await diagnoseMissingTable(this.#options.endpoints.get(connection.kind), reply.error);
     this.activeAt = performance.now();
     this.errors.note(connection, reply);
     await this.#interceptor?.after(command, reply);

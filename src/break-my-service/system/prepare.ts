@@ -15,12 +15,12 @@ import { AppFileError } from '../service-file/app-file-error.ts';
 import type { CommandLine, SqlStep } from '../service-file/schema.ts';
 import { rootOf, servicesOf } from '../service-file/services.ts';
 import { splitCommand } from '../service-file/syntax.ts';
-import { databaseOf, ownDatabase, ownDatabases, type SqlDatabase, type SqlTarget } from './databases.ts';
+import { databaseOf, listedName, ownDatabase, ownDatabases, type SqlDatabase, type SqlTarget } from './databases.ts';
 import { DefaultDatabases } from './default-database.ts';
 import { launchOf } from './environment.ts';
 import { Gateway } from './gateway.ts';
 import type { AppSandbox } from './sandbox.ts';
-import { explainRejection } from './server-errors.ts';
+import { explainRejection, tableCaseAdvice } from './server-errors.ts';
 import { sqlAdvice } from './sql-advice.ts';
 import { startProgram } from './start-program.ts';
 import { runRedis } from './steps.ts';
@@ -153,7 +153,8 @@ export async function runSqlFile(
       sandbox.app,
       path,
       file ? text(`${file}:${line} failed: ${why.en}`, `${file}:${line} 执行失败：${why['zh-cn']}`) : why,
-      sqlAdvice(problem, { ...options, server: service ? productName(service) : kind }),
+      (await tableCaseAdvice(sandbox.endpoints.get(kind), why.en)) ??
+        sqlAdvice(problem, { ...options, server: service ? productName(service) : kind }),
     );
   }
 }
@@ -164,7 +165,8 @@ async function requireTables(
   used: string,
   path: JsonPath,
 ): Promise<void> {
-  if ((await data.get(kind)?.databases?.())?.get(name)) return;
+  const tables = await data.get(kind)?.databases?.();
+  if (tables?.get(listedName(tables, name))) return;
   throw new AppFileError(
     app,
     path,

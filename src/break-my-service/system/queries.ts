@@ -8,6 +8,7 @@ import { AppFileError } from '../service-file/app-file-error.ts';
 import { expand, type Variables } from '../service-file/variables.ts';
 import { databaseOf, databasesOf, ownDatabases, type SqlDatabase, type SqlTarget } from './databases.ts';
 import type { AppSandbox } from './sandbox.ts';
+import { tableCaseAdvice } from './server-errors.ts';
 import { copyOf, findTable, maxCopiedRows, type Table } from './table-copies.ts';
 
 /** Reading the catalog takes longer than the query. Only columns are kept, never rows. */
@@ -88,7 +89,8 @@ async function adviceFor(
   message: string,
   unknown: readonly (readonly string[])[],
 ): Promise<Text | undefined> {
-  if (ownDatabases(sandbox.app).length === 0) return undefined;
+  const aboutCase = await tableCaseAdvice(sandbox.endpoints.get(home.kind), message);
+  if (aboutCase || ownDatabases(sandbox.app).length === 0) return aboutCase;
   if (/^operator does not exist:.* text\b/.test(message)) {
     return text(
       'An enum from another database is read as text. Cast the other value too, as in status::text.',

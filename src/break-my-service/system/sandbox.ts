@@ -69,7 +69,8 @@ export async function withSandbox<T>(options: AppOptions, use: (sandbox: AppSand
     const wanted = await Promise.all(
       options.app.servers.map(async (kind) => ({ kind, ...(await accessFor(undefined, kind, () => {})) })),
     );
-    const servers = await startServers(set, wanted, { ...options, progress: ({ text }) => options.progress(text) });
+    const serverOptions: ServerOptions = { ...options, progress: ({ text }) => options.progress(text) };
+    const servers = await startServers(set, wanted, serverOptions, options.app.config);
     const endpoints = new Map<InspectedKind, Endpoint>();
     for (const { kind, node, password } of servers) {
       const account = await applicationAccount(kind, node.endpoint, password);

@@ -2,8 +2,10 @@
 import type { InspectedKind } from '../../common/protocol/inspector/records.ts';
 import { protocolOf, serverName } from '../../common/protocol/server-kinds.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
+import type { Endpoint } from '../../servers/core/admin.ts';
 import type { DecodedReply } from '../../servers/instrumentation/wire/decoder.ts';
 import { problemOf as mariaDbProblem } from '../../servers/mariadb/script-session.ts';
+import { tableInOtherCase } from '../../servers/mariadb/table-case.ts';
 import { problemOf as postgresProblem } from '../../servers/postgres/script-session.ts';
 
 export interface Rejection {
@@ -18,6 +20,23 @@ const secondary = /^(?:25P02|skipped|EXECABORT|NOSCRIPT|BUSYGROUP)$/;
 export function rejectionOf(connection: Rejection['connection'], reply: DecodedReply | undefined): Rejection[] {
   const isRelevant = connection.kind !== 'http' && connection.kind !== 'zookeeper';
   return isRelevant && reply?.error && !secondary.test(reply.error.code) ? [{ connection, error: reply.error }] : [];
+}
+
+/** Returns the cause and the next step if a table is missing only because of the case of its name. */
+export async function tableCaseAdvice(server: Endpoint | undefined, message: string): Promise<Text | undefined> {
+  const table = server && (await tableInOtherCase(server, message));
+  if (!table) return undefined;
+  return text(
+    `The table ${table} differs only in case, and this server's table names are case-sensitive. To ignore case, as on Windows and macOS, add "lowerCaseTableNames": true to the service file.`,
+    `表 ${table} 与它只有大小写不同，而该服务器的表名区分大小写。如需像在 Windows 和 macOS 上一样忽略大小写，请在服务文件中添加 "lowerCaseTableNames": true。`,
+  );
+}
+
+const diagnoses = new WeakMap<Rejection['error'], Text | undefined>();
+
+/** Asks the server about a missing table before the service receives the error and can change the schema. */
+export async function diagnoseMissingTable(server: Endpoint | undefined, error: Rejection['error']): Promise<void> {
+  diagnoses.set(error, await tableCaseAdvice(server, error.message));
 }
 
 function adviceFor(kind: InspectedKind, code: string): Text {
@@ -52,9 +71,10 @@ function adviceFor(kind: InspectedKind, code: string): Text {
 }
 
 /** Returns the server's whole error, followed by the next step. */
-export function explainRejection({ connection, error: { code, message, detail } }: Rejection): Text {
+export function explainRejection({ connection, error }: Rejection): Text {
+  const { code, message, detail } = error;
   const kind = connection.kind as InspectedKind;
-  const [server, advice] = [serverName(kind), adviceFor(kind, code)];
+  const [server, advice] = [serverName(kind), diagnoses.get(error) ?? adviceFor(kind, code)];
   const whole = `${kind === 'redis' ? '' : `${code} `}${message}${detail ? ` (${detail})` : ''}`.replace(/\.$/, '');
   return text(
     `${server} returned an error: ${whole}. ${advice.en}`,

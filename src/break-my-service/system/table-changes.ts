@@ -32,7 +32,8 @@ export async function watchTables(sandbox: AppSandbox): Promise<() => Promise<Ta
 }
 
 export function tableName(app: App, database: string | undefined, table: string): string {
-  return (database && ownDatabases(app).includes(database) ? `${database}.${table}` : table).toLowerCase();
+  const isOwn = ownDatabases(app).some((one) => one.toLowerCase() === database?.toLowerCase());
+  return (isOwn ? `${database}.${table}` : table).toLowerCase();
 }
 
 /** Splits a {@link tableName}. The database is empty unless it is a service's own. */

@@ -57,6 +57,7 @@ export const settings = v.object({
     v.object({
       /** The servers that the sandbox starts. */
       servers: v.optional(v.pipe(v.array(v.picklist(inspectedKinds)), v.minLength(1)), commonKinds),
+      lowerCaseTableNames: v.optional(v.boolean(), false),
     }),
     {},
   ),

@@ -83,7 +83,7 @@ async function assemble(options: SandboxOptions, resources: Resource[]): Promise
     [...new Set(kinds)].map(async (kind) => ({ kind, ...(await accessFor(workspace, kind, notify)) })),
   );
   const services = own(new ServerSet({ log }));
-  const servers = await startServers(services, wanted, options);
+  const servers = await startServers(services, wanted, options, settings.sandbox);
   for (const notice of fallbackNotices(servers.map(({ node }) => node))) notify(notice);
 
   progress({ text: text('Connecting the Inspector', '正在连接检查器') });

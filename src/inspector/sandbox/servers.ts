@@ -34,6 +34,7 @@ export async function startServers(
   services: ServerSet,
   wanted: readonly WantedServer[],
   { settings, owner, signal, progress, log }: ServerOptions,
+  { lowerCaseTableNames }: { readonly lowerCaseTableNames?: boolean | undefined },
 ): Promise<SandboxServer[]> {
   progress({ text: text('Choosing a runtime', '正在选择运行方式') });
   await unlessAborted(signal, sweep(log));
@@ -43,7 +44,8 @@ export async function startServers(
   // A sandbox stores no histories, so the history folder does not need to be writable.
   const applied: Settings = { ...settings, runtime: choice, historyFolder: '' };
   const runtime = await unlessAborted(signal, chooseRuntime(applied, owner, kinds));
-  const specs = wanted.map((server) => ({ ...server, id: server.kind, purpose: 'sandbox' }) satisfies ServerSpec);
+  const purpose = lowerCaseTableNames ? 'lower-case-sandbox' : 'sandbox';
+  const specs = wanted.map((server) => ({ ...server, id: server.kind, purpose }) satisfies ServerSpec);
   await services.start(runtime, specs, signal, progress);
   return [...services.pick(specs).values()];
 }

@@ -73,9 +73,9 @@ export interface Peers {
 
 /**
  * The server's intended use, which determines its configuration. A sandbox server stores data for the user's own
- * applications.
+ * applications. In a 'lower-case-sandbox', MySQL and MariaDB also ignore the case of table names.
  */
-export type Purpose = 'lab' | 'sandbox';
+export type Purpose = 'lab' | 'sandbox' | 'lower-case-sandbox';
 
 export interface ServerExecutable {
   readonly origin: InstallSource;

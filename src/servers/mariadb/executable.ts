@@ -3,6 +3,7 @@ import type { InstallSource } from '../../common/platform/executables/install-hi
 import type { Purpose, ServerExecutable } from '../core/executable.ts';
 import { installArguments, usualPaths } from './installation.ts';
 import { localServer, type Product, versionOf } from './local-server.ts';
+import { caseArguments } from './table-case.ts';
 
 const histories = ['statements', 'waits', 'stages', 'transactions'].flatMap((events) => [
   `events-${events}-history`,
@@ -30,6 +31,7 @@ export const mariaDbArguments = (purpose: Purpose): readonly string[] => [
   // MariaDB 11.4 and later offer TLS by default. Most drivers accept, and encrypted statements cannot be recorded.
   '--skip-ssl',
   '--character-set-server=utf8mb4',
+  ...caseArguments(purpose),
   ...smallPerformanceSchema,
   ...(purpose === 'lab' ? [] : sandboxInstruments),
   '--innodb-buffer-pool-size=32M',
@@ -62,11 +64,11 @@ export async function findMariaDb(): Promise<Product> {
     server,
     installer,
     version: async () => (await versionOf(server)).replace('-MariaDB', ''),
-    installArguments: (data) => installArguments(installer, data),
+    installArguments: (data, purpose) => installArguments(installer, data, process.platform, caseArguments(purpose)),
     serverArguments: mariaDbArguments,
     dropUsers(purpose) {
       // In a sandbox, delete only the initial accounts, so that the user's accounts are preserved across restarts.
-      const unwanted = purpose === 'sandbox' ? `User IN ('', 'root', 'lab')` : `User <> 'mariadb.sys'`;
+      const unwanted = purpose === 'lab' ? `User <> 'mariadb.sys'` : `User IN ('', 'root', 'lab')`;
       return [`DELETE FROM mysql.global_priv WHERE ${unwanted}`, 'FLUSH PRIVILEGES'];
     },
   };

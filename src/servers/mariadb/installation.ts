@@ -22,6 +22,7 @@ export async function installArguments(
   installer: string,
   data: string,
   platform: NodeJS.Platform = process.platform,
+  serverArguments: readonly string[] = [],
 ): Promise<string[]> {
   if (platform === 'win32') return [`--datadir=${data}`];
   return [
@@ -30,6 +31,7 @@ export async function installArguments(
     '--auth-root-authentication-method=normal',
     '--skip-test-db',
     '--innodb-log-file-size=16M',
+    ...serverArguments,
     `--datadir=${data}`,
     // Resolve the real path, because Homebrew's bin folder contains only a symlink to the script.
     `--basedir=${dirname(dirname(await realpath(installer)))}`,

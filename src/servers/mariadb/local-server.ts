@@ -21,7 +21,7 @@ export interface Product {
   version(): Promise<string>;
   /** The program that creates a data directory. */
   readonly installer: string;
-  installArguments(data: string): Promise<string[]>;
+  installArguments(data: string, purpose: Purpose): Promise<string[]>;
   serverArguments(purpose: Purpose): readonly string[];
   /** Returns the statements that remove the initial accounts and 'lab'. */
   dropUsers(purpose: Purpose): readonly string[];
@@ -46,20 +46,22 @@ function runningAs(
 }
 
 /**
- * Returns the path of the template data directory.
+ * Returns the path of the template data directory. Labs share the usual sandbox's template.
  * @throws HumanError 'install-db-failed' if the directory cannot be initialized.
  */
-async function preparedData(product: Product, owner: Account | undefined): Promise<string> {
+async function preparedData(product: Product, owner: Account | undefined, purpose: Purpose): Promise<string> {
   const { kind, server, installer } = product;
+  const suffix = purpose === 'lower-case-sandbox' ? '-lower-case' : '';
   return cachedTemplate({
-    of: [kind, `${(await product.version()).split('-')[0]}-${Math.round((await stat(server)).mtimeMs)}`],
+    of: [kind, `${(await product.version()).split('-')[0]}-${Math.round((await stat(server)).mtimeMs)}${suffix}`],
     account: owner,
     async load(folder) {
       await stat(join(folder, 'data', 'ibdata1'));
       return join(folder, 'data');
     },
     async make(folder) {
-      const { args, account } = runningAs(product, owner, await product.installArguments(join(folder, 'data')));
+      const own = await product.installArguments(join(folder, 'data'), purpose === 'lab' ? 'sandbox' : purpose);
+      const { args, account } = runningAs(product, owner, own);
       try {
         await runCommand(installer, args, { ...account, cwd: folder, timeout: 180_000, windowsHide: true });
       } catch (error) {
@@ -99,7 +101,7 @@ export function localServer(origin: ServerExecutable['origin'], find: () => Prom
       const product = await find();
       const account = await accountFor('mysql', 'nobody');
       const data = join(folder, 'data');
-      const from = await unlessAborted(signal, preparedData(product, account));
+      const from = await unlessAborted(signal, preparedData(product, account, purpose));
       const file = join(folder, 'users.sql');
       await writeFile(file, users(product, secret, purpose), { mode: 0o600 });
       if (account) for (const each of [folder, file]) await chown(each, account.uid, account.gid);

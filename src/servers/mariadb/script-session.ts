@@ -157,10 +157,10 @@ export class MariaDbScriptSession implements ScriptSession {
         `SELECT table_name, table_schema = '${name}' FROM information_schema.tables WHERE table_schema IN (DATABASE(), '${name}')`,
       );
       const uses = this.#script.matchAll(new RegExp(`(?:INTO|UPDATE|--) ${prefix}\`?([^\\s\`(]+)`, 'gi'));
-      const used = new Set(Array.from(uses, ([, table]) => table));
+      const used = new Set(Array.from(uses, ([, table]) => table?.toLowerCase()));
       const isAlias =
         tables.every(([, isOwn]) => isOwn === '0') &&
-        tables.some(([table = '']) => used.has(bytesOf(table))) &&
+        tables.some(([table = '']) => used.has(bytesOf(table).toLowerCase())) &&
         !new RegExp(`CREATE TABLE (?:IF NOT EXISTS )?${prefix}`, 'i').test(this.#script);
       this.#aliases.set(name, isAlias);
       if (isAlias) this.#options.note(text(`${name} is read as the current database`, `${name} 按当前数据库处理`));

@@ -12,6 +12,7 @@ import type { Purpose, ServerExecutable } from '../core/executable.ts';
 import { isOlder } from '../core/versions.ts';
 import { findMariaDb } from '../mariadb/executable.ts';
 import { localServer, type Product, versionOf } from '../mariadb/local-server.ts';
+import { caseArguments } from '../mariadb/table-case.ts';
 
 /** Arguments that override MySQL's defaults in both local processes and containers. */
 export function mySqlArguments(purpose: Purpose): string[] {
@@ -26,6 +27,7 @@ export function mySqlArguments(purpose: Purpose): string[] {
     // Some builds default to utf8mb3.
     '--character-set-server=utf8mb4',
     '--collation-server=utf8mb4_0900_ai_ci',
+    ...caseArguments(purpose),
     // A reset reads each table's next AUTO_INCREMENT value, which MySQL otherwise caches for a day.
     '--information-schema-stats-expiry=0',
     '--innodb-buffer-pool-size=64M',
@@ -80,8 +82,8 @@ function mySql(server: string, version: string): Product {
     server,
     installer: server,
     version: () => Promise.resolve(version),
-    installArguments: (data) =>
-      Promise.resolve(['--no-defaults', '--initialize-insecure', ...serverArguments('sandbox'), `--datadir=${data}`]),
+    installArguments: (data, purpose) =>
+      Promise.resolve(['--no-defaults', '--initialize-insecure', ...serverArguments(purpose), `--datadir=${data}`]),
     serverArguments,
     dropUsers: () => [`DROP USER IF EXISTS root@localhost, lab@'127.0.0.1'`],
     // The account may be unable to read an installation in root's home folder.

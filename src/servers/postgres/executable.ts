@@ -28,7 +28,7 @@ export const postgresSettings: Readonly<Record<string, string>> = {
 };
 
 /** Overrides {@link postgresSettings}. */
-export const settingsByPurpose: Readonly<Record<Purpose, Readonly<Record<string, string>>>> = {
+const settingsByPurpose: Readonly<Record<'lab' | 'sandbox', Readonly<Record<string, string>>>> = {
   // A search starts many servers with tiny tables, and every run creates new tables and sessions.
   lab: {
     shared_buffers: '16MB',
@@ -45,6 +45,9 @@ export const settingsByPurpose: Readonly<Record<Purpose, Readonly<Record<string,
     'distributed_lab.own': 'off',
   },
 };
+
+export const settingsFor = (purpose: Purpose): Readonly<Record<string, string>> =>
+  settingsByPurpose[purpose === 'lab' ? purpose : 'sandbox'];
 
 /** Converts settings to `-c name=value` arguments. */
 export function postgresArguments(settings: Readonly<Record<string, string>>): string[] {
@@ -125,7 +128,7 @@ export const postgresExecutable: ServerExecutable = {
     if (account) await chown(folder, account.uid, account.gid);
     if (!existsSync(data)) await takeDataDirectory(prepared, data, signal);
     const endpoint = { host: '127.0.0.1', port, user: 'lab', password: prepared.secret, database: 'postgres' };
-    const args = ['-D', data, ...postgresArguments({ ...processSettings(port), ...settingsByPurpose[purpose] })];
+    const args = ['-D', data, ...postgresArguments({ ...processSettings(port), ...settingsFor(purpose) })];
     return { command, args, environment: postgresEnvironment, account, leavesSharedMemory: true, endpoint };
   },
 

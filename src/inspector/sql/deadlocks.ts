@@ -1,6 +1,7 @@
 /**
  * Finds the transactions in a deadlock that the server has resolved. Postgres lists them in its error. InnoDB describes
- * only its latest deadlock, in a report that arrives with a sample.
+ * only its latest deadlock, in a report that arrives with a sample. Older MariaDB releases name the wrong victim in that
+ * report (MDEV-37977), so the victim is the session that received the error.
  */
 import { analyze } from '../../common/sql/analyze.ts';
 import { changesSchema, lockFunctionOf, locksRows, mayWait } from '../../common/sql/predicates.ts';
@@ -118,8 +119,7 @@ export class Deadlocks {
       this.#reports.delete(report);
       const time = Math.min(to, to - report.age + second / 2);
       const isCounted = report.parties.some(
-        ({ session, isVictim }) =>
-          isVictim && (this.#failedAt.get(session) ?? Number.NEGATIVE_INFINITY) >= from - report.age,
+        ({ session }) => (this.#failedAt.get(session) ?? Number.NEGATIVE_INFINITY) >= from - report.age,
       );
       if (isCounted) continue;
       const isPast = time < 0 || report.age > patience.unsampled;
@@ -132,7 +132,7 @@ export class Deadlocks {
     for (const [report, { from, to }] of this.#reports) {
       for (const failure of [...this.#failures].reverse()) {
         const { time, victim, others, isComplete } = failure;
-        const isOwn = report.parties.some(({ session, isVictim }) => isVictim && session === victim.session);
+        const isOwn = report.parties.some(({ session }) => session === victim.session);
         if (!isOwn || victim.statement.time > to || time < from - report.age - second) continue;
         const found = report.parties.map(({ session, statement }) =>
           executionOf(
@@ -142,8 +142,9 @@ export class Deadlocks {
         );
         if (!found.includes(victim) || (isComplete && found.includes(undefined))) continue;
         const parties = report.parties.map((party, i) => {
-          const [reported, execution] = [this.#reported(party, time, to), found[i]];
-          return execution ? { ...reported, ...partyOf(execution, party.isVictim), wait: reported.wait } : reported;
+          const isVictim = party.session === victim.session;
+          const [reported, execution] = [this.#reported({ ...party, isVictim }, time, to), found[i]];
+          return execution ? { ...reported, ...partyOf(execution, isVictim), wait: reported.wait } : reported;
         });
         const finding = this.#report(parties, time);
         for (const execution of found) if (execution) this.#explained.set(siteOf(execution), finding);

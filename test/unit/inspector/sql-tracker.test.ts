@@ -59,6 +59,26 @@ describe('the SQL tracker', () => {
     assert.deepEqual(listed(), batch);
   });
 
+  it("takes a deadlock's victim from the error, although an older MariaDB reports the other party", () => {
+    connect('mariadb', '2')('DELETE FROM a');
+    connect('mariadb', '1')('DELETE FROM b', { error: { code: '1213', message: '' }, transaction: 'idle' });
+    const parties = [
+      { session: '1', name: '', statement: 'DELETE FROM b', isVictim: false, wanted: undefined, held: [] },
+      { session: '2', name: '', statement: 'DELETE FROM a', isVictim: true, wanted: undefined, held: [] },
+    ];
+    const sample = {
+      kind: 'sql',
+      sessions: [],
+      prepared: [],
+      advisoryLocks: [],
+      deadlock: { id: '1', age: 0, parties },
+    };
+    for (let i = 0; i < 2; i++, now += 2e9) inspector.sample('mariadb', sample, { from: ++now, to: ++now });
+    const [found, ...others] = warnings();
+    assert.deepEqual([found.count, others], [1, []]);
+    assert.match(found.evidence.at(-1).text.en, /session 1\) was chosen as the victim/);
+  });
+
   for (const candidates of [1, 2]) {
     it(`reports a deadlock without samples, with ${candidates} possible other parties`, () => {
       for (let i = 0; i < candidates; i++) connect('mariadb', `2${i}`)('DELETE FROM a');

@@ -30,7 +30,7 @@ const signatures = {
   refused: /^(ECONNREFUSED|EHOSTUNREACH|ENETUNREACH|EADDRNOTAVAIL)/,
   unknownDatabase: /^(3D000|08P01 no such database|ER_BAD_DB_ERROR)|DB index is out of range|SELECT is not allowed/,
   privilege: /^(42501|ER_\w+ACCESS_DENIED_ERROR)|NOPERM/,
-  clientCertificate: /alert (certificate|bad certificate|unknown ca)|valid client certificate/,
+  clientCertificate: /alert (certificate|bad certificate|unknown ca|handshake failure)|valid client certificate/,
   hostRule: /pg_hba\.conf|^ER_HOST_NOT_PRIVILEGED|DENIED Redis/,
   tlsRequired: /insecure transport/,
   login:

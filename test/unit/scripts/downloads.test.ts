@@ -4,6 +4,7 @@ import { existsSync } from 'node:fs';
 import { chmod, readFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import { delimiter } from 'node:path';
+import { mock } from 'node:test';
 import { downloadPackage } from '../../../scripts/setup/consul.ts';
 import { compareVersions, goVersion, provideGo, requiredGo } from '../../../scripts/setup/go.ts';
 import { scratchFolder } from '../../support/scratch-folder.ts';
@@ -41,6 +42,9 @@ describe('the downloads for the tests @posix', () => {
     }));
 
   it('refuse a Go from GOPROXY that has another checksum', async () => {
+    // The step's failure would look like a real one in the output.
+    mock.method(console, 'log', () => {});
+    using _ = { [Symbol.dispose]: () => mock.restoreAll() };
     await using proxy = createServer((_, response) => response.end('a login page'));
     await once(proxy.listen(0, '127.0.0.1'), 'listening');
     const variables = { GOPROXY: `http://127.0.0.1:${proxy.address().port},direct`, NO_PROXY: '*', no_proxy: '*' };

@@ -40,19 +40,20 @@ const ends = new Map<string | undefined, Promise<void>>();
 
 async function setUp(needs: ReadonlyMap<string, Promise<unknown>>): Promise<void> {
   const turn = takeTurn();
-  await Promise.allSettled(needs.values());
+  // Installing uses both cores. The delay lets the stages that it made ready compete for its lanes.
+  await laneOf(-1)(() => Promise.allSettled(needs.values()).then(() => delay(0)), 2).catch(() => {});
   times.push({ name: 'set-up', from: 0, to: performance.now() });
   turn.end();
 }
 
-async function runStage({ name, needs, run, after, exclusive }: Stage, rank: number): Promise<void> {
+async function runStage({ name, needs, run, after, exclusive, isLongest }: Stage, rank: number): Promise<void> {
   const ready = Promise.all(needs.map((need) => provided.get(need)));
   await Promise.allSettled([ready, ...(exclusive ? ends.values() : [ends.get(after)])]);
   const turn = takeTurn();
   turn.write(heading(name));
   let from: number | undefined;
   const lane: Lane = (work, width) =>
-    laneOf(rank)(() => {
+    laneOf(isLongest ? -1 : rank)(() => {
       from ??= performance.now();
       return work();
     }, width);

@@ -11,7 +11,7 @@ import { suites } from './suites.ts';
 import type { Tally } from './tally.ts';
 import { oneFailed, onePassed } from './tally.ts';
 
-export interface Stage extends Pick<Suite, 'name' | 'needs' | 'after' | 'exclusive'> {
+export interface Stage extends Pick<Suite, 'name' | 'needs' | 'after' | 'exclusive' | 'isLongest'> {
   /** Runs the stage in `lane` and sends its output to `write`. */
   readonly run: (lane: Lane, write: Write) => Promise<Tally>;
 }

@@ -35,6 +35,8 @@ export interface Suite {
   readonly perTest?: string;
   /** Glob pattern for files that use more than one core and therefore take two lanes. */
   readonly wide?: string;
+  /** Whether the suite gets its lanes before all other stages, because the run would otherwise end waiting for it. */
+  readonly isLongest?: boolean;
   /** Name of a suite that must finish first. It must be listed before this suite. */
   readonly after?: string;
   /**
@@ -107,6 +109,7 @@ export const suites: readonly Suite[] = [
     exhaustive: 'test/e2e/{first-lab,lesson-sample,multiple-services,privacy,redis-deployment}.test.ts',
     // These tests run both an editor and a browser.
     wide: '**',
+    isLongest: true,
     byDefault: { files: [`test/e2e/{${mainPaths.join(',')}}.test.ts`] },
   },
   {

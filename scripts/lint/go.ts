@@ -55,7 +55,9 @@ export const goVet: Check = async (files, context) => {
   return problems.filter(({ file }) => !exemptFiles.has(file));
 };
 
-const vet = (cwd: string): Promise<Problem[]> => runTool('go', ['vet', '.'], { cwd, env: { GOWORK: 'off' } });
+/** go vet compiles every dependency, which takes much longer with optimizations and debug information. */
+const vetArguments = ['vet', '-gcflags=all=-N -l -dwarf=false', '.'];
+const vet = (cwd: string): Promise<Problem[]> => runTool('go', vetArguments, { cwd, env: { GOWORK: 'off' } });
 
 function isInModule(repository: string, folder: string): boolean {
   return existsSync(join(repository, folder, 'go.mod')) || (folder !== '.' && isInModule(repository, dirname(folder)));

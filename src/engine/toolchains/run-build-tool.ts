@@ -5,6 +5,7 @@ import { createInterface } from 'node:readline';
 import spawn from 'cross-spawn';
 import { downloadEnvironment } from '../../common/platform/downloads/http-proxy.ts';
 import { toolchainHint } from '../../common/platform/executables/toolchains.ts';
+import { unlessAborted } from '../../common/platform/timeouts.ts';
 import { HumanError } from '../../common/protocol/errors.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
 import { redactOutput } from '../../common/redaction/process-secrets.ts';
@@ -43,7 +44,7 @@ export function runIn(
       });
     }
     // A descendant can keep the pipes open after the tool has exited.
-    const [code, killedBy] = await once(child, 'close', { signal }).catch((error: NodeJS.ErrnoException) => {
+    const [code, killedBy] = await unlessAborted(signal, once(child, 'close')).catch((error: NodeJS.ErrnoException) => {
       throw error.code === 'ENOENT' ? noBuilder(name, program) : error;
     });
     if (code !== 0) throw buildError(name, program, output, killedBy ?? `exit code ${code}`);

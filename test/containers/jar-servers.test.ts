@@ -13,7 +13,7 @@ import { endTransaction, prepare, producersOf } from '../../src/servers/rocketmq
 import { releaseAll } from '../../src/servers/runtimes/cleanup/sweep.ts';
 import { assertObserverReconnects } from '../contract/support/reconnects.ts';
 import { containersRuntime, processesRuntime, startOptions, uniqueId } from '../contract/support/runtimes.ts';
-import { isLoopback, pidListeningOn, socketsListenedOnBy } from '../contract/support/system-probes.ts';
+import { isLoopback, socketsOfServerOn } from '../contract/support/system-probes.ts';
 import { isFullSuite } from '../support/full-suite.ts';
 import { type Running, stillRunning, treeOf, untilNone } from '../support/processes.ts';
 
@@ -48,7 +48,7 @@ for (const [kind, put, key, value] of [
         try {
           const node = await testRuntime.runtime.start(uniqueId(kind), kind, startOptions());
           assert.match(node.version, /^\d+\.\d+\.\d+$/);
-          const sockets = socketsListenedOnBy(pidListeningOn(node.endpoint.port) ?? 0);
+          const sockets = socketsOfServerOn(node.endpoint.port);
           assert.ok(sockets.length > 0 && sockets.every(isLoopback), JSON.stringify(sockets));
           const empty = await service.fingerprint(node.endpoint);
           await assertObserverReconnects(node, key, value, () => put(node.endpoint));

@@ -16,13 +16,7 @@ import {
   uniqueId,
 } from '../contract/support/runtimes.ts';
 import { connect, serverOperations } from '../contract/support/server-operations.ts';
-import {
-  foldersOf,
-  isLoopback,
-  listening,
-  pidListeningOn,
-  socketsListenedOnBy,
-} from '../contract/support/system-probes.ts';
+import { foldersOf, isLoopback, socketsOfServerOn } from '../contract/support/system-probes.ts';
 import { untilNone } from '../support/processes.ts';
 
 const runtimes: Record<string, (kind: ServerKind) => TestRuntime | Promise<TestRuntime>> = {
@@ -86,11 +80,10 @@ for (const kind of [...commonKinds, 'mariadb'] as const) {
     });
 
     itOnRuntimes('listens on loopback only', async ({ node }) => {
-      const sockets = listening().filter(({ port }) => port === node.endpoint.port);
+      const sockets = socketsOfServerOn(node.endpoint.port);
       assert.notEqual(sockets.length, 0);
-      const listened = [...sockets, ...socketsListenedOnBy(pidListeningOn(node.endpoint.port) ?? 0)];
       assert.deepEqual(
-        listened.filter((socket) => !isLoopback(socket)),
+        sockets.filter((socket) => !isLoopback(socket)),
         [],
       );
     });

@@ -92,6 +92,14 @@ export function socketsListenedOnBy(pid: number): Listening[] {
   return listening().filter(({ inode }) => inodes.has(inode));
 }
 
+/**
+ * Returns the sockets on a port, and the other listening sockets of the process that owns them. Only root can find the
+ * process behind a container's port.
+ */
+export function socketsOfServerOn(port: number): Listening[] {
+  return [...listening().filter((socket) => socket.port === port), ...socketsListenedOnBy(pidListeningOn(port) ?? 0)];
+}
+
 /** Returns the temporary folders of the server with this ID. */
 export function foldersOf(id: string): string[] {
   return readdirSync(tmpdir()).filter((name) => name.startsWith(`distributed-lab-${id}-`));

@@ -4,8 +4,7 @@
  * verdict, the script does not retry the run. Instead, the script prints the path to the history and exits with code 1.
  * Usage: npm run record [-- <lab>…]
  */
-import { globSync, readFileSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
+import { readFileSync } from 'node:fs';
 import type { SessionContext } from '../src/cli/with-lab-session.ts';
 import { mine } from '../src/common/protocol/client-ids.ts';
 import { isFailure } from '../src/common/protocol/scene-evidence.ts';
@@ -13,7 +12,7 @@ import type { Lab } from '../src/course/lab.ts';
 import { withAnswerFile } from '../src/course/verification/sample-answers.ts';
 import { labs as all } from '../src/labs/index.ts';
 import { retryInfrastructureFailures } from '../test/support/infrastructure-retry.ts';
-import { type Code, codesOf, isAsClaimed, keep, type Run, recordingsOf, runsOf } from '../test/support/recordings.ts';
+import { type Code, codesOf, isAsClaimed, keep, keepOnly, type Run, runsOf } from '../test/support/recordings.ts';
 import { historyFolder, withLabs } from '../test/support/with-labs.ts';
 import { exitWithUsage } from './usage.ts';
 
@@ -67,8 +66,7 @@ await withLabs(labs, async (bench) => {
     const codes = codesOf(lab);
     if (codes.some((code) => firstStaleRun(lab, code))) await bench.session.open(lab.id, bench.signal, () => {});
     const runs = await Promise.all(codes.map((code) => recordCode(bench, lab, code)));
-    const files = new Set(runs.flat().map(({ file }) => file));
-    for (const file of globSync(join(recordingsOf(lab), '**', '*.br'))) if (!files.has(file)) rmSync(file);
+    keepOnly(lab, runs.flat());
   }
 });
 console.log(`\n${runCount} runs in ${Math.round(process.uptime())} s.`);

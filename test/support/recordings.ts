@@ -3,8 +3,7 @@
  * clients and sample solutions. `npm run record` reruns only the recordings whose source code has changed.
  */
 
-import { createHash } from 'node:crypto';
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { brotliCompress, brotliDecompressSync } from 'node:zlib';
@@ -14,6 +13,9 @@ import type { HistoryEvent, Verdict } from '../../src/common/protocol/history.ts
 import { hardestFirst, isInExercise, type Lab, type Scene } from '../../src/course/lab.ts';
 import { answersOf, sourceOf } from '../../src/course/verification/sample-answers.ts';
 import type { CheckResult } from '../../src/engine/checkers/core/check-result.ts';
+import { sourceDigest } from './source-digest.ts';
+
+type Digests = Readonly<Record<string, string | undefined>>;
 
 /** A client implementation to record runs for. */
 export interface Code {
@@ -66,15 +68,15 @@ function runOf(lab: Lab, code: Code, scene: Scene): Run {
   const file = join(recordingsOf(lab), code.id, `${scene.id}.jsonl.br`);
   if (!existsSync(file)) return { code, scene, file, isCurrent: false };
   // Recordings are validated when they are saved.
-  const [header, ...lines] = brotliDecompressSync(readFileSync(file)).toString().trimEnd().split('\n');
-  const { digest } = JSON.parse(header ?? '');
+  const [, ...lines] = brotliDecompressSync(readFileSync(file)).toString().trimEnd().split('\n');
   const events = lines
     .map((line) => JSON.parse(line) as HistoryEvent)
     .sort((a, b) => a.time - b.time || a.index - b.index);
   const last = events.findLast((event) => event.type === 'verdict');
   // Do not check an aborted run, because its history is incomplete.
   const result = last?.outcome === 'aborted' ? last : scene.check(events.filter(({ type }) => type !== 'verdict'));
-  return { code, scene, file, isCurrent: digest === digestOf(lab, code, scene), judgement: result };
+  const isCurrent = digestsOf(lab)[keyOf({ code, scene })] === digestOf(lab, code, scene);
+  return { code, scene, file, isCurrent, judgement: result };
 }
 
 /** Returns whether an outcome is expected. An incorrect sample solution does not have to fail every scene. */
@@ -84,62 +86,40 @@ export function isAsClaimed({ code, scene }: Run, outcome: Verdict['outcome'] | 
 }
 
 /**
- * Saves a history as a run's recording, with a digest of the source code in its header.
+ * Saves a history as a run's recording, with a digest of the source code.
  * @throws HumanError if the history is invalid.
  */
 export async function keep(lab: Lab, { code, scene, file }: Run, history: string): Promise<void> {
   const content = readFileSync(history, 'utf8');
   parseHistory(content, history);
-  const [header = '', ...events] = content.split('\n');
-  const headerWithDigest = JSON.stringify({ ...JSON.parse(header), digest: digestOf(lab, code, scene) });
   mkdirSync(dirname(file), { recursive: true });
   // Compression can take over 100 ms, and this thread also relays the traffic of the runs still in progress.
-  writeFileSync(file, await promisify(brotliCompress)([headerWithDigest, ...events].join('\n')));
+  writeFileSync(file, await promisify(brotliCompress)(content));
+  saveDigests(lab, { ...digestsOf(lab), [keyOf({ code, scene })]: digestOf(lab, code, scene) });
+}
+
+/** Deletes the lab's recordings that belong to none of `runs`, and their digests. */
+export function keepOnly(lab: Lab, runs: readonly Run[]): void {
+  const files = new Set(runs.map(({ file }) => file));
+  for (const file of globSync(join(recordingsOf(lab), '**', '*.br'))) if (!files.has(file)) rmSync(file);
+  const saved = digestsOf(lab);
+  saveDigests(lab, Object.fromEntries(runs.map(keyOf).map((key) => [key, saved[key]])));
+}
+
+/** The digests have their own file, so that changing how they are computed rewrites no recording. */
+const digestFile = (lab: Lab): string => join(recordingsOf(lab), 'digests.json');
+const keyOf = ({ code, scene }: Pick<Run, 'code' | 'scene'>): string => `${code.id}/${scene.id}`;
+
+function digestsOf(lab: Lab): Digests {
+  return existsSync(digestFile(lab)) ? JSON.parse(readFileSync(digestFile(lab), 'utf8')) : {};
+}
+
+function saveDigests(lab: Lab, digests: Digests): void {
+  writeFileSync(digestFile(lab), `${JSON.stringify(digests, Object.keys(digests).sort(), 2)}\n`);
 }
 
 /** Returns a digest of the code under test, the lab's scene definitions and the lab's own processes. */
 function digestOf(lab: Lab, { file }: Code, { processes }: Scene): string {
   const own = processes.flatMap((process) => (process.file === undefined ? [] : [resolve(labsFolder, process.file)]));
-  const hash = createHash('sha256');
-  for (const entry of new Set([join(labsFolder, lab.id, 'lab.ts'), ...own, file])) {
-    for (const part of withImports(lab, entry)) hash.update(codeIn(lab, part));
-  }
-  return hash.digest('hex').slice(0, 16);
-}
-
-/**
- * Returns `file` and its transitive imports from src/labs, src/course/workloads and src/patterns. Checkers and fault search
- * definitions are excluded, because they do not affect a run.
- */
-function withImports(lab: Lab, file: string, found = new Set<string>()): ReadonlySet<string> {
-  found.add(file);
-  for (const [, path = ''] of codeIn(lab, file).matchAll(/\b(?:import|export) (?!type )[^;']*from '(\.[^']+)'/g)) {
-    const next = join(dirname(file), path);
-    const isOwned = /[/\\]src[/\\](labs|patterns|course[/\\]workloads)[/\\]/.test(next);
-    if (isOwned && !found.has(next) && !/\/(check-result|lab-search)\.ts'/.test(codeIn(lab, next)))
-      withImports(lab, next, found);
-  }
-  return found;
-}
-
-const string = /'(?:\\.|[^'\\\n])*'|"(?:\\.|[^"\\\n])*"|`(?:\\.|[^`\\])*`/.source;
-const comments = new RegExp(`(${string})|//.*|/\\*[\\s\\S]*?\\*/`, 'g');
-/** Matches bilingual display text. */
-const texts = new RegExp(`\\btext\\(\\s*(?:${string}),\\s*(?:${string}),?\\s*\\)`, 'g');
-const position = /^ {2}position: \d+,$/m;
-const challenges = /^(?:import .* from '\.\/challenges\.ts';| {2}challenges\b.*,)$/gm;
-const sources = new Map<string, string>();
-
-/** Returns a file's code without comments, formatting, display text, challenges or the lab's position in the course. */
-function codeIn(lab: Lab, file: string): string {
-  const known = sources.get(file);
-  if (known !== undefined) return known;
-  const code = sourceOf(lab, file)
-    .replace(comments, '$1')
-    .replace(texts, 'text()')
-    .replace(position, '')
-    .replace(challenges, '')
-    .replace(/\s+/g, ' ');
-  sources.set(file, code);
-  return code;
+  return sourceDigest([join(labsFolder, lab.id, 'lab.ts'), ...own, file], (one) => sourceOf(lab, one));
 }

@@ -8,6 +8,7 @@ import { root } from './setup/project-paths.ts';
 
 const mocha = join(root, 'node_modules', 'mocha', 'bin', 'mocha.js');
 const files = [
+  'test/unit/diagnosis.test.ts',
   'test/unit/recorded-verdicts.test.ts',
   'test/unit/recorded-summaries.test.ts',
   'test/unit/schema-tables.test.ts',

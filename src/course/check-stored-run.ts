@@ -1,11 +1,12 @@
 /** Runs a lab's checker on a stored history. */
 import { isDeepStrictEqual } from 'node:util';
 import { readHistory } from '../common/history/read.ts';
-import type { History } from '../common/protocol/history.ts';
+import type { History, Unrecorded, Verdict } from '../common/protocol/history.ts';
 import { isSearchScene } from '../common/protocol/search-result.ts';
 import { challengeOfScene, foundChallengeId } from '../common/protocol/step/moves.ts';
 import { mapStrings } from '../common/redaction/redactor.ts';
 import { mapData, wordMasker } from '../common/redaction/word-like-passwords.ts';
+import type { CheckResult } from '../engine/checkers/core/check-result.ts';
 import { checkWithoutTiming } from './found/found-challenge.ts';
 import type { Lab, Scene } from './lab.ts';
 import { challengeScene, scheduledScene } from './lab-plan.ts';
@@ -31,10 +32,22 @@ export function storedScene(lab: Lab, id: string): Scene {
   return isSearchScene(id) && search ? scheduledScene(search) : findScene(lab, id);
 }
 
+/** Returns a stored verdict with its IDs and keys. Older histories lack them, so the lab's checker finds them again. */
+export function withSubjects<V extends Unrecorded<Verdict>>(
+  lab: Lab,
+  scene: string,
+  events: History['events'],
+  verdict: V,
+): V {
+  const result = verdict.keys ? undefined : checkResultOf(lab, scene, events);
+  if (!result || result.name !== verdict.name) return verdict;
+  return { ...verdict, ids: result.ids, keys: result.keys };
+}
+
 /** Returns undefined if the checker cannot interpret the events. */
-function checkResultOf(lab: Lab, { header, events }: History): unknown {
+function checkResultOf(lab: Lab, scene: string, events: History['events']): CheckResult | undefined {
   try {
-    return storedScene(lab, header.scene).check(events);
+    return storedScene(lab, scene).check(events);
   } catch {
     return undefined;
   }
@@ -45,11 +58,15 @@ function checkResultOf(lab: Lab, { header, events }: History): unknown {
  * equal if they differ only in the masked words.
  */
 export async function maskableWords(lab: Lab, file: string, words: readonly string[]): Promise<readonly string[]> {
-  const { history } = await readHistory(file);
-  const original = checkResultOf(lab, history);
+  const { header, events } = (await readHistory(file)).history;
+  const original = checkResultOf(lab, header.scene, events);
   const keepsVerdict = (chosen: readonly string[]): boolean => {
     const mask = wordMasker(chosen);
-    const masked = checkResultOf(lab, { ...history, events: history.events.map((event) => mapData(event, mask)) });
+    const masked = checkResultOf(
+      lab,
+      header.scene,
+      events.map((event) => mapData(event, mask)),
+    );
     return isDeepStrictEqual(mapStrings(masked, mask), mapStrings(original, mask));
   };
   if (keepsVerdict(words)) return words;

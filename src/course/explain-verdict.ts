@@ -12,7 +12,7 @@ import { diagnose } from '../engine/diagnosis/diagnose.ts';
 import { ownLine } from '../engine/diagnosis/evidence.ts';
 import { type ObservedRun, PassingRuns } from '../engine/diagnosis/passing-runs.ts';
 import { SourceIndex } from '../engine/diagnosis/source-index.ts';
-import type { Scene } from './lab.ts';
+import type { Lab, Scene } from './lab.ts';
 import type { Code } from './lookup.ts';
 
 /** What a fault search knows about a failure beyond the history of one run. */
@@ -25,13 +25,14 @@ export interface SearchEvidence {
 
 /** Adds the diagnosis, and either the blamed command's call stack or the definition of a blamed operation. */
 export function explainVerdict<Run extends ObservedRun>(
+  lab: Pick<Lab, 'rules'>,
   run: Run,
   scene: Pick<Scene, 'processes'>,
   code: Code,
   search?: SearchEvidence,
 ): Run['verdict'] {
   // A search explains a verdict again and may blame another line.
-  const { stack: _, ...verdict } = diagnosed(run, scene, code, search);
+  const { stack: _, ...verdict } = diagnosed(lab, run, scene, code, search);
   const { guilty, line } = verdict;
   const blamed = run.events.find((event) => event.type === 'invoke' && event.op === guilty);
   if (blamed?.type !== 'invoke') return verdict;
@@ -57,6 +58,7 @@ function fileOf(code: Code): string {
  * meant to fail has its own explanation.
  */
 function diagnosed<Run extends ObservedRun>(
+  { rules }: Pick<Lab, 'rules'>,
   run: Run,
   scene: Pick<Scene, 'processes'>,
   code: Code,
@@ -73,6 +75,7 @@ function diagnosed<Run extends ObservedRun>(
     source: sourceText(code),
     processes: scene.processes.filter(({ file }) => file === undefined).map(({ name }) => name),
     original: search?.original,
+    rules,
   });
   return {
     ...verdict,

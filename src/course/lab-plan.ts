@@ -47,7 +47,7 @@ export function runRequestOf(lab: Lab, scene: Scene, code: Code, faultless?: boo
     label: { lab: lab.id, scene: scene.id, client: code.id },
     scripted: !isSearchScene(scene.id),
     isExpected: (outcome) => isExpected(scene, { client: code.id, faultless }, outcome),
-    explain: (run) => withSummary(lab.summarize, run.events, explainVerdict(run, scene, code)),
+    explain: (run) => withSummary(lab.summarize, run.events, explainVerdict(lab, run, scene, code)),
     faultless,
   };
 }

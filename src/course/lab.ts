@@ -6,6 +6,7 @@ import type { HistoryEvent, RunHeader, Verdict } from '../common/protocol/histor
 import type { DataAnnotations } from '../common/protocol/lab-data-annotations.ts';
 import type { Text } from '../common/protocol/text.ts';
 import type { CheckResult } from '../engine/checkers/core/check-result.ts';
+import type { LabRules } from '../engine/diagnosis/evidence.ts';
 import type { TestPlan } from '../engine/plan.ts';
 import type { Participant } from '../engine/processes/process-spec.ts';
 import type { ServerSpec } from '../engine/servers/server-spec.ts';
@@ -66,6 +67,8 @@ export interface Lab {
   readonly search?: LabSearch;
   /** Explains a run in the terms of the lab's domain. A built-in lab exports this function from its `summary.ts`. */
   readonly summarize?: Summarizer;
+  /** The diagnosis rules that know this lab's operations. A built-in lab exports them from its `diagnosis.ts`. */
+  readonly rules?: LabRules | undefined;
 }
 
 /**

@@ -10,10 +10,11 @@ async function labIn(folder: string): Promise<Lab> {
   const exported: Record<string, Lab | undefined> = await import(`./${folder}/lab.ts`);
   const lab = Object.values(exported).find((one) => one?.id === folder);
   if (!lab) throw new Error(`${folder}/lab.ts does not export a lab with the ID '${folder}'.`);
-  if (!existsSync(join(labsFolder, folder, 'summary.ts')))
-    return lab.track === 'locks' ? { ...lab, summarize: lockSummarizer() } : lab;
+  const has = (file: string): boolean => existsSync(join(labsFolder, folder, file));
+  const { rules }: Pick<Lab, 'rules'> = has('diagnosis.ts') ? await import(`./${folder}/diagnosis.ts`) : {};
+  if (!has('summary.ts')) return { ...lab, rules, ...(lab.track === 'locks' && { summarize: lockSummarizer() }) };
   const { summarize }: Required<Pick<Lab, 'summarize'>> = await import(`./${folder}/summary.ts`);
-  return { ...lab, summarize };
+  return { ...lab, rules, summarize };
 }
 
 const folders = readdirSync(labsFolder).filter((name) => existsSync(join(labsFolder, name, 'lab.ts')));

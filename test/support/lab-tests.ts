@@ -147,6 +147,7 @@ export async function assertExpected(session: LabSession, lab: Lab, choices: rea
     const { verdict, file } = await retryInfrastructureFailures(() => session.runInBackground(choice, never));
     files.push(file);
     const { expected, outcome, sentence, cause } = verdict;
+    if (outcome === 'violated') assert.ok(verdict.keys, `the verdict in ${file} has no subjects`);
     if (!expected)
       unexpected.push(`${choice.scene}, ${choice.client}: ${outcome}: ${sentence.en} ${cause?.en} ${file}`);
   }

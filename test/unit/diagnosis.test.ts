@@ -1,13 +1,16 @@
 import assert from 'node:assert/strict';
+import { join } from 'node:path';
 import fc from 'fast-check';
 import { describeReplays } from '../../src/common/protocol/diagnosis.ts';
 import { reportOf } from '../../src/common/protocol/errors.ts';
 import type { HistoryEvent } from '../../src/common/protocol/history.ts';
+import { text } from '../../src/common/protocol/text.ts';
 import { SourceIndex } from '../../src/engine/diagnosis/source-index.ts';
 import { clientError } from '../../src/engine/processes/client-errors.ts';
 import { adviceFor } from '../../src/engine/processes/error-advice.ts';
 import { watchLoading } from '../../src/engine/processes/hang-detection.ts';
-import { diagnosisOf, recordedFailure } from '../support/search-failures.ts';
+import { golden, keepGolden, sameAsGolden } from '../support/golden.ts';
+import { diagnosisOf, failureNames, failuresFolder, recordedFailure } from '../support/search-failures.ts';
 
 describe('the diagnosis of a failure', () => {
   const cases = [
@@ -74,6 +77,21 @@ describe('the diagnosis of a failure', () => {
       assert.match(found.advice?.en ?? '', advice);
     });
   }
+
+  it('blames the lines in diagnoses.txt and makes their suggestions, whatever the verdict says', () => {
+    const reworded = text("A's acquire failed for order-9.", '已改写。');
+    const lines = failureNames.map((name) => {
+      const failure = recordedFailure(name);
+      const { verdict } = failure.failing;
+      const other = { ...verdict, sentence: reworded, cause: verdict.cause && reworded };
+      const found = diagnosisOf(failure);
+      assert.deepEqual(diagnosisOf({ ...failure, failing: { ...failure.failing, verdict: other } }), found, name);
+      return `${name} · line ${found.line?.line ?? 'unknown'} · ${found.advice?.en ?? 'no suggestion'}\n`;
+    });
+    const file = join(failuresFolder, 'diagnoses.txt');
+    keepGolden(file, lines.join(''));
+    sameAsGolden(file, lines.join(''), golden(file));
+  });
 
   it('does not attribute a concurrent write to a statement that failed', () => {
     const { reaction } = diagnosisOf(recordedFailure('ships-outside-the-transaction'));

@@ -49,6 +49,16 @@ for (const lab of labs) {
       );
     });
 
+    it('list every order that a violation mentions in its `ids`', () => {
+      const incomplete = runs.filter(({ judgement }) => {
+        if (judgement?.outcome !== 'violated') return false;
+        // The lock labs name their key order-42.
+        const orders = judgement.sentence.en.match(/\border-(?!42)\d+\b/g) ?? [];
+        return orders.some((order) => !judgement.ids?.some((id) => id.includes(order)));
+      });
+      assert.deepEqual(incomplete.map(headOf), []);
+    });
+
     it('produce the messages in verdicts.txt', () => {
       const file = join(recordingsOf(lab), 'verdicts.txt');
       const text = formatVerdicts(lab, runs);

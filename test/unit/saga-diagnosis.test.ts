@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict';
 import { sourceOf } from '../../src/course/verification/sample-answers.ts';
 import { SourceIndex } from '../../src/engine/diagnosis/source-index.ts';
-import { saga } from '../../src/labs/saga/lab.ts';
+import { labs } from '../../src/labs/index.ts';
 import { recorded } from '../support/read-recording.ts';
 import { codesOf } from '../support/recordings.ts';
 import { diagnosisOf, type RecordedFailure, recordedFailure } from '../support/search-failures.ts';
+
+const saga = labs.find(({ id }) => id === 'saga');
 
 /** Returns the suggestion and the text of the line that the diagnosis points to. */
 function reportOf(failure: RecordedFailure): { readonly advice: string; readonly code: string } {
@@ -18,6 +20,7 @@ describe('the diagnosis of a saga', () => {
     const { events } = recorded('saga/wrong/money-first/taken-back');
     const verdict = events.findLast(({ type }) => type === 'verdict');
     const failure = {
+      lab: saga,
       file: verdict.line.file,
       source: sourceOf(saga, file),
       failing: { events, verdict },

@@ -310,6 +310,15 @@ export const verdict = v.object({
    * command.
    */
   places: v.optional(v.array(v.object({ op: index, process: v.string(), line: sourceLine }))),
+  /**
+   * The IDs of the requests, transactions or messages that the failure is about, such as `"order-1"`, starting with the
+   * main one. Like `keys` and `actor`, this field is absent in older histories.
+   */
+  ids: v.optional(v.array(v.string())),
+  /** The keys and rows that the failure is about, each written like the `key` of a `state` event. */
+  keys: v.optional(v.array(v.string())),
+  /** The `process` and `operation` that threw or hung, or that `cause` singles out from the cited operations. */
+  actor: v.optional(v.object({ process: v.string(), operation: v.string() })),
   /** The `op` of the operation that caused the violation. */
   guilty: v.optional(index),
   /** The source line that caused the failure. */

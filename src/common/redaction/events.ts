@@ -17,6 +17,8 @@ const dataFields = [
   'reason',
   'sentence',
   'cause',
+  'ids',
+  'keys',
   'diagnosis',
   'summary',
   'finding',

@@ -7,6 +7,7 @@ import { PasswordMask } from './known-passwords.ts';
 import { mapStrings } from './redactor.ts';
 
 const dataFields = ['key', 'value', 'token', 'queue', 'error'];
+const verdictFields = ['sentence', 'cause', 'ids', 'keys', 'diagnosis', 'summary'];
 
 /**
  * Copies an event, applying `change` to any text that came from a program or a server. Verdict messages are included,
@@ -16,7 +17,7 @@ export function mapData(event: HistoryEvent, change: (text: string) => string): 
   if (event.type === 'fault')
     return event.at ? { ...event, at: { ...event.at, words: change(event.at.words) } } : event;
   const copy: Record<string, unknown> = { ...event };
-  for (const field of event.type === 'verdict' ? ['sentence', 'cause', 'diagnosis', 'summary'] : dataFields) {
+  for (const field of event.type === 'verdict' ? verdictFields : dataFields) {
     if (field in copy) copy[field] = mapStrings(copy[field], change);
   }
   if (event.type === 'verdict' && event.incomplete)

@@ -8,10 +8,12 @@ import type { FoundFailure } from '../../common/protocol/step/found-failure.ts';
 import { maxMoves, parseMove } from '../../common/protocol/step/moves.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
 import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
+import { isMentioned } from '../../engine/diagnosis/evidence.ts';
 import { namesOf } from '../../engine/processes/process-spec.ts';
 import { shrink } from '../../engine/search/shrink.ts';
 import type { Batch, Reached } from '../../engine/step/stepped-run.ts';
 import type { Challenge } from '../challenge.ts';
+import { withSubjects } from '../check-stored-run.ts';
 import type { Lab } from '../lab.ts';
 import { type RequestGroup, requestGroups, requestsOf, rootOf, traceOf } from './failure-trace.ts';
 import { followTrace } from './follow-trace.ts';
@@ -40,7 +42,7 @@ export async function convertFailure(
 ): Promise<{ readonly challenge: Challenge; readonly reached: Reached }> {
   const { history } = await readHistory(file);
   const run = runModelOf(history.events.toSorted((a, b) => a.time - b.time));
-  const verdict = expressibleViolation(lab, history, run);
+  const verdict = withSubjects(lab, history.header.scene, run.received, expressibleViolation(lab, history, run));
   const reproduces = ({ verdict: result, skipped }: Reached): boolean =>
     result?.outcome === 'violated' && result.name === verdict.name && skipped.length === 0;
   const successes: FoundFailure[] = [];
@@ -84,13 +86,12 @@ export async function convertFailure(
 }
 
 /** Returns whether the verdict cites one of the requests or names its ID, or a fault began while it ran. */
-function isBlamed(run: RunModel, group: RequestGroup, { operations, sentence }: Verdict): boolean {
-  const cited = operations.flatMap((op) => run.operations.get(op) ?? []).map((one) => rootOf(run, one));
-  const ids = sentence.en.match(/\b[a-z]+-\d+\b/g) ?? [];
+function isBlamed(run: RunModel, group: RequestGroup, verdict: Verdict): boolean {
+  const cited = verdict.operations.flatMap((op) => run.operations.get(op) ?? []).map((one) => rootOf(run, one));
   return group.some(
     (request) =>
       cited.includes(request) ||
-      ids.some((id) => JSON.stringify(request.args ?? '').includes(`"${id}"`)) ||
+      isMentioned({ verdict }, request) ||
       run.faults.some(({ from, to }) => from < (request.to ?? run.end) && to > request.from),
   );
 }

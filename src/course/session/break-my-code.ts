@@ -84,7 +84,7 @@ async function replay(
     withSummary(
       lab.summarize,
       shown.events,
-      explainVerdict(shown, scene, code, {
+      explainVerdict(lab, shown, scene, code, {
         passing,
         original: run,
         replays: { of: replays.of + of, failed: replays.failed + failed },

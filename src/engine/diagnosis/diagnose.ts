@@ -9,26 +9,25 @@ import {
   type CodeUnderTest,
   type Evidence,
   evidenceOf,
+  isActor,
   isUnrelated,
+  type LabRules,
   ownLine,
   type Reaction,
   wasKilled,
 } from './evidence.ts';
 import { expiryReaction } from './expiry-reaction.ts';
-import { foreignKeyReaction, minorityReaction } from './lock-key-reactions.ts';
+import { foreignKeyReaction } from './lock-key-reactions.ts';
 import {
   citedReaction,
   duplicateReaction,
   gaveUpReaction,
   stuckReaction,
-  suspendedReaction,
   unaskedReaction,
-  unprocessedReaction,
 } from './operation-reactions.ts';
 import type { ObservedRun, PassingRuns } from './passing-runs.ts';
 import { commandText, listOf, phrase, quote, sentences } from './phrases.ts';
 import { deletedRecordReaction, passedGuardReaction } from './record-reactions.ts';
-import { earlyStepReaction, reversedSagaReaction } from './saga-reactions.ts';
 import { earlierChange, tokenReaction } from './state-origin.ts';
 import {
   changedDecisionReaction,
@@ -77,13 +76,13 @@ export function diagnose(
   const { verdict, blamed, index } = evidence;
   const fault = describeFaults(evidence.run);
   const checkerLine = ownLine(verdict.line, files) ?? blamed?.line;
-  const reactions = reactionsOf(evidence);
+  const reactions = reactionsOf(evidence, options.rules);
   const [main] = reactions;
   if (!main) {
     return { fault, reaction: failedToStart, line: checkerLine, guilty: verdict.guilty };
   }
   const { original = failing } = options;
-  const covered = original === failing ? main : reactionsOf(evidenceOf(original, files, options))[0];
+  const covered = original === failing ? main : reactionsOf(evidenceOf(original, files, options), options.rules)[0];
   const isAlike = covered?.command?.signature === main.command?.signature;
   const branches = covered && isAlike ? rareBranches(original, covered, passing) : [];
   const reaction = sentences(
@@ -122,7 +121,7 @@ export function diagnose(
 }
 
 /** Returns at most two reactions, starting with the one that says most about what to change. */
-function reactionsOf(evidence: Evidence): Reaction[] {
+function reactionsOf(evidence: Evidence, { early = [], late = [], replacements }: LabRules = {}): Reaction[] {
   const cited = citedReaction(evidence);
   const deleted = deletedRecordReaction(evidence);
   const rank = ({ isMistake, advice }: Reaction): number => (isMistake ? 2 : advice ? 1 : 0);
@@ -131,11 +130,8 @@ function reactionsOf(evidence: Evidence): Reaction[] {
     queuedTwiceReaction,
     mixedRequestsReaction,
     changedDecisionReaction,
-    reversedSagaReaction,
-    earlyStepReaction,
+    ...early,
     loweredFenceReaction,
-    suspendedReaction,
-    minorityReaction,
     ignoredConflictReaction,
     missingRowReaction,
     recordWithoutEffectReaction,
@@ -151,12 +147,12 @@ function reactionsOf(evidence: Evidence): Reaction[] {
     (all: Evidence) => (deleted ? undefined : passedGuardReaction(all)),
     overlookedRowReaction,
     unaskedReaction,
-    unprocessedReaction,
     gaveUpReaction,
     foreignKeyReaction,
     duplicateReaction,
+    ...late,
   ]
-    .flatMap((describe) => describe(evidence) ?? [])
+    .flatMap((rule) => (replacements?.get(rule) ?? rule)(evidence) ?? [])
     .sort((a, b) => rank(b) - rank(a))
     .filter((one, i, all) => all.findIndex(({ command }) => command === one.command) === i);
   const [main] = found;
@@ -171,8 +167,7 @@ function reactionsOf(evidence: Evidence): Reaction[] {
   // The last operation of a run, or one for another order, adds nothing to a crash and its recovery.
   if (main.sequel && (evidence.cited.length === 0 || isUnrelated(evidence, cited.task))) return [main];
   // If the checker's explanation names the cited operation, an error elsewhere only set the stage.
-  const { process, operation } = cited.task.invoke;
-  const isNamed = evidence.verdict.cause?.en.startsWith(`${process}'s ${operation} `);
+  const isNamed = evidence.verdict.outcome === 'violated' && isActor(evidence, cited.task);
   return main.advice || (cited.command && !isNamed) ? [main, cited] : [cited, main];
 }
 

@@ -14,6 +14,7 @@ export interface CodeUnderTest {
   readonly source?: string | undefined;
   /** The processes that run the code. By default, all processes except those that only report other files' lines. */
   readonly processes?: readonly string[];
+  readonly rules?: LabRules | undefined;
 }
 
 export interface Evidence {
@@ -53,6 +54,18 @@ export interface Reaction {
   readonly isOrigin?: boolean;
   /** A later operation that the reaction also describes. */
   readonly sequel?: Task | undefined;
+}
+
+export type Rule = (evidence: Evidence) => Reaction | undefined;
+
+/** The rules that know one lab's operations. Among equally strong reactions, the earlier rule wins. */
+export interface LabRules {
+  /** Tried before the shared rules that interpret errors, crashes and timing. */
+  readonly early?: readonly Rule[];
+  /** Tried after all shared rules. */
+  readonly late?: readonly Rule[];
+  /** The rules that take the place of shared ones. */
+  readonly replacements?: ReadonlyMap<Rule, Rule>;
 }
 
 /** Returns the part of a reaction that identifies a command as the origin of the damage. */
@@ -118,14 +131,20 @@ export function evidenceOf({ events, verdict }: ObservedRun, files: readonly str
   return { run, verdict, end, tasks, commands, allCommands, blamed, cited, index, hasMatchedLines, lineOf };
 }
 
-const idsIn = (words: string): string[] => words.match(/\b[a-z]+-\d+\b/g) ?? [];
+const idsIn = (data: string): string[] => data.match(/\b[a-z]+-\d+\b/g) ?? [];
 
-export function mentionedIds({ verdict }: Evidence): string[] {
-  return idsIn(verdict.sentence.en);
+/** Returns the IDs of the requests that a verdict is about. A branch's ID, such as 'order-1:orders', contains one. */
+export function mentionedIds({ verdict }: Pick<Evidence, 'verdict'>): string[] {
+  return (verdict.ids ?? []).flatMap(idsIn);
 }
 
-/** Returns whether an operation's request contains an ID that the verdict mentions, such as 'order-1'. */
-export function isMentioned(evidence: Evidence, { invoke }: Task): boolean {
+/** Returns whether an operation is the verdict's `actor`, or another execution of it by the same process. */
+export function isActor({ verdict: { actor } }: Evidence, { invoke }: Task): boolean {
+  return invoke.process === actor?.process && invoke.operation === actor.operation;
+}
+
+/** Returns whether an operation's request contains an ID that the verdict is about, such as 'order-1'. */
+export function isMentioned(evidence: Pick<Evidence, 'verdict'>, { invoke }: Pick<Task, 'invoke'>): boolean {
   const request = JSON.stringify(invoke.value ?? '');
   return mentionedIds(evidence).some((id) => request.includes(`"${id}"`));
 }

@@ -21,9 +21,7 @@ interface Ttl {
 const wordsOf = (command: Command): string[] => argumentsOf(command).map(String);
 
 export function expiryReaction(evidence: Evidence): Reaction | undefined {
-  const { run, commands, tasks, verdict } = evidence;
-  // A cache entry is meant to expire.
-  if (['stale-cache', 'uncommitted-price'].includes(verdict.name ?? '')) return undefined;
+  const { run, commands, tasks } = evidence;
   // A library can add a prefix to the lock's key.
   const setsLock = (one: Command): boolean =>
     one.task.name === 'acquire' && wordsOf(one).includes('NX') && wordsOf(one).includes(String(one.task.args));
@@ -56,13 +54,10 @@ export function expiryReaction(evidence: Evidence): Reaction | undefined {
           exchangeText(next),
         ),
       );
-      const advice =
-        verdict.name === 'not-cached'
-          ? text('Give the entry a longer TTL.', '请给缓存项设置更长的 TTL。')
-          : text(
-              'The code still relies on this key after it expires. Keep the information somewhere that does not expire.',
-              '这个键过期后，代码仍然依赖它。请把这些信息存到不会过期的地方。',
-            );
+      const advice = text(
+        'The code still relies on this key after it expires. Keep the information somewhere that does not expire.',
+        '这个键过期后，代码仍然依赖它。请把这些信息存到不会过期的地方。',
+      );
       return { reaction, advice, task: next.task, command, line, time: skip.from, isMistake: true, isOrigin: true };
     }
   }

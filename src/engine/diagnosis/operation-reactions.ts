@@ -4,7 +4,7 @@ import { text } from '../../common/protocol/text.ts';
 import { endOf, succeeded } from '../../common/run-model/operations.ts';
 import type { RunModel } from '../../common/run-model/run-model.ts';
 import { endsTransaction } from '../../common/sql/predicates.ts';
-import { type Evidence, isMentioned, linkFaults, mistakeAt, type Reaction } from './evidence.ts';
+import { type Evidence, isActor, isMentioned, linkFaults, mistakeAt, type Reaction } from './evidence.ts';
 import {
   activityText,
   commandText,
@@ -34,9 +34,8 @@ const idle = 2e9;
 
 export function stuckReaction(evidence: Evidence): Reaction | undefined {
   const { run, verdict, tasks, cited } = evidence;
-  const task = (verdict.reason === 'hung' ? namedIn(verdict, tasks) : cited.slice(0, 1)).find(
-    ({ completion }) => !completion,
-  );
+  const hung = verdict.reason === 'hung' && verdict.actor && tasks.filter((one) => isActor(evidence, one));
+  const task = (hung || cited.slice(0, 1)).find(({ completion }) => !completion);
   const command = task?.commands.findLast(({ completion }) => completion) ?? task?.commands.at(-1);
   // A consumer's loop is not supposed to finish.
   if (!task || !command || (verdict.reason !== 'hung' && verdict.guilty !== task.op)) return undefined;
@@ -132,11 +131,6 @@ function openTransaction(run: RunModel, task: Task, service: string | undefined)
   return isOpen && succeeded(task) && succeeded(begin) ? begin : undefined;
 }
 
-/** An aborted run's verdict identifies the operation only in its sentence. */
-function namedIn({ sentence }: Evidence['verdict'], tasks: readonly Task[]): Task[] {
-  return tasks.filter(({ invoke }) => sentence.en.startsWith(`${invoke.process}'s ${invoke.operation} `));
-}
-
 export function duplicateReaction({ tasks, cited: [task], blamed, verdict }: Evidence): Reaction | undefined {
   if (
     verdict.name === 'stale-read' ||
@@ -177,11 +171,14 @@ export function duplicateReaction({ tasks, cited: [task], blamed, verdict }: Evi
 
 /** Describes the operation that is closest to the damage. */
 export function citedReaction(evidence: Evidence): Reaction | undefined {
-  const { verdict, tasks, cited, blamed, end } = evidence;
+  const { tasks, cited, blamed, end } = evidence;
   const before = tasks.filter(({ invoke }) => invoke.time <= end && invoke.operation !== 'work');
   const concerned = before.filter((one) => isMentioned(evidence, one));
   const task =
-    cited.find((one) => before.includes(one)) ?? namedIn(verdict, tasks).at(-1) ?? concerned.at(-1) ?? before.at(-1);
+    cited.find((one) => before.includes(one)) ??
+    tasks.findLast((one) => isActor(evidence, one)) ??
+    concerned.at(-1) ??
+    before.at(-1);
   if (!task) return undefined;
   const sent = task.commands.filter((one) => one === blamed || !isBackground(one));
   const command =
@@ -267,35 +264,6 @@ export function unaskedReaction({ cited, verdict, index, commands, blamed }: Evi
   };
 }
 
-/** Finds a handler that acknowledged the newest notification without trying to store it. */
-export function unprocessedReaction(evidence: Evidence): Reaction | undefined {
-  if (evidence.verdict.name !== 'services-disagree') return undefined;
-  const handlers = evidence.tasks.filter((one) => one.invoke.operation === 'notify' && isMentioned(evidence, one));
-  const onlyReads = ({ commands }: Task): boolean =>
-    commands.every((one) => isBoundary(one) || (one.sql.verb === 'SELECT' && !hasFailed(one)));
-  const versionOf = ({ invoke }: Task): number => Number((invoke.value as { version?: number }).version ?? 0);
-  // Ignoring an outdated notification is correct.
-  const [task] = handlers.toSorted((a, b) => versionOf(b) - versionOf(a));
-  const read = task?.commands.findLast((one) => !isBoundary(one));
-  if (!read || task?.completion?.type !== 'ok') return undefined;
-  if (!handlers.filter((one) => isSameRequest(one, task)).every(onlyReads)) return undefined;
-  return {
-    ...mistakeAt(read),
-    reaction: phrase(
-      '{0} received {1}. After {2}, it wrote nothing and {3}.',
-      '{0} 收到了 {1}。{2}，随后它没有写入任何数据，就{3}。',
-      taskText(task),
-      quote(task.args),
-      exchangeText(read),
-      resultText(task),
-    ),
-    advice: text(
-      'The sender does not retry an acknowledged notification. Check the condition after this query: apply the notification, or fail so that it is sent again.',
-      '通知一旦被确认，发送方就不再重试。请检查这条查询之后的条件：要么处理这条通知，要么报错让它重发。',
-    ),
-  };
-}
-
 /** Finds an `acquire` that left its retry loop although the servers had refused every attempt. */
 export function gaveUpReaction({ cited: [task] }: Evidence): Reaction | undefined {
   const [command] = task?.commands ?? [];
@@ -316,27 +284,5 @@ export function gaveUpReaction({ cited: [task] }: Evidence): Reaction | undefine
       'Keep trying for as long as another client holds the lock. Check the limit on this retry loop.',
       '只要锁还在别的客户端手里，就应继续尝试。请检查这个重试循环的上限。',
     ),
-  };
-}
-
-/** No command is at fault if a holder works on while suspended, so this points to where it listens to the session. */
-export function suspendedReaction({ verdict, cited: [task], index }: Evidence): Reaction | undefined {
-  if (verdict.name !== 'worked-while-suspended' || !task) return undefined;
-  const definition = index.definitionOf(task.name);
-  return {
-    reaction: phrase(
-      'The lock from {0} did not signal `lost` when the session was suspended.',
-      '会话进入 suspended 时，{0} 返回的锁没有触发 `lost`。',
-      taskText(task),
-    ),
-    advice: text(
-      'Listen for session state changes, and handle a suspended session as well as an expired one.',
-      '请监听会话状态的变化，除了会话过期，还要处理 suspended 状态。',
-    ),
-    task,
-    line: index.nextMatch(definition, /\b(?:on_?state|add_?listener)\(/i) ?? definition,
-    time: endOf(task),
-    isMistake: true,
-    isOrigin: true,
   };
 }

@@ -2,7 +2,7 @@
 import { text } from '../../common/protocol/text.ts';
 import { endOf } from '../../common/run-model/operations.ts';
 import type { RunModel } from '../../common/run-model/run-model.ts';
-import { type Evidence, isMentioned, mistakeAt, type Reaction } from './evidence.ts';
+import { type Evidence, isMentioned, mentionedIds, mistakeAt, type Reaction } from './evidence.ts';
 import { commandText, exchangeText, phrase, quote, taskText } from './phrases.ts';
 import { type Command, isChange, isSameData, isSameRequest, parametersOf, transactionAround } from './trace.ts';
 
@@ -17,10 +17,10 @@ function guardOf(run: RunModel, write: Command): Command | undefined {
 /** Finds a row that the code inserted, deleted, and then inserted again as if it were new. */
 export function deletedRecordReaction(evidence: Evidence): Reaction | undefined {
   const { run, commands, blamed, verdict } = evidence;
-  const words: readonly unknown[] = verdict.sentence.en.match(/[\w-]+/g) ?? [];
+  const ids: readonly unknown[] = [...(verdict.ids ?? []), ...mentionedIds(evidence)];
   const guard = blamed && blamed.sql.verb !== 'DELETE' && guardOf(run, blamed);
   const mentioned = commands.filter(
-    (one) => isChange(one) && one.sql.verb === 'INSERT' && words.includes(parametersOf(one)[0]),
+    (one) => isChange(one) && one.sql.verb === 'INSERT' && ids.includes(parametersOf(one)[0]),
   );
   for (const again of guard ? [guard, ...mentioned] : mentioned) {
     const [id] = parametersOf(again);

@@ -10,12 +10,11 @@ import { isChange, isQuery, isSameData, rowIdsOf, type Task } from './trace.ts';
 /** Finds a statement that replaced a transaction's recorded decision with the opposite one. */
 export function changedDecisionReaction({ run, commands, verdict }: Evidence): Reaction | undefined {
   if (verdict.name !== 'half-done') return undefined;
-  const words: readonly string[] = verdict.sentence.en.match(/[\w-]+/g) ?? [];
   const decisions = new Map<string, string>();
   for (const { state } of changesOf(run.received)) {
     const [table = '', id = ''] = state.key.split('/');
     const decision = /"(commit|abort)"/.exec(state.value ?? '')?.[1];
-    if (!decision || !words.includes(id)) continue;
+    if (!decision || !verdict.ids?.includes(id)) continue;
     const before = decisions.get(state.key);
     decisions.set(state.key, decision);
     if (!before || before === decision) continue;

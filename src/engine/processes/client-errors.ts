@@ -1,6 +1,6 @@
 /** Error messages for client failures other than invariant violations, such as compile errors, crashes and hangs. */
 import { HumanError } from '../../common/protocol/errors.ts';
-import type { SourceLine } from '../../common/protocol/history.ts';
+import type { SourceLine, Verdict } from '../../common/protocol/history.ts';
 import type { Text } from '../../common/protocol/text.ts';
 import { text } from '../../common/protocol/text.ts';
 import { redactOutput } from '../../common/redaction/process-secrets.ts';
@@ -31,10 +31,12 @@ export interface ClientFailure {
 /** A client failure that aborted a run, with the source line that caused it. */
 export class ClientError extends HumanError {
   readonly line: SourceLine | undefined;
+  readonly actor: Verdict['actor'];
 
-  constructor({ kind, line }: ClientFailure, cause: Text, next: Text) {
+  constructor({ kind, line, process, operation }: ClientFailure, cause: Text, next: Text) {
     super(kind, cause, next);
     this.line = line;
+    this.actor = operation && (kind === 'threw' || kind === 'hung') ? { process, operation } : undefined;
   }
 }
 

@@ -1,8 +1,9 @@
 /** Determines a run's outcome, which is either the checkers' result or the reason why the run could not be checked. */
 
 import { type HumanError, reportOf } from '../../common/protocol/errors.ts';
-import type { Verdict } from '../../common/protocol/history.ts';
+import type { HistoryEvent, Verdict } from '../../common/protocol/history.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
+import { runModelOf } from '../../common/run-model/run-model.ts';
 import type { CheckResult } from '../checkers/core/check-result.ts';
 import { needsFinishedRun } from '../checkers/core/interrupted-run.ts';
 import { ClientError } from '../processes/client-errors.ts';
@@ -50,11 +51,18 @@ export function outcomeOf(
   return missed ? { ...result, incomplete: faultNotInjected(missed) } : result;
 }
 
+/** Adds the keys of a violation's operations, such as a lock, to the keys and rows that the checker named. */
+export function withKeys(result: Outcome, events: readonly HistoryEvent[]): Outcome {
+  if (result.outcome !== 'violated') return result;
+  const cited = result.operations.flatMap((op) => runModelOf(events).operations.get(op)?.key ?? []);
+  return { ...result, keys: [...new Set([...(result.keys ?? []), ...cited])] };
+}
+
 /** Returns the outcome of a run that ended early. */
 function abortedOutcome(failure: unknown, check: () => CheckResult, isScene = false): Outcome {
   const { code: reason, text: sentence, next: cause } = reportOf(failure);
-  const line = failure instanceof ClientError ? failure.line : undefined;
-  const aborted: Outcome = { outcome: 'aborted', reason, sentence, cause, operations: [], line };
+  const { line, actor } = failure instanceof ClientError ? failure : {};
+  const aborted: Outcome = { outcome: 'aborted', reason, sentence, cause, operations: [], line, actor };
   if (!consequences.includes(reason)) return aborted;
   const result = check();
   const isViolated = result.outcome === 'violated';

@@ -29,7 +29,7 @@ import type { RunServers } from '../servers/server-spec.ts';
 import { Stage } from '../stage/stage.ts';
 import { TimeSkipper } from '../time/time-skipper.ts';
 import { confirmFailure, loadCanExplain } from './confirmation.ts';
-import { type Outcome, outcomeOf } from './outcome.ts';
+import { type Outcome, outcomeOf, withKeys } from './outcome.ts';
 import { RunSetup } from './run-setup.ts';
 
 /** The time limit of a run, in milliseconds. */
@@ -307,7 +307,7 @@ export class Run {
       result = await this.#confirm(busy ? { ...result, busy } : result);
     }
     const places = sourceLinesOf(events, result.operations);
-    const verdict = { type: 'verdict', time, expected: expects(result), ...result, places } as const;
+    const verdict = { type: 'verdict', time, expected: expects(result), ...withKeys(result, events), places } as const;
     recorder.record(this.#options.explain?.({ events, verdict }) ?? verdict);
     this.#verdict = recorder.sorted().findLast((event) => event.type === 'verdict');
     return this.#verdict as Verdict;

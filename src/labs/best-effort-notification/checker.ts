@@ -69,7 +69,7 @@ function checkAgreement(run: RunModel): CheckResult {
     const orderState = orders.get(id)?.[0];
     if (!orderState) {
       const sentence = text(`${id} is missing from the orders database.`, `orders 里已经没有 ${id} 了。`);
-      return violated('order-forgotten', sentence);
+      return violated('order-forgotten', sentence, { ids: [id] });
     }
     if (orderIn(orderState)?.status !== status) return explain(run, { id, status }, orderState);
   }
@@ -94,7 +94,7 @@ function findUnpaidUpdate(run: RunModel): CheckResult | undefined {
       `${order.id} has no payment, but its status is '${status.en}' in the orders database.`,
       `${order.id} 没有付款记录，在 orders 里却是${status['zh-cn']}。`,
     );
-    return violated('services-disagree', sentence, blameWrites(run, state));
+    return violated('services-disagree', sentence, { ...blameWrites(run, state), ids: [order.id] });
   }
   return undefined;
 }
@@ -111,7 +111,7 @@ function explain(run: RunModel, { id, status }: Paid, orderState: ServerState): 
     `${id}'s status is '${actual.en}' in the accounts database but '${recorded.en}' in the orders database.`,
     `${id} 在 accounts 里${actual['zh-cn']}，在 orders 里却是${recorded['zh-cn']}。`,
   );
-  const wrong = violated('services-disagree', sentence);
+  const wrong = violated('services-disagree', sentence, { ids: [id], keys: [orderState.key] });
 
   const correctChange = changesOf(run.received).find(
     ({ state }) => orderIn(state)?.id === id && orderIn(state)?.status === status,
@@ -158,7 +158,7 @@ function idleReconcile(run: RunModel, id: string, since: number): Proof | undefi
     `${receiver}'s reconcile operation never queried ${id}. It must look for missed updates, because ${sender} may give up after a few attempts.`,
     `${receiver} 的 reconcile 没有查询过 ${id}。${sender} 重试几次后可以放弃，所以接收方必须主动查询。`,
   );
-  return { cause, operations: [reconcile.op] };
+  return { cause, operations: [reconcile.op], actor: { process: receiver, operation: reconcile.name } };
 }
 
 /** Returns the last command sent by the call's handler, or the call itself if the handler sent no commands. */

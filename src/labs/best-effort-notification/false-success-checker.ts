@@ -35,7 +35,7 @@ export function findFalseSuccess(events: readonly HistoryEvent[]): CheckResult |
     const en = `${sender} reported ${id} as ${status}, but the accounts database ${stored ? `shows it as ${stored}` : 'has no such payment'}.`;
     const zh = `${sender} 确认 ${id} ${statusLabel(status)['zh-cn']}，accounts ${stored ? `里却是${statusLabel(stored)['zh-cn']}` : '里却没有这笔付款'}。`;
     const sentence = text(en, zh);
-    return violated('false-success', sentence, blameOperation(run, op, op));
+    return violated('false-success', sentence, { ...blameOperation(run, op, op), ids: [id] });
   }
   return undefined;
 }

@@ -94,7 +94,7 @@ export function checkRetries(events: readonly HistoryEvent[]): CheckResult {
   const last = longest.at(-1)?.invoke;
   const { key = '?', body = 'paid' } = (last?.value ?? {}) as Partial<Notice>;
   const what = text(`that ${key} was ${body}`, `“${key} ${statusLabel(body)['zh-cn']}”`);
-  const proof = { ...blameCommands(run, longest.at(-1)), interval: { from, to } };
+  const proof = { ...blameCommands(run, longest.at(-1)), ids: [key], interval: { from, to } };
   if (count > maxAttempts) {
     const sentence = text(
       `${sender} tried ${count} times in ${length} to notify ${receiver} ${what.en}, and never gave up.`,

@@ -57,7 +57,7 @@ export function checkShipments(events: readonly HistoryEvent[]): CheckResult {
     case 'never': {
       const { id } = miscount.wanted;
       const sentence = text(`${id} was paid, but no book was shipped for it.`, `${id} 已付款，却没有发货。`);
-      return violated('missing-effect', sentence);
+      return violated('missing-effect', sentence, { ids: [id] });
     }
     default: {
       const sentence =

@@ -60,7 +60,7 @@ function checkAttempts(run: RunModel, excused: ReadonlySet<number>): CheckResult
     const commands = run.childrenOf(pay.op).filter(({ process }) => process === pay.process);
     const interval = { from: pay.time, to: completion.time };
     const broken = (name: string, sentence: Text, culprit?: Operation): CheckResult =>
-      violated(name, sentence, { ...blameOperation(run, pay.op, culprit?.invoke.op ?? pay.op), interval });
+      violated(name, sentence, { ...blameOperation(run, pay.op, culprit?.invoke.op ?? pay.op), ids: [id], interval });
     const guess = commands.find((call) => isCall(call) && !wasListed(call));
     if (guess) {
       const { service } = guess;

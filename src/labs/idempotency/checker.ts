@@ -75,7 +75,8 @@ function findDoubleCharge(
     `Ann 的 ${first.order} 被扣了两次款：${a.at} 由 ${a.by} 扣了 ${a.sum}，${b.at} 由 ${b.by} 又扣了 ${b.sum}。`,
   );
   const interval = { from: first.made, to: Math.max(first.made, second.made) };
-  return violated('duplicate-effect', sentence, { cause, ...blameWrites(run, first.state, second.state), interval });
+  const proof = { cause, ...blameWrites(run, first.state, second.state), ids: [first.order], interval };
+  return violated('duplicate-effect', sentence, proof);
 }
 
 /** Checks a request's final response. Returns undefined if the response is correct. */
@@ -90,7 +91,7 @@ function checkResponse(
   const [sum, response] = [formatMoney(amount), describeResponse(answer)];
   const by = one.served?.invoke.process ?? 'balancer';
   const wrong = (name: string, sentence: Text, cause?: Text): CheckResult =>
-    violated(name, sentence, { cause, ...blameHandler(run, one) });
+    violated(name, sentence, { cause, ...blameHandler(run, one), ids: [name === 'reused-key-accepted' ? key : order] });
 
   const changed = changeOf(first.payment, payment, charge);
   if (changed) {

@@ -72,12 +72,12 @@ function findEarlyParking(run: RunModel, states: readonly ServerState[]): CheckR
   const valid = new Set<unknown>(orders.flatMap(({ id, customer }) => (poisoned.has(customer) ? [] : id)));
   const row = states.find((state) => valid.has(parked(state)?.id));
   if (!row) return undefined;
-  const id = parked(row)?.id;
+  const id = parked(row)?.id ?? row.key;
   const sentence = text(
     `The message for ${id} is valid, but it was parked before it had failed ${maxFailures} times.`,
     `${id} 的消息本身没有问题，还没失败满 ${maxFailures} 次就被转入了死信。`,
   );
-  return violated('parked-early', sentence, blameWrites(run, row));
+  return violated('parked-early', sentence, { ...blameWrites(run, row), ids: [id] });
 }
 
 /** Finds a message behind a parked one that was acknowledged without being applied or stored. */
@@ -105,7 +105,7 @@ function findDropped(run: RunModel, states: readonly ServerState[]): CheckResult
       `The message for ${id} was blocked by a parked message, and was acknowledged without being stored in inbox_trouble.`,
       `${id} 的消息被一条死信阻塞，却没有存入 inbox_trouble 就被确认了。`,
     );
-    return violated('blocked-message-dropped', sentence, blameCommands(run, acknowledgments[0]));
+    return violated('blocked-message-dropped', sentence, { ...blameCommands(run, acknowledgments[0]), ids: [id] });
   }
   return undefined;
 }

@@ -27,7 +27,7 @@ export function checkSales(events: readonly HistoryEvent[]): CheckResult {
   if (violation) {
     const { name, sentence, cause, request } = violation;
     const blamed = blameCommands(runModelOf(events), cause?.command ?? request?.commands.at(-1));
-    const cited = request && { operations: [request.invoke.op] };
+    const cited = request && { operations: [request.invoke.op], ids: [request.purchase.order] };
     return violated(name, sentence, { cause: cause?.text, ...blamed, ...cited });
   }
   const invalid = checkContract(events, contract, instances);

@@ -69,7 +69,7 @@ export function findMiscount(events: readonly HistoryEvent[]): CheckResult | und
       'A step or its compensation was called with data that differs from the original order.',
       '某个步骤或它的补偿，拿到的不是当初下的那笔订单。',
     );
-    return violated(name, sentence(actual, expected), { cause, operations: requests.map(({ op }) => op) });
+    return violated(name, sentence(actual, expected), { cause, operations: requests.map(({ op }) => op), keys: [key] });
   }
   return undefined;
 }

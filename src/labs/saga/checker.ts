@@ -64,8 +64,8 @@ function blameCaller(run: RunModel, result: CheckResult): CheckResult {
 }
 
 /** Attributes a violation to the coordinator's call that made a service change a row. */
-function blameCallFor(run: RunModel, row: ServerState): Proof {
-  return blameCommands(run, run.parentOf(operationOf(run.operations, row)));
+function blameCallFor(run: RunModel, row: ServerState, saga: string): Proof {
+  return { ...blameCommands(run, run.parentOf(operationOf(run.operations, row))), ids: [saga], keys: [row.key] };
 }
 
 /** Finds an order that was approved and later compensated. Its final state can look like an ordinary rejection. */
@@ -83,7 +83,7 @@ function findReversedApproval(run: RunModel): CheckResult | undefined {
         `${order.id} 在 ${approved} 已经确认，却又在 ${rejected} 被拒绝。已确认的订单不能撤销。`,
       );
       const interval = { from, to: state.time };
-      return violated('approval-reversed', sentence, { ...blameCallFor(run, state), interval });
+      return violated('approval-reversed', sentence, { ...blameCallFor(run, state, order.id), interval });
     }
   }
   return undefined;
@@ -106,7 +106,7 @@ export function findEarlyCharge(events: readonly HistoryEvent[]): CheckResult | 
     `${charge.saga} was charged for an item that was sold out. Others can see a charge even if it is later refunded.`,
     `${charge.saga} 的商品已经售罄，却仍被扣了款。即使随后退款，其他进程也能看到这笔扣款。`,
   );
-  return violated('charged-too-early', sentence, blameCallFor(runModelOf(events), charge.row));
+  return violated('charged-too-early', sentence, blameCallFor(runModelOf(events), charge.row, charge.saga));
 }
 
 /** Checks that every order is atomic and reaches a final state, and that money and stock are conserved. */

@@ -11,7 +11,7 @@ describe('the blamed line of a transaction that stays prepared', () => {
     it(`is the recovery that sent nothing in ${scene.id}`, () => {
       const { events } = rechecked(lab, `${lab.id}/naive/${scene.id}`).run;
       const verdict = { ...events.at(-1), line: undefined, ...scene.check(events) };
-      const { line } = explainVerdict({ events, verdict }, scene, code);
+      const { line } = explainVerdict({}, { events, verdict }, scene, code);
       assert.match(readFileSync(code.file, 'utf8').split('\n')[(line?.line ?? 0) - 1] ?? '', /async recover\(/);
     });
   }

@@ -2,8 +2,10 @@ import assert from 'node:assert/strict';
 import { HumanError } from '../../../src/common/protocol/errors.ts';
 import { text } from '../../../src/common/protocol/text.ts';
 import type { CheckResult } from '../../../src/engine/checkers/core/check-result.ts';
-import { outcomeOf } from '../../../src/engine/run/outcome.ts';
+import { clientError } from '../../../src/engine/processes/client-errors.ts';
+import { outcomeOf, withKeys } from '../../../src/engine/run/outcome.ts';
 import { localMessageTable } from '../../../src/labs/local-message-table/lab.ts';
+import { recorded } from '../../support/read-recording.ts';
 import { rechecked } from '../../support/recheck-recording.ts';
 
 const sentence = text('Text.', '文本。');
@@ -32,4 +34,17 @@ describe('the outcome of a scene that did not run as planned', () => {
       assert.partialDeepStrictEqual(proven, { outcome: 'violated', incomplete: { reason: 'cut-short' } });
     });
   }
+});
+
+describe('the subjects of an outcome', () => {
+  it('include the operation that hung', () => {
+    const error = clientError({ kind: 'hung', process: 'A', operation: 'release', error: '', stack: '' });
+    assert.deepEqual(outcomeOf(check('holds'), error, 0).actor, { process: 'A', operation: 'release' });
+  });
+
+  it("include the checker's rows and the lock of each cited operation", () => {
+    const { events } = recorded('redis-lock/naive/wrong-release');
+    const verdict = { ...events.findLast(({ type }) => type === 'verdict'), keys: ['orders/1'] };
+    assert.deepEqual(withKeys(verdict, events).keys, ['orders/1', 'lock:order-42']);
+  });
 });

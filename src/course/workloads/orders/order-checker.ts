@@ -74,7 +74,7 @@ export function requireCompleted(
   const order = outcomes.find(({ transaction }) => transaction === id);
   if (result.outcome === 'violated' || !order || order.done.length > 0) return result;
   const operations = order.asked.map(({ invoke }) => invoke.op);
-  return violated('needless-refusal', sentence, { operations });
+  return violated('needless-refusal', sentence, { operations, ids: [id] });
 }
 
 /** The rows that each committed order reduces, and the field of the order that gives the amount. */
@@ -102,7 +102,7 @@ export function findMissingUpdate(
       `The committed orders should have left ${key} with a ${column} of ${expected}, but it is ${actual}.`,
       `按已提交的订单计算，${key} 的 ${column} 应为 ${expected}，实际却是 ${actual}。`,
     );
-    return violated('missing-effect', sentence, { operations: committed.slice(-1).map(({ op }) => op) });
+    return violated('missing-effect', sentence, { operations: committed.slice(-1).map(({ op }) => op), keys: [key] });
   }
   return undefined;
 }

@@ -4,10 +4,10 @@ import type { Text } from '../../../common/protocol/text.ts';
 import type { Interval } from '../../../common/run-model/fault-intervals.ts';
 import { lastCommandOf, lineOf, type Operation, type Operations } from '../../../common/run-model/operations.ts';
 import { type RunModel, runModelOf } from '../../../common/run-model/run-model.ts';
-import type { Proof } from './check-result.ts';
+import type { Proof, Subjects } from './check-result.ts';
 
 /** The cause of a violation and, if known, the operation responsible for it. */
-export interface Explanation {
+export interface Explanation extends Subjects {
   readonly cause: Text;
   /** The ID of the operation that caused the violation. */
   readonly guilty?: number;
@@ -32,7 +32,8 @@ export function blameCommands(run: RunModel, ...commands: readonly (Operation | 
 
 /** Like {@link blameCommands}, for the statements that wrote the given rows. */
 export function blameWrites(run: RunModel, ...states: readonly ServerState[]): Proof {
-  return blameCommands(run, ...states.map((state) => run.writeOf(state)));
+  const keys = [...new Set(states.map(({ key }) => key))];
+  return { ...blameCommands(run, ...states.map((state) => run.writeOf(state))), keys };
 }
 
 /** Attributes a violation to an operation's last command, or to the operation itself if it sent none. */

@@ -1,9 +1,13 @@
 import type { HistoryEvent, Verdict } from '../../../common/protocol/history.ts';
 import type { Text } from '../../../common/protocol/text.ts';
 
+/** What a failure is about, besides its `operations`. Code reads these fields, and never the verdict's wording. */
+export type Subjects = Pick<Verdict, 'ids' | 'keys' | 'actor'>;
+
 /** A checker's result: the part of a verdict that depends only on the history. */
 export interface CheckResult
-  extends Pick<Verdict, 'sentence' | 'cause' | 'operations' | 'guilty' | 'line' | 'interval' | 'figures'> {
+  extends Subjects,
+    Pick<Verdict, 'sentence' | 'cause' | 'operations' | 'guilty' | 'line' | 'interval' | 'figures'> {
   readonly outcome: 'holds' | 'violated' | 'unknown';
   /** Identifier of the finding, such as 'held-by-two'. It is the same in every lab, regardless of the wording. */
   readonly name: string;

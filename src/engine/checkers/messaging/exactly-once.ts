@@ -63,10 +63,11 @@ export function checkExactlyOnce(events: readonly HistoryEvent[], options: Exact
     case 'unwanted':
       return violated('unconfirmed-effect', unwanted(miscount.found), blameEffects(run, miscount.found));
     case 'never': {
-      const { time } = miscount.wanted;
+      const { id, time } = miscount.wanted;
       const op = confirmingOperation(run.operations, miscount.wanted);
       return violated('missing-effect', never(miscount.wanted), {
         ...(op !== undefined && blameOperation(run, op)),
+        ids: [id],
         interval: { from: time, to: run.end },
       });
     }

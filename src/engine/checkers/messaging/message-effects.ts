@@ -99,5 +99,6 @@ export function confirmingOperation(operations: Operations, { proof }: ExpectedE
 
 /** Attributes a violation to the statement behind `last`, the effect that should not have occurred. */
 export function blameEffects(run: RunModel, first: ObservedEffect, last: ObservedEffect = first): Proof {
-  return { ...blameWrites(run, first.state, last.state), interval: { from: first.state.time, to: last.state.time } };
+  const interval = { from: first.state.time, to: last.state.time };
+  return { ...blameWrites(run, first.state, last.state), ids: [first.id], interval };
 }

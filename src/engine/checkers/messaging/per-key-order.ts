@@ -41,7 +41,8 @@ export function checkKeyOrder(
       '两条消息是并发处理的。同一个 key 的消息，要等上一条处理完，才能处理下一条。',
     );
     const interval = { from: early.state.time, to: late.state.time };
-    return violated('message-overtaken', sentence, { cause, ...blameWrites(run, early.state), interval });
+    const ids = [early.id, late.id];
+    return violated('message-overtaken', sentence, { cause, ...blameWrites(run, early.state), ids, interval });
   }
   return undefined;
 }

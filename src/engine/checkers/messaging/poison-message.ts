@@ -40,7 +40,7 @@ export function checkPoisonMessage(events: readonly HistoryEvent[], options: Poi
   }
   const from = failed[0]?.from ?? 0;
   const end = run.end;
-  const blamed = blameCommands(run, last);
+  const proof = { ...blameCommands(run, last), ids: [poison], interval: { from, to: end } };
   const times = failed.length;
 
   const waiting = others.filter((id) => !found.some((one) => one.id === id));
@@ -50,7 +50,7 @@ export function checkPoisonMessage(events: readonly HistoryEvent[], options: Poi
       `${poison} failed ${formatTimes(times)} and is blocking the unrelated ${plural ? 'messages' : 'message'} ${names.en}.`,
       `${poison} 失败了 ${times} 次，把不相干的 ${names['zh-cn']} 也堵在了后面。`,
     );
-    return violated('poison-blocks-others', sentence, { ...blamed, interval: { from, to: end } });
+    return violated('poison-blocks-others', sentence, { ...proof, ids: [poison, ...waiting] });
   }
 
   const early = found.find(({ id }) => behind.includes(id));
@@ -61,7 +61,11 @@ export function checkPoisonMessage(events: readonly HistoryEvent[], options: Poi
       `${early.id} 在 ${at} 抢先生效了：同一个 key 里，排在它前面的 ${poison} 还没有处理。`,
     );
     const interval = { from, to: early.state.time };
-    return violated('poison-overtaken', sentence, { ...blameWrites(run, early.state), interval });
+    return violated('poison-overtaken', sentence, {
+      ...blameWrites(run, early.state),
+      ids: [early.id, poison],
+      interval,
+    });
   }
 
   if (!row) {
@@ -69,7 +73,7 @@ export function checkPoisonMessage(events: readonly HistoryEvent[], options: Poi
       `${poison} failed ${formatTimes(times)} and was silently dropped, with no dead-letter record.`,
       `${poison} 失败了 ${times} 次，却没有转入死信：再也不会有人知道它。`,
     );
-    return violated('poison-dropped', sentence, { ...blamed, interval: { from, to: end } });
+    return violated('poison-dropped', sentence, proof);
   }
   const [names, rest] = [formatList(behind), formatList(others)];
   const sentence = text(

@@ -123,6 +123,7 @@ export function checkAtomicity(events: readonly HistoryEvent[], transactions: Tr
   const sentence = isPartial(wrong) ? describePartial(wrong) : contradiction(wrong);
   return violated(name, sentence, {
     operations: [asked, recovery].flatMap((one) => one?.invoke.op ?? []),
+    ids: [wrong.transaction],
     cause,
     ...blame(run.operations, blamed?.invoke.op),
     interval: { from: from ?? end, to: end },

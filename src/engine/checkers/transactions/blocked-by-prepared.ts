@@ -42,6 +42,8 @@ export function checkBlockedByPrepared(events: readonly HistoryEvent[]): CheckRe
     cause,
     ...blamed,
     operations: [...(blamed.operations ?? []), waiting?.op].filter((op) => op !== undefined),
+    ids: [gid],
+    keys: [target],
     interval: { from, to },
   });
 }

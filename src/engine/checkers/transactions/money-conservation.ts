@@ -7,7 +7,7 @@ import { type Text, text } from '../../../common/protocol/text.ts';
 import type { Operation } from '../../../common/run-model/operations.ts';
 import { type Change, changesOf, rowId } from '../../../common/run-model/row-changes.ts';
 import { runModelOf } from '../../../common/run-model/run-model.ts';
-import { blameCommands } from '../core/blame.ts';
+import { blameWrites } from '../core/blame.ts';
 import { type CheckResult, inconclusive, passed, violated } from '../core/check-result.ts';
 import { commandPhrase } from '../core/message-formatting.ts';
 
@@ -108,7 +108,11 @@ export function checkMoneyConserved(events: readonly HistoryEvent[], money: Mone
   const name = total < start ? 'money-lost' : 'money-from-nowhere';
   const sentence = describeImbalance(start, total, money.throughout ? from : undefined);
   const interval = { from, to: money.throughout ? from : run.end };
-  return violated(name, sentence, { cause: cause(change, money, command), ...blameCommands(run, command), interval });
+  return violated(name, sentence, {
+    cause: cause(change, money, command),
+    ...blameWrites(run, change.state),
+    interval,
+  });
 }
 
 /** Returns the change that moved the most money within a transaction. */

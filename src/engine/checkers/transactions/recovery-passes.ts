@@ -59,6 +59,8 @@ export function findIncompleteRecovery(events: readonly HistoryEvent[]): CheckRe
       cause: explain(rejected),
       ...blameCommands(run, rejected ?? own.at(-1)),
       operations: [op],
+      ids: [id],
+      keys: [left.key],
       interval: { from, to },
     });
   }

@@ -232,7 +232,8 @@ function lostUpdate(
     `丢失更新：${at} 时${who['zh-cn']}把 ${key} 写成 ${put}，依据的却是旧值 ${from}；${before} 时它已变成 ${gone}，这次更新没了。`,
   );
   const interval = { from: lost.state.time, to: time };
-  return violated('lost-update', sentence, { ...blameWrites(run, lost.state, written.state), interval });
+  const ids = written.step ? [written.step.saga] : [];
+  return violated('lost-update', sentence, { ...blameWrites(run, lost.state, written.state), ids, interval });
 }
 
 function dirtyRead(
@@ -251,6 +252,8 @@ function dirtyRead(
   return violated('dirty-read', sentence, {
     operations: [command?.parent, op].filter((one) => one !== undefined),
     ...blame(run.operations, command?.op ?? op),
+    ids: saga ? [saga] : [],
+    keys: [key],
     interval: { from: dirty.state.time, to: compensation.state.time },
   });
 }

@@ -99,7 +99,8 @@ export function checkUnfinished(events: readonly HistoryEvent[], openIn?: OpenIt
   );
   const interval = { from: since, to: end };
   const blame = what === prepared ? blameRecovery : blameCommands;
-  return violated('left-open', sentence, { cause, ...blame(run, openingCommand(run, oldest)), interval });
+  const subjects = { ids: [id], keys: [oldest.state.key] };
+  return violated('left-open', sentence, { cause, ...blame(run, openingCommand(run, oldest)), ...subjects, interval });
 }
 
 /** Describes the longest wait for a lock held by a prepared transaction. */

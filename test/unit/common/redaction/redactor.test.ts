@@ -68,6 +68,15 @@ describe('password redaction', () => {
     }
   });
 
+  it("masks a secret in a verdict's subjects", () => {
+    const secret = 'Xk7qPz93LmWv2RtB';
+    const verdict = { type: 'verdict', ids: [secret], keys: [`session/${secret}`] };
+    assert.partialDeepStrictEqual(redactEvent(verdict, new Redactor([], [secret])), {
+      ids: ['***'],
+      keys: ['session/***'],
+    });
+  });
+
   it('masks a password that is a word in output, but not in data', () => {
     const redactor = new Redactor([], ['sunshine']);
     assert.equal(redactor.output('got sunshine'), 'got ***');

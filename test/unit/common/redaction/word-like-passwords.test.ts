@@ -20,7 +20,13 @@ describe('a password that is an ordinary word', () => {
     const { header, events } = recorded('redis-lock/naive/wrong-release');
     const added = [
       { ...events.find(({ type }) => type === 'state'), index: 1e6, key: 'a:sunshine', value: 'sunshine' },
-      { ...events.find(({ type }) => type === 'verdict'), index: 2e6, sentence: text('A read sunshine.', '') },
+      {
+        ...events.find(({ type }) => type === 'verdict'),
+        index: 2e6,
+        sentence: text('A read sunshine.', ''),
+        ids: ['sunshine'],
+        keys: ['a:sunshine'],
+      },
     ];
     const lines = [header, ...events.toSorted((a, b) => a.index - b.index), ...added].map(
       (line) => `${JSON.stringify(line)}\n`,

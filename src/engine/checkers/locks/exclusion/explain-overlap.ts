@@ -190,6 +190,7 @@ function explainOverwriting(
         `${handover.process}'s release sent ${command} at ${sent}, while ${loser.process} held the lock. By ${changed}, the lock had passed to ${owner}.`,
         `${handover.process} 的 release 在 ${sent} 发送了 ${command}，而当时锁在 ${loser.process} 手里。到 ${changed}，锁已被转给 ${owner}。`,
       ),
+      actor: { process: handover.process, operation: 'release' },
       ...blame(run.operations, handover.op),
     };
   }

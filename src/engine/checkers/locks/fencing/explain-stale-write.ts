@@ -10,8 +10,12 @@ import type { AcceptedWrite, StaleWrite } from './store-writes.ts';
 
 export function explainStale(events: readonly HistoryEvent[], { newer, late }: StaleWrite): Explanation {
   const run = runModelOf(events);
+  const sent = sentToken(run, newer, late);
+  const compared = sent ? undefined : tokens(run, newer, late);
   return {
-    cause: sentToken(run, newer, late) ?? tokens(run, newer, late) ?? noToken(events, late),
+    cause: sent ?? compared ?? noToken(events, late),
+    ...(!compared && { actor: { process: late.write.invoke.process, operation: 'write' } }),
+    keys: [late.state.key],
     ...blame(run.operations, commandWithValue(run, late) ?? late.write.invoke.op),
   };
 }

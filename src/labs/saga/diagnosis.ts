@@ -2,10 +2,18 @@
 
 import { text } from '../../common/protocol/text.ts';
 import { isStatement } from '../../common/sql/analyze.ts';
-import { resultField } from '../checkers/core/contract.ts';
-import { type Evidence, mentionedIds, mistakeAt, type Reaction } from './evidence.ts';
-import { commandText, phrase, quote, sentences, taskText } from './phrases.ts';
-import { type Command, hasFailed, isBoundary, isChange, isQuery } from './trace.ts';
+import { resultField } from '../../engine/checkers/core/contract.ts';
+import {
+  type Evidence,
+  type LabRules,
+  mentionedIds,
+  mistakeAt,
+  type Reaction,
+} from '../../engine/diagnosis/evidence.ts';
+import { commandText, phrase, quote, sentences, taskText } from '../../engine/diagnosis/phrases.ts';
+import { type Command, hasFailed, isBoundary, isChange, isQuery } from '../../engine/diagnosis/trace.ts';
+
+export const rules: LabRules = { early: [reversedSagaReaction, earlyStepReaction] };
 
 const followTheLog = text(
   'Another coordinator can decide first. Change the logged state only if it still has the value that you expect, and then follow the stored state.',
@@ -17,7 +25,7 @@ const decideFirst = text(
 );
 
 /** Finds a step that others could see, although a later step of its saga could still be refused. */
-export function earlyStepReaction({ verdict, blamed, index }: Evidence): Reaction | undefined {
+function earlyStepReaction({ verdict, blamed, index }: Evidence): Reaction | undefined {
   if (!['dirty-read', 'charged-too-early'].includes(verdict.name ?? '') || !blamed) return undefined;
   const refused = blamed.task.commands.find((one) => resultField(one, 'state') === 'refused');
   if (!refused) return undefined;
@@ -42,7 +50,7 @@ export function earlyStepReaction({ verdict, blamed, index }: Evidence): Reactio
 }
 
 /** Finds the later of the two decisions that led to an order being both approved and compensated. */
-export function reversedSagaReaction(evidence: Evidence): Reaction | undefined {
+function reversedSagaReaction(evidence: Evidence): Reaction | undefined {
   const { verdict, blamed } = evidence;
   const [id] = mentionedIds(evidence);
   if (verdict.name !== 'approval-reversed' || !blamed || !id) return undefined;

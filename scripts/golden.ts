@@ -1,6 +1,6 @@
 /**
- * `npm run golden` regenerates the golden verdict files and the tables in the manual. Review the diff before committing
- * it.
+ * `npm run golden` regenerates the golden verdict files, the service files of the example projects and the tables in
+ * the manual. Review the diff before committing it.
  */
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
@@ -12,6 +12,7 @@ const files = [
   'test/unit/recorded-verdicts.test.ts',
   'test/unit/recorded-summaries.test.ts',
   'test/unit/schema-tables.test.ts',
+  'test/unit/break-my-service/service-file/scaffold.test.ts',
   'test/unit/labs/isolation.test.ts',
   'test/unit/engine/checkers/**/*.test.ts',
   '--ignore',

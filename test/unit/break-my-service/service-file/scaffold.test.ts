@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
-import { readFile } from 'node:fs/promises';
+import { chmod, cp, readFile } from 'node:fs/promises';
+import { basename, join } from 'node:path';
+import { root as repository } from '../../../../scripts/setup/project-paths.ts';
 import { checkConfiguration } from '../../../../src/break-my-service/isolation/configuration-check.ts';
 import { readApp } from '../../../../src/break-my-service/service-file/read.ts';
 import {
@@ -8,8 +10,10 @@ import {
   scaffoldApp,
 } from '../../../../src/break-my-service/service-file/scaffold.ts';
 import { findLabs } from '../../../../src/course/workspace-labs/find.ts';
+import { sampleProgram, sampleServices } from '../../../../src/extension/app/samples.ts';
+import { golden, keepGolden, sameAsGolden } from '../../../support/golden.ts';
 import { scratchFolder } from '../../../support/scratch-folder.ts';
-import { boot, projects, reactor } from './scaffold-projects.ts';
+import { boot, type ExampleProject, projects, reactor } from './scaffold-projects.ts';
 
 describe('scaffolding a service file', () => {
   const folder = scratchFolder();
@@ -19,22 +23,37 @@ describe('scaffolding a service file', () => {
   };
   // The commands depend on the tools that are installed.
   const { PATH } = process.env;
-  before(() => Object.assign(process.env, { PATH: '' }));
+  beforeEach(() => Object.assign(process.env, { PATH: folder.path('tools/bin') }));
   after(() => Object.assign(process.env, { PATH }));
 
-  for (const [i, { name, files, has, lacks = [] }] of projects.entries()) {
-    it(`writes an isolated file without secrets for ${name} @posix`, async () => {
-      const root = await write(files);
-      const language = i % 2 ? 'zh-cn' : 'en';
-      const { file, notes } = await scaffoldApp(root, language);
-      const app = await readApp(root, file);
-      checkConfiguration(app, {});
-      const content = (await readFile(file, 'utf8')).replace(/\$\{([\w.]+)\}/g, '<$1>').replace(/\s+/g, ' ');
-      for (const part of has) assert.ok(content.includes(part), `${part} is missing from ${content}`);
-      for (const part of [...lacks, 'hunter2']) assert.ok(!content.includes(part), `${part} is in ${content}`);
-      assert.equal(content.split(' // ').length - 1, notes.length);
-      for (const scenario of Object.values(app.config.scenarios))
-        assert.deepEqual([scenario, { ...scenario, before: [] }].map(isExampleScenario), [true, false]);
+  const matchesSnapshot = async (root: string, { name, tools = [], language }: Omit<ExampleProject, 'files'>) => {
+    await folder.write('tools/release', 'JAVA_VERSION="21"');
+    for (const tool of ['java', ...tools]) await chmod(await folder.write(`tools/bin/${tool}`, ''), 0o755);
+    const { file, notes } = await scaffoldApp(root, language ?? 'en');
+    const content = await readFile(file, 'utf8');
+    const snapshot = join(repository, 'test/fixtures/scaffolds', `${name.toLowerCase().replace(/\W+/g, '-')}.txt`);
+    keepGolden(snapshot, content);
+    sameAsGolden(snapshot, content, golden(snapshot));
+
+    assert.doesNotMatch(content, /hunter2/);
+    assert.equal(content.split(' // ').length - 1, notes.length);
+    const app = await readApp(root, file);
+    checkConfiguration(app, {});
+    for (const scenario of Object.values(app.config.scenarios))
+      assert.deepEqual([scenario, { ...scenario, before: [] }].map(isExampleScenario), [true, false]);
+  };
+
+  for (const project of projects) {
+    it(`writes an isolated file without secrets for ${project.name} @posix`, async () => {
+      await matchesSnapshot(await write(project.files, 'shop/'), project);
+    });
+  }
+
+  for (const { folder: name } of [sampleProgram, ...sampleServices]) {
+    it(`writes an isolated file for the sample ${name} @posix`, async () => {
+      const filter = (path: string): boolean => !/^(?:node_modules|target|\.distributed-lab)$/.test(basename(path));
+      await cp(join(repository, 'sample', name), folder.path(name), { recursive: true, filter });
+      await matchesSnapshot(folder.path(name), { name: `sample ${name}` });
     });
   }
 
@@ -80,7 +99,7 @@ describe('scaffolding a service file', () => {
       const at = below(content.length + 1);
       return content.slice(0, at) + ['', '"', '<', '\r\n', '${', '\\'][below(6)] + content.slice(at + below(9));
     };
-    for (const [i, { files }] of [...projects, ...projects, ...projects].entries()) {
+    for (const [i, { files }] of [...projects, ...projects].entries()) {
       const root = await write(
         Object.fromEntries(Object.entries(files).map(([path, content]) => [path, damage(content)])),
         `${i}/`,

@@ -11,7 +11,7 @@ import { note } from './project/notes.ts';
 import { ProjectFiles } from './project/project-files.ts';
 import { type Service, variable } from './project/service.ts';
 import { chooseScripts } from './project/sql-files.ts';
-import { type KnownRequest, limitsOf, servicesIn } from './project/survey.ts';
+import { type KnownRequest, limitsOf, manifestNotes, servicesIn } from './project/survey.ts';
 import { connectionsOf } from './project/variables.ts';
 import { type AppScenario, defaultAppFile } from './schema.ts';
 
@@ -153,6 +153,7 @@ async function describe(
       ),
     },
     notes: [
+      ...manifestNotes(workspace),
       ...note('start', !plan.start && variable('port')),
       ...note('database', !plan.database && '"servers"'),
       ...limitsOf(service),

@@ -1,14 +1,9 @@
 /** Reads Maven modules, with the properties and plugins that they inherit. */
 import { delimiter, posix } from 'node:path';
+import { entriesAt, readManifest, select, textAt, textsAt } from './manifests.ts';
 import type { ProjectFiles } from './project-files.ts';
-import { argument, captures, type JavaModule } from './service.ts';
+import { argument, type JavaModule, variable } from './service.ts';
 import { type Lookup, resolved } from './settings.ts';
-
-const elements = (xml: string, name: string): string[] =>
-  captures(xml, new RegExp(`<${name}(?: [^<>/]*)?>([\\s\\S]*?)</${name}>`, 'g')).map((one) => one.trim());
-const element = (xml: string, name: string): string | undefined => elements(xml, name)[0];
-const without = (xml: string, names: string): string =>
-  xml.replace(new RegExp(`<(${names})>[\\s\\S]*?</\\1>`, 'g'), '');
 
 /** These plugins can build and push an image in the package phase, often on a remote host. */
 const imagePlugins = Object.entries({
@@ -16,116 +11,137 @@ const imagePlugins = Object.entries({
   'dockerfile-maven-plugin': ' -Ddockerfile.skip',
   'jib-maven-plugin': ' -Djib.skip',
 });
+const plugins = ['build/plugins/plugin', 'build/pluginManagement/plugins/plugin'];
+const artifacts = ['dependencies/dependency', 'dependencyManagement/dependencies/dependency', 'parent'];
+const bootPlugin = 'spring-boot-maven-plugin';
+
+/** The elements of projects and their default profiles. The first occurrence of a value is the one in effect. */
+type Model = readonly unknown[];
 
 interface Pom {
   readonly folder: string;
-  /** The default profiles come first, because they take precedence. Other profiles are omitted. */
-  readonly xml: string;
-  /** The elements that describe the project itself. */
-  readonly head: string;
   readonly name: string;
-  readonly parent: string;
+  readonly project: unknown;
+  readonly model: Model;
 }
 
-function readPom(files: ProjectFiles, folder: string): Pom {
-  const source = files.read(`${folder}/pom.xml`).replace(/<!--[\s\S]*?-->/g, '');
-  const active = (/<profiles>([\s\S]*)<\/profiles>/.exec(source)?.[1] ?? '')
-    .split(/(?=<profile>\s*<)/)
-    .filter((one) => element(one, 'activeByDefault') === 'true');
-  const own = source.replace(/<profiles>[\s\S]*<\/profiles>/, '');
-  const head = without(
-    own,
-    'parent|dependencyManagement|dependencies|build|reporting|properties|licenses|developers|organization|\\w*[rR]epositories',
-  );
-  return {
-    folder,
-    xml: active.join('') + own,
-    head,
-    name: element(head, 'artifactId') ?? '',
-    parent: element(own, 'parent') ?? '',
-  };
-}
+const named = (model: Model, paths: readonly string[], pattern: string): unknown[] =>
+  select(model, ...paths).filter((one) => new RegExp(`^(?:${pattern})$`).test(textAt(one, 'artifactId') ?? ''));
+const configurationOf = (model: Model, plugin: string): unknown[] =>
+  select(named(model, plugins, plugin), 'configuration', 'executions/execution/configuration');
+const inheritsBoot = (model: Model): boolean =>
+  textsAt(model, 'parent/artifactId').includes('spring-boot-starter-parent');
+const isDefaultProfile = (profile: unknown): boolean => textAt(profile, 'activation/activeByDefault') === 'true';
 
 export function mavenModules(workspace: ProjectFiles): JavaModule[] {
-  const poms = workspace.foldersWith(/^pom\.xml$/).map((folder) => readPom(workspace, folder));
-  const reactorOf = (folder: string): string => {
-    const lists = (pom: Pom): boolean =>
-      elements(pom.xml, 'module').some((one) => posix.join(pom.folder, one, '.') === folder);
-    const aggregator = poms.find(
-      (pom) => (pom.folder === '.' ? folder !== '.' : folder.startsWith(`${pom.folder}/`)) && lists(pom),
-    );
-    return aggregator ? reactorOf(aggregator.folder) : folder;
-  };
+  const poms = workspace.foldersWith(/^pom\.xml$/).map((folder): Pom => {
+    const [project] = select(readManifest(workspace, posix.join(folder, 'pom.xml')), 'project');
+    const model = [project, ...select(project, 'profiles/profile').filter(isDefaultProfile)].reverse();
+    return { folder, project, model, name: textAt(project, 'artifactId') ?? '' };
+  });
   return poms
-    .filter(({ head }) => element(head, 'packaging') !== 'pom')
-    .map((pom) => {
-      const chain = new Set([pom]);
-      for (const { parent } of chain) chain.add(poms.find(({ name }) => name === element(parent, 'artifactId')) ?? pom);
-      return moduleOf(pom, [...chain].map(({ xml }) => xml).join(''), reactorOf(pom.folder));
-    });
+    .filter(({ project }) => textAt(project, 'packaging') !== 'pom')
+    .map((pom) => moduleOf({ ...pom, model: inheritedModel(pom, poms) }, reactorOf(pom.folder, poms)));
 }
 
-/** @param xml the POM followed by its parents, so that the first occurrence of an element is the one in effect */
-function moduleOf(pom: Pom, xml: string, root: string): JavaModule {
-  const folder = posix.relative(root, pom.folder) || '.';
-  const declared = [
-    ...elements(xml, 'properties')
-      .join('')
-      .matchAll(/<([\w.-]+)>([^<]*)</g),
-  ];
-  const properties = new Map<string | undefined, string | undefined>([
-    ...declared.reverse().map(([, name, value]) => [name, value?.trim().replaceAll('&amp;', '&')] as const),
-    ['artifactId', pom.name],
-    ['name', element(pom.head, 'name') ?? pom.name],
-    ['version', element(pom.head, 'version') ?? element(pom.parent, 'version')],
-    ['parent.version', element(pom.parent, 'version')],
-    ['parent.artifactId', element(pom.parent, 'artifactId')],
+function inheritedModel(pom: Pom, poms: readonly Pom[]): Model {
+  const chain = new Set([pom]);
+  for (const { project } of chain) {
+    const parent = textAt(project, 'parent/artifactId');
+    chain.add(poms.find(({ name }) => name === parent) ?? pom);
+  }
+  return [...chain].flatMap(({ model }) => model);
+}
+
+function reactorOf(folder: string, poms: readonly Pom[]): string {
+  const aggregator = poms
+    .filter((pom) => (pom.folder === '.' ? folder !== '.' : folder.startsWith(`${pom.folder}/`)))
+    .find((pom) => textsAt(pom.model, 'modules/module').some((one) => posix.join(pom.folder, one, '.') === folder));
+  return aggregator ? reactorOf(aggregator.folder, poms) : folder;
+}
+
+function propertiesOf({ name, project, model }: Pom): Lookup {
+  const version = textAt(project, 'version', 'parent/version');
+  // Of several definitions in one POM, the last is in effect.
+  const declared = entriesAt(model.toReversed(), 'properties').map(([key, value]) => [key, [value].flat().at(-1)]);
+  const properties = new Map<string, string | undefined>([
+    ...declared.filter((entry): entry is [string, string] => typeof entry[1] === 'string'),
+    ['artifactId', name],
+    ['name', textAt(project, 'name') ?? name],
+    ['version', version],
+    ['parent.version', textAt(project, 'parent/version')],
+    ['parent.artifactId', textAt(project, 'parent/artifactId')],
+    ['build.finalName', textAt(model, 'build/finalName') ?? `${name}-${version}`],
   ]);
-  const property: Lookup = (name) => properties.get(name) ?? properties.get(name.replace(/^(?:project|pom)\./, ''));
-  const expand = (value: string | undefined): string | undefined => value && resolved(value, property);
-  const named = (source: string, tag: string, name: string): string =>
-    elements(source, tag)
-      .filter((one) => new RegExp(`^(?:${name})$`).test(element(one, 'artifactId') ?? ''))
-      .join('');
-  const versionOf = (name: string): string | undefined =>
-    expand(element(named(xml, 'dependency', name) + named(xml, 'parent', name), 'version'));
-  const inheritsBoot = named(xml, 'parent', 'spring-boot-starter-parent') !== '';
-  const plugin = named(xml, 'plugin', 'spring-boot-maven-plugin');
-  const finalName = element(without(xml, 'plugins'), 'finalName') ?? `${pom.name}-${property('version')}`;
-  properties.set('build.finalName', finalName);
-  const packaging = expand(element(pom.head, 'packaging')) ?? 'jar';
-  const archive = expand([finalName, ...elements(plugin, 'classifier').slice(0, 1)].join('-')) ?? '';
-  const isPackaged =
-    without(xml, 'pluginManagement').includes('spring-boot-maven-plugin') && element(plugin, 'skip') !== 'true';
-  // Any unusual layout runs from the class path, which does not depend on the name or content of an archive.
-  const isExecutable =
-    isPackaged &&
-    (inheritsBoot || plugin.includes('repackage')) &&
-    !archive.includes('$') &&
-    elements(plugin, 'finalName').every((name) => expand(name) === expand(finalName)) &&
-    !/<(?:includes|outputDirectory)>/.test(plugin) &&
-    !/<(?:excludes|outputDirectory)>/.test(named(xml, 'plugin', 'maven-jar-plugin'));
+  return (key) => properties.get(key) ?? properties.get(key.replace(/^(?:project|pom)\./, ''));
+}
+
+const isPackaged = (model: Model): boolean =>
+  textsAt(model, 'build/plugins/plugin/artifactId').includes(bootPlugin) &&
+  textAt(configurationOf(model, bootPlugin), 'skip') !== 'true';
+
+/** Returns nothing for an unusual layout, which runs from the class path whatever the name or content of its archive. */
+function executableArchive(model: Model, expand: (value: string) => string): string | undefined {
+  const boot = configurationOf(model, bootPlugin);
+  const executions = select(named(model, plugins, bootPlugin), 'executions/execution');
+  const finalName = expand(variable('build.finalName'));
+  const archive = expand([finalName, ...textsAt(boot, 'classifier').slice(0, 1)].join('-'));
+  const isUsual =
+    (inheritsBoot(model) || textsAt(executions, 'id', 'goals/goal').includes('repackage')) &&
+    textsAt(boot, 'finalName').every((name) => expand(name) === finalName) &&
+    select(boot, 'includes', 'outputDirectory').length === 0 &&
+    select(configurationOf(model, 'maven-jar-plugin'), 'excludes', 'outputDirectory').length === 0;
+  return isPackaged(model) && isUsual && !archive.includes('$') ? archive : undefined;
+}
+
+/** Tests are compiled only if a module needs the test classes of another. */
+function skipTests(model: Model): string {
+  const goals = textsAt(select(model, ...plugins), 'executions/execution/goals/goal');
+  const types = textsAt(select(model, ...artifacts), 'type');
+  return [...goals, ...types].includes('test-jar') ? '-DskipTests' : '-Dmaven.test.skip=true';
+}
+
+/** Looks in every profile, because the JDK, the system or a file can activate one. */
+function skipImages(model: Model): string {
+  const all = [...model, ...select(model, 'profiles/profile')];
+  return imagePlugins.flatMap(([name, option]) => (named(all, plugins, name).length > 0 ? option : [])).join('');
+}
+
+const resourceFolders = (model: Model): string[] =>
+  textsAt([...select(model, 'build'), ...configurationOf(model, '.*')], '*/resource/directory');
+
+const javaVersion = (model: Model, property: Lookup): string | undefined =>
+  ['java.version', 'maven.compiler.release', 'maven.compiler.source'].map(property).find(Boolean) ??
+  textAt(configurationOf(model, 'maven-compiler-plugin'), 'source');
+
+function lombokProperty(model: Model): string | undefined {
+  const version = textAt(named(model, artifacts, 'lombok'), 'version');
+  return version ? /^\$\{([\w.-]+)\}$/.exec(version)?.[1] : inheritsBoot(model) ? 'lombok.version' : undefined;
+}
+
+function moduleOf(pom: Pom, root: string): JavaModule {
+  const { name, model } = pom;
+  const folder = posix.relative(root, pom.folder) || '.';
+  const property = propertiesOf(pom);
+  const expand = (value = ''): string => resolved(value, property);
+  const versionOf: Lookup = (pattern) => expand(textAt(named(model, artifacts, pattern), 'version')) || undefined;
+  const packaging = expand(textAt(pom.project, 'packaging')) || 'jar';
+  const archive = executableArchive(model, expand);
   const target = (path: string): string => posix.join(folder, 'target', path);
+  const modules = folder === '.' ? '' : ` -pl ${argument(folder)} -am`;
   const copy = ` dependency:copy-dependencies${packaging === 'war' ? '' : ' -DincludeScope=runtime'}`;
-  const skips = imagePlugins.flatMap(([name, option]) => (xml.includes(name) ? option : [])).join('');
-  const lombok = element(named(xml, 'dependency', 'lombok'), 'version');
   return {
-    ...{ tool: 'mvn', root, folder, name: pom.name, isPackaged, property, versionOf },
-    dependencies: elements(without(xml, 'dependencyManagement|build|exclusions'), 'dependency')
-      .filter((one) => element(one, 'scope') !== 'test')
-      .map((one) => expand(element(one, 'artifactId')) ?? ''),
-    resources: elements(xml, 'resource').flatMap(
-      (one) => /src\/main\/(?!java|resources\/?$).*/.exec(expand(element(one, 'directory')) ?? '')?.[0] ?? [],
-    ),
+    ...{ tool: 'mvn', root, folder, name, property, versionOf, isPackaged: isPackaged(model) },
+    dependencies: select(model, 'dependencies/dependency')
+      .filter((one) => textAt(one, 'scope') !== 'test')
+      .flatMap((one) => textsAt(one, 'artifactId').map(expand)),
+    resources: resourceFolders(model).flatMap((one) => /src\/main\/(?!java|resources\/?$).*/.exec(expand(one)) ?? []),
     boot: versionOf('spring-boot(?:-starter-parent|-dependencies|-starter-web)?'),
-    java: expand(
-      ['java.version', 'maven.compiler.release', 'maven.compiler.source'].map(property).find(Boolean) ??
-        element(xml, 'source'),
-    ),
-    lombokProperty: lombok ? /^\$\{([\w.-]+)\}$/.exec(lombok)?.[1] : inheritsBoot ? 'lombok.version' : undefined,
-    build: `-B -q ${xml.includes('test-jar') ? '-DskipTests' : '-Dmaven.test.skip=true'}${skips}${folder === '.' ? '' : ` -pl ${argument(folder)} -am`} package${isExecutable ? '' : copy}`,
+    java: expand(javaVersion(model, property)),
+    lombokProperty: lombokProperty(model),
+    build: `-B -q ${skipTests(model)}${skipImages(model)}${modules} package${archive ? '' : copy}`,
     launch: (main) =>
-      isExecutable
+      archive
         ? `-jar ${argument(target(`${archive}.${packaging}`))}`
         : main && `-cp ${argument(target('classes') + delimiter + target('dependency/*'))} ${main}`,
   };

@@ -5,6 +5,14 @@ const maxItems = 5;
 
 /** In each template, % stands for the subjects. */
 const templates = {
+  malformed: text(
+    'There is a syntax error at %. Correct it, delete the service file and run dlab init again.',
+    '% 有语法错误。请修正后删除服务文件，再重新运行 dlab init。',
+  ),
+  unread: text(
+    '% could not be read: it is inaccessible, too large or too deeply nested, or has unsupported XML entities. Check "start", "servers" and "prepare".',
+    '无法读取 %：文件无法访问、过大、嵌套过深，或含有不支持的 XML 实体。请检查 "start"、"servers" 和 "prepare"。',
+  ),
   others: text(
     'Other services were found: %. To test one, delete the service file and run dlab init --service <name>.',
     '还找到了其他服务：%。如需测试其中之一，请删除服务文件，再运行 dlab init --service <名称>。',
@@ -93,13 +101,7 @@ export function note(kind: keyof typeof templates, ...subjects: readonly (string
   // A line break in a file name would end the comment that holds the note.
   const all = [...new Set(subjects)].flatMap((one) => (one ? one.replace(/\s/g, ' ') : []));
   const shown = all.length > maxItems ? [...all.slice(0, maxItems), '…'] : all;
+  const fill = (template: string, separator: string): string => template.replace('%', () => shown.join(separator));
   const { en, 'zh-cn': zh } = templates[kind];
-  return all.length === 0
-    ? []
-    : [
-        text(
-          en.replace('%', () => shown.join(', ')),
-          zh.replace('%', () => shown.join('、')),
-        ),
-      ];
+  return all.length === 0 ? [] : [text(fill(en, ', '), fill(zh, '、'))];
 }

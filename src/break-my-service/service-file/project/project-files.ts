@@ -15,12 +15,20 @@ const otherFile = /(?:^|[._-])(?:tests?|spec|conftest|jest|vitest|playwright|com
 /** These files often deploy or back up the service, so they count only if a command runs them. */
 const toolFile = /\.sh$|Makefile$|(?:^|\/)(?:scripts|tools|examples|deploy|docker)\//;
 
+/** An XML or TOML file. It has no tree if it could not be read. */
+export interface Manifest {
+  readonly tree?: unknown;
+  /** The line of the first syntax error. */
+  readonly line?: number | undefined;
+}
+
 export class ProjectFiles {
   /** Relative to the root, with '/' as the separator. Shallow files come first. */
   readonly paths: string[] = [];
   /** The text of the commands that will run, and of the package scripts that they name. */
   readonly commands: string;
   readonly root: string;
+  readonly manifests = new Map<string, Manifest>();
   readonly #code = new Map<string, string>();
   readonly #folders = new Map<string, ProjectFiles>([['.', this]]);
   #size = 0;

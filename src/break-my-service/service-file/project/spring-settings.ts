@@ -1,6 +1,7 @@
 /** Works out which settings of a Spring Boot project are in effect, given its profiles, variables and arguments. */
 import { isAbsolute, posix } from 'node:path';
 import { isAlias, isMap, isScalar, isSeq, LineCounter, type Pair, parseAllDocuments } from 'yaml';
+import { readManifest } from './manifests.ts';
 import { mentions, type ProjectFiles } from './project-files.ts';
 import { type Lookup, resolved, type Setting } from './settings.ts';
 
@@ -89,8 +90,9 @@ function modulesOf(files: ProjectFiles, commands: string): string[] {
   const namedIn = (source: string): string[] => all.filter((module) => mentions(source, posix.basename(module)));
   const used = new Set(namedIn(commands));
   for (const module of used) {
-    const build = ['pom.xml', 'build.gradle', 'build.gradle.kts'].map((name) => files.read(`${module}/${name}`));
-    for (const dependency of namedIn(build.join('\n'))) used.add(dependency);
+    const pom = JSON.stringify(readManifest(files, `${module}/pom.xml`) ?? '');
+    const gradle = files.read(`${module}/build.gradle`) + files.read(`${module}/build.gradle.kts`);
+    for (const dependency of namedIn(pom + gradle)) used.add(dependency);
   }
   return [...(used.size > 0 ? used : all), ''];
 }

@@ -57,6 +57,11 @@ export function servicesIn(workspace: ProjectFiles, request?: KnownRequest): Ser
     .filter((service, i, all) => all.findIndex(({ id }) => id === service.id) === i);
 }
 
+export const manifestNotes = ({ manifests }: ProjectFiles): Text[] => [
+  ...note('malformed', ...Array.from(manifests, ([path, { line }]) => line !== undefined && `${path}:${line}`)),
+  ...note('unread', ...Array.from(manifests, ([path, { tree, line }]) => !tree && !line && path)),
+];
+
 export function limitsOf({ files, sources, dependencies }: Service): Text[] {
   const fixed = sources
     .filter((path) => !/generat|docker|(?:application|bootstrap)[\w-]*\.(?:ya?ml|properties)$/i.test(path))

@@ -39,7 +39,7 @@ cache: { host: localhost, port: 6379, password: hunter2 }`,
     'web',
     'all',
     `<packaging>war</packaging>${dependencies('db')}<build><finalName>\${project.artifactId}-\${env}</finalName>
-    <plugins>${plugin('spring-boot', '<classifier>exec</classifier>')}${plugin('docker')}</plugins></build>`,
+    <plugins>${plugin('spring-boot', '<configuration><classifier>exec</classifier></configuration>')}${plugin('docker')}</plugins></build>`,
   ),
   'web/src/main/java/App.java': main,
   'web/src/main/java/Locks.java': '// redis://localhost:6379\nsetAddress("redis://:hunter2@localhost:6379");',

@@ -9,7 +9,14 @@ import { startsJava } from '../../servers/driver-hooks/java-launchers.ts';
 import { AppFileError } from '../service-file/app-file-error.ts';
 import { envFilesOf, isLoaded, isOverriding, modeOf } from '../service-file/project/env-files.ts';
 import { mentions, ProjectFiles } from '../service-file/project/project-files.ts';
-import { type Lookup, pairOf, resolved, type Setting, serversNamedBy } from '../service-file/project/settings.ts';
+import {
+  type Lookup,
+  lookupIn,
+  pairOf,
+  resolved,
+  type Setting,
+  serversNamedBy,
+} from '../service-file/project/settings.ts';
 import { springSettingsOf, variableFor } from '../service-file/project/spring-settings.ts';
 import type { App } from '../service-file/read.ts';
 import { isAllowed } from '../service-file/server-addresses.ts';
@@ -133,11 +140,6 @@ function checkProject(
     }
   }
   return { servers, withheld, doubtful };
-}
-
-function lookupIn(settings: readonly Setting[]): Lookup {
-  const values = new Map(settings.map(({ name, value }) => [name, value]));
-  return (name) => values.get(name);
 }
 
 function serversOf(

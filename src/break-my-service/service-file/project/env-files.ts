@@ -1,7 +1,7 @@
 /** Reads a project's `.env` files, and infers from its commands and source code how they are loaded. */
 import { posix } from 'node:path';
 import { parseEnv } from 'node:util';
-import { mentions, type ProjectFiles } from './project-files.ts';
+import { mentions, type ProjectFiles, withoutComments } from './project-files.ts';
 import type { Lookup, Setting } from './settings.ts';
 
 export interface EnvFile {
@@ -52,12 +52,8 @@ export function isLoaded({ path }: EnvFile, files: ProjectFiles, mode: string): 
 
 /** Returns whether a file's values replace those in the environment. */
 export function isOverriding({ path }: EnvFile, files: ProjectFiles): boolean {
-  return [files.commands, ...files.sources.filter((source) => /dotenv|\.env\b|read_env/i.test(source))].some(
-    (source) => {
-      const code = source.replace(/^[ \t]*(?:#|\/\/|\/?\*).*/gm, '');
-      return overridingLoaders
-        .flatMap((loader) => code.match(loader) ?? [])
-        .some((call) => !/(?<!process)\.env\b/.test(call) || mentions(call, posix.basename(path)));
-    },
-  );
+  return [files.commands, ...files.sources.filter((source) => /dotenv|\.env\b|read_env/i.test(source))]
+    .map(withoutComments)
+    .flatMap((code) => overridingLoaders.flatMap((loader) => code.match(loader) ?? []))
+    .some((call) => !/(?<!process)\.env\b/.test(call) || mentions(call, posix.basename(path)));
 }

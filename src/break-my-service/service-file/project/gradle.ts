@@ -2,7 +2,19 @@
 import { basename, posix } from 'node:path';
 import type { ProjectFiles } from './project-files.ts';
 import { argument, captures, type JavaModule } from './service.ts';
-import { parseProperties } from './spring-settings.ts';
+import { type Lookup, lookupIn } from './settings.ts';
+import { parseSettings } from './spring-settings.ts';
+
+const sharedBlock = /^(?:allprojects|subprojects|configure\(.*) *\{([\s\S]*?)^\}/gm;
+const dependencyLine = /\b(?:implementation|api|compile|compileOnly|runtime|runtimeOnly)\b(.*)/g;
+const warPlugin = /(?:id|plugin:)[ (]*["']war["']|^[ \t]*war\s*$/m;
+const applicationPlugin = /["']application["']|^[ \t]*application\b/m;
+const bootPlugin = /org\.springframework\.boot["'](?!.*apply\W+false)|plugins\.spring.?boot/i;
+const bootVersion = /(?:springframework\.boot["')]+ version|springBootVersion *=|boot-gradle-plugin:)\W*(\d[\d.]+)/;
+const javaVersion = /(?:JavaLanguageVersion\.of|jvmToolchain|sourceCompatibility)\D{1,30}([\d._]+)/;
+
+const assigned = (key: string, script: string): string | undefined =>
+  new RegExp(`(?:^|[{.])[ \\t]*(?:${key})(?: *= *|\\.set\\(| +)["']([^"']+)["']`, 'm').exec(script)?.[1];
 
 export function gradleModules(workspace: ProjectFiles): JavaModule[] {
   const roots = workspace.foldersWith(/^settings\.gradle(?:\.kts)?$/);
@@ -12,51 +24,43 @@ export function gradleModules(workspace: ProjectFiles): JavaModule[] {
   });
 }
 
-function moduleOf(files: ProjectFiles, root: string, folder: string): JavaModule {
-  const script = (path: string): string => files.code(`${path}.gradle`, `${path}.gradle.kts`);
-  const shared =
-    folder === '.' ? [] : captures(script('build'), /^(?:allprojects|subprojects|configure\(.*) *\{([\s\S]*?)^\}/gm);
-  const own = [script(`${folder}/build`), ...shared].join('\n');
-  const all = `${own}\n${script('build')}`;
-  const properties = parseProperties('', files.read('gradle.properties')).flat();
-  const assigned = (key: string, source = own): string | undefined =>
-    new RegExp(`(?:^|[{.])[ \\t]*(?:${key})(?: *= *|\\.set\\(| +)["']([^"']+)["']`, 'm').exec(source)?.[1];
-  const property = (key: string): string | undefined => properties.find((one) => one.name === key)?.value;
-  const name =
-    folder === '.'
-      ? (assigned('rootProject\\.name', script('settings')) ?? basename(files.root))
-      : posix.basename(folder);
-  const type = /(?:id|plugin:)[ (]*["']war["']|^[ \t]*war\s*$/m.test(own) ? 'War' : 'Jar';
-  const stem = [
-    assigned('archives?BaseName|archivesName|baseName') ?? name,
-    assigned('archiveVersion') ?? assigned('version') ?? property('version'),
-  ];
-  const archive = (
-    assigned('archiveFileName|archiveName') ?? `${stem.filter(Boolean).join('-')}.${type.toLowerCase()}`
-  ).replace(/\$\{?(?:project\.)?(\w+)\}?/g, (whole, key: string) =>
+/** Returns nothing if the script computes the name. `all` also has the root project's script. */
+function archiveOf(name: string, own: string, all: string, property: Lookup): string | undefined {
+  const version = assigned('archiveVersion', own) ?? assigned('version', own) ?? property('version');
+  if (/^[ \t]*version\b.*["'] *\+/m.test(own) || (!version && /^[ \t]*version *=/m.test(own))) return undefined;
+  const stem = [assigned('archives?BaseName|archivesName|baseName', own) ?? name, version].filter(Boolean).join('-');
+  const written = assigned('archiveFileName|archiveName', own) ?? `${stem}.${warPlugin.test(own) ? 'war' : 'jar'}`;
+  const archive = written.replace(/\$\{?(?:project\.)?(\w+)\}?/g, (whole, key: string) =>
     key === 'name' ? name : (assigned(key, all) ?? property(key) ?? whole),
   );
-  const isPackaged = /org\.springframework\.boot["'](?!.*apply\W+false)|plugins\.spring.?boot/i.test(own);
-  const isApplication = /["']application["']|^[ \t]*application\b/m.test(own);
-  const boot = /(?:springframework\.boot["')]+ version|springBootVersion *=|boot-gradle-plugin:)\W*(\d[\d.]+)/.exec(
-    all,
-  )?.[1];
-  const task = isPackaged && !boot?.startsWith('1.') ? `boot${type}` : isApplication ? 'installDist' : 'assemble';
+  return archive.includes('$') ? undefined : archive;
+}
+
+function taskOf(script: string, boot: string | undefined): string {
+  if (bootPlugin.test(script) && !boot?.startsWith('1.')) return warPlugin.test(script) ? 'bootWar' : 'bootJar';
+  return applicationPlugin.test(script) ? 'installDist' : 'assemble';
+}
+
+function moduleOf(files: ProjectFiles, root: string, folder: string): JavaModule {
+  const script = (path: string): string => files.code(`${path}.gradle`, `${path}.gradle.kts`);
+  const own = [script(`${folder}/build`), ...(folder === '.' ? [] : captures(script('build'), sharedBlock))].join('\n');
+  const all = `${own}\n${script('build')}`;
+  const property = lookupIn(parseSettings(files, 'gradle.properties').flat());
+  const rootName = assigned('rootProject\\.name', script('settings')) ?? basename(files.root);
+  const name = folder === '.' ? rootName : posix.basename(folder);
+  const [isPackaged, boot] = [bootPlugin.test(own), bootVersion.exec(all)?.[1]];
+  const [task, archive] = [taskOf(own, boot), archiveOf(name, own, all, property)];
   const output = (path: string): string => argument(posix.join(folder, 'build', path));
-  const isComputed =
-    archive.includes('$') || /^[ \t]*version\b.*["'] *\+/m.test(own) || (!stem[1] && /^[ \t]*version *=/m.test(own));
   return {
     ...{ tool: 'gradle', root, folder, name, isPackaged, property, boot },
-    dependencies: captures(own, /\b(?:implementation|api|compile|compileOnly|runtime|runtimeOnly)\b(.*)/g).flatMap(
-      (line) => line.match(/[\w.-]+/g) ?? [],
-    ),
+    dependencies: captures(own, dependencyLine).flatMap((line) => line.match(/[\w.-]+/g) ?? []),
     versionOf: (artifact) => new RegExp(`:(?:${artifact}):(\\d[\\w.]*)`).exec(all)?.[1],
-    java: /(?:JavaLanguageVersion\.of|jvmToolchain|sourceCompatibility)\D{1,30}([\d._]+)/.exec(all)?.[1],
+    java: javaVersion.exec(all)?.[1],
     // A daemon would outlive the build step.
     build: `-q --no-daemon ${argument(posix.join('/', folder, task).replaceAll('/', ':'))}`,
     launch: (main) => {
       if (task === 'installDist') return main && `-cp ${output(`install/${name}/lib/*`)} ${main}`;
-      return isPackaged && !isComputed ? `-jar ${output(`libs/${archive}`)}` : undefined;
+      return isPackaged && archive ? `-jar ${output(`libs/${archive}`)}` : undefined;
     },
   };
 }

@@ -18,6 +18,7 @@ import { springPlan, springProject } from './spring.ts';
 import { connectionsOf } from './variables.ts';
 
 const bootMain = /SpringApplication(?:\.run|Builder|\()|runApplication|@SpringBootApplication/;
+const mainFile = /(?:App|Application|Main|Server|Service)\.\w+$/;
 const wrapperFiles = { mvn: '.mvn/wrapper/maven-wrapper.properties', gradle: 'gradle/wrapper/gradle-wrapper.jar' };
 const opens = (prefix: string, packages: string): string =>
   packages
@@ -25,34 +26,41 @@ const opens = (prefix: string, packages: string): string =>
     .map((name) => `--add-opens=${prefix}.${name}=ALL-UNNAMED`)
     .join(' ');
 
+function sourcesOf({ paths }: ProjectFiles, { folder }: JavaModule): string[] {
+  const prefix = posix.join(folder, 'src/main/');
+  return paths.filter((path) => path.startsWith(prefix) && /\.(?:java|kt|ya?ml|properties|xml)$/.test(path));
+}
+
+/** Returns a module and the modules of the same build that it needs, directly or not. */
+function modulesUsedBy(module: JavaModule, modules: readonly JavaModule[]): JavaModule[] {
+  const used = new Set([module]);
+  for (const { dependencies } of used)
+    for (const other of modules) if (other.root === module.root && dependencies.includes(other.name)) used.add(other);
+  return [...used];
+}
+
 export function javaServices(workspace: ProjectFiles): Service[] {
   const modules = [...mavenModules(workspace), ...gradleModules(workspace)];
   return modules.flatMap((module) => {
     const files = workspace.within(module.root);
-    const sourcesOf = ({ folder }: JavaModule): string[] => {
-      const prefix = posix.join(folder, 'src/main/');
-      return files.paths.filter((path) => path.startsWith(prefix) && /\.(?:java|kt|ya?ml|properties|xml)$/.test(path));
-    };
-    const mains = sourcesOf(module).filter((path) => /\b(?:void|fun) main *\(/.test(files.code(path)));
+    const own = sourcesOf(files, module);
+    const mains = own.filter((path) => /\b(?:void|fun) main *\(/.test(files.code(path)));
     const boot = mains.find((path) => bootMain.test(files.code(path)));
     const isWar = files.has(`${module.folder}/src/main/webapp/WEB-INF/web.xml`);
-    const main =
-      boot ?? (isWar ? undefined : mains.find((path) => /(?:App|Application|Main|Server|Service)\.\w+$/.test(path)));
-    if (!main && !isWar && !(module.folder === '.' && sourcesOf(module).length > 0)) return [];
-    const used = new Set([module]);
-    for (const { dependencies } of used)
-      for (const other of modules) if (other.root === module.root && dependencies.includes(other.name)) used.add(other);
-    const sources = [...used].flatMap(sourcesOf);
+    const main = boot ?? (isWar ? undefined : mains.find((path) => mainFile.test(path)));
+    if (!main && !isWar && !(module.folder === '.' && own.length > 0)) return [];
+    const used = modulesUsedBy(module, modules);
+    const sources = used.flatMap((one) => sourcesOf(files, one));
     const spring = boot ? springProject(files, module, sources) : undefined;
     const service: Service = {
       ...{ id: posix.join(module.root, module.folder), files, sources },
       description: boot ? 'Spring Boot' : 'Java',
-      dependencies: [...used].flatMap(({ dependencies }) => dependencies).join('\n'),
+      dependencies: used.flatMap(({ dependencies }) => dependencies).join('\n'),
       port: spring && (Number(spring.read('server.port')) || 8080),
       isUnlikely:
         !boot || (!module.isPackaged && modules.some(({ dependencies }) => dependencies.includes(module.name))),
       async plan() {
-        const versionOf: Lookup = (name) => [...used].map((one) => one.versionOf(name)).find(Boolean);
+        const versionOf: Lookup = (name) => used.map((one) => one.versionOf(name)).find(Boolean);
         const whole = { ...module, versionOf };
         const settings = spring ? springPlan(service, whole, spring) : connectionsOf(service);
         const { env, notes, ...commands } = await commandsOf(service, whole, main);
@@ -93,6 +101,22 @@ async function toolOf(files: ProjectFiles, tool: JavaModule['tool']): Promise<st
   return (await firstExecutable([join(files.root, wrapper)])) ? `./${wrapper}` : `bash ${wrapper}`;
 }
 
+/** Lets a legacy project use a later JDK. A Lombok that is too old for it is upgraded, or given access to the compiler. */
+function legacyOptions(module: JavaModule, dependencies: string): { jdk: string; build?: string } {
+  const jdk = opens('java.base/java', 'lang lang.invoke util');
+  const lombok = module.versionOf('lombok');
+  const isOld = lombok ? isOlder(lombok, '1.18.22') : isOlder(module.boot, '2.6');
+  if (!isOld || !/^lombok$/m.test(dependencies)) return { jdk };
+  if (module.lombokProperty) return { jdk, build: `${module.build} -D${module.lombokProperty}=1.18.36` };
+  const compiler = 'code comp file jvm main model parser processing tree util';
+  return { jdk: `${jdk} ${opens('jdk.compiler/com.sun.tools.javac', compiler)}` };
+}
+
+function classNameOf(files: ProjectFiles, path: string): string {
+  const name = posix.basename(path).replace('.java', '').replace('.kt', 'Kt');
+  return [/^package +([\w.]+)/m.exec(files.code(path))?.[1], name].filter(Boolean).join('.');
+}
+
 async function commandsOf(
   { files, dependencies }: Service,
   module: JavaModule,
@@ -104,34 +128,15 @@ async function commandsOf(
   const jdks = await installedJdks(files);
   const suitable = jdks.find(({ version }) => (isLegacy ? version === wanted : version >= wanted));
   const other = suitable === jdks[0] ? undefined : suitable;
-  const env: Record<string, string> = other ? { JAVA_HOME: other.home } : {};
-  let { build } = module;
-  if (isLegacy && !suitable) {
-    // Java 8 ignores this variable, so the file also works there.
-    env['JDK_JAVA_OPTIONS'] = opens('java.base/java', 'lang lang.invoke util');
-    const lombok = module.versionOf('lombok');
-    if (/^lombok$/m.test(dependencies) && (lombok ? isOlder(lombok, '1.18.22') : isOlder(module.boot, '2.6'))) {
-      if (module.lombokProperty) build += ` -D${module.lombokProperty}=1.18.36`;
-      else
-        env['JDK_JAVA_OPTIONS'] +=
-          ` ${opens('jdk.compiler/com.sun.tools.javac', 'code comp file jvm main model parser processing tree util')}`;
-    }
-  }
+  const legacy = isLegacy && !suitable ? legacyOptions(module, dependencies) : undefined;
   const tool = await toolOf(files, module.tool);
-  const className =
-    main &&
-    [
-      /^package +([\w.]+)/m.exec(files.code(main))?.[1] ?? [],
-      posix.basename(main).replace('.java', '').replace('.kt', 'Kt'),
-    ]
-      .flat()
-      .join('.');
-  const launch = module.launch(className);
+  const launch = module.launch(main && classNameOf(files, main));
   return {
     // Without the optimizing compiler, an instance starts much sooner.
     start: launch && `${other ? argument(join(other.home, 'bin/java')) : 'java'} -XX:TieredStopAtLevel=1 ${launch}`,
-    build: [`${tool} ${build}`],
-    env,
+    build: [`${tool} ${legacy?.build ?? module.build}`],
+    // Java 8 ignores JDK_JAVA_OPTIONS, so the file also works there.
+    env: { ...(other && { JAVA_HOME: other.home }), ...(legacy && { JDK_JAVA_OPTIONS: legacy.jdk }) },
     notes: [
       ...note('tool', tool === module.tool && !isInstalled(tool) && tool),
       ...note('jdk', !suitable && String(wanted)),

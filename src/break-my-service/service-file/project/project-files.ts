@@ -15,6 +15,8 @@ const otherFile = /(?:^|[._-])(?:tests?|spec|conftest|jest|vitest|playwright|com
 /** These files often deploy or back up the service, so they count only if a command runs them. */
 const toolFile = /\.sh$|Makefile$|(?:^|\/)(?:scripts|tools|examples|deploy|docker)\//;
 
+export const withoutComments = (source: string): string => source.replace(/^[ \t]*(?:#|\/\/|\/?\*).*/gm, '');
+
 /** An XML or TOML file. It has no tree if it could not be read. */
 export interface Manifest {
   readonly tree?: unknown;
@@ -81,8 +83,7 @@ export class ProjectFiles {
   /** Returns the text of the files, in which lines that are comments are blank. */
   code(...paths: readonly string[]): string {
     for (const path of paths.filter((one) => !this.#code.has(one))) {
-      const code =
-        this.#size > limits.sourceCharacters * 4 ? '' : this.read(path).replace(/^[ \t]*(?:#|\/\/|\/?\*).*/gm, '');
+      const code = this.#size > limits.sourceCharacters * 4 ? '' : withoutComments(this.read(path));
       this.#size += code.length;
       this.#code.set(path, code);
     }

@@ -1,7 +1,7 @@
 /** Replaces the settings that describe a connection with the sandbox's variables. */
 import type { InspectedKind } from '../../../common/protocol/inspector/records.ts';
 import { isDatabase, protocolOf } from '../../../common/protocol/server-kinds.ts';
-import { kindNamed, serversIn } from '../server-addresses.ts';
+import { kindNamed, type ServerAddress, serversIn } from '../server-addresses.ts';
 import { note } from './notes.ts';
 import { type Connections, type Database, variable } from './service.ts';
 import { type Lookup, pairOf, resolved, serversNamedBy } from './settings.ts';
@@ -37,7 +37,7 @@ const databasePrefix = /(?:^|[_.])(?:db|database|datasource|sql|typeorm)[_.]?$/i
 const otherServer = /mongo|oracle|mssql|sqlite|influx|dynamo|clickhouse|elastic|geo|vector|sentinel|cluster/i;
 
 /** Returns a URL of the sandbox in the same notation as `original`. */
-export function sandboxUrl(kind: InspectedKind, original: string): string {
+function sandboxUrl(kind: InspectedKind, original: string): string {
   const own = (part: string): string => variable(`${kind}.${part}`);
   const scheme = /^([\w+:-]+):\/\//.exec(original)?.[1] ?? '';
   if (kind === 'zookeeper') return (scheme && `${scheme}://`) + own('hosts');
@@ -52,6 +52,55 @@ export function sandboxUrl(kind: InspectedKind, original: string): string {
   return (/[+:]/.test(scheme) ? `${scheme}://${login}@${place}` : own('url')) + query();
 }
 
+/** A setting whose name is split into a prefix and the connection parameter that it specifies, if any. */
+interface Parameter {
+  readonly name: string;
+  readonly prefix: string;
+  readonly part: string;
+  readonly value: string;
+  /** The server that the value names. */
+  readonly server: ServerAddress | undefined;
+  readonly isUrl: boolean;
+}
+
+function parameterOf(name: string, lookup: Lookup): Parameter {
+  const { part = '', pattern } = parts.find((one) => one.pattern.test(name)) ?? {};
+  const value = resolved(lookup(name) ?? '', lookup);
+  const [server] = serversNamedBy(name, lookup);
+  return { name, part, value, server, prefix: pattern?.exec(name)?.[1] ?? name, isUrl: serversIn(value).length > 0 };
+}
+
+/** Returns the server of the sandbox whose address a setting should hold. */
+function kindOf(
+  { name, part, prefix, value, server, isUrl }: Parameter,
+  database?: Database,
+): InspectedKind | undefined {
+  const isAddress = /url|host/.test(part) && !otherServer.test(`${name} ${value.split(/sqlite|:/)[0]}`);
+  if (!server && (!isAddress || /^(?:https?:|true|false)/.test(value))) return undefined;
+  const isGeneric = !isUrl && (databasePrefix.test(prefix) || name === 'DSN');
+  const named = (isUrl ? undefined : kindNamed(name)) ?? (isGeneric ? database : server && (server.kind ?? database));
+  const kind = protocolOf(named) === protocolOf(database) ? database : named;
+  return !server && isDatabase(kind) && kind !== database ? undefined : kind;
+}
+
+function hostSettings({ name, value }: Parameter, kind: InspectedKind, hasPort: boolean): Record<string, string> {
+  const port = pairOf(name)?.port;
+  if (value.includes(':') || !(hasPort || port)) return { [name]: variable(`${kind}.hosts`) };
+  return { [name]: variable(`${kind}.host`), ...(port && !hasPort && { [port]: variable(`${kind}.port`) }) };
+}
+
+/** Beside a URL, "name" is the name of a pool. Redis keeps the number of its database. */
+function siblingValue(part: string, kind: InspectedKind, isUrl: boolean, hasHost: boolean): string | undefined {
+  if (kind === 'redis' && part === 'user') return 'default';
+  const login = isDatabase(kind) ? ['user', 'password', hasHost && 'database'] : [kind === 'redis' && 'password'];
+  return [...login, !isUrl && 'port'].includes(part) ? variable(`${kind}.${part}`) : undefined;
+}
+
+function withoutTls(suffix: string, value: string, kind: InspectedKind): string | undefined {
+  if (/^ssl[-_]?mode$/i.test(suffix) && kind === 'postgres') return 'disable';
+  return /^(?:use_)?(?:ssl|tls)(?:.enabled)?$/i.test(suffix) && value === 'true' ? 'false' : undefined;
+}
+
 /**
  * Returns the new value of each setting that holds an address, and of the credentials that share its prefix.
  * @param usualUrl shows the notation of the database driver, for a setting that has no value
@@ -62,22 +111,17 @@ export function redirect(
   database: Database | undefined,
   usualUrl: string,
 ): Connections {
-  const settings = [...new Set(names)].map((name) => {
-    const { part, pattern } = parts.find((one) => one.pattern.test(name)) ?? {};
-    return { name, part, prefix: pattern?.exec(name)?.[1] ?? name, value: resolved(lookup(name) ?? '', lookup) };
-  });
+  const settings = [...new Set(names)].map((name) => parameterOf(name, lookup));
   const env: Record<string, string> = {};
+  const set = (name: string, value: string | undefined): void => {
+    if (value) env[name] = value;
+  };
   const servers = new Set<InspectedKind>();
   const [clusters, unprotected]: [string[], string[]] = [[], []];
-  for (const { name, part = '', prefix, value } of settings) {
-    const [server] = serversNamedBy(name, lookup);
-    const isAddress = /url|host/.test(part) && !otherServer.test(`${name} ${value.split(/sqlite|:/)[0]}`);
-    if (!server && (!isAddress || /^(?:https?:|true|false)/.test(value))) continue;
-    const isUrl = serversIn(value).length > 0;
-    const isGeneric = !isUrl && (databasePrefix.test(prefix) || name === 'DSN');
-    const named = (isUrl ? undefined : kindNamed(name)) ?? (isGeneric ? database : server && (server.kind ?? database));
-    const kind = protocolOf(named) === protocolOf(database) ? database : named;
-    if (!kind || (!server && isDatabase(kind) && kind !== database)) continue;
+  for (const setting of settings) {
+    const { name, part, prefix, value, server, isUrl } = setting;
+    const kind = kindOf(setting, database);
+    if (!kind) continue;
     if (kind === 'redis' && /sentinel|cluster/i.test(name)) {
       clusters.push(name.replace(/\[\d+\]$/, ''));
       continue;
@@ -85,41 +129,19 @@ export function redirect(
     servers.add(kind);
     const siblings = settings.filter((one) => one.prefix === prefix);
     const has = (wanted: string): boolean => siblings.some((one) => one.part === wanted);
-    const set = (setting: string, property: string): void => {
-      env[setting] = variable(`${kind}.${property}`);
-    };
     // A Spring property can be bound even if no file sets it.
-    if (kind === 'redis' && part && prefix.endsWith('.')) set(`${prefix}password`, 'password');
-    if (isUrl && /redisson/.test(name)) env[name] = `redis://${variable('redis.hosts')}`;
+    if (kind === 'redis' && part && prefix.endsWith('.')) set(`${prefix}password`, variable('redis.password'));
+    if (isUrl && /redisson/.test(name)) set(name, `redis://${variable('redis.hosts')}`);
     else if (isUrl || (part === 'url' && !server))
-      env[name] = sandboxUrl(kind, isUrl || !isDatabase(kind) ? value : usualUrl);
+      set(name, sandboxUrl(kind, isUrl || !isDatabase(kind) ? value : usualUrl));
     else if (part !== 'port') {
-      const port = pairOf(name)?.port;
-      const isHostOnly = !value.includes(':') && (has('port') || port);
-      set(name, isHostOnly ? 'host' : 'hosts');
-      if (isHostOnly && port && !has('port')) set(port, 'port');
-      if (kind === 'redis' && !has('password')) unprotected.push(name);
+      Object.assign(env, hostSettings(setting, kind, has('port')));
+      if (kind === 'redis' && !has('password') && !name.startsWith('spring.')) unprotected.push(name);
     }
-    // Beside a URL, "name" is the name of a pool. Redis keeps the number of its database.
-    const wanted = isDatabase(kind)
-      ? ['user', 'password', ...(has('host') || has('hosts') ? ['database'] : [])]
-      : ['password'];
-    for (const one of siblings) {
-      if (one.part === 'port' ? !isUrl : kind !== 'zookeeper' && wanted.includes(one.part ?? ''))
-        set(one.name, one.part ?? '');
-      else if (kind === 'redis' && one.part === 'user') env[one.name] = 'default';
-    }
-    for (const one of settings.filter((other) => other.name.startsWith(prefix) && prefix)) {
-      const rest = one.name.slice(prefix.length);
-      if (/^ssl[-_]?mode$/i.test(rest) && kind === 'postgres') env[one.name] = 'disable';
-      if (/^(?:use_)?(?:ssl|tls)(?:.enabled)?$/i.test(rest) && one.value === 'true') env[one.name] = 'false';
-    }
+    for (const one of siblings) set(one.name, siblingValue(one.part, kind, isUrl, has('host') || has('hosts')));
+    for (const one of settings.filter((other) => prefix && other.name.startsWith(prefix)))
+      set(one.name, withoutTls(one.name.slice(prefix.length), one.value, kind));
   }
-  const custom = unprotected.filter((name) => !name.startsWith('spring.'));
-  return {
-    database,
-    servers: [...servers],
-    env,
-    notes: [...note('cluster', ...clusters), ...note('password', ...custom)],
-  };
+  const notes = [...note('cluster', ...clusters), ...note('password', ...unprotected)];
+  return { database, servers: [...servers], env, notes };
 }

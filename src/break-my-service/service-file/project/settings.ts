@@ -13,6 +13,12 @@ export interface Setting {
 /** Returns the value that is in effect for a name. */
 export type Lookup = (name: string) => string | undefined;
 
+/** Of several settings with the same name, the last is in effect. */
+export function lookupIn(settings: readonly Omit<Setting, 'place'>[]): Lookup {
+  const values = new Map(settings.map(({ name, value }) => [name, value]));
+  return (name) => values.get(name);
+}
+
 const maxNesting = 8;
 const maxLength = 8192;
 

@@ -73,8 +73,11 @@ interface Document {
 
 type Source = Omit<Document, 'settings'>;
 
+export const parseSettings = (files: ProjectFiles, path: string): Setting[][] =>
+  (path.endsWith('.properties') ? parseProperties : parseYaml)(path, files.read(path));
+
 function documentsIn(files: ProjectFiles, path: string, ofFile?: string): Document[] {
-  return (path.endsWith('.properties') ? parseProperties : parseYaml)(path, files.read(path)).map((settings) => {
+  return parseSettings(files, path).map((settings) => {
     const condition = valuesOf(settings, /^spring\.(?:config\.activate\.on-profile|profiles)(?:\[\d+\])?$/).join(',');
     return { path, settings, profile: condition || ofFile };
   });
@@ -135,26 +138,25 @@ export interface SpringSettings {
   readonly lookup: Lookup;
 }
 
+/** Returns the values of variables and arguments by key. They take precedence over every file. */
+function overridesOf(env: NodeJS.ProcessEnv, commands: string): Map<string, string | undefined> {
+  const line = `${env['JAVA_TOOL_OPTIONS']} ${env['JAVA_OPTS']} ${commands}`;
+  const options = (wanted: string): { name: string; value: string }[] =>
+    [...line.matchAll(/(--|-D)([\w.[\]-]+)=(?!["']?-[-D])([^\s,]\S*)/g)].flatMap(([, mark, name = '', value = '']) =>
+      mark === wanted ? { name: name.replace(/^spring-boot\.run\.profiles$/, 'spring.profiles.active'), value } : [],
+    );
+  const variables = Object.entries(env).map(([name, value]) => ({ name, value }));
+  const json = parseYaml('', env['SPRING_APPLICATION_JSON'] ?? '').flat();
+  const given = [...variables, ...options('-D'), ...json, ...options('--')];
+  return new Map(given.map(({ name, value }) => [keyOf(name), value]));
+}
+
 export function springSettingsOf(
   files: ProjectFiles,
   env: NodeJS.ProcessEnv,
   commands = files.commands,
 ): SpringSettings {
-  const line = `${env['JAVA_TOOL_OPTIONS']} ${env['JAVA_OPTS']} ${commands}`;
-  const options = [...line.matchAll(/(--|-D)([\w.[\]-]+)=(?!["']?-[-D])([^\s,]\S*)/g)].map(
-    ([, mark, name = '', value]) => ({
-      mark,
-      name: name.replace(/^spring-boot\.run\.profiles$/, 'spring.profiles.active'),
-      value,
-    }),
-  );
-  const given = [
-    ...Object.entries(env).map(([name, value]) => ({ name, value })),
-    ...options.filter(({ mark }) => mark === '-D'),
-    ...parseYaml('', env['SPRING_APPLICATION_JSON'] ?? '').flat(),
-    ...options.filter(({ mark }) => mark === '--'),
-  ];
-  const overrides = new Map(given.map(({ name, value }) => [keyOf(name), value]));
+  const overrides = overridesOf(env, commands);
   const locate = locatorFor(files, commands);
   const named = (option: string): Source[][] =>
     locate(overrides.get(keyOf(`spring.config.${option}`))?.replace(/["']/g, '') ?? '');

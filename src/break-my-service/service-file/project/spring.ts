@@ -7,8 +7,8 @@ import { note } from './notes.ts';
 import type { ProjectFiles } from './project-files.ts';
 import { databasesIn, driversIn, redirect } from './redirect.ts';
 import { captures, type Database, isOlder, type JavaModule, type Plan, type Service, variable } from './service.ts';
-import { type Lookup, resolved } from './settings.ts';
-import { parseProperties, parseYaml, springSettingsOf, variableFor } from './spring-settings.ts';
+import { type Lookup, resolved, type Setting } from './settings.ts';
+import { parseSettings, springSettingsOf, variableFor } from './spring-settings.ts';
 import { testSecret } from './variables.ts';
 
 interface SpringProject {
@@ -29,6 +29,9 @@ const driverClasses: Readonly<Record<Database, string>> = {
   mariadb: 'org.mariadb.jdbc.Driver',
 };
 const ddlSettings = ['spring.jpa.hibernate.ddl-auto', 'spring.jpa.properties.hibernate.hbm2ddl.auto'];
+const initModes = ['spring.sql.init.mode', 'spring.datasource.initialization-mode'];
+const contextPaths = ['server.servlet.context-path', 'server.context-path', 'spring.webflux.base-path'];
+const redissonConfig = `singleServerConfig: { address: 'redis://${variable('redis.hosts')}', password: '${variable('redis.password')}' }`;
 /** Settings that keep two instances from sharing a database and serving plain HTTP. */
 const adjustments: readonly (readonly [name: string, from: RegExp, to: string])[] = [
   ...ddlSettings.map((name) => [name, /^create/, 'update'] as const),
@@ -37,15 +40,17 @@ const adjustments: readonly (readonly [name: string, from: RegExp, to: string])[
   ['server.ssl.enabled', /true/, 'false'],
 ];
 
-export function springProject(files: ProjectFiles, module: JavaModule, sources: readonly string[]): SpringProject {
+/** Returns the settings of `@PropertySource` files and of the build's additional resource folders. */
+function extraSettings(files: ProjectFiles, { resources }: JavaModule, sources: readonly string[]): Setting[] {
   const imported = captures(files.code(...sources), /@PropertySource\(.*?([\w.-]+\.(?:properties|ya?ml))/g);
-  const extra = sources
-    .filter(
-      (path) =>
-        imported.some((name) => path.endsWith(`/${name}`)) ||
-        (/\.(?:ya?ml|properties)$/.test(path) && module.resources?.some((one) => path.includes(posix.join(one, '/')))),
-    )
-    .flatMap((path) => (path.endsWith('.properties') ? parseProperties : parseYaml)(path, files.read(path)).flat());
+  const isExtra = (path: string): boolean =>
+    imported.some((name) => path.endsWith(`/${name}`)) ||
+    (/\.(?:ya?ml|properties)$/.test(path) && !!resources?.some((one) => path.includes(posix.join(one, '/'))));
+  return sources.filter(isExtra).flatMap((path) => parseSettings(files, path).flat());
+}
+
+export function springProject(files: ProjectFiles, module: JavaModule, sources: readonly string[]): SpringProject {
+  const extra = extraSettings(files, module, sources);
   const load = (profile?: string): SpringProject & { readonly written: string } => {
     const spring = springSettingsOf(files, profile ? { SPRING_PROFILES_ACTIVE: profile } : {}, module.folder);
     const lookup: Lookup = (name) =>
@@ -73,78 +78,90 @@ export function springProject(files: ProjectFiles, module: JavaModule, sources: 
   );
 }
 
+/** Returns the version of Connector/J if it cannot connect to MySQL 8.4. */
+function oldConnector({ versionOf, boot }: JavaModule): string | undefined {
+  const version = versionOf('mysql-connector-java') ?? (isOlder(boot, '1.5.11') ? '5.1' : undefined);
+  return isOlder(version, '5.1.46') || version?.startsWith('6.') ? version : undefined;
+}
+
+/** Returns the kind of a data source that the sandbox does not provide, such as H2. */
+const foreignDataSource = (url = ''): string | undefined =>
+  serversIn(url).length === 0 ? /^jdbc:(\w+)/.exec(url)?.[1] : undefined;
+
+/** Redisson's starter takes a YAML document, which it prefers to a file. */
+const redissonSettings = ({ names, read }: SpringProject): string[] =>
+  names
+    .filter((one) => /\.redisson\.(?:file|config)$/.test(one) && !/config classpath:/.test(`${one} ${read(one)}`))
+    .map((name) => name.replace(/file$/, 'config'));
+
+const runsMigrations = (dependencies: string, read: Lookup): boolean =>
+  ['flyway', 'liquibase'].some((tool) => dependencies.includes(tool) && read(`spring.${tool}.enabled`) !== 'false');
+
+const createsTables = (code: string, read: Lookup): boolean =>
+  [...ddlSettings, 'spring.jpa.generate-ddl'].some((name) => /create|update|true/.test(read(name) ?? '')) ||
+  /CREATE DATABASE/i.test(code);
+
+/** Every new instance would run these scripts again, so they become steps in the service file. */
+function initScripts({ paths }: ProjectFiles, read: Lookup): { seeds: string[]; turnOff?: string | undefined } {
+  const mode = initModes.find((name) => /always/i.test(read(name) ?? ''));
+  const scripts = (name: string): string[] =>
+    paths.filter((path) => path.includes('/resources/') && path.endsWith(`/${name}.sql`));
+  if (ddlSettings.some((name) => read(name)?.startsWith('create')))
+    return { seeds: [...scripts('import'), ...(mode ? scripts('data') : [])], turnOff: mode };
+  return { seeds: [], turnOff: scripts('schema').length > 0 ? mode : undefined };
+}
+
+/** Returns the variables that the settings refer to without a default. */
+const requiredVariables = (names: readonly string[], read: Lookup): string[] =>
+  names
+    .flatMap((name) => captures(read(name) ?? '', /\$\{([A-Z][A-Z\d_]*)\}/g))
+    .filter((name) => !/^(?:SERVER_)?PORT$/.test(name));
+
+const contextPathOf = (read: Lookup): string =>
+  (contextPaths.map(read).find((path) => /^\/[\w./-]*$/.test(path ?? '')) ?? '').replace(/\/$/, '');
+
+/** The health check fails behind a login, and while any server outside the sandbox is down. */
+const hasHealthCheck = (dependencies: string, { boot }: JavaModule, { names, read }: SpringProject): boolean =>
+  /actuator/.test(dependencies) &&
+  !/security|oauth|shiro|sa-token|mail|amqp|elastic|mongo|cloud|ldap/.test(dependencies) &&
+  !isOlder(boot, '2') &&
+  !names.some((name) => /^management.*(?:path|enabled-by-default)/.test(name)) &&
+  /health|\*/.test(read('management.endpoints.web.exposure.include') ?? '*');
+
 export function springPlan(
-  { files, sources, dependencies }: Service,
+  service: Service,
   module: JavaModule,
-  { profile, names, read, urls }: SpringProject,
+  project: SpringProject,
 ): Omit<Plan, 'start' | 'build'> {
+  const { files, sources, dependencies } = service;
+  const { profile, names, read, urls } = project;
   const driver = databasesIn(urls[0]?.split('//')[0] ?? dependencies)[0];
-  const connector = module.versionOf('mysql-connector-java') ?? (isOlder(module.boot, '1.5.11') ? '5.1' : undefined);
-  const isOld = driver === 'mysql' && (isOlder(connector, '5.1.46') || connector?.startsWith('6.'));
-  const database = isOld ? 'mariadb' : driver;
+  const oldDriver = driver === 'mysql' && oldConnector(module);
+  const database = oldDriver ? 'mariadb' : driver;
   const code = files.code(...sources);
   const injected = captures(code, /@Value\("\\?\$\{([\w.-]+)/g);
   const listed = [...names, ...injected].filter((name) => read(name) !== '' || !/url$/i.test(name));
-  const {
-    env: properties,
-    servers,
-    notes,
-  } = redirect(listed, read, database, `jdbc:${driver?.replace('postgres', 'postgresql')}://`);
+  const usualUrl = `jdbc:${driver?.replace('postgres', 'postgresql')}://`;
+  const { env: properties, servers, notes } = redirect(listed, read, database, usualUrl);
 
-  const url = read('spring.datasource.url') ?? '';
-  const replaced = serversIn(url).length === 0 && /^jdbc:(\w+)/.exec(url)?.[1];
-  if (driver && replaced) {
-    properties['spring.datasource.driver-class-name'] = driverClasses[driver];
-    notes.push(...note('replaced', replaced));
-  }
+  const replaced = driver && foreignDataSource(read('spring.datasource.url'));
+  if (replaced) properties['spring.datasource.driver-class-name'] = driverClasses[driver];
   for (const [name, from, to] of adjustments) if (from.test(read(name) ?? '')) properties[name] = to;
   if (dependencies.includes('docker-compose')) properties['spring.docker.compose.enabled'] = 'false';
-  // Redisson's starter takes a YAML document, which it prefers to a file.
-  for (const name of names.filter(
-    (one) => /\.redisson\.(?:file|config)$/.test(one) && !/config classpath:/.test(`${one} ${read(one)}`),
-  ))
-    properties[name.replace(/file$/, 'config')] =
-      `singleServerConfig: { address: 'redis://${variable('redis.hosts')}', password: '${variable('redis.password')}' }`;
-  // Every new instance would run these scripts again, so they become steps in the service file.
-  const initMode = ['spring.sql.init.mode', 'spring.datasource.initialization-mode'].find((name) =>
-    /always/i.test(read(name) ?? ''),
-  );
-  const migrates = ['flyway', 'liquibase'].some(
-    (tool) => dependencies.includes(tool) && read(`spring.${tool}.enabled`) !== 'false',
-  );
-  const scripts = (name: string): string[] =>
-    files.paths.filter((path) => path.includes('/resources/') && path.endsWith(`/${name}.sql`));
-  const recreates = !migrates && ddlSettings.some((name) => name in properties);
-  if (initMode && !migrates && (recreates || scripts('schema').length > 0)) properties[initMode] = 'never';
+  for (const name of redissonSettings(project)) properties[name] = redissonConfig;
+  const migrates = runsMigrations(dependencies, read);
+  const { seeds, turnOff } = migrates ? { seeds: [] } : initScripts(files, read);
+  if (turnOff) properties[turnOff] = 'never';
 
-  const unset = names
-    .filter((name) => !(name in properties))
-    .flatMap((name) => captures(read(name) ?? '', /\$\{([A-Z][A-Z\d_]*)\}/g))
-    .filter((name) => !/^(?:SERVER_)?PORT$/.test(name));
+  const unchanged = names.filter((name) => !(name in properties));
+  const unset = requiredVariables(unchanged, read);
   const secrets = unset.filter((name) => /SECRET|KEY$|PASSWORD/.test(name));
   const databases = new Set(urls.flatMap((one) => /\/\/[^/]*\/([\w-]+)(?:\?|$)/.exec(one)?.[1] ?? []));
-  const contextPath = (
-    ['server.servlet.context-path', 'server.context-path', 'spring.webflux.base-path']
-      .map(read)
-      .find((path) => /^\/[\w./-]*$/.test(path ?? '')) ?? ''
-  ).replace(/\/$/, '');
-  // The health check fails behind a login, and while any server outside the sandbox is down.
-  const hasHealth =
-    /actuator/.test(dependencies) &&
-    !/security|oauth|shiro|sa-token|mail|amqp|elastic|mongo|cloud|ldap/.test(dependencies) &&
-    !isOlder(module.boot, '2') &&
-    !names.some((name) => /^management.*(?:path|enabled-by-default)/.test(name)) &&
-    /health|\*/.test(read('management.endpoints.web.exposure.include') ?? '*');
-  const creates =
-    [...ddlSettings, 'spring.jpa.generate-ddl'].some((name) => /create|update|true/.test(read(name) ?? '')) ||
-    /CREATE DATABASE/i.test(code);
+  const contextPath = contextPathOf(read);
+  const redis = driversIn(dependencies).filter((kind) => kind === 'redis');
   return {
-    ...{ database, contextPath, databaseName: [...databases][0] },
-    servers: [
-      ...(database ? [database] : []),
-      ...servers,
-      ...driversIn(dependencies).filter((kind) => kind === 'redis'),
-    ],
+    ...{ database, contextPath, seeds, databaseName: [...databases][0] },
+    servers: [...(database ? [database] : []), ...servers, ...redis],
     env: {
       ...(profile && { SPRING_PROFILES_ACTIVE: profile }),
       ...variablesFor(properties),
@@ -153,26 +170,23 @@ export function springPlan(
     },
     notes: [
       ...notes,
-      ...note('oldDriver', isOld && connector),
+      ...note('replaced', replaced),
+      ...note('oldDriver', oldDriver),
       ...note('merged', ...(databases.size > 1 ? databases : [])),
       ...note('unset', ...unset.filter((name) => !secrets.includes(name))),
     ],
-    seeds: recreates ? [...scripts('import'), ...(initMode ? scripts('data') : [])] : [],
-    ready: hasHealth ? `GET ${contextPath}/actuator/health` : undefined,
-    atStartup: migrates ? 'migrates' : creates ? 'creates-tables' : undefined,
+    ready: hasHealthCheck(dependencies, module, project) ? `GET ${contextPath}/actuator/health` : undefined,
+    atStartup: migrates ? 'migrates' : createsTables(code, read) ? 'creates-tables' : undefined,
   };
 }
 
 /** The name of a variable cannot express a map key such as `slave_1`, so such properties are passed as JSON. */
 function variablesFor(properties: Readonly<Record<string, string>>): Record<string, string> {
-  const { exact, plain = [] } = Object.fromEntries(
-    Map.groupBy(
-      Object.entries(properties).filter(([name]) => !standard.test(name)),
-      ([name]) => (/[-_A-Z].*\./.test(name) ? 'exact' : 'plain'),
-    ),
-  );
+  const custom = Object.entries(properties).filter(([name]) => !standard.test(name));
+  const exact = custom.filter(([name]) => /[-_A-Z].*\./.test(name));
+  const plain = custom.filter((one) => !exact.includes(one));
   return {
     ...Object.fromEntries(plain.map(([name, value]) => [variableFor(name), value])),
-    ...(exact && { SPRING_APPLICATION_JSON: JSON.stringify(Object.fromEntries(exact)) }),
+    ...(exact.length > 0 && { SPRING_APPLICATION_JSON: JSON.stringify(Object.fromEntries(exact)) }),
   };
 }

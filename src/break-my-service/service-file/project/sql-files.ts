@@ -51,6 +51,53 @@ function migrationFolder({ path }: Script): string | undefined {
   return /\/V\d[\d._]*__[^/]*$|\/0+\d[_.-][^/]*$|migrat.*\/\d[^/]*$|\/.*\.up\.sql$/.test(path) ? folder : undefined;
 }
 
+/** Returns the best dump first. Of two equal dumps, the one with the later date or version in its name wins. */
+function rankedDumps(scripts: readonly Script[], dialect: string | undefined, { databaseName }: Plan): Script[] {
+  const criteria: ((script: Script) => boolean | number)[] = [
+    ({ isChange }) => !isChange,
+    (one) => one.dialect === dialect,
+    ({ database, path }) => (database ?? posix.parse(path).name) === databaseName?.toLowerCase(),
+    ({ creates }) => creates.length,
+    ({ fills }) => fills.length,
+  ];
+  const compare = (a: Script, b: Script): number =>
+    criteria.map((rank) => Number(rank(b)) - Number(rank(a))).find(Boolean) ?? compareNaturally(b.path, a.path);
+  return scripts.filter((one) => !migrationFolder(one)).sort(compare);
+}
+
+/** Returns the first folder of migrations, unless a dump creates more tables. */
+function completeMigrations(scripts: readonly Script[], dumps: readonly Script[]): string | undefined {
+  const [folder] = scripts.flatMap((one) => (one.creates.length > 0 && migrationFolder(one)) || []);
+  const migrated = new Set(scripts.flatMap((one) => (migrationFolder(one) === folder ? one.creates : [])));
+  return dumps.every(({ creates }) => creates.length <= migrated.size) ? folder : undefined;
+}
+
+/** Returns whether a script adds tables, data or routines without repeating anything that is already chosen. */
+function complements(chosen: readonly Script[], one: Script): boolean {
+  const [first] = chosen;
+  if (!first) return one.creates.length > 0;
+  if (chosen.includes(one) || one.isChange || (one.database && first.database && one.database !== first.database))
+    return false;
+  const isCreated = (table: string): boolean => chosen.some(({ creates }) => creates.includes(table));
+  const isFilled = (table: string): boolean => chosen.some(({ fills }) => fills.includes(table));
+  if (one.creates.length > 0) return !one.creates.some(isCreated);
+  return (one.hasRoutines || one.fills.length > 0) && one.fills.every(isCreated) && !one.fills.some(isFilled);
+}
+
+/** Returns the dumps that fit together, each after those that create the tables which it needs. */
+function loadOrder(dumps: readonly Script[]): Script[] {
+  const chosen: Script[] = [];
+  for (const _ of dumps) {
+    const candidates = dumps.filter((one) => complements(chosen, one));
+    const waits = (one: Script): boolean =>
+      one.needs.some((table) => candidates.some(({ creates }) => creates.includes(table)));
+    const next = candidates.find((one) => !waits(one)) ?? candidates[0];
+    if (!next) break;
+    chosen.push(next);
+  }
+  return chosen;
+}
+
 /** @param paths the SQL files that may belong to the service, relative to its folder */
 export async function chooseScripts(
   { files, id }: Service,
@@ -62,57 +109,10 @@ export async function chooseScripts(
   for (const path of paths.slice(0, limits.files))
     all.push(...(await readScript(files.root, path, dialect).catch(() => [])));
   const scripts = all.filter((one) => !otherProduct.test(one.path) || otherProduct.test(id));
-  const isNamed = ({ database, path }: Script): boolean =>
-    (database ?? posix.parse(path).name) === plan.databaseName?.toLowerCase();
-  const rank = (one: Script): number[] => [
-    Number(!one.isChange),
-    Number(one.dialect === dialect),
-    Number(isNamed(one)),
-    one.creates.length,
-    one.fills.length,
-  ];
-  // Of two equal dumps, the one with the later date or version in its name wins.
-  const dumps = scripts
-    .filter((one) => !migrationFolder(one))
-    .sort(
-      (a, b) =>
-        rank(b)
-          .map((value, i) => value - (rank(a)[i] ?? 0))
-          .find(Boolean) ?? compareNaturally(b.path, a.path),
-    );
-  const folder = scripts
-    .filter(({ creates }) => creates.length > 0)
-    .map(migrationFolder)
-    .find(Boolean);
-  const migrated = new Set(scripts.flatMap((one) => (folder && migrationFolder(one) === folder ? one.creates : [])));
-  if (folder && dumps.every(({ creates }) => creates.length <= migrated.size))
-    return { load: [folder], skipped: dumps.map(({ path }) => path) };
-
-  const chosen: Script[] = [];
-  const isIn =
-    (list: 'creates' | 'fills') =>
-    (table: string): boolean =>
-      chosen.some((one) => one[list].includes(table));
-  const fits = (one: Script): boolean => {
-    const [first] = chosen;
-    if (!first) return one.creates.length > 0;
-    if (chosen.includes(one) || one.isChange || (one.database && first.database && one.database !== first.database))
-      return false;
-    if (one.creates.length > 0) return !one.creates.some(isIn('creates'));
-    return (
-      (one.hasRoutines || one.fills.length > 0) && one.fills.every(isIn('creates')) && !one.fills.some(isIn('fills'))
-    );
-  };
-  for (const _ of dumps) {
-    const candidates = dumps.filter(fits);
-    const waits = (one: Script): boolean =>
-      one.needs.some((table) => candidates.some(({ creates }) => creates.includes(table)));
-    const next = candidates.find((one) => !waits(one)) ?? candidates[0];
-    if (!next) break;
-    chosen.push(next);
-  }
-  return {
-    load: chosen.map(({ path }) => path),
-    skipped: scripts.filter((one) => !chosen.includes(one)).map((one) => migrationFolder(one) ?? one.path),
-  };
+  const dumps = rankedDumps(scripts, dialect, plan);
+  const folder = completeMigrations(scripts, dumps);
+  if (folder) return { load: [folder], skipped: dumps.map(({ path }) => path) };
+  const chosen = loadOrder(dumps);
+  const skipped = scripts.filter((one) => !chosen.includes(one)).map((one) => migrationFolder(one) ?? one.path);
+  return { load: chosen.map(({ path }) => path), skipped };
 }

@@ -5,12 +5,14 @@ import { note } from './notes.ts';
 import type { ProjectFiles } from './project-files.ts';
 import { databasesIn, driversIn, redirect } from './redirect.ts';
 import { type Connections, captures, type Database, type Service, variable } from './service.ts';
-import type { Setting } from './settings.ts';
+import { type Lookup, lookupIn, type Setting } from './settings.ts';
 
 const ownFile = /^(?:\.env(?:\.development)?(?:\.local)?|app\.env)$/;
 const templateFile = /^(?:\.?env[.-](?:\w+\.)?(?:example|sample|template|dist)[\w.-]*|\.?(?:example|sample)\.env)$/;
 const httpPort = /^(?:(?:APP|HTTP|SERVER|API|WEB|LISTEN|BIND|BACKEND|NODE|SERVICE)_)*(?:PORT|ADDR(?:ESS)?)$/;
 const dialect = /(?:^|_)(?:DB|DATABASE|SQL|TYPEORM)_(?:DIALECT|TYPE|CLIENT|ENGINE|DRIVER|CONNECTION)$|^(?:DB|DIALECT)$/;
+const migrationSwitch = /^(?:RUN_MIGRATIONS|AUTO_MIGRATE)$/;
+const defaultUrl = /\b([A-Z][A-Z\d_]+)\b[^A-Z\n]{1,40}?["']([\w+]+:\/\/[^"'\s]*|sqlite)/g;
 const otherMode = /(?:^|_)(?:TEST|TESTING|SHADOW|CI|STAGING)(?:_|$)/;
 const secret = /(?:SECRET|PASS(?:WORD|WD|PHRASE)?|PWD|TOKEN|KEY|SALT|PIN|CREDENTIALS?)(?:_|$)/;
 const quantity = /EXPIR|TTL|MINUTES|DAYS|ROUNDS|LENGTH|DURATION|TIME/;
@@ -36,13 +38,30 @@ function namesReadBy(code: string): string[] {
   ];
 }
 
+const defaultUrlsIn = (code: string): Omit<Setting, 'place'>[] =>
+  Array.from(code.matchAll(defaultUrl), ([, name = '', value = '']) => ({ name, value }));
+
 export function configuredPort(files: ProjectFiles, code: string): number | undefined {
-  const setting = [...settingsIn(files, ownFile), ...settingsIn(files, templateFile)].find(({ name }) =>
-    httpPort.test(name),
-  );
-  return (
-    Number(/\d+$/.exec(setting?.value ?? '')?.[0] ?? /(?:\bPORT\b\W{1,9}|listen\()(\d{4})/.exec(code)?.[1]) || undefined
-  );
+  const settings = [...settingsIn(files, ownFile), ...settingsIn(files, templateFile)];
+  const configured = /\d+$/.exec(settings.find(({ name }) => httpPort.test(name))?.value ?? '')?.[0];
+  return Number(configured ?? /(?:\bPORT\b\W{1,9}|listen\()(\d{4})/.exec(code)?.[1]) || undefined;
+}
+
+/** A service in a subfolder that has neither a `.env` file nor a template uses those of its parent. */
+function envSettingsOf({ id, files }: Service): { own: Setting[]; template: Setting[] } {
+  const [own, template] = [settingsIn(files, ownFile), settingsIn(files, templateFile)];
+  if (id === '.' || own.length + template.length > 0) return { own, template };
+  return { own: parseEnvFile('', files.read('../.env')), template: parseEnvFile('', files.read('../.env.example')) };
+}
+
+/** Of several installed drivers, the one that a variable or the code names is used. */
+function databaseOf(dependencies: string, names: string[], lookup: Lookup, code: string): Database | undefined {
+  const available = databasesIn(dependencies);
+  const hints = [
+    names.flatMap((name) => (dialect.test(name) || /UR[LI]$/.test(name) ? lookup(name)?.split(':')[0] : [])),
+    captures(code, /\b(?:dialect|type|client|ENGINE)["']?: *["']([\w.]+)/g),
+  ].flatMap((words) => databasesIn(words.join(' ')));
+  return hints.find((kind) => available.includes(kind)) ?? available[0];
 }
 
 interface Conventions {
@@ -52,69 +71,59 @@ interface Conventions {
   readonly hasPort?: boolean;
 }
 
-export function connectionsOf(
-  { id, files, sources, dependencies }: Service,
-  { url, hasPort }: Conventions = {},
-): Connections {
-  const [own, template] = [settingsIn(files, ownFile), settingsIn(files, templateFile)];
-  if (id !== '.' && own.length + template.length === 0) {
-    own.push(...parseEnvFile('', files.read('../.env')));
-    template.push(...parseEnvFile('', files.read('../.env.example')));
-  }
+export function connectionsOf(service: Service, { url, hasPort }: Conventions = {}): Connections {
+  const { files, sources, dependencies } = service;
+  const { own, template } = envSettingsOf(service);
   const readers = sources.map((path) => files.code(path)).filter((one) => /env|config|Settings/i.test(one));
   const code = readers.join('\n');
   const read = new Set(readers.flatMap(namesReadBy));
-  const defaults = code.matchAll(/\b([A-Z][A-Z\d_]+)\b[^A-Z\n]{1,40}?["']([\w+]+:\/\/[^"'\s]*|sqlite)/g);
-  const values = new Map([
-    ...Array.from(defaults, ([, name = '', value = '']) => [name, value] as const),
-    ...[...template, ...own].filter(({ value }) => value).map(({ name, value }) => [name, value] as const),
-  ]);
-  const names = [...new Set([...[...own, ...template].map(({ name }) => name), ...read])].filter(
-    (name) => !otherMode.test(name),
-  );
-  const available = databasesIn(dependencies);
-  const hints = [
-    names.flatMap((name) => (dialect.test(name) || /UR[LI]$/.test(name) ? values.get(name)?.split(':')[0] : [])),
-    captures(code, /\b(?:dialect|type|client|ENGINE)["']?: *["']([\w.]+)/g),
-  ].flatMap((words) => databasesIn(words.join(' ')));
-  const database = hints.find((kind) => available.includes(kind)) ?? available[0];
+  const lookup = lookupIn([...defaultUrlsIn(code), ...template, ...own].filter(({ value }) => value));
+  const declared = [...own, ...template].map(({ name }) => name);
+  const names = [...new Set([...declared, ...read])].filter((name) => !otherMode.test(name));
+  const database = databaseOf(dependencies, names, lookup, code);
   const needed = driversIn(dependencies).filter((kind) => !isDatabase(kind) || kind === database);
   const isOwn = (name: string): boolean => own.some((setting) => setting.name === name);
   // A variable could turn on an optional feature whose driver is not installed.
   const usable = names.filter(
-    (name) => isOwn(name) || needed.includes('redis') || !/redis/i.test(`${name} ${values.get(name)}`),
+    (name) => isOwn(name) || needed.includes('redis') || !/redis/i.test(`${name} ${lookup(name)}`),
   );
-  const { env, servers, notes } = redirect(usable, (name) => values.get(name), database, url?.(database) ?? '');
-  const unset: string[] = [];
+  const { env, servers, notes } = redirect(usable, lookup, database, url?.(database) ?? '');
+  const [examples, unset] = [lookupIn(template), new Set<string>()];
   for (const name of usable.filter((one) => !(one in env))) {
-    const value = values.get(name) ?? '';
-    if (httpPort.test(name) && name !== 'ADDRESS') {
-      if (name.endsWith('PORT')) env[name] = variable('port');
-      else if (!value || value.includes(':')) env[name] = `127.0.0.1:${variable('port')}`;
-    } else if (database && dialect.test(name)) {
-      const isRight = /^[\w.+]+$/.test(value) && databasesIn(value)[0] === database;
-      env[name] = isRight ? value : dialectName(name, value, database, dependencies);
-    } else if (/^(?:RUN_MIGRATIONS|AUTO_MIGRATE)$/.test(name)) env[name] = 'true';
-    else if (own.length === 0 && read.has(name)) {
-      const example = template.findLast((setting) => setting.name === name)?.value;
-      if (signingKey.test(name)) env[name] = testSecret;
-      else if (!example || hasDefault(name, code)) continue;
-      else if (secret.test(name) && !(quantity.test(name) && /^\d+\w?$/.test(example))) env[name] = testSecret;
-      else if (plainValue.test(example)) env[name] = name.endsWith('HOST') ? '127.0.0.1' : example;
-      else if (/^[\w.-]+@[\w.-]+$/.test(example)) env[name] = 'test@example.com';
-      else unset.push(name);
+    const [written, example] = [lookup(name) ?? '', examples(name)];
+    let value: string | undefined;
+    if (httpPort.test(name) && name !== 'ADDRESS') value = listenValue(name, written);
+    else if (database && dialect.test(name)) value = dialectName(name, written, database, dependencies);
+    else if (migrationSwitch.test(name)) value = 'true';
+    else if (own.length > 0 || !read.has(name)) continue;
+    else if (signingKey.test(name)) value = testSecret;
+    else if (example && !hasDefault(name, code)) {
+      value = standInFor(name, example);
+      if (!value) unset.add(name);
     }
+    if (value) env[name] = value;
   }
+  const unread = Object.keys(env).filter((name) => !names.includes(name) && name !== 'PGPORT');
   notes.push(
     ...note('address', ...needed.filter((kind) => !servers.includes(kind)).map(serverName)),
     ...note('port', !hasPort && !Object.keys(env).some((name) => httpPort.test(name)) && 'PORT'),
-    ...note(
-      'fixedPort',
-      ...Object.keys(env).filter((name) => env[name]?.endsWith('.port}') && !names.includes(name) && name !== 'PGPORT'),
-    ),
+    ...note('fixedPort', ...unread.filter((name) => env[name]?.endsWith('.port}'))),
     ...note('unset', ...unset),
   );
   return { database, env, notes, servers: [...needed, ...servers] };
+}
+
+/** An address without a port only selects an interface, so it is left alone. */
+function listenValue(name: string, written: string): string | undefined {
+  if (name.endsWith('PORT')) return variable('port');
+  return !written || written.includes(':') ? `127.0.0.1:${variable('port')}` : undefined;
+}
+
+/** Returns a value like the template's example, which is copied only if it cannot be a secret or a real address. */
+function standInFor(name: string, example: string): string | undefined {
+  if (secret.test(name) && !(quantity.test(name) && /^\d+\w?$/.test(example))) return testSecret;
+  if (plainValue.test(example)) return name.endsWith('HOST') ? '127.0.0.1' : example;
+  return /^[\w.-]+@[\w.-]+$/.test(example) ? 'test@example.com' : undefined;
 }
 
 const hasDefault = (name: string, code: string): boolean =>
@@ -125,6 +134,7 @@ const hasDefault = (name: string, code: string): boolean =>
   );
 
 function dialectName(name: string, value: string, database: Database, dependencies: string): string {
+  if (/^[\w.+]+$/.test(value) && databasesIn(value)[0] === database) return value;
   const isPostgres = database === 'postgres';
   if (name.endsWith('CLIENT')) return isPostgres ? 'pg' : (/mysql2/.exec(dependencies)?.[0] ?? 'mysql');
   if (name.endsWith('ENGINE') && !/^\w+$/.test(value) && /django/i.test(dependencies))

@@ -256,7 +256,7 @@ audit.datasource: { jdbc-url: 'jdbc:postgresql://localhost/audit', username: me,
     name: 'a Gradle project in Groovy',
     files: {
       'settings.gradle': "rootProject.name = 'orders'",
-      'gradle.properties': 'release=1.10',
+      'gradle.properties': 'release=1.9\nrelease=1.10',
       'build.gradle': `plugins {
   id 'org.springframework.boot' version '3.3.0'
 }

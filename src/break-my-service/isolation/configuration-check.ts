@@ -7,7 +7,7 @@ import { type Text, text } from '../../common/protocol/text.ts';
 import { registerPasswordsIn } from '../../common/redaction/process-secrets.ts';
 import { startsJava } from '../../servers/driver-hooks/java-launchers.ts';
 import { AppFileError } from '../service-file/app-file-error.ts';
-import { envFilesOf, isLoaded, isOverriding, modeOf } from '../service-file/project/env-files.ts';
+import { type EnvFile, envFilesOf, isLoaded, isOverriding, modeOf } from '../service-file/project/env-files.ts';
 import { mentions, ProjectFiles } from '../service-file/project/project-files.ts';
 import {
   type Lookup,
@@ -89,66 +89,75 @@ function filesOf({ root, commands }: Project, projects: readonly Project[]): Pro
   });
 }
 
+/** The project under check. `env` has the variables that its commands will receive. */
+interface Check extends Project {
+  readonly app: App;
+  readonly projects: readonly Project[];
+  readonly files: ProjectFiles;
+  readonly env: NodeJS.ProcessEnv;
+}
+
 function checkProject(
   app: App,
   project: Project,
   projects: readonly Project[],
   inherited: NodeJS.ProcessEnv,
 ): Configuration {
-  const { config } = app;
-  const { service, root, own } = project;
-  const files = filesOf(project, projects);
-  const outside = (setting: string, lookup: Lookup, place?: string): OutsideServer[] =>
-    serversNamedBy(setting, lookup)
-      .filter((server) => server.port !== sandboxPort && !isAllowed(config.outside, server))
-      .map((server) => ({ ...server, setting, place }));
+  const fromShell = Object.keys(inherited).flatMap((name) => outside(app, name, (one) => inherited[one]));
+  const withheld = [...new Set(fromShell.flatMap(({ setting = '' }) => (setting in project.own ? [] : setting)))];
+  const passed = Object.fromEntries(Object.entries(inherited).filter(([name]) => !withheld.includes(name)));
+  const check = { ...project, app, projects, files: filesOf(project, projects), env: { ...passed, ...project.own } };
+  const inSpring = checkSpring(check);
+  const envFiles = envFilesOf(check.files);
+  const servers = [...fromShell, ...inSpring, ...envFiles.flatMap(({ settings }) => serversOf(app, settings))];
+  return { servers, withheld, doubtful: envFiles.flatMap((file) => checkEnvFile(check, file)) };
+}
 
-  const fromShell = Object.keys(inherited).flatMap((name) => outside(name, (one) => inherited[one]));
-  const withheld = [...new Set(fromShell.flatMap(({ setting = '' }) => (setting in own ? [] : setting)))];
-  const env = { ...Object.fromEntries(Object.entries(inherited).filter(([name]) => !withheld.includes(name))), ...own };
-
+/** Returns the outside servers of all profiles, after checking that none of them is in effect. */
+function checkSpring({ app, service, root, files, env }: Check): OutsideServer[] {
   const spring = springSettingsOf(files, env);
   // A script in the main service's folder does not load that service's Spring settings.
   const mayUseSpring = !service || root !== app.root || files.commands.split(/\s+/).some(startsJava);
   for (const { name, place } of mayUseSpring ? spring.effective : []) {
-    const [server] = outside(name, spring.lookup, place);
+    const [server] = outside(app, name, spring.lookup, place);
     if (server) throw refusal(app, service, server, howToRedirect(app, server, variableFor(name)));
   }
-  const servers = [...fromShell, ...serversOf(spring.all, outside)];
-  const doubtful: DoubtfulVariable[] = [];
-  for (const file of envFilesOf(files)) {
-    const inFile = lookupIn(file.settings);
-    const named = serversOf(file.settings, outside);
-    const mode = modeOf((name) => env[name] ?? inFile(name));
-    servers.push(...named);
-    if (!named[0] || !isLoaded(file, files, mode)) continue;
-    registerPasswordsIn(file.settings.map(({ value }) => value));
-    if (isOverriding(file, files) || env['DOTENV_CONFIG_OVERRIDE'] === 'true')
-      throw refusal(app, service, named[0], howToStopOverriding(named[0]));
-    const lookup: Lookup = (name) => env[name] ?? inFile(name);
-    for (const { name, place } of file.settings.filter((setting) => env[setting.name] === undefined)) {
-      const [server] = outside(name, lookup, place);
-      if (!server) continue;
-      const redirect = (port: number): Record<string, string> => redirected(name, lookup, port);
-      const trial = redirect(sandboxPort);
-      const isRedirectable = outside(name, (one) => trial[one] ?? lookup(one)).length === 0;
-      // The code that reads the variable may belong to a service that replaces it.
-      const isReplaced = projects.some((other) => other.root === root && name in other.own);
-      if (!isRedirectable || (!isReplaced && isInUse(app, server, name, files, mode)))
-        throw refusal(app, service, server, howToRedirect(app, server, name));
-      doubtful.push({ ...server, setting: name, redirect });
-    }
-  }
-  return { servers, withheld, doubtful };
+  return serversOf(app, spring.all);
 }
 
-function serversOf(
-  settings: readonly Setting[],
-  outside: (setting: string, lookup: Lookup, place: string) => OutsideServer[],
-): OutsideServer[] {
+function checkEnvFile({ app, service, root, projects, files, env }: Check, file: EnvFile): DoubtfulVariable[] {
+  const inFile = lookupIn(file.settings);
+  const lookup: Lookup = (name) => env[name] ?? inFile(name);
+  const mode = modeOf(lookup);
+  const [first] = serversOf(app, file.settings);
+  if (!first || !isLoaded(file, files, mode)) return [];
+  registerPasswordsIn(file.settings.map(({ value }) => value));
+  if (isOverriding(file, files) || env['DOTENV_CONFIG_OVERRIDE'] === 'true')
+    throw refusal(app, service, first, howToStopOverriding(first));
+  return file.settings.flatMap(({ name, place }) => {
+    const [server] = env[name] === undefined ? outside(app, name, lookup, place) : [];
+    if (!server) return [];
+    const redirect = (port: number): Record<string, string> => redirected(name, lookup, port);
+    const trial = redirect(sandboxPort);
+    const isRedirectable = outside(app, name, (one) => trial[one] ?? lookup(one)).length === 0;
+    // The code that reads the variable may belong to a service that replaces it.
+    const isReplaced = projects.some((other) => other.root === root && name in other.own);
+    if (!isRedirectable || (!isReplaced && isInUse(app, server, name, files, mode)))
+      throw refusal(app, service, server, howToRedirect(app, server, name));
+    return { ...server, setting: name, redirect };
+  });
+}
+
+/** Returns the servers that a setting names, except the sandbox's and those that the service file allows. */
+const outside = ({ config }: App, setting: string, lookup: Lookup, place?: string): OutsideServer[] =>
+  serversNamedBy(setting, lookup)
+    .filter((server) => server.port !== sandboxPort && !isAllowed(config.outside, server))
+    .map((server) => ({ ...server, setting, place }));
+
+function serversOf(app: App, settings: readonly Setting[]): OutsideServer[] {
   const lookup = lookupIn(settings);
   return settings.flatMap(({ name, value, place }) =>
-    outside(name, (one) => (one === name ? value : lookup(one)), place),
+    outside(app, name, (one) => (one === name ? value : lookup(one)), place),
   );
 }
 

@@ -8,7 +8,7 @@ import { publishedCaseNames } from '../../src/common/protocol/published-faults.t
 import { findCycles, findFiles, type Import, importsOf } from '../support/import-graph.ts';
 
 /** The modules that also run in the browser. */
-const portable = ['common/protocol', 'common/sql', 'common/run-model'];
+const portable = ['common/protocol', 'common/sql', 'common/commands', 'common/run-model'];
 const base = [...portable, 'common/redaction', 'common/platform'];
 const tracing = ['servers/network', 'servers/instrumentation'];
 const running = ['servers', 'servers/network', 'servers/runtimes', 'servers/driver-hooks'];
@@ -30,8 +30,9 @@ const serviceFile = 'break-my-service/service-file';
  */
 const mayImport: Record<string, readonly string[]> = {
   'common/sql': [],
-  'common/protocol': ['common/sql'],
-  'common/run-model': ['common/sql', 'common/protocol'],
+  'common/commands': [],
+  'common/protocol': ['common/sql', 'common/commands'],
+  'common/run-model': ['common/sql', 'common/commands', 'common/protocol'],
   'common/learner-api': [],
   'common/redaction': portable,
   'common/platform': [...portable, 'common/redaction'],

@@ -1,5 +1,6 @@
 /** Derives the statements behind a violation from the run's trace, and a remedy if they support one. */
 
+import { hasTrait } from '../../common/commands/traits.ts';
 import type { AppWarning } from '../../common/protocol/app/results.ts';
 import { isDisjoint, sqlValues } from '../../common/sql/values.ts';
 import { backgroundRace } from '../run/background-race.ts';
@@ -133,7 +134,7 @@ function warningCitations(
       after &&
       invoke?.line?.file === line?.file &&
       invoke?.line?.line === line?.line &&
-      /^(DEL|UNLINK|EVAL)(?!.* FROM)|unlock|release_lock/i.test(command.statement.label),
+      (hasTrait(command.operation, 'deletes', 'script') || /unlock|release_lock/i.test(command.statement.label)),
   );
   const release = releases.findLast(({ parent }) => parent === stage.injected[0]?.step.parent) ?? releases[0];
   if (name === 'released-before-commit' && race) return [...cite({ release }), ...raceCitations(race)];

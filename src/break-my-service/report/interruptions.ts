@@ -1,5 +1,6 @@
 /** Explains a crash or a lost reply by comparing the run's writes with those of a run without faults. */
 
+import { hasTrait } from '../../common/commands/traits.ts';
 import { text } from '../../common/protocol/text.ts';
 import type { Injected } from '../run/stage.ts';
 import { type Execution, isCallback } from '../run/trace.ts';
@@ -79,9 +80,7 @@ export function withSkippedRetry({ run, writes, effects }: Calls, cause: Cause):
 }
 
 function partialRemedy(applied: Execution, missing: Execution, startsWork: boolean): RemedyName | undefined {
-  const takesJob = /DELETE|POP|REM|ACK|XREADGROUP/.test(
-    applied.command.statement.shape.split(' ')[0]?.toUpperCase() ?? '',
-  );
+  const takesJob = hasTrait(applied.command.operation, 'takes') || applied.command.statement.label.startsWith('DELETE');
   if (!applied.attempt && takesJob) return 'consumer';
   if (applied.command.connection.server === missing.command.connection.server)
     return isSql(applied) ? 'oneTransaction' : undefined;

@@ -1,4 +1,5 @@
 /** Determines the tables and keys that commands may use. When in doubt, a command uses its whole server. */
+import { hasTrait, usesFirstKey } from '../../common/commands/traits.ts';
 import { analyzeCommand, isStatement } from '../../common/sql/analyze.ts';
 import type { Execution } from '../run/trace.ts';
 import type { Catalog } from '../system/catalog.ts';
@@ -45,12 +46,9 @@ function overlap(a: ReadonlySet<string>, b: ReadonlySet<string>): boolean {
 /** Undefined stands for the whole server. */
 type Use = { readonly reads?: readonly string[]; readonly writes?: readonly string[] } | undefined;
 
-const singleKey =
-  /^redis\.(h?(get|set|setnx|incrby(float)?)|p?setex|incr|decr(by)?|p?expire(at)?|p?ttl|h(m[gs]et|getall|del|exists)|[sz](add|rem|card)|sismember|smembers|z(score|incrby)|[lr](push|pop)|[lz]range|llen|xadd)$/;
-
 function keysOf({ operation, key, args, statement: { role } }: AppCommand): Use {
   if (role === 'setup') return {};
-  const hasOneKey = singleKey.test(operation) || (/^redis\.(del|unlink|exists)$/.test(operation) && args.length === 1);
+  const hasOneKey = usesFirstKey(operation) || (hasTrait(operation, 'onlyKeys') && args.length === 1);
   if (key === undefined || !hasOneKey) return undefined;
   return role === 'read' ? { reads: [key] } : { writes: [key] };
 }

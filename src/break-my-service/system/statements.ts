@@ -1,9 +1,10 @@
 /** Classifies an application's commands, and names them in a way that is stable across runs. */
 
-import { isPreparation, isStatement } from '../../common/protocol/command-classification.ts';
+import { commandRole, hasTrait } from '../../common/commands/traits.ts';
 import { mask } from '../../common/redaction/credential-patterns.ts';
-import { type Analysis, analyze, dialectOf, type Statement as SqlStatement } from '../../common/sql/analyze.ts';
+import { type Analysis, analyze, dialectOf, isStatement } from '../../common/sql/analyze.ts';
 import { lockFunctionOf } from '../../common/sql/predicates.ts';
+import { type Role, sqlRole, statementRole } from '../../common/sql/roles.ts';
 import { type SqlDialect, withoutLiterals } from '../../common/sql/tokens.ts';
 import { commandName } from '../../engine/checkers/core/message-formatting.ts';
 import { abbreviateText } from '../../inspector/abbreviate.ts';
@@ -16,7 +17,7 @@ export interface Statement {
   /** A short name for messages, such as 'UPDATE orders'. */
   readonly label: string;
   /** A 'setup' command configures or tests a connection. Drivers send such commands at unpredictable times. */
-  readonly role: 'setup' | 'begin' | 'read' | 'lock' | 'write' | 'commit' | 'rollback';
+  readonly role: Role;
   /** The tables, or the key, that the command uses. */
   readonly subjects: readonly string[];
   /** Whether the command can wait indefinitely in an idle system, as BLPOP does. */
@@ -63,28 +64,21 @@ export function keyFamily(key = ''): string {
   return family.length > 20 ? '*' : family.replace(/[a-z]*\d.*/is, '*');
 }
 
-const keyReads =
-  /\.([mh]?get|hmget|hgetall|h?exists|p?ttl|type|h?keys|hvals|[hsz]?scan|(str|[hlx])len|[sz]card|sm?ismember|smembers|lindex|lpos|[lxz](rev)?range(byscore|bylex)?|z(score|count|rank)|xread|xpending|xinfo|watch|children|sync)$/;
-
 function keyCommand(operation: string, key: string | undefined, redacted: string): Statement {
   // Drivers switch between EVAL and EVALSHA depending on what a connection has sent before.
   const name = commandName(operation).replace('EVALSHA', 'EVAL');
-  const isSetup = isPreparation(operation) || /UNSUBSCRIBE|UNWATCH|CONFIG|MULTI|DISCARD/.test(name);
   // A credential counts as a generated name.
   const family = keyFamily(key) === '*' ? '*' : keyFamily(redacted.replaceAll(mask, '0'));
   return {
     shape: `${name} ${family}`.trim(),
     label:
       `${name} ${abbreviateText(redacted.replace(/[\da-f-]{16,}|(?=[\w-]{0,40}[A-Z\d])[\w-]{22,}/g, '*'), 40)}`.trim(),
-    role: isSetup && operation !== 'zookeeper.multi' ? 'setup' : keyReads.test(operation) ? 'read' : 'write',
+    role: commandRole(operation),
     subjects: key === undefined ? [] : [key],
-    blocks: /^(B[LRZ]|XREAD)/.test(name),
+    blocks: hasTrait(operation, 'blocks'),
     isStructural: false,
   };
 }
-
-const harmlessFunction =
-  /^(now|version|database|current_\w+|set_config|cast|convert_tz|last_insert_id|lastval|currval)$/i;
 
 /** Does not depend on the analyzer's results, so that correcting them cannot break a saved test. */
 function storedShape(sql: string, dialect: SqlDialect): string {
@@ -99,11 +93,10 @@ function storedShape(sql: string, dialect: SqlDialect): string {
     .replace(/\b(XA \w+|EXECUTE) .*/i, '$1');
 }
 
-function classify({ statements }: Analysis): Omit<Statement, 'shape'> {
-  const roles = statements.map(sqlRole);
-  const role =
-    (['write', 'commit', 'rollback', 'lock', 'read', 'begin'] as const).find((one) => roles.includes(one)) ?? 'setup';
-  const verb = statements[roles.indexOf(role)]?.verb ?? '';
+function classify(analysis: Analysis): Omit<Statement, 'shape'> {
+  const { statements } = analysis;
+  const role = sqlRole(analysis);
+  const verb = statements.find((one) => statementRole(one) === role)?.verb ?? '';
   const writes = statements.flatMap((one) => one.writes);
   const reads = statements.flatMap((one) =>
     ['schema', 'lock', 'other'].includes(one.kind) ? [] : [...one.reads, ...one.tableFunctions],
@@ -119,21 +112,6 @@ function classify({ statements }: Analysis): Omit<Statement, 'shape'> {
     ),
     isStructural: statements.some((one) => one.kind === 'schema' || one.verb === 'DO' || one.verb.includes('PREPARE')),
   };
-}
-
-/** 'setup' and 'begin' commands have no injection points, so moving a form to these roles breaks saved tests. */
-function sqlRole(statement: SqlStatement): Statement['role'] {
-  const { verb, kind, step, words } = statement;
-  if (kind === 'session' || !verb) return 'setup';
-  if (step && !statement.isTwoPhase)
-    return step === 'begin' || step === 'commit' || step === 'rollback' ? step : 'setup';
-  if (statement.writes.length > 0 || (verb !== 'SELECT' && kind !== 'lock' && kind !== 'cursor')) return 'write';
-  if (statement.readsCatalog || statement.calls.includes('pg_advisory_unlock_all')) return 'setup';
-  if (kind === 'lock' || statement.lock || lockFunctionOf(statement)) return 'lock';
-  // A stored function can write.
-  if (statement.tableFunctions.length > 0) return 'write';
-  if (words.includes('FROM') || verb === 'FETCH') return 'read';
-  return words.some((word, at) => word === '(' && !harmlessFunction.test(words[at - 1] ?? '')) ? 'write' : 'setup';
 }
 
 /** Returns whether a reply has no data, like the reply to a poll that found no work. */

@@ -1,16 +1,12 @@
 /** Classifies the commands in a history, independently of any lab. */
 
+import { hasTrait } from '../commands/traits.ts';
 import { analyze, dialectOf, isStatement } from '../sql/analyze.ts';
 import { endsTransaction } from '../sql/predicates.ts';
+import { isPureRead } from '../sql/roles.ts';
 import type { Completion, HistoryEvent } from './history.ts';
 
 export { isStatement };
-
-const preparing: ReadonlySet<string> = new Set(
-  ['subscribe', 'psubscribe', 'ssubscribe', 'script', 'function', 'client', 'time', 'ping'].map(
-    (name) => `redis.${name}`,
-  ),
-);
 
 /**
  * Returns whether a command only sets up a later request, for example by subscribing to a notification channel. A
@@ -18,7 +14,8 @@ const preparing: ReadonlySet<string> = new Set(
  * @param operation An operation name such as 'redis.subscribe'.
  */
 export function isPreparation(operation: string): boolean {
-  return preparing.has(operation);
+  // Saved schedules have a move for each command that the client spelled in uppercase.
+  return hasTrait(operation, 'prepares') && operation === operation.toLowerCase();
 }
 
 /**
@@ -30,20 +27,19 @@ export function leavesTransactionOpen(statement: string, wasOpen: boolean, opera
   return sql.statements.length <= 1 && !endsTransaction(sql) && (wasOpen || sql.step === 'begin');
 }
 
-const reading = /^(redis\.(get|exists|p?ttl|hget|hgetall|hexists|time)|zookeeper\.(get|exists|children))$/;
-
 /**
  * Classifies a command's effect on shared state. A command is treated as a write unless it is known to be read-only.
- * Even a SELECT can acquire locks or call a function that modifies data.
+ * Receiving a message also counts as a write, because it starts work that a fault can interrupt.
  * @param words The command's text.
  */
 export function effectOf(operation: string, words: string): 'none' | 'reads' | 'writes' {
-  if (!isStatement(operation)) return reading.test(operation) ? 'reads' : 'writes';
-  const { verb, shape, statements } = analyze(words, dialectOf(operation));
+  if (!isStatement(operation))
+    return hasTrait(operation, 'readonly') && !hasTrait(operation, 'delivers') ? 'reads' : 'writes';
+  const sql = analyze(words, dialectOf(operation));
   // The missing part of a truncated statement could do anything.
-  if (statements.length !== 1 || words.includes('…')) return 'writes';
-  if (verb === 'BEGIN' && !/\bsnapshot\b/i.test(shape)) return 'none';
-  return verb === 'SELECT' && !/[(…]|\b(for|into|lock)\b/i.test(shape) ? 'reads' : 'writes';
+  if (sql.statements.length !== 1 || words.includes('…')) return 'writes';
+  if (sql.verb === 'BEGIN' && !sql.words.includes('SNAPSHOT')) return 'none';
+  return isPureRead(sql) ? 'reads' : 'writes';
 }
 
 /** Returns whether a command calls a script by hash, and therefore depends on the server's script cache. */
@@ -61,8 +57,8 @@ export const isZnodeCommand = (operation: string): boolean => operation.startsWi
 
 /** Returns whether a command waits on the server until there is data. */
 export function isBlockingCommand(operation: string, args: readonly unknown[]): boolean {
-  if (/^redis\.xread/i.test(operation)) return args.some((word) => /^block$/i.test(String(word)));
-  return /^redis\.b[lrz]m?(pop|move)/i.test(operation);
+  if (!hasTrait(operation, 'blocks')) return false;
+  return !hasTrait(operation, 'delivers') || args.some((word) => /^block$/i.test(String(word)));
 }
 
 /** Returns whether the command's client reconnects by itself, instead of opening a connection when it needs one. */

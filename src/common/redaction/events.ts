@@ -2,6 +2,7 @@
  * Redacts history events. Names, numbers and source locations are preserved, so the result can still be checked and
  * opened.
  */
+import { hasTrait } from '../commands/traits.ts';
 import type { HistoryEvent } from '../protocol/history.ts';
 import { mask } from './credential-patterns.ts';
 import { processRedactor } from './process-secrets.ts';
@@ -23,7 +24,6 @@ const dataFields = [
   'summary',
   'finding',
 ];
-const credentialCommands = /\.(?:auth|config|acl|migrate|hello)$/i;
 /** In a stored history, `text` and `words` may have been truncated to these lengths without a trailing ellipsis. */
 const truncatedAt = { text: 2000, words: 200 };
 
@@ -41,7 +41,7 @@ export function redactEvent<E extends HistoryEvent>(event: E, redactor: Redactor
     return { ...event, at: { ...event.at, words: words.slice(0, 500) } };
   }
   const copy: Record<string, unknown> = { ...event };
-  const hasCredentials = 'operation' in event && credentialCommands.test(event.operation);
+  const hasCredentials = 'operation' in event && hasTrait(`redis.${event.operation.split('.').at(-1)}`, 'credentials');
   for (const field of dataFields) {
     if (copy[field] === undefined) continue;
     if (hasCredentials) copy[field] = mapStrings(copy[field], (text) => (redactor.isPassword(text) ? mask : text));

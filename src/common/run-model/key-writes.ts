@@ -1,4 +1,5 @@
 /** Finds the command that changed a message, a registration, a lock or another key. */
+import { hasTrait, isWritingScript } from '../commands/traits.ts';
 import {
   type Cause,
   cheapest,
@@ -12,8 +13,9 @@ import { argumentsOf, fieldOf, isStreamEntry, parseRow, rowIdOf, tableOf } from 
 import type { Change, RunOperation } from './model-types.ts';
 import { insertSorted, lastIndex, startTime } from './sorted-lists.ts';
 
-const writeCommand =
-  /\.(p?set\w*|getset|getdel|create|del\w*|unlink|eval\w*|fcall|xadd|xdel|hset\w*|hdel|incr\w*|put|register|cancel|prepare|commit|rollback|ack)$/i;
+/** A time to live and a consumer group are not part of the observed value. */
+const changesValue = (name: string): boolean =>
+  isWritingScript(name) || (hasTrait(name, 'write', 'denyoom') && !hasTrait(name, 'expires', 'group'));
 const brokerCommands = new Map([
   ['prepared', /\.prepare$/],
   ['ended', /\.(commit|rollback)$/],
@@ -35,7 +37,7 @@ export class KeyWrites {
   }
 
   add(command: RunOperation): void {
-    if (writeCommand.test(command.name) && !wasRejected(command)) insertSorted(this.#commands, command, startTime);
+    if (changesValue(command.name) && !wasRejected(command)) insertSorted(this.#commands, command, startTime);
   }
 
   /** @param lastSeen when the key's previous state was reported */
@@ -107,7 +109,7 @@ function mismatchOf(
   if (reply === rowIdOf(key)) return value === null ? Infinity : 0;
   if (name === 'redis.xadd' && outcome === 'ok') return Infinity;
   if (/\.(set|create)$/i.test(name)) return value === '' || args.includes(value) ? 0 : Infinity;
-  if (/\.(del|delete|unlink|getdel)$/i.test(name) && !isStreamEntry(key)) return value === null ? 0.5 : Infinity;
+  if (hasTrait(name, 'deletes') && !isStreamEntry(key)) return value === null ? 0.5 : Infinity;
   // A script that returns the reply of its SET fits better than the cleanup script that follows it.
   if (reply === 'OK' && args.includes(value)) return 0.5;
   // A release script removes the key or hands it to the next client. Another script may only have renewed the lease.

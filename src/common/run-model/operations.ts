@@ -1,4 +1,5 @@
 /** Queries on a run's operations. */
+import { hasTrait, isWritingScript } from '../commands/traits.ts';
 import type { Completion, HistoryEvent, Invoke, Life, ServerState, SourceLine } from '../protocol/history.ts';
 import type { Operation, Operations, RunOperation } from './model-types.ts';
 import { modelOf, runModelOf } from './run-model.ts';
@@ -48,7 +49,7 @@ export function wasRefused({ invoke, completion }: Operation): boolean {
 
 /** Returns whether the named command can set a key's value. */
 export function isWrite(operation: string): boolean {
-  return /\.(set|setnx|setex|psetex|getset|eval|evalsha|fcall)$/.test(operation);
+  return hasTrait(operation, 'sets') || isWritingScript(operation);
 }
 
 /** Returns an operation's source line. If no line was recorded, searches the chain of parent operations. */

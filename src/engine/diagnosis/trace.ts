@@ -1,5 +1,6 @@
 /** Labels the run model's commands for a diagnosis, and classifies their responses. */
 
+import { commandRole, hasTrait } from '../../common/commands/traits.ts';
 import { effectOf } from '../../common/protocol/command-classification.ts';
 import type { Completion, Invoke, SourceLine } from '../../common/protocol/history.ts';
 import { argumentsOf } from '../../common/run-model/json-rows.ts';
@@ -9,6 +10,7 @@ import type { RunModel } from '../../common/run-model/run-model.ts';
 import { rowCountOf } from '../../common/run-model/sql-commands.ts';
 import { type Analysis, analyzeCommand, isStatement } from '../../common/sql/analyze.ts';
 import { countsRows } from '../../common/sql/predicates.ts';
+import { sqlRole } from '../../common/sql/roles.ts';
 import { commandPhrase } from '../checkers/core/message-formatting.ts';
 
 /** A command without the data of a particular run. */
@@ -52,7 +54,7 @@ export function labeledTasks(run: RunModel): Task[] {
 function shapeOf(command: RunOperation): CommandShape {
   const { invoke, name: operation, service, args, line } = command;
   const sql = analyzeCommand(invoke);
-  const hasCode = isStatement(operation) || /\.eval(sha)?$/.test(operation);
+  const hasCode = isStatement(operation) || hasTrait(operation, 'script');
   const code = hasCode && Array.isArray(args) ? String(args[0]).slice(0, 400) : '';
   const signature = `${operation} ${service} ${code.replace(/\d+/g, '0')}`;
   return { operation, name: nameOf(invoke), code, sql, signature, outcome: outcomeOf(command, sql), line };
@@ -76,12 +78,14 @@ function outcomeOf(command: RunOperation, sql: Analysis): CommandShape['outcome'
 
 export const hasFailed = ({ outcome }: CommandShape): boolean => outcome === 'unknown' || outcome === 'rejected';
 export const isRead = ({ operation, name, code }: CommandShape): boolean =>
-  ['GET', 'SYNC', 'XA RECOVER'].includes(name) || effectOf(operation, code) === 'reads';
+  ['GET', 'XA RECOVER'].includes(name) || hasTrait(operation, 'readonly') || effectOf(operation, code) === 'reads';
 export const boundaries: readonly string[] = ['BEGIN', 'COMMIT', 'ROLLBACK'];
 export const isBoundary = ({ sql }: CommandShape): boolean => boundaries.includes(sql.verb);
 export const isQuery = ({ sql }: CommandShape): boolean => sql.kind === 'query';
+const roleOf = ({ operation, sql }: CommandShape): string =>
+  isStatement(operation) ? sqlRole(sql) : commandRole(operation);
 export const isChange = (one: CommandShape): boolean =>
-  one.outcome === 'ok' && !isRead(one) && !isBoundary(one) && !isQuery(one) && !['SET', 'DO'].includes(one.sql.verb);
+  one.outcome === 'ok' && roleOf(one) === 'write' && !isRead(one) && !isQuery(one) && one.sql.verb !== 'DO';
 
 /** Returns the key or table that a command acts on. */
 export const subjectOf = ({ key, sql }: Command): string | undefined =>

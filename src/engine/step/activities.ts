@@ -1,4 +1,5 @@
 /** Tracks what the processes of a stepped run are doing, and explains what they are waiting for. */
+import { hasTrait } from '../../common/commands/traits.ts';
 import type { HeldCommand } from '../../common/protocol/client-messages.ts';
 import { isBlockingCommand, isStatement, isZnodeCommand } from '../../common/protocol/command-classification.ts';
 import type { Invoke, ServerState, Unrecorded } from '../../common/protocol/history.ts';
@@ -41,7 +42,8 @@ export class Activities {
       else this.#watches.delete(event.parent);
     } else if (isCompletion(event)) {
       this.open.delete(event.op);
-      if (/\.(exec|discard|unwatch)$/.test(event.operation)) this.watchingKeys.delete(event.process);
+      if (hasTrait(event.operation, 'endsTransaction') || event.operation.endsWith('.unwatch'))
+        this.watchingKeys.delete(event.process);
       if (event.type !== 'ok') this.#watches.delete(event.parent);
     } else if (event.type === 'watch' && this.#watches.get(event.parent)?.key === event.key) {
       this.#watches.delete(event.parent);

@@ -6,4 +6,3 @@ export const nameOf = ({ operation }: Command): string => operation.slice('redis
 export const databaseOf = ({ database }: Connection): number => Number(database ?? 0);
 export const isNx = (arg: unknown, at: number): boolean =>
   at > 1 && typeof arg === 'string' && arg.length === 2 && arg.toLowerCase() === 'nx';
-export const scriptCalls: ReadonlySet<string> = new Set(['eval', 'evalsha', 'fcall']);

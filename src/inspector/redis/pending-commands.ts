@@ -2,10 +2,11 @@
  * Counts the in-flight commands for each lock. The tracker needs this count because a sample can show a command's
  * effect before the reply arrives.
  */
+import { hasTrait, isWritingScript } from '../../common/commands/traits.ts';
 import { BoundedMap } from '../locks/bounded-map.ts';
 import type { Command, Connection } from '../traffic.ts';
 import { translations } from './command-effects.ts';
-import { argsOf, databaseOf, isNx, nameOf, scriptCalls } from './command-fields.ts';
+import { argsOf, databaseOf, isNx, nameOf } from './command-fields.ts';
 import type { RedisLock } from './lock.ts';
 import type { LockTable } from './lock-table.ts';
 import { keysOfCall } from './scripts.ts';
@@ -36,10 +37,11 @@ export class PendingCommands {
     const args = argsOf(command);
     const find = (keys: string[]): RedisLock[] =>
       keys.flatMap((key) => this.#table.get(databaseOf(command.connection), key) ?? []);
-    if (scriptCalls.has(name))
+    if (isWritingScript(command.operation))
       return find(keysOfCall(args)).filter(({ holds }) => holds.some(({ owner }) => args.includes(owner.token)));
-    if (!translations.has(name) || name.endsWith('setnx') || (name === 'set' && args.some(isNx))) return [];
-    return find(name === 'del' || name === 'unlink' ? args : args.slice(0, 1));
+    if (!translations.has(name) || hasTrait(command.operation, 'claims') || (name === 'set' && args.some(isNx)))
+      return [];
+    return find(hasTrait(command.operation, 'onlyKeys') ? args : args.slice(0, 1));
   }
 
   /** Returns whether another connection is waiting for the reply to a command that may change the lock. */

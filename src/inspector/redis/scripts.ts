@@ -1,14 +1,16 @@
 /** Remembers the Lua scripts that clients have sent, and reports the effects of their calls. */
+
 import { createHash } from 'node:crypto';
 import luaparse, { type Chunk } from 'luaparse';
+import { hasTrait } from '../../common/commands/traits.ts';
 import { BoundedMap } from '../locks/bounded-map.ts';
 import type { Effect } from './command-effects.ts';
 import type { Content } from './lock-detection.ts';
 import { simulate } from './lua/simulation.ts';
 
 const limits = { scripts: 256, characters: 16_384 } as const;
-const writeCommand =
-  /['"](m?set(nx)?|getset|p?setex|hm?set(nx)?|hincrby|zadd|[hz](del|rem)|del|unlink|p?expire(at)?|persist)['"]/i;
+const mayChangeLock = (source: string): boolean =>
+  source.match(/(?<=['"])\w+(?=['"])/g)?.some((word) => hasTrait(`redis.${word}`, 'changesLock')) ?? false;
 
 interface Script {
   readonly source: string;
@@ -40,7 +42,7 @@ export class Scripts {
     if (known && this.#byDigest.has(known)) return known;
     const digest = createHash('sha1').update(source).digest('hex');
     this.#bySource.set(source, digest);
-    this.#byDigest.set(digest, { source, writes: writeCommand.test(source) });
+    this.#byDigest.set(digest, { source, writes: mayChangeLock(source) });
     return digest;
   }
 

@@ -1,4 +1,5 @@
 /** Derives the locks of a Redis server from its traffic and samples. */
+import { hasTrait, isWritingScript, usesFirstKey } from '../../common/commands/traits.ts';
 import type { KeyPatterns } from '../../common/protocol/inspector/controls.ts';
 import type { LockRecord } from '../../common/protocol/inspector/records.ts';
 import type { Sample, SampleScope } from '../../servers/core/sample-types.ts';
@@ -11,7 +12,7 @@ import type { Command, Connection, Reply } from '../traffic.ts';
 import { applyEffect, park } from './apply-effect.ts';
 import { applySample } from './apply-sample.ts';
 import { type Effect, translations } from './command-effects.ts';
-import { argsOf, databaseOf, isNx, nameOf, scriptCalls } from './command-fields.ts';
+import { argsOf, databaseOf, isNx, nameOf } from './command-fields.ts';
 import { FailedUnlocks } from './failed-unlocks.ts';
 import type { RedisLock } from './lock.ts';
 import { classifyName, isCacheFill, isLockContent, isRedissonField } from './lock-detection.ts';
@@ -105,12 +106,8 @@ export class RedisTracker implements Tracker {
         return;
       case 'redis.eval':
         this.#scripts.load(String(command.args[0]));
-        this.#calls.sent(command);
-        break;
-      case 'redis.evalsha':
-      case 'redis.fcall':
-        this.#calls.sent(command);
     }
+    if (isWritingScript(command.operation)) this.#calls.sent(command);
     this.#pending.add(command);
   }
 
@@ -121,7 +118,7 @@ export class RedisTracker implements Tracker {
     if (transaction?.length !== undefined && value === 'QUEUED')
       return transaction.enqueue(command, this.#isRelevant(command));
     this.#pending.settle(command);
-    if (transaction && /^redis\.(exec|discard|unwatch|reset)$/.test(operation)) {
+    if (transaction && (hasTrait(operation, 'endsTransaction') || operation === 'redis.unwatch')) {
       this.#transactions.delete(connection);
       for (const [at, queued] of transaction.queued) {
         this.#pending.settle(queued);
@@ -141,26 +138,11 @@ export class RedisTracker implements Tracker {
 
   /** Filters out ordinary cache commands. */
   #isRelevant({ operation, key = '', args }: Command): boolean {
-    switch (operation) {
-      case 'redis.set':
-      case 'redis.setex':
-      case 'redis.psetex':
-        return args.some(isNx) || this.#table.named(key) !== undefined || this.scope.priority(key) !== 'possible';
-      case 'redis.mset':
-      case 'redis.del':
-      case 'redis.unlink':
-        return args.some((name) => this.#table.named(String(name)) || hasLockWord(String(name)));
-      case 'redis.setnx':
-      case 'redis.msetnx':
-      case 'redis.eval':
-      case 'redis.evalsha':
-      case 'redis.fcall':
-      case 'redis.flushdb':
-      case 'redis.flushall':
-        return true;
-      default:
-        return this.#table.named(key) !== undefined;
-    }
+    if (isWritingScript(operation) || hasTrait(operation, 'claims') || operation.startsWith('redis.flush')) return true;
+    if (hasTrait(operation, 'sets', 'deletes') && !usesFirstKey(operation))
+      return args.some((name) => this.#table.named(String(name)) || hasLockWord(String(name)));
+    if (this.#table.named(key) !== undefined) return true;
+    return hasTrait(operation, 'sets') && (args.some(isNx) || this.scope.priority(key) !== 'possible');
   }
 
   #mayBeLock(key: string): boolean {
@@ -168,7 +150,7 @@ export class RedisTracker implements Tracker {
   }
 
   #effects(name: string, args: string[], reply: unknown, database: number, sent: number): Effect[] {
-    if (!scriptCalls.has(name)) {
+    if (!isWritingScript(`redis.${name}`)) {
       const isReadable = reply === null || (reply !== undefined && typeof reply !== 'object');
       return isReadable
         ? (translations.get(name)?.(args, reply, name) ?? [])
@@ -185,7 +167,7 @@ export class RedisTracker implements Tracker {
     const { connection } = command;
     const database = databaseOf(connection);
     const name = nameOf(command);
-    if (scriptCalls.has(name)) this.#calls.replied(command, time);
+    if (isWritingScript(command.operation)) this.#calls.replied(command, time);
     if (name.startsWith('flush')) return this.#flush(name === 'flushdb' ? database : undefined, time);
     for (const plain of this.#effects(name, argsOf(command), reply, database, sent)) {
       const effect = transaction?.withConditions(plain) ?? plain;

@@ -1,6 +1,6 @@
 /** Extracts the reads, updates and committed prices from a history. No two updates in a run have the same price. */
 
-import { effectOf, isPreparation } from '../../common/protocol/command-classification.ts';
+import { commandRole } from '../../common/commands/traits.ts';
 import type { HistoryEvent, ServerState } from '../../common/protocol/history.ts';
 import { memoized } from '../../common/run-model/interval-index.ts';
 import type { RunOperation } from '../../common/run-model/model-types.ts';
@@ -53,7 +53,7 @@ export const queryOf = (model: RunModel, call: RunOperation | undefined): RunOpe
   model.childrenOf(call).find(({ service, args }) => service === 'postgres' && /product|outbox/i.test(String(args)));
 
 export const isCacheWrite = ({ service, name }: RunOperation): boolean =>
-  service === 'redis' && effectOf(name, '') === 'writes' && !isPreparation(name);
+  service === 'redis' && commandRole(name) === 'write';
 
 export function pricesOf(events: readonly HistoryEvent[]): Prices {
   const model = runModelOf(events);

@@ -1,5 +1,6 @@
 /** Finds the commands that caused a wrong stock, a wrong response or a leaked lock. */
 
+import { hasTrait } from '../../common/commands/traits.ts';
 import type { HistoryEvent } from '../../common/protocol/history.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
 import {
@@ -55,7 +56,7 @@ export function isUnlock(command: Operation): boolean {
   const { service, operation, value } = command.invoke;
   if (wasRefused(command)) return false;
   return service === 'redis'
-    ? /\b(del|unlink)\b/i.test(`${operation} ${value}`)
+    ? `${operation} ${value}`.split(/\W+/).some((word) => hasTrait(`redis.${word}`, 'deletes'))
     : callsFunction(command, /^pg_advisory_unlock/);
 }
 

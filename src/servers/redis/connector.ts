@@ -1,5 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { type Command, Redis, type RedisOptions } from 'ioredis';
+import { hasTrait } from '../../common/commands/traits.ts';
 import type { ClientLink } from '../../common/protocol/client-messages.ts';
 import { isRefusal } from '../instrumentation/recorded-values.ts';
 import type { Tracer } from '../instrumentation/tracer.ts';
@@ -81,7 +82,8 @@ class TracedRedis extends Redis {
     });
     // Prevent an unhandled rejection. ioredis resubscribes automatically after reconnecting, but does not catch errors
     // from those commands.
-    if (/^[ps]?subscribe$/.test(command.name)) response.catch(ignore);
+    if (hasTrait(`redis.${command.name}`, 'subscription') && !command.name.includes('unsubscribe'))
+      response.catch(ignore);
     return response;
   }
 }

@@ -4,12 +4,8 @@
  * instead, so that it fails only if it reaches a write.
  */
 
-import {
-  isScriptCall,
-  type RedisQueue,
-  redisErrors,
-  redisQueueAfter,
-} from '../../common/protocol/redis-error-rules.ts';
+import { isWritingScript } from '../../common/commands/traits.ts';
+import { type RedisQueue, redisErrors, redisQueueAfter } from '../../common/protocol/redis-error-rules.ts';
 import { type ErrorRewriter, marker, type TakeError } from '../core/error-injector.ts';
 import { MessageRewriter, type Scanner } from '../network/message-rewriter.ts';
 import { pushType, RespParser, readMessage } from './connector/resp.ts';
@@ -52,18 +48,19 @@ export class RedisErrorRewriter implements ErrorRewriter {
   #onRequest(message: Buffer): readonly Buffer[] {
     const [start = '', count = '', word = ''] = requestStart.exec(message.toString('latin1', 0, 64)) ?? [];
     const name = word.toLowerCase();
+    const isScript = isWritingScript(`redis.${name}`);
     const queue = this.#queue;
     this.#queue = redisQueueAfter(queue, name);
     // Drivers switch between EVAL and EVALSHA when they repeat a script.
     const names = name === 'eval' || name === 'evalsha' ? ['EVAL', 'EVALSHA'] : [name.toUpperCase()];
     const error = this.#take(names, () =>
-      isScriptCall(name) && !this.#hasReadOnlyScripts
+      isScript && !this.#hasReadOnlyScripts
         ? ['LOADING']
         : redisErrors(name, String(readMessage(message, start.length)?.value ?? ''), queue),
     );
     if (!error) return [message];
     if (name === 'exec') return [request(`${marker}${error}_exec`), request('DISCARD')];
-    if (!isScriptCall(name) || error === 'LOADING') return [request(`${marker}${error}_command`)];
+    if (!isScript || error === 'LOADING') return [request(`${marker}${error}_command`)];
     const readOnlyCall = [Buffer.from(count + bulk(`${name}_ro`)), message.subarray(start.length)];
     return [request(`${marker}${error}_script`), ...readOnlyCall];
   }

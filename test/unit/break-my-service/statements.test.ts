@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
+import { list } from '@ioredis/commands';
 import fc from 'fast-check';
 import { pointKey, Trace } from '../../../src/break-my-service/run/trace.ts';
 import { statementOf } from '../../../src/break-my-service/system/statements.ts';
+import { ServiceTrace } from '../../support/service-trace.ts';
 import { sqlCases } from '../../support/sql-cases.ts';
 
 const sql = (statement) => statementOf({ operation: 'postgres.query', args: [statement] });
@@ -50,6 +52,22 @@ describe("an application's statements", () => {
         const saved = { request: 1, side, server: dialect, statement: savedShape, occurrence: 1 };
         assert.equal(pointKey(step[side] ?? {}), pointKey(saved));
       }
+    }
+  });
+
+  it('reach the saved injection points of every Redis command', () => {
+    const withoutPoints = /subscribe$|^(script|function|client|time|ping|unwatch|config|multi|discard)$/;
+    // The decoder reports these only inside MULTI, where no command has injection points.
+    const unreported = /^(auth|command|hello|info|quit|select)$/;
+    for (const name of [...list, 'json.get'].filter((one) => !unreported.test(one))) {
+      const send = new ServiceTrace().request()('redis');
+      const { before, after } = [1, 2].map((id) => send(`${name} cart:${id}`, { value: 1 }))[1];
+      const statement = `${name.split('.').at(-1).toUpperCase().replace('EVALSHA', 'EVAL')} cart`;
+      const saved = (side) => ({ request: 1, side, server: 'redis', statement, occurrence: 2 });
+      const expected = withoutPoints.test(name) ? [undefined, undefined] : [saved('before'), saved('after')];
+      assert.deepEqual([before, after], expected, name);
+      // Background work does not count the blocking commands that find nothing.
+      assert.equal(redis(name).blocks, /^(b[lrz]|xread)/.test(name), name);
     }
   });
 

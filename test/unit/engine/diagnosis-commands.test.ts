@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
+import { runModelOf } from '../../../src/common/run-model/run-model.ts';
 import { errorReaction } from '../../../src/engine/diagnosis/error-reaction.ts';
 import { evidenceOf } from '../../../src/engine/diagnosis/evidence.ts';
-import { nameOf } from '../../../src/engine/diagnosis/trace.ts';
+import { isChange, labeledTasks, nameOf } from '../../../src/engine/diagnosis/trace.ts';
+import { AppHistory, sqlResult } from '../../support/app-history.ts';
 import { recorded } from '../../support/read-recording.ts';
 
 describe('the commands in a diagnosis', () => {
@@ -13,6 +15,18 @@ describe('the commands in a diagnosis', () => {
       ['UPDATE IGNORE stock SET n = 1', 'UPDATE stock'],
     ])
       assert.equal(nameOf({ operation: 'mariadb.query', value: [sql] }), name);
+  });
+
+  it('count as changes only if they write', () => {
+    const run = new AppHistory();
+    const task = run.begin('A', 'order');
+    for (const name of ['mget', 'ZSCORE', 'ping', 'setrange', 'unheard']) run.command(task, `redis.${name}`, ['k'], 1);
+    for (const sql of ['SAVEPOINT s', 'SHOW timezone', 'CALL pay()']) run.sql(task, [sql], sqlResult([], 1));
+    const changes = labeledTasks(runModelOf(run.finish().events))[0].commands.filter(isChange);
+    assert.deepEqual(
+      changes.map(({ name }) => name),
+      ['SETRANGE', 'UNHEARD', 'CALL'],
+    );
   });
 
   for (const [command, client] of [

@@ -4,6 +4,7 @@ import { describeLab } from '../../../src/course/catalogue.ts';
 import { declaredClients } from '../../../src/course/lab.ts';
 import { runCheckers } from '../../../src/engine/plan.ts';
 import { checkPrices } from '../../../src/labs/cache-consistency/checker.ts';
+import { isCacheWrite } from '../../../src/labs/cache-consistency/price-history.ts';
 import { labs } from '../../../src/labs/index.ts';
 import { recorded } from '../../support/read-recording.ts';
 import { rechecked } from '../../support/recheck-recording.ts';
@@ -15,6 +16,13 @@ describe('cache-consistency', () => {
     eventsOf(run).map((event) =>
       event.type === 'ok' && event.operation === operation ? { ...event, ...change } : event,
     );
+
+  it('does not count a read as a cache write', () => {
+    const writes = ['mget', 'hmget', 'watch', 'mset'].filter((name) =>
+      isCacheWrite({ service: 'redis', name: `redis.${name}` }),
+    );
+    assert.deepEqual(writes, ['mset']);
+  });
 
   for (const [language, file, luck] of [
     ['en', 'guide.md', 'luck'],

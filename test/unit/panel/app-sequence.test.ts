@@ -47,6 +47,22 @@ describe("the sequence diagram of a user's service", () => {
     );
   });
 
+  for (const [operation, args, reply, isShown] of [
+    ['redis.zremrangebyscore', ['due', 0, 9], 2, true],
+    ['redis.setrange', ['seats', 3, 'x'], 8, true],
+    ['redis.zcount', ['due', 0, 9], 2, false],
+    ['postgres.query', ['CALL expire_orders()'], sqlResult([]), true],
+    ['postgres.query', ['SELECT * FROM claim_job()'], sqlResult([{ id: 1 }]), true],
+    ['postgres.query', ['SELECT * FROM claim_job()'], sqlResult([]), false],
+  ] as const) {
+    it(`${isShown ? 'shows' : 'hides'} a worker's ${operation} ${args[0]} that returns ${JSON.stringify(reply)}`, () => {
+      const run = new AppHistory();
+      run.command(run.begin('worker', 'background'), operation, args, reply);
+      const [row] = diagramOf(run.finish()).rows;
+      assert.equal(row.priority > 0, isShown);
+    });
+  }
+
   it('shows the poll that finds work, with its write and its commit', () => {
     const run = new AppHistory();
     const worker = run.begin('worker', 'background');

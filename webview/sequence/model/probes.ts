@@ -1,5 +1,6 @@
 /** Recognizes the queries with which a scene checks the system. A reader could mistake them for the code under test. */
 
+import { commandRole } from '../../../src/common/commands/traits.ts';
 import type { RunOperation } from '../../../src/common/run-model/model-types.ts';
 import { sqlOf } from '../../../src/common/run-model/sql-commands.ts';
 import type { RunIndex } from './run-index.ts';
@@ -14,7 +15,7 @@ export function probeEvents(run: RunIndex, testedProcesses: ReadonlySet<string>)
     const sql = sqlOf(command);
     const onlyReads = sql
       ? sql.writes.length === 0 && !isAdministrative(command) && !sql.isTwoPhase
-      : /\.(get|sync)$/.test(command.name);
+      : commandRole(command.name) === 'read' || command.name.endsWith('.get');
     return onlyReads && !run.wasBlocked(command) && run.model.changesBy(command).length === 0;
   };
   const probes = run.operations.flatMap((request) => {

@@ -1,4 +1,5 @@
 /** Explains a call that took effect twice. */
+import { hasTrait } from '../../../common/commands/traits.ts';
 import { type Text, text } from '../../../common/protocol/text.ts';
 import { runModelOf } from '../../../common/run-model/run-model.ts';
 import type { Delivery, Execution } from '../../run/trace.ts';
@@ -109,17 +110,16 @@ function describeNewKey({ run }: Calls, first: Execution, second: Execution): Te
     : text(' with a different key', '（幂等键不同）');
 }
 
+const isDeletion = ({ command: { operation, statement } }: Execution): boolean =>
+  operation === 'redis.hdel' || hasTrait(operation, 'deletes') || statement.label.startsWith('DELETE FROM');
+
 export function repeatCause(calls: Calls, repeat: Repeat): Cause {
   const [{ call: first }, second] = repeat;
   const remedy = repeatRemedy(calls, first, second.call);
   const [repeated] = calls.writesIn(second);
   // A caller that deletes its record of the attempt loses the key with it.
   const abandoned =
-    remedy === 'changedKey' && calls.hasFailed(first)
-      ? reactionsTo(calls, first).find(
-          ({ command }) => !command.call && /^(H?DEL|UNLINK)/.test(command.statement.label),
-        )
-      : undefined;
+    remedy === 'changedKey' && calls.hasFailed(first) ? reactionsTo(calls, first).find(isDeletion) : undefined;
   const isCallees = remedy === 'ignoredKey' || remedy === 'duplicateDelivery';
   return {
     cited: [

@@ -1,8 +1,8 @@
 /** Determines the origin of a Redis command. Shared by both Redis drivers. */
+import { hasTrait } from '../../../common/commands/traits.ts';
 import type { Origin } from '../channel.ts';
 import { captureOrigin } from './capture.ts';
 
-const lockCommands = /^(eval|evalsha|fcall|setnx|del|delex|unlink|p?expire)$/i;
 /** Matches an argument that looks like a random token, which identifies a single lock acquisition. */
 const token = /^(?=.*\d)(?=.*[a-z])[\w+/=-]{20,64}$/i;
 const maxScriptCalls = 500;
@@ -45,8 +45,10 @@ function scriptOrigin(isDigest: boolean, args: readonly unknown[], origin: Origi
 }
 
 export function redisOrigin(name: string, args: readonly unknown[]): Origin | undefined {
-  const mayLock = lockCommands.test(name) || args.includes('NX') || args.includes('nx');
+  const operation = `redis.${name}`;
+  const mayLock =
+    hasTrait(operation, 'script', 'claims', 'deletes', 'expires') || args.includes('NX') || args.includes('nx');
   if (!mayLock) return captureOrigin('other');
   const origin = captureOrigin('lock');
-  return /^eval/i.test(name) ? scriptOrigin(/sha$/i.test(name), args, origin) : origin;
+  return hasTrait(operation, 'script') ? scriptOrigin(/sha$/i.test(name), args, origin) : origin;
 }

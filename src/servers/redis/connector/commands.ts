@@ -1,4 +1,5 @@
 /** Classifies Redis commands for the decoder. */
+import { hasTrait, knownOperations, usesFirstKey } from '../../../common/commands/traits.ts';
 
 export interface CommandTraits {
   /** Whether client libraries use the command for connection setup or health checks. */
@@ -14,22 +15,22 @@ export interface CommandTraits {
   readonly affectsLock: 'always' | 'first-key' | 'any-key' | 'key-or-nx' | 'never';
 }
 
-export const subscriptionCommands: ReadonlySet<string> = new Set(
-  'subscribe psubscribe ssubscribe unsubscribe punsubscribe sunsubscribe'.split(' '),
-);
+export const isSubscription = (name: string): boolean => hasTrait(`redis.${name}`, 'subscription');
 
-const ordinary: CommandTraits = { isHousekeeping: false, changesState: false, affectsLock: 'never' };
-const groups: readonly (readonly [names: string, traits: Partial<CommandTraits>])[] = [
-  ['auth command hello info ping quit', { isHousekeeping: true }],
-  ['client select', { isHousekeeping: true, changesState: true }],
-  ['multi exec discard reset monitor sync psync', { changesState: true, affectsLock: 'always' }],
-  [[...subscriptionCommands].join(' '), { changesState: true, affectsLock: 'always' }],
-  ['setnx msetnx hsetnx eval evalsha fcall script flushall flushdb swapdb blpop', { affectsLock: 'always' }],
-  ['set', { affectsLock: 'key-or-nx' }],
-  ['del unlink rename renamenx copy mset', { affectsLock: 'any-key' }],
-  ['expire pexpire expireat pexpireat persist setex psetex getset getdel getex', { affectsLock: 'first-key' }],
-  ['delex delifeq move restore hset hmset hdel hincrby zadd zrem zremrangebyscore', { affectsLock: 'first-key' }],
-];
+function lockCondition(operation: string): CommandTraits['affectsLock'] {
+  if (hasTrait(operation, 'mayConcernLock', 'subscription', 'claims')) return 'always';
+  if (!hasTrait(operation, 'changesLock')) return 'never';
+  return operation === 'redis.set' ? 'key-or-nx' : usesFirstKey(operation) ? 'first-key' : 'any-key';
+}
+
+export function traitsOf(name: string): CommandTraits {
+  const operation = `redis.${name.toLowerCase()}`;
+  return {
+    isHousekeeping: hasTrait(operation, 'housekeeping'),
+    changesState: hasTrait(operation, 'changesDecoding', 'subscription'),
+    affectsLock: lockCondition(operation),
+  };
+}
 
 /** Computes a case-insensitive hash, so that a name can be looked up without allocating a string. */
 function hash(bytes: Buffer, start: number, end: number): number {
@@ -38,14 +39,9 @@ function hash(bytes: Buffer, start: number, end: number): number {
   return sum;
 }
 
-const byName = new Map(
-  groups.flatMap(([names, traits]) => names.split(' ').map((name) => [name, { ...ordinary, ...traits }] as const)),
-);
-const byHash = new Map([...byName].map(([name, traits]) => [hash(Buffer.from(name), 0, name.length), traits]));
-
-export function traitsOf(name: string): CommandTraits {
-  return byName.get(name.toLowerCase()) ?? ordinary;
-}
+const ordinary = traitsOf('');
+const names = knownOperations.flatMap((operation) => /^redis\.(.+)/.exec(operation)?.[1] ?? []);
+const byHash = new Map(names.map((name) => [hash(Buffer.from(name), 0, name.length), traitsOf(name)]));
 
 export function traitsAt(bytes: Buffer, start: number, end: number): CommandTraits {
   return byHash.get(hash(bytes, start, end)) ?? ordinary;
@@ -54,5 +50,5 @@ export function traitsAt(bytes: Buffer, start: number, end: number): CommandTrai
 /** Returns whether the arguments or the reply may contain a password. */
 export function carriesCredentials(name: string, args: readonly string[]): boolean {
   if (name === 'config') return args.some((arg) => /pass|auth|[*?[]/i.test(arg));
-  return name === 'auth' || name === 'hello' || name === 'acl' || name === 'migrate';
+  return hasTrait(`redis.${name}`, 'credentials');
 }

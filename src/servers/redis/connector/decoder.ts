@@ -1,5 +1,7 @@
 /** Decodes the commands and replies of one Redis connection. */
+
 import { Command } from 'ioredis';
+import { hasTrait } from '../../../common/commands/traits.ts';
 import {
   type DecodedReply,
   type Decoder,
@@ -7,7 +9,7 @@ import {
   type OnReply,
   redacted,
 } from '../../instrumentation/wire/decoder.ts';
-import { type CommandTraits, carriesCredentials, subscriptionCommands } from './commands.ts';
+import { type CommandTraits, carriesCredentials, isSubscription } from './commands.ts';
 import { ReplyReader } from './replies.ts';
 import { RequestReader } from './requests.ts';
 import { Refusal } from './resp.ts';
@@ -142,7 +144,7 @@ export class RedisDecoder implements Decoder {
   /** @throws Error if replies can no longer be matched reliably after this request. */
   #hasReply(name: string, args: readonly string[]): boolean {
     const mode = name === 'client' ? /^reply (on|off|skip)$/.exec(args.join(' ').toLowerCase())?.[1] : undefined;
-    const isAmbiguous = subscriptionCommands.has(name)
+    const isAmbiguous = isSubscription(name)
       ? this.#transaction || this.#replyMode !== 'on'
       : this.#transaction && mode;
     if (isAmbiguous || name === 'sync' || name === 'psync') throw new Error(`Cannot match replies after ${name}.`);
@@ -163,7 +165,7 @@ export class RedisDecoder implements Decoder {
 
   #trackTransaction(name: string, isReported: boolean, isSecret: boolean): void {
     if (name === 'multi') this.#transaction ??= { isReported, length: 0, secrets: [] };
-    else if (name === 'exec' || name === 'discard' || name === 'reset') this.#transaction = undefined;
+    else if (hasTrait(`redis.${name}`, 'endsTransaction')) this.#transaction = undefined;
     else if (this.#transaction && name !== 'watch') {
       if (isSecret) this.#transaction.secrets.push(this.#transaction.length);
       this.#transaction.length++;

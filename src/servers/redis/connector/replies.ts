@@ -1,6 +1,6 @@
 /** Matches Redis replies to pending requests. */
 import { PendingQueue } from '../../instrumentation/wire/pending-queue.ts';
-import { subscriptionCommands } from './commands.ts';
+import { isSubscription } from './commands.ts';
 import { pushType, Refusal, RespParser, skipScalar } from './resp.ts';
 
 interface Expected {
@@ -73,7 +73,7 @@ export class ReplyReader {
       if (!isPush && --request.count === 0) this.#pending.shift();
       return;
     }
-    const isConfirmation = subscriptionCommands.has(request.name) && Array.isArray(value) && value[0] === request.name;
+    const isConfirmation = isSubscription(request.name) && Array.isArray(value) && value[0] === request.name;
     if (isConfirmation ? !this.#confirm(request, Number(value[2]), isPush) : isPush) return;
     if (request.name === 'monitor' && !(value instanceof Refusal)) this.#isMonitor = true;
     if (request.name === 'reset' && !(value instanceof Refusal)) {

@@ -3,11 +3,13 @@
  * inside Lua scripts. If the server denies MONITOR, the keys are taken from the commands that the lab's clients send.
  * Source: https://redis.io/docs/latest/commands/monitor/
  */
+
 import { randomUUID } from 'node:crypto';
 import { on } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { createInterface } from 'node:readline';
 import type { Command, Redis } from 'ioredis';
+import { isWritingScript } from '../../../common/commands/traits.ts';
 import { NoResponseError, within } from '../../../common/platform/timeouts.ts';
 import type { Endpoint } from '../../core/admin.ts';
 import type { Tap } from '../../core/ownership-relay.ts';
@@ -134,10 +136,8 @@ export class WriteLog {
 
   #noteRequest([command = '', ...args]: string[]): void {
     const name = command.toLowerCase();
-    const keys = /^(eval|evalsha|fcall)$/.test(name)
-      ? args.slice(2, 2 + Number(args[1]))
-      : this.#writtenKeys(name, args);
-    const script = /^(eval|script)$/.test(name) ? args.slice(0, 2).join(' ') : '';
+    const keys = isWritingScript(`redis.${name}`) ? args.slice(2, 2 + Number(args[1])) : this.#writtenKeys(name, args);
+    const script = name === 'eval' || name === 'script' ? args.slice(0, 2).join(' ') : '';
     // Also collect keys that are hardcoded in a script instead of passed in KEYS.
     for (const [, called = '', key = ''] of script.matchAll(
       /redis\.p?call\(\s*['"](\w+)['"]\s*,\s*['"]([^'"]+)['"]\s*[,)]/g,

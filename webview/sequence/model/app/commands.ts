@@ -1,12 +1,13 @@
 /** Describes a command from its text and response alone, because a service's history has no state changes. */
 
-import { isPreparation, isZnodeCommand } from '../../../../src/common/protocol/command-classification.ts';
+import { commandRole, hasTrait } from '../../../../src/common/commands/traits.ts';
+import { isZnodeCommand } from '../../../../src/common/protocol/command-classification.ts';
 import { type Text, text } from '../../../../src/common/protocol/text.ts';
 import { argumentsOf, asRow, fieldOf } from '../../../../src/common/run-model/json-rows.ts';
 import type { RunOperation } from '../../../../src/common/run-model/model-types.ts';
-import { type SqlCommand, sqlOf, wroteRows } from '../../../../src/common/run-model/sql-commands.ts';
-import type { Statement } from '../../../../src/common/sql/analyze.ts';
-import { lockFunctionOf } from '../../../../src/common/sql/predicates.ts';
+import { rowCountOf, type SqlCommand, sqlOf } from '../../../../src/common/run-model/sql-commands.ts';
+import { countsRows } from '../../../../src/common/sql/predicates.ts';
+import { sqlRole } from '../../../../src/common/sql/roles.ts';
 import { commandName, truncate } from '../../../model/format.ts';
 import { httpCallOf } from '../../../model/http-calls.ts';
 import { commandsInScript } from '../command-labels.ts';
@@ -26,8 +27,10 @@ export interface AppCommand {
 
 const maxStatementLength = 100;
 const lockingClause = /\b(?:for (?:no key |key )?(?:update|share)|lock in share mode)\b.{0,30}$/i;
-const keyRead =
-  /\.(?:h?m?get|hgetall|h?exists|p?ttl|type|children|\w*(?:len|card|range|rangebyscore|members?|scan|score))$/;
+const transactionKinds = new Map<string, AppCommand['kind']>([
+  ['redis.multi', 'begin'],
+  ['redis.discard', 'end'],
+]);
 
 /** Returns a statement on one line, without comments, identifier quotes and the table names before columns. */
 function plainSql(command: RunOperation): string {
@@ -67,23 +70,24 @@ function describeSql(command: RunOperation, sql: SqlCommand, updated: ReadonlySe
   const rows = asRow(command.reply)?.['rows'];
   const count = Number(fieldOf(command.reply, 'rowCount'));
   const only = count === 1 && sql.verb !== 'INSERT' && Array.isArray(rows) ? fieldsText(rows[0], updated) : '';
+  // The row count of a procedure call says nothing about its writes.
+  const foundNothing = rowCountOf(command) === 0 && (sql.writes.length > 0 || countsRows(sql));
+  const wrote = kind === 'write' && command.outcome === 'ok' && !foundNothing;
   return {
     label: verbatim(statementText(statement, argumentsOf(command).slice(1).flat())),
     reply: only ? verbatim(only) : subjects.length > 0 ? rowCount(count) : undefined,
     kind,
     subjects,
-    isIdle: command.outcome !== 'info' && !wroteRows(command) && !(kind === 'lock' && subjects.length > 0 && count > 0),
+    isIdle: command.outcome !== 'info' && !wrote && !(kind === 'lock' && subjects.length > 0 && count > 0),
   };
 }
 
-function sqlKind({ ends, steps, writes, statements }: SqlCommand): AppCommand['kind'] {
-  if (writes.length > 0) return 'write';
-  if (ends || steps.includes('rollback-to-savepoint')) return 'end';
-  if (steps.includes('begin')) return 'begin';
-  if (statements.some((one) => one.lock || one.kind === 'lock' || lockFunctionOf(one))) return 'lock';
-  const isSetup = ({ kind, step, words }: Statement): boolean =>
-    kind === 'session' || step !== undefined || words.join(' ') === 'SELECT ?';
-  return statements.every(isSetup) ? 'setup' : 'read';
+/** The diagram also shows the steps of two-phase commit, savepoint rollbacks and the end of autocommit as boundaries. */
+function sqlKind(sql: SqlCommand): AppCommand['kind'] {
+  const role = sqlRole(sql);
+  if (role === 'commit' || role === 'rollback') return 'end';
+  if (sql.writes.length === 0 && (sql.ends || sql.steps.includes('rollback-to-savepoint'))) return 'end';
+  return role === 'setup' && sql.steps.includes('begin') ? 'begin' : role;
 }
 
 /** Inserts the parameters. A long statement loses its column list first, and never its locking clause. */
@@ -107,13 +111,13 @@ function statementText(statement: string, parameters: readonly unknown[]): strin
 function describeKeyCommand(command: RunOperation): AppCommand {
   const { name, key, reply, outcome, error } = command;
   const all = argumentsOf(command);
-  const isScript = /\.(?:eval|fcall)/.test(name);
+  const isScript = hasTrait(name, 'script');
   const args = (isScript ? all.slice(2) : all).filter((one) => one !== '');
   const script = isScript ? commandsInScript(all[0]).join(', ') : '';
-  const isConditional = name === 'redis.setnx' || args.some((one) => /^nx$/i.test(String(one)));
+  const isConditional = hasTrait(name, 'claims') || args.some((one) => /^nx$/i.test(String(one)));
   const isLock = isConditional || isScript || (isZnodeCommand(name) && /ephemeral/i.test(args.join()));
-  const isSetup = isPreparation(name) || error?.includes('NOSCRIPT') || /\.(?:info|select|p?unsubscribe)$/.test(name);
-  const kind = isSetup ? 'setup' : keyRead.test(name) ? 'read' : isLock ? 'lock' : 'write';
+  const role = error?.includes('NOSCRIPT') ? 'setup' : commandRole(name);
+  const kind = transactionKinds.get(name) ?? (role === 'write' && isLock ? 'lock' : role);
   const isEmpty = !isZnodeCommand(name) && (reply === null || reply === 0 || valueText(reply) === '[]');
   const nil = isZnodeCommand(name) ? (kind === 'read' ? text('no node', '节点不存在') : undefined) : verbatim('nil');
   return {
@@ -130,6 +134,6 @@ function describeKeyCommand(command: RunOperation): AppCommand {
           : verbatim(valueText(reply, 60)),
     kind,
     subjects: [key ?? args[0]].filter((one) => typeof one === 'string'),
-    isIdle: kind === 'setup' || kind === 'read' || outcome === 'fail' || isEmpty,
+    isIdle: role !== 'write' || outcome === 'fail' || isEmpty,
   };
 }

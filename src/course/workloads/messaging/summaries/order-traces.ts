@@ -1,5 +1,6 @@
 /** Follows each order from the producer to the consumer, through a Redis stream, the lab's broker or RocketMQ. */
 
+import { hasTrait } from '../../../../common/commands/traits.ts';
 import type { Completion, Fault, Invoke, ServerState } from '../../../../common/protocol/history.ts';
 import type { RunOperation } from '../../../../common/run-model/model-types.ts';
 import { endOf, succeeded } from '../../../../common/run-model/operations.ts';
@@ -58,8 +59,7 @@ export function traceOrders(run: CheckedRun): TracedRun {
   const latest = new Map(changes.map((state) => [state.key, state]));
   const orders = groupByOrder(model, changes).map(({ request, commands, states }): OrderTrace => {
     const rows = (table: string): ServerState[] => states.filter(({ key }) => key.startsWith(`${table}/`));
-    const consumed = (pattern: RegExp): RunOperation[] =>
-      commands.filter(({ process, name }) => process === consumer && pattern.test(name));
+    const consumed = commands.filter(({ process }) => process === consumer);
     const checks = statusChecksIn(commands, model);
     // A crash point pauses only the request that reaches it.
     const own = model.faults.filter(({ at }) => !at || at.parent === request.invoke.op);
@@ -82,12 +82,12 @@ export function traceOrders(run: CheckedRun): TracedRun {
       decisions: decisionsIn(commands, checks),
       givenUp: states.find(({ key, cause }) => key.endsWith(':parked') || cause === 'given up'),
       unresolved: states.find((state) => /\bhalf\//.test(state.key) && latest.get(state.key) === state),
-      deliveries: consumed(/\.(xread|xreadgroup|xrange|xclaim|xautoclaim|receive)$/).flatMap(({ completion }) =>
-        completion?.type === 'ok' ? completion : [],
+      deliveries: consumed.flatMap(({ name, completion }) =>
+        hasTrait(name, 'delivers') && completion?.type === 'ok' ? completion : [],
       ),
-      statements: consumed(/^postgres\./),
+      statements: consumed.filter(({ name }) => name.startsWith('postgres.')),
       withdrawals: rows('withdrawal'),
-      acknowledgment: consumed(/\.x?ack$/).find(succeeded)?.invoke,
+      acknowledgment: consumed.find((one) => /\.x?ack$/.test(one.name) && succeeded(one))?.invoke,
     };
   });
   const inbox = changes.filter(({ key, value }) => key.startsWith('inbox/') && value !== null);
@@ -114,7 +114,7 @@ function groupByOrder(model: RunModel, changes: ServerState[]): Mentions[] {
     for (const id of ids) if (owner) byId.set(id, owner);
   }
   for (const command of model.commands) {
-    const isRead = /\.(xread|xrange|xclaim|xautoclaim|receive|check)/.test(command.name);
+    const isRead = hasTrait(command.name, 'delivers') || command.name === 'rocketmq.check';
     // XAUTOCLAIM also returns a cursor, which is the ID of an entry that it did not deliver.
     const result = command.name === 'redis.xautoclaim' ? Object(command.reply)[1] : command.reply;
     for (const one of mentionedIn(isRead ? result : command.args)) one.commands.push(command);

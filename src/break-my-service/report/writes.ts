@@ -1,11 +1,13 @@
 /** Determines which of a run's writes took effect, and which of them can have broken the invariant. */
 
+import { hasTrait } from '../../common/commands/traits.ts';
 import { type Analysis, analyze, analyzeCommand, dialectOf, isStatement } from '../../common/sql/analyze.ts';
 import { mentionsTable } from '../../common/sql/predicates.ts';
 import { sqlValues } from '../../common/sql/values.ts';
 import type { CaseRun } from '../run/run-case.ts';
 import type { Execution } from '../run/trace.ts';
 import { isEmptyReply } from '../system/statements.ts';
+import { commitsIn } from './commits.ts';
 
 export const isSql = ({ command }: Execution): boolean => isStatement(command.operation);
 
@@ -36,7 +38,7 @@ export const modelOf = (run: CaseRun, serial: readonly CaseRun[]): CaseRun | und
 
 /** Returns whether a second execution of a write adds to the first. */
 export function accumulates(write: Execution): boolean {
-  if (!isSql(write)) return /incr|decr|push|xadd|append|publish|eval|create/.test(write.command.operation);
+  if (!isSql(write)) return hasTrait(write.command.operation, 'accumulates', 'script');
   if (sqlOf(write).verb !== 'UPDATE' && sqlOf(write).onConflict !== 'update') return true;
   return [...sqlValues(write.command).stored.values()].includes(undefined);
 }
@@ -69,9 +71,13 @@ export const usesTargetOf = (step: Execution, write: Execution): boolean =>
 
 export const usesLockKey = (step: Execution): boolean => /(?<![bc])lock/i.test(step.command.key ?? '');
 
+/** Matches a table, or a segment of a key, that stores logins. Other names, such as `session_seat`, are business data. */
+const sessionStore =
+  /(^|[:./])((spring|django|laravel|phpredis|user|auth|login|http|web)[_-]?)?sessions?(_attributes)?($|[:./])/i;
+
 /** Frameworks write sessions and locks in every request, so those rarely explain a violation. */
 export const isBookkeeping = (step: Execution): boolean =>
-  usesLockKey(step) || /session/i.test(step.command.statement.subjects[0] ?? '');
+  usesLockKey(step) || sessionStore.test(step.command.statement.subjects[0] ?? '');
 
 /** Returns whether the server accepted a write but reported that it changed nothing. */
 export function isNoOp(step: Execution): boolean {
@@ -85,10 +91,7 @@ export function isNoOp(step: Execution): boolean {
       sqlOf(step).verb !== 'SELECT' &&
       isEmptyReply(reply)
     );
-  return (
-    /^redis\.(set|\w*setnx|h?del|unlink|sadd|[lsz]rem|\w*(pop|move)\w*|xreadgroup)$/.test(command.operation) &&
-    isEmptyReply(reply)
-  );
+  return hasTrait(command.operation, 'takes', 'reportsNoOp') && isEmptyReply(reply);
 }
 
 export class Writes {
@@ -100,17 +103,19 @@ export class Writes {
   readonly #query: string | undefined;
 
   constructor({ stage: { trace }, violation }: CaseRun) {
-    const { steps } = trace;
     this.#query = violation?.query;
-    this.all = steps.filter(
+    this.all = trace.steps.filter(
       (step) =>
         !step.command.call &&
         step.command.statement.role === 'write' &&
         (step.before || step.after || step.reply?.value === 'QUEUED') &&
-        (isSql(step) ? targetsOf(step).length > 0 || isRoutine(step) : !/expire|\.exec$/.test(step.command.operation)),
+        (isSql(step)
+          ? targetsOf(step).length > 0 || isRoutine(step)
+          : !hasTrait(step.command.operation, 'expires', 'endsTransaction')),
     );
+    const commitOf = commitsIn(trace);
     for (const write of this.all) {
-      const commit = commitOf(write, steps);
+      const commit = commitOf(write);
       if (commit && !isNoOp(write)) this.#commits.set(write, commit);
     }
     this.applied = [...this.#commits.keys()];
@@ -141,22 +146,4 @@ export class Writes {
     const best = Math.max(...ranks);
     return writes.filter((_, i) => ranks[i] === best);
   }
-}
-
-/** Returns the command that committed a write, which may be the write itself. */
-function commitOf(write: Execution, steps: readonly Execution[]): Execution | undefined {
-  const { reply, transaction, command, issuedAt } = write;
-  if (!reply || reply.error) return undefined;
-  if (reply.value === 'QUEUED') {
-    const end = steps.find(
-      (one) =>
-        one.issuedAt > issuedAt && one.command.connection === command.connection && one.reply?.value !== 'QUEUED',
-    );
-    return Array.isArray(end?.reply?.value) ? end : undefined;
-  }
-  if (!transaction) return write;
-  const end = steps.find((one) => one.transaction === transaction && one.endsTransaction);
-  return end?.command.statement.role === 'rollback' || end?.reply?.error || end?.reply?.tags?.includes('ROLLBACK')
-    ? undefined
-    : end;
 }

@@ -1,6 +1,6 @@
 /**
  * Groups the statements sent to one database into transactions. A history does not identify connections, so statements
- * with the same parent operation are assumed to share one.
+ * with the same parent operation are assumed to share one, unless the caller has observed the connections.
  */
 import { dialectOf } from '../sql/analyze.ts';
 import type { Operation, RunOperation } from './model-types.ts';
@@ -52,6 +52,13 @@ const mayBePrepared = ({ prepare, transaction }: Branch): boolean =>
   prepare.outcome !== 'fail' && !isAborted(transaction);
 const newTransaction = (): Transaction => ({ statements: [], endings: [], begun: 1, ended: 0 });
 
+/** What the server reported about a connection in its response to a command. */
+export interface ConnectionStatus {
+  readonly connection: object;
+  /** Whether a transaction is open after the command. */
+  readonly isOpen: boolean;
+}
+
 interface Session {
   open?: Transaction | undefined;
   /** Writes without a BEGIN. They commit immediately, unless a later COMMIT shows that autocommit was off. */
@@ -60,7 +67,7 @@ interface Session {
 
 export class SqlTransactions {
   readonly #transactions = new Map<number, Transaction>();
-  readonly #sessions = new Map<number | undefined, Session>();
+  readonly #sessions = new Map<object | number | undefined, Session>();
   /** An ID can be used again after its transaction has ended. */
   readonly #branches = new Map<string | undefined, Branch[]>();
 
@@ -74,13 +81,17 @@ export class SqlTransactions {
   }
 
   /** Adds commands in the order in which they were sent. A command may still be pending. */
-  add(command: RunOperation, sql: SqlCommand): void {
-    const session = this.#sessions.get(command.parent) ?? { implicit: [] };
-    this.#sessions.set(command.parent, session);
+  add(command: RunOperation, sql: SqlCommand, status?: ConnectionStatus): void {
+    const owner = status?.connection ?? command.parent;
+    const session = this.#sessions.get(owner) ?? { implicit: [] };
+    this.#sessions.set(owner, session);
+    if (status && sql.statements[0]?.verb === 'BEGIN' && dialectOf(command.name) === 'mariadb')
+      endImplicitly(session, command);
     const gid = gidOf(command);
     for (const step of sql.steps) {
       const resolves = step === 'commit' || step === 'rollback';
-      if (step === 'begin') this.#begin(session, command, sql);
+      if (status && (status.isOpen || step === 'begin')) session.open ??= newTransaction();
+      else if (step === 'begin') this.#begin(session, command, sql);
       if (step === 'prepare' && sql.verb === 'XA PREPARE') session.open ??= newTransaction();
       if (step === 'commit' && !sql.isTwoPhase && !session.open && session.implicit.length > 0) {
         session.open = newTransaction();
@@ -97,7 +108,8 @@ export class SqlTransactions {
       else continue;
       if (transaction === session.open && ++transaction.ended === transaction.begun) session.open = undefined;
     }
-    if (sql.writes.length > 0 && !this.of(command)) session.implicit.push(command);
+    if (status?.isOpen === false) endImplicitly(session, command);
+    if (!status && sql.writes.length > 0 && !this.of(command)) session.implicit.push(command);
   }
 
   /** A BEGIN after an error starts a retry. Otherwise, it starts a transaction in parallel with the open one. */
@@ -120,6 +132,12 @@ export class SqlTransactions {
     if (this.of(statement) !== transaction) transaction.statements.push(statement);
     this.#transactions.set(statement.op, transaction);
   }
+}
+
+/** MySQL commits before BEGIN, a schema change or a return to autocommit mode, and rolls back after some errors. */
+function endImplicitly(session: Session, command: RunOperation): void {
+  session.open?.endings.push({ command, commits: command.outcome !== 'fail' });
+  session.open = undefined;
 }
 
 function outcomeAt({ outcome, to = Infinity }: RunOperation, time: number): RunOperation['outcome'] {

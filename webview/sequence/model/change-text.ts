@@ -48,6 +48,13 @@ export function isRetryUpdate({ state, before }: Change): boolean {
   return !!old && !!row && changedColumns(old, row).every((name) => retryColumns.has(name));
 }
 
+/** Returns whether a change adds a row to a database table. */
+export function isInsert(run: RunIndex, change: Change): boolean {
+  const { value, cause, by } = change.state;
+  const isRow = value !== null && inDatabase(run, change) && Boolean(by || parseRow(value));
+  return isRow && cause !== 'seen' && !parseRow(change.before ?? '');
+}
+
 export function weightOfChange(run: RunIndex, change: Change): number {
   const table = tableOf(change.state.key);
   if (!inDatabase(run, change)) return weights.message;

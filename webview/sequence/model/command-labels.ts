@@ -8,7 +8,7 @@ import { commandName } from '../../model/format.ts';
 import { isBackground, requestLabel, versionText } from './call-rows.ts';
 import { keyName, znodeName } from './change-text.ts';
 import { weights } from './draft-row.ts';
-import { listOf, phrase, responseText, scalarText } from './phrases.ts';
+import { listOf, phrase, responseText, scalarText, valuesOf } from './phrases.ts';
 import { requestIdIn } from './request-ids.ts';
 import type { RunIndex } from './run-index.ts';
 
@@ -39,7 +39,7 @@ function messageList(messages: readonly Text[]): Text {
 
 function delivery({ deliveries }: RunIndex, messages: readonly Text[], { process, op }: RunOperation): CommandLabel {
   const described = messages.map((message, i) => {
-    const [key, occurrence] = [`${process} ${message.en}`, `${op} ${i}`];
+    const [key, occurrence] = [`${process} ${valuesOf(message)}`, `${op} ${i}`];
     if (!deliveries.has(key)) deliveries.set(key, occurrence);
     const isRepeat = message.en !== '' && deliveries.get(key) !== occurrence;
     return phrase(message, isRepeat && text('again', '（重复）'));

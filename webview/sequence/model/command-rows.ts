@@ -10,7 +10,7 @@ import { weightOfChange } from './change-text.ts';
 import { commandLabel } from './command-labels.ts';
 import { type DraftRow, draftRow, weights } from './draft-row.ts';
 import { responseRows, statusOf, wasInterrupted } from './outcomes.ts';
-import { phrase } from './phrases.ts';
+import { phrase, valuesOf } from './phrases.ts';
 import type { RunIndex } from './run-index.ts';
 import { sqlLabel } from './sql-labels.ts';
 
@@ -103,7 +103,7 @@ function effectRow(run: RunIndex, command: RunOperation, origin: DraftRow, chang
     outcome === 'ok' &&
     !origin.adds &&
     !state.by &&
-    (selfExplanatory.test(command.name) || (before === null && origin.label.en.endsWith(` ${state.value}`)));
+    (selfExplanatory.test(command.name) || (before === null && valuesOf(origin.label).at(-1) === state.value));
   const shown = changes.filter((change) => !isObvious(change));
   return draftRow({
     id: `effect-${op}`,

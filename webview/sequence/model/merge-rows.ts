@@ -3,6 +3,7 @@ import { lastIndex } from '../../../src/common/run-model/sorted-lists.ts';
 import { isAcquisition } from './call-rows.ts';
 import { isRetryUpdate } from './change-text.ts';
 import { absorb, type DraftRow, rowFor } from './draft-row.ts';
+import { endsWith } from './phrases.ts';
 import type { RunIndex } from './run-index.ts';
 
 const isFault = ({ kind }: DraftRow): boolean => kind === 'fault' || kind === 'recovery';
@@ -104,10 +105,10 @@ function mergeForwardedRequests(run: RunIndex, rows: readonly DraftRow[]): Draft
     if (!start || !first || !last) continue;
     const isDirect = (a: DraftRow, b: DraftRow): boolean => faultBefore(a) >= faultBefore(b);
     const isOnlyStep = steps.length === 1 && request.to !== undefined && !steps[0]?.name.endsWith('.query');
-    if ((isOnlyStep || start.label.en.endsWith(first.label.en)) && isDirect(start, first)) absorb(first, start);
+    if ((isOnlyStep || endsWith(start.label, first.label)) && isDirect(start, first)) absorb(first, start);
     if (!end || end.status !== last.status || !isDirect(last, end)) continue;
     const isRepeated = end.reply
-      ? end.reply.en === last.reply?.en || last.label.en.endsWith(end.reply.en)
+      ? end.reply.en === last.reply?.en || endsWith(last.label, end.reply)
       : !end.events.some((index) => run.cited.has(index));
     if (isRepeated && !isAcquisition(request)) absorb(last, end);
   }
@@ -166,7 +167,6 @@ function mergeFanOut(run: RunIndex, rows: readonly DraftRow[]): DraftRow[] {
     const previous = result.at(-1);
     const isSame =
       previous?.count === row.count &&
-      previous.label.en === row.label.en &&
       signatureOf(previous) === signatureOf(row) &&
       ![previous, row].some(
         (one) =>

@@ -4,19 +4,33 @@ import { asRow, fieldOf, parseRow } from '../../../src/common/run-model/json-row
 
 type Part = Text | string | undefined | false;
 
-/** Returns text that is the same in both languages, such as a name in the code. */
-export const verbatim = (words: string): Text => text(words, words);
+/** A text that keeps its parts. A string is a value from the history, and a `Text` is wording. */
+type Phrase = Text & { readonly parts?: readonly (Text | string)[] };
 
-function joined(parts: readonly Part[], en: string, zh: string): Text {
+const partsOf = (label: Phrase): readonly (Text | string)[] => label.parts ?? [label];
+
+/** Returns the values that a label shows. */
+export const valuesOf = (label: Text): string[] => partsOf(label).filter((part) => typeof part === 'string');
+
+export const mentions = (label: Text, id: string): boolean => valuesOf(label).some((value) => value.includes(id));
+
+/** Returns whether a label ends with all the parts of another one. */
+export const endsWith = (label: Text, end: Text): boolean =>
+  partsOf(end).every((part, i, { length }) => partsOf(label).at(i - length) === part);
+
+function joined(all: readonly Part[], en: string, zh: string): Phrase {
+  const shown = all.flatMap((part) => (typeof part === 'object' ? (part.en ? part : []) : part || []));
   let [english, chinese] = ['', ''];
-  for (const part of parts) {
-    if (!part || (typeof part !== 'string' && !part.en)) continue;
+  for (const part of shown) {
     english += (english && en) + (typeof part === 'string' ? part : part.en);
     const next = typeof part === 'string' ? part : part['zh-cn'];
     chinese += (chinese && !next.startsWith('（') ? zh : '') + next;
   }
-  return text(english, chinese);
+  return { ...text(english, chinese), parts: shown.flatMap((one) => (typeof one === 'string' ? one : partsOf(one))) };
 }
+
+/** Returns text that is the same in both languages, such as a name in the code. */
+export const verbatim = (words: string): Text => phrase(words);
 
 /** Joins the parts that are not empty with spaces. */
 export const phrase = (...parts: Part[]): Text => joined(parts, ' ', ' ');

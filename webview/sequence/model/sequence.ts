@@ -9,7 +9,7 @@ import { spansServices } from '../../model/http-calls.ts';
 import type { RunModel } from '../../model/run-model.ts';
 import { appRows } from './app/rows.ts';
 import { callRows } from './call-rows.ts';
-import { changeText, displayedChanges } from './change-text.ts';
+import { changeText, displayedChanges, isInsert } from './change-text.ts';
 import { citedRows, withMissingCalls } from './cited-rows.ts';
 import { commandRows } from './command-rows.ts';
 import type { DraftRow } from './draft-row.ts';
@@ -17,7 +17,7 @@ import { faultRows } from './fault-rows.ts';
 import { leadersAt } from './leaders.ts';
 import { mergeDrafts, mergeRepeats } from './merge-rows.ts';
 import { withMoves } from './move-rows.ts';
-import { listOf, phrase, withColon } from './phrases.ts';
+import { listOf, mentions, phrase, withColon } from './phrases.ts';
 import { prioritiesOf } from './priorities.ts';
 import { RunIndex } from './run-index.ts';
 import type { Sequence, SequenceRow, StateChange } from './sequence-types.ts';
@@ -143,16 +143,17 @@ function changesOf(run: RunIndex, { changes, label, requestId, remark, to }: Dra
   if (changes.length === 0) return [];
   const all = displayedChanges(run, changes);
   const listed = all.filter(({ state }, i) => i < maxChanges || run.cited.has(state.index));
-  const lines: StateChange[] = [];
+  const lines: (StateChange & { readonly isInsert: boolean })[] = [];
   for (const change of listed) {
     const at = run.columns.of(change.state.service, change.state.by);
     // A wide label covers the lifelines of servers that may not have received the change.
     const isReplicated = run.model.service(change.state.service)?.grouped;
-    const added = changeText(run, change, label.en.includes(requestId) ? requestId : '', isReplicated);
-    const i = lines.findIndex((line) => line.at === at && line.text.en.startsWith('+'));
+    const added = changeText(run, change, mentions(label, requestId) ? requestId : '', isReplicated);
+    const line = { at, text: added, isInsert: isInsert(run, change) };
+    const i = lines.findIndex((other) => other.at === at && other.isInsert && line.isInsert);
     const both = listOf([lines[i]?.text, added]);
-    if (i >= 0 && added.en.startsWith('+') && both.en.length <= maxInsertsLength) lines[i] = { at, text: both };
-    else lines.push({ at, text: added });
+    if (i >= 0 && both.en.length <= maxInsertsLength) lines[i] = { ...line, text: both };
+    else lines.push(line);
   }
   const omitted = all.length - listed.length;
   const at = lines.at(-1)?.at;

@@ -68,7 +68,7 @@ export function sqlLabel(run: RunIndex, command: RunOperation, sql: SqlCommand):
   }
 
   const isRead = sql.kind === 'query' && sql.writes.length === 0;
-  const isQuery = isRead && label.en !== 'SELECT';
+  const isQuery = isRead && (sql.verb !== 'SELECT' || sql.table !== undefined || sql.calls.length > 0);
   // Queries that only serve a call or a recovery scan are implied by the rows around them.
   const isCoordinator =
     run.columns.targetsOf(process).filter((to) => isDatabase(run.model.service(to)?.kind)).length > 1;

@@ -8,7 +8,7 @@ import type { Change } from '../../../src/common/run-model/model-types.ts';
 import { changeText, weightOfChange } from './change-text.ts';
 import { type DraftRow, draftRow, weights } from './draft-row.ts';
 import { beginsLeadership } from './leaders.ts';
-import { phrase, scalarText, withColon } from './phrases.ts';
+import { mentions, phrase, scalarText, withColon } from './phrases.ts';
 import type { RunIndex } from './run-index.ts';
 
 const blocker = v.object({ prepared: v.optional(v.string()), name: v.nullish(v.string()) });
@@ -83,7 +83,7 @@ function describe(run: RunIndex, change: Change, requestId: string): readonly [l
   if (cause === 'checked') return [text(`status check ${checks} for ${requestId}`, `第 ${checks} 次回查 ${requestId}`)];
   const label = changeText(run, change);
   return [
-    label.en.includes(requestId) ? label : withColon(requestId, label),
+    mentions(label, requestId) ? label : withColon(requestId, label),
     by || cause === 'expired' ? weightOfChange(run, change) : weights.bookkeeping,
   ];
 }

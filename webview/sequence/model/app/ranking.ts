@@ -1,10 +1,12 @@
 /** Ranks a service's commands by how much they help to explain the verdict. */
 
-import { fieldOf } from '../../../../src/common/run-model/json-rows.ts';
+import { isZnodeCommand } from '../../../../src/common/protocol/command-classification.ts';
+import { argumentsOf, fieldOf } from '../../../../src/common/run-model/json-rows.ts';
 import type { RunOperation } from '../../../../src/common/run-model/model-types.ts';
 import { isCall } from '../../../../src/common/run-model/operations.ts';
 import { httpCallOf, spansServices } from '../../../model/http-calls.ts';
 import type { DraftRow } from '../draft-row.ts';
+import { valuesOf } from '../phrases.ts';
 import type { RunIndex } from '../run-index.ts';
 import { essential } from '../sequence-types.ts';
 import { callFaults } from './calls.ts';
@@ -47,12 +49,10 @@ export function rankCommands(run: RunIndex, commands: readonly CommandRow[]): vo
   const written = subjectsOf(commands.filter(({ isIdle }) => !isIdle));
   const read = subjectsOf(commands.filter(({ kind }) => kind === 'read'));
 
-  const priorityOf = ({ kind, subjects, isBackground, isIdle, row }: CommandRow): number => {
+  const priorityOf = ({ kind, subjects, isBackground, isIdle, row, operation }: CommandRow): number => {
     if (kind === 'call') return essential;
     const isEmptyPoll =
-      isBackground &&
-      isIdle &&
-      (row.count > 1 || !subjects.some((one) => written.has(one)) || /^(0|nil|\[\])/.test(row.reply?.en ?? ''));
+      isBackground && isIdle && (row.count > 1 || !subjects.some((one) => written.has(one)) || foundNothing(operation));
     if (kind === 'setup' || isEmptyPoll) return 0;
     if (row.status === 'failed' || row.status === 'unanswered') return priorities.error;
     if (subjects.some((one) => suspects.has(one) && written.has(one)))
@@ -75,9 +75,20 @@ export function rankCommands(run: RunIndex, commands: readonly CommandRow[]): vo
   rankWithinCalls(run, commands, cited);
 }
 
+/** Returns whether a command's result is empty. A failed attempt to take a lock did find something: another holder. */
+function foundNothing(command: RunOperation): boolean {
+  const { name, outcome, reply } = command;
+  const isAttempt = name === 'redis.setnx' || argumentsOf(command).some((one) => /^nx$/i.test(String(one)));
+  const size = Array.isArray(reply) ? reply.length : fieldOf(reply, 'rowCount') || reply;
+  return outcome === 'ok' && !isAttempt && (String(size) === '0' || (size == null && !isZnodeCommand(name)));
+}
+
 /** Returns a key that is equal for the iterations of a loop. Calls to one route can name different actions in their bodies. */
 function loopOf({ task, row, kind, operation }: CommandRow): string {
-  if (kind !== 'call') return `${task} ${row.label.en.replace(/'[^']*'|\b\d+/g, '')}`;
+  if (kind !== 'call')
+    return `${task} ${valuesOf(row.label)
+      .join(' ')
+      .replace(/'[^']*'|\b\d+/g, '')}`;
   const { service, name, reply } = operation;
   const words = JSON.stringify(httpCallOf(operation)?.body ?? '')
     .split(/[^\w-]+/)

@@ -40,14 +40,14 @@ function summarizePayment(payment: PaymentTrace, explanation: Explanation): Expl
   const label = text(`Status of ${id}`, `${id} 的状态`);
   const values = [
     paymentValue(payment),
-    compared(label, statusLabel('placed'), statusLabel(recorded), statusLabel(status)),
+    compared(label, statusLabel('placed'), statusLabel(recorded), statusLabel(status), recorded !== status),
     compared(text(`Shipments for ${id}`, `${id} 发货次数`), 0, shipments.length, isDue ? 1 : 0),
   ];
   return { ...explanation, consequence: consequenceOf(payment, explanation), values };
 }
 
 function paymentValue({ id, status }: PaymentTrace): ComparedValue {
-  return compared(text(`Payment for ${id}`, `${id} 的付款`), none, statusLabel(status), statusLabel(status));
+  return compared(text(`Payment for ${id}`, `${id} 的付款`), none, statusLabel(status), statusLabel(status), false);
 }
 
 function consequenceOf(payment: PaymentTrace, { lucky }: Explanation): Text {

@@ -4,6 +4,7 @@ import type { HistoryEvent } from '../../common/protocol/history.ts';
 import { formatMoney } from '../../common/protocol/money.ts';
 import type { ComparedValue } from '../../common/protocol/run-summary.ts';
 import { text } from '../../common/protocol/text.ts';
+import { fieldOf } from '../../common/run-model/json-rows.ts';
 import { statesOf } from '../../common/run-model/operations.ts';
 import { type Cell, compared, moneyRow, none } from '../../course/workloads/summaries/compared-values.ts';
 import { totalOf } from '../../course/workloads/summaries/customer-orders.ts';
@@ -34,13 +35,15 @@ export function responseRow(
   expected: Answer | undefined,
 ): ComparedValue {
   const label = first ? text('Response (first, then repeat)', '响应（首次、重复请求）') : text('Response', '响应');
-  return compared(label, responseCell(first), responseCell(actual), responseCell(expected));
+  const wrong = actual?.status !== expected?.status || chargeIn(actual) !== chargeIn(expected);
+  return compared(label, responseCell(first), responseCell(actual), responseCell(expected), wrong);
 }
+
+const chargeIn = (answer: Answer | undefined): string => fieldOf(answer?.body, 'charge');
 
 function responseCell(answer: Answer | undefined): Cell {
   if (!answer) return none;
-  const { status, body } = answer;
-  const { charge } = (body ?? {}) as { readonly charge?: unknown };
+  const [status, charge] = [answer.status, chargeIn(answer)];
   if (status === 422) return text('422 (rejected)', '422（拒绝）');
-  return charge === undefined ? status : text(`${status} (charge ${charge})`, `${status}（扣款编号 ${charge}）`);
+  return charge === '' ? status : text(`${status} (charge ${charge})`, `${status}（扣款编号 ${charge}）`);
 }

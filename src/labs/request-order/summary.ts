@@ -35,7 +35,7 @@ function summarizeItem(run: CheckedRun, changes: readonly SentChange[]): Explana
   const explanation = pair && (failed ? explainOverwrite(pair) : explainProtection(pair));
   const consequence = consequenceOf(latest.change, actual);
   const label = text(`Quantity of '${key}'`, `${key} 的数量`);
-  const quantityRow = compared(label, quantityCell(null), quantityCell(actual), quantityCell(quantity));
+  const quantityRow = compared(label, quantityCell(null), quantityCell(actual), quantityCell(quantity), failed);
   if (!pair || !explanation)
     return { consequence, reason: checkerCause(run), decisive: latest.sending?.completion, values: [quantityRow] };
   const inEffect = failed ? pair.older : pair.newer;

@@ -14,14 +14,17 @@ function cellText(cell: Cell): Text {
   return typeof cell === 'object' ? cell : text(String(cell), String(cell));
 }
 
-/** @param wrong needed only if `expected` describes several acceptable values, as in 'at most 1' */
+/**
+ * @param wrong needed if `expected` describes several acceptable values, as in 'at most 1', or if two `Text` objects can
+ * stand for the same value. By default, a `Text` equals only itself.
+ */
 export function compared(label: Cell, before: Cell, after: Cell, expected: Cell, wrong?: boolean): ComparedValue {
   return {
     label: cellText(label),
     before: cellText(before),
     after: cellText(after),
     expected: cellText(expected),
-    wrong: wrong ?? cellText(after).en !== cellText(expected).en,
+    wrong: wrong ?? (typeof after === 'object' ? after !== expected : String(after) !== String(expected)),
   };
 }
 

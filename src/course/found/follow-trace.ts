@@ -7,7 +7,7 @@ import type { RunOperation } from '../../common/run-model/model-types.ts';
 import { analyzeCommand } from '../../common/sql/analyze.ts';
 import type { Option, StepScheduler } from '../../engine/step/step-scheduler.ts';
 import type { TraceEntry } from './failure-trace.ts';
-import { gateLabel } from './request-senders.ts';
+import { gateOf } from './request-senders.ts';
 
 type Survey = ReturnType<StepScheduler['survey']>;
 
@@ -43,7 +43,7 @@ function matchOf(
 ): Option | undefined {
   const similar = options.filter((option) => option.kind === kind && option.target === target);
   const actor = actors.find(({ process }) => process === sourceOf(target));
-  if (request) return similar.find(({ details }) => details.label?.en.startsWith(gateLabel(request).en));
+  if (request) return similar.find(({ gate }) => gate === gateOf(request));
   if (!command) return kind !== 'run' || actor?.status === 'crashed' ? similar[0] : undefined;
   const ready = actor?.steps.flatMap((step) => (step.status === 'ready' && step.during === during ? step.moves : []));
   const same = similar.filter((option) => ready?.includes(option.move) && sends(option, command));

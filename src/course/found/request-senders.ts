@@ -2,7 +2,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import type { FoundRequest } from '../../common/protocol/step/found-failure.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
+import { text } from '../../common/protocol/text.ts';
 import { endOf } from '../../common/run-model/operations.ts';
 import { runModelOf } from '../../common/run-model/run-model.ts';
 import { finishes } from '../../engine/search/workload/blocking.ts';
@@ -29,11 +29,11 @@ export interface RequestSender {
 export const usesLocks = ({ processes }: LabSearch): boolean =>
   processes.every(({ runs }) => 'role' in runs && runs.role === 'lock');
 
-export function gateLabel({ operation, key, value }: FoundRequest): Text {
-  if (key !== undefined) return text(`Call ${operation}`, `调用 ${operation}`);
+/** Identifies a request's gate by its call, such as 'acquire' or 'pay(order-1, 25)'. */
+export function gateOf({ operation, key, value }: FoundRequest): string {
+  if (key !== undefined) return operation;
   const fields = typeof value === 'object' ? Object.values(value ?? {}) : [value];
-  const call = `${operation}(${fields.filter((field) => typeof field !== 'object').join(', ')})`;
-  return text(`Start ${call}`, `开始 ${call}`);
+  return `${operation}(${fields.filter((field) => typeof field !== 'object').join(', ')})`;
 }
 
 export class LockRequests implements RequestSender {
@@ -51,7 +51,7 @@ export class LockRequests implements RequestSender {
       const { operation, key = '', value } = request;
       const acquires = operation === 'acquire';
       if (request.process !== process || holds === acquires) continue;
-      await gate(gateLabel(request));
+      await gate(text(`Call ${operation}`, `调用 ${operation}`), gateOf(request));
       const { type } = await invoke(operation, key, acquires && value !== 0 ? stepLease : value);
       holds = acquires ? type === 'ok' : operation !== 'release';
     }
@@ -119,7 +119,8 @@ export class ServiceRequests implements RequestSender {
     for (const request of own) if (this.#deliverable.has(request)) void this.#offerDuplicate(request);
     for (const request of own.filter((one) => !this.#isDuplicate(one))) {
       if (!request.concurrent) await Promise.all(running);
-      await controls.gate(gateLabel(request));
+      const call = gateOf(request);
+      await controls.gate(text(`Start ${call}`, `开始 ${call}`), call);
       running.push(this.#send(request, controls));
     }
     await Promise.all([...running, background]);
@@ -139,8 +140,8 @@ export class ServiceRequests implements RequestSender {
     const controls = this.#controls.get(request.process);
     if (!controls) return;
     this.#deliverable.add(request);
-    const { en, 'zh-cn': zh } = gateLabel(request);
-    await controls.gate(text(`${en} again, as a duplicate`, `${zh}（重复投递）`));
+    const call = gateOf(request);
+    await controls.gate(text(`Start ${call} again, as a duplicate`, `开始 ${call}（重复投递）`), call);
     await this.#send(request, controls);
   }
 

@@ -7,6 +7,7 @@ import type { Actor, ActorControls, ActorScript } from './step-workload.ts';
 export interface Gate {
   readonly process: string;
   readonly label: Text;
+  readonly id: string | undefined;
   open(): void;
 }
 
@@ -45,9 +46,9 @@ export class ActorScripts {
     const controls: ActorControls = {
       invoke,
       ask: (operation, request) => invoke(operation, undefined, request),
-      gate: (label) =>
+      gate: (label, id) =>
         new Promise((resolve) => {
-          const gate: Gate = { process, label, open: () => this.gates.delete(gate) && resolve() };
+          const gate: Gate = { process, label, id, open: () => this.gates.delete(gate) && resolve() };
           this.gates.add(gate);
           if (this.#isFree) gate.open();
         }),

@@ -26,10 +26,13 @@ export interface Option extends Move {
   readonly details: Details;
   /** Set if the move only lets time pass. */
   readonly waits?: true;
+  /** The ID that a script gave to the gate that the move opens. */
+  readonly gate?: string | undefined;
   act(): unknown;
 }
 
-type Offer = (kind: MoveKind, target: string, act: Option['act'], details?: Details, waits?: true) => string[];
+type Traits = Pick<Option, 'waits' | 'gate'>;
+type Offer = (kind: MoveKind, target: string, act: Option['act'], details?: Details, traits?: Traits) => string[];
 
 export class StepScheduler {
   readonly scripts: ActorScripts;
@@ -107,11 +110,11 @@ export class StepScheduler {
     const options: Option[] = [];
     const offerFor =
       (actor?: Actor): Offer =>
-      (kind, target, act, details = {}, waits = undefined) => {
+      (kind, target, act, details = {}, traits = {}) => {
         if (kind !== 'run' && actor && !actor.faults?.some((fault) => fault === kind)) return [];
         const nth = 1 + options.filter((other) => other.kind === kind && other.target === target).length;
         const move = formatMove({ kind, target, nth });
-        options.push({ kind, target, nth, move, actor, details, act, ...(waits && { waits }) });
+        options.push({ kind, target, nth, move, actor, details, act, ...traits });
         return [move];
       };
     const actors = this.#workload.actors.map((actor) => this.#stateOf(actor, offerFor(actor)));
@@ -187,8 +190,8 @@ export class StepScheduler {
     const started: (number | undefined)[] = [...this.#activities.open.keys()];
     for (const held of own(this.#activities.held).sort((a, b) => started.indexOf(a.parent) - started.indexOf(b.parent)))
       if (this.#pipelineOf(held)[0] === held) steps.push(this.#readyStep(held, offer));
-    for (const { label, open } of own(this.scripts.gates))
-      steps.push({ status: 'ready', label, moves: offer('run', process, open, { label }) });
+    for (const { label, id, open } of own(this.scripts.gates))
+      steps.push({ status: 'ready', label, moves: offer('run', process, open, { label }, { gate: id }) });
     if (blocked.length < leaves.length || (steps.length === 0 && this.#settler.isSleeping(process)))
       steps.push(this.#waitingStep(process, offer));
     return steps;
@@ -235,7 +238,7 @@ export class StepScheduler {
       this.#settler.touch(process);
       return this.#parts.clock.advance(left ?? 0, [process]);
     };
-    return { status: 'ready', label, moves: offer('run', process, wait, { label }, true) };
+    return { status: 'ready', label, moves: offer('run', process, wait, { label }, { waits: true }) };
   }
 
   #expirations(offer: Offer): string[] {

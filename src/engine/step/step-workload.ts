@@ -10,7 +10,7 @@ export interface ActorControls {
   ask(operation: string, request: unknown): Promise<Completion>;
   invoke(operation: string, key: string, value?: unknown): Promise<Completion>;
   /** Waits for a `run` move. Use a gate if the time of the next invocation matters, as it does for `release`. */
-  gate(label: Text): Promise<void>;
+  gate(label: Text, id?: string): Promise<void>;
 }
 
 export type ActorScript = (controls: ActorControls) => Promise<unknown>;

@@ -4,7 +4,7 @@ import { serverName } from '../../src/common/protocol/server-kinds.ts';
 import { initials } from '../model/format.ts';
 import type { RunModel } from '../model/run-model.ts';
 import type { FaultSpan } from '../model/run-types.ts';
-import { serviceStateAt } from '../model/service-state.ts';
+import { type ServiceState, serviceStateAt } from '../model/service-state.ts';
 import { type ClientState, clientAt } from '../model/state-at-time.ts';
 import type { Frame } from '../state/frame.ts';
 import { pauseLabel, stopLabel } from '../strings/strings.ts';
@@ -24,20 +24,22 @@ export function currentStateCard(frame: Frame, model: RunModel): Card {
       <ul class=${clients.length > few ? 'many' : ''}>${clients.map((now) => clientLine(frame, model, now))}</ul></section>
     ${servers(frame, model)}
   </div>`;
-  const states = clients.map((client) => ({ process: client.process, label: stateLabel(frame, model, client) }));
   // The line is often truncated, so list the services that are running normally last.
-  const isRunning = ({ label }: { readonly label: string }): number => Number(label === t.processStates.running);
-  const now = states
-    .sort((a, b) => isRunning(a) - isRunning(b))
-    .map(({ process, label }) => `${process} ${label}`)
+  const isRunning = (client: ClientState): number => Number(serviceState(frame, model, client) === 'running');
+  const now = clients
+    .toSorted((a, b) => isRunning(a) - isRunning(b))
+    .map((client) => `${client.process} ${stateLabel(frame, client, serviceState(frame, model, client))}`)
     .join(' · ');
   return { id: 'now', title: t.thisMoment, now, body };
 }
 
-function stateLabel({ t, at }: Frame, model: RunModel, { process, belief }: ClientState): string {
+function serviceState({ at }: Frame, model: RunModel, { process }: ClientState): ServiceState | undefined {
   const service = model.header.parts && model.client(process);
-  return service ? t.processStates[serviceStateAt(model, service, at)] : t.beliefs[belief];
+  return service && serviceStateAt(model, service, at);
 }
+
+const stateLabel = ({ t }: Frame, { belief }: ClientState, state: ServiceState | undefined): string =>
+  state ? t.processStates[state] : t.beliefs[belief];
 
 function clientLine(frame: Frame, model: RunModel, now: ClientState): TemplateResult {
   const { t } = frame;
@@ -59,9 +61,9 @@ function clientLine(frame: Frame, model: RunModel, now: ClientState): TemplateRe
   else if (now.belief === 'believes')
     notes.push(html`<span class="note bad">${now.hold?.sessionEnded ? t.ends['closeSession'] : t.leaseOut}</span>`);
   if (now.attempts > 1) notes.push(html`<span class="note">${t.attempts(now.attempts)}</span>`);
-  const label = stateLabel(frame, model, now);
+  const state = serviceState(frame, model, now);
   // A note already describes the paused operation. Both texts together would wrap and move the fault buttons.
-  const word = label === t.processStates.paused ? t.processStates.running : label;
+  const word = stateLabel(frame, now, state === 'paused' ? 'running' : state);
   return html`<li class="client ${colourClass(model, now.process)} is-${now.belief}">
     <b class="chip-html">${initials(now.process)}</b>${model.header.parts ? html`<span class="process-name">${now.process}</span>` : nothing}
     <span class="belief"><span class="word">${word}</span>${notes}</span>

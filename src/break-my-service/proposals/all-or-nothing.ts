@@ -33,9 +33,12 @@ export function deriveAllOrNothing(all: readonly SampledTable[]): Derived[] {
   );
   const guards = tables.flatMap(hasUsualStates);
   const groups = Map.groupBy(parts, ({ changes }) => parts.find((one) => isProportional(changes, one.changes)));
-  const derived = [...groups.values()].flatMap((group): Derived[] => {
+  const covered = new Set<string>();
+  return [...groups.values()].flatMap((group): Derived[] => {
     const chosen = group.filter((part) => part === group.find(({ table }) => table === part.table));
-    if (chosen.length < 2) return [];
+    const key = chosen.map(({ table }) => table).join();
+    if (chosen.length < 2 || covered.has(key)) return [];
+    covered.add(key);
     const names = formatList(chosen.map(({ table }) => table));
     const name = text(
       `${names.en} change together or not at all${guards.length > 0 ? ', unless a row is in an unusual state' : ''}`,
@@ -43,7 +46,6 @@ export function deriveAllOrNothing(all: readonly SampledTable[]): Derived[] {
     );
     return [{ name, query: [comparison(chosen), ...guards].join(' AND ') }];
   });
-  return derived.filter((one) => one === derived.find(({ name }) => name.en === one.name.en));
 }
 
 /** Returns a query that has a row if one of the numbers has moved further than another. */

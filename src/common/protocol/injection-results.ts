@@ -67,8 +67,9 @@ export function unreachedPoints(places: readonly PointResult[]): readonly PointR
 
 /** Returns whether two injection points refer to the same code location in different processes. */
 function isSameCode(a: PointResult, b: PointResult): boolean {
-  const isSameLine = a.line !== undefined && a.line.file === b.line?.file && a.line.line === b.line.line;
-  return a.process !== b.process && isSameLine && describePoint(a).en === describePoint(b).en;
+  const codeOf = ({ during, side, command, visit, line }: PointResult): string =>
+    JSON.stringify([during, side, command, visit, line?.file, line?.line]);
+  return a.process !== b.process && a.line !== undefined && codeOf(a) === codeOf(b);
 }
 
 /**

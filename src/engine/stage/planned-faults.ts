@@ -6,8 +6,8 @@ import type { CrashPoint, CrashPointFilter } from './crash-point.ts';
 
 export class PlannedFaults {
   /** The crash points that the scene has set, each with the explanation to give if it is never reached. */
-  readonly #points = new Map<CrashPoint, Text>();
-  /** The English explanations that no longer apply. */
+  readonly #points = new Map<CrashPoint, { readonly id: string; readonly miss: Text }>();
+  /** The IDs of the points that no longer count as missed. */
   readonly #reached = new Set<string>();
   readonly #missedResponses: Text[] = [];
 
@@ -17,9 +17,11 @@ export class PlannedFaults {
    */
   add(point: CrashPoint, process: string, where: CrashPointFilter): CrashPoint {
     if (where.optional) return point;
-    this.#points.set(point, describeMiss(process, where));
+    const { side, words, operation, service, nth = 1 } = where;
+    const id = JSON.stringify([process, side === 'after', words ?? operation, service, nth]);
+    this.#points.set(point, { id, miss: describeMiss(process, where) });
     void point.hit.then(() => {
-      for (const [other, { en }] of this.#points) if (other === point || !other.isRemoved) this.#reached.add(en);
+      for (const [other, set] of this.#points) if (other === point || !other.isRemoved) this.#reached.add(set.id);
     });
     return point;
   }
@@ -36,7 +38,7 @@ export class PlannedFaults {
 
   /** Explains the first fault that was not injected, if any. */
   get missed(): Text | undefined {
-    return [...this.#points.values()].find(({ en }) => !this.#reached.has(en)) ?? this.#missedResponses[0];
+    return [...this.#points.values()].find(({ id }) => !this.#reached.has(id))?.miss ?? this.#missedResponses[0];
   }
 }
 

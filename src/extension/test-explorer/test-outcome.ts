@@ -43,7 +43,9 @@ export function testOutcome(verdict: Verdict, failedBefore = false): TestOutcome
 export function regressionOutcome({ verdict, warnings, notes = [] }: AppReplayResult): TestOutcome {
   const outcome = testOutcome({ ...verdict, expected: false });
   const { rows, output, proposed, statements = [] } = verdict.finding ?? {};
-  const others = warnings.filter(({ message }) => !outcome.message.en.includes(message.en));
+  const others = warnings.filter(
+    ({ message }) => message.en !== verdict.sentence.en && message.en !== verdict.cause?.en,
+  );
   const evidence = rows?.values.map((row) =>
     row.map((value, i) => `${rows.columns[i]} = ${value ?? 'NULL'}`).join(', '),
   );

@@ -1,7 +1,7 @@
 /** Collapses a crowd, which is a large group of similar waiters, into one row of the panel or the text report. */
 
 import type { Text } from '../text.ts';
-import { partyText, waitDetails } from './labels.ts';
+import { waitDetails } from './labels.ts';
 import type { TransactionRecord } from './records.ts';
 import { type Party, serverOf, stateSince, type WaitNode } from './wait-graph.ts';
 
@@ -39,8 +39,13 @@ export function nodesOf(root: WaitNode): WaitNode[] {
 
 export const isWaiting = ({ edge, isBlockerUnknown }: WaitNode): boolean => edge !== undefined || isBlockerUnknown;
 
-/** Identifies what a party is waiting for. */
-export const waitKey = (party: Party): string => `${serverOf(party)} ${partyText(party).en}`;
+/** Identifies what a party is waiting for. Waits for the rows of one table count as the same. */
+export function waitKey(party: Party): string {
+  if (party.role !== 'transaction') return `${serverOf(party)} ${party.role} ${party.lock.name}`;
+  const { type, name, inferred, lock } = party.actor.waitingFor ?? {};
+  const scope = ['metadata', 'insert-intention'].find((one) => one === lock?.scope);
+  return `${serverOf(party)} ${lock?.scope === 'global' ? 'global' : [type, name, inferred, scope]}`;
+}
 
 const statementShape = (party: Party): string | undefined =>
   party.role === 'transaction' ? party.actor.statements.at(-1)?.sql.replace(/'[^']*'|\d+/g, '?') : undefined;

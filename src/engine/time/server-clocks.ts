@@ -66,7 +66,7 @@ export class ServerClocks {
     return this.#options.movesClocks && (this.#prepared.has(id) || this.#options.hasUsed(id, 'stored-clock'));
   }
 
-  /** Chooses one method for the whole run, so that nothing ages twice. */
+  /** A run either advances a server's clock or ages its data. Doing both would apply the skipped time twice. */
   #method(id: string, support: TimeSkipSupport | undefined): TimeSkipSupport['advanceClock'] {
     const { movesClocks, hasUsed } = this.#options;
     if (!support?.advanceClock) return support?.ageData;

@@ -11,6 +11,17 @@ export function text(en: string, zhCn: string): Text {
   return { en, 'zh-cn': zhCn };
 }
 
+export type Part = Text | string | false | undefined;
+
+/** Joins the parts that are not empty. A string is the same in both languages. */
+export function joinTexts(parts: readonly Part[], en: string, zhCn = en): Text {
+  const inLanguage = (language: Language): string[] =>
+    parts.flatMap((part) => (typeof part === 'object' ? part[language] : part) || []);
+  return text(inLanguage('en').join(en), inLanguage('zh-cn').join(zhCn));
+}
+
+export const joinSentences = (sentences: readonly Part[]): Text => joinTexts(sentences, ' ', '');
+
 /**
  * Returns the interface language for a VS Code or POSIX locale, such as 'zh-cn', 'zh_CN.UTF-8' or 'de': Chinese for any
  * zh locale, and English otherwise.

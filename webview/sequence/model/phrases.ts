@@ -1,13 +1,11 @@
 /** Short bilingual phrases for the values, responses and errors in a sequence diagram. */
-import { type Text, text } from '../../../src/common/protocol/text.ts';
+import { type Part, type Text, text } from '../../../src/common/protocol/text.ts';
 import { asRow, fieldOf, parseRow } from '../../../src/common/run-model/json-rows.ts';
 
-type Part = Text | string | undefined | false;
-
-/** A text that keeps its parts. A string is a value from the history, and a `Text` is wording. */
-type Phrase = Text & { readonly parts?: readonly (Text | string)[] };
-
-const partsOf = (label: Phrase): readonly (Text | string)[] => label.parts ?? [label];
+/** The parts that each label was joined from. A string is a value from the history, and a `Text` is wording. */
+const joinedParts = new WeakMap<Text, readonly (Text | string)[]>();
+const partsOf = (label: Text | string): readonly (Text | string)[] =>
+  (typeof label === 'object' && joinedParts.get(label)) || [label];
 
 /** Returns the values that a label shows. */
 export const valuesOf = (label: Text): string[] => partsOf(label).filter((part) => typeof part === 'string');
@@ -18,7 +16,7 @@ export const mentions = (label: Text, id: string): boolean => valuesOf(label).so
 export const endsWith = (label: Text, end: Text): boolean =>
   partsOf(end).every((part, i, { length }) => partsOf(label).at(i - length) === part);
 
-function joined(all: readonly Part[], en: string, zh: string): Phrase {
+function joined(all: readonly Part[], en: string, zh: string): Text {
   const shown = all.flatMap((part) => (typeof part === 'object' ? (part.en ? part : []) : part || []));
   let [english, chinese] = ['', ''];
   for (const part of shown) {
@@ -26,7 +24,9 @@ function joined(all: readonly Part[], en: string, zh: string): Phrase {
     const next = typeof part === 'string' ? part : part['zh-cn'];
     chinese += (chinese && !next.startsWith('（') ? zh : '') + next;
   }
-  return { ...text(english, chinese), parts: shown.flatMap((one) => (typeof one === 'string' ? one : partsOf(one))) };
+  const label = text(english, chinese);
+  joinedParts.set(label, shown.flatMap(partsOf));
+  return label;
 }
 
 /** Returns text that is the same in both languages, such as a name in the code. */

@@ -3,7 +3,8 @@
  * complete search on every sample.
  */
 import assert from 'node:assert/strict';
-import { joinSentences, type SearchResult, searchSummary } from '../../src/common/protocol/search-result.ts';
+import { type SearchResult, searchSummary } from '../../src/common/protocol/search-result.ts';
+import { joinSentences } from '../../src/common/protocol/text.ts';
 import type { Lab } from '../../src/course/lab.ts';
 import type { LabSession } from '../../src/course/session/lab-session.ts';
 import { answersOf } from '../../src/course/verification/sample-answers.ts';
@@ -70,7 +71,7 @@ describe('a narrowed search', function () {
     assert.ok(result.found, summary);
     assert.ok(verdicts.includes(result.verdict.name ?? ''), `${result.verdict.name}: ${summary} ${result.file}`);
     if (faults) assert.partialDeepStrictEqual(result.faults, faults, summary);
-    else assert.match(joinSentences(result.shrunk, 'en'), cause ?? /^$/);
+    else assert.match(joinSentences(result.shrunk).en, cause ?? /^$/);
     return result;
   }
 

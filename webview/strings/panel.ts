@@ -250,7 +250,5 @@ export const panelStrings = {
   },
   /** The last line of a truncated list. */
   andMore: (n: number) => text(`and ${n} more`, `还有 ${n} 个`),
-  /** The separator between clauses or list items. */
-  comma: text(', ', '，'),
   speaksOf: (who: string, what: string) => text(`${who}: ${what}`, `${who}：${what}`),
 };

@@ -84,7 +84,7 @@ export async function searchScenario(
     const ms = needed + meter.estimate(extras);
     const runs = required.length + extras.length + (tries === 0 ? 1 : 0);
     const { en, 'zh-cn': zh } = meter.update(runs, extent ? ms : Math.min(ms, allowed));
-    return text(`${en}. `, `${zh}。`);
+    return text(`${en}.`, `${zh}。`);
   };
   try {
     const outcome = await searchLoop<AppCase>({

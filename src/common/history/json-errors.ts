@@ -1,8 +1,7 @@
 /** Describes and locates JSON syntax errors and schema violations. */
 import type * as v from 'valibot';
 import { excessNestingAt, nestedTooDeeply } from '../platform/files/size-limits.ts';
-import type { Text } from '../protocol/text.ts';
-import { text } from '../protocol/text.ts';
+import { joinTexts, type Text, text } from '../protocol/text.ts';
 import { offsetOf, syntaxErrorOffset } from './json-position.ts';
 
 export interface JsonError {
@@ -82,8 +81,7 @@ function wantedBy(issue: v.BaseIssue<unknown>): Text {
     .replace(/^\(|\)$/g, '')
     .split(' | ')
     .map((name) => kinds[name]);
-  if (known.every((one) => one !== undefined))
-    return text(known.map(({ en }) => en).join(' or '), known.map((one) => one['zh-cn']).join('或'));
+  if (known.every((one) => one !== undefined)) return joinTexts(known, ' or ', '或');
   const least = /^>=(\d+)$/.exec(expected)?.[1];
   if (least !== undefined) return text(`at least ${least}`, `不小于 ${least} 的数`);
   const choices = expected.match(/"[^"]*"/g);

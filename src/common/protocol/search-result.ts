@@ -17,7 +17,7 @@ import {
 } from './injection-results.ts';
 import { unconfirmedFailure } from './scene-evidence.ts';
 import { faultCaseSceneId, searchSceneId } from './search-scenes.ts';
-import { counted, type Text, text } from './text.ts';
+import { counted, joinSentences, type Text, text } from './text.ts';
 import { bilingual } from './text-schema.ts';
 
 const count = v.pipe(v.number(), v.integer(), v.minValue(0));
@@ -134,26 +134,21 @@ function summarize(result: SearchResult, passed: boolean): Text {
     const summary = result.places
       ? coverageSummary(result.places, result, seconds, passed)
       : randomSummary(tries, seconds);
-    const left = result.untriedSituations;
-    if (!left) return summary;
-    return text(
-      `${summary.en} Not tested: ${joinSentences(left, 'en')}`,
-      `${summary['zh-cn']}以下情形未能测试：${joinSentences(left, 'zh-cn')}`,
-    );
+    if (!result.untriedSituations) return summary;
+    const left = joinSentences(result.untriedSituations);
+    return text(`${summary.en} Not tested: ${left.en}`, `${summary['zh-cn']}以下情形未能测试：${left['zh-cn']}`);
   }
   const { verdict, shrunk, playbacks } = result;
-  const en =
-    shrunk.length === 0
-      ? 'The code fails even without faults.'
-      : `Minimal reproduction: ${joinSentences(shrunk, 'en')}`;
-  const zh = shrunk.length === 0 ? '不注入任何故障也会出错。' : `最小复现：${joinSentences(shrunk, 'zh-cn')}`;
   const headline = headlineOf(verdict);
-  // A diagnosis reports its own replays.
-  const seen = verdict.diagnosis ? text('', '') : replaySummary(playbacks);
-  return text(
-    [terminated(headline.en, '.'), `Found after ${counted(tries, 'run')}.`, en, seen.en].filter(Boolean).join(' '),
-    [terminated(headline['zh-cn'], '。'), `运行 ${tries} 次后找到。`, zh, seen['zh-cn']].join(''),
-  );
+  return joinSentences([
+    text(terminated(headline.en, '.'), terminated(headline['zh-cn'], '。')),
+    text(`Found after ${counted(tries, 'run')}.`, `运行 ${tries} 次后找到。`),
+    shrunk.length === 0
+      ? text('The code fails even without faults.', '不注入任何故障也会出错。')
+      : joinSentences([text('Minimal reproduction:', '最小复现：'), ...shrunk]),
+    // A diagnosis reports its own replays.
+    !verdict.diagnosis && replaySummary(playbacks),
+  ]);
 }
 
 /** Adds a final period if needed, because a verdict can end with an unpunctuated error message. */
@@ -170,7 +165,7 @@ function randomSummary(tries: number, seconds: number): Text {
 
 /** Summarizes the coverage of a search that found no failure, including anything that was left untested. */
 function coverageSummary(places: readonly PointResult[], result: SearchResult, seconds: number, passed: boolean): Text {
-  const { tries, orders } = result;
+  const { tries, orders, timeNotSkipped } = result;
   const { trials, unknown, untried, unreached } = countOutcomes(places);
   const count = countPoints(places);
   const where = counted(count, 'injection point');
@@ -198,39 +193,32 @@ function coverageSummary(places: readonly PointResult[], result: SearchResult, s
   const others = Math.max(0, tries - trials - 1);
   const additional =
     others > 0 ? text(`, or in ${counted(others, 'additional run')}`, `，另外运行了 ${others} 次`) : text('', '');
-  const ordered = orders ? interleavingSummary(orders) : text('', '');
-  const open =
-    unknown > 0
-      ? text(
-          ` ${counted(unknown, 'case')} ${unknown === 1 ? 'was' : 'were'} inconclusive.`,
-          `有 ${unknown} 个用例没有得出结论。`,
-        )
-      : text('', '');
-  const missed =
-    unreached > 0
-      ? text(
-          ` In ${counted(unreached, 'case')}, the code took a different path, so the fault was not injected.`,
-          `有 ${unreached} 个用例中代码走了别的分支，故障没有触发。`,
-        )
-      : text('', '');
-  const timeless = result.timeNotSkipped
-    ? text(
-        ' Long delays were not tested, because time cannot be skipped on external servers or for code that reads certain server clocks.',
-        '长时间延迟未经测试：使用外部服务器，或代码读取了某些服务器时钟时，无法跳过时间。',
-      )
-    : text('', '');
   const status = passed ? text('Passed', '通过') : text('Incomplete', '搜索未完成');
-  return text(
-    `${status.en}: no failure in ${cases} at ${where}${additional.en}. Faults tested: ${kinds.en}.${open.en}${missed.en}${ordered.en}${timeless.en}`,
-    `${status['zh-cn']}：在 ${count} 个注入点测试了 ${trials} 个故障用例${additional['zh-cn']}，都没有攻破。测试的故障：${kinds['zh-cn']}。${open['zh-cn']}${missed['zh-cn']}${ordered['zh-cn']}${timeless['zh-cn']}`,
+  const summary = text(
+    `${status.en}: no failure in ${cases} at ${where}${additional.en}. Faults tested: ${kinds.en}.`,
+    `${status['zh-cn']}：在 ${count} 个注入点测试了 ${trials} 个故障用例${additional['zh-cn']}，都没有攻破。测试的故障：${kinds['zh-cn']}。`,
   );
+  const open = text(
+    `${counted(unknown, 'case')} ${unknown === 1 ? 'was' : 'were'} inconclusive.`,
+    `有 ${unknown} 个用例没有得出结论。`,
+  );
+  const missed = text(
+    `In ${counted(unreached, 'case')}, the code took a different path, so the fault was not injected.`,
+    `有 ${unreached} 个用例中代码走了别的分支，故障没有触发。`,
+  );
+  const timeless = text(
+    'Long delays were not tested, because time cannot be skipped on external servers or for code that reads certain server clocks.',
+    '长时间延迟未经测试：使用外部服务器，或代码读取了某些服务器时钟时，无法跳过时间。',
+  );
+  const ordered = orders && interleavingSummary(orders);
+  return joinSentences([summary, unknown > 0 && open, unreached > 0 && missed, ordered, timeNotSkipped && timeless]);
 }
 
 function interleavingSummary({ commands, all, untried }: NonNullable<SearchResult['orders']>): Text {
   const some =
     untried > 0 ? text(`${all - untried} of the`, `已覆盖其中 ${all - untried} 种`) : text('all', '已全部覆盖');
   return text(
-    ` The search covered ${some.en} ${all} interleavings of two concurrent clients (the first ${counted(commands, 'command')} of each).`,
+    `The search covered ${some.en} ${all} interleavings of two concurrent clients (the first ${counted(commands, 'command')} of each).`,
     `两个并发客户端各自的前 ${commands} 条命令共有 ${all} 种交错顺序，${some['zh-cn']}。`,
   );
 }
@@ -248,10 +236,6 @@ function replaySummary({ of, failed }: { readonly of: number; readonly failed: n
     `The failure depends on timing: it recurred in ${failed} of ${of} replays.`,
     `这个问题取决于时序：重放 ${of} 次，复现了 ${failed} 次。`,
   );
-}
-
-export function joinSentences(sentences: readonly Text[], language: keyof Text): string {
-  return sentences.map((sentence) => sentence[language]).join(language === 'en' ? ' ' : '');
 }
 
 /**
@@ -273,18 +257,14 @@ export function faultCaseSceneInfo(processes: readonly string[], faults?: readon
     ...failureSceneInfo(processes),
     id: faultCaseSceneId,
     title: text('Fault replay', '故障重放'),
-    ...(faults && { text: text(joinSentences(faults, 'en'), joinSentences(faults, 'zh-cn')) }),
+    ...(faults && { text: joinSentences(faults) }),
   };
 }
 
 function sceneText(faults: readonly Text[] | undefined): Text {
   if (!faults)
     return text('Found by the fault search. The timeline shows the injected faults.', '由搜索找到，故障见时间线。');
-  if (faults.length > 0)
-    return text(
-      `Found by the fault search. ${joinSentences(faults, 'en')}`,
-      `由搜索找到。${joinSentences(faults, 'zh-cn')}`,
-    );
+  if (faults.length > 0) return joinSentences([text('Found by the fault search.', '由搜索找到。'), ...faults]);
   return text(
     'All clients run their normal workload, with no faults injected.',
     '所有客户端正常运行，不注入任何故障。',

@@ -3,8 +3,7 @@ import { HumanError } from '../../common/protocol/errors.ts';
 import { isProven } from '../../common/protocol/failure-kinds.ts';
 import type { Verdict } from '../../common/protocol/history.ts';
 import { isFailure } from '../../common/protocol/scene-evidence.ts';
-import { joinSentences } from '../../common/protocol/search-result.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
+import { counted, joinSentences, type Text, text } from '../../common/protocol/text.ts';
 
 /** The number of runs that may be submitted at once. */
 export interface Capacity {
@@ -25,7 +24,7 @@ export interface RunnerOptions<S> {
   tryOut(schedule: S, signal: AbortSignal): Promise<Verdict>;
   /** Returns the sentences that describe a schedule in progress messages. */
   describe(schedule: S): Text[];
-  /** Returns the start of a progress message while no run has failed. By default, it counts the finished runs. */
+  /** Returns the first sentence of a progress message while no run has failed. By default, it counts the finished runs. */
   status?(): Text;
   /** @param fraction The fraction of the search budget that has been used, from 0 to 1. */
   progress(description: Text, fraction: number): void;
@@ -150,14 +149,7 @@ export function describeFailure(failure: Verdict): Text {
 
 function progressMessage(tries: number, description: Text[], failure: Verdict | undefined, own?: Text): Text {
   if (description.length === 0) description.push(text('Run without faults.', '不注入任何故障。'));
-  const passed = text(
-    `No failure after ${tries} ${tries === 1 ? 'run' : 'runs'}. `,
-    `已运行 ${tries} 次，都没有攻破。`,
-  );
-  const found = failure && describeFailure(failure);
-  const status = found ? text(`${found.en} `, found['zh-cn']) : (own ?? (tries > 0 ? passed : text('', '')));
-  return text(
-    `${status.en}Testing: ${joinSentences(description, 'en')}`,
-    `${status['zh-cn']}正在测试：${joinSentences(description, 'zh-cn')}`,
-  );
+  const passed = text(`No failure after ${counted(tries, 'run')}.`, `已运行 ${tries} 次，都没有攻破。`);
+  const status = failure ? describeFailure(failure) : (own ?? (tries > 0 && passed));
+  return joinSentences([status, text('Testing:', '正在测试：'), ...description]);
 }

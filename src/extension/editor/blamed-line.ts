@@ -8,8 +8,7 @@ import { mine } from '../../common/protocol/client-ids.ts';
 import { diagnosisLines } from '../../common/protocol/diagnosis.ts';
 import { detailLines, headlineOf } from '../../common/protocol/headline.ts';
 import type { RunHeader, SourceLine, Verdict } from '../../common/protocol/history.ts';
-import type { Language, Text } from '../../common/protocol/text.ts';
-import { text } from '../../common/protocol/text.ts';
+import { joinTexts, type Language, type Text, text } from '../../common/protocol/text.ts';
 
 export interface BlamedLine {
   readonly line: SourceLine;
@@ -45,7 +44,7 @@ export function blamedLineOf(header: Pick<RunHeader, 'client'>, verdict: Verdict
   const headline = headlineOf(verdict);
   const statements = finding?.statements ?? [];
   const parts = [
-    ...(finding?.proposed ? [reviewNotice] : []),
+    finding?.proposed && reviewNotice,
     headline,
     ...detailLines(verdict),
     ...statements.map(statementLine),
@@ -53,7 +52,7 @@ export function blamedLineOf(header: Pick<RunHeader, 'client'>, verdict: Verdict
   ];
   return {
     line,
-    message: text(parts.map(({ en }) => en).join('\n'), parts.map((part) => part['zh-cn']).join('\n')),
+    message: joinTexts(parts, '\n'),
     short: outcome === 'violated' ? shortOf(cause ?? headline, /:,? |\. |[：（。]/) : shortOf(headline, undefined),
     related: [
       ...places.filter(({ op, line: { file } }) => op !== blamed && isAbsolute(file)),

@@ -3,7 +3,7 @@ import { formatDuration } from '../../common/protocol/duration.ts';
 import type { SourceLine } from '../../common/protocol/history.ts';
 import { expiryText, transactionText } from '../../common/protocol/inspector/labels.ts';
 import type { Holder, LockRecord, Snapshot } from '../../common/protocol/inspector/records.ts';
-import { type Language, type Text, text } from '../../common/protocol/text.ts';
+import { joinTexts, type Language, type Text, text } from '../../common/protocol/text.ts';
 
 export interface LineNote {
   readonly line: SourceLine;
@@ -24,8 +24,7 @@ export function lineNotes({ time, clients, locks, transactions }: Snapshot): Lin
   const notes: LineNote[] = [];
   const add = ({ line, client }: Pick<Holder, 'line' | 'client'>, waiting: boolean, ...parts: Text[]): void => {
     if (!line) return;
-    const joined = text(parts.map(({ en }) => en).join(', '), parts.map((part) => part['zh-cn']).join('，'));
-    notes.push({ line, pid: pids.get(client ?? ''), waiting, text: joined });
+    notes.push({ line, pid: pids.get(client ?? ''), waiting, text: joinTexts(parts, ', ', '，') });
   };
   for (const lock of locks) {
     const { name, holders, waiters } = lock;

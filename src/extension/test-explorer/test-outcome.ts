@@ -7,8 +7,7 @@ import { failureRemains } from '../../common/protocol/exercise-results.ts';
 import { detailLines, headlineOf } from '../../common/protocol/headline.ts';
 import type { LogLine, SourceLine, Verdict } from '../../common/protocol/history.ts';
 import { isInconclusiveFromLoad, isUntested, loadCaveat } from '../../common/protocol/scene-evidence.ts';
-import type { Language, Text } from '../../common/protocol/text.ts';
-import { text } from '../../common/protocol/text.ts';
+import { joinTexts, type Language, type Text } from '../../common/protocol/text.ts';
 import { printable } from '../../common/redaction/control-characters.ts';
 import { redact } from '../../common/redaction/process-secrets.ts';
 
@@ -33,9 +32,7 @@ export function testOutcome(verdict: Verdict, failedBefore = false): TestOutcome
   const isSkipped =
     caveat !== undefined || (outcome === 'aborted' && reason === 'cancelled') || isUntested({ incomplete });
   const state = isSkipped ? 'skipped' : expectedFailure ? 'passed' : states[outcome];
-  const parts = [headlineOf(verdict), ...detailLines(verdict), incomplete?.note, caveat];
-  const lines = (language: Language): string => parts.flatMap((part) => part?.[language] ?? []).join('\n');
-  const message = text(lines('en'), lines('zh-cn'));
+  const message = joinTexts([headlineOf(verdict), ...detailLines(verdict), incomplete?.note, caveat], '\n');
   return { state, message, ...(line && isAbsolute(line.file) ? { line } : {}) };
 }
 
@@ -43,26 +40,21 @@ export function testOutcome(verdict: Verdict, failedBefore = false): TestOutcome
 export function regressionOutcome({ verdict, warnings, notes = [] }: AppReplayResult): TestOutcome {
   const outcome = testOutcome({ ...verdict, expected: false });
   const { rows, output, proposed, statements = [] } = verdict.finding ?? {};
-  const others = warnings.filter(
-    ({ message }) => message.en !== verdict.sentence.en && message.en !== verdict.cause?.en,
-  );
+  const others = warnings.filter(({ message: { en } }) => en !== verdict.sentence.en && en !== verdict.cause?.en);
   const evidence = rows?.values.map((row) =>
     row.map((value, i) => `${rows.columns[i]} = ${value ?? 'NULL'}`).join(', '),
   );
-  const lines = (language: Language): string =>
-    [
-      proposed && reviewNotice[language],
-      outcome.message[language],
-      ...(evidence ?? []),
-      output,
-      ...statements.flatMap((one) => [statementLine(one)[language], ...stackText(one).map((frame) => `    ${frame}`)]),
-      ...notes.map((note) => note[language]),
-      ...others.map(({ message }) => message[language]),
-    ]
-      .filter(Boolean)
-      .join('\n');
+  const lines = [
+    proposed && reviewNotice,
+    outcome.message,
+    ...(evidence ?? []),
+    output,
+    ...statements.flatMap((one) => [statementLine(one), ...stackText(one).map((frame) => `    ${frame}`)]),
+    ...notes,
+    ...others.map(({ message }) => message),
+  ];
   const state = verdict.outcome === 'holds' ? 'passed' : proposed ? 'skipped' : outcome.state;
-  return { ...outcome, state, message: text(lines('en'), lines('zh-cn')) };
+  return { ...outcome, state, message: joinTexts(lines, '\n') };
 }
 
 /** Sanitizes an output line, expanding the tabs in Java stack traces and removing Windows carriage returns. */

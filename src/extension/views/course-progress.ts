@@ -4,7 +4,7 @@ import { mine } from '../../common/protocol/client-ids.ts';
 import type { LessonProgress } from '../../common/protocol/lesson-progress.ts';
 import { learnedScenes } from '../../common/protocol/lesson-steps.ts';
 import type { ChallengeInfo } from '../../common/protocol/step/step-state.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
+import { joinTexts, type Text, text } from '../../common/protocol/text.ts';
 import type { SceneResult } from '../labs/window-session.ts';
 import { type Icon, outcomeIcon } from './labels-and-icons.ts';
 
@@ -18,10 +18,8 @@ export interface CourseLine {
 }
 
 /** Joins the parts that are present. */
-export function joined(parts: readonly (Text | false | undefined)[], separator = ' · '): Text {
-  const present = parts.flatMap((part) => part || []);
-  return text(present.map(({ en }) => en).join(separator), present.map((part) => part['zh-cn']).join(separator));
-}
+export const joined = (parts: readonly (Text | false | undefined)[], separator = ' · '): Text =>
+  joinTexts(parts, separator);
 
 export function challengeLine(
   { id, solution }: ChallengeInfo,

@@ -1,6 +1,6 @@
 /** Describes what a MariaDB or MySQL sampler cannot see, and how an administrator can change that. */
 import { HumanError } from '../../../common/protocol/errors.ts';
-import { type Text, text } from '../../../common/protocol/text.ts';
+import { joinSentences, type Text, text } from '../../../common/protocol/text.ts';
 import type { Limitation } from '../../core/sampler.ts';
 import { isOlder } from '../../core/versions.ts';
 import type { MetadataLockReader } from './metadata-locks.ts';
@@ -15,10 +15,7 @@ export interface Visibility {
   readonly isTruncated: boolean;
 }
 
-const limitation = (code: string, ...sentences: Text[]): Limitation => ({
-  code,
-  text: text(sentences.map(({ en }) => en).join(' '), sentences.map((one) => one['zh-cn']).join('')),
-});
+const limitation = (code: string, ...sentences: Text[]): Limitation => ({ code, text: joinSentences(sentences) });
 
 const hidden = {
   innodb: text('This account cannot see open transactions or lock waits.', '该账号看不到进行中的事务和锁等待。'),

@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { isReached } from '../../src/break-my-service/run/run-case.ts';
 import { CaseMap } from '../../src/break-my-service/search/case-map.ts';
 import type { ScenarioRunner } from '../../src/break-my-service/search/scenario-runner.ts';
-import { type App, readApp } from '../../src/break-my-service/service-file/read.ts';
-import type { AppScenario } from '../../src/break-my-service/service-file/schema.ts';
+import { editJson } from '../../src/break-my-service/service-file/edit.ts';
+import { type App, parseApp, readApp } from '../../src/break-my-service/service-file/read.ts';
 import { withAppSession } from '../../src/break-my-service/session.ts';
 import type { AppOptions } from '../../src/break-my-service/system/sandbox.ts';
 import type { AppFaultKind } from '../../src/common/protocol/app/cases.ts';
@@ -42,9 +42,12 @@ const seriesByScenario: Readonly<Record<string, readonly Series[]>> = {
 /** Adds a scenario with two requests, because a single request gets no pauses. */
 async function readSample(): Promise<App> {
   const app = await readApp(join(root, 'sample/orders-express'), 'fixed.app.json');
-  const one = app.config.scenarios['place an order'] as AppScenario;
-  const scenarios = { ...app.config.scenarios, 'two orders': { ...one, together: [...one.together, ...one.together] } };
-  return { ...app, config: { ...app.config, scenarios, env: { ...app.config.env, CALL_TIMEOUT_MS: callTimeout } } };
+  const one = JSON.parse(app.json).scenarios['place an order'];
+  const json = editJson(app.json, [
+    { path: ['scenarios', 'two orders'], value: { ...one, together: [...one.together, ...one.together] } },
+    { path: ['env', 'CALL_TIMEOUT_MS'], value: callTimeout },
+  ]);
+  return parseApp(app.root, { file: app.file, json });
 }
 
 async function measure(runner: ScenarioRunner, direct: DirectServices, series: Series): Promise<string[]> {

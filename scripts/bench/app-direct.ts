@@ -1,8 +1,7 @@
 /** The baseline of a run's cost: the same requests, sent to processes that have no links and no driver hooks. */
 import { Agent } from 'node:http';
 import type { ScenarioRunner } from '../../src/break-my-service/search/scenario-runner.ts';
-import type { CommandLine } from '../../src/break-my-service/service-file/schema.ts';
-import { servicesOf } from '../../src/break-my-service/service-file/services.ts';
+import type { Command } from '../../src/break-my-service/service-file/config.ts';
 import { launchOf } from '../../src/break-my-service/system/environment.ts';
 import { type HttpTarget, startRequest } from '../../src/break-my-service/system/http.ts';
 import { Program } from '../../src/break-my-service/system/program.ts';
@@ -31,14 +30,14 @@ export class DirectServices {
   async start(sandbox: AppSandbox): Promise<void> {
     if (this.#programs.length > 0) return;
     const { config } = sandbox.app;
-    for (const [name, { start }] of servicesOf(config))
+    for (const { name, start } of Object.values(config.services))
       if (start) this.#ports.set(name, (await this.#launch(sandbox, start, name)).port);
     while (this.#instances.length < 2) this.#instances.push(await this.#launch(sandbox, config.start));
   }
 
   /** Times the scenario's `together` and `after` requests, sent one after another. The reset is not timed. */
   time({ deployment, scenario }: ScenarioRunner): Promise<number> {
-    const { together = [], after = [] } = deployment.sandbox.app.config.scenarios[scenario] ?? {};
+    const { together, after } = deployment.scenario(scenario);
     const requests = [...together, ...after.filter((step) => 'send' in step)];
     return deployment.withCleanState(() =>
       timed(async () => {
@@ -56,7 +55,7 @@ export class DirectServices {
     await Promise.all(this.#programs.map((program) => program.kill()));
   }
 
-  async #launch(sandbox: AppSandbox, command: CommandLine, service?: string): Promise<HttpTarget> {
+  async #launch(sandbox: AppSandbox, command: Command, service?: string): Promise<HttpTarget> {
     const port = await freePort();
     const own = { ...sandbox.directory.variables(this.#ports), port };
     const launch = launchOf(sandbox, command, sandbox.endpoints, own, service);

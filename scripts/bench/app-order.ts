@@ -5,7 +5,8 @@ import { join } from 'node:path';
 import { CaseMap } from '../../src/break-my-service/search/case-map.ts';
 import type { ScenarioRunner } from '../../src/break-my-service/search/scenario-runner.ts';
 import { searchScenario } from '../../src/break-my-service/search/search-scenario.ts';
-import { readApp } from '../../src/break-my-service/service-file/read.ts';
+import { editJson } from '../../src/break-my-service/service-file/edit.ts';
+import { parseApp, readApp } from '../../src/break-my-service/service-file/read.ts';
 import { withAppSession } from '../../src/break-my-service/session.ts';
 import type { AppOptions } from '../../src/break-my-service/system/sandbox.ts';
 import { fromNpm } from '../../test/apps/support/install-package.ts';
@@ -34,7 +35,7 @@ export async function measureOrder(options: Omit<AppOptions, 'app'>): Promise<vo
     await cp(join(root, 'test/fixtures/orm-shop'), folder, { recursive: true });
     await fromNpm('sequelize', ['pg@8.23.1'])(folder, '6.37.7');
     const buggy = await readApp(folder, 'app.json');
-    const fixed = { ...buggy, config: { ...buggy.config, env: { ...buggy.config.env, FIXED: '1' } } };
+    const fixed = parseApp(folder, { ...buggy, json: editJson(buggy.json, [{ path: ['env', 'FIXED'], value: '1' }]) });
     const rows = Object.keys(buggy.config.scenarios).map((name): [string, ...string[]] => [name]);
     for (const [app, measure] of [
       [buggy, firstFinding],

@@ -15,17 +15,13 @@ import { saveHistory } from './report/explain.ts';
 import { Behavior } from './run/behavior.ts';
 import { runCase } from './run/run-case.ts';
 import type { Trace } from './run/trace.ts';
-import { settleTime } from './run/workload.ts';
 import { learnPolls } from './search/learn.ts';
 import { limitsOfReplay, replayCase, replayTest } from './search/replay.ts';
 import { type Condition, ScenarioRunner } from './search/scenario-runner.ts';
 import type { SearchLimits } from './search/search-scenario.ts';
 import { AppFileError } from './service-file/app-file-error.ts';
-import { canFailBuild, proposalsOf } from './service-file/invariant-lists.ts';
-import type { App } from './service-file/read.ts';
-import type { AppScenario } from './service-file/schema.ts';
-import { rootOf, servicesOf } from './service-file/services.ts';
-import { splitCommand } from './service-file/syntax.ts';
+import type { AppConfig } from './service-file/config.ts';
+import { proposalsOf } from './service-file/invariant-lists.ts';
 import { Deployment } from './system/deployment.ts';
 import { prepare } from './system/prepare.ts';
 import { type AppOptions, guarded, withSandbox } from './system/sandbox.ts';
@@ -38,7 +34,7 @@ import { isEmptyReply } from './system/statements.ts';
  */
 export function withAppSession<T>(options: AppOptions, use: (session: AppSession) => Promise<T>): Promise<T> {
   return withSandbox(options, async (sandbox) => {
-    const agent = usesJava(options.app) ? sandbox.sourceLines.prepareJava() : Promise.resolve();
+    const agent = usesJava(options.app.config) ? sandbox.sourceLines.prepareJava() : Promise.resolve();
     const deployment = new Deployment(sandbox);
     try {
       await prepare(sandbox).finally(() => requireAnswered(deployment));
@@ -51,13 +47,12 @@ export function withAppSession<T>(options: AppOptions, use: (session: AppSession
   });
 }
 
-function usesJava(app: App): boolean {
-  const services = servicesOf(app.config).filter(([, { start, helper }]) => start && !helper);
-  const isJavaProject = [app.root, ...services.map(([name]) => rootOf(app, name))].some((root) =>
+function usesJava(config: AppConfig): boolean {
+  const services = [config, ...Object.values(config.services).filter(({ start, helper }) => start && !helper)];
+  const isJavaProject = services.some(({ root }) =>
     ['pom.xml', 'build.gradle', 'build.gradle.kts'].some((name) => existsSync(join(root, name))),
   );
-  const commands = [app.config.start, ...(app.config.workers ?? []), ...services.map(([, { start = [] }]) => start)];
-  return isJavaProject || commands.flatMap(splitCommand).some(startsJava);
+  return isJavaProject || [...services.flatMap(({ start = [] }) => start), ...config.workers.flat()].some(startsJava);
 }
 
 interface SearchOptions extends Omit<SearchLimits, 'seed'> {
@@ -85,7 +80,7 @@ export class AppSession {
   /** Searches a scenario, and saves any failure as a regression test. A canceled search returns its partial result. */
   search(scenario: string, { seed = newSeed(), language = 'en', ...limits }: SearchOptions): Promise<AppSearchResult> {
     return this.#report(async () => {
-      const { config } = this.#deployment.sandbox.app;
+      const { config } = this.#deployment;
       const runner = await this.runnerFor(scenario);
       const notes: Text[] = [];
       const work = async (): Promise<AppSearchResult> => {
@@ -105,7 +100,7 @@ export class AppSession {
   }
 
   replayTest(test: AppTest): Promise<AppReplayResult> {
-    const proposals = proposalsOf(this.#deployment.sandbox.app.config.scenarios[test.scenario] ?? {});
+    const proposals = proposalsOf(this.#deployment.config.scenarios[test.scenario] ?? {});
     const isProposed = proposals.some(({ name }) => name === test.invariant);
     return this.#report(() => this.#replay(test, replayTest, isProposed));
   }
@@ -127,7 +122,7 @@ export class AppSession {
     await this.#runner?.handOver();
     const isFirst = !this.#idle;
     this.#idle ??= await this.#runIdle(scenario);
-    learnPolls(runner.behavior, this.#idle, settleTime(deployment.sandbox.app.config));
+    learnPolls(runner.behavior, this.#idle, deployment.config.settle);
     if (isFirst) await deployment.save(runner.behavior.polls);
     await runner.prepare();
     this.#runner = runner;
@@ -137,13 +132,12 @@ export class AppSession {
   /** Checks a scenario on instance A, so that its mistakes surface without a wait for B. */
   async #rehearse(runner: ScenarioRunner): Promise<void> {
     const { deployment, scenario, behavior } = runner;
-    const { app, progress } = deployment.sandbox;
-    progress(text(`${scenario}: checking the scenario on A`, `${scenario}：正在实例 A 上检查场景`));
+    deployment.sandbox.progress(text(`${scenario}: checking the scenario on A`, `${scenario}：正在实例 A 上检查场景`));
     const idle = await this.#runIdle(scenario);
     // A reset would undo startup work that is still in progress.
     if (idle.steps.some(({ command, reply }) => command.statement.role === 'write' && reply && !isEmptyReply(reply)))
       return;
-    learnPolls(behavior, idle, settleTime(app.config));
+    learnPolls(behavior, idle, deployment.config.settle);
     await deployment.save(behavior.polls);
     await runner.rehearse();
     // Late startup work must not be mistaken for polling in later runs.
@@ -166,7 +160,7 @@ export class AppSession {
     const { scenario, order } = planned;
     const { app, progress } = this.#deployment.sandbox;
     const last = Math.max(...order);
-    if (last > (app.config.scenarios[scenario]?.together?.length ?? 0)) {
+    if (last > (app.config.scenarios[scenario]?.together.length ?? 0)) {
       throw new AppFileError(
         app,
         ['scenarios', scenario, 'together'],
@@ -180,8 +174,7 @@ export class AppSession {
     const began = performance.now();
     const runner = await this.runnerFor(scenario);
     progress(text(`${scenario}: replaying`, `${scenario}：正在重放`));
-    runner.behavior.checksProposals =
-      checksProposals || !canFailBuild(app.config, app.config.scenarios[scenario] as AppScenario);
+    runner.behavior.checksProposals = checksProposals || !this.#deployment.scenario(scenario).canFailBuild;
     const { run, verdict } = await runner.verified(
       () => replay(runner, planned),
       (one) => one.verdict.outcome === 'violated',

@@ -5,6 +5,7 @@ import { ConnectionWatch } from '../../src/break-my-service/isolation/connection
 import { startProgram } from '../../src/break-my-service/system/start-program.ts';
 import { SourceLines } from '../../src/inspector/origins/source-lines.ts';
 import { listenOnLoopback } from '../../src/servers/network/listen.ts';
+import { resolved } from '../support/fixture-service.ts';
 import { scratchFolder } from '../support/scratch-folder.ts';
 
 const programs = {
@@ -24,7 +25,7 @@ describe('the connection hooks', function () {
     const sourceLines = await SourceLines.open({ cache: folder.path('cache') });
     const configured = isConfigured ? [{ kind: 'redis', ...address }] : [];
     const blind = { socketsOf: async () => new Map(), listenerOn: async () => undefined };
-    const connections = new ConnectionWatch({ config: {}, servers: [] }, configured, folder.path('.'), blind);
+    const connections = new ConnectionWatch({ config: resolved(), servers: [] }, configured, folder.path('.'), blind);
     const launch = { argv: argvOf(address.port), cwd: '.', env: process.env };
     await startProgram({ sourceLines, isolation: { connections } }, launch, new Map(), () => {}).ended;
     const error = await connections.check().catch((thrown) => thrown);

@@ -6,9 +6,10 @@ import { ConnectionWatch } from '../../src/break-my-service/isolation/connection
 import { Program } from '../../src/break-my-service/system/program.ts';
 import { parseLsof, parseProcTable, socketSource } from '../../src/common/platform/processes/tcp-sockets.ts';
 import { listenOnLoopback } from '../../src/servers/network/listen.ts';
+import { resolved } from '../support/fixture-service.ts';
 import { scratchFolder } from '../support/scratch-folder.ts';
 
-const app = { config: {}, servers: ['postgres'] };
+const app = { config: resolved(), servers: ['postgres'] };
 const messages = (watch) => watch.notes.map(({ en }) => en);
 
 /** Connects to its own server, and then has a child process connect to the ports in its arguments. */

@@ -13,6 +13,7 @@ import { cacheFolder } from '../../src/common/platform/files/cache-folder.ts';
 import { SourceLines } from '../../src/inspector/origins/source-lines.ts';
 import { logVariable } from '../../src/servers/driver-hooks/connection-log.ts';
 import { listenOnLoopback } from '../../src/servers/network/listen.ts';
+import { resolved } from '../support/fixture-service.ts';
 import { itInFullSuite } from '../support/full-suite.ts';
 import { nodeExecutable, nodeVersions } from '../support/node-versions.ts';
 import { pythonPackages } from '../support/python-packages.ts';
@@ -60,7 +61,7 @@ describe('the origins of HTTP calls', function () {
       services: [],
       endpoints: new Map([['redis', { host: redis.hostname, port: Number(redis.port) }]]),
       sourceLines,
-      credentials: new Credentials({ scenarios: {} }),
+      credentials: new Credentials(resolved()),
       callees: new Map([['provider', { address: async () => address }]]),
     };
     const gateway = await Gateway.open('app', options, {

@@ -13,6 +13,7 @@ import { SourceLines } from '../../src/inspector/origins/source-lines.ts';
 import { openHooksFolder } from '../../src/servers/driver-hooks/hooks-folder.ts';
 import { installJavaAgent } from '../../src/servers/driver-hooks/java/install.ts';
 import type { Address } from '../../src/servers/network/link.ts';
+import { resolved } from '../support/fixture-service.ts';
 import { isFullSuite, itInFullSuite } from '../support/full-suite.ts';
 import { jarFiles } from '../support/java-drivers.ts';
 
@@ -43,7 +44,7 @@ describe('calls of Java programs', function () {
     await runCommand(java, [...quickStart, ...javac, ...classPath, `${main}.java`], { cwd: folder });
     const address = Promise.withResolvers<Address>();
     const callees = new Map([['echo', { address: () => address.promise, gateway: undefined }]]);
-    const credentials = new Credentials({ start: 'java', scenarios: {} });
+    const credentials = new Credentials(resolved());
     const commands: AppCommand[] = [];
     const late: Promise<void>[] = [];
     const before = async (command: AppCommand): Promise<void> => {

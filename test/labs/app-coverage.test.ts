@@ -77,7 +77,7 @@ describe('the coverage of a pass in Break My Service', function () {
   /** Returns the scenarios of the last service file, with their proposals accepted. */
   function accepted() {
     const json = readFileSync(folder.path('app.json'), 'utf8');
-    return JSON.parse(editJson(json, acceptProposals(JSON.parse(json)).edits)).scenarios;
+    return JSON.parse(editJson(json, acceptProposals({ json }).edits)).scenarios;
   }
 
   function expect({ status, report }, wanted, ...patterns) {

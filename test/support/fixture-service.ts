@@ -1,7 +1,8 @@
 /** Runs Break My Service on `test/fixtures/app/service.mjs`. */
 import { join } from 'node:path';
-import { parseApp } from '../../src/break-my-service/service-file/read.ts';
-import type { AppConfig } from '../../src/break-my-service/service-file/schema.ts';
+import { type App, parseApp } from '../../src/break-my-service/service-file/read.ts';
+import { resolveFile } from '../../src/break-my-service/service-file/resolve.ts';
+import type { AppFile } from '../../src/break-my-service/service-file/schema.ts';
 import type { AppOptions } from '../../src/break-my-service/system/sandbox.ts';
 import { parseSettings } from '../../src/common/protocol/settings.ts';
 
@@ -13,7 +14,11 @@ export const notOverdrawn = { 'not overdrawn': 'SELECT id, balance FROM account 
 /** Returns a variable in the syntax of a service file. */
 export const variable = (name: string): string => `\${${name}}`;
 
-export function fixtureOptions(root: string, config: Partial<AppConfig>): AppOptions {
+/** Resolves part of a service file, without validating it. */
+export const resolved = (file: Partial<AppFile> = {}, root = '.', servers: App['servers'] = []): App['config'] =>
+  resolveFile({ start: 'node', scenarios: {}, ...file }, root, servers);
+
+export function fixtureOptions(root: string, config: Partial<AppFile>): AppOptions {
   const whole = {
     start: serviceCommand,
     ready: 'GET /health',

@@ -123,7 +123,7 @@ async function check(sandbox: AppSandbox, main: Kind, other: Kind): Promise<void
 
   if (other !== 'postgres') return;
   const change = (sql: string) =>
-    asService(other, endpointsOf(sandbox.app, sandbox.endpoints, 'stock').get(other), (client) => client.query(sql));
+    asService(other, endpointsOf(sandbox.endpoints, 'inventory').get(other), (client) => client.query(sql));
   await change(
     'CREATE SCHEMA reports; CREATE VIEW reports.held AS SELECT ARRAY[state] AS states FROM reservation WHERE paid',
   );

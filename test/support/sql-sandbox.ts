@@ -1,5 +1,5 @@
 /** A sandbox with one server and no service. */
-import type { AppConfig } from '../../src/break-my-service/service-file/schema.ts';
+import type { AppFile } from '../../src/break-my-service/service-file/schema.ts';
 import { type AppSandbox, withSandbox } from '../../src/break-my-service/system/sandbox.ts';
 import type { InspectedKind } from '../../src/common/protocol/inspector/records.ts';
 import type { Endpoint } from '../../src/servers/core/admin.ts';
@@ -12,7 +12,7 @@ export function withOneServer<T>(
   kind: InspectedKind,
   use: (sandbox: AppSandbox) => Promise<T>,
 ): Promise<T> {
-  const config: Partial<AppConfig> = {
+  const config: Partial<AppFile> = {
     servers: [kind],
     prepare: [],
     scenarios: { one: { together: [{ send: 'GET /' }] } },

@@ -16,7 +16,7 @@ export function isCounted({ response }: Delivery): boolean {
 }
 
 export function countedCalls({ trace, deployment }: AppStage, filter: CallFilter, variables: Variables): Delivery[] {
-  const service = routesFor(deployment.sandbox.app.config, filter)[0]?.service;
+  const service = routesFor(deployment.config, filter)[0]?.service;
   const route = expand(filter.route, variables, encodeURIComponent);
   const part = expand(filter.containing, variables);
   return trace.deliveries.filter(isCounted).filter((delivery) => {
@@ -29,7 +29,7 @@ export function countedCalls({ trace, deployment }: AppStage, filter: CallFilter
 
 /** Records only the calls to built-in test doubles. An `after` step or background work can cause them during a check. */
 export function checkObserver(stage: AppStage): Interceptor {
-  const { services = {} } = stage.deployment.sandbox.app.config;
+  const { services } = stage.deployment.config;
   const isToDouble = ({ connection }: AppCommand): boolean => services[connection.server]?.routes !== undefined;
   return {
     before(command) {

@@ -2,9 +2,9 @@
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { Address } from '../../servers/network/link.ts';
 import { listenOnLoopback } from '../../servers/network/listen.ts';
+import type { DoubleRoute } from '../service-file/config.ts';
 import { stringifyExact } from '../service-file/exact-json.ts';
 import { bySpecificity, matchRoute } from '../service-file/route-patterns.ts';
-import type { Route, Routes } from '../service-file/route-schema.ts';
 import { valueAt } from '../service-file/syntax.ts';
 import { expand, expandJson, type Variables } from '../service-file/variables.ts';
 import { type HttpResponse, parsedBody, select } from '../system/http.ts';
@@ -19,7 +19,7 @@ interface Reply extends HttpResponse {
 interface Routed {
   /** The route's key in `routes`. */
   readonly name: string;
-  readonly route: Route;
+  readonly route: DoubleRoute;
   readonly path: string;
   readonly key: string | undefined;
   read(selector: string): unknown;
@@ -38,7 +38,7 @@ export class TestDouble implements Callee {
   readonly gateway = undefined;
   /** The calls that matched no route. They survive a reset, so that none goes unreported. */
   readonly unrouted: Pick<Call, 'method' | 'path'>[] = [];
-  readonly #routes: readonly [string, Route][];
+  readonly #routes: readonly [string, DoubleRoute][];
   readonly #server = createServer({ maxHeaderSize, requireHostHeader: false }, (request, response) => {
     this.#serve(request, response).catch(() => response.destroy());
   }).unref();
@@ -48,11 +48,11 @@ export class TestDouble implements Callee {
   /** It is above the IDs in typical seed data. It is never reset, because a service may remember IDs between runs. */
   #lastId = 100_000;
 
-  private constructor(routes: Routes) {
+  private constructor(routes: Record<string, DoubleRoute>) {
     this.#routes = Object.entries(routes).sort(([a], [b]) => bySpecificity(a, b));
   }
 
-  static async start(routes: Routes): Promise<TestDouble> {
+  static async start(routes: Record<string, DoubleRoute>): Promise<TestDouble> {
     const double = new TestDouble(routes);
     double.#port = await listenOnLoopback(double.#server);
     return double;
@@ -113,8 +113,8 @@ export class TestDouble implements Callee {
       if (one.startsWith('found')) return valueAt(found, one.replace('found', '$'));
       return one === 'id' ? id : call.read(one);
     });
-    const { status = 200, json, body } = route;
-    const headers = Object.entries(route.headers ?? {}).map(([header, value]) => [
+    const { status, json, body } = route;
+    const headers = Object.entries(route.headers).map(([header, value]) => [
       header.toLowerCase(),
       Buffer.from(expand(String(value), variables).replace(/\p{Cc}/gu, '')).toString('latin1'),
     ]);
@@ -128,7 +128,7 @@ export class TestDouble implements Callee {
   }
 
   /** A list is not filtered by a value that the call omits. */
-  #lookUp({ route: { list, find, where = {} }, read }: Routed): unknown[] {
+  #lookUp({ route: { list, find, where }, read }: Routed): unknown[] {
     const filters = Object.entries(where)
       .map(([selector, template]) => [selector, expandJson(template, variablesFrom(read))] as const)
       .filter(([, value]) => find || value !== null);

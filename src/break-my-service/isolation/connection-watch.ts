@@ -18,8 +18,8 @@ import {
   isSameServer,
   kindAtPort,
   kindNamed,
+  parseServiceUrl,
 } from '../service-file/server-addresses.ts';
-import { parseServiceUrl, servicesOf } from '../service-file/services.ts';
 import { expand } from '../service-file/variables.ts';
 import type { Program } from '../system/program.ts';
 import { describeServer, describeSetting, howToRedirect, type OutsideServer } from './bypass.ts';
@@ -72,7 +72,7 @@ export class ConnectionWatch {
   ) {
     this.#app = app;
     this.#configured = configured;
-    this.#helpers = servicesOf(app.config).flatMap(([, { helper, url = '' }]) =>
+    this.#helpers = Object.values(app.config.services).flatMap(({ helper, url = '' }) =>
       helper ? [parseServiceUrl(expand(url, {}))] : [],
     );
     this.#folder = folder;

@@ -14,7 +14,7 @@ import { isDistinctive, PasswordMask } from '../../common/redaction/known-passwo
 import { processRedactor, registerPassword, registerPasswordsIn } from '../../common/redaction/process-secrets.ts';
 import { mapStrings } from '../../common/redaction/redactor.ts';
 import { mapData } from '../../common/redaction/word-like-passwords.ts';
-import type { AppConfig } from '../service-file/schema.ts';
+import type { AppConfig } from '../service-file/config.ts';
 import {
   expand,
   inheritedName,
@@ -43,10 +43,10 @@ export class Credentials {
 
   /** Starts with the credentials that the service file contains or takes from the environment. */
   constructor(config: AppConfig) {
-    const { scenarios, services = {} } = config;
+    const { scenarios, services } = config;
     const entries = [config, ...Object.values(services)];
-    const ready = entries.flatMap((entry) => entry.ready ?? []);
-    for (const [name, template] of entries.flatMap(({ env = {} }) => Object.entries(env))) {
+    const ready = entries.flatMap((entry) => entry.ready);
+    for (const [name, template] of entries.flatMap(({ env }) => Object.entries(env))) {
       if (typeof template !== 'string' || !variablesIn(template).every(inheritedName)) continue;
       const value = expand(template, {});
       if (secretName.test(name) || (/_key$/i.test(name) && looksGenerated(value))) registerPassword(value);
@@ -58,11 +58,7 @@ export class Credentials {
       const isSecret = name.startsWith(secretPrefix) || secretName.test(name) || /_(?:key|pass|pwd)$/i.test(name);
       if (value && (isSecret || storedValues.has(name))) this.#add([value], registerPassword);
     }
-    const steps = Object.values(scenarios).flatMap(({ before = [], together, after = [] }) => [
-      ...before,
-      ...together,
-      ...after,
-    ]);
+    const steps = Object.values(scenarios).flatMap(({ before, together, after }) => [...before, ...together, ...after]);
     const written = steps.flatMap((step) =>
       'send' in step
         ? inRequest(step.send, Object.entries(step.headers ?? {}), step.json ?? step.form ?? step.body)

@@ -8,7 +8,6 @@ import { type Text, text } from '../../common/protocol/text.ts';
 import { formatList } from '../../engine/checkers/core/message-formatting.ts';
 import { listenOnLoopback } from '../../servers/network/listen.ts';
 import type { App } from '../service-file/read.ts';
-import { servicesOf } from '../service-file/services.ts';
 import { describeServer, describeSetting, howToRedirect } from './bypass.ts';
 import { type Configuration, checkConfiguration, type DoubtfulVariable } from './configuration-check.ts';
 import { ConnectionWatch } from './connection-watch.ts';
@@ -65,9 +64,9 @@ export class Isolation {
           `串行运行没有连接 ${name}，因此没有测试对它的使用。`,
         ),
       );
-    const helpers = servicesOf(this.#app.config)
-      .filter(([, { helper }]) => helper)
-      .map(([name]) =>
+    const helpers = Object.values(this.#app.config.services)
+      .filter(({ helper }) => helper)
+      .map(({ name }) =>
         text(
           `Traffic to the helper ${name} was not decoded and received no faults.`,
           `与辅助程序 ${name} 之间的流量没有解码，也没有注入故障。`,
@@ -80,9 +79,9 @@ export class Isolation {
       ),
     );
     const hasNoServer = (name: string): boolean => this.#app.servers.length === 0 || this.unconnected.includes(name);
-    const notReset = servicesOf(this.#app.config)
-      .filter(([name, { start, url, helper, reset }]) => !reset && (url || helper || (start && hasNoServer(name))))
-      .map(([name]) =>
+    const notReset = Object.values(this.#app.config.services)
+      .filter(({ name, start, url, helper, reset }) => !reset && (url || helper || (start && hasNoServer(name))))
+      .map(({ name }) =>
         text(
           `${name} has no "reset", so any state that it keeps may have affected later runs.`,
           `${name} 没有设置 "reset"，如果它保存了状态，可能会影响之后的运行。`,

@@ -9,13 +9,20 @@ import type { ScenarioRunner } from '../search/scenario-runner.ts';
 import { adviceAfter, responsesIn, serialResponses } from '../search/serial-responses.ts';
 import { requireSharedSession } from '../search/shared-session.ts';
 import { AppFileError } from '../service-file/app-file-error.ts';
+import {
+  type AppConfig,
+  type Invariants,
+  type Query,
+  type Scenario,
+  type SqlTarget,
+  serviceOf,
+} from '../service-file/config.ts';
 import { editJsonFile, type JsonEdit } from '../service-file/edit.ts';
-import { canFailBuild, proposalsOf } from '../service-file/invariant-lists.ts';
+import { proposalsOf } from '../service-file/invariant-lists.ts';
 import { type App, readApp } from '../service-file/read.ts';
-import type { AppConfig, AppScenario, Proposals, SqlStep } from '../service-file/schema.ts';
-import { servicesOf } from '../service-file/services.ts';
+import { asWritten } from '../service-file/resolve.ts';
 import { matchesStatus } from '../service-file/syntax.ts';
-import { catalogDatabases, type SqlDatabase, sqlServerOf } from '../system/databases.ts';
+import { catalogDatabases, type SqlDatabase } from '../system/databases.ts';
 import type { HttpResponse } from '../system/http.ts';
 import { inferOutcome, looksRefused, withOutcome } from '../system/outcome.ts';
 import { runQuery } from '../system/queries.ts';
@@ -42,9 +49,9 @@ interface Sample {
 }
 
 async function tablesOf({ deployment: { sandbox }, effects }: ScenarioRunner): Promise<Table[]> {
-  const ignored = sandbox.app.config.ignore?.map((name) => name.toLowerCase());
+  const ignored = sandbox.app.config.ignore.map((name) => name.toLowerCase());
   const tables: Table[] = [];
-  for (const name of effects.writtenTables.filter((one) => !isBookkeeping(one) && !ignored?.includes(one))) {
+  for (const name of effects.writtenTables.filter((one) => !isBookkeeping(one) && !ignored.includes(one))) {
     for (const database of catalogDatabases(sandbox)) {
       const prefix = database.service === undefined ? '' : `${database.name}.`;
       const all = (await database.data.columns(name)).filter((one) => one.key || one.type !== 'other' || isState(one));
@@ -94,8 +101,8 @@ export async function propose(runner: ScenarioRunner, language: Language): Promi
   const { scenario: name, deployment, baseline } = runner;
   const { app, progress } = deployment.sandbox;
   const { config } = app;
-  const scenario = config.scenarios[name] as AppScenario;
-  if (!canFailBuild(config, scenario)) requireEffect(runner);
+  const scenario = deployment.scenario(name);
+  if (!scenario.canFailBuild) requireEffect(runner);
   await requireSharedSession(runner);
   progress(text(`${name}: proposing invariants`, `${name}：正在生成建议的不变量`));
   const tables = await tablesOf(runner);
@@ -103,14 +110,13 @@ export async function propose(runner: ScenarioRunner, language: Language): Promi
   const alone = responsesIn(samples.flatMap(({ run }) => (run.planned.order.length === 1 ? run : [])));
   const inferred = config.outcome ? undefined : inferOutcome(alone);
   // A new rule must not change the results of accepted invariants, or reject the other responses of a login.
-  const isAffected = (one: AppScenario): boolean =>
-    canFailBuild(config, one) || (inferred?.success['$'] !== undefined && !!one.before?.some((step) => 'send' in step));
+  const isAffected = (one: Scenario): boolean =>
+    one.canFailBuild || (inferred?.success['$'] !== undefined && one.before.some((step) => 'send' in step));
   const outcome = Object.values(config.scenarios).some(isAffected) ? undefined : inferred;
   const status = alone.some((response) => matchesStatus('2xx', response.status)) ? '2xx' : '3xx';
   const isSuccess = (response: HttpResponse): boolean => matchesStatus(status, withOutcome(response, outcome).status);
   const successesIn = (run: CaseRun): number => responsesIn([run]).filter(isSuccess).length;
 
-  const proposed: Proposals = {};
   const sampled = tables.map((table, i) => ({
     ...table,
     samples: samples.map(({ run, before, after }) => ({
@@ -124,18 +130,13 @@ export async function propose(runner: ScenarioRunner, language: Language): Promi
   const derived = sampled.flatMap(({ name, columns, samples, database }) =>
     deriveInvariants(name, columns, samples, count).map((one) => ({ ...one, ...targetOf(app, database) })),
   );
-  for (const { name, query, ...target } of [...derived, ...(await acrossTables(deployment.sandbox, sampled))]) {
-    if (deployment.sandbox.credentials.text(query) !== query) continue;
-    proposed.noRows ??= {};
-    proposed.noRows[name[language]] = Object.keys(target).length > 0 ? { query, ...target } : query;
-  }
+  const noRows: Record<string, Query> = {};
+  for (const { name, ...entry } of [...derived, ...(await acrossTables(deployment.sandbox, sampled))])
+    if (deployment.sandbox.credentials.text(entry.query) === entry.query) noRows[name[language]] = entry;
   const most = Math.max(...[...samples.map(({ run }) => run), ...baseline.runs].map(successesIn));
-  if (most > 0 && most < scenario.together.length) {
-    const claim = text(`at most ${most} of the requests can succeed`, `最多 ${most} 个请求成功`);
-    proposed.responses = { [claim[language]]: `at most ${most} ${status}` };
-  }
-  for (const [claim, condition] of callLimits(config, samples))
-    proposed.calls = { ...proposed.calls, [claim[language]]: condition };
+  const claim = text(`at most ${most} of the requests can succeed`, `最多 ${most} 个请求成功`)[language];
+  const responses = most > 0 && most < scenario.together.length ? { [claim]: `at most ${most} ${status}` } : {};
+  const proposed = { noRows, responses, calls: Object.fromEntries(callLimits(config, samples, language)) };
   if (proposalsOf({ proposed }).length === 0) {
     return [
       text(
@@ -149,22 +150,20 @@ export async function propose(runner: ScenarioRunner, language: Language): Promi
   return save(runner, proposed, outcome ? [{ path: ['outcome'], value: outcome, before: 'scenarios' }] : []);
 }
 
-type Target = Pick<SqlStep, 'server'> & { service?: string };
-
-function targetOf(app: App, { kind, service }: SqlDatabase): Target {
-  const server = kind === sqlServerOf(app, service) ? undefined : (kind as SqlStep['server']);
+function targetOf(app: App, { kind, service }: SqlDatabase): SqlTarget {
+  const server = kind === serviceOf(app.config, service).sqlServer ? undefined : kind;
   return { ...(service && { service }), ...(server && { server }) };
 }
 
 /** A query cannot reach every table of another server, so each is tried on the data that the last serial run left. */
-async function acrossTables(sandbox: AppSandbox, tables: (Table & SampledTable)[]): Promise<(Derived & Target)[]> {
+async function acrossTables(sandbox: AppSandbox, tables: (Table & SampledTable)[]): Promise<(Derived & SqlTarget)[]> {
   const home = (tables.find(({ database }) => database.service === undefined) ?? tables[0])?.database;
   if (!home) return [];
   const qualified = tables.map(({ database, columns, ...table }) => {
     const prefix = database.data === home.data ? '' : `${quoteName(database.name, home.dialect)}.`;
     return { ...table, columns: columns.map((column) => ({ ...column, table: prefix + column.table })) };
   });
-  const usable: (Derived & Target)[] = [];
+  const usable: (Derived & SqlTarget)[] = [];
   for (const one of deriveAllOrNothing(qualified)) {
     const entry = { ...one, ...targetOf(sandbox.app, home) };
     const result = await runQuery(sandbox, entry, [one.name.en], {}).catch((error) => sandbox.log(`${error}`));
@@ -174,14 +173,14 @@ async function acrossTables(sandbox: AppSandbox, tables: (Table & SampledTable)[
 }
 
 /** Limits the calls that may not be safe to repeat. HTTP defines the other methods as idempotent. */
-function* callLimits(config: AppConfig, samples: readonly Sample[]): Generator<[claim: Text, condition: string]> {
-  for (const [service, { routes = {} }] of servicesOf(config)) {
+function* callLimits(config: AppConfig, samples: readonly Sample[], language: Language): Generator<[string, string]> {
+  for (const { name: service, routes = {} } of Object.values(config.services)) {
     for (const [route, { list, find }] of Object.entries(routes)) {
       if (!/^(POST|PATCH) \//i.test(route) || list || find) continue;
       const filter = { route, service, containing: '' };
       const most = Math.max(...samples.map(({ run }) => countedCalls(run.stage, filter, {}).length));
       const claim = text(`${service} accepts at most ${most} ${route}`, `${service} 最多接受 ${most} 次 ${route}`);
-      if (most > 0) yield [claim, `at most ${most} ${route} to ${service}`];
+      if (most > 0) yield [claim[language], `at most ${most} ${route} to ${service}`];
     }
   }
 }
@@ -206,7 +205,7 @@ function requireEffect({ scenario, deployment, baseline, effects }: ScenarioRunn
 }
 
 /** The search can use the proposals even if they cannot be saved. */
-async function save({ scenario, deployment }: ScenarioRunner, proposed: Proposals, more: JsonEdit[]): Promise<Text[]> {
+async function save({ scenario, deployment }: ScenarioRunner, proposed: Invariants, more: JsonEdit[]): Promise<Text[]> {
   const { app } = deployment.sandbox;
   try {
     const current = (await readApp(app.root, app.path)).config;
@@ -219,7 +218,7 @@ async function save({ scenario, deployment }: ScenarioRunner, proposed: Proposal
         ),
       ];
     }
-    await editJsonFile(app.path, [{ path: ['scenarios', scenario, 'proposed'], value: proposed }, ...more]);
+    await editJsonFile(app.path, [{ path: ['scenarios', scenario, 'proposed'], value: asWritten(proposed) }, ...more]);
     // Later errors must point to the new lines.
     Object.assign(app, { json: (await readApp(app.root, app.path)).json });
   } catch (error) {

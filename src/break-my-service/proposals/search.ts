@@ -8,14 +8,13 @@ import type { CaseRun } from '../run/run-case.ts';
 import type { ScenarioRunner } from '../search/scenario-runner.ts';
 import { type SearchLimits, searchScenario } from '../search/search-scenario.ts';
 import { requireSharedSession } from '../search/shared-session.ts';
-import { canFailBuild, proposalsOf } from '../service-file/invariant-lists.ts';
-import type { AppScenario } from '../service-file/schema.ts';
+import type { Scenario } from '../service-file/config.ts';
+import { proposalsOf } from '../service-file/invariant-lists.ts';
 import { describeResponse } from '../system/http.ts';
 
 export async function searchWithProposals(runner: ScenarioRunner, limits: SearchLimits): Promise<AppSearchResult> {
-  const { app, signal } = runner.deployment.sandbox;
-  const { config } = app;
-  const scenario = config.scenarios[runner.scenario] as AppScenario;
+  const { signal } = runner.deployment.sandbox;
+  const scenario = runner.deployment.scenario(runner.scenario);
   runner.behavior.checksProposals = true;
   const first = await searchScenario(runner, limits);
   if (!first.failure && !signal.aborted) {
@@ -26,7 +25,7 @@ export async function searchWithProposals(runner: ScenarioRunner, limits: Search
   const run = first.failure?.run;
   if (proposalsOf(scenario).length === 0 || (run && !run.violation?.proposed)) return result;
   result.notes.unshift(...(run ? outcomeNotes(run) : []), ...reviewNotes(runner, scenario));
-  if (!run || !canFailBuild(config, scenario)) return result;
+  if (!run || !scenario.canFailBuild) return result;
   // The first search stopped early, so a violation of an accepted invariant may remain to be found.
   runner.behavior.checksProposals = false;
   const second = await searchResultOf(runner, await searchScenario(runner, limits), limits.seed);
@@ -50,7 +49,7 @@ function outcomeNotes({ stage, violation }: CaseRun): Text[] {
   ];
 }
 
-function reviewNotes({ deployment }: ScenarioRunner, scenario: AppScenario): Text[] {
+function reviewNotes({ deployment }: ScenarioRunner, scenario: Scenario): Text[] {
   const { file } = deployment.sandbox.app;
   const names = proposalsOf(scenario).map(({ name }) => name);
   return [

@@ -6,9 +6,9 @@ import { isBookkeeping } from '../proposals/measures.ts';
 import type { CaseRun } from '../run/run-case.ts';
 import type { ScenarioRunner } from '../search/scenario-runner.ts';
 import { responsesIn } from '../search/serial-responses.ts';
+import type { HttpRequest } from '../service-file/config.ts';
 import { stringifyExact } from '../service-file/exact-json.ts';
-import { canFailBuild, laterChecks, proposalsOf } from '../service-file/invariant-lists.ts';
-import type { AppRequest, AppScenario } from '../service-file/schema.ts';
+import { proposalsOf } from '../service-file/invariant-lists.ts';
 import { isSql, targetsOf, Writes } from './writes.ts';
 
 const onlyProposed = text('Only proposed invariants were checked.', '只检查了建议的不变量。');
@@ -29,17 +29,15 @@ const oneUser = text(
 const numberQuery = /^SELECT (\* FROM \(SELECT .+ AS (rows|amount)_in_|\S+ FROM .+ (NOT BETWEEN|<>|>) -?[\d$])/;
 
 export function caveatsOf({ scenario: name, deployment, baseline, effects }: ScenarioRunner): Text[] {
-  const { config } = deployment.sandbox.app;
-  const scenario = config.scenarios[name] as AppScenario;
-  const { together, noRows, proposed, commands = {} } = scenario;
+  const scenario = deployment.scenario(name);
+  const { together, noRows, proposed, opaqueChecks, canFailBuild } = scenario;
   const queries = [noRows, proposed?.noRows].flatMap((one) => Object.values(one ?? {}));
-  // A script or a later request can check any data.
-  const isOpaque = Object.keys(commands).length + laterChecks(scenario).length > 0;
+  const isOpaque = opaqueChecks > 0;
   const unread = isOpaque ? [] : effects.unreadTables(queries);
   const names = formatList(unread);
   const caveats = [
-    !canFailBuild(config, scenario) && proposalsOf(scenario).length > 0 && onlyProposed,
-    !isOpaque && queries.every((one) => numberQuery.test(typeof one === 'string' ? one : one.query)) && onlyNumbers,
+    !canFailBuild && proposalsOf(scenario).length > 0 && onlyProposed,
+    !isOpaque && queries.every(({ query }) => numberQuery.test(query)) && onlyNumbers,
     ...new Map(baseline.runs.flatMap(separateCommits).map((one) => [one.en, one])).values(),
     unread.length > 0 && text(`No query checks the changes to ${names.en}.`, `没有查询检查 ${names['zh-cn']} 的改动。`),
     together.length > 1 && responsesIn(baseline.runs).every(({ status = 500 }) => status < 400) && noneRefused,
@@ -71,7 +69,7 @@ const userName =
 const field = /([\w-]+)(?=(?:=|\/|": ?"?)(\$\{.+?\}|[^\s"&,/?{}[]+))/g;
 
 /** The headers decide if they identify anyone. Otherwise, the fields of the paths and the bodies do. */
-export function hasOneUser(together: readonly AppRequest[]): boolean {
+export function hasOneUser(together: readonly HttpRequest[]): boolean {
   const identityIn = (pairs: readonly (readonly unknown[])[]): string =>
     pairs
       .filter(([name, value]) => userName.test(`${name}`) || isCredential(`${name}`, `${value}`))

@@ -33,7 +33,7 @@ export function scopeOf(runner: ScenarioRunner, map: CaseMap): Text[] {
   );
   const responses = serialResponses(baseline.runs);
   const lines = [text(`Serial responses: ${responses}`, `串行运行的响应：${responses}`), ...caveatsOf(runner)];
-  const called = Object.keys(config.services ?? {}).filter((name) => tested.has(name));
+  const called = Object.keys(config.services).filter((name) => tested.has(name));
   if (called.length > 0) {
     const names = formatList([...(faulted ?? []), ...called]);
     lines.push(
@@ -51,12 +51,12 @@ export function scopeOf(runner: ScenarioRunner, map: CaseMap): Text[] {
       ),
     );
   }
-  if (!config.services && deployment.sandbox.isolation.connections.mayCallOut) lines.push(unlistedCalls);
+  if (!config.written.has('services') && deployment.sandbox.isolation.connections.mayCallOut) lines.push(unlistedCalls);
   if (spared?.length) {
     const names = formatList(spared);
     lines.push(text(`Connections to ${names.en} received no faults.`, `与 ${names['zh-cn']} 的连接没有被注入故障。`));
   }
-  if (config.ignore?.length) {
+  if (config.ignore.length > 0) {
     const names = formatList(config.ignore);
     lines.push(
       text(

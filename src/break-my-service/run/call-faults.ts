@@ -1,6 +1,5 @@
 /** The faults that decide whether, when and how often a call is delivered. */
 import { type CallResponse, gatewayError } from '../calls/call.ts';
-import { parseDuration } from '../service-file/syntax.ts';
 import type { AppConnection } from '../system/gateway.ts';
 import type { AppStage, Injected } from './stage.ts';
 import type { Execution } from './trace.ts';
@@ -52,7 +51,7 @@ export const callEffects = {
  */
 function deliverLate(stage: AppStage, step: Execution, send: Send): ReturnType<Send> {
   const { connection, call } = step.command;
-  const { gatewayTimeout } = stage.deployment.sandbox.app.config.services?.[connection.server] ?? {};
+  const { gatewayTimeout } = stage.deployment.config.services[connection.server] ?? {};
   const { promise: response, resolve: respond } = Promise.withResolvers<CallResponse | undefined>();
   const end = stage.trace.fault('late', linkName(connection));
   const stopWaiting = (): void => {
@@ -66,18 +65,15 @@ function deliverLate(stage: AppStage, step: Execution, send: Send): ReturnType<S
     end();
     respond(send());
   };
-  const timer = setTimeout(
-    () => {
-      const isWaiting = stage.awaitsTimeout;
-      stopWaiting();
-      if (gatewayTimeout) return respond(gatewayError(504, 'Gateway Timeout'));
-      if (!isWaiting) return;
-      stage.callerKeptWaiting = true;
-      stage.pauses.splice(stage.pauses.indexOf(release), 1);
-      release();
-    },
-    gatewayTimeout ? parseDuration(gatewayTimeout) : maxCallerTimeout,
-  );
+  const timer = setTimeout(() => {
+    const isWaiting = stage.awaitsTimeout;
+    stopWaiting();
+    if (gatewayTimeout !== undefined) return respond(gatewayError(504, 'Gateway Timeout'));
+    if (!isWaiting) return;
+    stage.callerKeptWaiting = true;
+    stage.pauses.splice(stage.pauses.indexOf(release), 1);
+    release();
+  }, gatewayTimeout ?? maxCallerTimeout);
   stage.delayed = step;
   stage.pauses.push(release);
   void call?.closed.then(stopWaiting);

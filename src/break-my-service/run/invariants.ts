@@ -8,8 +8,8 @@ import type { QueryResult } from '../../servers/core/app-data.ts';
 import { countedCalls } from '../calls/call-counts.ts';
 import { AppFileError } from '../service-file/app-file-error.ts';
 import { callVariablesIn, routesFor } from '../service-file/call-conditions.ts';
+import type { Invariants, Scenario } from '../service-file/config.ts';
 import { stringifyExact } from '../service-file/exact-json.ts';
-import type { AppScenario } from '../service-file/schema.ts';
 import { matchesStatus, parseCallCondition, parseCondition, type ResponseCondition } from '../service-file/syntax.ts';
 import { countVariable, type Variables, variablesIn } from '../service-file/variables.ts';
 import { parsedBody } from '../system/http.ts';
@@ -25,8 +25,7 @@ const limits = { rows: 20, valueLength: 200, bodyForCommands: 4000 } as const;
 interface Context {
   readonly stage: AppStage;
   readonly path: JsonPath;
-  readonly scenario: Pick<AppScenario, 'noRows' | 'responses' | 'calls' | 'commands'>;
-  readonly together: AppScenario['together'];
+  readonly scenario: Invariants & Pick<Scenario, 'commands' | 'together'>;
   readonly variables: Variables;
   /** The last attempt of each request, in the order of `together`. */
   readonly attempts: readonly Attempt[];
@@ -46,7 +45,7 @@ export function finalAttempts({ trace }: AppStage): Attempt[] {
 export async function evaluateInvariants(
   stage: AppStage,
   name: string,
-  scenario: AppScenario,
+  scenario: Scenario,
   saved: RunVariables,
 ): Promise<Violation | undefined> {
   const attempts = finalAttempts(stage);
@@ -67,10 +66,11 @@ export async function evaluateInvariants(
   }
   const check = async (context: Context): Promise<Violation | undefined> =>
     (await queries(context)) ?? conditions(context) ?? calls(context) ?? (await commands(context));
-  const context = { stage, path: ['scenarios', name], scenario, together: scenario.together, variables, attempts };
+  const context = { stage, path: ['scenarios', name], scenario, variables, attempts };
   const violation = (await runAfter(stage, name, both)) ?? (await check(context));
   if (violation || !scenario.proposed || !stage.behavior.checksProposals) return violation;
-  const difference = await check({ ...context, path: [...context.path, 'proposed'], scenario: scenario.proposed });
+  const proposed = { ...scenario, ...scenario.proposed, commands: {} };
+  const difference = await check({ ...context, path: [...context.path, 'proposed'], scenario: proposed });
   return difference && { ...difference, proposed: true };
 }
 
@@ -87,10 +87,9 @@ function tableOf({ columns, rows }: QueryResult): OffendingRows {
 
 async function queries({ stage, path, scenario, variables }: Context): Promise<Violation | undefined> {
   const { sandbox } = stage.deployment;
-  for (const [invariant, entry] of Object.entries(scenario.noRows ?? {})) {
-    const { query, ...target } = typeof entry === 'string' ? { query: entry } : entry;
+  for (const [invariant, entry] of Object.entries(scenario.noRows)) {
     const invalid = (why: Text): AppFileError => new AppFileError(sandbox.app, [...path, 'noRows', invariant], why);
-    const result = await runQuery(sandbox, { query, ...target }, [...path, 'noRows', invariant], variables);
+    const result = await runQuery(sandbox, entry, [...path, 'noRows', invariant], variables);
     const count = result?.rows.length ?? 0;
     if (!result || result.columns.length + count === 0) {
       throw invalid(
@@ -108,7 +107,7 @@ async function queries({ stage, path, scenario, variables }: Context): Promise<V
     const observed = value
       ? text(`the value was ${value}`, `实际值为 ${value}`)
       : text(`the query returned ${count} ${count === 1 ? 'row' : 'rows'}`, `查询返回了 ${count} 行`);
-    return { kind: 'noRows', invariant, query, observed, rows };
+    return { kind: 'noRows', invariant, query: entry.query, observed, rows };
   }
   return undefined;
 }
@@ -121,7 +120,7 @@ export function countMatches({ status, containing }: ResponseCondition, attempts
 
 /** A fault may make any request fail, so a disrupted run is checked only for too many responses below 500. */
 function conditions({ stage: { isDisrupted }, scenario, attempts }: Context): Violation | undefined {
-  for (const [invariant, condition] of Object.entries(scenario.responses ?? {})) {
+  for (const [invariant, condition] of Object.entries(scenario.responses)) {
     const parsed = parseCondition(condition);
     const { min, max, status } = parsed;
     const count = countMatches(parsed, attempts);
@@ -146,7 +145,7 @@ function conditions({ stage: { isDisrupted }, scenario, attempts }: Context): Vi
 }
 
 /** A request that a fault made fail owes no call. One call is still owed if an identical request reported success. */
-function owesCalls({ stage, together, attempts }: Context, min: number): boolean {
+function owesCalls({ stage, scenario: { together }, attempts }: Context, min: number): boolean {
   const contentOf = ({ request }: Attempt): string => JSON.stringify({ ...together[request - 1], name: undefined });
   const successes = attempts.filter(({ response }) => (response?.status ?? 500) < 400);
   if (!stage.isDisrupted || successes.length === attempts.length) return true;
@@ -156,7 +155,7 @@ function owesCalls({ stage, together, attempts }: Context, min: number): boolean
 function calls(context: Context): Violation | undefined {
   const { stage, scenario, variables } = context;
   const { app, credentials } = stage.deployment.sandbox;
-  for (const [invariant, condition] of Object.entries(scenario.calls ?? {})) {
+  for (const [invariant, condition] of Object.entries(scenario.calls)) {
     const parsed = parseCallCondition(condition);
     const counted = countedCalls(stage, parsed, variables);
     const count = counted.length;
@@ -191,7 +190,7 @@ async function commands({
   variables,
   attempts,
 }: Context): Promise<Violation | undefined> {
-  for (const [invariant, command] of Object.entries(scenario.commands ?? {})) {
+  for (const [invariant, command] of Object.entries(scenario.commands)) {
     const responses = attempts.map(({ response }) =>
       response?.status
         ? {

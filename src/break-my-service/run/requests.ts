@@ -2,17 +2,10 @@
 
 import { text } from '../../common/protocol/text.ts';
 import { abbreviateText } from '../../inspector/abbreviate.ts';
-import type { AppRequest } from '../service-file/schema.ts';
-import { parseDuration } from '../service-file/syntax.ts';
+import type { HttpRequest } from '../service-file/config.ts';
 import { instanceNames } from '../system/deployment.ts';
 import { isToServer } from '../system/gateway.ts';
-import {
-  defaultRequestTimeout,
-  describeResponse,
-  type Exchange,
-  type HttpResponse,
-  startRequest,
-} from '../system/http.ts';
+import { describeResponse, type Exchange, type HttpResponse, startRequest } from '../system/http.ts';
 import { withOutcome } from '../system/outcome.ts';
 import type { ServiceProcess } from '../system/service-process.ts';
 import type { RunVariables } from './setup.ts';
@@ -38,12 +31,12 @@ export class Requests {
   /** The processes that are still working on a request that timed out. */
   readonly stuck = new Set<ServiceProcess>();
   readonly #stage: AppStage;
-  readonly #definitions: readonly AppRequest[];
+  readonly #definitions: readonly HttpRequest[];
   readonly #variables: RunVariables;
   readonly #open = new Map<Attempt, Exchange & { readonly instance: ServiceProcess }>();
   #rescues = 0;
 
-  constructor(stage: AppStage, definitions: readonly AppRequest[], variables: RunVariables) {
+  constructor(stage: AppStage, definitions: readonly HttpRequest[], variables: RunVariables) {
     this.#stage = stage;
     this.#definitions = definitions;
     this.#variables = variables;
@@ -60,14 +53,14 @@ export class Requests {
     const load = (one: ServiceProcess): number =>
       [...this.#open].reduce((sum, [{ resumed }, { instance }]) => sum + (instance === one ? (resumed ? 2 : 1) : 0), 0);
     const instance = load(other) < load(next) ? other : next;
-    const definition = this.#definitions[request - 1] as AppRequest;
+    const definition = this.#definitions[request - 1] as HttpRequest;
     const attempt = trace.beginAttempt(request, definition, instance.gateway);
     const exchange = startRequest(instance, definition, this.#variables[instance.name === 'B' ? 'B' : 'A']);
     this.#open.set(attempt, { ...exchange, instance });
     void exchange.response.then((response) => {
       trace.endAttempt(
         attempt,
-        withOutcome(response, deployment.sandbox.app.config.outcome, this.#stage.hasFailedCommand(attempt)),
+        withOutcome(response, deployment.config.outcome, this.#stage.hasFailedCommand(attempt)),
       );
       this.#stage.wake();
     });
@@ -103,7 +96,7 @@ export class Requests {
   async #ended(attempt: Attempt, response: HttpResponse, instance: ServiceProcess): Promise<void> {
     const stage = this.#stage;
     const { request } = attempt;
-    const { retry, mayRefuse } = this.#definitions[request - 1] as AppRequest;
+    const { retry, mayRefuse } = this.#definitions[request - 1] as HttpRequest;
     const { status } = response;
     const { operation } = attempt.invoke;
     this.#open.delete(attempt);
@@ -168,11 +161,11 @@ export class Requests {
 
   #enforceTimeout(running: readonly Attempt[]): void {
     const { trace, warnings, deployment } = this.#stage;
-    const limit = deployment.sandbox.app.config.requestTimeout ?? defaultRequestTimeout;
+    const { requestTimeout, requestTimeoutLabel: limit } = deployment.config;
     for (const attempt of running) {
       const { invoke, step } = attempt;
       const exchange = this.#open.get(attempt);
-      if (!exchange || trace.now() - Math.max(invoke.time, this.#stage.heldAt) < parseDuration(limit) * 1e6) continue;
+      if (!exchange || trace.now() - Math.max(invoke.time, this.#stage.heldAt) < requestTimeout * 1e6) continue;
       exchange.cancel('timeout');
       this.stuck.add(exchange.instance);
       const message = text(

@@ -6,7 +6,6 @@ import type { Verdict } from '../../common/protocol/history.ts';
 import { type PlanSteps, runCheckers, runWorkload } from '../../engine/plan.ts';
 import { measureLoad } from '../../engine/scheduling/machine-load.ts';
 import { requireAnswered } from '../calls/double-check.ts';
-import type { AppScenario } from '../service-file/schema.ts';
 import type { Deployment } from '../system/deployment.ts';
 import { type TableChanges, watchTables } from '../system/table-changes.ts';
 import type { Behavior } from './behavior.ts';
@@ -55,13 +54,13 @@ export function runCase(
   { purpose, mayUseSpare = false, lingers }: RunMode,
 ): Promise<CaseRun> {
   const { app, signal } = deployment.sandbox;
-  const scenario = app.config.scenarios[planned.scenario] as AppScenario;
+  const scenario = deployment.scenario(planned.scenario);
   signal.throwIfAborted();
   const run = deployment.withCleanState(async () => {
     const release = behavior.holdsPolls ? holdPolls(deployment, behavior) : undefined;
     const variables = planned.order.length > 0 ? await runSetup(deployment, planned.scenario) : { A: {}, B: {} };
     // A setup request may still release a lock after it has responded.
-    if (scenario.before && (purpose || behavior.reaction > 0)) await delay(20);
+    if (scenario.before.length > 0 && (purpose || behavior.reaction > 0)) await delay(20);
     await behavior.beforeRequests?.();
     const changes =
       purpose === 'observe' && planned.order.length > 0 ? await watchTables(deployment.sandbox) : undefined;
@@ -86,7 +85,7 @@ export function runCase(
       warnings = stage.warnings.finish(stage.injected.map(({ fault }) => fault));
     }
     for (const instance of workload.requests.stuck) await instance.stop();
-    const forbidden = warnings.find(({ name }) => app.config.failOn?.some((one) => one === name || one === 'warnings'));
+    const forbidden = warnings.find(({ name }) => app.config.failOn.includes(name));
     const violation: Violation | undefined =
       forbidden && (!workload.violation || workload.violation.proposed)
         ? { kind: 'failOn', invariant: forbidden.name, observed: forbidden.message }

@@ -5,12 +5,11 @@ import { unlessAborted } from '../../common/platform/timeouts.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
 import { abbreviateText } from '../../inspector/abbreviate.ts';
 import { AppFileError } from '../service-file/app-file-error.ts';
+import type { HttpRequest, Step } from '../service-file/config.ts';
 import { stringifyExact } from '../service-file/exact-json.ts';
-import type { AppRequest, ScenarioStep } from '../service-file/schema.ts';
-import { parseDuration, splitCommand } from '../service-file/syntax.ts';
 import { expandJson } from '../service-file/variables.ts';
 import { type Deployment, instanceNames } from '../system/deployment.ts';
-import { defaultRequestTimeout, describeResponse, type HttpResponse, select, send } from '../system/http.ts';
+import { describeResponse, type HttpResponse, select, send } from '../system/http.ts';
 import { matches, withOutcome } from '../system/outcome.ts';
 import { runSqlFile } from '../system/prepare.ts';
 import { explainRejection } from '../system/server-errors.ts';
@@ -53,7 +52,7 @@ export async function runSetup(deployment: Deployment, scenario: string): Promis
   const variables = { A: { run }, B: { run } };
   const errors = deployment.processes.map(({ gateway }) => gateway.errors);
   const began = performance.now();
-  for (const [i, step] of (app.config.scenarios[scenario]?.before ?? []).entries()) {
+  for (const [i, step] of deployment.scenario(scenario).before.entries()) {
     const path = ['scenarios', scenario, 'before', i];
     if ('sql' in step) {
       await runSqlFile(deployment.sandbox, step, path);
@@ -76,7 +75,7 @@ export async function runAfter(
   scenario: string,
   variables: RunVariables,
 ): Promise<Violation | undefined> {
-  for (const [i, step] of (deployment.sandbox.app.config.scenarios[scenario]?.after ?? []).entries()) {
+  for (const [i, step] of deployment.scenario(scenario).after.entries()) {
     const path = ['scenarios', scenario, 'after', i];
     const failure = await runStep(deployment, step, path, variables, isDamaged ? attemptsAfterFault : 1);
     if (!failure) continue;
@@ -93,19 +92,17 @@ export async function runAfter(
 }
 
 /** Returns the name under which a finding reports the failure of an `after` step. */
-export const nameOf = ({ sandbox }: Deployment, step: ScenarioStep): string =>
+export const nameOf = ({ sandbox }: Deployment, step: Step): string =>
   step.name ?? sandbox.credentials.text(labelOf(step));
 
-function labelOf(step: ScenarioStep): string {
+function labelOf(step: Step): string {
   if ('send' in step) return step.service ? `${step.send} (${step.service})` : step.send;
-  return splitCommand('run' in step ? step.run : step.redis)
-    .slice(0, 2)
-    .join(' ');
+  return ('run' in step ? step.run : step.redis).slice(0, 2).join(' ');
 }
 
 async function runStep(
   deployment: Deployment,
-  step: ScenarioStep,
+  step: Step,
   path: JsonPath,
   variables: RunVariables,
   attempts: number,
@@ -113,14 +110,14 @@ async function runStep(
   const [a, b] = instanceNames.map((name) => deployment.named(name)) as [ServiceProcess, ServiceProcess];
   const failure = await runOn(deployment, a, step, path, variables.A, attempts);
   if (!failure && step.perInstance && b !== a) return runOn(deployment, b, step, path, variables.B, attempts);
-  for (const name of Object.keys(step.save ?? {})) variables.B[name] = variables.A[name];
+  for (const name of Object.keys(step.save)) variables.B[name] = variables.A[name];
   return failure;
 }
 
 async function runOn(
   deployment: Deployment,
   instance: ServiceProcess,
-  step: ScenarioStep,
+  step: Step,
   path: JsonPath,
   variables: Saved,
   attempts: number,
@@ -131,7 +128,7 @@ async function runOn(
     ? request(deployment, instance, step, usable, attempts)
     : command(deployment, step, path, { ...usable, port: instance.port }));
   if (failure) return failure;
-  for (const [name, selector] of Object.entries(step.save ?? {})) {
+  for (const [name, selector] of Object.entries(step.save)) {
     variables[name] = read(selector);
     deployment.sandbox.credentials.saved(name, selector, variables[name]);
     if (variables[name] !== undefined) continue;
@@ -144,7 +141,7 @@ async function runOn(
     );
     return { why, next: 'redis' in step ? next : undefined, field: ['save', name] };
   }
-  for (const [selector, template] of Object.entries(step.expect ?? {})) {
+  for (const [selector, template] of Object.entries(step.expect)) {
     const [value, expected] = [read(selector), expandJson(template, variables) as typeof template];
     if (matches(value, expected)) continue;
     deployment.sandbox.credentials.saved('', selector, value);
@@ -161,24 +158,24 @@ async function runOn(
 async function request(
   deployment: Deployment,
   instance: ServiceProcess,
-  step: AppRequest,
+  step: Step & HttpRequest,
   saved: Saved,
   attempts: number,
 ): Promise<StepResult> {
-  const { app, signal, directory } = deployment.sandbox;
-  const limit = parseDuration(app.config.requestTimeout ?? defaultRequestTimeout);
+  const { signal, directory } = deployment.sandbox;
+  const { requestTimeout: limit, outcome } = deployment.config;
   const { service } = step;
   const received = await unlessAborted(
     signal,
     send(service ? directory.target(service) : instance, step, limit, saved),
   );
   // The `outcome` rule describes only the main service's responses.
-  const response = service ? received : withOutcome(received, app.config.outcome);
+  const response = service ? received : withOutcome(received, outcome);
   const { status } = response;
   const isServerError = (status ?? 500) >= 500;
   if (isServerError && attempts > 1) return request(deployment, instance, step, saved, attempts - 1);
   const result = { read: (selector: string): unknown => select(response, selector), shown: describeResponse(response) };
-  if (status !== undefined && (status < 400 || step.mayRefuse?.includes(status) || step.expect?.status)) return result;
+  if (status !== undefined && (status < 400 || step.mayRefuse?.includes(status) || step.expect.status)) return result;
   const why = text(`${labelOf(step)} failed (${result.shown})`, `${labelOf(step)} 失败（${result.shown}）`);
   const next = text(
     'Correct the request, or add the data that it needs to "prepare".',
@@ -190,7 +187,7 @@ async function request(
 
 async function command(
   deployment: Deployment,
-  step: Exclude<ScenarioStep, AppRequest>,
+  step: Exclude<Step, HttpRequest>,
   path: JsonPath,
   variables: Script['variables'],
 ): Promise<StepResult> {

@@ -7,7 +7,6 @@ import { wholeSystem } from '../../common/protocol/time-skips.ts';
 import { commandText } from '../../servers/instrumentation/crash-points.ts';
 import type { DecodedReply } from '../../servers/instrumentation/wire/decoder.ts';
 import type { Call } from '../calls/call.ts';
-import { parseDuration } from '../service-file/syntax.ts';
 import type { Deployment } from '../system/deployment.ts';
 import { type AppCommand, type AppConnection, type Interceptor, isToServer } from '../system/gateway.ts';
 import type { ServiceProcess } from '../system/service-process.ts';
@@ -63,12 +62,11 @@ export class AppStage implements Interceptor {
   #wake: (() => void) | undefined;
 
   constructor(deployment: Deployment, behavior: Behavior, mayUseSpare: boolean) {
-    const { config } = deployment.sandbox.app;
     this.deployment = deployment;
     this.behavior = behavior;
-    this.trace = new Trace(behavior, config.ignore);
+    this.trace = new Trace(behavior, deployment.config.ignore);
     this.warnings = new RunWarnings(deployment, () => this.trace.now());
-    this.skips = (config.skipTime ?? []).map(parseDuration);
+    this.skips = deployment.config.skipTime;
     this.#mayUseSpare = mayUseSpare;
   }
 

@@ -8,7 +8,7 @@ import { withoutCredentials } from '../../common/redaction/http-credentials.ts';
 import { toHistoryValue } from '../../servers/instrumentation/recorded-values.ts';
 import type { DecodedReply } from '../../servers/instrumentation/wire/decoder.ts';
 import { type Callee, type CallResponse, replayHeader } from '../calls/call.ts';
-import type { AppRequest } from '../service-file/schema.ts';
+import type { HttpRequest } from '../service-file/config.ts';
 import { type AppCommand, type Gateway, replyOf } from '../system/gateway.ts';
 import { type HttpResponse, parsedBody } from '../system/http.ts';
 import { isEmptyReply } from '../system/statements.ts';
@@ -127,7 +127,7 @@ export class Trace {
   }
 
   /** Headers are not recorded, because they often contain credentials. */
-  beginAttempt(request: number, { name, send, json, form, body }: AppRequest, gateway: Gateway): Attempt {
+  beginAttempt(request: number, { name, send, json, form, body }: HttpRequest, gateway: Gateway): Attempt {
     const invoke = this.#invoke({
       process: gateway.client.id,
       operation: name ?? withoutCredentials(send),

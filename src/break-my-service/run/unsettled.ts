@@ -8,7 +8,7 @@ export function mayBeUnsettled({ trace, behavior, deployment }: AppStage, violat
   if (!violation) return false;
   if (trace.attempts.some(({ response }) => response?.status === undefined && response?.body === 'timeout'))
     return true;
-  const { settle, workers } = deployment.sandbox.app.config;
-  const hasBackground = behavior.reaction > 0 || settle !== undefined || workers !== undefined;
+  const { written } = deployment.config;
+  const hasBackground = behavior.reaction > 0 || written.has('settle') || written.has('workers');
   return hasBackground && !isFinal(violation) && !backgroundRace(trace);
 }

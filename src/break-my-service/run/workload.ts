@@ -2,17 +2,13 @@
 
 import type { AppCase } from '../../common/protocol/app/cases.ts';
 import { checkObserver } from '../calls/call-counts.ts';
-import type { AppConfig, AppScenario } from '../service-file/schema.ts';
-import { parseDuration } from '../service-file/syntax.ts';
+import type { AppConfig, Scenario } from '../service-file/config.ts';
 import { isFinal, type Violation } from './checker.ts';
 import { evaluateInvariants } from './invariants.ts';
 import { Requests } from './requests.ts';
 import type { RunVariables } from './setup.ts';
 import { type AppStage, failsCommand } from './stage.ts';
 import type { Trace } from './trace.ts';
-
-/** Returns the longest time that background work may need, in milliseconds. */
-export const settleTime = ({ settle = '1s' }: AppConfig): number => parseDuration(settle);
 
 /** The time between the requests of an observed run, in which a request's last commands arrive. In milliseconds. */
 const observedGap = 50;
@@ -23,16 +19,16 @@ export class Workload {
   readonly requests: Requests;
   violation: Violation | undefined;
   readonly #stage: AppStage;
-  readonly #scenario: AppScenario;
+  readonly #scenario: Scenario;
   readonly #variables: RunVariables;
   readonly #config: AppConfig;
 
-  constructor(stage: AppStage, scenario: AppScenario, variables: RunVariables) {
+  constructor(stage: AppStage, scenario: Scenario, variables: RunVariables) {
     this.requests = new Requests(stage, scenario.together, variables);
     this.#stage = stage;
     this.#scenario = scenario;
     this.#variables = variables;
-    this.#config = stage.deployment.sandbox.app.config;
+    this.#config = stage.deployment.config;
   }
 
   /**
@@ -49,7 +45,7 @@ export class Workload {
       requests.resume();
       await requests.advance();
     }
-    const longest = settleTime(this.#config);
+    const longest = this.#config.settle;
     do {
       while (stage.pauses.length > 0) {
         const isLate = stage.injected.some(({ fault }) => fault.fault === 'late-request');
@@ -76,7 +72,8 @@ export class Workload {
       stage.deployment.observer = stage;
     };
     await evaluate();
-    const hasBackground = stage.behavior.reaction > 0 || this.#config.settle !== undefined || this.#config.workers;
+    const hasBackground =
+      stage.behavior.reaction > 0 || this.#config.written.has('settle') || this.#config.written.has('workers');
     if (!hasBackground && !this.#hasFailedCall()) return;
     const hasWaited = !stage.isDisrupted && stage.behavior.reaction >= longest;
     const further = hasWaited ? Math.min(longest, secondChance) : longest;
@@ -101,14 +98,14 @@ export class Workload {
   /** Returns whether a fault may have started background work that fault-free runs do not show, such as a retry. */
   #mayRecover(): boolean {
     const { behavior, injected, isDisrupted } = this.#stage;
-    if (behavior.polls.size > 0 || this.#config.workers) return isDisrupted;
-    const hasTimers = behavior.reaction > 0 || this.#config.settle !== undefined;
+    if (behavior.polls.size > 0 || this.#config.written.has('workers')) return isDisrupted;
+    const hasTimers = behavior.reaction > 0 || this.#config.written.has('settle');
     if (this.#hasFailedCall()) return hasTimers;
     return hasTimers && injected.some(({ fault, step }) => fault.error || (failsCommand(fault) && step.isDurable));
   }
 
   /** Waits for at least `least` milliseconds, and until background work is quiet or `most` have passed. */
-  async #settle(least: number, most = settleTime(this.#config)): Promise<void> {
+  async #settle(least: number, most = this.#config.settle): Promise<void> {
     const stage = this.#stage;
     const { trace, behavior } = stage;
     const began = trace.now();

@@ -7,8 +7,8 @@ import { finalAttempts } from '../run/invariants.ts';
 import type { CaseRun, RunMode } from '../run/run-case.ts';
 import type { Execution } from '../run/trace.ts';
 import { AppFileError } from '../service-file/app-file-error.ts';
+import type { HttpRequest } from '../service-file/config.ts';
 import type { App } from '../service-file/read.ts';
-import type { AppRequest } from '../service-file/schema.ts';
 import { describeResponse } from '../system/http.ts';
 import { hasOutcome } from '../system/outcome.ts';
 import { learnBackground, learnLeases, learnPace } from './learn.ts';
@@ -24,7 +24,7 @@ export interface Baseline {
 }
 
 /** Returns the position of the first request that is identical to the given one, apart from its name. */
-export function firstEqual(together: readonly AppRequest[], request: number): number {
+export function firstEqual(together: readonly HttpRequest[], request: number): number {
   const keys = together.map((one) => JSON.stringify({ ...one, name: undefined }));
   return keys.indexOf(keys[request - 1] ?? '') + 1;
 }
@@ -116,8 +116,8 @@ async function requirePoints(
 }
 
 /** Returns the requests that got an error status that is not listed in `mayRefuse`. */
-function refusedIn({ config }: App, { stage, planned }: CaseRun): number[] {
-  const together = config.scenarios[planned.scenario]?.together ?? [];
+function refusedIn({ stage, planned }: CaseRun): number[] {
+  const { together } = stage.deployment.scenario(planned.scenario);
   return finalAttempts(stage).flatMap(({ request, response: { status = 500 } = {} }) =>
     status >= 400 && !together[request - 1]?.mayRefuse?.includes(status) ? request : [],
   );
@@ -127,10 +127,10 @@ function refusedIn({ config }: App, { stage, planned }: CaseRun): number[] {
 export function baselineNotes(app: App, { runs }: Baseline): Text[] {
   const [first] = runs;
   if (!first) return [];
-  const { together = [] } = app.config.scenarios[first.planned.scenario] ?? {};
+  const { together } = first.stage.deployment.scenario(first.planned.scenario);
   const notes = finalAttempts(first.stage).flatMap(({ request, invoke, response, step }) => {
     const isAlwaysRefused =
-      firstEqual(together, request) === request && runs.every((run) => refusedIn(app, run).includes(request));
+      firstEqual(together, request) === request && runs.every((run) => refusedIn(run).includes(request));
     const result = response && describeResponse(response);
     if (!isAlwaysRefused && step) return [];
     return text(

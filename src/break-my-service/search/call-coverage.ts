@@ -4,7 +4,7 @@ import { formatList } from '../../engine/checkers/core/message-formatting.ts';
 import { maxCallerTimeout } from '../run/call-faults.ts';
 import type { CaseRun } from '../run/run-case.ts';
 import { type Execution, pointKey } from '../run/trace.ts';
-import type { AppConfig } from '../service-file/schema.ts';
+import type { AppConfig } from '../service-file/config.ts';
 import { firstEqual } from './baseline.ts';
 
 /** Returns a name that is equal for the same call from different instances. */
@@ -59,7 +59,7 @@ export class CallCoverage {
   }
 
   /** @param tested the servers and services at which a fault was injected */
-  limits({ services = {} }: AppConfig, tested: ReadonlySet<string | undefined>): Text[] {
+  limits({ services }: AppConfig, tested: ReadonlySet<string | undefined>): Text[] {
     const about = (names: readonly string[], sentence: (en: string, zh: string) => Text): Text[] =>
       names.length > 0 ? [sentence(formatList(names).en, formatList(names)['zh-cn'])] : [];
     const spared = Object.keys(services).filter(
@@ -100,7 +100,7 @@ export class CallCoverage {
   }
 
   #recordPoints({ planned, stage: { trace, injected, deployment } }: CaseRun): void {
-    const together = deployment.sandbox.app.config.scenarios[planned.scenario]?.together ?? [];
+    const together = deployment.scenario(planned.scenario).together;
     const untested = new Set<Execution | undefined>();
     for (const step of trace.steps) {
       const { before, attempt, within, command } = step;

@@ -1,12 +1,6 @@
 /** Plans the fault cases at a scenario's injection points, and tracks their outcomes for the gutter map. */
 
-import {
-  type AppCase,
-  type AppFault,
-  type AppFaultKind,
-  type AppPoint,
-  defaultAppFaults,
-} from '../../common/protocol/app/cases.ts';
+import type { AppCase, AppFault, AppFaultKind, AppPoint } from '../../common/protocol/app/cases.ts';
 import { backgroundOperation } from '../../common/protocol/app/evidence.ts';
 import {
   type FaultCaseId,
@@ -21,8 +15,6 @@ import { callEffects } from '../run/call-faults.ts';
 import { type CaseRun, isReached } from '../run/run-case.ts';
 import type { Injected } from '../run/stage.ts';
 import { type Execution, pointKey } from '../run/trace.ts';
-import type { AppScenario } from '../service-file/schema.ts';
-import { parseDuration } from '../service-file/syntax.ts';
 import { firstEqual } from './baseline.ts';
 import { CallCoverage } from './call-coverage.ts';
 import { EquivalentPauses, snapshotReads } from './equivalent-pauses.ts';
@@ -68,15 +60,15 @@ export class CaseMap {
 
   /** @param kinds overrides the service file's `faults` */
   constructor(runner: ScenarioRunner, kinds?: readonly AppFaultKind[]) {
-    const { config } = runner.deployment.sandbox.app;
+    const { config } = runner.deployment;
     const { runs, leases } = runner.baseline;
-    const scenario = config.scenarios[runner.scenario] as AppScenario;
+    const scenario = runner.deployment.scenario(runner.scenario);
     const hasBackground = runner.behavior.reaction > 0;
     this.#runner = runner;
     this.calls = new CallCoverage(runs);
-    this.kinds = kinds ?? scenario.faults ?? config.faults ?? defaultAppFaults;
+    this.kinds = kinds ?? scenario.faults;
     this.#equivalent = new EquivalentPauses(runs, runner.catalogs);
-    this.#hasScripts = Object.keys(scenario.commands ?? {}).length > 0 || !!scenario.after?.some((one) => 'run' in one);
+    this.#hasScripts = Object.keys(scenario.commands).length > 0 || scenario.after.some((one) => 'run' in one);
     const steps = runs.flatMap((run) => {
       const rankOf = faultRanks(run, runs, scenario, runner.catalogs);
       return run.stage.trace.steps.map((step) => ({ planned: run.planned, step, rankOf }));
@@ -97,8 +89,8 @@ export class CaseMap {
       } = step;
       if (!after || (!after.request && after.occurrence > maxBackgroundOccurrence)) continue;
       const request = after.request && firstEqual(scenario.together, after.request);
-      const own = config.services?.[call ? connection.server : (after.service ?? '')]?.faults;
-      const allowed = own?.filter((kind) => (kinds ?? scenario.faults)?.includes(kind) ?? true) ?? this.kinds;
+      const own = config.services[call ? connection.server : (after.service ?? '')]?.faults;
+      const allowed = own?.filter((kind) => (kinds ?? scenario.allowedFaults).includes(kind)) ?? this.kinds;
       const add = (point: AppPoint, faults: readonly Variant[]): void =>
         this.#add(
           pointKey({ ...point, request }),
@@ -109,7 +101,7 @@ export class CaseMap {
         );
       const canBeOvertaken = hasBackground || after.request !== planned.order.at(-1);
       const pause = canBeOvertaken ? [{ fault: 'pause' } as const] : [];
-      const skips = config.skipTime?.map(parseDuration) ?? [leases.get(step) ?? []].flat();
+      const skips = config.written.has('skipTime') ? config.skipTime : [leases.get(step) ?? []].flat();
       // Between two durable writes, every crash leaves the same data. The first and last moments differ only in what
       // the service has told its callers and outside services, so both are tested.
       const crash = isDurable || (call && !this.#isVisible(step)) ? [{ fault: 'crash' } as const] : [];
@@ -129,7 +121,7 @@ export class CaseMap {
   /** Whether requests may affect each other between their commands, so that no two pauses are known to be equivalent. */
   get hasOutsideState(): boolean {
     const { app, isolation } = this.#runner.deployment.sandbox;
-    return this.#hasScripts || app.config.services !== undefined || isolation.connections.mayCallOut;
+    return this.#hasScripts || app.config.written.has('services') || isolation.connections.mayCallOut;
   }
 
   /** Returns whether a case need not run, because it is equivalent to one that passed, or its caller never gives up. */
@@ -137,7 +129,7 @@ export class CaseMap {
     const entry = this.#entries.get(planned);
     if (entry?.fault.fault === 'late-request')
       return entry.result.outcome === 'untried' && this.calls.isAwaited(entry.step);
-    if (this.isSmall || this.hasOutsideState || this.#runner.deployment.sandbox.app.config.allPauses) return false;
+    if (this.isSmall || this.hasOutsideState || this.#runner.deployment.config.allPauses) return false;
     return entry?.result.outcome === 'untried' && this.#equivalent.has(planned);
   }
 

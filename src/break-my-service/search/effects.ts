@@ -8,11 +8,10 @@ import type { CaseRun } from '../run/run-case.ts';
 import type { Execution } from '../run/trace.ts';
 import { AppFileError } from '../service-file/app-file-error.ts';
 import { callVariablesIn, routesFor } from '../service-file/call-conditions.ts';
-import { canFailBuild, laterChecks, usesLaterRead } from '../service-file/invariant-lists.ts';
+import type { Invariants, Query, Scenario } from '../service-file/config.ts';
+import { usesLaterRead } from '../service-file/invariant-lists.ts';
 import type { App } from '../service-file/read.ts';
-import type { AppScenario, Proposals } from '../service-file/schema.ts';
 import { parseCallCondition, parseCondition } from '../service-file/syntax.ts';
-import type { SqlTarget } from '../system/databases.ts';
 import { isEmptyReply } from '../system/statements.ts';
 import { namedIn, splitTableName, type TableChanges, tableName } from '../system/table-changes.ts';
 import { NearMisses } from './near-misses.ts';
@@ -26,12 +25,10 @@ interface Untested {
   readonly mayBeIntended?: boolean;
 }
 
-type Query = NonNullable<Proposals['noRows']>[string];
-
 export class Effects {
   readonly #app: App;
   readonly #name: string;
-  readonly #scenario: AppScenario;
+  readonly #scenario: Scenario;
   /** The names of the tables that a run changed, in lowercase. */
   readonly #written = new Set<string>();
   /** The response conditions that have matched a response. */
@@ -48,7 +45,7 @@ export class Effects {
   constructor(app: App, scenario: string) {
     this.#app = app;
     this.#name = scenario;
-    this.#scenario = app.config.scenarios[scenario] as AppScenario;
+    this.#scenario = app.config.scenarios[scenario] as Scenario;
     this.#nearMisses = new NearMisses(app.config);
   }
 
@@ -58,7 +55,7 @@ export class Effects {
 
   /** Returns the changed tables that none of the queries can read. */
   unreadTables(queries: readonly Query[]): string[] {
-    const read = queries.map((one) => namedIn(this.#app, typeof one === 'string' ? { query: one } : one, this.#schema));
+    const read = queries.map((one) => namedIn(this.#app, one, this.#schema));
     if (read.some(({ derived }) => derived.length > 0)) return [];
     return [...this.#written].filter((name) => !read.some(({ tables }) => tables.includes(name))).sort();
   }
@@ -94,12 +91,11 @@ export class Effects {
    * @throws AppFileError if the runs changed none of the data that the invariants, or the required one, concern.
    */
   requireTested(serial: readonly CaseRun[], required?: string): Text[] {
-    const { together, commands = {} } = this.#scenario;
-    const { noRows = {}, responses = {}, calls = {} } = this.#decisive;
-    const checks = Object.keys(commands).length + laterChecks(this.#scenario).length;
+    const { together, opaqueChecks: checks, proposed } = this.#scenario;
+    const { noRows, responses, calls } = this.#decisive;
     const limits = Object.entries(responses).filter(([, condition]) => limitsSuccesses(condition));
     const untested = this.#untested(this.#decisive);
-    const own = [this.#scenario, this.#scenario.proposed ?? {}]
+    const own = [this.#scenario, ...(proposed ? [proposed] : [])]
       .flatMap((invariants) => this.#untested(invariants))
       .find(({ path, mayBeIntended }) => path[1] === required && !mayBeIntended);
     if (own) throw this.#error(own.path, own.why, serial);
@@ -124,22 +120,22 @@ export class Effects {
   }
 
   /** The invariants that a pass rests on. Proposals do not make up for accepted invariants that test nothing. */
-  get #decisive(): Proposals {
-    return (!canFailBuild(this.#app.config, this.#scenario) && this.#scenario.proposed) || this.#scenario;
+  get #decisive(): Invariants {
+    return (!this.#scenario.canFailBuild && this.#scenario.proposed) || this.#scenario;
   }
 
   get #mistyped(): Text[] {
-    const { proposed: _, ...invariants }: Partial<AppScenario> = this.#decisive;
+    const { proposed: _, ...invariants }: Invariants & Partial<Scenario> = this.#decisive;
     return this.#nearMisses.notes(invariants, new Set([...this.#matched, ...this.#matchedCalls]));
   }
 
-  #untested({ noRows = {}, responses = {}, calls = {} }: Proposals): Untested[] {
+  #untested({ noRows, responses, calls }: Invariants): Untested[] {
     return [
       ...Object.entries(noRows).flatMap(([name, entry]) => {
-        const { query, ...target } = typeof entry === 'string' ? { query: entry } : entry;
+        const { query } = entry;
         const counts = callVariablesIn(query).map(([variable]) => variable);
         if (usesLaterRead(this.#scenario, query) || counts.some((one) => this.#matchedCalls.has(one))) return [];
-        return this.#unwritten(name, { query, ...target }, counts.length > 0);
+        return this.#unwritten(name, entry, counts.length > 0);
       }),
       ...Object.entries(responses).flatMap(([name, condition]) =>
         limitsSuccesses(condition) && !this.#matched.has(condition) ? unmatched(name) : [],
@@ -160,7 +156,7 @@ export class Effects {
     return [{ path, why, mayBeIntended: forbids }];
   }
 
-  #unwritten(name: string, entry: SqlTarget & { readonly query: string }, countsCalls: boolean): Untested[] {
+  #unwritten(name: string, entry: Query, countsCalls: boolean): Untested[] {
     const { tables, derived } = namedIn(this.#app, entry, this.#schema);
     const isWritten =
       tables.some((table) => this.#written.has(table)) || (derived.length > 0 && this.#written.size > 0);

@@ -2,7 +2,7 @@
 import type { CaseRun } from '../run/run-case.ts';
 import type { Injected } from '../run/stage.ts';
 import type { Execution } from '../run/trace.ts';
-import type { AppScenario } from '../service-file/schema.ts';
+import type { Scenario } from '../service-file/config.ts';
 import { type Catalogs, conflicts, footprintOf } from './footprint.ts';
 
 const isWrite = ({ command: { statement } }: Execution): boolean =>
@@ -13,10 +13,10 @@ const subjectsOf = ({ command }: Execution): readonly string[] => command.statem
 export function faultRanks(
   { stage: { trace } }: CaseRun,
   serial: readonly CaseRun[],
-  { noRows, proposed }: AppScenario,
+  { noRows, proposed }: Scenario,
   catalogs: Catalogs,
 ): (injected: Injected) => number {
-  const queries = JSON.stringify(Object.values({ ...noRows, ...proposed?.noRows }));
+  const queries = JSON.stringify(Object.values({ ...noRows, ...proposed?.noRows }).map(({ query }) => query));
   const checked = new Set(queries.toLowerCase().match(/[\p{L}\w$]+/gu));
   const all = serial.flatMap(({ stage }) => stage.trace.steps);
   const written = footprintOf(all.filter(isWrite), catalogs);

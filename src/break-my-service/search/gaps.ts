@@ -1,15 +1,14 @@
 /** Collects the reasons why a search without a failure still does not count as a pass. */
 
 import type { TestedCase } from '../../common/protocol/app/cases.ts';
-import { appWarningNames } from '../../common/protocol/app/results.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
 import { redact } from '../../common/redaction/process-secrets.ts';
 import { finalAttempts } from '../run/invariants.ts';
 import type { CaseRun } from '../run/run-case.ts';
 import { nameOf } from '../run/setup.ts';
-import { canFailBuild, proposalsOf } from '../service-file/invariant-lists.ts';
+import type { AppConfig, Scenario } from '../service-file/config.ts';
+import { proposalsOf } from '../service-file/invariant-lists.ts';
 import type { App } from '../service-file/read.ts';
-import type { AppConfig, AppScenario } from '../service-file/schema.ts';
 import type { Deployment } from '../system/deployment.ts';
 import { describeResponse } from '../system/http.ts';
 import { apparentOutcome } from '../system/outcome.ts';
@@ -18,8 +17,8 @@ import { responsesIn } from './serial-responses.ts';
 
 /** Explains that a scenario cannot fail. Returns undefined if it has an invariant, even a proposed one. */
 export function missingInvariant(config: AppConfig, name: string): Text | undefined {
-  const scenario = config.scenarios[name] as AppScenario;
-  if (canFailBuild(config, scenario) || proposalsOf(scenario).length > 0) return undefined;
+  const scenario = config.scenarios[name] as Scenario;
+  if (scenario.canFailBuild || proposalsOf(scenario).length > 0) return undefined;
   return text(
     'This scenario has no invariant, so nothing was checked. Add "noRows", "responses", "calls" or "commands".',
     '这个场景没有不变量，因此没有做任何检查。请添加 "noRows"、"responses"、"calls" 或 "commands"。',
@@ -28,27 +27,26 @@ export function missingInvariant(config: AppConfig, name: string): Text | undefi
 
 /** Returns whether a scenario still checks the invariant of a regression test. */
 export function hasInvariant(deployment: Deployment, { scenario: name, invariant, expects }: TestedCase): boolean {
-  const { config } = deployment.sandbox.app;
-  const scenario = config.scenarios[name] as AppScenario;
-  const { noRows, responses, calls, commands, after = [] } = scenario;
+  const scenario = deployment.scenario(name);
+  const { noRows, responses, calls, commands, after } = scenario;
   const names = [
     ...Object.keys({ ...noRows, ...responses, ...calls, ...commands }),
     ...proposalsOf(scenario).map((one) => one.name),
-    ...after.filter((step) => !expects || step.expect).map((step) => nameOf(deployment, step)),
-    ...(config.failOn?.includes('warnings') ? appWarningNames : (config.failOn ?? [])),
+    ...after.filter((step) => !expects || Object.keys(step.expect).length > 0).map((step) => nameOf(deployment, step)),
+    ...deployment.config.failOn,
   ];
   return !invariant || names.some((one) => one === invariant || redact(one) === invariant);
 }
 
 export class Gaps {
-  readonly #scenario: AppScenario;
+  readonly #scenario: Scenario;
   /** The outcomes that the bodies show without faults. Undefined if the file has its own rule. */
   readonly #usual: ReadonlySet<string | undefined> | undefined;
   /** One sentence for each kind of gap. */
   readonly #sentences = new Map<string, Text>();
 
   constructor({ config }: App, scenario: string, { runs }: Baseline) {
-    this.#scenario = config.scenarios[scenario] as AppScenario;
+    this.#scenario = config.scenarios[scenario] as Scenario;
     this.#usual = config.outcome ? undefined : new Set(responsesIn(runs).map(apparentOutcome));
     const unchecked = missingInvariant(config, scenario);
     if (unchecked) this.#sentences.set('invariant', unchecked);

@@ -5,10 +5,9 @@ import { isBookkeeping } from '../proposals/measures.ts';
 import { originOf } from '../run/behavior.ts';
 import type { CaseRun, RunMode } from '../run/run-case.ts';
 import type { Execution, Trace } from '../run/trace.ts';
-import { settleTime } from '../run/workload.ts';
 import { AppFileError } from '../service-file/app-file-error.ts';
+import type { Scenario } from '../service-file/config.ts';
 import { proposalsOf } from '../service-file/invariant-lists.ts';
-import type { AppScenario } from '../service-file/schema.ts';
 import type { Deployment } from '../system/deployment.ts';
 import type { AppCommand, Gateway } from '../system/gateway.ts';
 import { isEmptyReply, keyFamily } from '../system/statements.ts';
@@ -38,7 +37,7 @@ const dataOf = ({ key, statement }: AppCommand): readonly string[] => (key ? [ke
 export class LateWork {
   wasFound = false;
   readonly #runner: Runner;
-  readonly #scenario: AppScenario;
+  readonly #scenario: Scenario;
   readonly #settle: number;
   /** How long a look has waited beyond `settle`, in milliseconds. */
   #looked = 0;
@@ -52,10 +51,9 @@ export class LateWork {
   readonly #written = new Set<string>();
 
   constructor(runner: Runner) {
-    const { config } = runner.deployment.sandbox.app;
     this.#runner = runner;
-    this.#scenario = config.scenarios[runner.scenario] as AppScenario;
-    this.#settle = settleTime(config);
+    this.#scenario = runner.deployment.scenario(runner.scenario);
+    this.#settle = runner.deployment.config.settle;
   }
 
   get limit(): Text {
@@ -134,7 +132,7 @@ export class LateWork {
     const [taken, enough] = [(needed / 1000).toFixed(1), Math.ceil((1.1 * needed + 300) / 1000)];
     throw new AppFileError(
       app,
-      app.config.settle ? ['settle'] : ['scenarios', planned.scenario],
+      app.config.written.has('settle') ? ['settle'] : ['scenarios', planned.scenario],
       text(
         `background work (${label}) can take ${taken} s, but "settle" lets a run wait only ${this.#settle / 1000} s before the invariants are checked`,
         `后台任务（${label}）可能需要 ${taken} 秒，而按照 "settle"，每次运行只等待 ${this.#settle / 1000} 秒就检查不变量`,
@@ -190,7 +188,7 @@ export class LateWork {
     if (role !== 'write') return false;
     if (isNamedIn(this.#scenario, command)) return true;
     // Scripts, views and triggers can depend on data that the scenario does not name.
-    if (!commands && !after && !this.isSuspected) return false;
+    if (Object.keys(commands).length + after.length === 0 && !this.isSuspected) return false;
     return command.key ? this.#usesWritten(command) : !subjects.some((table) => isBookkeeping(table.toLowerCase()));
   }
 

@@ -4,15 +4,14 @@ import { isCounted } from '../calls/call-counts.ts';
 import { finalAttempts } from '../run/invariants.ts';
 import type { AppStage } from '../run/stage.ts';
 import { callVariablesIn, routesFor } from '../service-file/call-conditions.ts';
-import type { Route } from '../service-file/route-schema.ts';
-import type { AppConfig, Proposals } from '../service-file/schema.ts';
+import type { AppConfig, Invariants } from '../service-file/config.ts';
 import { matchesStatus, parseCallCondition, parseCondition } from '../service-file/syntax.ts';
 import { countVariable, variablesUnder } from '../service-file/variables.ts';
 
 export class NearMisses {
   readonly #config: AppConfig;
   /** The routes of test doubles at which a call took effect. */
-  readonly #routes = new Set<Route>();
+  readonly #routes = new Set<object>();
   readonly #statuses = new Set<number | undefined>();
 
   constructor(config: AppConfig) {
@@ -28,9 +27,9 @@ export class NearMisses {
   }
 
   /** @param matched the conditions and variables that have counted a call or a response */
-  notes(invariants: Proposals, matched: ReadonlySet<string>): Text[] {
+  notes(invariants: Invariants, matched: ReadonlySet<string>): Text[] {
     const occurred = (status: string): boolean => [...this.#statuses].some((one) => matchesStatus(status, one));
-    const conditions = Object.values(invariants.calls ?? {}).map((one) => [one, parseCallCondition(one)] as const);
+    const conditions = Object.values(invariants.calls).map((one) => [one, parseCallCondition(one)] as const);
     const calls = [...new Map([...conditions, ...callVariablesIn(invariants)])].flatMap(([written, filter]) => {
       if (matched.has(written) || !routesFor(this.#config, filter).some(({ route }) => this.#routes.has(route)))
         return [];
@@ -39,7 +38,7 @@ export class NearMisses {
         `同一路由上有调用生效，但没有一个与“${written}”匹配。请检查其中是否有拼写错误。`,
       );
     });
-    const missed = Object.values(invariants.responses ?? {}).filter((written) => {
+    const missed = Object.values(invariants.responses).filter((written) => {
       const { status, containing } = parseCondition(written);
       return !matched.has(written) && ((containing && occurred(status)) || (status[0] === '2' && occurred('2xx')));
     });

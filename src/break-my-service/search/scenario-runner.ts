@@ -143,9 +143,9 @@ export class ScenarioRunner implements SerialRunner {
     let run = await this.#execute(planned, { purpose });
     await requireTraffic(deployment.sandbox, deployment.processes, responsesIn([run]));
     this.#condition.hasRun = true;
-    const { before } = deployment.sandbox.app.config.scenarios[this.scenario] ?? {};
+    const { before } = deployment.scenario(this.scenario);
     const hasJobs = behavior.polls.size > 0 || deployment.processes.some(({ worker }) => worker);
-    if (before && hasJobs && !behavior.holdsPolls && !this.#hasRequestWritten && !writers(run).length) {
+    if (before.length > 0 && hasJobs && !behavior.holdsPolls && !this.#hasRequestWritten && !writers(run).length) {
       // Only a job can change the data, and it may have done so before the run began.
       behavior.holdsPolls = true;
       this.#late = new LateWork(this);
@@ -175,8 +175,7 @@ export class ScenarioRunner implements SerialRunner {
       await this.recover(phase !== this.#phase);
     this.#phase = phase;
     const crashesCallee = planned.faults.some((one) => one.fault === 'crash' && failsCommand(one));
-    const mayUseSpare =
-      this.crashesLeft > 0 && !condition.recoversAtStartup && deployment.sandbox.app.config.spare !== false;
+    const mayUseSpare = this.crashesLeft > 0 && !condition.recoversAtStartup && deployment.config.spare;
     if (mayUseSpare) deployment.stockSpares(this.crashesLeft);
     if (mayUseSpare && kinds.includes('crash') && !crashesCallee) await deployment.untilSpareIsReady();
     const run = await this.#execute(planned, { mayUseSpare });

@@ -4,7 +4,8 @@ import { originOf } from '../run/behavior.ts';
 import { finalAttempts } from '../run/invariants.ts';
 import type { CaseRun } from '../run/run-case.ts';
 import type { Attempt, Execution } from '../run/trace.ts';
-import type { AppScenario } from '../service-file/schema.ts';
+import type { Scenario } from '../service-file/config.ts';
+import { asWritten } from '../service-file/resolve.ts';
 import type { AppCommand } from '../system/gateway.ts';
 
 const stepsOf = ({ stage }: CaseRun): Execution[] =>
@@ -20,8 +21,9 @@ export const writers = ({ stage }: CaseRun): Attempt[] =>
   stage.trace.steps.flatMap(({ attempt, isDurable }) => (isDurable && attempt) || []);
 
 /** Returns whether a scenario's invariants or `after` steps name a table, key or route that a command uses. */
-export function isNamedIn({ before: _, together: __, ...checks }: AppScenario, command: AppCommand): boolean {
-  const all = JSON.stringify(checks).toLowerCase();
+export function isNamedIn(scenario: Scenario, command: AppCommand): boolean {
+  const invariants = [scenario, scenario.proposed].map((one) => one && Object.values(asWritten(one)));
+  const all = JSON.stringify([invariants, scenario.after, scenario.commands]).toLowerCase();
   const words = new Set(all.match(/[\p{L}\w$]+/gu));
   return command.statement.subjects.some((subject) => {
     const name = subject.toLowerCase().replace(/\/\*.*/, '');
@@ -57,7 +59,7 @@ function sharesData({ command: a }: Execution, { command: b }: Execution): boole
  * @param changing the tables that the scenario changes, and the views
  */
 function decisive(run: CaseRun, other: CaseRun, changing: ReadonlySet<string>): Execution[] {
-  const scenario = run.stage.deployment.sandbox.app.config.scenarios[run.planned.scenario] as AppScenario;
+  const scenario = run.stage.deployment.scenario(run.planned.scenario);
   const [steps, missing] = [stepsOf(run), missingFrom(run, other)];
   const kept = steps.filter((step) => !missing.includes(step));
   return missing.filter((step) => {

@@ -1,9 +1,10 @@
 /** Turns proposed invariants into ordinary ones. */
 
 import { type Text, text } from '../../common/protocol/text.ts';
+import type { JsonSource } from './app-file-error.ts';
+import { writtenFile } from './consistency.ts';
 import type { JsonEdit } from './edit.ts';
 import { proposalsOf } from './invariant-lists.ts';
-import type { AppConfig } from './schema.ts';
 
 export interface Acceptance {
   /** The names of the accepted invariants. */
@@ -13,11 +14,11 @@ export interface Acceptance {
 
 /** Selects all proposals, those of one scenario, or one of them. An existing invariant is never replaced. */
 export function acceptProposals(
-  { scenarios }: AppConfig,
+  source: JsonSource,
   only: { readonly scenario?: string | undefined; readonly name?: string | undefined } = {},
 ): Acceptance {
   const { names, edits }: Acceptance = { names: [], edits: [] };
-  for (const [title, scenario] of Object.entries(scenarios)) {
+  for (const [title, scenario] of Object.entries(writtenFile(source).scenarios)) {
     const all = proposalsOf(scenario);
     const chosen = all.filter(({ name }) => title === (only.scenario ?? title) && name === (only.name ?? name));
     const at = ['scenarios', title];

@@ -1,7 +1,9 @@
 /** Finds the calls that a scenario's invariants count. */
+
+import type { AppConfig } from './config.ts';
 import { routesOverlap } from './route-patterns.ts';
-import type { Route } from './route-schema.ts';
-import type { AppConfig } from './schema.ts';
+import type { Route, Routes } from './route-schema.ts';
+import type { AppFile } from './schema.ts';
 import { type CallFilter, parseCallFilter } from './syntax.ts';
 import { variablesUnder } from './variables.ts';
 
@@ -14,8 +16,11 @@ export function callVariablesIn(value: unknown): [name: string, filter: CallFilt
 }
 
 /** Returns the routes that can answer the calls of a filter. In a valid file, they belong to one test double. */
-export function routesFor({ services = {} }: AppConfig, filter: CallFilter): { service: string; route: Route }[] {
-  return Object.entries(services)
+export function routesFor(
+  { services = {} }: AppFile | AppConfig,
+  filter: CallFilter,
+): { service: string; route: Route }[] {
+  return Object.entries<{ routes?: Routes }>(services)
     .filter(([service]) => service === (filter.service ?? service))
     .flatMap(([service, { routes = {} }]) =>
       Object.entries(routes).flatMap(([name, route]) => (routesOverlap(name, filter.route) ? { service, route } : [])),

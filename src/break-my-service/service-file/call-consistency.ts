@@ -5,11 +5,11 @@ import { callVariablesIn, routesFor } from './call-conditions.ts';
 import type { Problem } from './problem.ts';
 import { segmentsOf } from './route-patterns.ts';
 import type { Route, Routes } from './route-schema.ts';
-import type { AppConfig } from './schema.ts';
+import type { AppFile } from './schema.ts';
 import { type CallFilter, isSelector, parseCallCondition, patterns } from './syntax.ts';
 import { inheritedName, stringsIn, variablesIn } from './variables.ts';
 
-export function* callProblems(config: AppConfig): Generator<Problem> {
+export function* callProblems(config: AppFile): Generator<Problem> {
   for (const [service, { routes = {} }] of Object.entries(config.services ?? {}))
     for (const name of Object.keys(routes)) yield* routeProblems(routes, name, ['services', service, 'routes', name]);
   for (const [name, { calls, proposed, noRows, commands, after }] of Object.entries(config.scenarios)) {
@@ -117,7 +117,7 @@ const onlyDoubles = text(
   '只能统计对带有 "routes" 的服务的调用。如需检查其他服务，请在 "noRows" 中查询它的表，或在 "after" 中向它发送请求。',
 );
 
-function* filterProblems(config: AppConfig, filter: CallFilter, path: JsonPath): Generator<Problem> {
+function* filterProblems(config: AppFile, filter: CallFilter, path: JsonPath): Generator<Problem> {
   const matches = routesFor(config, filter);
   const [first, second] = new Set(matches.map(({ service }) => service));
   const shown = filter.service ? `${filter.route} to ${filter.service}` : filter.route;

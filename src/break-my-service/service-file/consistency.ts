@@ -2,11 +2,13 @@
 import type { JsonPath } from '../../common/history/json-position.ts';
 import { type InspectedKind, inspectedKinds } from '../../common/protocol/inspector/records.ts';
 import { text } from '../../common/protocol/text.ts';
+import type { JsonSource } from './app-file-error.ts';
 import { callProblems, headerProblems } from './call-consistency.ts';
 import { databaseProblems } from './database-consistency.ts';
+import { parseExact } from './exact-json.ts';
 import type { Problem } from './problem.ts';
 import {
-  type AppConfig,
+  type AppFile,
   type AppRequest,
   type AppScenario,
   type CommandLine,
@@ -37,8 +39,11 @@ const processVariables = [
 const sandboxAddress = /\.(?:url|jdbcUrl|port|hosts)$/;
 const reference = (name: string): string => `\${${name}}`;
 
+/** Parses a valid file. Only values that are sent or compared as text can be long integers. */
+export const writtenFile = ({ json }: JsonSource): AppFile => parseExact(json) as AppFile;
+
 /** Returns the servers that the file lists or refers to. SQL without a database implies Postgres. */
-export function serversOf(config: AppConfig): InspectedKind[] {
+export function serversOf(config: AppFile): InspectedKind[] {
   const referenced = [...stringsIn(config, [])].flatMap(([value]) =>
     variablesIn(value).map((name) => /^(\w+)\./.exec(name)?.[1]),
   );
@@ -60,7 +65,7 @@ export function serversOf(config: AppConfig): InspectedKind[] {
   return inspectedKinds.filter((kind) => named.has(kind));
 }
 
-export function* problemsIn(config: AppConfig): Generator<Problem, undefined> {
+export function* problemsIn(config: AppFile): Generator<Problem, undefined> {
   const addresses = addressVariables(config);
   yield* serviceProblems(config);
   yield* callProblems(config);
@@ -99,7 +104,8 @@ export function* problemsIn(config: AppConfig): Generator<Problem, undefined> {
 }
 
 /** Finds the mistakes that depend on the environment. They are checked only when a session starts. */
-export function* environmentProblems(config: AppConfig): Generator<Problem, undefined> {
+export function* environmentProblems(source: JsonSource): Generator<Problem, undefined> {
+  const config = writtenFile(source);
   for (const [template, path] of stringsIn(config, [])) {
     const name = variablesIn(template)
       .map(inheritedName)
@@ -266,7 +272,7 @@ function* commandProblems(command: CommandLine, path: JsonPath, known: readonly 
 }
 
 /** Rejects a fixed server address before a migration can change that server's data. */
-function* outsideAddresses(config: AppConfig, resolve: (word: string) => string = String): Generator<Problem> {
+function* outsideAddresses(config: AppFile, resolve: (word: string) => string = String): Generator<Problem> {
   const { start, workers, prepare, env, scenarios, outside } = config;
   const services = Object.fromEntries(servicesOf(config).map(([name, one]) => [name, { ...one, routes: undefined }]));
   const scripts = (steps: AppScenario['before']): unknown => steps?.map((step) => 'run' in step && { run: step.run });

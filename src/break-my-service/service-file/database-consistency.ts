@@ -1,14 +1,14 @@
 /** Finds the mistakes in the services' database names, and in the SQL that names a service. */
 import { text } from '../../common/protocol/text.ts';
 import type { Problem } from './problem.ts';
-import type { AppConfig } from './schema.ts';
+import type { AppFile } from './schema.ts';
 import { servicesOf } from './services.ts';
 import { stringsIn } from './variables.ts';
 
 /** These databases are never reset, or their names would hide a built-in schema. */
 const builtIn = /^(mysql|sys|(information|performance)_schema|template[01]|public|pg_catalog)$/i;
 
-export function* databaseProblems(config: AppConfig): Generator<Problem> {
+export function* databaseProblems(config: AppFile): Generator<Problem> {
   for (const [name, { database }] of servicesOf(config)) {
     if (!database || (/^[\w-]{1,63}$/.test(database) && !builtIn.test(database))) continue;
     yield [

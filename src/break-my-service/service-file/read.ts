@@ -1,4 +1,4 @@
-/** Reads and validates a service file. */
+/** Reads, validates and resolves a service file. */
 
 import { stat } from 'node:fs/promises';
 import { basename, dirname, relative, resolve } from 'node:path';
@@ -8,11 +8,11 @@ import type { ErrorReport } from '../../common/protocol/errors.ts';
 import type { InspectedKind } from '../../common/protocol/inspector/records.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
 import { AppFileError, type JsonSource } from './app-file-error.ts';
-import { problemsIn, serversOf } from './consistency.ts';
-import { parseExact } from './exact-json.ts';
+import type { AppConfig } from './config.ts';
+import { problemsIn, serversOf, writtenFile } from './consistency.ts';
 import { readJsonSource, toPlainJson, validate } from './json-file.ts';
-import { type AppConfig, appFile } from './schema.ts';
-import { rootOf } from './services.ts';
+import { resolveFile } from './resolve.ts';
+import { appFile } from './schema.ts';
 
 export interface App extends JsonSource {
   /** The absolute path of the folder that commands and paths are relative to. */
@@ -36,15 +36,12 @@ export function parseApp(workspace: string, original: JsonSource): App {
   const source = toPlainJson(original);
   validate(appFile, source);
   requireUniqueNames(source);
-  // The schema transforms nothing, and only values that are sent or compared as text can be long integers.
-  const config = parseExact(source.json) as AppConfig;
-  const problem = problemsIn(config).next().value;
+  const file = writtenFile(source);
+  const problem = problemsIn(file).next().value;
   if (problem) throw new AppFileError(source, ...problem);
-  for (const scenario of Object.values(config.scenarios))
-    scenario.together = scenario.together.flatMap(({ times = 1, ...request }) => Array(times).fill(request));
-  const path = resolve(workspace, source.file);
-  const [root, home] = config.root ? [resolve(dirname(path), config.root), ownFolder(path)] : [workspace, workspace];
-  return { ...source, root, path, home, config, servers: serversOf(config) };
+  const [path, servers] = [resolve(workspace, source.file), serversOf(file)];
+  const [root, home] = file.root ? [resolve(dirname(path), file.root), ownFolder(path)] : [workspace, workspace];
+  return { ...source, root, path, home, config: resolveFile(file, root, servers), servers };
 }
 
 /** A repeated name would silently drop a service, a scenario, its requests or an invariant. */
@@ -72,8 +69,7 @@ function requireUniqueNames(source: JsonSource): void {
  */
 export async function readApp(workspace: string, file: string): Promise<App> {
   const app = parseApp(workspace, await readAppSource(workspace, file));
-  for (const name of [undefined, ...Object.keys(app.config.services ?? {})]) {
-    const root = rootOf(app, name);
+  for (const { name, root } of [app.config, ...Object.values(app.config.services)]) {
     if ((await stat(root).catch(() => undefined))?.isDirectory()) continue;
     const base = name ? text(app.root, ` ${app.root}`) : text('this file', '本文件');
     throw new AppFileError(
@@ -103,10 +99,9 @@ export function suggestRoot(
   { config, root, path }: App,
   error: ErrorReport,
 ): { value: string; advice: Text } | undefined {
-  const isAboutPaths =
-    ['app-start-failed', 'app-prepare-failed'].includes(error.code) || error.text.en.includes('ENOENT');
+  const isAboutPaths = ['app-start-failed', 'app-prepare-failed'].includes(error.code) || error.facts?.isFileMissing;
   const folder = relative(root, ownFolder(path));
-  if (config.root || !folder || !isAboutPaths) return undefined;
+  if (config.written.has('root') || !folder || !isAboutPaths) return undefined;
   const value = relative(dirname(path), ownFolder(path)) || '.';
   const advice = text(
     `If this service runs from ${folder}, add "root": "${value}" to its service file.`,

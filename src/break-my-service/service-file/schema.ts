@@ -280,7 +280,8 @@ export const appFile = v.strictObject({
   ),
 });
 
-export type AppConfig = v.InferOutput<typeof appFile>;
+/** The file as it was written. Code outside this folder uses the types in `config.ts`. */
+export type AppFile = v.InferOutput<typeof appFile>;
 export type AppScenario = v.InferOutput<typeof scenario>;
 export type AppRequest = v.InferOutput<typeof request>;
 export type OutcomeRule = v.InferOutput<typeof outcome>;

@@ -67,3 +67,21 @@ export const allowedServers = (outside: readonly string[] = []): Host[] =>
 export function isAllowed(outside: readonly string[] | undefined, server: Host): boolean {
   return allowedServers(outside).some((named) => isSameServer(named, server));
 }
+
+export interface ServiceUrl {
+  /** The scheme and any credentials, as in `http://`. */
+  readonly prefix: string;
+  readonly host: string;
+  readonly port: number;
+  /** The base path and any query. */
+  readonly suffix: string;
+}
+
+/** Returns undefined unless the URL has a host and a known port. The other parts stay as they were written. */
+export function parseServiceUrl(written: string): ServiceUrl | undefined {
+  const [, prefix, suffix = ''] = /^([a-z][\w+.-]*:\/\/(?:[^\s/?#\\]*@)?)[^\s/?#\\]+(\S*)$/i.exec(written.trim()) ?? [];
+  if (!prefix || !URL.canParse(written)) return undefined;
+  const url = new URL(written);
+  const port = Number(url.port || { 'http:': 80, 'https:': 443 }[url.protocol]);
+  return port ? { prefix, host: url.hostname.replace(/^\[|\]$/g, ''), port, suffix } : undefined;
+}

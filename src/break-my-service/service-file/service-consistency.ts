@@ -3,10 +3,10 @@ import type { JsonPath } from '../../common/history/json-position.ts';
 import { inspectedKinds } from '../../common/protocol/inspector/records.ts';
 import { text } from '../../common/protocol/text.ts';
 import type { Problem } from './problem.ts';
-import type { AppConfig } from './schema.ts';
-import { isAllowed, isLoopback, kindAtPort } from './server-addresses.ts';
+import type { AppFile } from './schema.ts';
+import { isAllowed, isLoopback, kindAtPort, parseServiceUrl } from './server-addresses.ts';
 import type { ServiceConfig } from './service-schema.ts';
-import { dependenciesOf, hasAddress, parseServiceUrl, resetRequest, servicesOf } from './services.ts';
+import { dependenciesOf, hasAddress, resetRequest, servicesOf } from './services.ts';
 import { parseDuration } from './syntax.ts';
 import { variablesIn } from './variables.ts';
 
@@ -15,7 +15,7 @@ const reserved = new RegExp(
   `^(?:A|B|worker(?:-\\d+)?|spare|prepare|count|calls|constructor|prototype|${inspectedKinds.join('|')})$`,
 );
 
-export function* serviceProblems(config: AppConfig): Generator<Problem> {
+export function* serviceProblems(config: AppFile): Generator<Problem> {
   for (const [name, service] of servicesOf(config)) {
     const path = ['services', name];
     if (!/^\p{L}[\p{L}\d_-]{0,39}$/u.test(name))
@@ -64,7 +64,7 @@ export function* serviceProblems(config: AppConfig): Generator<Problem> {
     ];
 }
 
-function targetsOfSteps({ scenarios }: AppConfig): [string, JsonPath][] {
+function targetsOfSteps({ scenarios }: AppFile): [string, JsonPath][] {
   return Object.entries(scenarios).flatMap(([name, scenario]) =>
     (['before', 'after'] as const).flatMap((list) =>
       (scenario[list] ?? []).flatMap((step, i): [string, JsonPath][] =>
@@ -74,7 +74,7 @@ function targetsOfSteps({ scenarios }: AppConfig): [string, JsonPath][] {
   );
 }
 
-function cycleFrom(config: AppConfig, trail: readonly string[], seen: Set<string>): string[] | undefined {
+function cycleFrom(config: AppFile, trail: readonly string[], seen: Set<string>): string[] | undefined {
   for (const next of dependenciesOf(config, trail.at(-1) ?? '')) {
     if (next === trail[0]) return [...trail, next];
     const cycle = !seen.has(next) && cycleFrom(config, [...trail, next], seen.add(next));
@@ -119,7 +119,7 @@ function* fieldProblems(service: ServiceConfig, path: JsonPath): Generator<Probl
 }
 
 /** Checks a `url` whose variables are expanded. Messages show only its host and port, because the rest may be secret. */
-export function* urlProblems(config: AppConfig, name: string, written: string): Generator<Problem> {
+export function* urlProblems(config: AppFile, name: string, written: string): Generator<Problem> {
   const [path, url, service] = [['services', name, 'url'], parseServiceUrl(written), config.services?.[name] ?? {}];
   if (!url) {
     yield [

@@ -1,11 +1,14 @@
 /** What the entries of `services` refer to, and the order in which they start. */
 import { resolve } from 'node:path';
-import type { AppConfig } from './schema.ts';
+import type { InspectedKind } from '../../common/protocol/inspector/records.ts';
+import type { AppConfig } from './config.ts';
+import type { AppFile } from './schema.ts';
 import type { ServiceConfig } from './service-schema.ts';
 import { patterns } from './syntax.ts';
 import { variablesUnder } from './variables.ts';
 
-export const servicesOf = ({ services = {} }: AppConfig): [string, ServiceConfig][] => Object.entries(services);
+export const servicesOf = <T>({ services = {} }: { services?: Record<string, T> }): [string, T][] =>
+  Object.entries(services);
 
 /** Returns the folder in which the commands of a named service, or else of the main service, run. */
 export function rootOf({ root, config }: { root: string; config: AppConfig }, service?: string): string {
@@ -16,7 +19,7 @@ export function rootOf({ root, config }: { root: string; config: AppConfig }, se
 export const hasAddress = ({ helper, start, url }: ServiceConfig): boolean => !helper || Boolean(start ?? url);
 
 /** Returns the names of the variables that hold the services' addresses. */
-export function addressVariables(config: AppConfig): string[] {
+export function addressVariables(config: AppFile): string[] {
   return servicesOf(config).flatMap(([name, service]) =>
     hasAddress(service) ? [`${name}.url`, `${name}.host`, `${name}.port`] : [],
   );
@@ -32,7 +35,7 @@ export const refersTo = (value: unknown, name: string): boolean =>
   variablesUnder(value).some((variable) => variable.startsWith(`${name}.`));
 
 /** Returns the other processes that an entry's own `start` and `env` refer to. */
-export function dependenciesOf(config: AppConfig, name: string): string[] {
+export function dependenciesOf(config: AppFile, name: string): string[] {
   const { start, env } = config.services?.[name] ?? {};
   return servicesOf(config).flatMap(([other, service]) =>
     other !== name && service.start && refersTo([start, env], other) ? other : [],
@@ -43,7 +46,7 @@ export function dependenciesOf(config: AppConfig, name: string): string[] {
  * Returns the entries that have `start`, each after its dependencies. Every entry inherits the top-level `env`, so a
  * reference there is only a preference: helpers come first, and then the services that it names.
  */
-export function startOrder(config: AppConfig): string[] {
+export function startOrder(config: AppFile): string[] {
   const rank = ([name, { helper }]: [string, ServiceConfig]): number =>
     helper ? 0 : refersTo(config.env, name) ? 1 : 2;
   const order = new Set<string>();
@@ -55,28 +58,19 @@ export function startOrder(config: AppConfig): string[] {
   return [...order];
 }
 
-/** Returns whether a started entry listens on a known port. A helper may have a fixed port, or none. */
-export function listens(config: AppConfig, name: string): boolean {
+export function listens(config: AppFile, name: string): boolean {
   const service = config.services?.[name] ?? {};
   const { helper, url, ready, start, env } = service;
   const isUsed = refersTo(config, name) || variablesUnder([start, env]).includes('port');
   return !helper || isUsed || Boolean(url ?? ready ?? resetRequest(service));
 }
 
-export interface ServiceUrl {
-  /** The scheme and any credentials, as in `http://`. */
-  readonly prefix: string;
-  readonly host: string;
-  readonly port: number;
-  /** The base path and any query. */
-  readonly suffix: string;
-}
-
-/** Returns undefined unless the URL has a host and a known port. The other parts stay as they were written. */
-export function parseServiceUrl(written: string): ServiceUrl | undefined {
-  const [, prefix, suffix = ''] = /^([a-z][\w+.-]*:\/\/(?:[^\s/?#\\]*@)?)[^\s/?#\\]+(\S*)$/i.exec(written.trim()) ?? [];
-  if (!prefix || !URL.canParse(written)) return undefined;
-  const url = new URL(written);
-  const port = Number(url.port || { 'http:': 80, 'https:': 443 }[url.protocol]);
-  return port ? { prefix, host: url.hostname.replace(/^\[|\]$/g, ''), port, suffix } : undefined;
+/** Returns the one of `kinds` that a named service, or else the main service, uses by default. */
+export function sqlServerOf(file: AppFile, kinds: readonly InspectedKind[], name?: string): InspectedKind | undefined {
+  const namedIn = (part: unknown): InspectedKind[] =>
+    kinds.filter((kind) => new RegExp(`\\$\\{${kind}\\.|"server":"${kind}"`).test(JSON.stringify(part ?? '')));
+  const { services, start, workers, env } = file;
+  const [ofMain, ofOthers] = [namedIn([start, workers, env]), namedIn(services)];
+  const main = kinds.find((kind) => ofMain.includes(kind) || !ofOthers.includes(kind)) ?? kinds[0];
+  return namedIn(name && services?.[name])[0] ?? main;
 }

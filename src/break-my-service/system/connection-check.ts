@@ -6,10 +6,8 @@ import { isDatabase, serverName } from '../../common/protocol/server-kinds.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
 import { formatList, joinSentences } from '../../engine/checkers/core/message-formatting.ts';
 import { startsJava } from '../../servers/driver-hooks/java-launchers.ts';
+import { serviceOf } from '../service-file/config.ts';
 import { editJsonFile } from '../service-file/edit.ts';
-import { refersTo } from '../service-file/services.ts';
-import { splitCommand } from '../service-file/syntax.ts';
-import { sqlServerOf } from './databases.ts';
 import { describeResponse, type HttpResponse } from './http.ts';
 import type { AppSandbox } from './sandbox.ts';
 import { explainRejection } from './server-errors.ts';
@@ -45,16 +43,11 @@ function unconnected({ app }: AppSandbox, processes: readonly ServiceProcess[]):
   if (app.servers.length === 0) return [];
   const isSilent = ({ gateway }: ServiceProcess): boolean => gateway.reached.size === 0;
   const named = processes.filter(({ service }) => service);
-  const silent = named.filter(isSilent).map(({ name, service: { database, start, env } = {} }) => ({
-    name,
-    expected: app.servers.filter(
-      (kind) => refersTo([start, env], kind) || (database && kind === sqlServerOf(app, name)),
-    ),
-  }));
+  const silent = named.filter(isSilent).map(({ name }) => ({ name, expected: serviceOf(app.config, name).servers }));
   if (!processes.every((one) => one.worker || one.service || isSilent(one))) return silent;
-  const isPrepared = app.config.prepare?.some((step) => 'sql' in step || 'run' in step);
+  const isPrepared = app.config.prepare.some((step) => 'sql' in step || 'run' in step);
   const hasOwnData = isPrepared && named.every((one) => one.service?.database || isSilent(one));
-  const expected = app.servers.filter((kind) => named.length === 0 || (hasOwnData && kind === sqlServerOf(app)));
+  const expected = app.servers.filter((kind) => named.length === 0 || (hasOwnData && kind === app.config.sqlServer));
   return [{ name: undefined, expected }, ...silent];
 }
 
@@ -64,7 +57,7 @@ function unconnected({ app }: AppSandbox, processes: readonly ServiceProcess[]):
  */
 export async function requireConnections(sandbox: AppSandbox, processes: readonly ServiceProcess[]): Promise<void> {
   const { app, signal, isolation } = sandbox;
-  const required = app.servers.filter((kind) => !app.config.lazy?.includes(kind));
+  const required = app.servers.filter((kind) => !app.config.lazy.includes(kind));
   const silent = (): Unconnected | undefined =>
     unconnected(sandbox, processes).find(
       ({ expected }) => expected.length > 0 && expected.every((kind) => required.includes(kind)),
@@ -80,7 +73,7 @@ export async function requireConnections(sandbox: AppSandbox, processes: readonl
   const who = name ? text(`The service ${name}`, `服务 ${name} `) : text('The service', '服务');
   if (await confirmLazy(sandbox, servers, who)) return requireConnections(sandbox, processes);
   const names = namesOf(servers);
-  const lazy = `"lazy": ${JSON.stringify([...(app.config.lazy ?? []), ...servers])}`;
+  const lazy = `"lazy": ${JSON.stringify([...app.config.lazy, ...servers])}`;
   throw new HumanError(
     'app-not-connected',
     text(
@@ -110,7 +103,7 @@ async function confirmLazy(sandbox: AppSandbox, servers: readonly InspectedKind[
     text(`Continuing adds "lazy" to ${app.file}.`, `继续后会在 ${app.file} 中添加 "lazy"。`),
   ]);
   if (!(await ask(sandbox, question, detail))) return false;
-  app.config.lazy = [...(app.config.lazy ?? []), ...servers];
+  app.config.lazy = [...app.config.lazy, ...servers];
   // The field goes last, so that later messages still name the right lines.
   await editJsonFile(app.path, [{ path: ['lazy'], value: app.config.lazy }]).catch((error) => log(errorMessage(error)));
   return true;
@@ -142,7 +135,7 @@ export async function requireTraffic(
     ({ name }) => !isolation.unused || isolation.unconnected.includes(name),
   );
   isolation.unconnected = silent.map(({ name }) => name);
-  isolation.unused = unreached(isolation.unused ?? app.config.lazy ?? [], processes);
+  isolation.unused = unreached(isolation.unused ?? app.config.lazy, processes);
   const suspect = silent.find(
     ({ name, expected }) => expected.length > 0 && (!name || directory.started.get(name)?.wasCalled),
   );
@@ -150,7 +143,7 @@ export async function requireTraffic(
   if (unused.length === 0) return;
 
   const isIsolated = suspect !== undefined && !suspect.name;
-  const { start = [] } = (suspect?.name && app.config.services?.[suspect.name]) || app.config;
+  const { start = [] } = serviceOf(app.config, suspect?.name);
   const who = suspect?.name
     ? text(`The calls to ${suspect.name}`, `对 ${suspect.name} 的调用`)
     : text('The requests', '这些请求');
@@ -165,7 +158,7 @@ export async function requireTraffic(
       joinSentences(next),
     );
   // Except in Java, a SQL driver may default to a Unix socket, which is not observed.
-  if (isIsolated || (unused.some(isDatabase) && !splitCommand(start).some(startsJava)))
+  if (isIsolated || (unused.some(isDatabase) && !start.some(startsJava)))
     throw refusal(
       ...responseAdvice(responses),
       text(

@@ -1,7 +1,7 @@
 /** Points the service, later steps and the invariants at the database that the SQL files have created. */
 import type { InspectedKind } from '../../common/protocol/inspector/records.ts';
 import { text } from '../../common/protocol/text.ts';
-import { listedName, ownDatabases } from './databases.ts';
+import { listedName } from './databases.ts';
 import type { AppSandbox } from './sandbox.ts';
 
 export class DefaultDatabases {
@@ -29,7 +29,7 @@ export class DefaultDatabases {
     const [server, endpoint] = [data.get(kind), endpoints.get(kind)];
     if (!server?.databases || !endpoint?.database || this.#settled.has(kind)) return;
     const tables = await server.databases();
-    for (const name of ownDatabases(app).map((one) => listedName(tables, one)))
+    for (const name of app.config.ownDatabases.map((one) => listedName(tables, one)))
       if (name !== endpoint.database) tables.delete(name);
     const initial = this.#initial.get(kind)?.database ?? '';
     // Once a step has relied on the default database, changing it would hide that step's work.

@@ -2,7 +2,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { errorMessage, HumanError } from '../../common/protocol/errors.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
-import type { CommandLine } from '../service-file/schema.ts';
+import type { AppConfig, Command, Scenario } from '../service-file/config.ts';
 import { requireConnections } from './connection-check.ts';
 import type { AppCommand, Interceptor } from './gateway.ts';
 import { NamedServices } from './named-services.ts';
@@ -23,6 +23,7 @@ const maxScripts = 256;
 
 export class Deployment {
   readonly sandbox: AppSandbox;
+  readonly config: AppConfig;
   /** Receives the traffic of the current run. */
   observer: Interceptor | undefined;
   /** The Lua scripts that the service has sent. Later runs refer to them only by digest. */
@@ -53,6 +54,7 @@ export class Deployment {
 
   constructor(sandbox: AppSandbox) {
     this.sandbox = sandbox;
+    this.config = sandbox.app.config;
     this.#services = new NamedServices(sandbox, async (name, previous) => {
       if (previous) await this.#stop(previous);
       return this.#launch(name, undefined, previous ? undefined : this.#waiting(name));
@@ -72,6 +74,10 @@ export class Deployment {
   /** Whether instance B has yet to {@link join}. Until then, A takes its requests. */
   get isAlone(): boolean {
     return !this.#active.has('B');
+  }
+
+  scenario(name: string): Scenario {
+    return this.config.scenarios[name] as Scenario;
   }
 
   named(name: string): ServiceProcess {
@@ -100,7 +106,7 @@ export class Deployment {
     }, 100);
     await this.#activate('A').finally(() => clearInterval(timer));
     this.startupTime = performance.now() - began;
-    for (const [i, worker] of (sandbox.app.config.workers ?? []).entries())
+    for (const [i, worker] of this.config.workers.entries())
       await this.#activate(i === 0 ? 'worker' : `worker-${i + 1}`, worker);
     await requireConnections(sandbox, this.processes);
     this.#startupWrites = false;
@@ -124,7 +130,7 @@ export class Deployment {
     else await this.#activate('B');
   }
 
-  async #activate(name: string, worker?: CommandLine): Promise<void> {
+  async #activate(name: string, worker?: Command): Promise<void> {
     this.#active.set(name, await this.#launch(name, worker, this.#waiting(name)));
   }
 
@@ -270,13 +276,13 @@ export class Deployment {
 
   #launch(
     name: string,
-    worker?: CommandLine,
+    worker?: Command,
     waiting?: (reason: Text) => void,
     gate?: StartupGate,
   ): Promise<ServiceProcess> {
     let launched: ServiceProcess | undefined;
     const isStartingSpare = (): boolean => name === spareName && !launched?.isReady;
-    const service = this.sandbox.app.config.services?.[name];
+    const service = this.config.services[name];
     const isUnobserved = (): boolean => service?.helper || (gate !== undefined && !launched?.isReady);
     const interceptor: Interceptor = {
       before: (command) => {

@@ -3,12 +3,10 @@
 import { ownerEnvironment } from '../../common/platform/processes/owned-resources.ts';
 import { connectionVariables } from '../../inspector/sandbox/environment-variables.ts';
 import { connectionUrl, jdbcUrl } from '../../servers/core/connection-url.ts';
+import { type Command, serviceOf } from '../service-file/config.ts';
 import type { App } from '../service-file/read.ts';
-import type { CommandLine } from '../service-file/schema.ts';
-import { rootOf } from '../service-file/services.ts';
-import { splitCommand } from '../service-file/syntax.ts';
 import { expand, type serverProperties, type Variables } from '../service-file/variables.ts';
-import { endpointsOf, sqlServerOf } from './databases.ts';
+import { endpointsOf } from './databases.ts';
 import type { Endpoints } from './gateway.ts';
 
 export interface Launch {
@@ -34,23 +32,23 @@ function serverVariables(endpoints: Endpoints): Variables {
 /** Returns a launch with only the variables that the sandbox and the service file set. */
 export function ownLaunchOf(
   app: App,
-  command: CommandLine,
+  command: Command,
   endpoints: Endpoints,
   own: Variables & { readonly port: number },
   service?: string,
 ): Launch {
-  const env = { ...app.config.env, ...(service && app.config.services?.[service]?.env) };
-  const servers = endpointsOf(app, endpoints, service);
+  const { root, env, database, sqlServer } = serviceOf(app.config, service);
+  const servers = endpointsOf(endpoints, database);
   const variables = { ...own, ...serverVariables(servers) };
   const configured = Object.entries(env).map(([name, value]) => [name, expand(String(value), variables)]);
   return {
-    argv: splitCommand(command).map((word) => expand(word, variables)),
-    cwd: rootOf(app, service),
+    argv: command.map((word) => expand(word, variables)),
+    cwd: root,
     env: {
       PYTHONUNBUFFERED: '1',
       PORT: String(own.port),
       SERVER_PORT: String(own.port),
-      ...connectionVariables(servers, sqlServerOf(app, service)),
+      ...connectionVariables(servers, sqlServer),
       ...Object.fromEntries(configured),
     },
   };
@@ -66,7 +64,7 @@ interface Surroundings {
 /** @param service the entry of `services` whose `root` and `env` apply */
 export function launchOf(
   { app, isolation, directory }: Surroundings,
-  command: CommandLine,
+  command: Command,
   endpoints: Endpoints,
   own: Variables & { readonly port: number },
   service?: string,

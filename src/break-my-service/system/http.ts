@@ -2,12 +2,11 @@
 import { type Agent, request as httpRequest, type IncomingHttpHeaders } from 'node:http';
 import { type Text, text } from '../../common/protocol/text.ts';
 import type { Credentials } from '../isolation/credentials.ts';
+import type { HttpRequest } from '../service-file/config.ts';
 import { parseExact, stringifyExact } from '../service-file/exact-json.ts';
-import type { AppRequest } from '../service-file/schema.ts';
 import { patterns, regexOf, valueAt } from '../service-file/syntax.ts';
 import { expand, expandJson, type Variables } from '../service-file/variables.ts';
 
-export const defaultRequestTimeout = '15s';
 /** The number of characters that are kept of a response body. */
 const maxBody = 2 ** 20;
 
@@ -31,11 +30,11 @@ export interface HttpResponse {
   readonly body: string;
 }
 
-function expandAll(fields: AppRequest['headers'], variables: Variables): [string, string][] {
+function expandAll(fields: HttpRequest['headers'], variables: Variables): [string, string][] {
   return Object.entries(fields ?? {}).map(([name, value]) => [name, expand(String(value), variables)]);
 }
 
-function contentOf({ json, form, body }: AppRequest, variables: Variables): [type?: string, content?: string] {
+function contentOf({ json, form, body }: HttpRequest, variables: Variables): [type?: string, content?: string] {
   if (json !== undefined) return ['application/json', stringifyExact(expandJson(json, variables))];
   if (form) return ['application/x-www-form-urlencoded', String(new URLSearchParams(expandAll(form, variables)))];
   return body === undefined ? [] : ['text/plain; charset=utf-8', expand(body, variables)];
@@ -47,7 +46,7 @@ export interface Exchange {
   cancel(reason: string): void;
 }
 
-export function startRequest(target: HttpTarget, request: AppRequest, saved: Variables = {}): Exchange {
+export function startRequest(target: HttpTarget, request: HttpRequest, saved: Variables = {}): Exchange {
   const { host, port, agent, credentials } = target;
   const variables = { ...saved, port };
   const [, method, template = ''] = patterns.request.exec(request.send) ?? [];
@@ -80,7 +79,7 @@ export function startRequest(target: HttpTarget, request: AppRequest, saved: Var
 /** Sends a request with a time limit in milliseconds. */
 export async function send(
   target: HttpTarget,
-  request: AppRequest,
+  request: HttpRequest,
   limit: number,
   saved?: Variables,
 ): Promise<HttpResponse> {
@@ -97,10 +96,10 @@ export interface Obstacle {
 /** Sends readiness requests, and describes the first that fails. `limit` is in milliseconds. */
 export async function readinessObstacle(
   target: HttpTarget,
-  ready: string | string[] | undefined,
+  ready: readonly string[],
   limit: number,
 ): Promise<Obstacle | undefined> {
-  for (const line of [ready ?? []].flat()) {
+  for (const line of ready) {
     const response = await send(target, { send: line }, limit);
     if (response.status !== undefined && response.status < 400) continue;
     const result = describeResponse(response);

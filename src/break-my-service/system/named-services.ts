@@ -2,10 +2,8 @@
 import { unlessAborted } from '../../common/platform/timeouts.ts';
 import { HumanError } from '../../common/protocol/errors.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
-import type { ServiceConfig } from '../service-file/service-schema.ts';
-import { dependenciesOf, hasAddress, resetRequest, rootOf, servicesOf, startOrder } from '../service-file/services.ts';
-import { parseDuration, splitCommand } from '../service-file/syntax.ts';
-import { defaultRequestTimeout, describeResponse, send } from './http.ts';
+import type { NamedService } from '../service-file/config.ts';
+import { describeResponse, send } from './http.ts';
 import type { AppSandbox } from './sandbox.ts';
 import type { ServiceProcess } from './service-process.ts';
 import { runScript } from './steps.ts';
@@ -25,7 +23,7 @@ export class NamedServices {
   constructor(sandbox: AppSandbox, launch: Launcher) {
     this.#sandbox = sandbox;
     this.#launch = launch;
-    this.#order = startOrder(sandbox.app.config);
+    this.#order = sandbox.app.config.startOrder;
   }
 
   /** The latest process of each service. Helpers take no part in runs. */
@@ -49,14 +47,14 @@ export class NamedServices {
   /** @throws HumanError 'app-reset-failed' */
   async reset(which: 'helpers' | 'services'): Promise<void> {
     const { app, directory } = this.#sandbox;
-    for (const [name, service] of servicesOf(app.config)) {
-      const cause = Boolean(service.helper) === (which === 'helpers') && (await this.#reset(name, service));
+    for (const service of Object.values(app.config.services)) {
+      const { name, root, helper, reset } = service;
+      const cause = reset && helper === (which === 'helpers') && (await this.#reset(service, reset));
       if (!cause) continue;
-      const root = rootOf(app, name);
       throw new HumanError(
         'app-reset-failed',
         text(`${name} could not be reset: ${cause.en}`, `无法重置 ${name}：${cause['zh-cn']}`),
-        resetRequest(service)
+        'send' in reset
           ? text(
               `Check that ${name} is running, and that its "reset" request returns a 2xx status.`,
               `请确认 ${name} 正在运行，且其 "reset" 请求返回 2xx 状态码。`,
@@ -80,7 +78,7 @@ export class NamedServices {
     const { app, directory } = this.#sandbox;
     try {
       await this.requireHelpers();
-      for (const other of dependenciesOf(app.config, name)) await this.start(other);
+      for (const other of app.config.services[name]?.dependencies ?? []) await this.start(other);
       const ready = await this.#launch(name, this.#current.get(name));
       this.#current.set(name, ready);
       directory.publish(name, ready);
@@ -92,23 +90,23 @@ export class NamedServices {
   }
 
   /** Returns the cause of a failure. */
-  async #reset(name: string, service: ServiceConfig): Promise<Text | undefined> {
+  async #reset(
+    { name, hasAddress }: NamedService,
+    reset: NonNullable<NamedService['reset']>,
+  ): Promise<Text | undefined> {
     const { app, directory, signal } = this.#sandbox;
-    if (!service.reset) return undefined;
-    const line = resetRequest(service);
-    if (line) {
-      const limit = parseDuration(app.config.requestTimeout ?? defaultRequestTimeout);
-      const response = await unlessAborted(signal, send(directory.target(name), { send: line }, limit));
+    if ('send' in reset) {
+      const response = await unlessAborted(signal, send(directory.target(name), reset, app.config.requestTimeout));
       if (response.status !== undefined && response.status < 300) return undefined;
       const result = describeResponse(response);
-      return text(`${line} failed (${result}).`, `${line} 失败（${result}）。`);
+      return text(`${reset.send} failed (${result}).`, `${reset.send} 失败（${result}）。`);
     }
-    const label = splitCommand(service.reset).slice(0, 2).join(' ');
+    const label = reset.run.slice(0, 2).join(' ');
     const { program, ending } = await runScript(this.#sandbox, {
       name: label,
-      command: service.reset,
+      command: reset.run,
       path: ['services', name, 'reset'],
-      variables: { port: hasAddress(service) ? directory.target(name).port : 0 },
+      variables: { port: hasAddress ? directory.target(name).port : 0 },
       service: name,
     });
     if (program.succeeded) return undefined;

@@ -1,6 +1,7 @@
 /** Applies the service file's `outcome` rule, for services that report a failure inside a 2xx response. */
+
+import type { OutcomeRule } from '../service-file/config.ts';
 import { LongInteger } from '../service-file/exact-json.ts';
-import type { OutcomeRule } from '../service-file/schema.ts';
 import { valueAt } from '../service-file/syntax.ts';
 import { describeResponse, type HttpResponse, parsedBody } from './http.ts';
 

@@ -10,12 +10,10 @@ import { text } from '../../common/protocol/text.ts';
 import { joinSentences } from '../../engine/checkers/core/message-formatting.ts';
 import { type LoadOptions, loadScript } from '../../servers/scripts/load-script.ts';
 import { migrationFiles } from '../../servers/scripts/migrations.ts';
-import { ScriptError } from '../../servers/scripts/session.ts';
+import { cannotRead, ScriptError } from '../../servers/scripts/session.ts';
 import { AppFileError } from '../service-file/app-file-error.ts';
-import type { CommandLine, SqlStep } from '../service-file/schema.ts';
-import { rootOf, servicesOf } from '../service-file/services.ts';
-import { splitCommand } from '../service-file/syntax.ts';
-import { databaseOf, listedName, ownDatabase, ownDatabases, type SqlDatabase, type SqlTarget } from './databases.ts';
+import { type Command, type SqlFile, serviceOf } from '../service-file/config.ts';
+import { databaseOf, listedName, type SqlDatabase } from './databases.ts';
 import { DefaultDatabases } from './default-database.ts';
 import { launchOf } from './environment.ts';
 import { Gateway } from './gateway.ts';
@@ -33,11 +31,11 @@ const maxNotes = 100;
 export async function prepare(sandbox: AppSandbox): Promise<void> {
   const defaults = new DefaultDatabases(sandbox);
   const { config } = sandbox.app;
-  for (const name of ownDatabases(sandbox.app)) for (const server of sandbox.data.values()) await server.create?.(name);
-  for (const [service, { prepare = [] }] of [[undefined, config] as const, ...servicesOf(config)]) {
+  for (const name of config.ownDatabases) for (const server of sandbox.data.values()) await server.create?.(name);
+  for (const { name: service, prepare } of [config, ...Object.values(config.services)]) {
     for (const [i, step] of prepare.entries()) {
       const path = [...(service ? ['services', service] : []), 'prepare', i];
-      if ('sql' in step) await runSqlFile(sandbox, { ...step, service }, path, defaults);
+      if ('sql' in step) await runSqlFile(sandbox, step, path, defaults);
       else if ('redis' in step) await runRedis(sandbox, step, path);
       else await runStep(sandbox, 'run' in step ? step.run : step.build, 'run' in step, service);
       if ('run' in step) defaults.settleChanged();
@@ -45,14 +43,9 @@ export async function prepare(sandbox: AppSandbox): Promise<void> {
   }
 }
 
-async function runStep(
-  sandbox: AppSandbox,
-  command: CommandLine,
-  mustConnect: boolean,
-  service?: string,
-): Promise<void> {
+async function runStep(sandbox: AppSandbox, command: Command, mustConnect: boolean, service?: string): Promise<void> {
   const { signal, progress, log } = sandbox;
-  const name = splitCommand(command).join(' ');
+  const name = command.join(' ');
   signal.throwIfAborted();
   progress(text(`Running ${name}`, `正在运行 ${name}`));
   const gateway = await Gateway.open('prepare', sandbox);
@@ -94,9 +87,7 @@ async function runStep(
 async function filesOf(root: string, name: string): Promise<string[]> {
   const path = resolve(root, name);
   if (!(await stat(path).catch(() => undefined))?.isDirectory()) return [name];
-  const files = await migrationFiles(path).catch(({ code }: NodeJS.ErrnoException) => {
-    throw new ScriptError('unreadable', text(`cannot read ${name} (${code})`, `无法读取 ${name}（${code}）`));
-  });
+  const files = await migrationFiles(path).catch((error) => Promise.reject(cannotRead(name, error)));
   if (files.length > 0) return files.map((file) => posix.join(name, file));
   throw new ScriptError('unreadable', text(`${name} contains no SQL migrations`, `${name} 中没有 SQL 迁移文件`));
 }
@@ -125,7 +116,7 @@ function loadOptions({ signal, progress, log }: AppSandbox, root: string, isLate
  */
 export async function runSqlFile(
   sandbox: AppSandbox,
-  step: SqlStep & SqlTarget,
+  step: SqlFile,
   path: JsonPath,
   defaults?: DefaultDatabases,
 ): Promise<void> {
@@ -133,29 +124,31 @@ export async function runSqlFile(
   if (!kind) return;
   // Each file can change the default database.
   const current = (): SqlDatabase => databaseOf(sandbox, step) as SqlDatabase;
-  const isOwn = ownDatabase(sandbox.app, step.service) !== undefined;
-  const options = loadOptions(sandbox, rootOf(sandbox.app, step.service), !defaults);
+  const { root, database } = serviceOf(sandbox.app.config, step.service);
+  const options = loadOptions(sandbox, root, !defaults);
   let other: string | undefined;
   try {
     for (const file of await filesOf(options.root, step.sql)) {
       const used = await loadScript((settings) => current().data.openScript(settings), file, options);
-      if (!isOwn) await defaults?.update(kind, used);
+      if (!database) await defaults?.update(kind, used);
       if (!used || used === current().name) continue;
       sandbox.log(`${file} uses the database "${used}", but the default is "${current().name}"`);
       other = used;
     }
-    if (isOwn && other) await requireTables(sandbox, current(), other, path);
+    if (database && other) await requireTables(sandbox, current(), other, path);
   } catch (error) {
     if (!(error instanceof ScriptError)) throw error;
-    const { file, line, why, problem } = error;
+    const { file, line, why, problem, serverMessage = '', isFileMissing } = error;
     const service = sandbox.services.find(({ id }) => id === kind);
-    throw new AppFileError(
+    const failure = new AppFileError(
       sandbox.app,
       path,
       file ? text(`${file}:${line} failed: ${why.en}`, `${file}:${line} 执行失败：${why['zh-cn']}`) : why,
-      (await tableCaseAdvice(sandbox.endpoints.get(kind), why.en)) ??
+      (await tableCaseAdvice(sandbox.endpoints.get(kind), serverMessage)) ??
         sqlAdvice(problem, { ...options, server: service ? productName(service) : kind }),
     );
+    failure.facts = { ...failure.facts, isFileMissing };
+    throw failure;
   }
 }
 

@@ -5,8 +5,9 @@ import { type Text, text } from '../../common/protocol/text.ts';
 import { quoteName, replaceTables } from '../../common/sql/qualified-tables.ts';
 import type { QueryResult, SqlData } from '../../servers/core/app-data.ts';
 import { AppFileError } from '../service-file/app-file-error.ts';
+import type { Query } from '../service-file/config.ts';
 import { expand, type Variables } from '../service-file/variables.ts';
-import { databaseOf, databasesOf, ownDatabases, type SqlDatabase, type SqlTarget } from './databases.ts';
+import { databaseOf, databasesOf, type SqlDatabase } from './databases.ts';
 import type { AppSandbox } from './sandbox.ts';
 import { tableCaseAdvice } from './server-errors.ts';
 import { copyOf, findTable, maxCopiedRows, type Table } from './table-copies.ts';
@@ -20,7 +21,7 @@ const knownTables = new WeakMap<SqlData, Map<string, Table>>();
  */
 export async function runQuery(
   sandbox: AppSandbox,
-  entry: SqlTarget & { readonly query: string },
+  entry: Query,
   path: JsonPath,
   variables: Variables,
 ): Promise<QueryResult | undefined> {
@@ -49,7 +50,7 @@ export async function runQuery(
   };
   try {
     const sql = expand(entry.query, variables, home.data.escape);
-    const hasOthers = ownDatabases(sandbox.app).length > 0;
+    const hasOthers = sandbox.app.config.ownDatabases.length > 0;
     return await home.data.query(hasOthers ? await replaceTables(sql, home.dialect, sourceOf) : sql);
   } catch (error) {
     if (error instanceof AppFileError) throw error;
@@ -90,7 +91,7 @@ async function adviceFor(
   unknown: readonly (readonly string[])[],
 ): Promise<Text | undefined> {
   const aboutCase = await tableCaseAdvice(sandbox.endpoints.get(home.kind), message);
-  if (aboutCase || ownDatabases(sandbox.app).length === 0) return aboutCase;
+  if (aboutCase || sandbox.app.config.ownDatabases.length === 0) return aboutCase;
   if (/^operator does not exist:.* text\b/.test(message)) {
     return text(
       'An enum from another database is read as text. Cast the other value too, as in status::text.',

@@ -56,7 +56,7 @@ export interface AppSandbox extends AppOptions, GatewayOptions, Pick<RunHeader, 
 export async function withSandbox<T>(options: AppOptions, use: (sandbox: AppSandbox) => Promise<T>): Promise<T> {
   await loadSecrets(options.app.path);
   const credentials = new Credentials(options.app.config);
-  const problem = environmentProblems(options.app.config).next().value;
+  const problem = environmentProblems(options.app).next().value;
   if (problem) throw new AppFileError(options.app, ...problem);
   const directory = new ServiceDirectory(credentials);
   const isolation = await Isolation.open(options.app);
@@ -74,7 +74,7 @@ export async function withSandbox<T>(options: AppOptions, use: (sandbox: AppSand
     const endpoints = new Map<InspectedKind, Endpoint>();
     for (const { kind, node, password } of servers) {
       const account = await applicationAccount(kind, node.endpoint, password);
-      if (kind === 'redis' && options.app.config.redisPassword === false) links.push(await openLoginLink(account));
+      if (kind === 'redis' && !options.app.config.redisPassword) links.push(await openLoginLink(account));
       endpoints.set(kind, kind === 'redis' && links[0] ? { host: '127.0.0.1', port: links[0].port } : account);
       data.set(kind, new dataTypes[kind](account));
       await data.get(kind)?.configure?.();

@@ -10,9 +10,9 @@ import type { Callee } from '../calls/call.ts';
 import { TestDouble } from '../calls/test-double.ts';
 import type { Credentials } from '../isolation/credentials.ts';
 import { AppFileError } from '../service-file/app-file-error.ts';
+import type { NamedService } from '../service-file/config.ts';
 import type { App } from '../service-file/read.ts';
-import type { ServiceConfig } from '../service-file/service-schema.ts';
-import { parseServiceUrl, type ServiceUrl, servicesOf } from '../service-file/services.ts';
+import { parseServiceUrl, type ServiceUrl } from '../service-file/server-addresses.ts';
 import { expand, type Variables } from '../service-file/variables.ts';
 import type { Gateway } from './gateway.ts';
 import { type HttpTarget, readinessObstacle } from './http.ts';
@@ -73,8 +73,8 @@ export class ServiceDirectory {
 
   /** @throws AppFileError if a `url` is not ready. */
   async open(app: App): Promise<void> {
-    for (const [name, service] of servicesOf(app.config)) {
-      if (service.url) await this.#addUrl(app, name, service);
+    for (const [name, service] of Object.entries(app.config.services)) {
+      if (service.url) await this.#addUrl(app, service);
       else if (service.routes) {
         const double = await TestDouble.start(service.routes);
         this.doubles.push(double);
@@ -123,7 +123,7 @@ export class ServiceDirectory {
     await Promise.all(this.doubles.map((double) => double.close()));
   }
 
-  async #addUrl(app: App, name: string, { url: template = '', start, ready, helper }: ServiceConfig): Promise<void> {
+  async #addUrl(app: App, { name, url: template = '', start, ready, helper }: NamedService): Promise<void> {
     const url = parseServiceUrl(expand(template, {})) as ServiceUrl;
     const [path, shown, live] = [['services', name, 'url'], hostAndPort(url), await listenerAt(url)];
     if (start && live)

@@ -8,10 +8,7 @@ import { type Text, text } from '../../common/protocol/text.ts';
 import { joinSentences } from '../../engine/checkers/core/message-formatting.ts';
 import { isListening } from '../../servers/network/listen.ts';
 import type { Credentials } from '../isolation/credentials.ts';
-import type { CommandLine } from '../service-file/schema.ts';
-import type { ServiceConfig } from '../service-file/service-schema.ts';
-import { listens, rootOf } from '../service-file/services.ts';
-import { parseDuration, splitCommand } from '../service-file/syntax.ts';
+import type { Command, NamedService } from '../service-file/config.ts';
 import { launchOf } from './environment.ts';
 import { Gateway, type Interceptor } from './gateway.ts';
 import { type HttpTarget, type Obstacle, readinessObstacle } from './http.ts';
@@ -41,26 +38,26 @@ export class ServiceProcess implements HttpTarget {
   readonly gateway: Gateway;
   readonly program: Program;
   /** The worker's command, or undefined for any other process. */
-  readonly worker: CommandLine | undefined;
+  readonly worker: Command | undefined;
   /** The process's entry in `services`, if it has one. */
-  readonly service: ServiceConfig | undefined;
+  readonly service: NamedService | undefined;
   isReady = false;
-  readonly #command: CommandLine;
+  readonly #command: Command;
   readonly #sandbox: AppSandbox;
   #stopped: Promise<void> | undefined;
 
-  private constructor(sandbox: AppSandbox, gateway: Gateway, port: number, worker: CommandLine | undefined) {
+  private constructor(sandbox: AppSandbox, gateway: Gateway, port: number, worker: Command | undefined) {
     const { app, log, directory, isolation } = sandbox;
     this.#sandbox = sandbox;
     this.credentials = sandbox.credentials;
     this.gateway = gateway;
     this.port = port;
     this.worker = worker;
-    this.service = app.config.services?.[this.name];
+    this.service = app.config.services[this.name];
     this.#command = worker ?? this.service?.start ?? app.config.start;
     // A service's own address is the one that it must listen on.
     const own = { ...directory.variables(new Map(gateway.callPorts).set(this.name, port)), port };
-    const launch = launchOf(sandbox, this.#command, gateway.endpoints, own, this.service && this.name);
+    const launch = launchOf(sandbox, this.#command, gateway.endpoints, own, this.service?.name);
     const helper = this.service?.helper ? this.#subject : undefined;
     isolation.connections.allow([...gateway.callPorts.values(), ...(helper ? [port] : [])]);
     this.program = startProgram(sandbox, launch, gateway.endpoints, (line) => log(`${this.name}: ${line}`), helper);
@@ -70,10 +67,10 @@ export class ServiceProcess implements HttpTarget {
     sandbox: AppSandbox,
     name: string,
     interceptor: Interceptor,
-    worker?: CommandLine,
+    worker?: Command,
   ): Promise<ServiceProcess> {
     // A helper has no link, so other processes need its port in advance.
-    const port = sandbox.app.config.services?.[name]?.helper ? sandbox.directory.target(name).port : await freePort();
+    const port = sandbox.app.config.services[name]?.helper ? sandbox.directory.target(name).port : await freePort();
     return new ServiceProcess(sandbox, await Gateway.open(name, sandbox, interceptor), port, worker);
   }
 
@@ -96,7 +93,7 @@ export class ServiceProcess implements HttpTarget {
    */
   async untilReady(waiting: (reason: Text) => void = () => {}): Promise<void> {
     const { app, signal } = this.#sandbox;
-    let deadline = performance.now() + parseDuration(app.config.startTimeout ?? '2m');
+    let deadline = performance.now() + app.config.startTimeout;
     for (let previous = ''; ; await delay(timing.poll)) {
       const obstacle = await unlessAborted(signal, this.obstacle(Math.max(1000, deadline - performance.now())));
       if (this.program.ending) throw this.failure(await this.program.ended);
@@ -125,11 +122,10 @@ export class ServiceProcess implements HttpTarget {
         ? undefined
         : { reason: text('it has not connected through the sandbox', '它还没有连接沙箱') };
     }
-    const { config } = this.#sandbox.app;
-    if (this.service?.helper && !listens(config, this.name)) return undefined;
-    const { ready } = this.service ?? config;
+    if (this.service && !this.service.listens) return undefined;
+    const { ready } = this.service ?? this.#sandbox.app.config;
     // A server that listens on 'localhost' may have only an IPv6 address.
-    if (!(this.isReady && ready) && !(await isListening(this))) {
+    if (!(this.isReady && ready.length > 0) && !(await isListening(this))) {
       if (await isListening({ host: '::1', port: this.port })) this.host = '::1';
       else return { reason: text(`nothing is listening on port ${this.port}`, `端口 ${this.port} 上没有程序在监听`) };
     }
@@ -158,7 +154,7 @@ export class ServiceProcess implements HttpTarget {
 
   /** @param what a clause such as 'exited with code 1' */
   failure(what: Text): HumanError {
-    const command = splitCommand(this.#command).join(' ');
+    const command = this.#command.join(' ');
     const [who, next] = [this.#subject, this.#advice];
     const cause = text(`${who.en} (${command}) ${what.en}.`, `${who['zh-cn']}（${command}）${what['zh-cn']}。`);
     const { withheld } = this.#sandbox.isolation;
@@ -181,7 +177,7 @@ export class ServiceProcess implements HttpTarget {
   }
 
   get #advice(): Text {
-    const root = rootOf(this.#sandbox.app, this.name);
+    const { root } = this.service ?? this.#sandbox.app;
     if (this.worker)
       return text(
         `Check "workers" and "env". The command runs in ${root}. List an HTTP service, a test double or a broker in "services" instead.`,

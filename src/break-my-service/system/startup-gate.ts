@@ -1,6 +1,5 @@
 /** Lets instance B load while A starts, and keeps it away from the data until A has migrated and seeded it. */
 import { analyzeCommand, isStatement } from '../../common/sql/analyze.ts';
-import { splitCommand } from '../service-file/syntax.ts';
 import type { AppCommand } from './gateway.ts';
 import type { AppSandbox } from './sandbox.ts';
 import type { ServiceProcess } from './service-process.ts';
@@ -20,9 +19,8 @@ const java = /(^|[\\/])java(\.exe)?$/;
 export function mayFollow({ app, isolation }: AppSandbox, first: ServiceProcess, ms: number): boolean {
   if (ms < timing.headStart) return false;
   const { reached } = first.gateway;
-  if (reached.size > 0 && app.servers.every((kind) => reached.has(kind) || app.config.lazy?.includes(kind)))
-    return true;
-  return java.test(splitCommand(app.config.start)[0] ?? '') && !isolation.connections.mayCallOut;
+  if (reached.size > 0 && app.servers.every((kind) => reached.has(kind) || app.config.lazy.includes(kind))) return true;
+  return java.test(app.config.start[0] ?? '') && !isolation.connections.mayCallOut;
 }
 
 export class StartupGate {

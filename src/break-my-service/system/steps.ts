@@ -5,8 +5,7 @@ import { type Text, text } from '../../common/protocol/text.ts';
 import type { Endpoint } from '../../servers/core/admin.ts';
 import { withRedis } from '../../servers/redis/connection.ts';
 import { AppFileError } from '../service-file/app-file-error.ts';
-import type { CommandLine, RedisStep } from '../service-file/schema.ts';
-import { splitCommand } from '../service-file/syntax.ts';
+import type { Command, RedisCommand } from '../service-file/config.ts';
 import { expand, type Variables } from '../service-file/variables.ts';
 import { launchOf } from './environment.ts';
 import type { Program } from './program.ts';
@@ -21,11 +20,11 @@ const scriptSeconds = 60;
  */
 export async function runRedis(
   { app, endpoints }: AppSandbox,
-  { redis: command, db }: Pick<RedisStep, 'redis' | 'db'>,
+  { redis: command, db }: RedisCommand,
   path: JsonPath,
   variables: Variables = {},
 ): Promise<unknown> {
-  const [name = '', ...args] = splitCommand(command).map((word) => expand(word, variables));
+  const [name = '', ...args] = command.map((word) => expand(word, variables));
   try {
     return await withRedis(endpoints.get('redis') as Endpoint, async (redis) => {
       if (db) await redis.select(db);
@@ -47,7 +46,7 @@ export async function runRedis(
 
 export interface Script {
   readonly name: string;
-  readonly command: CommandLine;
+  readonly command: Command;
   readonly path: JsonPath;
   readonly variables: Variables & { readonly port: number };
   readonly env?: NodeJS.ProcessEnv;

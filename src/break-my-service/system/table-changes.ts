@@ -2,8 +2,9 @@
 
 import { withoutLiterals } from '../../common/sql/tokens.ts';
 import type { TableStamps } from '../../servers/core/app-data.ts';
+import { type Query, serviceOf } from '../service-file/config.ts';
 import type { App } from '../service-file/read.ts';
-import { catalogDatabases, ownDatabase, ownDatabases, type SqlTarget, sqlServerOf } from './databases.ts';
+import { catalogDatabases } from './databases.ts';
 import type { AppSandbox } from './sandbox.ts';
 
 /** All names are in lowercase, without their schemas. A table in a service's own database is '<database>.<table>'. */
@@ -32,27 +33,27 @@ export async function watchTables(sandbox: AppSandbox): Promise<() => Promise<Ta
 }
 
 export function tableName(app: App, database: string | undefined, table: string): string {
-  const isOwn = ownDatabases(app).some((one) => one.toLowerCase() === database?.toLowerCase());
+  const isOwn = app.config.ownDatabases.some((one) => one.toLowerCase() === database?.toLowerCase());
   return (isOwn ? `${database}.${table}` : table).toLowerCase();
 }
 
 /** Splits a {@link tableName}. The database is empty unless it is a service's own. */
 export function splitTableName(app: App, name: string): { database: string; table: string } {
-  const database = ownDatabases(app).find((one) => name.startsWith(`${one.toLowerCase()}.`)) ?? '';
+  const database = app.config.ownDatabases.find((one) => name.startsWith(`${one.toLowerCase()}.`)) ?? '';
   return { database, table: database ? name.slice(database.length + 1) : name };
 }
 
 /** Returns the tables and views that a query may read. Every word counts, in case it names one. */
 export function namedIn(
   app: App,
-  { query, server, service }: SqlTarget & { readonly query: string },
+  { query, server, service }: Query,
   { tables, derived }: Omit<TableChanges, 'changed'>,
 ): Omit<TableChanges, 'changed'> {
-  const dialect = (server ?? sqlServerOf(app, service)) === 'postgres' ? 'postgres' : 'mariadb';
+  const { sqlServer, database: home } = serviceOf(app.config, service);
+  const dialect = (server ?? sqlServer) === 'postgres' ? 'postgres' : 'mariadb';
   const sql = withoutLiterals(query, dialect).toLowerCase();
   const words = new Set(sql.match(/[\p{L}\w$]+/gu));
   const isNamed = (one: string): boolean => words.has(one) || (/[^\p{L}\w$]/u.test(one) && sql.includes(one));
-  const home = ownDatabase(app, service);
   const resolved = (sql.replace(/["`]/g, '').match(/[\p{L}\w$.-]+/gu) ?? []).flatMap((name) => {
     const [{ database }, last] = [splitTableName(app, name), name.slice(name.lastIndexOf('.') + 1)];
     // Any other qualifier is a schema or the main service's database.

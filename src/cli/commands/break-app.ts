@@ -116,12 +116,12 @@ export async function breakApp(file: string, values: Values, report: Report): Pr
   }
 }
 
-async function accept({ config, path }: App, { scenario, test }: Values): Promise<void> {
+async function accept(app: App, { scenario, test }: Values): Promise<void> {
   if (test !== undefined)
     throw usageError(text('Specify --test or --accept, not both.', '--test 和 --accept 不能同时使用。'));
-  const { names, edits } = acceptProposals(config, { scenario });
-  if (edits.length > 0) await editJsonFile(path, edits);
-  printResult({ file: path, accepted: names }, [describeAcceptance(names.length)[language], ...indented(...names)]);
+  const { names, edits } = acceptProposals(app, { scenario });
+  if (edits.length > 0) await editJsonFile(app.path, edits);
+  printResult({ file: app.path, accepted: names }, [describeAcceptance(names.length)[language], ...indented(...names)]);
 }
 
 function chooseScenarios({ config }: App, chosen: string | undefined): string[] {

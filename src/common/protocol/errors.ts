@@ -1,6 +1,14 @@
 import type { Text } from './text.ts';
 import { text } from './text.ts';
 
+/** What a program needs to know about an error, apart from its code. */
+export interface ErrorFacts {
+  /** The place that the message starts with. The line and column are counted from 1. */
+  readonly position?: { readonly file: string; readonly line: number; readonly column: number } | undefined;
+  /** Whether the cause is that a file does not exist. */
+  readonly isFileMissing?: boolean | undefined;
+}
+
 /**
  * A user-facing error that gives the cause and the next step in both languages. Any other error is treated as a bug in
  * Distributed Lab and is reported with its stack trace.
@@ -9,6 +17,7 @@ export class HumanError extends Error {
   readonly code: string;
   readonly text: Text;
   readonly next: Text | undefined;
+  facts: ErrorFacts | undefined;
 
   /**
    * @param code A stable kebab-case ID for tests and `--json`, such as 'no-engine' or 'image-stalled'.
@@ -63,6 +72,7 @@ export interface ErrorReport {
   readonly next?: Text | undefined;
   readonly stack?: string | undefined;
   readonly problems?: CompileProblem[] | undefined;
+  readonly facts?: ErrorFacts | undefined;
 }
 
 /**
@@ -71,7 +81,13 @@ export interface ErrorReport {
 export function reportOf(error: unknown): ErrorReport {
   if (error instanceof HumanError) {
     const problems = error instanceof CompileError && { problems: [...error.problems] };
-    return { code: error.code, text: error.text, next: error.next, ...problems };
+    return {
+      code: error.code,
+      text: error.text,
+      next: error.next,
+      ...problems,
+      ...(error.facts && { facts: error.facts }),
+    };
   }
   const e = error instanceof Error ? error : new Error(String(error));
   return {
@@ -87,6 +103,7 @@ export function errorOf(report: ErrorReport): HumanError {
   const [problem, ...others] = report.problems ?? [];
   if (problem) return new CompileError([problem, ...others]);
   const error = new HumanError(report.code, report.text, report.next);
+  error.facts = report.facts;
   if (report.stack) error.stack = report.stack;
   return error;
 }

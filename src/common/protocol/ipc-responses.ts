@@ -8,6 +8,7 @@ export const requestId = v.pipe(v.number(), v.integer());
 export const cancelRequest = v.object({ id: requestId, method: v.literal('cancel'), request: requestId });
 export type CancelRequest = v.InferOutput<typeof cancelRequest>;
 
+const position = v.object({ file: v.string(), line: v.number(), column: v.number() });
 export const errorReport = v.object({
   code: v.string(),
   text: bilingual,
@@ -16,6 +17,7 @@ export const errorReport = v.object({
   problems: v.optional(
     v.array(v.object({ file: v.string(), line: v.pipe(v.number(), v.integer(), v.minValue(1)), message: v.string() })),
   ),
+  facts: v.optional(v.object({ position: v.optional(position), isFileMissing: v.optional(v.boolean()) })),
 });
 
 export const progressCount = v.object({ done: v.number(), total: v.number() });

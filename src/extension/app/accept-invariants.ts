@@ -21,7 +21,7 @@ export async function acceptInvariants(target: Target): Promise<void> {
   if (!chosen) return;
   let [json, count] = [document.getText(), 0];
   for (const only of chosen) {
-    const { names, edits } = acceptProposals(parse(json).config, only);
+    const { names, edits } = acceptProposals(parse(json), only);
     json = editJson(json, edits);
     count += names.length;
   }

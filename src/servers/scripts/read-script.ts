@@ -4,7 +4,7 @@ import { gunzip } from 'node:zlib';
 import { mebibyte, readUserFile } from '../../common/platform/files/size-limits.ts';
 import { encodingOf } from '../../common/platform/files/text-encoding.ts';
 import { text } from '../../common/protocol/text.ts';
-import { ScriptError } from './session.ts';
+import { cannotRead, ScriptError } from './session.ts';
 
 export const maxScriptBytes: number = 256 * mebibyte;
 
@@ -21,8 +21,7 @@ export async function readScript(path: string, name: string): Promise<Buffer> {
     const encoding = encodingOf(bytes);
     if (encoding !== 'utf-8') bytes = Buffer.from(new TextDecoder(encoding, { fatal: true }).decode(bytes));
   } catch (error) {
-    const { code } = error as NodeJS.ErrnoException;
-    throw new ScriptError('unreadable', text(`cannot read ${name} (${code})`, `无法读取 ${name}（${code}）`));
+    throw cannotRead(name, error as NodeJS.ErrnoException);
   }
   if (['PGDMP', 'toc.dat\0', 'PK\x03\x04'].some(startsWith))
     throw new ScriptError('archive', text(`${name} is an archive, not SQL`, `${name} 是归档文件，不是 SQL`));

@@ -1,5 +1,5 @@
 /** What the script loader needs from a database, and how a failure is reported. */
-import type { Text } from '../../common/protocol/text.ts';
+import { type Text, text } from '../../common/protocol/text.ts';
 import type { ScriptStatement } from '../../common/sql/script.ts';
 
 export interface ScriptOptions {
@@ -46,6 +46,9 @@ export class ScriptError extends Error {
   readonly problem: ScriptProblem;
   /** A clause without a final period. */
   readonly why: Text;
+  /** The message of the server or its driver, if that is the reason. */
+  readonly serverMessage: string | undefined;
+  isFileMissing = false;
   line: number | undefined;
   file: string | undefined;
 
@@ -53,11 +56,18 @@ export class ScriptError extends Error {
     super(typeof why === 'string' ? why.replace(/\s+/g, ' ').replace(/\.$/, '').slice(0, 500) : why.en);
     this.problem = problem;
     this.why = typeof why === 'string' ? { en: this.message, 'zh-cn': this.message } : why;
+    this.serverMessage = typeof why === 'string' ? this.message : undefined;
     this.line = line;
   }
 }
 
-export const lineBreaksIn = (text: string): number => text.match(/\n/g)?.length ?? 0;
+export function cannotRead(name: string, { code }: NodeJS.ErrnoException): ScriptError {
+  const error = new ScriptError('unreadable', text(`cannot read ${name} (${code})`, `无法读取 ${name}（${code}）`));
+  error.isFileMissing = code === 'ENOENT';
+  return error;
+}
+
+export const lineBreaksIn = (sql: string): number => sql.match(/\n/g)?.length ?? 0;
 
 /** The line break ends a trailing comment. */
 export const separator = '\n;';

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { prepare, runSqlFile } from '../../../src/break-my-service/system/prepare.ts';
 import { releaseAll } from '../../../src/servers/runtimes/cleanup/sweep.ts';
+import { resolved } from '../fixture-service.ts';
 import { scratchFolder } from '../scratch-folder.ts';
 import { asService, withOneServer } from '../sql-sandbox.ts';
 
@@ -41,7 +42,7 @@ export function dumpLoader(kind: 'postgres' | 'mariadb' | 'mysql') {
       });
     }
     current.data = new (shared.data.get(kind).constructor)(home);
-    const app = { ...shared.app, root: folder.path('.') };
+    const app = { ...shared.app, config: resolved({}, folder.path('.'), [kind]) };
     current.sandbox = { ...shared, app, data: new Map([[kind, current.data]]), endpoints: new Map([[kind, home]]) };
   });
 
@@ -50,7 +51,7 @@ export function dumpLoader(kind: 'postgres' | 'mariadb' | 'mysql') {
   const rows = async (sql: string) => (await current.data.query(sql)).rows;
   const loadFiles = (files: string[], { config, ...options } = {}) => {
     const { app } = current.sandbox;
-    const whole = { ...app.config, ...config, prepare: files.map((sql) => ({ sql })) };
+    const whole = resolved({ ...config, prepare: files.map((sql) => ({ sql })) }, app.config.root, [kind]);
     return prepare({ ...current.sandbox, app: { ...app, config: whole }, ...options });
   };
   return {

@@ -121,7 +121,7 @@ export function mySqlCases({ load, loadFiles, rows, service, assertKept, endpoin
     const table = 'DROP TABLE IF EXISTS t; CREATE TABLE t AS SELECT';
     const same = 'SELECT a.n, b.n FROM archive.t a JOIN t b';
     await load([`CREATE DATABASE archive; USE archive; ${table} 1 n`, `${table} 2 n`], {
-      config: { scenarios: { one: { noRows: { same } } } },
+      config: { scenarios: { one: { together: [], noRows: { same } } } },
     });
     await assertKept(same, [['1', '2']], 'DELETE FROM archive.t; DELETE FROM t');
   });

@@ -10,6 +10,7 @@ import { Credentials } from '../../../src/break-my-service/isolation/credentials
 import { callStatement } from '../../../src/break-my-service/system/statements.ts';
 import { Link } from '../../../src/servers/network/link.ts';
 import { listenOnLoopback } from '../../../src/servers/network/listen.ts';
+import { resolved } from '../../support/fixture-service.ts';
 
 const echo = () =>
   createServer(async (request, response) => {
@@ -22,7 +23,7 @@ describe('the relay of HTTP calls', () => {
 
   async function relayTo(server, pass = (_call, _origin, deliver) => deliver()) {
     const address = { host: '127.0.0.1', port: await listenOnLoopback(server) };
-    const relay = new CallRelay({ address: async () => address }, new Credentials({ scenarios: {} }));
+    const relay = new CallRelay({ address: async () => address }, new Credentials(resolved()));
     const listener = createTcpServer((socket) => {
       cleanups.push(() => socket.destroy());
       relay.accept(socket, { link: new Link('callee', () => relay.target), pass });

@@ -6,10 +6,10 @@ import { statementOf } from '../../../src/break-my-service/system/statements.ts'
 import { HumanError } from '../../../src/common/protocol/errors.ts';
 import { text } from '../../../src/common/protocol/text.ts';
 import { withoutCredentials } from '../../../src/common/redaction/http-credentials.ts';
-import { variable } from '../../support/fixture-service.ts';
+import { resolved, variable } from '../../support/fixture-service.ts';
 
 const base64 = (value) => Buffer.from(value).toString('base64');
-const withRequests = (...together) => new Credentials({ scenarios: { one: { together } } });
+const withRequests = (...together) => new Credentials(resolved({ scenarios: { one: { together } } }));
 const uuid = '0b1e7c52-9d3a-4f60-8a17-5c2e9f4d6b38';
 
 describe('the credentials of a service', () => {

@@ -3,6 +3,7 @@ import fc from 'fast-check';
 import { parseApp } from '../../../src/break-my-service/service-file/read.ts';
 import { namedIn } from '../../../src/break-my-service/system/table-changes.ts';
 import { replaceTables } from '../../../src/common/sql/qualified-tables.ts';
+import { resolved } from '../../support/fixture-service.ts';
 
 const replaced = (sql: string) =>
   replaceTables(sql, 'postgres', async ([database]) => (database === 'db' ? '#' : undefined));
@@ -29,7 +30,7 @@ describe("services' own databases", () => {
   });
 
   it('keep tables with the same name apart, so that an unused one is noticed', () => {
-    const app = { servers: ['mysql'], config: { services: { stock: { database: 'stock-db' } } } };
+    const app = { config: resolved({ services: { stock: { database: 'stock-db' } } }, '.', ['mysql']) };
     const named = (query: string, service?: string) =>
       namedIn(app, { query, service }, { tables: ['item', 'stock-db.item', 'other'], derived: [] }).tables;
     assert.deepEqual(named('SELECT * FROM item'), ['item']);

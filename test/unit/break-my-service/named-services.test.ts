@@ -4,7 +4,8 @@ import fc from 'fast-check';
 import { checkConfiguration } from '../../../src/break-my-service/isolation/configuration-check.ts';
 import { environmentProblems } from '../../../src/break-my-service/service-file/consistency.ts';
 import { parseApp } from '../../../src/break-my-service/service-file/read.ts';
-import { parseServiceUrl, resetRequest, startOrder } from '../../../src/break-my-service/service-file/services.ts';
+import { parseServiceUrl } from '../../../src/break-my-service/service-file/server-addresses.ts';
+import { resetRequest } from '../../../src/break-my-service/service-file/services.ts';
 import { variable } from '../../support/fixture-service.ts';
 import { scratchFolder } from '../../support/scratch-folder.ts';
 
@@ -22,7 +23,7 @@ describe('the services of a service file', () => {
 
   it('orders them by their own references, and then by the inherited ones', () => {
     const services = { d: { start }, c: { start, env: urls('b', 'c') }, b: { start }, a: { start, helper: true } };
-    assert.deepEqual(startOrder(parse(services, { env: urls('c', 'b') }).config), ['a', 'b', 'c', 'd']);
+    assert.deepEqual(parse(services, { env: urls('c', 'b') }).config.startOrder, ['a', 'b', 'c', 'd']);
   });
 
   it('explains mistakes', () => {
@@ -54,9 +55,9 @@ describe('the services of a service file', () => {
       [{ url: value }, 'https://ann:madeup987@pay.invalid/v1', /its host is pay\.invalid$/],
       [{ start, env: { DB: value } }, 'postgres://localhost:7001/shop', /could change real data/],
     ]) {
-      const { config } = parse({ x: service });
+      const app = parse({ x: service });
       if (inherited) process.env.DLAB_TEST_VALUE = inherited;
-      const [problem] = environmentProblems(config);
+      const [problem] = environmentProblems(app);
       delete process.env.DLAB_TEST_VALUE;
       assert.match(problem[1].en, expected);
     }

@@ -87,9 +87,8 @@ describe('proposed invariants', () => {
   });
 
   it('are accepted without replacing an invariant or asking for new proposals', () => {
-    const config = { scenarios: { s: { noRows: { a: '1' }, proposed: { noRows: { a: '2', b: '3' } } } } };
-    const accept = (only) =>
-      JSON.parse(editJson(JSON.stringify(config), acceptProposals(config, only).edits)).scenarios.s;
+    const json = JSON.stringify({ scenarios: { s: { noRows: { a: '1' }, proposed: { noRows: { a: '2', b: '3' } } } } });
+    const accept = (only) => JSON.parse(editJson(json, acceptProposals({ json }, only).edits)).scenarios.s;
     assert.deepEqual(accept({ name: 'b' }), { noRows: { a: '1', b: '3' }, proposed: { noRows: { a: '2' } } });
     assert.deepEqual(accept(), { noRows: { a: '1', 'a (2)': '2', b: '3' } });
   });

@@ -51,7 +51,10 @@ describe('a service file', () => {
     const edited = `\ufeff// 商店\n${example.replace('"25h"]', '"25h",], /* end */')}`.replaceAll('\n', '\r\n');
     for (const encoding of ['utf8', 'utf16le']) {
       await folder.write('app.json', Buffer.from(edited, encoding));
-      assert.deepEqual((await readApp(folder.path('.'), 'app.json')).config, parse(example).config);
+      assert.deepEqual(
+        (await readApp(folder.path('.'), 'app.json')).config,
+        parseApp(folder.path('.'), { file: 'app.json', json: example }).config,
+      );
     }
   });
 

@@ -129,7 +129,7 @@ describe('routes and call conditions', () => {
   });
 
   it('can be proposed and accepted', () => {
-    const { edits } = acceptProposals(parse(fileWith(refunds, { proposed: counting('no POST /refunds') })));
+    const { edits } = acceptProposals({ json: fileWith(refunds, { proposed: counting('no POST /refunds') }) });
     assert.deepEqual(edits[0], { path: ['scenarios', 'one', 'calls', 'once'], value: 'no POST /refunds' });
   });
 
@@ -140,7 +140,7 @@ describe('routes and call conditions', () => {
       call: { command: { call, connection: { server: 'payments' } } },
       response,
     }));
-    const stage = { trace: { deliveries }, deployment: { sandbox: { app: { config: parse(fileWith(refunds)) } } } };
+    const stage = { trace: { deliveries }, deployment: { config: parse(fileWith(refunds)) } };
     const count = (part) =>
       countedCalls(stage, parseCallFilter(`POST /refunds containing ${part}`), { order: '订单' }).length;
     assert.deepEqual(['a@b', '"amount": 5', 'amount=5', variable('order'), 'other'].map(count), [1, 1, 1, 1, 0]);

@@ -8,7 +8,7 @@ import { parseExact, stringifyExact } from '../exact-json.ts';
 import { toPlainJson, validate } from '../json-file.ts';
 import { readAppSource } from '../read.ts';
 import { isExampleScenario, scaffoldApp } from '../scaffold.ts';
-import { type AppConfig, type AppRequest, type AppScenario, appFile, defaultAppFile } from '../schema.ts';
+import { type AppFile, type AppRequest, type AppScenario, appFile, defaultAppFile } from '../schema.ts';
 import { addSecrets, readSecrets, type Secrets } from '../secrets-file.ts';
 import { secretPrefix, secretsFile, variablesUnder } from '../variables.ts';
 import { hideCredentials, type VariableFor } from './hide-credentials.ts';
@@ -60,7 +60,7 @@ export async function addScenario(
   // The rest of the file may be unfinished.
   const source = toPlainJson(await readAppSource(root, target.file ?? file));
   validate(v.pick(v.object(appFile.entries), ['scenarios']), source);
-  const config = parseExact(source.json) as AppConfig;
+  const config = parseExact(source.json) as AppFile;
   const existing = Object.entries(config.scenarios);
   const same = existing.find(
     ([, { together }]) => stringifyExact(together) === stringifyExact(draft.scenario.together),

@@ -49,7 +49,7 @@ describe('the credentials of an imported request', () => {
     await rm(folder.path('.distributed-lab'), { recursive: true, force: true });
     const result = await add(imported);
     assert.doesNotMatch(JSON.stringify(result.requestNotes) + (await read('.distributed-lab/app.json')), /madeup|7777/);
-    const { before = [], together } = (await load()).config.scenarios[result.scenario];
+    const { before, together } = (await load()).config.scenarios[result.scenario];
     for (const [i, original] of [...imported.before, imported.request].entries())
       assert.deepEqual(await received([...before, together[0]][i]), await received(original));
     return together[0];
@@ -161,10 +161,10 @@ Cookie: a={{login.response.body.token}}; b=madeup-C00kie`.replaceAll('login.resp
     // As in a new clone: another request must not define the missing variable, but the same request does.
     await rm(folder.path(secretsFile));
     await add(curl('shop.test/b', '-H', 'Token: bob'));
-    const [[, why, next]] = environmentProblems((await load()).config);
+    const [[, why, next]] = environmentProblems(await load());
     assert.match(`${why.en} ${next.en}`, /DLAB_SECRET_TOKEN is not set.*\.distributed-lab\.secrets\.json/);
     assert.equal((await add(curl('shop.test/a', '-H', 'Token: ann'))).added, false);
-    assert.deepEqual([...environmentProblems((await load()).config)], []);
+    assert.deepEqual([...environmentProblems(await load())], []);
   });
 
   it('are not written while the secrets file is damaged', async () => {

@@ -2,10 +2,10 @@
 import { spawn } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import { cacheFolder } from '../../src/common/platform/files/cache-folder.ts';
 import { isRunning } from '../../src/common/platform/processes/process-identity.ts';
 import { descendants, killTree, signal } from '../../src/common/platform/processes/process-tree.ts';
+import { until } from '../../src/common/platform/timeouts.ts';
 import type { Language } from '../../src/common/protocol/text.ts';
 import { text } from '../../src/common/protocol/text.ts';
 import { provideChinese } from './chinese-language-pack.ts';
@@ -162,8 +162,7 @@ async function stopGracefully(pid: number | undefined, ended: Promise<void>): Pr
   if (pid === undefined) return;
   const family = [pid, ...(process.platform === 'win32' ? [] : await descendants(pid))];
   for (const id of family) signal(id, 'SIGTERM');
-  const deadline = performance.now() + 3000;
-  while (performance.now() < deadline && family.some(isRunning)) await delay(50);
+  await until(() => !family.some(isRunning), { pause: 50, limit: 3000 });
   await killTree(pid);
   for (const id of family.filter(isRunning)) signal(id, 'SIGKILL');
   await ended;

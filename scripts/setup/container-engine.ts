@@ -2,8 +2,8 @@
 import { spawn } from 'node:child_process';
 import { existsSync, mkdirSync, openSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import { cacheFolder } from '../../src/common/platform/files/cache-folder.ts';
+import { until } from '../../src/common/platform/timeouts.ts';
 import { asRoot } from './apt.ts';
 import { interrupted, onExit } from './cleanup-on-exit.ts';
 import { run } from './run-command.ts';
@@ -47,17 +47,10 @@ export async function startEngine(): Promise<void> {
     await asRoot(['kill', String(child.pid)], { undoing: true });
     await exit;
   });
-  const deadline = performance.now() + 60_000;
-  while (!(await isEngineRunning())) {
-    interrupted.throwIfAborted();
-    if (ended || performance.now() > deadline) {
-      const tail = readFileSync(logFile, 'utf8').trimEnd().split('\n').slice(-10).join('\n');
-      throw new Error(
-        `dockerd ${ended ? 'exited' : 'did not respond within 60 s'}. Last lines of ${logFile}:\n${tail}`,
-      );
-    }
-    await delay(200);
-  }
+  await until(async () => ended || (await isEngineRunning()), { pause: 200, limit: 60_000, signal: interrupted });
+  if (await isEngineRunning()) return;
+  const tail = readFileSync(logFile, 'utf8').trimEnd().split('\n').slice(-10).join('\n');
+  throw new Error(`dockerd ${ended ? 'exited' : 'did not respond within 60 s'}. Last lines of ${logFile}:\n${tail}`);
 }
 
 /**

@@ -1,5 +1,6 @@
 /** Lists running processes from /proc, for tests that check for leftovers. */
 import { readdirSync, readFileSync } from 'node:fs';
+import { until } from '../../src/common/platform/timeouts.ts';
 
 export interface Running {
   readonly pid: number;
@@ -64,11 +65,11 @@ export async function untilNone<T>(
   poll: () => readonly T[] | Promise<readonly T[]>,
 ): Promise<number> {
   const began = performance.now();
-  for (;;) {
-    const left = await poll();
-    if (left.length === 0) return performance.now() - began;
-    if (performance.now() - began > limit)
-      throw new Error(`${what}, after ${limit} ms: ${JSON.stringify(left, null, 2)}`);
-    await new Promise((resolve) => setTimeout(resolve, 20));
-  }
+  let left: readonly T[] = [];
+  const isEmpty = async (): Promise<boolean> => {
+    left = await poll();
+    return left.length === 0;
+  };
+  if (await until(isEmpty, { pause: 20, limit })) return performance.now() - began;
+  throw new Error(`${what}, after ${limit} ms: ${JSON.stringify(left, null, 2)}`);
 }

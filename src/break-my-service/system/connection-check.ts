@@ -1,5 +1,6 @@
 /** Verifies that the service uses the sandbox, because a test could otherwise change real data. */
-import { setTimeout as delay } from 'node:timers/promises';
+
+import { until } from '../../common/platform/timeouts.ts';
 import { errorMessage, HumanError } from '../../common/protocol/errors.ts';
 import type { InspectedKind } from '../../common/protocol/inspector/records.ts';
 import { isDatabase, serverName } from '../../common/protocol/server-kinds.ts';
@@ -63,9 +64,7 @@ export async function requireConnections(sandbox: AppSandbox, processes: readonl
       ({ expected }) => expected.length > 0 && expected.every((kind) => required.includes(kind)),
     );
   const missing = (): readonly InspectedKind[] => silent()?.expected ?? unreached(required, processes);
-  const deadline = performance.now() + graceMs;
-  while (missing().length > 0 && performance.now() < deadline && !signal.aborted) await delay(20);
-  signal.throwIfAborted();
+  await until(() => missing().length === 0, { pause: 20, limit: graceMs, signal });
   const servers = missing();
   if (servers.length === 0) return;
   await isolation.connections.check();

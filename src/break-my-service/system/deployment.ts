@@ -1,5 +1,6 @@
 /** The running processes: instances A and B, the workers, the spares and the named services. They outlive runs. */
-import { setTimeout as delay } from 'node:timers/promises';
+
+import { until } from '../../common/platform/timeouts.ts';
 import { errorMessage, HumanError } from '../../common/protocol/errors.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
 import type { AppConfig, Command, Scenario } from '../service-file/config.ts';
@@ -113,9 +114,8 @@ export class Deployment {
     if (!this.#second && this.startupTime < slowStart) return this.join();
     follow();
     // A service can go on seeding after it has opened its port.
-    const deadline = performance.now() + this.startupTime;
     const isSeeding = (): boolean => this.named('A').gateway.isBusy || performance.now() - this.#wroteAt < seedingGap;
-    while (isSeeding() && performance.now() < deadline && !sandbox.signal.aborted) await delay(20);
+    await until(() => !isSeeding() || sandbox.signal.aborted, { pause: 20, limit: this.startupTime });
   }
 
   /** Lets B finish its startup on the data that A's startup left. The data must then be saved again. */
@@ -201,14 +201,12 @@ export class Deployment {
 
   /** Waits until no command or transaction is in progress. Returns the processes that are still busy at the limit. */
   async untilIdle(): Promise<ServiceProcess[]> {
-    const deadline = performance.now() + busyLimit;
     let stuck = this.running;
-    while (performance.now() < deadline) {
-      if (!this.running.some(({ gateway }) => gateway.isBusy)) return [];
+    const isIdle = (): boolean => {
       stuck = stuck.filter(({ gateway }) => gateway.isBusy);
-      await delay(1);
-    }
-    return stuck;
+      return !this.running.some(({ gateway }) => gateway.isBusy);
+    };
+    return (await until(isIdle, { pause: 1, limit: busyLimit })) ? [] : stuck;
   }
 
   /** Resets the state of the servers and named services, and calls `run` while no spare can change it. */

@@ -2,8 +2,9 @@
 import type { ChildProcess } from 'node:child_process';
 import { stripVTControlCharacters } from 'node:util';
 import spawn from 'cross-spawn';
-import { forgetProcess, recordProcess } from '../../common/platform/processes/owned-resources.ts';
+import { recordChild } from '../../common/platform/processes/owned-resources.ts';
 import { killChild } from '../../common/platform/processes/process-tree.ts';
+import { outputsOf, signalGroup, startProcess } from '../../common/platform/processes/start-process.ts';
 import { unlessAborted } from '../../common/platform/timeouts.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
 import { redactOutput } from '../../common/redaction/process-secrets.ts';
@@ -26,21 +27,20 @@ export class Program {
   #killed: Promise<void> | undefined;
 
   constructor({ argv: [executable = '', ...args], cwd, env }: Launch, log: (line: string) => void) {
-    // A separate process group keeps Ctrl+C from reaching the program, and includes the children of a launcher.
-    const detached = process.platform !== 'win32';
-    const child = spawn(executable, args, { cwd, env, detached, windowsHide: true, stdio: ['ignore', 'pipe', 'pipe'] });
+    const child = startProcess(executable, args, { cwd, env, hasOwnGroup: true, launch: spawn });
     this.#child = child;
     this.#log = log;
-    if (child.pid !== undefined) recordProcess(child.pid);
-    for (const stream of [child.stdout, child.stderr]) {
+    recordChild(child);
+    // Unlike `onLine`, this bounds a line's length, and keeps a progress bar on one line.
+    for (const stream of outputsOf(child)) {
       let partial = '';
-      stream?.setEncoding('utf8').on('data', (chunk: string) => {
+      stream.setEncoding('utf8').on('data', (chunk: string) => {
         if (stream === child.stdout && this.stdout.length < limits.stdout) this.stdout += chunk;
         const lines = (partial + chunk).split('\n').map((line) => line.slice(0, limits.lineLength));
         partial = lines.pop() ?? '';
         for (const line of lines) this.#add(line);
       });
-      stream?.on('end', () => this.#add(partial));
+      stream.on('end', () => this.#add(partial));
     }
     this.ended = new Promise((resolve) => {
       child.on('error', ({ code, syscall }: NodeJS.ErrnoException) => {
@@ -56,7 +56,6 @@ export class Program {
           ? text(`was killed by ${signal}`, `被 ${signal} 终止`)
           : text(`exited with code ${code}`, `已退出（退出码 ${code}）`);
         this.ending = ending;
-        forgetProcess(child.pid ?? 0);
         const timer = setTimeout(resolve, drainMs, ending);
         child.once('close', () => {
           clearTimeout(timer);
@@ -105,17 +104,12 @@ export class Program {
   }
 
   async #kill(): Promise<void> {
-    const { pid, stdout, stderr } = this.#child;
-    if (pid === undefined) return;
+    if (this.pid === undefined) return;
     // A survivor is only logged, because the caller must still close its connections.
     await killChild(this.#child).catch((error: Error) => this.#log(error.message));
-    try {
-      if (process.platform !== 'win32') process.kill(-pid, 'SIGKILL');
-    } catch {
-      // The process group is already empty.
-    }
+    signalGroup(this.#child, 'SIGKILL');
     if (this.ending) await this.ended;
-    for (const stream of [stdout, stderr]) stream?.destroy();
+    for (const stream of outputsOf(this.#child)) stream.destroy();
   }
 
   #add(raw: string): void {

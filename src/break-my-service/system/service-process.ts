@@ -1,8 +1,7 @@
 /** An instance of the main service, a worker, a named service or a helper, with its own ports to the servers. */
 import { Agent } from 'node:http';
-import { setTimeout as delay } from 'node:timers/promises';
 import { freePort } from '../../common/platform/free-port.ts';
-import { unlessAborted } from '../../common/platform/timeouts.ts';
+import { until } from '../../common/platform/timeouts.ts';
 import { HumanError } from '../../common/protocol/errors.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
 import { joinSentences } from '../../engine/checkers/core/message-formatting.ts';
@@ -94,23 +93,26 @@ export class ServiceProcess implements HttpTarget {
   async untilReady(waiting: (reason: Text) => void = () => {}): Promise<void> {
     const { app, signal } = this.#sandbox;
     let deadline = performance.now() + app.config.startTimeout;
-    for (let previous = ''; ; await delay(timing.poll)) {
-      const obstacle = await unlessAborted(signal, this.obstacle(Math.max(1000, deadline - performance.now())));
+    let previous = '';
+    const isReady = async (): Promise<boolean> => {
+      const obstacle = await this.obstacle(Math.max(1000, deadline - performance.now()));
+      signal.throwIfAborted();
       if (this.program.ending) throw this.failure(await this.program.ended);
-      if (!obstacle) break;
+      if (!obstacle) return true;
       const { reason, status = 0 } = obstacle;
       if (reason.en !== previous) waiting(reason);
       previous = reason.en;
       if (status >= 400 && (status < 500 || this.gateway.errors.login))
         deadline = Math.min(deadline, performance.now() + timing.refused);
-      if (performance.now() > deadline)
-        throw this.failure(text(`did not become ready: ${reason.en}`, `未能就绪：${reason['zh-cn']}`));
-    }
+      if (performance.now() <= deadline) return false;
+      throw this.failure(text(`did not become ready: ${reason.en}`, `未能就绪：${reason['zh-cn']}`));
+    };
+    await until(isReady, { pause: timing.poll, signal });
     const { gateway } = this;
     const began = performance.now();
     const isWorking = (): boolean =>
       gateway.isBusy || performance.now() - Math.max(began, gateway.activeAt) < timing.quiet;
-    while (isWorking() && performance.now() - began < timing.startupWork) await delay(timing.poll);
+    await until(() => !isWorking(), { pause: timing.poll, limit: timing.startupWork });
     await this.#sandbox.isolation.connections.check();
     this.isReady = true;
   }
@@ -134,12 +136,9 @@ export class ServiceProcess implements HttpTarget {
 
   /** Waits until the process has sent a command with one of these shapes, if there are any. */
   async untilPolling(polls: readonly string[]): Promise<void> {
-    const deadline = performance.now() + timing.firstPoll;
-    const isWaiting = (): boolean => polls.length > 0 && !polls.some((shape) => this.gateway.shapes.has(shape));
-    while (isWaiting() && this.isRunning && performance.now() < deadline) {
-      this.#sandbox.signal.throwIfAborted();
-      await delay(timing.poll);
-    }
+    const isOver = (): boolean => !this.isRunning || polls.some((shape) => this.gateway.shapes.has(shape));
+    if (polls.length > 0)
+      await until(isOver, { pause: timing.poll, limit: timing.firstPoll, signal: this.#sandbox.signal });
   }
 
   /** Kills the process, and then closes its connections and sessions. */

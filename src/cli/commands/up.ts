@@ -1,4 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
+import { until } from '../../common/platform/timeouts.ts';
 import { type InspectedKind, inspectedKinds } from '../../common/protocol/inspector/records.ts';
 import { text } from '../../common/protocol/text.ts';
 import { type StartedSandbox, startSandbox } from '../../inspector/sandbox/sandbox.ts';
@@ -127,7 +128,7 @@ function assignment([name, value]: [string, string]): string {
 
 /** Waits for in-flight traffic from a command that has exited. */
 async function drain({ inspector }: StartedSandbox): Promise<void> {
-  const deadline = performance.now() + drainTimeoutMs;
-  do await delay(50);
-  while (performance.now() < deadline && inspector.snapshot().clients.some(({ connections }) => connections > 0));
+  const isDrained = (): boolean => inspector.snapshot().clients.every(({ connections }) => connections === 0);
+  await delay(50);
+  await until(isDrained, { pause: 50, limit: drainTimeoutMs });
 }

@@ -1,12 +1,12 @@
 /** Runs the child command in `dlab up -- <command>`. */
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { setTimeout as delay } from 'node:timers/promises';
 import { isatty } from 'node:tty';
 import spawn from 'cross-spawn';
 import { forgetProcess, recordProcess } from '../../common/platform/processes/owned-resources.ts';
 import { identify, isAlive, type ProcessIdentity } from '../../common/platform/processes/process-identity.ts';
 import { descendants, killTree, signal } from '../../common/platform/processes/process-tree.ts';
+import { until } from '../../common/platform/timeouts.ts';
 import { HumanError } from '../../common/protocol/errors.ts';
 import { text } from '../../common/protocol/text.ts';
 import { exitCodeOf } from '../signals.ts';
@@ -83,10 +83,8 @@ async function stopTree(child: ChildProcess, name: NodeJS.Signals, exited: Promi
 
 async function stopOrphan(orphan: ProcessIdentity, name: NodeJS.Signals, deadline: number): Promise<void> {
   if (await isAlive(orphan)) signal(orphan.pid, name);
-  while (await isAlive(orphan)) {
-    if (performance.now() > deadline) return signal(orphan.pid, 'SIGKILL');
-    await delay(50);
-  }
+  const isGone = await until(async () => !(await isAlive(orphan)), { pause: 50, limit: deadline - performance.now() });
+  if (!isGone) signal(orphan.pid, 'SIGKILL');
 }
 
 function notStarted(program: string, code: string | undefined): HumanError {

@@ -4,7 +4,7 @@
  */
 
 import { randomBytes } from 'node:crypto';
-import { setTimeout as delay } from 'node:timers/promises';
+import { until } from '../../common/platform/timeouts.ts';
 import type { ClientProcess } from './client-process.ts';
 
 /** How long a process may take to become idle before it is killed, in milliseconds. */
@@ -43,7 +43,7 @@ export class ProcessPool<Client extends Poolable = ClientProcess> {
 
   /** Waits briefly for the last run's processes to become reusable, which is faster than starting new ones. */
   async returned(): Promise<void> {
-    for (let check = 0; check < 20 && this.#resting.size < this.#all.size; check++) await delay(5);
+    await until(() => this.#resting.size >= this.#all.size, { pause: 5, limit: 100 });
   }
 
   /** Kills all pooled processes and waits for them to exit. */

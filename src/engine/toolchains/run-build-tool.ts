@@ -1,10 +1,10 @@
 /** Runs a build tool, such as go, mvn or pip, and reports its output as progress. */
 
 import { once } from 'node:events';
-import { createInterface } from 'node:readline';
 import spawn from 'cross-spawn';
 import { downloadEnvironment } from '../../common/platform/downloads/http-proxy.ts';
 import { toolchainHint } from '../../common/platform/executables/toolchains.ts';
+import { startProcess } from '../../common/platform/processes/start-process.ts';
 import { unlessAborted } from '../../common/platform/timeouts.ts';
 import { HumanError } from '../../common/protocol/errors.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
@@ -27,22 +27,20 @@ export function runIn(
   return async (program, ...args) => {
     // npm passes its project folder to child processes, which would make them install packages in the wrong folder.
     const { npm_config_local_prefix: _, ...env } = downloadEnvironment();
-    const child = spawn(program, args, {
+    const output: string[] = [];
+    const onLine = (raw: string): void => {
+      const line = redactOutput(raw.trim());
+      if (line === '') return;
+      output.push(line);
+      report(text(`${name}: ${line}`, `${name}：${line}`));
+    };
+    const child = startProcess(program, args, {
       cwd: folder,
       env: { ...env, ...variables },
       signal,
-      stdio: ['ignore', 'pipe', 'pipe'],
-      windowsHide: true,
+      launch: spawn,
+      onLine,
     });
-    const output: string[] = [];
-    for (const stream of [child.stdout, child.stderr].filter((pipe) => pipe !== null)) {
-      createInterface({ input: stream }).on('line', (raw) => {
-        const line = redactOutput(raw.trim());
-        if (line === '') return;
-        output.push(line);
-        report(text(`${name}: ${line}`, `${name}：${line}`));
-      });
-    }
     // A descendant can keep the pipes open after the tool has exited.
     const [code, killedBy] = await unlessAborted(signal, once(child, 'close')).catch((error: NodeJS.ErrnoException) => {
       throw error.code === 'ENOENT' ? noBuilder(name, program) : error;

@@ -1,6 +1,5 @@
 import { createHash } from 'node:crypto';
-import { setTimeout as delay } from 'node:timers/promises';
-import { retryUntilReady } from '../../common/platform/timeouts.ts';
+import { retryUntilReady, until } from '../../common/platform/timeouts.ts';
 import type { Endpoint, ServerAdmin } from '../core/admin.ts';
 import { readClusterRole } from './cluster-role.ts';
 import { requestConsul, retryDuringElection } from './http-api.ts';
@@ -34,11 +33,9 @@ async function reset(endpoint: Endpoint): Promise<void> {
     const removals = new Set((await contentOf(endpoint, '')).map(({ removal }) => removal));
     for (const removal of removals) await requestConsul(endpoint, removal.path, removal);
   });
-  const end = performance.now() + timeout;
-  while ((await contentOf(endpoint, '?stale')).length > 0) {
-    if (performance.now() > end) throw new Error('The Consul server did not catch up with its leader in time.');
-    await delay(pollIntervalMs);
-  }
+  const isEmpty = async (): Promise<boolean> => (await contentOf(endpoint, '?stale')).length === 0;
+  if (!(await until(isEmpty, { pause: pollIntervalMs, limit: timeout })))
+    throw new Error('The Consul server did not catch up with its leader in time.');
 }
 
 async function fingerprint(endpoint: Endpoint): Promise<string> {

@@ -1,5 +1,5 @@
 /** Requests to Consul's HTTP API. Source: Consul's API documentation, "Consistency Modes" and "Blocking Queries". */
-import { setTimeout as delay } from 'node:timers/promises';
+import { retryUntilReady } from '../../common/platform/timeouts.ts';
 import type { Endpoint } from '../core/admin.ts';
 
 /** The default request timeout, which is long enough for any healthy server to respond. */
@@ -57,16 +57,10 @@ export async function requestConsul<Body>(
  * leader.
  * @throws the last error if the operation is still failing after 20 seconds.
  */
-export async function retryDuringElection<T>(attempt: () => Promise<T>): Promise<T> {
-  for (const end = performance.now() + 20_000; ; await delay(30)) {
-    try {
-      return await attempt();
-    } catch (error) {
-      const isTransient =
-        error instanceof ConsulRefusal ? error.status === 500 : (error as Error).name === 'TimeoutError';
-      if (!isTransient || performance.now() > end) throw error;
-    }
-  }
+export function retryDuringElection<T>(attempt: () => Promise<T>): Promise<T> {
+  const isTransient = (error: Error): boolean =>
+    error instanceof ConsulRefusal ? error.status === 500 : error.name === 'TimeoutError';
+  return retryUntilReady(20_000, 30, attempt, (error) => !isTransient(error) && error);
 }
 
 /** Returns a `catch` handler that treats a 404 response as if its body were `value`. */

@@ -1,6 +1,6 @@
 /** Polls for server state when change notifications are not available. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { NoResponseError } from '../../common/platform/timeouts.ts';
+import { NoResponseError, retryUntilReady } from '../../common/platform/timeouts.ts';
 import type { ConnectionListener, Observation } from './admin.ts';
 import { reconnectPauseMs, reconnectTimeoutMs } from './reconnecting-observer.ts';
 
@@ -18,14 +18,10 @@ const failuresUntilLost = 2;
  * @throws the error from `read` if the signal has been aborted.
  */
 export async function readWithRetries(read: () => Promise<unknown>, signal: AbortSignal): Promise<void> {
-  for (const deadline = performance.now() + reconnectTimeoutMs; ; await delay(reconnectPauseMs)) {
-    try {
-      await read();
-      return;
-    } catch (error) {
-      if (signal.aborted) throw error;
-      if (performance.now() > deadline) throw new NoResponseError(String(error));
-    }
+  try {
+    await retryUntilReady(reconnectTimeoutMs, reconnectPauseMs, read, (error) => signal.aborted && error);
+  } catch (error) {
+    throw signal.aborted ? error : new NoResponseError(String(error));
   }
 }
 

@@ -1,6 +1,7 @@
 /** Monitors Redis replication and promotes replicas. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Redis } from 'ioredis';
+import { until } from '../../common/platform/timeouts.ts';
 import type { Endpoint, Observation, ObservedState } from '../core/admin.ts';
 import { withRedis } from './connection.ts';
 
@@ -42,13 +43,12 @@ export async function replicationOf(redis: Redis): Promise<Replication> {
  * @throws Error if the replica does not catch up in time.
  */
 export async function waitForEmptyReplica(redis: Redis): Promise<void> {
-  const end = performance.now() + timeout;
-  for (;;) {
+  const isEmpty = async (): Promise<boolean> => {
     const { role, linked } = await replicationOf(redis);
-    if (role === 'replica' && linked && (await redis.dbsize()) === 0) return;
-    if (performance.now() > end) throw new Error('The Redis replica did not catch up with its primary in time.');
-    await delay(10);
-  }
+    return role === 'replica' && linked && (await redis.dbsize()) === 0;
+  };
+  if (!(await until(isEmpty, { pause: 10, limit: timeout })))
+    throw new Error('The Redis replica did not catch up with its primary in time.');
 }
 
 /** Promotes a replica to primary. It keeps its data and starts accepting writes. */

@@ -4,7 +4,7 @@
  * Source: MessageDecoder.java and TransactionalMessageBridge.java in github.com/apache/rocketmq, 5.3.3
  */
 import { randomUUID } from 'node:crypto';
-import { setTimeout as delay } from 'node:timers/promises';
+import { until } from '../../common/platform/timeouts.ts';
 import type { Remoting } from './remoting.ts';
 
 export const topics = {
@@ -144,11 +144,11 @@ export const dispatchEvery = 5;
 
 /** Waits until every message in the commit log can be pulled, and returns the log's end offset. */
 export async function dispatched(broker: Remoting): Promise<number> {
-  for (;;) {
+  const finalOffset = async (): Promise<string | false> => {
     const { dispatchBehindBytes, commitLogMaxOffset } = await brokerStats(broker);
-    if (!(Number(dispatchBehindBytes) > 0)) return Number(commitLogMaxOffset);
-    await delay(dispatchEvery);
-  }
+    return !(Number(dispatchBehindBytes) > 0) && String(commitLogMaxOffset);
+  };
+  return Number(await until(finalOffset, { pause: dispatchEvery }));
 }
 
 /** Returns the offset that the topic's next message will have. */

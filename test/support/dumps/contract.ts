@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import { gzipSync } from 'node:zlib';
+import { until } from '../../../src/common/platform/timeouts.ts';
 import { variable } from '../fixture-service.ts';
 import { itInFullSuite } from '../full-suite.ts';
 import { asService } from '../sql-sandbox.ts';
@@ -155,7 +155,7 @@ export function describeDumps(kind: 'postgres' | 'mariadb' | 'mysql'): void {
           const isWaiting = (client) => data().isWaiting(client.processID ?? client.threadId);
           await holder.query(`BEGIN; UPDATE ${order} SET price = 1`);
           const blocked = waiter.query(`UPDATE ${order} SET price = 2`);
-          for (let left = 400; left > 0 && !(await isWaiting(waiter)); left--) await delay(10);
+          await until(() => isWaiting(waiter), { pause: 10, limit: 20_000 });
           assert.deepEqual([await isWaiting(holder), await isWaiting(waiter)], [false, true]);
           await Promise.all([holder.query('COMMIT'), blocked]);
         }),

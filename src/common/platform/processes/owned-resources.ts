@@ -2,6 +2,8 @@
  * Records the processes, folders and container engines that this process uses, so that they can be cleaned up after a crash.
  * Each entry is appended to the process's record file in one small write, which survives SIGKILL.
  */
+
+import type { ChildProcess } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { closeSync, mkdirSync, openSync, rmSync, writeSync } from 'node:fs';
 import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
@@ -69,6 +71,14 @@ export function recordProcess(pid: number): void {
   const process = identify(pid);
   ownedResources.processes.set(pid, process);
   write({ note: 'process', ...process });
+}
+
+/** Records a child until it exits. */
+export function recordChild(child: ChildProcess): void {
+  const { pid } = child;
+  if (pid === undefined) return;
+  recordProcess(pid);
+  child.once('exit', () => forgetProcess(pid));
 }
 
 /**

@@ -1,10 +1,9 @@
 /** Kills process trees on Linux, macOS and Windows, and freezes them on Linux and macOS. */
 import type { ChildProcess } from 'node:child_process';
 import type { Socket } from 'node:net';
-import { setTimeout as delay } from 'node:timers/promises';
 import { HumanError } from '../../protocol/errors.ts';
 import { text } from '../../protocol/text.ts';
-import { within } from '../timeouts.ts';
+import { until, within } from '../timeouts.ts';
 import type { ProcessIdentity } from './process-identity.ts';
 import { isAlive } from './process-identity.ts';
 import { listIds, readStat } from './procfs.ts';
@@ -68,8 +67,7 @@ export async function freezeTree(pid: number): Promise<number[]> {
  * handle the signal.
  */
 async function untilStopped(pid: number): Promise<void> {
-  const limit = performance.now() + 2000;
-  while (!(await isStopped(pid)) && performance.now() < limit) await delay(2);
+  await until(() => isStopped(pid), { pause: 2, limit: 2000 });
 }
 
 async function isStopped(pid: number): Promise<boolean> {
@@ -141,5 +139,5 @@ export async function killRecordedProcess(target: ProcessIdentity): Promise<bool
 
 /** Waits up to 5 s until none of the processes is alive. */
 export async function waitForExit(processes: readonly ProcessIdentity[]): Promise<void> {
-  for (let left = 500; left > 0 && (await Promise.all(processes.map(isAlive))).includes(true); left--) await delay(10);
+  await until(async () => !(await Promise.all(processes.map(isAlive))).includes(true), { pause: 10, limit: 5000 });
 }

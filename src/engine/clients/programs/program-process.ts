@@ -1,13 +1,13 @@
 /** Runs a program in any language as a child process and exchanges JSON lines with it. */
-import { type ChildProcessByStdio, spawn } from 'node:child_process';
-import { createInterface } from 'node:readline';
-import type { Readable, Writable } from 'node:stream';
+import type { ChildProcess } from 'node:child_process';
+import type { Readable } from 'node:stream';
 import { memoryLimit, memoryOf } from '../../../common/platform/processes/health-check.ts';
+import { outputsOf, signalGroup, startProcess } from '../../../common/platform/processes/start-process.ts';
 import { commandOf } from '../../../common/platform/programming-languages.ts';
 import { ProgramError } from '../../../servers/instrumentation/tracer.ts';
 import { InvalidClientError } from '../roles/role.ts';
 import type { OperationTracker } from './operation-tracker.ts';
-import { runningPrograms, signalPrograms } from './signals.ts';
+import { runningPrograms } from './signals.ts';
 import { invalidLineError, type ProgramRequest, type ProgramResponse, protocol, readLine } from './stdio-protocol.ts';
 
 /** Time allowed for a program to become ready, in milliseconds. It is shorter than the lab's client startup timeout. */
@@ -21,7 +21,7 @@ const memoryCheckInterval = 200;
 type TrackedResponse = ProgramResponse & { readonly lost: AbortSignal };
 
 export class ProgramProcess {
-  readonly #child: ChildProcessByStdio<Writable, Readable, Readable>;
+  readonly #child: ChildProcess;
   readonly #tasks: OperationTracker;
   readonly #waiting = new Map<number, PromiseWithResolvers<TrackedResponse>>();
   readonly #watch: NodeJS.Timeout;
@@ -39,20 +39,18 @@ export class ProgramProcess {
   ) {
     const [program, ...args] = commandOf(file);
     this.#tasks = tasks;
-    this.#child = spawn(program, [...options, ...args], {
-      stdio: ['pipe', 'pipe', 'pipe'],
-      // Use a separate process group, so that signals also reach the program's children.
-      detached: process.platform !== 'win32',
-      windowsHide: true,
+    this.#child = startProcess(program, [...options, ...args], {
+      hasInput: true,
+      hasOwnGroup: true,
+      onLine: (line, isStdout) => (isStdout ? this.#receive(line) : this.#log(line)),
       // By default, Python buffers output to a pipe, and on Windows it decodes input with the system code page.
       env: { ...process.env, PYTHONUNBUFFERED: '1', PYTHONUTF8: '1', ...environment },
     });
     runningPrograms.add(this.#child);
-    this.#child.stdin.on('error', () => {
+    this.#child.stdin?.on('error', () => {
       // The program has exited, which the 'close' handler reports.
     });
-    this.#read(this.#child.stdout, (line) => this.#receive(line));
-    this.#read(this.#child.stderr, (line) => this.#log(line));
+    for (const stream of outputsOf(this.#child)) this.#limitLines(stream);
     this.#child.once('error', (error) => this.#end(new InvalidClientError(notStarted(program, file, error))));
     // Unlike 'exit', 'close' fires only after all output has been read.
     this.#child.once('close', (code, signal) =>
@@ -86,7 +84,7 @@ export class ProgramProcess {
     const waiting = Promise.withResolvers<TrackedResponse>();
     this.#waiting.set(id, waiting);
     this.#tasks.begin(id);
-    this.#child.stdin.write(`${JSON.stringify({ id, ...request })}\n`);
+    this.#child.stdin?.write(`${JSON.stringify({ id, ...request })}\n`);
     try {
       const response = await waiting.promise;
       if (response.error) throw new ProgramError(response.error);
@@ -103,14 +101,13 @@ export class ProgramProcess {
     for (const stream of this.#child.stdio) stream?.destroy();
   }
 
-  #read(stream: Readable, onLine: (line: string) => void): void {
+  #limitLines(stream: Readable): void {
     let pendingBytes = 0;
     stream.on('data', (bytes: Buffer) => {
       pendingBytes = bytes.includes('\n') ? 0 : pendingBytes + bytes.length;
       if (pendingBytes > maxLineBytes)
         this.#end(new Error('The program wrote more than 1 MB on one line and was killed.'));
     });
-    createInterface({ input: stream }).on('line', onLine);
   }
 
   /** Handles a line from stdout. Lines that are not protocol messages are logged like stderr output. */
@@ -138,9 +135,7 @@ export class ProgramProcess {
     this.#ended ??= why;
     clearInterval(this.#watch);
     this.#child.kill('SIGKILL');
-    // Kill the remaining processes in the program's process group. Skip this step on Windows, which has no process
-    // groups and may already have reused the PID.
-    if (runningPrograms.delete(this.#child) && process.platform !== 'win32') signalPrograms('SIGKILL', [this.#child]);
+    if (runningPrograms.delete(this.#child)) signalGroup(this.#child, 'SIGKILL');
     for (const { reject } of this.#waiting.values()) reject(this.#ended);
   }
 }

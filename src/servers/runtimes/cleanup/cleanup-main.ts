@@ -2,12 +2,12 @@
  * Entry point of the cleanup process. The watcher in cleanup-watcher.ts runs this script when the watched process exits
  * without releasing its resources.
  */
-import { setTimeout as delay } from 'node:timers/promises';
 import { isDead } from '../../../common/platform/processes/process-identity.ts';
+import { until } from '../../../common/platform/timeouts.ts';
 import { sweep } from './sweep.ts';
 
 const [record = '', pid, start = ''] = process.argv.slice(2);
 setTimeout(() => process.exit(1), 60_000).unref();
 // Wait for the owner process to finish exiting. It can still appear alive briefly after the kernel closes its pipes.
-for (let left = 100; left > 0 && !(await isDead({ pid: Number(pid), start })); left--) await delay(100);
+await until(() => isDead({ pid: Number(pid), start }), { pause: 100, limit: 10_000 });
 await sweep(undefined, [record]);

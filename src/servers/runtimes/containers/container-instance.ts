@@ -1,10 +1,9 @@
 /** A server that runs in a container. */
 import { randomUUID } from 'node:crypto';
-import { setTimeout as delay } from 'node:timers/promises';
 import * as v from 'valibot';
 import type { Owner } from '../../../common/platform/processes/process-identity.ts';
 import { serialQueue } from '../../../common/platform/serial-queue.ts';
-import { within } from '../../../common/platform/timeouts.ts';
+import { until, within } from '../../../common/platform/timeouts.ts';
 import { errorMessage, HumanError } from '../../../common/protocol/errors.ts';
 import type { Settings } from '../../../common/protocol/settings.ts';
 import { text } from '../../../common/protocol/text.ts';
@@ -120,14 +119,13 @@ export class ContainerInstance implements ServerInstance {
    * @throws EarlyExitError if the container exits.
    */
   async #publishedPort(signal: AbortSignal): Promise<number | undefined> {
-    for (const deadline = performance.now() + portLimit; ; await delay(50)) {
-      const isLate = performance.now() > deadline;
+    const read = async (): Promise<number | undefined> => {
       const { State, NetworkSettings } = await this.#inspect(signal);
       if (!State.Running) throw new EarlyExitError(`it exited (exit code ${State.ExitCode})`);
-      const port = Number(NetworkSettings.Ports?.[`${this.#spec.port}/tcp`]?.[0]?.HostPort);
-      if (port > 0) return port;
-      if (isLate) return undefined;
-    }
+      return Number(NetworkSettings.Ports?.[`${this.#spec.port}/tcp`]?.[0]?.HostPort) || undefined;
+    };
+    // A slow engine's reply may describe a moment before the limit, so the last request is sent after it.
+    return (await until(read, { pause: 50, limit: portLimit })) ?? read();
   }
 
   async #inspect(signal: AbortSignal): Promise<v.InferOutput<typeof inspected>> {

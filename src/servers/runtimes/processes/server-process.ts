@@ -1,9 +1,7 @@
 /** A server's operating system process, from start to exit. */
 import type { ChildProcess } from 'node:child_process';
-import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { createInterface } from 'node:readline';
-import { forgetProcess, recordProcess } from '../../../common/platform/processes/owned-resources.ts';
+import { forgetProcess, recordChild, recordProcess } from '../../../common/platform/processes/owned-resources.ts';
 import { identify } from '../../../common/platform/processes/process-identity.ts';
 import {
   descendants,
@@ -13,6 +11,7 @@ import {
   waitForExit,
 } from '../../../common/platform/processes/process-tree.ts';
 import { releaseSharedMemory } from '../../../common/platform/processes/shared-memory.ts';
+import { startProcess } from '../../../common/platform/processes/start-process.ts';
 import { HumanError } from '../../../common/protocol/errors.ts';
 import { text } from '../../../common/protocol/text.ts';
 import type { Launch } from '../../core/executable.ts';
@@ -28,24 +27,18 @@ export class ServerProcess {
   /** Resolves with the reason when the process exits. */
   readonly ended: Promise<string>;
 
-  private constructor(child: ChildProcess, pid: number, launch: Launch, log: (line: string) => void) {
-    this.#leavesSharedMemory = launch.leavesSharedMemory ?? false;
+  private constructor({ command, args, account, ...launch }: Launch, cwd: string, log: (line: string) => void) {
+    const onLine = (line: string): void => {
+      if (this.#lines.push(line) > keptLines) this.#lines.shift();
+      log(line);
+    };
+    const env = { ...process.env, ...launch.environment };
+    const child = startProcess(command, args, { cwd, env, hasOwnGroup: true, onLine, ...account });
+    recordChild(child);
     this.#child = child;
-    this.#pid = pid;
-    for (const stream of [child.stdout, child.stderr]) {
-      if (!stream) continue;
-      createInterface({ input: stream }).on('line', (line) => {
-        this.#lines.push(line);
-        if (this.#lines.length > keptLines) this.#lines.shift();
-        log(line);
-      });
-    }
-    const { promise, resolve } = Promise.withResolvers<string>();
-    child.once('exit', (code, signalName) => {
-      forgetProcess(pid);
-      resolve(signalName ?? `exit code ${code}`);
-    });
-    this.ended = promise;
+    this.#pid = child.pid as number;
+    this.#leavesSharedMemory = launch.leavesSharedMemory ?? false;
+    this.ended = new Promise((resolve) => child.once('exit', (code, name) => resolve(name ?? `exit code ${code}`)));
   }
 
   /**
@@ -54,21 +47,10 @@ export class ServerProcess {
    * @throws HumanError 'server-not-started' if the process cannot be spawned.
    */
   static async start(launch: Launch, cwd: string, log: (line: string) => void): Promise<ServerProcess> {
-    const { command, args, account } = launch;
-    const detached = process.platform !== 'win32';
-    const child = spawn(command, [...args], {
-      cwd,
-      env: { ...process.env, ...launch.environment },
-      detached,
-      windowsHide: true,
-      stdio: ['ignore', 'pipe', 'pipe'],
-      ...account,
-    });
-    if (child.pid !== undefined) {
-      recordProcess(child.pid);
-      return new ServerProcess(child, child.pid, launch, log);
-    }
-    const [error] = (await once(child, 'error')) as [Error];
+    const server = new ServerProcess(launch, cwd, log);
+    if (server.#child.pid !== undefined) return server;
+    const [error] = (await once(server.#child, 'error')) as [Error];
+    const { command } = launch;
     throw new HumanError(
       'server-not-started',
       text(`Cannot run ${command}: ${error.message}`, `无法运行 ${command}：${error.message}`),

@@ -154,8 +154,8 @@ export class Requests {
     const stage = this.#stage;
     if (this.#rescues++ >= maxRescues) return;
     const isSpinning = [...this.#open.keys()].some((attempt) => attempt.isSpinning);
-    if (!(await stage.expireLeases()) && isSpinning && stage.skips.length > 0)
-      await stage.skipTime(Math.min(...stage.skips));
+    const { skipTime: skips } = stage.deployment.config;
+    if (!(await stage.expireLeases()) && isSpinning && skips.length > 0) await stage.skipTime(Math.min(...skips));
     stage.resetProgress();
   }
 

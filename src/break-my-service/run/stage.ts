@@ -41,8 +41,6 @@ export class AppStage implements Interceptor {
   readonly injected: Injected[] = [];
   /** The functions that end the current pauses, oldest first. */
   readonly pauses: (() => void)[] = [];
-  /** The durations in the service file's `skipTime`, in milliseconds. */
-  readonly skips: readonly number[];
   /** The conditions and variables of the invariants that counted at least one call. */
   readonly matchedCalls = new Set<string>();
   onPoint: PointListener | undefined;
@@ -66,7 +64,6 @@ export class AppStage implements Interceptor {
     this.behavior = behavior;
     this.trace = new Trace(behavior, deployment.config.ignore);
     this.warnings = new RunWarnings(deployment, () => this.trace.now());
-    this.skips = deployment.config.skipTime;
     this.#mayUseSpare = mayUseSpare;
   }
 
@@ -218,7 +215,7 @@ export class AppStage implements Interceptor {
   async skipTime(ms: number): Promise<void> {
     const end = this.trace.fault('time-skip', wholeSystem);
     for (const [kind, server] of this.deployment.sandbox.data) {
-      if (this.skips.length > 0 || !isDatabase(kind)) await server.age?.(ms);
+      if (this.deployment.config.skipTime.length > 0 || !isDatabase(kind)) await server.age?.(ms);
     }
     this.warnings.skip(ms);
     end(ms * 1e6);

@@ -78,7 +78,7 @@ export class Workload {
     const hasWaited = !stage.isDisrupted && stage.behavior.reaction >= longest;
     const further = hasWaited ? Math.min(longest, secondChance) : longest;
     // Background work may still repair the data, perhaps only after a timeout.
-    for (const ms of [0, ...(stage.isDamaged && stage.behavior.reaction > 0 ? stage.skips : [])]) {
+    for (const ms of [0, ...(stage.isDamaged && stage.behavior.reaction > 0 ? this.#config.skipTime : [])]) {
       if (!this.violation || isFinal(this.violation)) return;
       if (ms > 0) await stage.skipTime(ms);
       else if (stage.isDamaged) await stage.expireLeases();

@@ -6,7 +6,7 @@ import { redact } from '../../common/redaction/process-secrets.ts';
 import { finalAttempts } from '../run/invariants.ts';
 import type { CaseRun } from '../run/run-case.ts';
 import { nameOf } from '../run/setup.ts';
-import type { AppConfig, Scenario } from '../service-file/config.ts';
+import type { Scenario } from '../service-file/config.ts';
 import { proposalsOf } from '../service-file/invariant-lists.ts';
 import type { App } from '../service-file/read.ts';
 import type { Deployment } from '../system/deployment.ts';
@@ -16,8 +16,7 @@ import type { Baseline } from './baseline.ts';
 import { responsesIn } from './serial-responses.ts';
 
 /** Explains that a scenario cannot fail. Returns undefined if it has an invariant, even a proposed one. */
-export function missingInvariant(config: AppConfig, name: string): Text | undefined {
-  const scenario = config.scenarios[name] as Scenario;
+export function missingInvariant(scenario: Scenario): Text | undefined {
   if (scenario.canFailBuild || proposalsOf(scenario).length > 0) return undefined;
   return text(
     'This scenario has no invariant, so nothing was checked. Add "noRows", "responses", "calls" or "commands".',
@@ -48,7 +47,7 @@ export class Gaps {
   constructor({ config }: App, scenario: string, { runs }: Baseline) {
     this.#scenario = config.scenarios[scenario] as Scenario;
     this.#usual = config.outcome ? undefined : new Set(responsesIn(runs).map(apparentOutcome));
-    const unchecked = missingInvariant(config, scenario);
+    const unchecked = missingInvariant(this.#scenario);
     if (unchecked) this.#sentences.set('invariant', unchecked);
   }
 

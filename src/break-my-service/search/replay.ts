@@ -44,7 +44,7 @@ export async function replayCase(runner: ScenarioRunner, planned: AppCase): Prom
     )
   )
     return inconclusive(run, notReproduced, unconfirmedFailure(verdict));
-  const unchecked = missingInvariant(runner.deployment.sandbox.app.config, planned.scenario);
+  const unchecked = missingInvariant(runner.deployment.scenario(planned.scenario));
   if (unchecked && !run.violation) return inconclusive(run, noInvariant, unchecked);
   if (run.stage.callerKeptWaiting && !run.violation)
     return inconclusive(run, 'no-timeout', lateDeliveryNotTested(run.stage.injected.map(({ step }) => step)));

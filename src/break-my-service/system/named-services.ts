@@ -14,7 +14,6 @@ type Launcher = (name: string, previous: ServiceProcess | undefined) => Promise<
 export class NamedServices {
   readonly #sandbox: AppSandbox;
   readonly #launch: Launcher;
-  readonly #order: readonly string[];
   readonly #current = new Map<string, ServiceProcess>();
   readonly #starting = new Map<string, Promise<void>>();
   /** Aborted when a start fails, because other starts may be waiting for a call to that service. */
@@ -23,7 +22,6 @@ export class NamedServices {
   constructor(sandbox: AppSandbox, launch: Launcher) {
     this.#sandbox = sandbox;
     this.#launch = launch;
-    this.#order = sandbox.app.config.startOrder;
   }
 
   /** The latest process of each service. Helpers take no part in runs. */
@@ -33,12 +31,12 @@ export class NamedServices {
 
   /** Starts those that are not running, one at a time, because each may migrate a schema or call another. */
   async startAll(): Promise<void> {
-    for (const name of this.#order) await this.start(name);
+    for (const name of this.#sandbox.app.config.startOrder) await this.start(name);
   }
 
   /** Starts an entry and its dependencies, unless they are running. */
   async start(name: string): Promise<void> {
-    if (!this.#order.includes(name) || this.#current.get(name)?.isRunning) return;
+    if (!this.#sandbox.app.config.startOrder.includes(name) || this.#current.get(name)?.isRunning) return;
     const started = this.#starting.get(name) ?? this.#start(name).finally(() => this.#starting.delete(name));
     this.#starting.set(name, started);
     await unlessAborted(this.#failure.signal, started);

@@ -1,5 +1,6 @@
 /** Runs the Redis commands and scripts in a service file. They use the servers directly, so they get no faults. */
 import type { JsonPath } from '../../common/history/json-position.ts';
+import { within } from '../../common/platform/timeouts.ts';
 import { errorMessage } from '../../common/protocol/errors.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
 import type { Endpoint } from '../../servers/core/admin.ts';
@@ -63,14 +64,10 @@ export async function runScript(
   const launch = launchOf(sandbox, command, endpoints, variables, service);
   const who = text(`The command "${name}"`, `命令“${name}”`);
   const program = startProgram(sandbox, { ...launch, env: { ...launch.env, ...env } }, endpoints, () => {}, who);
-  const timeout = new AbortController();
-  const timer = setTimeout(() => {
-    const why = text(
-      `the command "${name}" did not exit within ${scriptSeconds} s`,
-      `命令“${name}”在 ${scriptSeconds} 秒内没有退出`,
-    );
-    timeout.abort(new AppFileError(app, path, why));
-  }, scriptSeconds * 1000);
-  const ending = await program.finish(AbortSignal.any([signal, timeout.signal])).finally(() => clearTimeout(timer));
-  return { program, ending };
+  const why = text(
+    `the command "${name}" did not exit within ${scriptSeconds} s`,
+    `命令“${name}”在 ${scriptSeconds} 秒内没有退出`,
+  );
+  const exit = within(scriptSeconds * 1000, program.ended, () => new AppFileError(app, path, why), signal);
+  return { program, ending: await exit.finally(() => program.kill()) };
 }

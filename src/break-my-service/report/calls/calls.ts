@@ -107,8 +107,8 @@ export class Calls {
     const { call } = step.command;
     if (kind === 'commands' || kind === 'after') return true;
     if (!call) return this.writes.isSuspect(step);
-    const scenario = this.run.stage.deployment.sandbox.app.config.scenarios[this.run.planned.scenario];
-    if (query && scenario && usesLaterRead(scenario, query)) return true;
+    const scenario = this.run.stage.deployment.scenario(this.run.planned.scenario);
+    if (query && usesLaterRead(scenario, query)) return true;
     const filters = calls ? [calls] : callVariablesIn(query).map(([, filter]) => filter);
     const isCounted = filters.some(
       ({ service = calleeOf(step), route }) =>

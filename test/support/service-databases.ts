@@ -75,7 +75,7 @@ async function check(sandbox: AppSandbox, main: Kind, other: Kind): Promise<void
   for (const server of sandbox.data.values()) await server.save();
 
   const [ofMain, ofStock] = [undefined, 'stock'].map(
-    (one) => launchOf(sandbox, 'node', sandbox.endpoints, { port: 1 }, one).env,
+    (one) => launchOf(sandbox, ['node'], sandbox.endpoints, { port: 1 }, one).env,
   );
   assert.notEqual(ofMain.NAME, 'inventory');
   assert.equal(ofStock.NAME, 'inventory');

@@ -7,6 +7,7 @@ import { type Text, text } from '../../common/protocol/text.ts';
 import { registerPasswordsIn } from '../../common/redaction/process-secrets.ts';
 import { startsJava } from '../../servers/driver-hooks/java-launchers.ts';
 import { AppFileError } from '../service-file/app-file-error.ts';
+import { serviceOf } from '../service-file/config.ts';
 import { type EnvFile, envFilesOf, isLoaded, isOverriding, modeOf } from '../service-file/project/env-files.ts';
 import { mentions, ProjectFiles } from '../service-file/project/project-files.ts';
 import {
@@ -20,7 +21,6 @@ import {
 import { springSettingsOf, variableFor } from '../service-file/project/spring-settings.ts';
 import type { App } from '../service-file/read.ts';
 import { isAllowed } from '../service-file/server-addresses.ts';
-import { rootOf, servicesOf } from '../service-file/services.ts';
 import { ownLaunchOf } from '../system/environment.ts';
 import { describeServer, describeSetting, howToAllow, howToRedirect, type OutsideServer } from './bypass.ts';
 
@@ -44,7 +44,7 @@ const sandboxPort = 1;
 
 /** @throws AppFileError if a setting that is in effect names a server outside the sandbox. */
 export function checkConfiguration(app: App, inherited: NodeJS.ProcessEnv = process.env): Configuration {
-  const started = servicesOf(app.config).flatMap(([name, { start }]) => (start ? name : []));
+  const started = Object.values(app.config.services).flatMap(({ name, start }) => (start ? name : []));
   const projects = [undefined, ...started].map((service) => projectOf(app, service));
   const all = projects.map((project) => checkProject(app, project, projects, inherited));
   return {
@@ -65,18 +65,18 @@ interface Project {
 
 function projectOf(app: App, service: string | undefined): Project {
   const { config } = app;
-  const { start = [], prepare = [] } = (service && config.services?.[service]) || config;
+  const { root, start = [], prepare } = serviceOf(config, service);
   const address = { host: '127.0.0.1', port: sandboxPort };
   const endpoints = new Map(app.servers.map((kind) => [kind, address]));
-  const addresses = servicesOf(config).flatMap(([name]) =>
+  const addresses = Object.keys(config.services).flatMap((name) =>
     Object.entries(address).map(([property, value]) => [`${name}.${property}`, value]),
   );
   const steps = prepare.flatMap((step) => ('run' in step ? [step.run] : []));
-  const launches = [start, ...((!service && config.workers) || []), ...steps].map((command) =>
+  const launches = [start, ...(service ? [] : config.workers), ...steps].map((command) =>
     ownLaunchOf(app, command, endpoints, { ...Object.fromEntries(addresses), port: 0 }, service),
   );
   const commands = launches.map(({ argv }) => argv.join(' '));
-  return { service, root: rootOf(app, service), commands, own: launches[0]?.env ?? {} };
+  return { service, root, commands, own: launches[0]?.env ?? {} };
 }
 
 /** Omits the folders of other services, whose settings are checked against their own variables. */
@@ -193,7 +193,9 @@ function refusal(app: App, service: string | undefined, server: OutsideServer, n
   const [setting, target] = [describeSetting(server) ?? text('', ''), describeServer(server)];
   return new AppFileError(
     app,
-    service ? ['services', service] : [app.config.env ? 'env' : app.config.servers ? 'servers' : 'start'],
+    service
+      ? ['services', service]
+      : [(['env', 'servers'] as const).find((one) => app.config.written.has(one)) ?? 'start'],
     text(
       `${setting.en} points to ${target.en}, outside the sandbox, so nothing was started`,
       `${setting['zh-cn']} 指向沙箱之外${target['zh-cn']}，因此没有启动任何程序`,

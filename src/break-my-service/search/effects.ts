@@ -1,11 +1,12 @@
 /** Tracks what a scenario's runs changed, so that a pass cannot rest on invariants that no run could have violated. */
 
+import { hasTrait } from '../../common/commands/traits.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
 import { analyzeCommand } from '../../common/sql/analyze.ts';
 import { formatList } from '../../engine/checkers/core/message-formatting.ts';
+import { commitsIn } from '../report/commits.ts';
 import { countMatches, finalAttempts } from '../run/invariants.ts';
 import type { CaseRun } from '../run/run-case.ts';
-import type { Execution } from '../run/trace.ts';
 import { AppFileError } from '../service-file/app-file-error.ts';
 import { callVariablesIn, routesFor } from '../service-file/call-conditions.ts';
 import type { Invariants, Query, Scenario } from '../service-file/config.ts';
@@ -70,12 +71,14 @@ export class Effects {
       this.#called.add(delivery.call.command.connection.server);
       this.#wroteElsewhere ||= delivery.tookEffect && !steps.some(({ within }) => within === delivery);
     }
-    for (const [i, { command, reply, isDurable }] of steps.entries()) {
+    const commitOf = commitsIn(stage.trace);
+    for (const step of steps) {
+      const { command, reply } = step;
       const { statement, connection, operation, args } = command;
       if (command.call || statement.role !== 'write' || !reply || reply.error) continue;
       if (connection.kind === 'redis' || connection.kind === 'zookeeper')
-        this.#wroteElsewhere ||= !statement.blocks && !/EXPIRE/.test(statement.shape);
-      else if (!isEmptyReply(reply) && (isDurable || !wasRolledBack(steps.slice(i))))
+        this.#wroteElsewhere ||= !statement.blocks && !hasTrait(operation, 'expires');
+      else if (!isEmptyReply(reply) && commitOf(step))
         for (const { table } of analyzeCommand({ operation, value: args }).statements.flatMap(({ writes }) => writes))
           this.#written.add(tableName(this.#app, connection.database, table));
     }
@@ -190,15 +193,6 @@ export class Effects {
         ),
     );
   }
-}
-
-/** Returns whether the transaction of the first step ended with a rollback. */
-function wasRolledBack([first, ...later]: readonly Execution[]): boolean {
-  const end = later.find(
-    ({ command: { connection, statement } }) =>
-      connection === first?.command.connection && (statement.role === 'commit' || statement.role === 'rollback'),
-  );
-  return end?.command.statement.role === 'rollback';
 }
 
 /** Returns whether a condition is like 'at most one 200'. Other conditions also hold for requests that do nothing. */

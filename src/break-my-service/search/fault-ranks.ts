@@ -1,12 +1,13 @@
 /** Ranks the faults of one kind by how likely they are to expose a bug. Lower ranks run first. */
+import { hasTrait } from '../../common/commands/traits.ts';
 import type { CaseRun } from '../run/run-case.ts';
 import type { Injected } from '../run/stage.ts';
 import type { Execution } from '../run/trace.ts';
 import type { Scenario } from '../service-file/config.ts';
 import { type Catalogs, conflicts, footprintOf } from './footprint.ts';
 
-const isWrite = ({ command: { statement } }: Execution): boolean =>
-  statement.role === 'write' && !/^P?EXPIRE/.test(statement.shape);
+const isWrite = ({ command: { statement, operation } }: Execution): boolean =>
+  statement.role === 'write' && !hasTrait(operation, 'expires');
 const subjectsOf = ({ command }: Execution): readonly string[] => command.statement.subjects;
 
 /** Returns a function that ranks the faults at the commands of one serial run. */

@@ -1,20 +1,11 @@
 /** What the entries of `services` refer to, and the order in which they start. */
-import { resolve } from 'node:path';
 import type { InspectedKind } from '../../common/protocol/inspector/records.ts';
-import type { AppConfig } from './config.ts';
 import type { AppFile } from './schema.ts';
 import type { ServiceConfig } from './service-schema.ts';
 import { patterns } from './syntax.ts';
 import { variablesUnder } from './variables.ts';
 
-export const servicesOf = <T>({ services = {} }: { services?: Record<string, T> }): [string, T][] =>
-  Object.entries(services);
-
-/** Returns the folder in which the commands of a named service, or else of the main service, run. */
-export function rootOf({ root, config }: { root: string; config: AppConfig }, service?: string): string {
-  const own = service && config.services?.[service]?.root;
-  return own ? resolve(root, own) : root;
-}
+export const servicesOf = ({ services = {} }: AppFile): [string, ServiceConfig][] => Object.entries(services);
 
 export const hasAddress = ({ helper, start, url }: ServiceConfig): boolean => !helper || Boolean(start ?? url);
 

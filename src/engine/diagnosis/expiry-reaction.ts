@@ -2,6 +2,7 @@
  * Finds a key that expired in a time skip, and the line that set its TTL. TTLs are read from the commands, because a
  * history records the state of only the keys that the lab watches.
  */
+import { hasTrait } from '../../common/commands/traits.ts';
 import { formatDuration } from '../../common/protocol/duration.ts';
 import type { SourceLine } from '../../common/protocol/history.ts';
 import { text } from '../../common/protocol/text.ts';
@@ -33,8 +34,10 @@ export function expiryReaction(evidence: Evidence): Reaction | undefined {
       const uses = commands.filter((one) => one.from > command.from && wordsOf(one).includes(key));
       const next = uses.find(({ from }) => from > skip.from);
       const isCanceled = uses.some(
-        ({ invoke, name, outcome }) =>
-          invoke.time < skip.from && outcome === 'ok' && /^(DEL|UNLINK|PERSIST|SET)$/.test(name),
+        ({ invoke, operation, name, outcome }) =>
+          invoke.time < skip.from &&
+          outcome === 'ok' &&
+          (hasTrait(operation, 'deletes') || name === 'PERSIST' || name === 'SET'),
       );
       // A lock's lease is meant to expire.
       if (locks.has(key) || isCanceled || !next || next.from < skip.to) continue;

@@ -1,5 +1,7 @@
 /** Finds mistakes in how a lock client deletes Redis keys. */
 
+import { hasTrait, isWritingScript } from '../../common/commands/traits.ts';
+import { isZnodeCommand } from '../../common/protocol/command-classification.ts';
 import { text } from '../../common/protocol/text.ts';
 import { endOf, observerLag } from '../../common/run-model/operations.ts';
 import { type Evidence, mistakeAt, type Reaction } from './evidence.ts';
@@ -15,7 +17,8 @@ export function foreignKeyReaction({ run, commands, cited, verdict, end }: Evide
     // Redis does not report who deleted a key, so exactly one command must fit.
     const [command, ...others] = commands.filter(
       (one) =>
-        /^(DEL|UNLINK|EVAL|EVALSHA)$/.test(one.name) &&
+        (hasTrait(one.operation, 'deletes') || isWritingScript(one.operation)) &&
+        !isZnodeCommand(one.operation) &&
         one.outcome !== 'empty' &&
         one.service === service &&
         one.key === key &&

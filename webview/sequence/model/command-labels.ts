@@ -1,4 +1,5 @@
 /** Decides which commands to brokers, registries and Redis get a row, and labels them. */
+import { hasTrait } from '../../../src/common/commands/traits.ts';
 import { isPreparation } from '../../../src/common/protocol/command-classification.ts';
 import { type Text, text } from '../../../src/common/protocol/text.ts';
 import { addressOf, argumentsOf, entryIdsIn, fieldOf, parseRow } from '../../../src/common/run-model/json-rows.ts';
@@ -131,7 +132,7 @@ function redisReply(run: RunIndex, command: RunOperation): Text | undefined {
 function redisLabel(run: RunIndex, command: RunOperation, verb: string): CommandLabel {
   const { name, reply, op } = command;
   const args = argumentsOf(command);
-  const isScript = /^(eval|fcall)/.test(verb);
+  const isScript = hasTrait(name, 'script');
   const key = args[isScript ? 2 : 0];
   if (run.isHalfMessage(key)) {
     const decision = args.includes('commit')

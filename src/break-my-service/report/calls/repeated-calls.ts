@@ -22,7 +22,7 @@ export function findRepeat(calls: Calls): Repeat | undefined {
   const { violation, stage, planned } = calls.run;
   const counted = violation?.calls;
   if (counted && !counted.tooMany) return undefined;
-  const together = stage.deployment.sandbox.app.config.scenarios[planned.scenario]?.together ?? [];
+  const { together } = stage.deployment.scenario(planned.scenario);
   const contentOf = ({ attempt }: Execution): number | undefined => attempt && firstEqual(together, attempt.request);
   const isExtra = (call: Execution, isInScope: (one: Execution) => boolean): boolean => {
     const count = ({ effective }: Calls): number =>

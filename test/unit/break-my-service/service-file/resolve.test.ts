@@ -82,7 +82,7 @@ describe('a resolved service file', () => {
 
   it('is the only form that code outside its folder uses', () => {
     const raw =
-      /\b(?:parseDuration|splitCommand|writtenFile)\b|import (?!\{ defaultAppFile \})[^;]*service-file\/[\w-]*schema[\w-]*\.ts/;
+      /\b(?:parseDuration|splitCommand|writtenFile)\b|import (?!\{ defaultAppFile \})[^;]*service-file\/(?:services|[\w-]*schema[\w-]*)\.ts/;
     const users = findFiles('src/**/*.ts').filter((file) => {
       const code = readFileSync(join(root, file), 'utf8');
       return code.includes('service-file/') && !file.includes('/service-file/') && raw.test(code);

@@ -39,7 +39,7 @@ describe('scaffolding a service file', () => {
     assert.equal(content.split(' // ').length - 1, notes.length);
     const app = await readApp(root, file);
     checkConfiguration(app, {});
-    for (const scenario of Object.values(app.config.scenarios))
+    for (const scenario of Object.values(JSON.parse(app.json).scenarios))
       assert.deepEqual([scenario, { ...scenario, before: [] }].map(isExampleScenario), [true, false]);
   };
 
@@ -75,8 +75,8 @@ describe('scaffolding a service file', () => {
     assert.deepEqual([await first('/'), await first('/', 8081), await first('/users/7')], ['web', 'admin', 'admin']);
     await assert.rejects(scaffoldApp(root, 'en', { service: 'db' }), { code: 'unknown-service' });
     const { config } = await readApp(root, (await scaffoldApp(root, 'en', { service: './admin/' })).file);
-    assert.match(String(config.start), /-cp admin\/target\/classes.admin\/target\/dependency\/\* com\.test\.App$/);
-    assert.match(JSON.stringify(config.prepare), /-pl admin -am package dependency:copy-dependencies/);
+    assert.match(config.start.join(' '), /-cp admin\/target\/classes.admin\/target\/dependency\/\* com\.test\.App$/);
+    assert.match(config.prepare[0].build.join(' '), /-pl admin -am package dependency:copy-dependencies/);
   });
 
   it('loads seed data after an ORM has created the tables', async () => {

@@ -67,17 +67,12 @@ const listsRedisCommands = (code: string): boolean =>
   (code.match(series) ?? []).some(namesSeveralCommands);
 
 const redisExceptions = {
-  'src/break-my-service/search/effects.ts': 'finds expirations in the shapes of statements',
-  'src/break-my-service/search/fault-ranks.ts': 'finds expirations in the shapes of statements',
   'src/course/workloads/locks/summary/takeovers.ts': 'matches keyspace notifications',
-  'src/engine/checkers/locks/exclusion/explain-key-removal.ts': 'finds the removal of a lock',
   'src/engine/checkers/locks/model/server-grants.ts': 'matches keyspace notifications',
   'src/engine/diagnosis/expiry-reaction.ts': 'parses the arguments that set a time to live',
-  'src/engine/diagnosis/lock-key-reactions.ts': 'finds the removal of a lock',
   'src/inspector/redis/lua/keyspace.ts': 'implements each command for simulated scripts',
   'src/servers/redis/observer.ts': 'matches keyspace notifications',
   'src/servers/redis/sampler-commands.ts': 'lists the commands that the sampler itself may send',
-  'webview/sequence/model/command-labels.ts': 'words the labels of particular commands',
   'webview/sequence/model/command-rows.ts': 'names the labels that describe their effect',
 };
 

@@ -1,5 +1,6 @@
 /** Finds the command that deleted a lock's key while the lock was held, and explains the deletion. */
 
+import { hasTrait, isWritingScript } from '../../../../common/commands/traits.ts';
 import { formatDuration } from '../../../../common/protocol/duration.ts';
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
 import { type Text, text } from '../../../../common/protocol/text.ts';
@@ -30,9 +31,8 @@ export function findRemoval(operations: Operations, key: string, window: Interva
 function removes(operations: Operations, operation: Operation, key: string): boolean {
   const { invoke } = operation;
   if (keyOf(operations, operation) !== key || wasRefused(operation)) return false;
-  if (/\.(del|delete|unlink|getdel|delex)$/.test(invoke.operation)) return true;
-  if (/\.(eval|evalsha|fcall)$/.test(invoke.operation))
-    return parentOf(operations, operation)?.invoke.operation === 'release';
+  if (hasTrait(invoke.operation, 'deletes')) return true;
+  if (isWritingScript(invoke.operation)) return parentOf(operations, operation)?.invoke.operation === 'release';
   return invoke.operation === 'release' && childrenOf(operations, invoke.op).length === 0;
 }
 

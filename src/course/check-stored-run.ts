@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { readHistory } from '../common/history/read.ts';
 import type { History, Unrecorded, Verdict } from '../common/protocol/history.ts';
-import { isSearchScene } from '../common/protocol/search-result.ts';
+import { isSearchScene } from '../common/protocol/search-scenes.ts';
 import { challengeOfScene, foundChallengeId } from '../common/protocol/step/moves.ts';
 import { mapStrings } from '../common/redaction/redactor.ts';
 import { mapData, wordMasker } from '../common/redaction/word-like-passwords.ts';

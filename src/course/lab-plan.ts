@@ -4,7 +4,7 @@ import { resolve, sep } from 'node:path';
 import { labsFolder } from '../common/platform/package-paths.ts';
 import { mine } from '../common/protocol/client-ids.ts';
 import { libraryIn } from '../common/protocol/library-list.ts';
-import { isSearchScene, searchSceneId } from '../common/protocol/search-result.ts';
+import { isSearchScene, searchSceneId } from '../common/protocol/search-scenes.ts';
 import { sceneOfChallenge } from '../common/protocol/step/moves.ts';
 import { runCheckers, type TestPlan } from '../engine/plan.ts';
 import type { RunRequest } from '../engine/run/run.ts';

@@ -3,7 +3,8 @@
  * complete search on every sample.
  */
 import assert from 'node:assert/strict';
-import { type SearchResult, searchSummary } from '../../src/common/protocol/search-result.ts';
+import type { SearchResult } from '../../src/common/protocol/search-result.ts';
+import { searchSummary } from '../../src/common/protocol/search-summary.ts';
 import { joinSentences } from '../../src/common/protocol/text.ts';
 import type { Lab } from '../../src/course/lab.ts';
 import type { LabSession } from '../../src/course/session/lab-session.ts';

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { withAppSession } from '../../src/break-my-service/session.ts';
 import { retryUntilReady } from '../../src/common/platform/timeouts.ts';
-import { isComplete, searchSummary } from '../../src/common/protocol/search-result.ts';
+import { isComplete } from '../../src/common/protocol/search-result.ts';
+import { searchSummary } from '../../src/common/protocol/search-summary.ts';
 import { releaseAll } from '../../src/servers/runtimes/cleanup/sweep.ts';
 import { fixtureOptions, notOverdrawn, variable } from '../support/fixture-service.ts';
 import { scratchFolder } from '../support/scratch-folder.ts';

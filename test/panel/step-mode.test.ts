@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { before, describe, it } from 'mocha';
 import type { View } from '../../src/common/protocol/panel-state.ts';
-import { failureSceneInfo } from '../../src/common/protocol/search-result.ts';
+import { failureSceneInfo } from '../../src/common/protocol/search-summary.ts';
 import { text } from '../../src/common/protocol/text.ts';
 import { findingsOf } from '../support/axe.ts';
 import { itInFullSuite } from '../support/full-suite.ts';

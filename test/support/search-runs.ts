@@ -7,7 +7,8 @@ import { extensionOf, languages } from '../../src/common/platform/programming-la
 import { mine } from '../../src/common/protocol/client-ids.ts';
 import type { Verdict } from '../../src/common/protocol/history.ts';
 import { isFailure } from '../../src/common/protocol/scene-evidence.ts';
-import { type SearchResult, searchSummary } from '../../src/common/protocol/search-result.ts';
+import type { SearchResult } from '../../src/common/protocol/search-result.ts';
+import { searchSummary } from '../../src/common/protocol/search-summary.ts';
 import type { Text } from '../../src/common/protocol/text.ts';
 import { declaredClients, type Lab } from '../../src/course/lab.ts';
 import type { SearchLimits } from '../../src/course/session/break-my-code.ts';

@@ -8,7 +8,9 @@ import { publishedCaseNames } from '../../src/common/protocol/published-faults.t
 import { findCycles, findFiles, type Import, importsOf } from '../support/import-graph.ts';
 
 /** The modules that also run in the browser. */
-const portable = ['common/protocol', 'common/sql', 'common/commands', 'common/run-model'];
+const vocabulary = ['common/text', 'common/sql', 'common/commands', 'common/servers', 'common/faults'];
+const formats = [...vocabulary, 'common/protocol'];
+const portable = [...formats, 'common/run-model', 'common/verdicts', 'common/course', 'common/inspector'];
 const base = [...portable, 'common/redaction', 'common/platform'];
 const tracing = ['servers/network', 'servers/instrumentation'];
 const running = ['servers', 'servers/network', 'servers/runtimes', 'servers/driver-hooks'];
@@ -31,8 +33,14 @@ const serviceFile = 'break-my-service/service-file';
 const mayImport: Record<string, readonly string[]> = {
   'common/sql': [],
   'common/commands': [],
-  'common/protocol': ['common/sql', 'common/commands'],
-  'common/run-model': ['common/sql', 'common/commands', 'common/protocol'],
+  'common/text': [],
+  'common/servers': ['common/text', 'common/sql', 'common/commands'],
+  'common/faults': ['common/text', 'common/servers'],
+  'common/protocol': vocabulary,
+  'common/run-model': formats,
+  'common/verdicts': formats,
+  'common/course': [...formats, 'common/verdicts'],
+  'common/inspector': [...formats, 'common/verdicts'],
   'common/learner-api': [],
   'common/redaction': portable,
   'common/platform': [...portable, 'common/redaction'],
@@ -156,7 +164,7 @@ describe('architecture', () => {
   });
 
   it('keeps the course out of the engine', () => {
-    const courseProtocol = /^src\/common\/protocol\/(catalogue|panel-|interview-|client-choices|lab-)/;
+    const courseProtocol = /^src\/common\/(course\/(?!library-list)|protocol\/(catalogue|panel-|lab-))/;
     forbidImports(({ file, target }) => moduleOf(file) === 'engine' && courseProtocol.test(target));
     const specific = /redis|zookeeper|postgres|labsFolder/i;
     assertNone(files.filter((file) => moduleOf(file) === 'engine' && specific.test(codeOf(file))));

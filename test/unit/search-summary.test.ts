@@ -3,7 +3,8 @@ import { language } from '../../src/cli/arguments/language-and-usage-error.ts';
 import { formatSearch } from '../../src/cli/output/search-result.ts';
 import { isFullyTested, listFaultGroups, type PointResult } from '../../src/common/protocol/injection-results.ts';
 import type { PublishedCaseName } from '../../src/common/protocol/published-faults.ts';
-import { type SearchResult, searchSummary, solvesExercise } from '../../src/common/protocol/search-result.ts';
+import { type SearchResult, solvesExercise } from '../../src/common/protocol/search-result.ts';
+import { searchSummary } from '../../src/common/protocol/search-summary.ts';
 import { text } from '../../src/common/protocol/text.ts';
 
 type Outcome = PointResult['trials'][number]['outcome'];

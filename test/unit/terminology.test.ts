@@ -28,7 +28,7 @@ const files = globSync([
   '{sample,media/walkthrough}/*.md',
   'package.nls*.json',
   'l10n/*.json',
-  'src/{break-my-service,cli,extension,servers/runtimes,engine,course,common/protocol}/**/*.ts',
+  'src/{break-my-service,cli,extension,servers/runtimes,engine,course,common/{text,servers,faults,protocol,verdicts,course,inspector}}/**/*.ts',
   'src/labs/*/{guide,guide.zh-cn}.md',
   'src/labs/*/{lab,exercise}.ts',
   'scripts/*.ts',

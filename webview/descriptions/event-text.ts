@@ -1,8 +1,7 @@
 /** One-line event descriptions for the readout below the timeline and for screen readers. */
-import { formatDuration } from '../../src/common/protocol/duration.ts';
+import { describeTimeSkip, formatDuration } from '../../src/common/protocol/duration.ts';
 import type { HistoryEvent } from '../../src/common/protocol/history.ts';
 import { type Text, text } from '../../src/common/protocol/text.ts';
-import { describeTimeSkip } from '../../src/common/protocol/time-skips.ts';
 import type { RunOperation } from '../../src/common/run-model/model-types.ts';
 import { isPreparedKey } from '../model/database-lanes.ts';
 import { replyText, rowText, shorten } from '../model/format.ts';

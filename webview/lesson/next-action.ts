@@ -5,7 +5,7 @@ import { isChecking, isSolved } from '../../src/common/protocol/exercise-results
 import type { Verdict } from '../../src/common/protocol/history.ts';
 import { stepAfter } from '../../src/common/protocol/lesson-steps.ts';
 import type { FromPanel, StepRequest } from '../../src/common/protocol/panel-messages.ts';
-import { isSearchScene } from '../../src/common/protocol/search-result.ts';
+import { isSearchScene } from '../../src/common/protocol/search-scenes.ts';
 import type { Frame } from '../state/frame.ts';
 import { endingOf, isFound, positionIn, suggestedMove } from '../step/position.ts';
 

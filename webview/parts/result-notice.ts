@@ -8,7 +8,7 @@ import {
   otherFileOf,
   resultOfRun,
 } from '../../src/common/protocol/exercise-results.ts';
-import { faultCaseSceneId, searchSceneId } from '../../src/common/protocol/search-result.ts';
+import { faultCaseSceneId, searchSceneId } from '../../src/common/protocol/search-scenes.ts';
 import { type Frame, localize } from '../state/frame.ts';
 import { resultStrings as strings } from '../strings/exercise.ts';
 import { link } from './links.ts';

@@ -1,5 +1,6 @@
 import { isUntested, loadCaveat } from '../../common/protocol/scene-evidence.ts';
-import { type SearchResult, searchSummary } from '../../common/protocol/search-result.ts';
+import type { SearchResult } from '../../common/protocol/search-result.ts';
+import { searchSummary } from '../../common/protocol/search-summary.ts';
 import { text } from '../../common/protocol/text.ts';
 import { idOf } from '../../course/lookup.ts';
 import type { Claim } from '../../course/verification/claim.ts';

@@ -6,8 +6,6 @@ import { endsTransaction } from '../sql/predicates.ts';
 import { isPureRead } from '../sql/roles.ts';
 import type { Completion, HistoryEvent } from './history.ts';
 
-export { isStatement };
-
 /**
  * Returns whether a command only sets up a later request, for example by subscribing to a notification channel. A
  * client that has sent only setup commands is not yet queued for a lock.

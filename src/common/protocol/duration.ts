@@ -1,4 +1,5 @@
-/** Formats durations the same way in both languages: '850 ns', '85 µs', '640 ms', '2.30 s', '3 min 05 s'. */
+/** Formats durations, such as '850 ns', '85 µs', '640 ms', '2.30 s' and '3 min 05 s'. */
+import { type Text, text } from './text.ts';
 
 const steps = [
   { unit: 'ns', ns: 1 },
@@ -24,4 +25,21 @@ export function formatDuration(ns: number): string {
 /** Formats a value with `decimals` decimal places if it is below 10, and with one fewer otherwise. */
 function toDigits(value: number, decimals: number): string {
   return value.toFixed(Number(value.toFixed(decimals)) < 10 ? decimals : decimals - 1);
+}
+
+const units = [
+  [86_400e9, 'd', '天'],
+  [3600e9, 'h', '小时'],
+  [60e9, 'min', '分钟'],
+  [1e9, 's', '秒'],
+  [1e6, 'ms', '毫秒'],
+] as const;
+
+/** Describes a skip of `length` nanoseconds, such as '1 h passes'. */
+export function describeTimeSkip(length?: number): Text {
+  if (length === undefined) return text('Time passes', '时间流逝');
+  const [size, en, zh] = units.find(([one]) => length >= one) ?? units[4];
+  const count = Number((length / size).toFixed(1));
+  if (en === 'd') return text(count === 1 ? '1 day passes' : `${count} days pass`, `过了 ${count} ${zh}`);
+  return text(`${count} ${en} passes`, `过了 ${count} ${zh}`);
 }

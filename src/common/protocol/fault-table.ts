@@ -3,10 +3,10 @@
  * published alias, so neither may change. `src/engine/faults/effects.ts` implements the faults.
  */
 import { callFaultTable } from './call-fault-table.ts';
+import { describeTimeSkip } from './duration.ts';
 import { caseGroups, type FaultBehavior, type FaultCaseDefinition, type FaultDefinition } from './fault-definition.ts';
 import { type ServerErrorCode, serverErrorCodes, serverErrorName } from './server-errors.ts';
 import { type Text, text } from './text.ts';
-import { describeTimeSkip } from './time-skips.ts';
 
 /** The latency that 'delay' adds to a link, in milliseconds. */
 export const linkDelay = 200;

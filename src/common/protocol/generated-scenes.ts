@@ -1,6 +1,6 @@
 import type { LabInfo } from './catalogue.ts';
 import type { RunHeader } from './history.ts';
-import { failureSceneInfo, faultCaseSceneInfo } from './search-result.ts';
+import { failureSceneInfo, faultCaseSceneInfo } from './search-summary.ts';
 import { foundChallengeText } from './step/found-failure.ts';
 import { foundChallengeId, sceneOfChallenge } from './step/moves.ts';
 

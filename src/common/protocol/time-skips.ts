@@ -1,6 +1,5 @@
-/** Messages and display text for time skips, which make a run behave as if time had passed. */
+/** Messages for time skips, which make a run behave as if time had passed. */
 import * as v from 'valibot';
-import { type Text, text } from './text.ts';
 
 /** The target of a `time-skip` fault, which affects the whole system. */
 export const wholeSystem = '*';
@@ -37,20 +36,3 @@ export const timeReports = [
   v.object({ type: v.literal('time-use'), use: v.picklist(timeUses), service: v.optional(v.string()) }),
 ] as const;
 export type TimeReport = v.InferOutput<(typeof timeReports)[number]>;
-
-const units = [
-  [86_400e9, 'd', '天'],
-  [3600e9, 'h', '小时'],
-  [60e9, 'min', '分钟'],
-  [1e9, 's', '秒'],
-  [1e6, 'ms', '毫秒'],
-] as const;
-
-/** Describes a skip of `length` nanoseconds, such as '1 h passes'. */
-export function describeTimeSkip(length?: number): Text {
-  if (length === undefined) return text('Time passes', '时间流逝');
-  const [size, en, zh] = units.find(([one]) => length >= one) ?? units[4];
-  const count = Number((length / size).toFixed(1));
-  if (en === 'd') return text(count === 1 ? '1 day passes' : `${count} days pass`, `过了 ${count} ${zh}`);
-  return text(`${count} ${en} passes`, `过了 ${count} ${zh}`);
-}

@@ -3,12 +3,8 @@ import { fileOfRevision } from '../../common/protocol/exercise-results.ts';
 import type { Verdict } from '../../common/protocol/history.ts';
 import type { ExerciseProgress, ExerciseResult } from '../../common/protocol/panel-messages.ts';
 import { isFailure, isUntested } from '../../common/protocol/scene-evidence.ts';
-import {
-  isSearchScene,
-  type SearchResult,
-  searchSceneId,
-  solvesExercise,
-} from '../../common/protocol/search-result.ts';
+import { type SearchResult, solvesExercise } from '../../common/protocol/search-result.ts';
+import { isSearchScene, searchSceneId } from '../../common/protocol/search-scenes.ts';
 import { byHand, type LabProgress, withPass, withSearchPass, withUntested } from './progress.ts';
 
 type Outcome = ExerciseResult['outcome'];

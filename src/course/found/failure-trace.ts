@@ -1,12 +1,12 @@
 /** Reduces a failing history to the requests, commands and faults that moves can express. Pauses become their order. */
 import { isDeepStrictEqual } from 'node:util';
-import { effectOf, isBlockingCommand, isStatement } from '../../common/protocol/command-classification.ts';
+import { effectOf, isBlockingCommand } from '../../common/protocol/command-classification.ts';
 import type { FoundRequest } from '../../common/protocol/step/found-failure.ts';
 import type { MoveKind } from '../../common/protocol/step/moves.ts';
 import type { RunOperation } from '../../common/run-model/model-types.ts';
 import { endOf, isCall, wasRefused } from '../../common/run-model/operations.ts';
 import type { RunModel } from '../../common/run-model/run-model.ts';
-import { analyzeCommand } from '../../common/sql/analyze.ts';
+import { analyzeCommand, isStatement } from '../../common/sql/analyze.ts';
 
 /** Requests that are kept or removed together: one request to a service, or one turn with a lock. */
 export type RequestGroup = readonly RunOperation[];

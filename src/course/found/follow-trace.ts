@@ -1,10 +1,9 @@
 /** Chooses the moves that repeat a trace, one position at a time. */
 import { isDeepStrictEqual } from 'node:util';
-import { isStatement } from '../../common/protocol/command-classification.ts';
 import { sourceOf } from '../../common/protocol/faults.ts';
 import { maxMoves } from '../../common/protocol/step/moves.ts';
 import type { RunOperation } from '../../common/run-model/model-types.ts';
-import { analyzeCommand } from '../../common/sql/analyze.ts';
+import { analyzeCommand, isStatement } from '../../common/sql/analyze.ts';
 import type { Option, StepScheduler } from '../../engine/step/step-scheduler.ts';
 import type { TraceEntry } from './failure-trace.ts';
 import { gateOf } from './request-senders.ts';

@@ -9,7 +9,7 @@ import type { ProgressCount } from '../../common/protocol/ipc-responses.ts';
 import type { View, ViewMessage } from '../../common/protocol/panel-state.ts';
 import type { PublishedCaseName } from '../../common/protocol/published-faults.ts';
 import type { SearchResult } from '../../common/protocol/search-result.ts';
-import { faultCaseSceneInfo } from '../../common/protocol/search-result.ts';
+import { faultCaseSceneInfo } from '../../common/protocol/search-summary.ts';
 import { fallbackNotices } from '../../common/protocol/server-kinds.ts';
 import { parseSettings } from '../../common/protocol/settings.ts';
 import type { StepState } from '../../common/protocol/step/step-state.ts';

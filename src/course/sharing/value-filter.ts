@@ -1,5 +1,5 @@
 /** Removes application values from an inspection. Only fields listed here are copied, so a new field is private by default. */
-import { isStatement } from '../../common/protocol/command-classification.ts';
+
 import type { Completion, HistoryEvent, Invoke } from '../../common/protocol/history.ts';
 import type {
   Holder,
@@ -11,6 +11,7 @@ import type {
 } from '../../common/protocol/inspector/records.ts';
 import { changeOf, type RecordChange } from '../../common/protocol/inspector/state.ts';
 import { protocolOf } from '../../common/protocol/server-kinds.ts';
+import { isStatement } from '../../common/sql/analyze.ts';
 import { withoutLiterals } from '../../common/sql/tokens.ts';
 
 const actorFields = ['client', 'task', 'session', 'since', 'line', 'stack'] as const;

@@ -3,12 +3,8 @@ import { resolve } from 'node:path';
 import { labsFolder } from '../../common/platform/package-paths.ts';
 import { mine } from '../../common/protocol/client-ids.ts';
 import { headlineOf } from '../../common/protocol/headline.ts';
-import {
-  hasInconclusiveRuns,
-  isComplete,
-  type SearchResult,
-  searchSummary,
-} from '../../common/protocol/search-result.ts';
+import { hasInconclusiveRuns, isComplete, type SearchResult } from '../../common/protocol/search-result.ts';
+import { searchSummary } from '../../common/protocol/search-summary.ts';
 import type { Lab } from '../lab.ts';
 import type { CodeChoice } from '../session/choices.ts';
 import { type Claim, refuteIfPatchFails } from './claim.ts';

@@ -5,13 +5,12 @@ import type { Boundary } from '../../common/protocol/client-messages.ts';
 import {
   effectOf,
   isCallByHash,
-  isStatement,
   isUnknownScript,
   leavesTransactionOpen,
 } from '../../common/protocol/command-classification.ts';
 import type { HistoryEvent, Invoke, SourceLine, Unrecorded } from '../../common/protocol/history.ts';
 import { possibleErrors, type ServerErrorCode } from '../../common/protocol/server-errors.ts';
-import { analyzeCommand } from '../../common/sql/analyze.ts';
+import { analyzeCommand, isStatement } from '../../common/sql/analyze.ts';
 import { statementPhrase } from '../../common/sql/predicates.ts';
 import { commandName, commandPhrase } from '../checkers/core/message-formatting.ts';
 

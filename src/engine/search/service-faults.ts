@@ -1,7 +1,7 @@
 /** Derives the faults for a system of services from its processes and links. */
 import { isDeepStrictEqual } from 'node:util';
-import { isStatement } from '../../common/protocol/command-classification.ts';
 import { sourceOf } from '../../common/protocol/faults.ts';
+import { isStatement } from '../../common/sql/analyze.ts';
 import type { Participant } from '../processes/process-spec.ts';
 import type { FaultCase, FaultCasePlan } from './fault-case-plan.ts';
 import type { FaultRange } from './fault-schedule.ts';

@@ -1,6 +1,6 @@
 /** Waits until a move has had all of its effects, so that every process is held, blocked or done. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { isStatement } from '../../common/protocol/command-classification.ts';
+import { isStatement } from '../../common/sql/analyze.ts';
 import type { Stage, Stepping } from '../stage/stage.ts';
 import type { Activities, Open } from './activities.ts';
 

@@ -8,13 +8,9 @@ import { isCurrentFailure } from '../../common/protocol/exercise-results.ts';
 import type { SourceLine } from '../../common/protocol/history.ts';
 import { publishedCaseNames } from '../../common/protocol/published-faults.ts';
 import type { SearchExtent, SearchResult } from '../../common/protocol/search-result.ts';
-import {
-  exerciseSearchSummary,
-  faultCaseSceneId,
-  isComplete,
-  searchSceneId,
-  searchSeconds,
-} from '../../common/protocol/search-result.ts';
+import { isComplete, searchSeconds } from '../../common/protocol/search-result.ts';
+import { faultCaseSceneId, searchSceneId } from '../../common/protocol/search-scenes.ts';
+import { exerciseSearchSummary } from '../../common/protocol/search-summary.ts';
 import { text } from '../../common/protocol/text.ts';
 import { section } from '../manifest-ids.ts';
 import type { LabRequestOptions } from '../processes/lab-process.ts';

@@ -2,7 +2,8 @@
 import type { AppReport } from '../../common/protocol/app/panel-report.ts';
 import type { JobResult } from '../../common/protocol/app/process-messages.ts';
 import { type AppSearchResult, untestedScenarios } from '../../common/protocol/app/results.ts';
-import { isComplete, searchSummary } from '../../common/protocol/search-result.ts';
+import { isComplete } from '../../common/protocol/search-result.ts';
+import { searchSummary } from '../../common/protocol/search-summary.ts';
 import { type Text, text } from '../../common/protocol/text.ts';
 
 /** Returns the searches that have a result, with a note about any requested scenarios that have none. */

@@ -3,9 +3,8 @@
  * waits. Everything else in the client keeps running.
  */
 import type { Boundary } from '../../common/protocol/client-messages.ts';
-import { isStatement } from '../../common/protocol/command-classification.ts';
 import type { CommandBoundary, SourceLine } from '../../common/protocol/history.ts';
-import { analyzeCommand } from '../../common/sql/analyze.ts';
+import { analyzeCommand, isStatement } from '../../common/sql/analyze.ts';
 import { matchesPhrase } from '../../common/sql/predicates.ts';
 
 interface Armed {

@@ -1,6 +1,7 @@
 /** Reads batch sizes from the commands that the code sends, so that workloads can exceed them. */
-import { isStatement } from '../../../common/protocol/command-classification.ts';
+
 import type { HistoryEvent } from '../../../common/protocol/history.ts';
+import { isStatement } from '../../../common/sql/analyze.ts';
 
 /** Returns the largest SQL `LIMIT` or Redis `COUNT` that these processes sent, or 0 if they sent none. */
 export function batchSizeOf(events: readonly HistoryEvent[], processes: readonly string[]): number {

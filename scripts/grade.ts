@@ -3,7 +3,7 @@
  * differs from its label. See docs/internals/testing.md for the options.
  */
 import { parseArgs } from 'node:util';
-import { errorMessage } from '../src/common/protocol/errors.ts';
+import { errorMessage } from '../src/common/text/errors.ts';
 import { labs } from '../src/labs/index.ts';
 import { findSubmissions } from './grading/find-submissions.ts';
 import { batchOptions, gradeBatch, type Submission } from './grading/grade-batch.ts';

@@ -7,7 +7,7 @@
 import { readFileSync } from 'node:fs';
 import type { SessionContext } from '../src/cli/with-lab-session.ts';
 import { mine } from '../src/common/protocol/client-ids.ts';
-import { isFailure } from '../src/common/protocol/scene-evidence.ts';
+import { isFailure } from '../src/common/verdicts/scene-evidence.ts';
 import type { Lab } from '../src/course/lab.ts';
 import { withAnswerFile } from '../src/course/verification/sample-answers.ts';
 import { labs as all } from '../src/labs/index.ts';

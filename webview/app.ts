@@ -1,6 +1,6 @@
 /** The lab panel's render loop. It draws at most once per frame, and only after a change or during an animation. */
 import { render, type TemplateResult } from 'lit';
-import { isAppRun } from '../src/common/protocol/app/lab-info.ts';
+import { isAppRun } from '../src/common/course/service-lab-info.ts';
 import type { SourceLine, Verdict } from '../src/common/protocol/history.ts';
 import type { FromPanel, ToPanel } from '../src/common/protocol/panel-messages.ts';
 import type { Position } from '../src/common/protocol/step/step-state.ts';

@@ -2,11 +2,11 @@
 
 import { html, nothing, type TemplateResult } from 'lit';
 import { guard } from 'lit/directives/guard.js';
-import { isAppRun } from '../src/common/protocol/app/lab-info.ts';
+import { isChecking } from '../src/common/course/exercise-results.ts';
+import { lessonSteps } from '../src/common/course/lesson-steps.ts';
+import { isAppRun } from '../src/common/course/service-lab-info.ts';
 import type { LabInfo, SceneInfo } from '../src/common/protocol/catalogue.ts';
 import { mine } from '../src/common/protocol/client-ids.ts';
-import { isChecking } from '../src/common/protocol/exercise-results.ts';
-import { lessonSteps } from '../src/common/protocol/lesson-steps.ts';
 import { appPage } from './app-run/page.ts';
 import { fixPage } from './lesson/fix.ts';
 import { ideaPage, recapPage } from './lesson/idea-and-recap.ts';

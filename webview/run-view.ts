@@ -1,7 +1,7 @@
 /** The layout of a run, in the panel and on a shared page: the verdict, the selected tab and the lab's other cards. */
 
 import { html, nothing, type TemplateResult } from 'lit';
-import { isAppRun } from '../src/common/protocol/app/lab-info.ts';
+import { isAppRun } from '../src/common/course/service-lab-info.ts';
 import { commandList } from './commands/command-list.ts';
 import type { RunModel } from './model/run-model.ts';
 import { type Card, drawCard, inCard } from './parts/card.ts';

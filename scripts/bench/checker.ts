@@ -5,8 +5,8 @@
  * Usage: npm run bench:checker -- [lab…]
  */
 
-import { formatDuration } from '../../src/common/protocol/duration.ts';
 import type { HistoryEvent } from '../../src/common/protocol/history.ts';
+import { formatDuration } from '../../src/common/text/duration.ts';
 import { analyzeHolds } from '../../src/engine/checkers/locks/model/hold-intervals.ts';
 import { labs } from '../../src/labs/index.ts';
 import { exitWithUsage } from '../usage.ts';

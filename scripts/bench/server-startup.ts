@@ -4,8 +4,8 @@
  * Usage: npm run bench:start [containers|processes]…
  */
 import { execFileSync } from 'node:child_process';
-import { allKinds, commonKinds, type ServerKind } from '../../src/common/protocol/server-kinds.ts';
 import { parseSettings, type RuntimeKind, type Settings } from '../../src/common/protocol/settings.ts';
+import { allKinds, commonKinds, type ServerKind } from '../../src/common/servers/server-kinds.ts';
 import { labs } from '../../src/labs/index.ts';
 import { chooseRuntime } from '../../src/servers/runtimes/choose-runtime.ts';
 import { releaseAll } from '../../src/servers/runtimes/cleanup/sweep.ts';

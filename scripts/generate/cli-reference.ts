@@ -4,9 +4,9 @@ import { synopses } from '../../src/cli/arguments/help.ts';
 import { globalOptions, type Option, type Options } from '../../src/cli/arguments/shared-options.ts';
 import { failureOf } from '../../src/cli/output/errors-and-exit-codes.ts';
 import { exitCodeOf, stopSignals } from '../../src/cli/signals.ts';
-import { HumanError } from '../../src/common/protocol/errors.ts';
-import { caseLabels } from '../../src/common/protocol/published-faults.ts';
-import { type Language, type Text, text } from '../../src/common/protocol/text.ts';
+import { caseLabels } from '../../src/common/faults/published-faults.ts';
+import { HumanError } from '../../src/common/text/errors.ts';
+import { type Language, type Text, text } from '../../src/common/text/text.ts';
 import { code, codeList, localizedTable } from './markdown.ts';
 
 type ArgumentName = Extract<(typeof commands)[CommandName], { argument: object }>['argument']['name'];

@@ -2,7 +2,7 @@
 import { type ConversionConfig, type JsonSchema, toJsonSchema } from '@valibot/to-json-schema';
 import * as v from 'valibot';
 import { appFile } from '../../src/break-my-service/service-file/schema.ts';
-import type { Language, Text } from '../../src/common/protocol/text.ts';
+import type { Language, Text } from '../../src/common/text/text.ts';
 import { labFile, stepOptions } from '../../src/course/workspace-labs/schema.ts';
 
 const localized = (language: Language): ConversionConfig => ({

@@ -3,10 +3,10 @@
  * them.
  */
 
+import { byTrack, trackTitles } from '../../src/common/course/tracks.ts';
 import type { LabInfo } from '../../src/common/protocol/catalogue.ts';
-import { allKinds, type ServerKind, serverKindInfo } from '../../src/common/protocol/server-kinds.ts';
-import { type Language, type Text, text } from '../../src/common/protocol/text.ts';
-import { byTrack, trackTitles } from '../../src/common/protocol/tracks.ts';
+import { allKinds, type ServerKind, serverKindInfo } from '../../src/common/servers/server-kinds.ts';
+import { type Language, type Text, text } from '../../src/common/text/text.ts';
 import { section, settingKeys, startPrefix } from '../../src/extension/manifest-ids.ts';
 import { replaceSection } from './generated-sections.ts';
 

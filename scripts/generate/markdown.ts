@@ -1,5 +1,5 @@
 /** Markdown formatting for the generated reference pages. */
-import type { Language, Text } from '../../src/common/protocol/text.ts';
+import type { Language, Text } from '../../src/common/text/text.ts';
 import { table } from './generated-sections.ts';
 
 type Cell = string | Text;

@@ -1,8 +1,8 @@
 /** Generates the table in docs/reference/programs.md that lists the operations a program must implement for each lab. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { protocolOf } from '../../src/common/protocol/server-kinds.ts';
-import { type Language, text } from '../../src/common/protocol/text.ts';
+import { protocolOf } from '../../src/common/servers/server-kinds.ts';
+import { type Language, text } from '../../src/common/text/text.ts';
 import type { Lab, Scene } from '../../src/course/lab.ts';
 import { root } from '../setup/project-paths.ts';
 

@@ -2,10 +2,10 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as v from 'valibot';
-import { faultKinds, faults, targetKinds } from '../../src/common/protocol/faults.ts';
+import { faultKinds, faults, targetKinds } from '../../src/common/faults/faults.ts';
 import * as history from '../../src/common/protocol/history.ts';
 import { runSummary } from '../../src/common/protocol/run-summary.ts';
-import type { Text } from '../../src/common/protocol/text.ts';
+import type { Text } from '../../src/common/text/text.ts';
 import { judge, labFile, scene, stepOptions } from '../../src/course/workspace-labs/schema.ts';
 import { sceneOnlyMistakes } from '../../test/fixtures/scene-only-mistakes.ts';
 import { root } from '../setup/project-paths.ts';

@@ -1,6 +1,6 @@
 /** Generates the field tables of the service file reference from its JSON Schema. */
 
-import { type Language, text } from '../../src/common/protocol/text.ts';
+import { type Language, text } from '../../src/common/text/text.ts';
 import { appJsonSchema } from './json-schemas.ts';
 import { code, localizedTable } from './markdown.ts';
 

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import manifest from '../../package.json' with { type: 'json' };
-import { type Language, text } from '../../src/common/protocol/text.ts';
+import { type Language, text } from '../../src/common/text/text.ts';
 import { root } from '../setup/project-paths.ts';
 import { code, codeList, localizedTable } from './markdown.ts';
 

@@ -2,7 +2,7 @@
 import { hash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import type { parseArgs } from 'node:util';
-import { HumanError } from '../../src/common/protocol/errors.ts';
+import { HumanError } from '../../src/common/text/errors.ts';
 import type { Lab } from '../../src/course/lab.ts';
 import type { SearchCase } from '../../test/support/search-cases.ts';
 import { withLabs } from '../../test/support/with-labs.ts';

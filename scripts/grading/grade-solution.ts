@@ -2,10 +2,10 @@
 import { formatLines } from '../../src/cli/output/output.ts';
 import { formatScene } from '../../src/cli/output/scene-result.ts';
 import { formatSearch } from '../../src/cli/output/search-result.ts';
-import { HumanError } from '../../src/common/protocol/errors.ts';
 import type { Verdict } from '../../src/common/protocol/history.ts';
-import { isFailure, isInconclusiveFromLoad, isUntested } from '../../src/common/protocol/scene-evidence.ts';
 import { isComplete, searchSeconds } from '../../src/common/protocol/search-result.ts';
+import { HumanError } from '../../src/common/text/errors.ts';
+import { isFailure, isInconclusiveFromLoad, isUntested } from '../../src/common/verdicts/scene-evidence.ts';
 import { hardestFirst, type Lab } from '../../src/course/lab.ts';
 import type { SavedRun } from '../../src/course/session/run-presenter.ts';
 import { failedToStart } from '../../src/engine/diagnosis/diagnose.ts';

@@ -1,6 +1,6 @@
 /** A variant of the `lost-reply` scene. In this variant, the lease is longer than any library's response timeout. */
 
-import { type Text, text } from '../../src/common/protocol/text.ts';
+import { type Text, text } from '../../src/common/text/text.ts';
 import type { Scene } from '../../src/course/lab.ts';
 import { checkLock } from '../../src/engine/checkers/locks/granted-and-released.ts';
 import { checkSelfWait } from '../../src/engine/checkers/locks/waiting/waiting-for-own-lock.ts';

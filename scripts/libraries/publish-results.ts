@@ -7,8 +7,8 @@
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
+import { type Library, librariesIn } from '../../src/common/course/library-list.ts';
 import type { Verdict } from '../../src/common/protocol/history.ts';
-import { type Library, librariesIn } from '../../src/common/protocol/library-list.ts';
 import { describeLab } from '../../src/course/catalogue.ts';
 import type { SavedRun } from '../../src/course/session/run-presenter.ts';
 import { versionOf } from '../../src/engine/toolchains/library-files.ts';

@@ -1,11 +1,11 @@
 /** Formats the results of third-party libraries as tables for docs/reference/libraries.md and its Chinese translation. */
 
 import { verdictSigns } from '../../src/cli/output/verdict.ts';
+import { caseLabels } from '../../src/common/faults/published-faults.ts';
 import type { Verdict } from '../../src/common/protocol/history.ts';
 import { countOutcomes, describePoint, type PointResult } from '../../src/common/protocol/injection-results.ts';
-import { caseLabels } from '../../src/common/protocol/published-faults.ts';
 import { type SearchResult, solvesExercise } from '../../src/common/protocol/search-result.ts';
-import { type Language, type Text, text } from '../../src/common/protocol/text.ts';
+import { type Language, type Text, text } from '../../src/common/text/text.ts';
 import { replaceSection, table, updateFile } from '../generate/generated-sections.ts';
 
 /** One library's result in one scene. */

@@ -4,7 +4,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fetchJars } from '../../src/common/platform/downloads/maven.ts';
 import { cacheFolder } from '../../src/common/platform/files/cache-folder.ts';
-import { text } from '../../src/common/protocol/text.ts';
+import { text } from '../../src/common/text/text.ts';
 import { interrupted } from '../setup/cleanup-on-exit.ts';
 import { makeFolder } from '../setup/npm-packages.ts';
 import { step } from '../setup/progress.ts';

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import type { RunHeader } from '../../src/common/protocol/history.ts';
-import { allKinds, type ServerKind, serverKindInfo } from '../../src/common/protocol/server-kinds.ts';
-import { text } from '../../src/common/protocol/text.ts';
+import { allKinds, type ServerKind, serverKindInfo } from '../../src/common/servers/server-kinds.ts';
+import { text } from '../../src/common/text/text.ts';
 import { step } from '../setup/progress.ts';
 import { run } from '../setup/run-command.ts';
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { globSync } from 'node:fs';
 import { cp } from 'node:fs/promises';
 import { join } from 'node:path';
-import { text } from '../../src/common/protocol/text.ts';
+import { text } from '../../src/common/text/text.ts';
 import { PanelPage } from '../../test/support/panel-page.ts';
 import type { Window } from '../../test/support/vscode.ts';
 import { step } from '../setup/progress.ts';

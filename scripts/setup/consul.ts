@@ -3,7 +3,7 @@ import { cpSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } fro
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { cacheFolder } from '../../src/common/platform/files/cache-folder.ts';
-import { text } from '../../src/common/protocol/text.ts';
+import { text } from '../../src/common/text/text.ts';
 import { consulExecutable } from '../../src/servers/consul/executable.ts';
 import { install, mayInstall, missing } from './apt.ts';
 import { type Detail, step } from './progress.ts';

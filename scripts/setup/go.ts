@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { configuredUrl, displayUrl, download } from '../../src/common/platform/downloads/download.ts';
 import { cacheFolder } from '../../src/common/platform/files/cache-folder.ts';
-import { text } from '../../src/common/protocol/text.ts';
+import { text } from '../../src/common/text/text.ts';
 import { interrupted } from './cleanup-on-exit.ts';
 import { makeFolder } from './npm-packages.ts';
 import { step } from './progress.ts';

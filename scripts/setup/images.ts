@@ -7,7 +7,7 @@
 import { cpSync, existsSync, mkdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { cacheFolder } from '../../src/common/platform/files/cache-folder.ts';
-import { type ServerKind, serverKindInfo } from '../../src/common/protocol/server-kinds.ts';
+import { type ServerKind, serverKindInfo } from '../../src/common/servers/server-kinds.ts';
 import { consulExecutable } from '../../src/servers/consul/executable.ts';
 import { standInImages } from '../../test/support/images.ts';
 import { asRoot, mayInstall } from './apt.ts';

@@ -1,6 +1,6 @@
 import { takeLocale } from '../../src/cli/arguments/locale.ts';
-import type { Language, Text } from '../../src/common/protocol/text.ts';
-import { languageOf } from '../../src/common/protocol/text.ts';
+import type { Language, Text } from '../../src/common/text/text.ts';
+import { languageOf } from '../../src/common/text/text.ts';
 
 const { LC_ALL, LC_MESSAGES, LANG } = process.env;
 

@@ -2,7 +2,7 @@
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { cacheFolder } from '../../src/common/platform/files/cache-folder.ts';
-import { text } from '../../src/common/protocol/text.ts';
+import { text } from '../../src/common/text/text.ts';
 import { step } from './progress.ts';
 import { run, succeeds } from './run-command.ts';
 

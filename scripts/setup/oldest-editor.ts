@@ -5,7 +5,7 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { cacheFolder } from '../../src/common/platform/files/cache-folder.ts';
-import { text } from '../../src/common/protocol/text.ts';
+import { text } from '../../src/common/text/text.ts';
 import { codeServerEntry, installCodeServerIn } from './code-server.ts';
 import { makeFolder, npm } from './npm-packages.ts';
 import { step } from './progress.ts';

@@ -1,4 +1,4 @@
-import type { Text } from '../../src/common/protocol/text.ts';
+import type { Text } from '../../src/common/text/text.ts';
 import { localize } from './language.ts';
 
 const frames = ['⠋', '⠙', '⠹', '⠸', '⠼', '⠴', '⠦', '⠧', '⠇', '⠏'];

@@ -13,7 +13,7 @@ import { homedir } from 'node:os';
 import { basename, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { cacheFolder } from '../../src/common/platform/files/cache-folder.ts';
-import type { Language } from '../../src/common/protocol/text.ts';
+import type { Language } from '../../src/common/text/text.ts';
 import { sampleServices } from '../../src/extension/app/samples.ts';
 import { language } from './language.ts';
 import { root } from './project-paths.ts';

@@ -1,6 +1,6 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { text } from '../../src/common/protocol/text.ts';
+import { text } from '../../src/common/text/text.ts';
 import { fingerprint } from './fingerprint.ts';
 import { step } from './progress.ts';
 import { root, vsixFile } from './project-paths.ts';

@@ -1,9 +1,9 @@
 /** Installs the suites' prerequisites automatically on Debian and Ubuntu. On other systems, reports what to install. */
 import { existsSync } from 'node:fs';
-import { errorMessage } from '../../src/common/protocol/errors.ts';
 import type { DoctorFinding } from '../../src/common/protocol/lab-process-messages.ts';
-import { allKinds, type ServerKind, serverName } from '../../src/common/protocol/server-kinds.ts';
-import { text } from '../../src/common/protocol/text.ts';
+import { allKinds, type ServerKind, serverName } from '../../src/common/servers/server-kinds.ts';
+import { errorMessage } from '../../src/common/text/errors.ts';
+import { text } from '../../src/common/text/text.ts';
 import { buildZooKeeperAddon } from '../../src/engine/toolchains/zookeeper-addon.ts';
 import { findPgBouncer } from '../../test/contract/patterns/conditions/support/pgbouncer.ts';
 import { chromiumPath } from '../../test/support/chromium.ts';

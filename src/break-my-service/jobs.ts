@@ -1,5 +1,5 @@
 /** Runs searches and replays in order, so that one scenario's error does not skip the others. */
-import { HumanError } from '../common/protocol/errors.ts';
+import { HumanError } from '../common/text/errors.ts';
 import { type AppSession, withAppSession } from './session.ts';
 import type { AppOptions } from './system/sandbox.ts';
 

@@ -1,8 +1,8 @@
 /** Finds the built-in and workspace labs that are available to a command. */
 
 import type { LabInfo } from '../common/protocol/catalogue.ts';
-import { errorOf, HumanError } from '../common/protocol/errors.ts';
 import type { InvalidLab } from '../common/protocol/lab-process-messages.ts';
+import { errorOf, HumanError } from '../common/text/errors.ts';
 import { builtInCatalogue } from '../course/catalogue.ts';
 import type { Lab } from '../course/lab.ts';
 import { idOf, unknownId } from '../course/lookup.ts';

@@ -1,6 +1,6 @@
 /** Reads the user's answers from a terminal. */
 import { createInterface } from 'node:readline';
-import { type Text, text } from '../common/protocol/text.ts';
+import { type Text, text } from '../common/text/text.ts';
 import { language } from './arguments/language-and-usage-error.ts';
 import { formatLine, progress, warn } from './output/output.ts';
 import { Interrupted } from './signals.ts';

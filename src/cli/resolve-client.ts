@@ -2,14 +2,14 @@
 import { existsSync } from 'node:fs';
 import { realpath, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { libraries } from '../common/course/library-list.ts';
 import { exerciseFile, resolveSingleFilePath } from '../common/platform/files/exercise-paths.ts';
 import { userPath } from '../common/platform/files/user-path.ts';
 import { mine } from '../common/protocol/client-ids.ts';
-import { HumanError } from '../common/protocol/errors.ts';
-import { libraries } from '../common/protocol/library-list.ts';
 import type { Settings } from '../common/protocol/settings.ts';
-import { text } from '../common/protocol/text.ts';
 import { maskByPosition } from '../common/redaction/credential-patterns.ts';
+import { HumanError } from '../common/text/errors.ts';
+import { text } from '../common/text/text.ts';
 import type { Lab } from '../course/lab.ts';
 import { idOf } from '../course/lookup.ts';
 import type { CodeChoice } from '../course/session/choices.ts';

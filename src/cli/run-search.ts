@@ -1,7 +1,7 @@
 /** Runs the fault search for `break` and `run --places`. */
 
 import type { SearchResult } from '../common/protocol/search-result.ts';
-import { text } from '../common/protocol/text.ts';
+import { text } from '../common/text/text.ts';
 import type { SearchLimits } from '../course/session/break-my-code.ts';
 import type { CodeChoice } from '../course/session/choices.ts';
 import { newSeed } from '../engine/search/random.ts';

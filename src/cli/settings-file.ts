@@ -2,9 +2,9 @@ import { isDeepStrictEqual } from 'node:util';
 import JSON5 from 'json5';
 import { checkNesting, fileTooDeep, maxNesting, readUserFile } from '../common/platform/files/size-limits.ts';
 import { decodeText } from '../common/platform/files/text-encoding.ts';
-import { errorMessage, HumanError } from '../common/protocol/errors.ts';
 import { parseSettings, type Settings } from '../common/protocol/settings.ts';
-import { type Text, text } from '../common/protocol/text.ts';
+import { errorMessage, HumanError } from '../common/text/errors.ts';
+import { type Text, text } from '../common/text/text.ts';
 import { nearest } from './arguments/suggestions.ts';
 import { warn } from './output/output.ts';
 

@@ -1,7 +1,7 @@
 /** Turns Ctrl+C and other termination signals into a graceful shutdown. */
 import { constants } from 'node:os';
-import { HumanError } from '../common/protocol/errors.ts';
-import { text } from '../common/protocol/text.ts';
+import { HumanError } from '../common/text/errors.ts';
+import { text } from '../common/text/text.ts';
 
 export const stopSignals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 /**

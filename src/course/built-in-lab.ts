@@ -1,7 +1,7 @@
 /** Defines a built-in lab, whose files follow the naming conventions of `src/labs/<id>/`. */
 
 import { solutionClient } from '../common/protocol/client-ids.ts';
-import { type Text, text } from '../common/protocol/text.ts';
+import { type Text, text } from '../common/text/text.ts';
 import type { Lab, Scene } from './lab.ts';
 
 interface BuiltInClient {

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { catalogueFile, labsFolder } from '../common/platform/package-paths.ts';
 import type { InterviewCard, LabInfo, SceneInfo } from '../common/protocol/catalogue.ts';
 import type { SceneLesson } from '../common/protocol/lab-lesson.ts';
-import { type Language, text } from '../common/protocol/text.ts';
+import { type Language, text } from '../common/text/text.ts';
 import { namesOf } from '../engine/processes/process-spec.ts';
 import { oldestVersions } from '../servers/core/versions.ts';
 import { describeChallenge } from './challenge.ts';

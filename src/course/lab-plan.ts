@@ -1,9 +1,9 @@
 /** Turns a built-in or workspace lab into test plans for the engine. */
 
 import { resolve, sep } from 'node:path';
+import { libraryIn } from '../common/course/library-list.ts';
 import { labsFolder } from '../common/platform/package-paths.ts';
 import { mine } from '../common/protocol/client-ids.ts';
-import { libraryIn } from '../common/protocol/library-list.ts';
 import { isSearchScene, searchSceneId } from '../common/protocol/search-scenes.ts';
 import { sceneOfChallenge } from '../common/protocol/step/moves.ts';
 import { runCheckers, type TestPlan } from '../engine/plan.ts';

@@ -4,7 +4,7 @@ import type { Track } from '../common/protocol/catalogue.ts';
 import { solutionClient } from '../common/protocol/client-ids.ts';
 import type { HistoryEvent, RunHeader, Verdict } from '../common/protocol/history.ts';
 import type { DataAnnotations } from '../common/protocol/lab-data-annotations.ts';
-import type { Text } from '../common/protocol/text.ts';
+import type { Text } from '../common/text/text.ts';
 import type { CheckResult } from '../engine/checkers/core/check-result.ts';
 import type { LabRules } from '../engine/diagnosis/evidence.ts';
 import type { TestPlan } from '../engine/plan.ts';

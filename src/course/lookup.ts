@@ -1,11 +1,11 @@
 /** Looks up labs, scenes and clients by ID, and defines the errors for unknown IDs. */
 
 import { isAbsolute, resolve } from 'node:path';
+import { libraryIn } from '../common/course/library-list.ts';
 import { labsFolder } from '../common/platform/package-paths.ts';
 import { mine, solutionClient } from '../common/protocol/client-ids.ts';
-import { HumanError } from '../common/protocol/errors.ts';
-import { libraryIn } from '../common/protocol/library-list.ts';
-import { text } from '../common/protocol/text.ts';
+import { HumanError } from '../common/text/errors.ts';
+import { text } from '../common/text/text.ts';
 import type { Lab, Scene } from './lab.ts';
 
 /** A client implementation and its source file. */

@@ -1,5 +1,5 @@
 /** The IDs shared by package.json and the code. A unit test checks that they match. */
-import { allKinds, commonKinds } from '../common/protocol/server-kinds.ts';
+import { allKinds, commonKinds } from '../common/servers/server-kinds.ts';
 
 export const section = 'distributedLab';
 /** The URI scheme for read-only documents, such as lab code and the Doctor report. */

@@ -1,11 +1,11 @@
 /** Read-only inspection of servers that the user already runs. */
 
+import { parseServerUrl, type ServerUrl } from '../common/inspector/server-url.ts';
 import { unlessAborted } from '../common/platform/timeouts.ts';
-import { HumanError } from '../common/protocol/errors.ts';
 import type { KeyPatterns } from '../common/protocol/inspector/controls.ts';
 import type { InspectedKind, ServerRecord } from '../common/protocol/inspector/records.ts';
-import { parseServerUrl, type ServerUrl } from '../common/protocol/inspector/server-url.ts';
-import { text } from '../common/protocol/text.ts';
+import { HumanError } from '../common/text/errors.ts';
+import { text } from '../common/text/text.ts';
 import { Deployment } from './deployment/deployment.ts';
 import { Inspector } from './inspector.ts';
 import type { Target } from './sampling/connect.ts';

@@ -1,6 +1,7 @@
 /** Turns record changes and commands into history events, and delivers them to subscribers in batches. */
+
+import { EventWindow } from '../common/inspector/event-window.ts';
 import type { HistoryEvent, Invoke, Unrecorded } from '../common/protocol/history.ts';
-import { EventWindow } from '../common/protocol/inspector/event-window.ts';
 import type { RecordOf, RecordType } from '../common/protocol/inspector/records.ts';
 import type { ChangeCause } from '../common/protocol/inspector/state.ts';
 import { abbreviate, abbreviateText } from './abbreviate.ts';

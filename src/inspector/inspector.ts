@@ -10,7 +10,7 @@ import type {
   Snapshot,
 } from '../common/protocol/inspector/records.ts';
 import type { ChangeCause, Inspection, InspectionHeader } from '../common/protocol/inspector/state.ts';
-import { protocolOf } from '../common/protocol/server-kinds.ts';
+import { protocolOf } from '../common/servers/server-kinds.ts';
 import type { Sample, SampleScope } from '../servers/core/sample-types.ts';
 import { ClientList } from './client-list.ts';
 import { type EventListener, EventLog } from './event-log.ts';

@@ -3,7 +3,7 @@
  * the proxy.
  */
 import type { ServerRecord } from '../common/protocol/inspector/records.ts';
-import { type Text, text } from '../common/protocol/text.ts';
+import { type Text, text } from '../common/text/text.ts';
 import type { EventLog } from './event-log.ts';
 import type { TrafficSink } from './traffic.ts';
 

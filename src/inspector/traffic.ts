@@ -1,8 +1,8 @@
 /** Types for the traffic that the sandbox proxy reports. Times are in nanoseconds on the inspection's clock. */
 
-import type { CallSite } from '../common/protocol/call-stack.ts';
 import type { InspectedKind, ProgramRun } from '../common/protocol/inspector/records.ts';
 import type { StatementPosition } from '../common/protocol/statement-position.ts';
+import type { CallSite } from '../common/verdicts/call-stack.ts';
 
 export interface ClientIdentity {
   /** A unique, human-readable ID, shared by all connections from the same process. */

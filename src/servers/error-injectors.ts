@@ -1,4 +1,4 @@
-import type { ServerKind } from '../common/protocol/server-kinds.ts';
+import type { ServerKind } from '../common/servers/server-kinds.ts';
 import { ErrorInjector } from './core/error-injector.ts';
 import { MariaDbErrorRewriter } from './mariadb/error-rewriter.ts';
 import { PostgresErrorRewriter } from './postgres/error-rewriter.ts';

@@ -1,5 +1,5 @@
-/** All server types. Each has an entry in `src/common/protocol/server-kinds.ts` and a folder of the same name here. */
-import { allKinds, type CommonKind, type ServerKind } from '../common/protocol/server-kinds.ts';
+/** All server types. Each has an entry in `src/common/servers/server-kinds.ts` and a folder of the same name here. */
+import { allKinds, type CommonKind, type ServerKind } from '../common/servers/server-kinds.ts';
 import type { ClaimableAdmin } from './core/admin.ts';
 import type { ServerDefinition } from './core/server.ts';
 

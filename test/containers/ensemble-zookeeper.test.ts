@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { HumanError } from '../../src/common/protocol/errors.ts';
+import { HumanError } from '../../src/common/text/errors.ts';
 import { ensembleContract, startAll } from '../contract/support/ensemble-contract.ts';
 import { externalRuntime } from '../contract/support/runtimes.ts';
 

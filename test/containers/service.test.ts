@@ -1,8 +1,8 @@
 /** Contract tests that every server type must pass on every runtime. */
 import assert from 'node:assert/strict';
-import { HumanError } from '../../src/common/protocol/errors.ts';
-import type { ServerKind } from '../../src/common/protocol/server-kinds.ts';
-import { commonKinds, isCommon } from '../../src/common/protocol/server-kinds.ts';
+import type { ServerKind } from '../../src/common/servers/server-kinds.ts';
+import { commonKinds, isCommon } from '../../src/common/servers/server-kinds.ts';
+import { HumanError } from '../../src/common/text/errors.ts';
 import { adminOf } from '../../src/servers/registry.ts';
 import { releaseAll } from '../../src/servers/runtimes/cleanup/sweep.ts';
 import type { ServerNode } from '../../src/servers/runtimes/runtime.ts';

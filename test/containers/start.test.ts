@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { readlinkSync } from 'node:fs';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import type { ServerKind } from '../../src/common/protocol/server-kinds.ts';
-import { commonKinds } from '../../src/common/protocol/server-kinds.ts';
+import type { ServerKind } from '../../src/common/servers/server-kinds.ts';
+import { commonKinds } from '../../src/common/servers/server-kinds.ts';
 import { adminOf } from '../../src/servers/registry.ts';
 import { releaseAll } from '../../src/servers/runtimes/cleanup/sweep.ts';
 import type { ServerNode } from '../../src/servers/runtimes/runtime.ts';

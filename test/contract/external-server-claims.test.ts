@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { retryUntilReady } from '../../src/common/platform/timeouts.ts';
-import { type CommonKind, commonKinds } from '../../src/common/protocol/server-kinds.ts';
+import { type CommonKind, commonKinds } from '../../src/common/servers/server-kinds.ts';
 import { labs } from '../../src/labs/index.ts';
 import type { Claim, Endpoint } from '../../src/servers/core/admin.ts';
 import { connectPostgres } from '../../src/servers/postgres/connection.ts';

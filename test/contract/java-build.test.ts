@@ -8,7 +8,7 @@ import { dirname, join } from 'node:path';
 import { findJdk } from '../../src/common/platform/executables/find-java.ts';
 import { runCommand } from '../../src/common/platform/processes/run-command.ts';
 import { commandOf } from '../../src/common/platform/programming-languages.ts';
-import { CompileError } from '../../src/common/protocol/errors.ts';
+import { CompileError } from '../../src/common/text/errors.ts';
 import { compileJava } from '../../src/engine/toolchains/java/compile-java.ts';
 import { CompileServer, compileServer } from '../../src/engine/toolchains/java/compile-server.ts';
 import { fetchJavaLibraries } from '../../src/engine/toolchains/java-jars.ts';

@@ -1,6 +1,6 @@
 /** Tests the state changes and causes that each server's observer reports. */
 import assert from 'node:assert/strict';
-import type { ServerKind } from '../../src/common/protocol/server-kinds.ts';
+import type { ServerKind } from '../../src/common/servers/server-kinds.ts';
 import { orderSchema, orderStore } from '../../src/course/workloads/locks/protected-store.ts';
 import type { Observation } from '../../src/servers/core/admin.ts';
 import { readKeys } from '../../src/servers/redis/read-keys.ts';

@@ -1,6 +1,6 @@
 /** Tests the Postgres roles that a lab creates: their privileges, their table ownership and their removal on reset. */
 import assert from 'node:assert/strict';
-import { HumanError } from '../../src/common/protocol/errors.ts';
+import { HumanError } from '../../src/common/text/errors.ts';
 import type { Endpoint } from '../../src/servers/core/admin.ts';
 import { adminOf } from '../../src/servers/registry.ts';
 import type { ServerNode } from '../../src/servers/runtimes/runtime.ts';

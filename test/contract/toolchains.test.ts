@@ -9,7 +9,7 @@ import { setEditorProxy } from '../../src/common/platform/downloads/http-proxy.t
 import { findJdk } from '../../src/common/platform/executables/find-java.ts';
 import { exerciseFile } from '../../src/common/platform/files/exercise-paths.ts';
 import { commandOf } from '../../src/common/platform/programming-languages.ts';
-import { pythonInstallAdvice } from '../../src/common/protocol/python-advice.ts';
+import { pythonInstallAdvice } from '../../src/engine/processes/python-advice.ts';
 import { buildCached } from '../../src/engine/toolchains/build.ts';
 import { buildError } from '../../src/engine/toolchains/build-error.ts';
 import type { Build } from '../../src/engine/toolchains/builders.ts';

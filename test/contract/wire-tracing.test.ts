@@ -6,7 +6,7 @@ import { Redis } from 'ioredis';
 import pg from 'pg';
 import { createClient } from 'redis';
 import type { ClientLink } from '../../src/common/protocol/client-messages.ts';
-import type { ServerKind } from '../../src/common/protocol/server-kinds.ts';
+import type { ServerKind } from '../../src/common/servers/server-kinds.ts';
 import type { Tracer } from '../../src/servers/instrumentation/tracer.ts';
 import { addresses } from '../../src/servers/postgres/connector/wire.ts';
 import { connectPostgres } from '../../src/servers/postgres/connector.ts';

@@ -4,7 +4,7 @@ import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { withAppSession } from '../../src/break-my-service/session.ts';
 import { isComplete } from '../../src/common/protocol/search-result.ts';
-import { searchSummary } from '../../src/common/protocol/search-summary.ts';
+import { searchSummary } from '../../src/common/verdicts/search-summary.ts';
 import { releaseAll } from '../../src/servers/runtimes/cleanup/sweep.ts';
 import { fixtureOptions } from '../support/fixture-service.ts';
 import { itInFullSuite } from '../support/full-suite.ts';

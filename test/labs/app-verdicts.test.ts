@@ -5,7 +5,7 @@ import { runJobs } from '../../src/break-my-service/jobs.ts';
 import { readTest } from '../../src/break-my-service/service-file/saved-tests.ts';
 import { readHistory } from '../../src/common/history/read.ts';
 import { isComplete } from '../../src/common/protocol/search-result.ts';
-import { searchSummary } from '../../src/common/protocol/search-summary.ts';
+import { searchSummary } from '../../src/common/verdicts/search-summary.ts';
 import { releaseAll } from '../../src/servers/runtimes/cleanup/sweep.ts';
 import { fixtureOptions, notOverdrawn, variable } from '../support/fixture-service.ts';
 import { itInFullSuite } from '../support/full-suite.ts';

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { clientEntry, labsFolder } from '../../src/common/platform/package-paths.ts';
 import { mine } from '../../src/common/protocol/client-ids.ts';
-import type { HumanError } from '../../src/common/protocol/errors.ts';
+import type { HumanError } from '../../src/common/text/errors.ts';
 import { LabProcess } from '../../src/extension/processes/lab-process.ts';
 import { readSearchResult } from '../../src/extension/processes/message-validation.ts';
 import { redisLock } from '../../src/labs/redis-lock/lab.ts';

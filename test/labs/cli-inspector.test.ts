@@ -6,7 +6,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import type { ReportLine } from '../../src/common/protocol/inspector/json-report.ts';
+import type { ReportLine } from '../../src/cli/inspector/json-report.ts';
 import { itInFullSuite } from '../support/full-suite.ts';
 import { stillRunning, treeOf } from '../support/processes.ts';
 

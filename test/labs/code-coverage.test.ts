@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { basename } from 'node:path';
 import { parseSettings } from '../../src/common/protocol/settings.ts';
-import { text } from '../../src/common/protocol/text.ts';
+import { text } from '../../src/common/text/text.ts';
 import { CodeCoverage } from '../../src/engine/coverage/code-coverage.ts';
 import type { FaultInjector, TestPlan } from '../../src/engine/plan.ts';
 import type { ClientProcess } from '../../src/engine/processes/client-process.ts';

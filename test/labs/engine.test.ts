@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
-import { HumanError } from '../../src/common/protocol/errors.ts';
 import type { HistoryEvent, Verdict } from '../../src/common/protocol/history.ts';
 import { applyChange, emptyView, type View, type ViewMessage } from '../../src/common/protocol/panel-state.ts';
-import { text } from '../../src/common/protocol/text.ts';
+import { HumanError } from '../../src/common/text/errors.ts';
+import { text } from '../../src/common/text/text.ts';
 import type { Lab } from '../../src/course/lab.ts';
 import type { LabSession } from '../../src/course/session/lab-session.ts';
 import { redisLock } from '../../src/labs/redis-lock/lab.ts';

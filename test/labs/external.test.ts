@@ -13,7 +13,7 @@ import { temporaryFolder } from '../../src/common/platform/processes/owned-resou
 import { retryUntilReady } from '../../src/common/platform/timeouts.ts';
 import type { Verdict } from '../../src/common/protocol/history.ts';
 import { applyChange, emptyView, type View } from '../../src/common/protocol/panel-state.ts';
-import { commonKinds } from '../../src/common/protocol/server-kinds.ts';
+import { commonKinds } from '../../src/common/servers/server-kinds.ts';
 import type { LabSession } from '../../src/course/session/lab-session.ts';
 import { labs } from '../../src/labs/index.ts';
 import { releaseAll } from '../../src/servers/runtimes/cleanup/sweep.ts';

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
 import type { Verdict } from '../../src/common/protocol/history.ts';
-import type { ServerKind } from '../../src/common/protocol/server-kinds.ts';
+import type { ServerKind } from '../../src/common/servers/server-kinds.ts';
 import { catalogueOf } from '../../src/course/catalogue.ts';
 import type { Lab, Scene } from '../../src/course/lab.ts';
 import { LabSession } from '../../src/course/session/lab-session.ts';

@@ -1,8 +1,8 @@
 /** A killed process restarts under the same name, with no state except what is in its database. */
 import assert from 'node:assert/strict';
 import { clientEntry } from '../../src/common/platform/package-paths.ts';
-import { HumanError } from '../../src/common/protocol/errors.ts';
 import type { HistoryEvent } from '../../src/common/protocol/history.ts';
+import { HumanError } from '../../src/common/text/errors.ts';
 import type { LabSession } from '../../src/course/session/lab-session.ts';
 import { treeOf, untilNone } from '../support/processes.ts';
 import { banks, mover, openTransfers, played, sceneOf } from '../support/transfer/lab.ts';

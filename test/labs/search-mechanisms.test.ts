@@ -4,8 +4,8 @@
  */
 import assert from 'node:assert/strict';
 import type { SearchResult } from '../../src/common/protocol/search-result.ts';
-import { searchSummary } from '../../src/common/protocol/search-summary.ts';
-import { joinSentences } from '../../src/common/protocol/text.ts';
+import { joinSentences } from '../../src/common/text/text.ts';
+import { searchSummary } from '../../src/common/verdicts/search-summary.ts';
 import type { Lab } from '../../src/course/lab.ts';
 import type { LabSession } from '../../src/course/session/lab-session.ts';
 import { answersOf } from '../../src/course/verification/sample-answers.ts';

@@ -1,7 +1,7 @@
 /** Tests the fault search on services, with crashes between commands, restarts and link failures. */
 import assert from 'node:assert/strict';
 import type { HistoryEvent } from '../../src/common/protocol/history.ts';
-import { text } from '../../src/common/protocol/text.ts';
+import { text } from '../../src/common/text/text.ts';
 import { scheduledScene } from '../../src/course/lab-plan.ts';
 import type { LabSearch } from '../../src/course/lab-search.ts';
 import type { LabSession } from '../../src/course/session/lab-session.ts';

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { takesPrograms } from '../../scripts/generate/operations-table.ts';
 import { labsFolder } from '../../src/common/platform/package-paths.ts';
 import { mine } from '../../src/common/protocol/client-ids.ts';
-import { isFailure } from '../../src/common/protocol/scene-evidence.ts';
+import { isFailure } from '../../src/common/verdicts/scene-evidence.ts';
 import { isInExercise } from '../../src/course/lab.ts';
 import { prepareProgram } from '../../src/engine/toolchains/user-program.ts';
 import { labs } from '../../src/labs/index.ts';

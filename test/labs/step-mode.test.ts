@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { setTimeout as think } from 'node:timers/promises';
-import { text } from '../../src/common/protocol/text.ts';
+import { text } from '../../src/common/text/text.ts';
 import { buildSolution } from '../../src/course/exercises/build-solution.ts';
 import { passed } from '../../src/engine/checkers/core/check-result.ts';
 import { part } from '../../src/engine/processes/process-spec.ts';

@@ -7,7 +7,7 @@ import { mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseSettings } from '../../src/common/protocol/settings.ts';
-import { text } from '../../src/common/protocol/text.ts';
+import { text } from '../../src/common/text/text.ts';
 import type { Checker, FaultInjector, TestPlan } from '../../src/engine/plan.ts';
 import { part } from '../../src/engine/processes/process-spec.ts';
 import { PlanRunner, type RunResult } from '../../src/engine/run/plan-runner.ts';

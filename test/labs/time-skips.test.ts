@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { HistoryEvent } from '../../src/common/protocol/history.ts';
 import { parseSettings } from '../../src/common/protocol/settings.ts';
-import { text } from '../../src/common/protocol/text.ts';
+import { text } from '../../src/common/text/text.ts';
 import { postgresJournal } from '../../src/course/workloads/services/postgres-journal.ts';
 import { analyzeHolds } from '../../src/engine/checkers/locks/model/hold-intervals.ts';
 import type { TestPlan } from '../../src/engine/plan.ts';

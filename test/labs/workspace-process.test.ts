@@ -4,7 +4,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { labProcessEntry } from '../../src/common/platform/package-paths.ts';
-import type { HumanError } from '../../src/common/protocol/errors.ts';
+import type { HumanError } from '../../src/common/text/errors.ts';
 import { LabProcess } from '../../src/extension/processes/lab-process.ts';
 import { readWorkspaceLabs } from '../../src/extension/processes/message-validation.ts';
 import { fixtureWith, writeLab } from '../support/workspace-lab.ts';

@@ -2,7 +2,7 @@
  * Checks third-party libraries against the results in docs/reference/libraries.md, in every scene and at every injection point.
  */
 import assert from 'node:assert/strict';
-import { librariesIn } from '../../src/common/protocol/library-list.ts';
+import { librariesIn } from '../../src/common/course/library-list.ts';
 import { versionOf } from '../../src/engine/toolchains/library-files.ts';
 import { labs } from '../../src/labs/index.ts';
 import { runLibrary, unexpectedResults } from '../support/library-runs.ts';

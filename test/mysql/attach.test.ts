@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import mysql from 'mysql2/promise';
 import { median } from '../../scripts/bench/statistics.ts';
+import { waitTrees } from '../../src/common/inspector/wait-graph.ts';
 import type { Snapshot } from '../../src/common/protocol/inspector/records.ts';
-import { waitTrees } from '../../src/common/protocol/inspector/wait-graph.ts';
 import { rowsOf, withMariaDb } from '../../src/servers/mariadb/connection.ts';
 import {
   assertConnects,

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { withAppSession } from '../../src/break-my-service/session.ts';
 import { retryUntilReady } from '../../src/common/platform/timeouts.ts';
 import { isComplete } from '../../src/common/protocol/search-result.ts';
-import { searchSummary } from '../../src/common/protocol/search-summary.ts';
+import { searchSummary } from '../../src/common/verdicts/search-summary.ts';
 import { releaseAll } from '../../src/servers/runtimes/cleanup/sweep.ts';
 import { fixtureOptions, notOverdrawn, variable } from '../support/fixture-service.ts';
 import { scratchFolder } from '../support/scratch-folder.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import mysql from 'mysql2/promise';
-import { parseServerUrl } from '../../src/common/protocol/inspector/server-url.ts';
-import { waitTrees } from '../../src/common/protocol/inspector/wait-graph.ts';
+import { parseServerUrl } from '../../src/common/inspector/server-url.ts';
+import { waitTrees } from '../../src/common/inspector/wait-graph.ts';
 import { shortQueue } from '../../src/servers/mariadb/sampler/innodb-tables.ts';
 import { releaseAll } from '../../src/servers/runtimes/cleanup/sweep.ts';
 import { connectorJ, goClient, javaClient, olderConnectorJ, pythonClient } from '../support/mysql-drivers.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { readHistory } from '../../src/common/history/read.ts';
-import { productName } from '../../src/common/protocol/server-kinds.ts';
+import { productName } from '../../src/common/servers/server-kinds.ts';
 import { xa } from '../../src/labs/xa/lab.ts';
 import { assertExpected } from '../support/lab-tests.ts';
 import { withLabs } from '../support/with-labs.ts';

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { appLabInfo } from '../../src/common/protocol/app/lab-info.ts';
+import { appLabInfo } from '../../src/common/course/service-lab-info.ts';
 import type { AppReport } from '../../src/common/protocol/app/panel-report.ts';
 import type { History } from '../../src/common/protocol/history.ts';
 import { emptyView, type View } from '../../src/common/protocol/panel-state.ts';
-import { text } from '../../src/common/protocol/text.ts';
+import { text } from '../../src/common/text/text.ts';
 import { earlyUnlock } from '../support/app-history.ts';
 import { findingsOf } from '../support/axe.ts';
 import { recordedCalls } from '../support/recorded-calls.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import type { HistoryEvent } from '../../src/common/protocol/history.ts';
 import type { View } from '../../src/common/protocol/panel-state.ts';
-import { text } from '../../src/common/protocol/text.ts';
+import { text } from '../../src/common/text/text.ts';
 import { stringsOf } from '../../webview/strings/strings.ts';
 import { HistoryBuilder } from '../support/history-builder.ts';
 import { readyRedis, viewOf } from '../support/panel-views.ts';

@@ -7,7 +7,7 @@ import {
   type InspectorStatus,
   type ToInspectorPanel,
 } from '../../src/common/protocol/inspector/panel-messages.ts';
-import { text } from '../../src/common/protocol/text.ts';
+import { text } from '../../src/common/text/text.ts';
 import { findingsOf } from '../support/axe.ts';
 import { frugal } from '../support/chromium.ts';
 import {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Interview } from '../../src/common/protocol/panel-messages.ts';
-import { text } from '../../src/common/protocol/text.ts';
+import { text } from '../../src/common/text/text.ts';
 import { findingsOf } from '../support/axe.ts';
 import type { PanelUnderTest } from '../support/panel-browser.ts';
 import { redisLockInfo } from '../support/panel-views.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { answerOf } from '../../src/common/protocol/lesson-steps.ts';
+import { answerOf } from '../../src/common/course/lesson-steps.ts';
 import { findingsOf } from '../support/axe.ts';
 import { recordedView } from '../support/recorded-view.ts';
 import { assertFits, assertReadable, onePanel } from './panel-fixture.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { before, describe, it } from 'mocha';
 import type { View } from '../../src/common/protocol/panel-state.ts';
-import { failureSceneInfo } from '../../src/common/protocol/search-summary.ts';
-import { text } from '../../src/common/protocol/text.ts';
+import { text } from '../../src/common/text/text.ts';
+import { failureSceneInfo } from '../../src/common/verdicts/search-summary.ts';
 import { findingsOf } from '../support/axe.ts';
 import { itInFullSuite } from '../support/full-suite.ts';
 import type { PanelUnderTest } from '../support/panel-browser.ts';

@@ -6,7 +6,7 @@ import { availableParallelism, tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { root } from '../../scripts/setup/project-paths.ts';
-import { isFailure } from '../../src/common/protocol/scene-evidence.ts';
+import { isFailure } from '../../src/common/verdicts/scene-evidence.ts';
 import { itInFullSuite } from '../support/full-suite.ts';
 import { python } from '../support/lock-programs.ts';
 import { scratchFolder } from '../support/scratch-folder.ts';

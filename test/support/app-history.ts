@@ -1,7 +1,7 @@
 /** Builds histories in the format of Break My Service, for traffic that the sample services do not produce. */
 import { appLabId } from '../../src/common/protocol/app/evidence.ts';
 import type { History, HistoryEvent, Unrecorded, Verdict } from '../../src/common/protocol/history.ts';
-import { text } from '../../src/common/protocol/text.ts';
+import { text } from '../../src/common/text/text.ts';
 
 interface Task {
   readonly process: string;

@@ -1,5 +1,5 @@
 /** Stand-ins for a user's own servers, for tests of the `external` runtime. */
-import { type CommonKind, commonKinds } from '../../src/common/protocol/server-kinds.ts';
+import { type CommonKind, commonKinds } from '../../src/common/servers/server-kinds.ts';
 import type { Endpoint } from '../../src/servers/core/admin.ts';
 import { adminOf } from '../../src/servers/registry.ts';
 import { ProcessRuntime } from '../../src/servers/runtimes/processes/process-runtime.ts';

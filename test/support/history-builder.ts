@@ -1,6 +1,6 @@
 /** Builds histories in the recorder's format without running a lab. Times are in milliseconds. */
 
-import type { FaultKind } from '../../src/common/protocol/faults.ts';
+import type { FaultKind } from '../../src/common/faults/faults.ts';
 import type {
   Completion,
   History,

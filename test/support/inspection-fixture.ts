@@ -13,7 +13,7 @@ import {
   type WarningRecord,
 } from '../../src/common/protocol/inspector/records.ts';
 import type { ChangeCause, Inspection, InspectionHeader } from '../../src/common/protocol/inspector/state.ts';
-import { text } from '../../src/common/protocol/text.ts';
+import { text } from '../../src/common/text/text.ts';
 import { EventLog } from '../../src/inspector/event-log.ts';
 
 export const shopLine = { file: '/projects/shop/src/stock.ts', line: 33 };

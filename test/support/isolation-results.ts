@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { labsFolder } from '../../src/common/platform/package-paths.ts';
 import type { History } from '../../src/common/protocol/history.ts';
-import { type Language, text } from '../../src/common/protocol/text.ts';
+import { type Language, text } from '../../src/common/text/text.ts';
 import { guideFile, readGuide } from '../../src/course/guides/parse-guide.ts';
 import { findAnomaly } from '../../src/labs/isolation/anomalies.ts';
 import { type Bank, banksOf } from '../../src/labs/isolation/bank-history.ts';

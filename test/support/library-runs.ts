@@ -5,10 +5,10 @@
 import assert from 'node:assert/strict';
 import { isDeepStrictEqual } from 'node:util';
 import { extraScenesOf } from '../../scripts/libraries/long-lease-scene.ts';
+import type { Library } from '../../src/common/course/library-list.ts';
 import { countOutcomes } from '../../src/common/protocol/injection-results.ts';
-import type { Library } from '../../src/common/protocol/library-list.ts';
 import type { SearchResult } from '../../src/common/protocol/search-result.ts';
-import { searchSummary } from '../../src/common/protocol/search-summary.ts';
+import { searchSummary } from '../../src/common/verdicts/search-summary.ts';
 import type { Lab } from '../../src/course/lab.ts';
 import type { SavedRun } from '../../src/course/session/run-presenter.ts';
 import { buildLibraryClient } from '../../src/engine/toolchains/build.ts';

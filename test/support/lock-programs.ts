@@ -2,8 +2,8 @@
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
+import { libraries } from '../../src/common/course/library-list.ts';
 import { commandOf } from '../../src/common/platform/programming-languages.ts';
-import { libraries } from '../../src/common/protocol/library-list.ts';
 import { buildLibraryClient } from '../../src/engine/toolchains/build.ts';
 
 export interface LockProgram {

@@ -1,8 +1,8 @@
 /** Builds lock waits among named sessions of a real SQL server, and outlines what attach mode reports. */
 import assert from 'node:assert/strict';
+import { type WaitNode, waitTrees } from '../../src/common/inspector/wait-graph.ts';
 import { retryUntilReady } from '../../src/common/platform/timeouts.ts';
 import type { Snapshot } from '../../src/common/protocol/inspector/records.ts';
-import { type WaitNode, waitTrees } from '../../src/common/protocol/inspector/wait-graph.ts';
 import { inspectOnce, reader, readerPassword } from './attached-server.ts';
 import { type HotRow, type SqlKind, type SqlSession, startHotRow } from './hot-row.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { faultCases as definitions } from '../../src/common/protocol/faults.ts';
-import type { PublishedCaseName } from '../../src/common/protocol/published-faults.ts';
+import { faultCases as definitions } from '../../src/common/faults/faults.ts';
+import type { PublishedCaseName } from '../../src/common/faults/published-faults.ts';
 import type { Lab } from '../../src/course/lab.ts';
 import type { FaultCasePlan } from '../../src/engine/search/fault-case-plan.ts';
 import type { InjectionPoint } from '../../src/engine/search/injection-points.ts';

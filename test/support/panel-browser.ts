@@ -10,7 +10,7 @@ import { build } from 'esbuild';
 import { type Browser, type BrowserContext, chromium, type Page } from 'playwright-core';
 import type { FromPanel, ToPanel } from '../../src/common/protocol/panel-messages.ts';
 import { emptyView, type View, type ViewMessage } from '../../src/common/protocol/panel-state.ts';
-import type { Language } from '../../src/common/protocol/text.ts';
+import type { Language } from '../../src/common/text/text.ts';
 import { panelHtml } from '../../src/extension/panel/webview-html.ts';
 import { chromiumFlags, chromiumPath } from './chromium.ts';
 import themes from './themes.json' with { type: 'json' };

@@ -1,6 +1,6 @@
 /** A page object for the lab panel in a VS Code window. Controls are located by their labels. */
 import type { Locator } from 'playwright-core';
-import type { Language } from '../../src/common/protocol/text.ts';
+import type { Language } from '../../src/common/text/text.ts';
 import type { Window } from './vscode.ts';
 
 const runs = { en: /run/i, 'zh-cn': /运行/ } as const;

@@ -1,6 +1,6 @@
 /** Synthetic histories of the `redis-lock` lab for panel tests. */
 import type { History } from '../../src/common/protocol/history.ts';
-import { text } from '../../src/common/protocol/text.ts';
+import { text } from '../../src/common/text/text.ts';
 import { HistoryBuilder } from './history-builder.ts';
 
 const ttl = 1500;

@@ -2,7 +2,7 @@
 import type { LabInfo } from '../../src/common/protocol/catalogue.ts';
 import type { History } from '../../src/common/protocol/history.ts';
 import type { View } from '../../src/common/protocol/panel-state.ts';
-import { text } from '../../src/common/protocol/text.ts';
+import { text } from '../../src/common/text/text.ts';
 import { HistoryBuilder, lockKey } from './history-builder.ts';
 import { redisLockInfo, viewOf } from './panel-views.ts';
 

@@ -1,7 +1,7 @@
 /** A fake lab process for testing the host's side of the protocol. The requested lab ID selects its behavior. */
 import type { LabProcessMessage, Request } from '../../src/common/protocol/lab-process-messages.ts';
 import { emptyView } from '../../src/common/protocol/panel-state.ts';
-import { text } from '../../src/common/protocol/text.ts';
+import { text } from '../../src/common/text/text.ts';
 
 const send = (message: LabProcessMessage): void => void process.send?.(message);
 const waiting = new Set<number>();

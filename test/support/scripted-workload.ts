@@ -1,4 +1,4 @@
-import { text } from '../../src/common/protocol/text.ts';
+import { text } from '../../src/common/text/text.ts';
 import type { Workload } from '../../src/engine/search/workload/workload.ts';
 import type { Stage } from '../../src/engine/stage/stage.ts';
 

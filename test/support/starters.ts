@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { projectLayouts } from '../../src/common/platform/files/exercise-projects.ts';
 import { labsFolder } from '../../src/common/platform/package-paths.ts';
-import type { Language } from '../../src/common/protocol/text.ts';
+import type { Language } from '../../src/common/text/text.ts';
 import { starterProject } from '../../src/course/exercises/starter-code.ts';
 
 /**

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from '../../scripts/setup/project-paths.ts';
-import { faultKinds } from '../../src/common/protocol/faults.ts';
-import { publishedCaseNames } from '../../src/common/protocol/published-faults.ts';
+import { faultKinds } from '../../src/common/faults/faults.ts';
+import { publishedCaseNames } from '../../src/common/faults/published-faults.ts';
 import { findCycles, findFiles, type Import, importsOf } from '../support/import-graph.ts';
 
 /** The modules that also run in the browser. */
@@ -154,7 +154,7 @@ describe('architecture', () => {
 
   it('has no import cycle between files', () => {
     assertNone(findCycles([...localImports, ...findFiles('{scripts,test/support}/**/*.ts').flatMap(importsOf)]));
-    const backEdge = { file: 'src/common/protocol/text.ts', target: 'src/engine/plan.ts' };
+    const backEdge = { file: 'src/common/text/text.ts', target: 'src/engine/plan.ts' };
     assert.notDeepEqual(findCycles([...localImports, backEdge]), []);
   });
 
@@ -189,7 +189,7 @@ describe('architecture', () => {
     const names = publishedCaseNames.filter((name) => name.includes('-') && !faultKinds.some((kind) => kind === name));
     const pattern = new RegExp(`'(${names.join('|')})'`);
     const users = files.filter((file) => !file.endsWith('/lab.ts') && pattern.test(codeOf(file)));
-    assert.deepEqual(users, ['src/common/protocol/call-fault-table.ts', 'src/common/protocol/fault-table.ts']);
+    assert.deepEqual(users, ['src/common/faults/call-fault-table.ts', 'src/common/faults/fault-table.ts']);
   });
 
   it('restricts drivers and frameworks to their folders', () => {

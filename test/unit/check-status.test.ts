@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { checkStatus } from '../../src/common/protocol/check-status.ts';
-import { isSolved } from '../../src/common/protocol/exercise-results.ts';
+import { checkStatus } from '../../src/common/course/check-status.ts';
+import { isSolved } from '../../src/common/course/exercise-results.ts';
 import { redisLockInfo as lab } from '../support/panel-views.ts';
 
 describe("an exercise's status", () => {

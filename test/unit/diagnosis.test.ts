@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import fc from 'fast-check';
-import { describeReplays } from '../../src/common/protocol/diagnosis.ts';
-import { reportOf } from '../../src/common/protocol/errors.ts';
 import type { HistoryEvent } from '../../src/common/protocol/history.ts';
-import { text } from '../../src/common/protocol/text.ts';
+import { reportOf } from '../../src/common/text/errors.ts';
+import { text } from '../../src/common/text/text.ts';
+import { describeReplays } from '../../src/common/verdicts/diagnosis.ts';
 import { SourceIndex } from '../../src/engine/diagnosis/source-index.ts';
 import { clientError } from '../../src/engine/processes/client-errors.ts';
 import { adviceFor } from '../../src/engine/processes/error-advice.ts';

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { formatDuration } from '../../src/common/protocol/duration.ts';
+import { formatDuration } from '../../src/common/text/duration.ts';
 
 describe('formatDuration', () => {
   const cases: [number, string][] = [

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from '../../scripts/setup/project-paths.ts';
-import { failureKinds, kindOf } from '../../src/common/protocol/failure-kinds.ts';
+import { failureKinds, kindOf } from '../../src/common/verdicts/failure-kinds.ts';
 
 function matchesIn(files: string[], pattern: RegExp): string[] {
   return globSync(files, { cwd: root }).flatMap((file) =>
@@ -25,7 +25,7 @@ describe('the kinds of failure', () => {
     const recorded = matchesIn(['test/fixtures/labs/*/recorded/verdicts.txt'], /· violated · (\S+)/g);
     assert.ok(named.length > 40 && recorded.length > 40);
     const missing = [...new Set([...named, ...recorded])].filter((name) => !kindOf({ name }));
-    assert.deepEqual(missing, [], 'Add these names to src/common/protocol/failure-kinds.ts.');
+    assert.deepEqual(missing, [], 'Add these names to src/common/verdicts/failure-kinds.ts.');
   });
 
   it('list each name once', () => {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { remedies } from '../../src/break-my-service/report/remedies.ts';
+import { lessonOf } from '../../src/common/inspector/warning-lessons.ts';
 import { warningCauses, warningNames } from '../../src/common/protocol/inspector/records.ts';
-import { lessonOf } from '../../src/common/protocol/inspector/warning-lessons.ts';
 import { guideFile, parseGuide } from '../../src/course/guides/parse-guide.ts';
 
 describe('lessons linked from Inspector warnings and service findings', () => {

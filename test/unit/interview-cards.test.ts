@@ -1,9 +1,9 @@
 /** Tests the labs' interview cards and the page that is generated from them. */
 import assert from 'node:assert/strict';
-import { nextQuestion, questionsPage } from '../../src/common/protocol/interview-questions.ts';
-import { cardKey, cardsOf } from '../../src/common/protocol/lab-cards.ts';
+import { nextQuestion, questionsPage } from '../../src/common/course/interview-questions.ts';
+import { cardKey, cardsOf } from '../../src/common/course/lab-cards.ts';
+import { reviewList } from '../../src/common/course/review-list.ts';
 import { parseLearning } from '../../src/common/protocol/lesson-progress.ts';
-import { reviewList } from '../../src/common/protocol/review-list.ts';
 import { catalogueOf } from '../../src/course/catalogue.ts';
 import { labs } from '../../src/labs/index.ts';
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { guideOf, listings } from '../../scripts/generate/lab-listings.ts';
 import type { LabInfo } from '../../src/common/protocol/catalogue.ts';
-import { text } from '../../src/common/protocol/text.ts';
+import { text } from '../../src/common/text/text.ts';
 import { catalogueOf } from '../../src/course/catalogue.ts';
 import { labs } from '../../src/labs/index.ts';
 import { redisLockInfo } from '../support/panel-views.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
+import { answerOf } from '../../src/common/course/lesson-steps.ts';
 import { solutionClient } from '../../src/common/protocol/client-ids.ts';
-import { answerOf } from '../../src/common/protocol/lesson-steps.ts';
 import { describeLab } from '../../src/course/catalogue.ts';
 import { labs } from '../../src/labs/index.ts';
 import { codesOf, runsOf } from '../support/recordings.ts';

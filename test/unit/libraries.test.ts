@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { helpLines } from '../../src/cli/arguments/help.ts';
-import { libraries } from '../../src/common/protocol/library-list.ts';
+import { libraries } from '../../src/common/course/library-list.ts';
 import { versionOf } from '../../src/engine/toolchains/library-files.ts';
 
 describe('libraries', () => {

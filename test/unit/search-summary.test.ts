@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { language } from '../../src/cli/arguments/language-and-usage-error.ts';
 import { formatSearch } from '../../src/cli/output/search-result.ts';
+import type { PublishedCaseName } from '../../src/common/faults/published-faults.ts';
 import { isFullyTested, listFaultGroups, type PointResult } from '../../src/common/protocol/injection-results.ts';
-import type { PublishedCaseName } from '../../src/common/protocol/published-faults.ts';
 import { type SearchResult, solvesExercise } from '../../src/common/protocol/search-result.ts';
-import { searchSummary } from '../../src/common/protocol/search-summary.ts';
-import { text } from '../../src/common/protocol/text.ts';
+import { text } from '../../src/common/text/text.ts';
+import { searchSummary } from '../../src/common/verdicts/search-summary.ts';
 
 type Outcome = PointResult['trials'][number]['outcome'];
 

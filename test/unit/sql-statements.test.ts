@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { effectOf, leavesTransactionOpen } from '../../src/common/protocol/command-classification.ts';
+import { effectOf, leavesTransactionOpen } from '../../src/common/run-model/command-classification.ts';
 import { analyze } from '../../src/common/sql/analyze.ts';
 import { matchesPhrase, statementPhrase } from '../../src/common/sql/predicates.ts';
 import { CrashPoints } from '../../src/servers/instrumentation/crash-points.ts';

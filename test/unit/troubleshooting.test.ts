@@ -7,7 +7,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import jsTokens from 'js-tokens';
 import { root } from '../../scripts/setup/project-paths.ts';
-import type { Language } from '../../src/common/protocol/text.ts';
+import type { Language } from '../../src/common/text/text.ts';
 import { findFiles } from '../support/import-graph.ts';
 import { parseMarkdown, type Section } from '../support/markdown.ts';
 

@@ -1,8 +1,8 @@
 /** The evidence for a finding in the user's service, and the link to the lab that teaches the fix. */
 import { html, nothing, type TemplateResult } from 'lit';
 import type { AppFinding, CitedStatement, OffendingRows } from '../../src/common/protocol/app/evidence.ts';
-import { reviewLabel } from '../../src/common/protocol/app/finding-text.ts';
 import { lessonLabel } from '../../src/common/protocol/app/panel-report.ts';
+import { reviewLabel } from '../../src/common/verdicts/finding-text.ts';
 import { icons, outcomeIcons } from '../parts/icons.ts';
 import { callStack, link } from '../parts/links.ts';
 import { type Frame, localize } from '../state/frame.ts';

@@ -1,6 +1,6 @@
 /** The panel's layout for a run of the user's service. */
 import { html, nothing, type TemplateResult } from 'lit';
-import { appTitle } from '../../src/common/protocol/app/lab-info.ts';
+import { appTitle } from '../../src/common/course/service-lab-info.ts';
 import type { AppReport } from '../../src/common/protocol/app/panel-report.ts';
 import type { Verdict } from '../../src/common/protocol/history.ts';
 import type { RunModel } from '../model/run-model.ts';

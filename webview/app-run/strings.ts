@@ -1,5 +1,5 @@
 /** The text of the panel for Break My Service. */
-import { type Text, text } from '../../src/common/protocol/text.ts';
+import { type Text, text } from '../../src/common/text/text.ts';
 
 export const strings = {
   scenarios: text('Scenarios', '场景'),

@@ -3,8 +3,8 @@
 import { html, nothing, type TemplateResult } from 'lit';
 import { guard } from 'lit/directives/guard.js';
 import { ref } from 'lit/directives/ref.js';
-import type { Text } from '../../src/common/protocol/text.ts';
 import type { RunOperation } from '../../src/common/run-model/model-types.ts';
+import type { Text } from '../../src/common/text/text.ts';
 import type { RunModel } from '../model/run-model.ts';
 import { callStack } from '../parts/links.ts';
 import { type Frame, localize } from '../state/frame.ts';

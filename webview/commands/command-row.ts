@@ -1,7 +1,7 @@
 /** The content of one row in the command list. */
 import { html, nothing, type TemplateResult } from 'lit';
-import type { Text } from '../../src/common/protocol/text.ts';
 import type { RunOperation } from '../../src/common/run-model/model-types.ts';
+import type { Text } from '../../src/common/text/text.ts';
 import { formatTime } from '../model/format.ts';
 import { httpCallOf } from '../model/http-calls.ts';
 import type { RunModel } from '../model/run-model.ts';

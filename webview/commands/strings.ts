@@ -1,5 +1,5 @@
 /** UI strings for the command list. */
-import { type Text, text } from '../../src/common/protocol/text.ts';
+import { type Text, text } from '../../src/common/text/text.ts';
 
 export const strings = {
   list: text('Commands and calls', '命令和调用'),

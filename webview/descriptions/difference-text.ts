@@ -1,6 +1,6 @@
 /** Describes one run's side of the difference between two compared runs. */
 import type { HistoryEvent } from '../../src/common/protocol/history.ts';
-import { text } from '../../src/common/protocol/text.ts';
+import { text } from '../../src/common/text/text.ts';
 import { isLockRun, lockEffect } from '../model/lock-effects.ts';
 import type { Difference } from '../model/run-difference.ts';
 import type { RunModel } from '../model/run-model.ts';

@@ -1,8 +1,9 @@
 /** One-line event descriptions for the readout below the timeline and for screen readers. */
-import { describeTimeSkip, formatDuration } from '../../src/common/protocol/duration.ts';
+
 import type { HistoryEvent } from '../../src/common/protocol/history.ts';
-import { type Text, text } from '../../src/common/protocol/text.ts';
 import type { RunOperation } from '../../src/common/run-model/model-types.ts';
+import { describeTimeSkip, formatDuration } from '../../src/common/text/duration.ts';
+import { type Text, text } from '../../src/common/text/text.ts';
 import { isPreparedKey } from '../model/database-lanes.ts';
 import { replyText, rowText, shorten } from '../model/format.ts';
 import { isLockRun, lockEffect } from '../model/lock-effects.ts';

@@ -1,9 +1,9 @@
 /** Tooltip content for the timeline element under the pointer or selected with the keyboard. */
 
-import { framesOf } from '../../src/common/protocol/call-stack.ts';
-import { formatDuration } from '../../src/common/protocol/duration.ts';
 import type { SourceLine } from '../../src/common/protocol/history.ts';
 import type { RunOperation } from '../../src/common/run-model/model-types.ts';
+import { formatDuration } from '../../src/common/text/duration.ts';
+import { framesOf } from '../../src/common/verdicts/call-stack.ts';
 import { commandText, formatTime, replyText, rowText, shorten, sourceLineText } from '../model/format.ts';
 import type { RunModel } from '../model/run-model.ts';
 import type { FaultSpan } from '../model/run-types.ts';

@@ -1,5 +1,5 @@
 /** Builds the timeline label for a violation, and determines which processes are involved. */
-import { formatDuration } from '../../src/common/protocol/duration.ts';
+import { formatDuration } from '../../src/common/text/duration.ts';
 import type { RunModel } from '../model/run-model.ts';
 import type { Strings } from '../strings/strings.ts';
 

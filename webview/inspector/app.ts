@@ -2,7 +2,7 @@
 import { render } from 'lit';
 import type { InspectorStatus, ReceivedMessage } from '../../src/common/protocol/inspector/panel-messages.ts';
 import type { Inspection } from '../../src/common/protocol/inspector/state.ts';
-import type { Language } from '../../src/common/protocol/text.ts';
+import type { Language } from '../../src/common/text/text.ts';
 import type { SessionView, View } from './context.ts';
 import { Playback } from './model/playback.ts';
 import { Recording } from './model/recording.ts';

@@ -1,8 +1,8 @@
 /** The context passed to the Inspector's templates. */
 
-import type { Headline } from '../../src/common/protocol/inspector/headline.ts';
+import type { Headline } from '../../src/common/inspector/headline.ts';
 import type { FromInspectorPanel, InspectorStatus } from '../../src/common/protocol/inspector/panel-messages.ts';
-import type { Language, Text } from '../../src/common/protocol/text.ts';
+import type { Language, Text } from '../../src/common/text/text.ts';
 import type { Playback } from './model/playback.ts';
 import type { Moment } from './model/recording.ts';
 import type { Row } from './model/stable-rows.ts';

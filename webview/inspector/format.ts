@@ -1,9 +1,9 @@
 /** Formats times and commands for the Inspector. */
 
-import { formatDuration } from '../../src/common/protocol/duration.ts';
 import type { Invoke } from '../../src/common/protocol/history.ts';
 import type { InspectionHeader } from '../../src/common/protocol/inspector/state.ts';
 import { isStatement } from '../../src/common/sql/analyze.ts';
+import { formatDuration } from '../../src/common/text/duration.ts';
 import { commandName } from '../model/format.ts';
 
 const pad = (value: number, digits = 2): string => String(value).padStart(digits, '0');

@@ -1,8 +1,8 @@
 /** The Inspector panel in each phase of a session. */
 import { html, nothing, type TemplateResult } from 'lit';
-import { labels } from '../../src/common/protocol/inspector/labels.ts';
+import { labels } from '../../src/common/inspector/labels.ts';
 import type { InspectorAction } from '../../src/common/protocol/inspector/panel-messages.ts';
-import type { Text } from '../../src/common/protocol/text.ts';
+import type { Text } from '../../src/common/text/text.ts';
 import { icons } from '../parts/icons.ts';
 import type { SessionView, View } from './context.ts';
 import { button, tag } from './parts/elements.ts';

@@ -1,7 +1,7 @@
 /** The entry point of a shared Inspector page, which reads its data from the page itself. */
 import { html } from 'lit';
 import { type SharedInspection, sharedInspectionId } from '../../src/common/protocol/inspector/shared-page.ts';
-import { type Language, languageOf } from '../../src/common/protocol/text.ts';
+import { type Language, languageOf } from '../../src/common/text/text.ts';
 import { followTheme, languageChoice } from '../shared-page/theme-and-language.ts';
 import { InspectorApp } from './app.ts';
 import { sessionBody } from './parts/session.ts';

@@ -1,7 +1,7 @@
 /** UI strings specific to the Inspector panel and its shared page. */
 
-import { delayText } from '../../src/common/protocol/inspector/active-faults.ts';
-import { counted, type Text, text } from '../../src/common/protocol/text.ts';
+import { delayText } from '../../src/common/inspector/active-faults.ts';
+import { counted, type Text, text } from '../../src/common/text/text.ts';
 
 export const strings = {
   title: text('Inspector', '检查器'),

@@ -1,10 +1,10 @@
 /** The first and last pages of a lesson. Neither needs a server. */
 import { html, nothing, type TemplateResult } from 'lit';
+import { isSolved } from '../../src/common/course/exercise-results.ts';
+import { isWrong } from '../../src/common/course/lesson-steps.ts';
 import type { LabInfo } from '../../src/common/protocol/catalogue.ts';
-import { isSolved } from '../../src/common/protocol/exercise-results.ts';
 import type { LabLesson, LessonDiagram } from '../../src/common/protocol/lab-lesson.ts';
-import { isWrong } from '../../src/common/protocol/lesson-steps.ts';
-import type { Text } from '../../src/common/protocol/text.ts';
+import type { Text } from '../../src/common/text/text.ts';
 import { link } from '../parts/links.ts';
 import { inline } from '../parts/markdown.ts';
 import { type Frame, localize } from '../state/frame.ts';

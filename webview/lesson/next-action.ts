@@ -1,9 +1,10 @@
 /** Decides the one action that the panel offers. Taking it every time leads from a lab's idea to the next lab. */
+
+import { isChecking, isSolved } from '../../src/common/course/exercise-results.ts';
+import { stepAfter } from '../../src/common/course/lesson-steps.ts';
 import type { LabInfo, SceneInfo } from '../../src/common/protocol/catalogue.ts';
 import { mine, solutionClient } from '../../src/common/protocol/client-ids.ts';
-import { isChecking, isSolved } from '../../src/common/protocol/exercise-results.ts';
 import type { Verdict } from '../../src/common/protocol/history.ts';
-import { stepAfter } from '../../src/common/protocol/lesson-steps.ts';
 import type { FromPanel, StepRequest } from '../../src/common/protocol/panel-messages.ts';
 import { isSearchScene } from '../../src/common/protocol/search-scenes.ts';
 import type { Frame } from '../state/frame.ts';

@@ -1,10 +1,10 @@
 /** The question before a scene's first run, and the answer that the run gives. */
 import { html, nothing, type TemplateResult } from 'lit';
+import { answerOf } from '../../src/common/course/lesson-steps.ts';
 import type { SceneInfo } from '../../src/common/protocol/catalogue.ts';
 import { mine } from '../../src/common/protocol/client-ids.ts';
 import type { Verdict } from '../../src/common/protocol/history.ts';
 import type { SceneLesson } from '../../src/common/protocol/lab-lesson.ts';
-import { answerOf } from '../../src/common/protocol/lesson-steps.ts';
 import { link } from '../parts/links.ts';
 import { inline } from '../parts/markdown.ts';
 import { type Frame, localize } from '../state/frame.ts';

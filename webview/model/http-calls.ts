@@ -1,5 +1,5 @@
 /** Reads the HTTP calls in a run of the user's service. */
-import { isAppRun } from '../../src/common/protocol/app/lab-info.ts';
+import { isAppRun } from '../../src/common/course/service-lab-info.ts';
 import { argumentsOf } from '../../src/common/run-model/json-rows.ts';
 import type { RunOperation } from '../../src/common/run-model/model-types.ts';
 import { cachedIndex, isCall } from '../../src/common/run-model/operations.ts';

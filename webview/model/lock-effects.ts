@@ -1,7 +1,8 @@
 /** Determines what a lock client's `release` and `write` calls did on the servers. */
-import { isDatabase } from '../../src/common/protocol/server-kinds.ts';
+
 import type { RunOperation } from '../../src/common/run-model/model-types.ts';
 import { cachedIndex } from '../../src/common/run-model/operations.ts';
+import { isDatabase } from '../../src/common/servers/server-kinds.ts';
 import type { RunModel } from './run-model.ts';
 
 export type LockEffect =

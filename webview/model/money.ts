@@ -3,8 +3,8 @@
  * in SQL statements are left unchanged.
  */
 import type { HistoryEvent } from '../../src/common/protocol/history.ts';
-import { formatMoney } from '../../src/common/protocol/money.ts';
 import { parseRow, tableOf } from '../../src/common/run-model/json-rows.ts';
+import { formatMoney } from '../../src/common/text/money.ts';
 
 const originals = new WeakMap<object, unknown>();
 

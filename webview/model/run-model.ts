@@ -1,7 +1,7 @@
 /** Extends the shared run model with the lanes that the panel draws. It does not depend on the DOM. */
 
-import { isAppRun } from '../../src/common/protocol/app/lab-info.ts';
-import { faults } from '../../src/common/protocol/faults.ts';
+import { isAppRun } from '../../src/common/course/service-lab-info.ts';
+import { faults } from '../../src/common/faults/faults.ts';
 import type {
   Completion,
   Fault,
@@ -12,11 +12,11 @@ import type {
   Verdict,
 } from '../../src/common/protocol/history.ts';
 import type { DataAnnotations } from '../../src/common/protocol/lab-data-annotations.ts';
-import { isDatabase } from '../../src/common/protocol/server-kinds.ts';
 import type { Position } from '../../src/common/protocol/step/step-state.ts';
 import type { RunOperation } from '../../src/common/run-model/model-types.ts';
 import { RunModel as SharedRunModel } from '../../src/common/run-model/run-model.ts';
 import { insertSorted, timeOf } from '../../src/common/run-model/sorted-lists.ts';
+import { isDatabase } from '../../src/common/servers/server-kinds.ts';
 import { ChangeDating } from './change-dating.ts';
 import { databaseLanes } from './database-lanes.ts';
 import { applyState } from './key-spans.ts';

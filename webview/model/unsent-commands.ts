@@ -1,6 +1,7 @@
 /** Recognizes commands that a driver rejected, without sending them, because it had lost its connection. */
-import { type Text, text } from '../../src/common/protocol/text.ts';
+
 import type { RunOperation } from '../../src/common/run-model/model-types.ts';
+import { type Text, text } from '../../src/common/text/text.ts';
 
 export const notSentText: Text = text('not sent: no connection', '未发送：连接已断开');
 

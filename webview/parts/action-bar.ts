@@ -1,8 +1,8 @@
 /** The panel's only row of controls: the next action, and the choice of code. It stays at the top while the page scrolls. */
 import { html, nothing, type TemplateResult } from 'lit';
 import { live } from 'lit/directives/live.js';
+import { offeredChoices } from '../../src/common/course/client-choices.ts';
 import type { LabInfo, SceneInfo } from '../../src/common/protocol/catalogue.ts';
-import { offeredChoices } from '../../src/common/protocol/client-choices.ts';
 import { exerciseLanguages, isExerciseLanguage } from '../../src/common/protocol/exercise-languages.ts';
 import type { Verdict } from '../../src/common/protocol/history.ts';
 import type { FromPanel } from '../../src/common/protocol/panel-messages.ts';

@@ -1,8 +1,8 @@
 /** A command's call stack, shared by the lab panel and the Inspector. */
 import { html, nothing, type TemplateResult } from 'lit';
-import { type CallSite, framesOf, hasSource } from '../../src/common/protocol/call-stack.ts';
 import type { SourceLine, StackFrame } from '../../src/common/protocol/history.ts';
-import { type Text, text } from '../../src/common/protocol/text.ts';
+import { type Text, text } from '../../src/common/text/text.ts';
+import { type CallSite, framesOf, hasSource } from '../../src/common/verdicts/call-stack.ts';
 import { sourceLineText } from '../model/format.ts';
 
 const strings = { callStack: text('Call stack', '调用栈'), library: text('library', '库') };

@@ -1,6 +1,6 @@
 /** The card that shows client and server state at the playhead. */
 import { html, nothing, type TemplateResult } from 'lit';
-import { serverName } from '../../src/common/protocol/server-kinds.ts';
+import { serverName } from '../../src/common/servers/server-kinds.ts';
 import { initials } from '../model/format.ts';
 import type { RunModel } from '../model/run-model.ts';
 import type { FaultSpan } from '../model/run-types.ts';

@@ -1,6 +1,6 @@
 /** Placeholders shown when no lab is open or a lab's servers failed to start. */
 import { html, nothing, type TemplateResult } from 'lit';
-import { serverName } from '../../src/common/protocol/server-kinds.ts';
+import { serverName } from '../../src/common/servers/server-kinds.ts';
 import type { Frame } from '../state/frame.ts';
 
 /** Renders the page shown when no lab is open. */

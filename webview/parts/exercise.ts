@@ -1,10 +1,8 @@
 /** The exercise card, with the task, progress and hints. It is shown while the learner's code is selected. */
 import { html, nothing, type TemplateResult } from 'lit';
 import { keyed } from 'lit/directives/keyed.js';
-import type { LabInfo } from '../../src/common/protocol/catalogue.ts';
-import { type CheckStatus, checkStatus } from '../../src/common/protocol/check-status.ts';
-import { mine } from '../../src/common/protocol/client-ids.ts';
-import { hintsFor } from '../../src/common/protocol/exercise-hints.ts';
+import { type CheckStatus, checkStatus } from '../../src/common/course/check-status.ts';
+import { hintsFor } from '../../src/common/course/exercise-hints.ts';
 import {
   asShownResult,
   currentOutcome,
@@ -14,10 +12,12 @@ import {
   type ShownResult,
   shownResults,
   staleLabel,
-} from '../../src/common/protocol/exercise-results.ts';
+} from '../../src/common/course/exercise-results.ts';
+import type { LabInfo } from '../../src/common/protocol/catalogue.ts';
+import { mine } from '../../src/common/protocol/client-ids.ts';
 import type { FromPanel } from '../../src/common/protocol/panel-messages.ts';
 import { isSearchScene, searchSceneId } from '../../src/common/protocol/search-scenes.ts';
-import type { Text } from '../../src/common/protocol/text.ts';
+import type { Text } from '../../src/common/text/text.ts';
 import { type Frame, localize } from '../state/frame.ts';
 import { fullTask, checkStrings as strings } from '../strings/exercise.ts';
 import { codeCoverage } from './code-coverage.ts';

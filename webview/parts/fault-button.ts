@@ -1,7 +1,7 @@
 /** Buttons that inject or heal faults during a live run. */
 import { html, nothing, type TemplateResult } from 'lit';
-import { faultTable } from '../../src/common/protocol/fault-table.ts';
-import { type FaultKind, faultBehavior } from '../../src/common/protocol/faults.ts';
+import { faultTable } from '../../src/common/faults/fault-table.ts';
+import { type FaultKind, faultBehavior } from '../../src/common/faults/faults.ts';
 import { initials } from '../model/format.ts';
 import type { RunModel } from '../model/run-model.ts';
 import type { FaultSpan, ServiceLane } from '../model/run-types.ts';

@@ -1,17 +1,17 @@
 /** The panel's header, with the lab's title, steps and servers. */
 
 import { html, nothing, type TemplateResult } from 'lit';
-import { isAppRun } from '../../src/common/protocol/app/lab-info.ts';
+import { codeChoices } from '../../src/common/course/client-choices.ts';
+import { isSolved, type ShownResult, shownResults, staleLabel } from '../../src/common/course/exercise-results.ts';
+import { learnedScenes, lessonSteps } from '../../src/common/course/lesson-steps.ts';
+import { isAppRun } from '../../src/common/course/service-lab-info.ts';
+import { trackTitles } from '../../src/common/course/tracks.ts';
 import type { LabInfo, SceneInfo } from '../../src/common/protocol/catalogue.ts';
-import { codeChoices } from '../../src/common/protocol/client-choices.ts';
 import { mine } from '../../src/common/protocol/client-ids.ts';
-import { formatDuration } from '../../src/common/protocol/duration.ts';
-import { isSolved, type ShownResult, shownResults, staleLabel } from '../../src/common/protocol/exercise-results.ts';
-import { learnedScenes, lessonSteps } from '../../src/common/protocol/lesson-steps.ts';
 import type { LabServerStatus } from '../../src/common/protocol/panel-state.ts';
-import { shownOutcome } from '../../src/common/protocol/scene-evidence.ts';
-import { fallbackNotices, productLabel } from '../../src/common/protocol/server-kinds.ts';
-import { trackTitles } from '../../src/common/protocol/tracks.ts';
+import { fallbackNotices, productLabel } from '../../src/common/servers/server-kinds.ts';
+import { formatDuration } from '../../src/common/text/duration.ts';
+import { shownOutcome } from '../../src/common/verdicts/scene-evidence.ts';
 import { isBusy } from '../lesson/next-action.ts';
 import type { RunModel } from '../model/run-model.ts';
 import { clientTitle, type Frame, localize } from '../state/frame.ts';

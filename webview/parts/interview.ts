@@ -1,10 +1,10 @@
 /** The interview card: a question, the user's answer, the model answer and follow-up questions. */
 import { html, nothing, type TemplateResult } from 'lit';
 import { keyed } from 'lit/directives/keyed.js';
+import { cardKey } from '../../src/common/course/lab-cards.ts';
 import type { InterviewCard } from '../../src/common/protocol/catalogue.ts';
-import { cardKey } from '../../src/common/protocol/lab-cards.ts';
 import { type Interview, type InterviewRequest, maxDraftLength } from '../../src/common/protocol/panel-messages.ts';
-import { text } from '../../src/common/protocol/text.ts';
+import { text } from '../../src/common/text/text.ts';
 import { type Frame, localize } from '../state/frame.ts';
 import { interviewStrings as strings } from '../strings/exercise.ts';
 import { icons } from './icons.ts';

@@ -1,8 +1,8 @@
 /** Links that run an action instead of navigating. */
 
 import { html, nothing, type TemplateResult } from 'lit';
-import type { CallSite } from '../../src/common/protocol/call-stack.ts';
 import type { SourceLine } from '../../src/common/protocol/history.ts';
+import type { CallSite } from '../../src/common/verdicts/call-stack.ts';
 import { lineName } from '../source/line-names.ts';
 import { type Frame, localize } from '../state/frame.ts';
 import { stackList } from './call-stack.ts';

@@ -1,13 +1,13 @@
 /** Notices for a verdict that does not reflect the state of the learner's current code. */
 import { html, nothing, type TemplateResult } from 'lit';
-import { mine } from '../../src/common/protocol/client-ids.ts';
 import {
   failureRemains,
   isCurrentFailure,
   isStale,
   otherFileOf,
   resultOfRun,
-} from '../../src/common/protocol/exercise-results.ts';
+} from '../../src/common/course/exercise-results.ts';
+import { mine } from '../../src/common/protocol/client-ids.ts';
 import { faultCaseSceneId, searchSceneId } from '../../src/common/protocol/search-scenes.ts';
 import { type Frame, localize } from '../state/frame.ts';
 import { resultStrings as strings } from '../strings/exercise.ts';

@@ -1,8 +1,8 @@
 /** The Compare tab, which shows two runs of a scene together and points out their first difference. */
 
 import { html, nothing, type TemplateResult } from 'lit';
-import { headlineOf } from '../../src/common/protocol/headline.ts';
 import type { HistoryEvent } from '../../src/common/protocol/history.ts';
+import { headlineOf } from '../../src/common/verdicts/headline.ts';
 import { differenceLabel, differenceText } from '../descriptions/difference-text.ts';
 import { formatTime } from '../model/format.ts';
 import { firstDifference } from '../model/run-difference.ts';

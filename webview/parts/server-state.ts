@@ -3,8 +3,8 @@
  * one kind, they share a card with one line per server. In a run with services, all servers share such a card.
  */
 import { html, nothing, svg, type TemplateResult } from 'lit';
-import { formatDuration } from '../../src/common/protocol/duration.ts';
-import { serverName } from '../../src/common/protocol/server-kinds.ts';
+import { serverName } from '../../src/common/servers/server-kinds.ts';
+import { formatDuration } from '../../src/common/text/duration.ts';
 import { rowText, shorten } from '../model/format.ts';
 import type { RunModel } from '../model/run-model.ts';
 import type { KeyLane, ServiceLane } from '../model/run-types.ts';

@@ -1,7 +1,7 @@
 /** The list of a run's steps. Clicking a step or pressing an arrow key moves the playhead. */
 
 import { html, nothing, type TemplateResult } from 'lit';
-import { isAppRun } from '../../src/common/protocol/app/lab-info.ts';
+import { isAppRun } from '../../src/common/course/service-lab-info.ts';
 import { formatTime } from '../model/format.ts';
 import type { RunModel } from '../model/run-model.ts';
 import type { Frame } from '../state/frame.ts';

@@ -2,15 +2,15 @@
 
 import { html, nothing, type TemplateResult } from 'lit';
 import { keyed } from 'lit/directives/keyed.js';
-import { reviewNotice } from '../../src/common/protocol/app/finding-text.ts';
-import { isAppRun } from '../../src/common/protocol/app/lab-info.ts';
+import { libraryIn } from '../../src/common/course/library-list.ts';
+import { isAppRun } from '../../src/common/course/service-lab-info.ts';
 import { mine } from '../../src/common/protocol/client-ids.ts';
-import { diagnosisRows, withoutAdvice } from '../../src/common/protocol/diagnosis.ts';
-import { headlineOf } from '../../src/common/protocol/headline.ts';
 import type { Verdict } from '../../src/common/protocol/history.ts';
-import { libraryIn } from '../../src/common/protocol/library-list.ts';
-import { isUntested } from '../../src/common/protocol/scene-evidence.ts';
 import { isSearchScene } from '../../src/common/protocol/search-scenes.ts';
+import { diagnosisRows, withoutAdvice } from '../../src/common/verdicts/diagnosis.ts';
+import { reviewNotice } from '../../src/common/verdicts/finding-text.ts';
+import { headlineOf } from '../../src/common/verdicts/headline.ts';
+import { isUntested } from '../../src/common/verdicts/scene-evidence.ts';
 import { findingEvidence, lessonLink, outcomeSign } from '../app-run/finding.ts';
 import { isBusy } from '../lesson/next-action.ts';
 import { spansServices } from '../model/http-calls.ts';

@@ -1,7 +1,7 @@
 /** Computes the columns of a sequence diagram and the position of each label. The sizes match sequence.css. */
 
 import type { SourceLine } from '../../src/common/protocol/history.ts';
-import type { Language } from '../../src/common/protocol/text.ts';
+import type { Language } from '../../src/common/text/text.ts';
 import { type LabelBox, placeLabels } from './label-placement.ts';
 import { withColon } from './model/phrases.ts';
 import type { Participant, SequenceRow } from './model/sequence-types.ts';

@@ -1,5 +1,5 @@
 /** The text of the sequence diagram and the table below it. */
-import { type Text, text } from '../../src/common/protocol/text.ts';
+import { type Text, text } from '../../src/common/text/text.ts';
 import type { SequenceRow } from './model/sequence-types.ts';
 
 export const strings = {

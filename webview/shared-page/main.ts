@@ -3,7 +3,7 @@ import type { HistoryEvent, RunHeader } from '../../src/common/protocol/history.
 import type { FromPanel } from '../../src/common/protocol/panel-messages.ts';
 import { emptyView, type View } from '../../src/common/protocol/panel-state.ts';
 import { type SharedRun, sharedIds } from '../../src/common/protocol/shared-run.ts';
-import { languageOf } from '../../src/common/protocol/text.ts';
+import { languageOf } from '../../src/common/text/text.ts';
 import { App } from '../app.ts';
 import { Folds } from '../state/collapsed-cards.ts';
 import { registerToolkit } from '../toolkit.ts';

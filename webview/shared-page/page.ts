@@ -1,9 +1,9 @@
 /** The layout of a shared run's page, with the timeline beside or above the code. */
 
 import { html, type TemplateResult } from 'lit';
-import { isAppRun } from '../../src/common/protocol/app/lab-info.ts';
-import type { Language } from '../../src/common/protocol/text.ts';
-import { trackTitles } from '../../src/common/protocol/tracks.ts';
+import { isAppRun } from '../../src/common/course/service-lab-info.ts';
+import { trackTitles } from '../../src/common/course/tracks.ts';
+import type { Language } from '../../src/common/text/text.ts';
 import { statusLine } from '../parts/header.ts';
 import { prose } from '../parts/scene.ts';
 import { tooltip } from '../parts/tooltip.ts';

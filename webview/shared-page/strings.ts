@@ -1,5 +1,5 @@
 /** UI strings specific to the page for a shared run. */
-import { text } from '../../src/common/protocol/text.ts';
+import { text } from '../../src/common/text/text.ts';
 
 export const strings = {
   /** Each language's native name. */

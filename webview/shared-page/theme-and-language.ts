@@ -1,6 +1,6 @@
 /** Theme and language selection for pages that open outside the editor. */
 import { html, type TemplateResult } from 'lit';
-import type { Language } from '../../src/common/protocol/text.ts';
+import type { Language } from '../../src/common/text/text.ts';
 import { strings } from './strings.ts';
 
 /** Sets the theme class that VS Code would set, based on the browser's color scheme. */

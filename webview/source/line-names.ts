@@ -1,7 +1,8 @@
 /** Names source lines in a run whose services have files of the same name, such as 'app.js' and 'inventory/app.js'. */
-import { framesOf } from '../../src/common/protocol/call-stack.ts';
+
 import type { SourceLine } from '../../src/common/protocol/history.ts';
 import { cachedIndex } from '../../src/common/run-model/operations.ts';
+import { framesOf } from '../../src/common/verdicts/call-stack.ts';
 import { fileName, sourceLineText } from '../model/format.ts';
 import { spansServices } from '../model/http-calls.ts';
 import type { RunModel } from '../model/run-model.ts';

@@ -1,5 +1,5 @@
 /** Shrinks the view of a finished run, so that the verdict and the diagram fit in the window together. */
-import { isAppRun } from '../../src/common/protocol/app/lab-info.ts';
+import { isAppRun } from '../../src/common/course/service-lab-info.ts';
 import { spansServices } from '../model/http-calls.ts';
 import type { RunModel } from '../model/run-model.ts';
 

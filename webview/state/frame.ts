@@ -1,6 +1,6 @@
 /** The input for one render of the panel. It is rebuilt for each frame and does not change during rendering. */
 
-import { codeChoices } from '../../src/common/protocol/client-choices.ts';
+import { codeChoices } from '../../src/common/course/client-choices.ts';
 import type { SourceLine } from '../../src/common/protocol/history.ts';
 import type {
   ExerciseProgress,
@@ -11,7 +11,7 @@ import type {
   StepStatus,
 } from '../../src/common/protocol/panel-messages.ts';
 import type { View } from '../../src/common/protocol/panel-state.ts';
-import type { Language, Text } from '../../src/common/protocol/text.ts';
+import type { Language, Text } from '../../src/common/text/text.ts';
 import { fileName } from '../model/format.ts';
 import type { RunModel } from '../model/run-model.ts';
 import type { TypedKeys } from '../step/keyboard.ts';

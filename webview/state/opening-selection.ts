@@ -1,5 +1,5 @@
 /** Chooses the event that is selected when a finished run opens. */
-import { isAppRun } from '../../src/common/protocol/app/lab-info.ts';
+import { isAppRun } from '../../src/common/course/service-lab-info.ts';
 import type { SourceLine } from '../../src/common/protocol/history.ts';
 import type { RunModel } from '../model/run-model.ts';
 import { sequenceOf } from '../sequence/model/sequence.ts';

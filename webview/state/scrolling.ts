@@ -1,7 +1,7 @@
 /** Scrolls the important parts of a finished run into view. It scrolls only after a change, so the user can scroll away. */
 
+import { isChecking } from '../../src/common/course/exercise-results.ts';
 import { mine } from '../../src/common/protocol/client-ids.ts';
-import { isChecking } from '../../src/common/protocol/exercise-results.ts';
 import type { Frame } from './frame.ts';
 
 export class Scrolling {

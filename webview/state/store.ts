@@ -18,7 +18,7 @@ import {
   type View,
   type ViewMessage,
 } from '../../src/common/protocol/panel-state.ts';
-import type { Language } from '../../src/common/protocol/text.ts';
+import type { Language } from '../../src/common/text/text.ts';
 import { withMoney } from '../model/money.ts';
 import { RunModel } from '../model/run-model.ts';
 import { positionIn } from '../step/position.ts';

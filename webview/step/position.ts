@@ -1,10 +1,10 @@
 /** Derives what step mode shows from the view. */
 import type { Verdict } from '../../src/common/protocol/history.ts';
 import type { View } from '../../src/common/protocol/panel-state.ts';
-import { isUntested } from '../../src/common/protocol/scene-evidence.ts';
 import { foundChallengeText } from '../../src/common/protocol/step/found-failure.ts';
 import { foundChallengeId, type MoveKind, parseMove } from '../../src/common/protocol/step/moves.ts';
 import type { ChallengeInfo, StepState } from '../../src/common/protocol/step/step-state.ts';
+import { isUntested } from '../../src/common/verdicts/scene-evidence.ts';
 
 /** Returns the displayed position. There is none until the selected challenge has started. */
 export function positionIn({ step, page, challenge }: View): StepState | undefined {

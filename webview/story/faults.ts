@@ -1,8 +1,8 @@
 /** Builds the steps that describe faults injected into processes, links and servers. */
 
-import { faultBehavior } from '../../src/common/protocol/faults.ts';
-import { serverName } from '../../src/common/protocol/server-kinds.ts';
-import { type Language, type Text, text } from '../../src/common/protocol/text.ts';
+import { faultBehavior } from '../../src/common/faults/faults.ts';
+import { serverName } from '../../src/common/servers/server-kinds.ts';
+import { type Language, type Text, text } from '../../src/common/text/text.ts';
 import type { RunModel } from '../model/run-model.ts';
 import type { FaultSpan } from '../model/run-types.ts';
 import { type StoryEvent, weights } from './story-event.ts';

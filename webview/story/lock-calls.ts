@@ -1,8 +1,9 @@
 /** Builds the steps for a lock client's calls and commands. */
-import { serverName } from '../../src/common/protocol/server-kinds.ts';
-import { type Text, text } from '../../src/common/protocol/text.ts';
+
 import type { RunOperation } from '../../src/common/run-model/model-types.ts';
 import { setsWatch, succeeded } from '../../src/common/run-model/operations.ts';
+import { serverName } from '../../src/common/servers/server-kinds.ts';
+import { type Text, text } from '../../src/common/text/text.ts';
 import { lockEffect } from '../model/lock-effects.ts';
 import type { RunModel } from '../model/run-model.ts';
 import type { ClientLane } from '../model/run-types.ts';

@@ -1,8 +1,8 @@
 /** Gives a step to each event that a lock run's summary cites. */
 import type { HistoryEvent, ServerState } from '../../src/common/protocol/history.ts';
-import { isDatabase } from '../../src/common/protocol/server-kinds.ts';
-import { type Text, text } from '../../src/common/protocol/text.ts';
 import { setsWatch } from '../../src/common/run-model/operations.ts';
+import { isDatabase } from '../../src/common/servers/server-kinds.ts';
+import { type Text, text } from '../../src/common/text/text.ts';
 import { commandName } from '../model/format.ts';
 import type { RunModel } from '../model/run-model.ts';
 import { describeOperation, rechecks, requests } from './lock-calls.ts';

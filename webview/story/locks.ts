@@ -1,8 +1,8 @@
 /** Builds the steps that describe how a lock changed hands: acquisitions, expirations and wake-ups. */
 
-import { type Text, text } from '../../src/common/protocol/text.ts';
 import type { RunOperation } from '../../src/common/run-model/model-types.ts';
 import { setsWatch } from '../../src/common/run-model/operations.ts';
+import { type Text, text } from '../../src/common/text/text.ts';
 import { commandName } from '../model/format.ts';
 import type { RunModel } from '../model/run-model.ts';
 import type { Hold, Span } from '../model/run-types.ts';

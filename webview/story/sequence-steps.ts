@@ -1,5 +1,5 @@
 /** Turns the most important rows of a run's sequence diagram into its list of steps. */
-import { type Text, text } from '../../src/common/protocol/text.ts';
+import { type Text, text } from '../../src/common/text/text.ts';
 import { spansServices } from '../model/http-calls.ts';
 import type { RunModel } from '../model/run-model.ts';
 import { listOf, phrase, withColon } from '../sequence/model/phrases.ts';

@@ -2,8 +2,8 @@
  * Defines the events that can appear in a run's list of steps. Each event has participants, a description and a weight.
  */
 import type { SourceLine } from '../../src/common/protocol/history.ts';
-import type { Text } from '../../src/common/protocol/text.ts';
 import type { RunOperation } from '../../src/common/run-model/model-types.ts';
+import type { Text } from '../../src/common/text/text.ts';
 import type { StoryStrings } from '../strings/strings.ts';
 
 export interface StoryEvent {

@@ -1,5 +1,5 @@
 /** Text for the exercise card, its results and the interview card. */
-import { counted, type Text, text } from '../../src/common/protocol/text.ts';
+import { counted, type Text, text } from '../../src/common/text/text.ts';
 
 export const fullTask = text('Full task and rules', '完整的任务和规则');
 

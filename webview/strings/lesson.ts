@@ -1,5 +1,5 @@
 /** Text for the pages and actions of a lesson. */
-import { text } from '../../src/common/protocol/text.ts';
+import { text } from '../../src/common/text/text.ts';
 
 export const lessonStrings = {
   steps: text('Steps', '步骤'),

@@ -1,5 +1,5 @@
 /** Reduces a table of bilingual text to one language. */
-import type { Language, Text } from '../../src/common/protocol/text.ts';
+import type { Language, Text } from '../../src/common/text/text.ts';
 
 /** `T` with a string in place of every {@link Text}, including the results of its functions. */
 export type Localized<T> = T extends Text

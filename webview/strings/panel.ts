@@ -1,7 +1,7 @@
 /** Text for the panel's controls, timeline and verdict. */
-import { faultLabels } from '../../src/common/protocol/faults.ts';
+import { faultLabels } from '../../src/common/faults/faults.ts';
 import type { CommandBoundary } from '../../src/common/protocol/history.ts';
-import { text } from '../../src/common/protocol/text.ts';
+import { text } from '../../src/common/text/text.ts';
 import { lessonStrings } from './lesson.ts';
 import { byName } from './localize.ts';
 import { stepStrings } from './step.ts';

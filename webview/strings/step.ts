@@ -1,5 +1,5 @@
 /** Text for step mode. */
-import { text } from '../../src/common/protocol/text.ts';
+import { text } from '../../src/common/text/text.ts';
 
 const moves = (count: number): string => (count === 1 ? '1 move' : `${count} moves`);
 

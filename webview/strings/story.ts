@@ -1,5 +1,5 @@
 /** Text for the list of a run's steps. The steps themselves are worded in `webview/story/`. */
-import { type Text, text } from '../../src/common/protocol/text.ts';
+import { type Text, text } from '../../src/common/text/text.ts';
 
 export const storyStrings = {
   /** The accessible name of the list of steps. */

@@ -1,6 +1,6 @@
 /** The panel's UI strings in English and Chinese. All other displayed text comes from labs and runs. */
 import type { CommandBoundary, Fault } from '../../src/common/protocol/history.ts';
-import type { Language } from '../../src/common/protocol/text.ts';
+import type { Language } from '../../src/common/text/text.ts';
 import { truncate } from '../model/format.ts';
 import { type Localized, localize } from './localize.ts';
 import { panelStrings } from './panel.ts';

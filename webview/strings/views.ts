@@ -1,5 +1,5 @@
 /** Text for the comparison charts and the labs' own views. */
-import { counted, text } from '../../src/common/protocol/text.ts';
+import { counted, text } from '../../src/common/text/text.ts';
 import { byName } from './localize.ts';
 
 export const viewStrings = {

@@ -1,5 +1,5 @@
 /** Short labels for the timeline's violation badge, keyed by verdict name. See `docs/reference/history.md`. */
-import { type Text, text } from '../../src/common/protocol/text.ts';
+import { type Text, text } from '../../src/common/text/text.ts';
 
 export const findings: Readonly<Record<string, Text>> = {
   'approval-reversed': text('approval reversed', '确认被撤销'),

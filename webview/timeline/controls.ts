@@ -1,7 +1,7 @@
 /** The row below the playback bar of a finished run, with the legend and the zoom buttons. */
 import { html, nothing, type TemplateResult } from 'lit';
 import { guard } from 'lit/directives/guard.js';
-import type { Text } from '../../src/common/protocol/text.ts';
+import type { Text } from '../../src/common/text/text.ts';
 import type { RunModel } from '../model/run-model.ts';
 import { icons } from '../parts/icons.ts';
 import { type Frame, localize, type TimeRange } from '../state/frame.ts';

@@ -1,6 +1,6 @@
 /** The context shared by all parts of the timeline while a frame is drawn. */
 
-import { isDatabase } from '../../src/common/protocol/server-kinds.ts';
+import { isDatabase } from '../../src/common/servers/server-kinds.ts';
 import type { RunModel } from '../model/run-model.ts';
 import type { ServiceLane } from '../model/run-types.ts';
 import type { Frame } from '../state/frame.ts';

@@ -1,6 +1,6 @@
 /** The strips below a client's bar, which show freezes and link faults. */
 import { type SVGTemplateResult, svg } from 'lit';
-import { formatDuration } from '../../src/common/protocol/duration.ts';
+import { formatDuration } from '../../src/common/text/duration.ts';
 import { refs } from '../descriptions/tooltip-content.ts';
 import type { FaultSpan } from '../model/run-types.ts';
 import { stopLabel, withErrorCode } from '../strings/strings.ts';

@@ -1,5 +1,5 @@
 /** The text and the status of a row's values on the timeline. */
-import type { Language } from '../../src/common/protocol/text.ts';
+import type { Language } from '../../src/common/text/text.ts';
 import { isPreparedKey, isWaitKey } from '../model/database-lanes.ts';
 import { type RowField, rowFields, rowText, truncate } from '../model/format.ts';
 import type { KeyLane, Span } from '../model/run-types.ts';

@@ -1,5 +1,5 @@
 /** Text for the timeline's rows, legend and zoom controls. */
-import { type Text, text } from '../../src/common/protocol/text.ts';
+import { type Text, text } from '../../src/common/text/text.ts';
 
 export const strings = {
   zoomIn: text('Zoom in', '放大'),

@@ -1,6 +1,6 @@
 /** Marks each time skip with a labeled line across all lanes. The axis shows real time, so a skip has no width. */
 import { nothing, type SVGTemplateResult, svg } from 'lit';
-import { describeTimeSkip } from '../../src/common/protocol/duration.ts';
+import { describeTimeSkip } from '../../src/common/text/duration.ts';
 import type { Picture } from './drawing-context.ts';
 import { textWidth } from './text-width.ts';
 

@@ -1,6 +1,6 @@
 /** A run's timeline, with client lanes above server lanes on a shared time axis. */
 import { html, nothing, type SVGTemplateResult, svg, type TemplateResult } from 'lit';
-import { serverName } from '../../src/common/protocol/server-kinds.ts';
+import { serverName } from '../../src/common/servers/server-kinds.ts';
 import { formatTime } from '../model/format.ts';
 import type { RunModel } from '../model/run-model.ts';
 import { type Frame, localize } from '../state/frame.ts';

@@ -3,9 +3,9 @@
  * only if a verdict includes measurements.
  */
 import { html, nothing, svg, type TemplateResult } from 'lit';
-import { codeChoices } from '../../src/common/protocol/client-choices.ts';
+import { codeChoices } from '../../src/common/course/client-choices.ts';
 import { solutionClient } from '../../src/common/protocol/client-ids.ts';
-import { formatDuration } from '../../src/common/protocol/duration.ts';
+import { formatDuration } from '../../src/common/text/duration.ts';
 import type { RunModel } from '../model/run-model.ts';
 import type { Card } from '../parts/card.ts';
 import { type Frame, localize } from '../state/frame.ts';

@@ -3,7 +3,7 @@
  * how long the majority lasts.
  */
 import { html, nothing, type SVGTemplateResult, svg, type TemplateResult } from 'lit';
-import { formatDuration } from '../../src/common/protocol/duration.ts';
+import { formatDuration } from '../../src/common/text/duration.ts';
 import type { RunModel } from '../model/run-model.ts';
 import type { Card } from '../parts/card.ts';
 import type { Frame } from '../state/frame.ts';

@@ -1,6 +1,6 @@
 /** Each registry server's reported role, and a table of lookups with their responses and staleness. */
 import { html, nothing, type TemplateResult } from 'lit';
-import { formatDuration } from '../../src/common/protocol/duration.ts';
+import { formatDuration } from '../../src/common/text/duration.ts';
 import { formatTime } from '../model/format.ts';
 import type { RunModel } from '../model/run-model.ts';
 import type { Card } from '../parts/card.ts';

@@ -1,6 +1,6 @@
 /** The results of one schedule on several servers, statement by statement. */
 import { html, nothing, type TemplateResult } from 'lit';
-import { text } from '../../src/common/protocol/text.ts';
+import { text } from '../../src/common/text/text.ts';
 import type { RunModel } from '../model/run-model.ts';
 import { drawCard } from '../parts/card.ts';
 import { type Frame, localize } from '../state/frame.ts';

@@ -1,6 +1,6 @@
 /** A lock's queue at the playhead, with its znodes in order, their watchers and any expiring sessions. */
 import { html, nothing, type SVGTemplateResult, svg, type TemplateResult } from 'lit';
-import { formatDuration } from '../../src/common/protocol/duration.ts';
+import { formatDuration } from '../../src/common/text/duration.ts';
 import type { RunModel } from '../model/run-model.ts';
 import { clientAt } from '../model/state-at-time.ts';
 import type { Card } from '../parts/card.ts';

@@ -6,7 +6,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Redis } from 'ioredis';
 import type { Frame } from 'playwright-core';
-import { windowLimits } from '../../../src/common/protocol/inspector/event-window.ts';
+import { windowLimits } from '../../../src/common/inspector/event-window.ts';
 import { CodeServer } from '../../../test/support/code-server.ts';
 import { InspectorEditor } from '../../../test/support/inspector-editor.ts';
 import { startBrowser } from '../../../test/support/panel-browser.ts';

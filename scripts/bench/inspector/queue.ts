@@ -1,7 +1,7 @@
 /** Compares the cost of a sample with that of reading the lock tables, while many sessions wait for one row. */
 
 import { delimiter, join } from 'node:path';
-import { inspectionReport } from '../../../src/common/protocol/inspector/json-report.ts';
+import { inspectionReport } from '../../../src/cli/inspector/json-report.ts';
 import { inspectOnce } from '../../../test/support/attached-server.ts';
 import { startHotRow } from '../../../test/support/hot-row.ts';
 import { mySqlFolder, provideMySql } from '../../setup/mysql.ts';

@@ -1,5 +1,5 @@
 /** Rejects a result that rests on a call that a built-in test double could not answer or count. */
-import { text } from '../../common/protocol/text.ts';
+import { text } from '../../common/text/text.ts';
 import { formatList } from '../../engine/checkers/core/message-formatting.ts';
 import { AppFileError } from '../service-file/app-file-error.ts';
 import type { Deployment } from '../system/deployment.ts';

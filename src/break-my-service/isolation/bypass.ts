@@ -1,8 +1,8 @@
 /** Describes a way in which the user's programs can reach a server outside the sandbox, and how to close it. */
 
-import { hostAndPort } from '../../common/protocol/inspector/server-url.ts';
-import { protocolOf, serverName } from '../../common/protocol/server-kinds.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
+import { hostAndPort } from '../../common/inspector/server-url.ts';
+import { protocolOf, serverName } from '../../common/servers/server-kinds.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import { joinSentences } from '../../engine/checkers/core/message-formatting.ts';
 import { connectionVariables } from '../../inspector/sandbox/environment-variables.ts';
 import type { App } from '../service-file/read.ts';

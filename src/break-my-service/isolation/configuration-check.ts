@@ -2,9 +2,9 @@
 
 import { existsSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { isDatabase, protocolOf } from '../../common/protocol/server-kinds.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
 import { registerPasswordsIn } from '../../common/redaction/process-secrets.ts';
+import { isDatabase, protocolOf } from '../../common/servers/server-kinds.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import { startsJava } from '../../servers/driver-hooks/java-launchers.ts';
 import { AppFileError } from '../service-file/app-file-error.ts';
 import { serviceOf } from '../service-file/config.ts';

@@ -3,11 +3,11 @@
  * sandbox. It samples the system's tables, and reads the logs of the Node and Python hooks.
  */
 import { join } from 'node:path';
+import { defaultPorts, type Host, hostAndPort } from '../../common/inspector/server-url.ts';
 import { readSystemFile } from '../../common/platform/processes/procfs.ts';
 import { type SocketSource, socketSource, type TcpSocket } from '../../common/platform/processes/tcp-sockets.ts';
-import { HumanError } from '../../common/protocol/errors.ts';
-import { defaultPorts, type Host, hostAndPort } from '../../common/protocol/inspector/server-url.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
+import { HumanError } from '../../common/text/errors.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import { formatList, joinSentences } from '../../engine/checkers/core/message-formatting.ts';
 import { blockedVariable, logVariable } from '../../servers/driver-hooks/connection-log.ts';
 import type { App } from '../service-file/read.ts';

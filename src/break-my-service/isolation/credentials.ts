@@ -1,6 +1,5 @@
 /** Collects the credentials that a session's requests use, and removes them from everything that the session reports. */
 
-import { HumanError } from '../../common/protocol/errors.ts';
 import type { HistoryEvent } from '../../common/protocol/history.ts';
 import { redactEvent } from '../../common/redaction/events.ts';
 import {
@@ -14,6 +13,7 @@ import { isDistinctive, PasswordMask } from '../../common/redaction/known-passwo
 import { processRedactor, registerPassword, registerPasswordsIn } from '../../common/redaction/process-secrets.ts';
 import { mapStrings } from '../../common/redaction/redactor.ts';
 import { mapData } from '../../common/redaction/word-like-passwords.ts';
+import { HumanError } from '../../common/text/errors.ts';
 import type { AppConfig } from '../service-file/config.ts';
 import {
   expand,

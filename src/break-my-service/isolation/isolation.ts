@@ -3,8 +3,8 @@
 import { createServer, type Server } from 'node:net';
 import { removeFolder, temporaryFolder } from '../../common/platform/processes/owned-resources.ts';
 import type { InspectedKind } from '../../common/protocol/inspector/records.ts';
-import { serverName } from '../../common/protocol/server-kinds.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
+import { serverName } from '../../common/servers/server-kinds.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import { formatList } from '../../engine/checkers/core/message-formatting.ts';
 import { listenOnLoopback } from '../../servers/network/listen.ts';
 import type { App } from '../service-file/read.ts';

@@ -13,8 +13,8 @@ import {
   type JobResult,
 } from '../../common/protocol/app/process-messages.ts';
 import { parseSettings } from '../../common/protocol/settings.ts';
-import type { Language, Text } from '../../common/protocol/text.ts';
 import { redactedReport } from '../../common/redaction/error-reports.ts';
+import type { Language, Text } from '../../common/text/text.ts';
 import { cleanUpWhenKilled, releaseAll } from '../../servers/runtimes/cleanup/sweep.ts';
 import { runJobs } from '../jobs.ts';
 import { readApp } from '../service-file/read.ts';

@@ -1,5 +1,5 @@
 /** Derives invariants that compare the tables which serial runs change in proportion, such as stock and orders. */
-import { text } from '../../common/protocol/text.ts';
+import { text } from '../../common/text/text.ts';
 import { formatList } from '../../engine/checkers/core/message-formatting.ts';
 import type { Column } from '../../servers/core/app-data.ts';
 import { type Derived, isProportional, type SerialSample, type Series, seriesOf } from './derive.ts';

@@ -2,7 +2,7 @@
  * Derives invariants from serial runs. Each one bounds a single number, so that it allows for a request that fails
  * before or after its write. An accepted proposal is therefore an ordinary invariant.
  */
-import { type Text, text } from '../../common/protocol/text.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import type { Column } from '../../servers/core/app-data.ts';
 import { formatAmount, type Measure, measuresOf, type TableSample } from './measures.ts';
 

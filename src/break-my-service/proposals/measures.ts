@@ -1,5 +1,5 @@
 /** Chooses the numbers that describe what serial runs did to a table: row counts, values and totals. */
-import { type Text, text } from '../../common/protocol/text.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import type { Column } from '../../servers/core/app-data.ts';
 
 export type Row = readonly (string | null)[];

@@ -1,7 +1,8 @@
 /** Repeats a scenario's serial runs to propose its invariants, and writes them to the service file. */
-import { HumanError } from '../../common/protocol/errors.ts';
-import { type Language, type Text, text } from '../../common/protocol/text.ts';
+
 import { quoteName } from '../../common/sql/qualified-tables.ts';
+import { HumanError } from '../../common/text/errors.ts';
+import { type Language, type Text, text } from '../../common/text/text.ts';
 import type { Column } from '../../servers/core/app-data.ts';
 import { countedCalls } from '../calls/call-counts.ts';
 import type { CaseRun } from '../run/run-case.ts';

@@ -1,7 +1,7 @@
 /** Searches a scenario that may have proposed invariants, and says what its result rests on. */
 import type { AppSearchResult } from '../../common/protocol/app/results.ts';
 import { isComplete } from '../../common/protocol/search-result.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import { searchResultOf } from '../report/search-result.ts';
 import { finalAttempts } from '../run/invariants.ts';
 import type { CaseRun } from '../run/run-case.ts';

@@ -1,6 +1,7 @@
 /** States the limits of a pass that follow from a scenario's requests and invariants, whichever faults were injected. */
-import { type Text, text } from '../../common/protocol/text.ts';
+
 import { isCredential } from '../../common/redaction/http-credentials.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import { formatList } from '../../engine/checkers/core/message-formatting.ts';
 import { isBookkeeping } from '../proposals/measures.ts';
 import type { CaseRun } from '../run/run-case.ts';

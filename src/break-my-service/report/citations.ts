@@ -1,9 +1,9 @@
 /** The statements that a finding cites, and the words that introduce each of them. */
 import type { CitedStatement } from '../../common/protocol/app/evidence.ts';
 import type { AppWarning } from '../../common/protocol/app/results.ts';
-import { callSiteOf } from '../../common/protocol/call-stack.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
 import { redact } from '../../common/redaction/process-secrets.ts';
+import { type Text, text } from '../../common/text/text.ts';
+import { callSiteOf } from '../../common/verdicts/call-stack.ts';
 import type { CaseRun } from '../run/run-case.ts';
 import { type Execution, isCallback } from '../run/trace.ts';
 import type { RemedyName } from './remedies.ts';

@@ -1,9 +1,9 @@
 /** Describes a run's faults and what the service did afterward. */
 
-import { serviceFaults } from '../../common/protocol/faults.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
+import { serviceFaults } from '../../common/faults/faults.ts';
 import { runModelOf } from '../../common/run-model/run-model.ts';
 import { isStatement } from '../../common/sql/analyze.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import { formatList, joinSentences } from '../../engine/checkers/core/message-formatting.ts';
 import { backgroundRace } from '../run/background-race.ts';
 import type { CaseRun } from '../run/run-case.ts';

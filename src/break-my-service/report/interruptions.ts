@@ -1,7 +1,7 @@
 /** Explains a crash or a lost reply by comparing the run's writes with those of a run without faults. */
 
 import { hasTrait } from '../../common/commands/traits.ts';
-import { text } from '../../common/protocol/text.ts';
+import { text } from '../../common/text/text.ts';
 import type { Injected } from '../run/stage.ts';
 import { type Execution, isCallback } from '../run/trace.ts';
 import type { Calls } from './calls/calls.ts';

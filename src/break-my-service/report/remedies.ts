@@ -1,9 +1,9 @@
 /** The advice and the lab for each mistake that a trace can show. */
 
+import { lessonOf } from '../../common/inspector/warning-lessons.ts';
 import type { AppWarning } from '../../common/protocol/app/results.ts';
-import { lessonOf } from '../../common/protocol/inspector/warning-lessons.ts';
 import type { Lesson } from '../../common/protocol/lesson.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import { overwriteAdvice } from '../../inspector/locks/warning-messages.ts';
 import { callRemedies } from './calls/call-remedies.ts';
 

@@ -1,8 +1,8 @@
 /** States what a search without a failure covered, and what it did not. */
 
-import { errorsOf, serverErrorName } from '../../common/protocol/server-errors.ts';
-import { serverName } from '../../common/protocol/server-kinds.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
+import { errorsOf, serverErrorName } from '../../common/servers/server-errors.ts';
+import { serverName } from '../../common/servers/server-kinds.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import { formatList } from '../../engine/checkers/core/message-formatting.ts';
 import type { CaseMap } from '../search/case-map.ts';
 import type { ScenarioRunner } from '../search/scenario-runner.ts';

@@ -1,9 +1,9 @@
 /** Turns a scenario's search into its result, and saves the history and the regression test. */
 
 import type { AppSearchResult } from '../../common/protocol/app/results.ts';
-import { errorMessage } from '../../common/protocol/errors.ts';
 import { withoutFailures } from '../../common/protocol/injection-results.ts';
-import { text } from '../../common/protocol/text.ts';
+import { errorMessage } from '../../common/text/errors.ts';
+import { text } from '../../common/text/text.ts';
 import type { CaseRun } from '../run/run-case.ts';
 import type { ScenarioRunner } from '../search/scenario-runner.ts';
 import type { ScenarioSearch } from '../search/search-scenario.ts';

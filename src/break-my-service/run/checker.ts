@@ -2,8 +2,8 @@
 import * as v from 'valibot';
 import type { AppFinding } from '../../common/protocol/app/evidence.ts';
 import type { HistoryEvent, ServerState, Unrecorded } from '../../common/protocol/history.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
 import { bilingual } from '../../common/protocol/text-schema.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import { type CheckResult, passed } from '../../engine/checkers/core/check-result.ts';
 
 export interface Violation extends Omit<AppFinding, 'lesson'> {

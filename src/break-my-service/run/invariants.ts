@@ -2,8 +2,8 @@
 
 import type { JsonPath } from '../../common/history/json-position.ts';
 import type { OffendingRows } from '../../common/protocol/app/evidence.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
 import { processRedactor } from '../../common/redaction/process-secrets.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import type { QueryResult } from '../../servers/core/app-data.ts';
 import { countedCalls } from '../calls/call-counts.ts';
 import { AppFileError } from '../service-file/app-file-error.ts';

@@ -1,6 +1,6 @@
 /** Sends the requests of `together`, retries them as their callers would, and detects when they are blocked. */
 
-import { text } from '../../common/protocol/text.ts';
+import { text } from '../../common/text/text.ts';
 import { abbreviateText } from '../../inspector/abbreviate.ts';
 import type { HttpRequest } from '../service-file/config.ts';
 import { instanceNames } from '../system/deployment.ts';

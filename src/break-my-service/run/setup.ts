@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import type { JsonPath } from '../../common/history/json-position.ts';
 import { unlessAborted } from '../../common/platform/timeouts.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import { abbreviateText } from '../../inspector/abbreviate.ts';
 import { AppFileError } from '../service-file/app-file-error.ts';
 import type { HttpRequest, Step } from '../service-file/config.ts';

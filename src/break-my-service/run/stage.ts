@@ -1,9 +1,9 @@
 /** Controls the service during one run: observes its commands, pauses and kills its processes, and skips time. */
 
 import type { AppFault, AppPoint } from '../../common/protocol/app/cases.ts';
-import { isDatabase } from '../../common/protocol/server-kinds.ts';
-import { text } from '../../common/protocol/text.ts';
 import { wholeSystem } from '../../common/protocol/time-skips.ts';
+import { isDatabase } from '../../common/servers/server-kinds.ts';
+import { text } from '../../common/text/text.ts';
 import { commandText } from '../../servers/instrumentation/crash-points.ts';
 import type { DecodedReply } from '../../servers/instrumentation/wire/decoder.ts';
 import type { Call } from '../calls/call.ts';

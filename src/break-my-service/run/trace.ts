@@ -2,9 +2,9 @@
 
 import type { AppPoint } from '../../common/protocol/app/cases.ts';
 import { backgroundOperation } from '../../common/protocol/app/evidence.ts';
-import { callSiteOf } from '../../common/protocol/call-stack.ts';
 import type { Fault, HistoryEvent, Invoke, Unrecorded } from '../../common/protocol/history.ts';
 import { withoutCredentials } from '../../common/redaction/http-credentials.ts';
+import { callSiteOf } from '../../common/verdicts/call-stack.ts';
 import { toHistoryValue } from '../../servers/instrumentation/recorded-values.ts';
 import type { DecodedReply } from '../../servers/instrumentation/wire/decoder.ts';
 import { type Callee, type CallResponse, replayHeader } from '../calls/call.ts';

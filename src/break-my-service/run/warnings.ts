@@ -1,9 +1,9 @@
 /** Collects the warnings of one run. Each run has its own Inspector, so a reset never looks like a lost lock. */
 
+import { lessonOf } from '../../common/inspector/warning-lessons.ts';
 import type { AppFault } from '../../common/protocol/app/cases.ts';
 import type { AppWarning } from '../../common/protocol/app/results.ts';
-import { lessonOf } from '../../common/protocol/inspector/warning-lessons.ts';
-import { text } from '../../common/protocol/text.ts';
+import { text } from '../../common/text/text.ts';
 import { Inspector } from '../../inspector/inspector.ts';
 import type { Command, Connection } from '../../inspector/traffic.ts';
 import type { DecodedReply } from '../../servers/instrumentation/wire/decoder.ts';

@@ -1,7 +1,7 @@
 /** Runs a scenario serially to validate it, to warm up the service and to find its injection points. */
 
 import type { AppCase } from '../../common/protocol/app/cases.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import type { Behavior } from '../run/behavior.ts';
 import { finalAttempts } from '../run/invariants.ts';
 import type { CaseRun, RunMode } from '../run/run-case.ts';

@@ -1,5 +1,5 @@
 /** Tracks which of a scenario's calls and retries a search has tested, and states what it left out. */
-import { type Text, text } from '../../common/protocol/text.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import { formatList } from '../../engine/checkers/core/message-formatting.ts';
 import { maxCallerTimeout } from '../run/call-faults.ts';
 import type { CaseRun } from '../run/run-case.ts';

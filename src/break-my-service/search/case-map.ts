@@ -1,16 +1,10 @@
 /** Plans the fault cases at a scenario's injection points, and tracks their outcomes for the gutter map. */
 
+import { type FaultCaseId, faultCaseIds, faultCases, faultKindOf, serviceFaults } from '../../common/faults/faults.ts';
+import type { PublishedCaseName } from '../../common/faults/published-faults.ts';
 import type { AppCase, AppFault, AppFaultKind, AppPoint } from '../../common/protocol/app/cases.ts';
 import { backgroundOperation } from '../../common/protocol/app/evidence.ts';
-import {
-  type FaultCaseId,
-  faultCaseIds,
-  faultCases,
-  faultKindOf,
-  serviceFaults,
-} from '../../common/protocol/faults.ts';
 import type { PointResult } from '../../common/protocol/injection-results.ts';
-import type { PublishedCaseName } from '../../common/protocol/published-faults.ts';
 import { callEffects } from '../run/call-faults.ts';
 import { type CaseRun, isReached } from '../run/run-case.ts';
 import type { Injected } from '../run/stage.ts';

@@ -1,8 +1,8 @@
 /** Tracks what a scenario's runs changed, so that a pass cannot rest on invariants that no run could have violated. */
 
 import { hasTrait } from '../../common/commands/traits.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
 import { analyzeCommand } from '../../common/sql/analyze.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import { formatList } from '../../engine/checkers/core/message-formatting.ts';
 import { commitsIn } from '../report/commits.ts';
 import { countMatches, finalAttempts } from '../run/invariants.ts';

@@ -1,8 +1,8 @@
 /** Collects the reasons why a search without a failure still does not count as a pass. */
 
 import type { TestedCase } from '../../common/protocol/app/cases.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
 import { redact } from '../../common/redaction/process-secrets.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import { finalAttempts } from '../run/invariants.ts';
 import type { CaseRun } from '../run/run-case.ts';
 import { nameOf } from '../run/setup.ts';

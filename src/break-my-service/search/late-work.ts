@@ -1,6 +1,6 @@
 /** Looks for background writes that arrive after `settle`, if the runs give a reason to expect any. */
 import type { AppCase } from '../../common/protocol/app/cases.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import { isBookkeeping } from '../proposals/measures.ts';
 import { originOf } from '../run/behavior.ts';
 import type { CaseRun, RunMode } from '../run/run-case.ts';

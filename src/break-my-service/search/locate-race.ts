@@ -3,8 +3,8 @@
  * a pause before it, the other requests changed what that read had seen.
  */
 import type { AppFault, AppPoint } from '../../common/protocol/app/cases.ts';
-import { errorMessage, HumanError } from '../../common/protocol/errors.ts';
-import { text } from '../../common/protocol/text.ts';
+import { errorMessage, HumanError } from '../../common/text/errors.ts';
+import { text } from '../../common/text/text.ts';
 import { faultTime } from '../report/descriptions.ts';
 import { isRead, type RaceWindow } from '../report/races.ts';
 import type { CaseRun } from '../run/run-case.ts';

@@ -1,6 +1,6 @@
 /** Finds out by experiment whether a service's memory changes what later runs test. A reset does not clear it. */
 import type { AppCase } from '../../common/protocol/app/cases.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import type { CaseRun, RunMode } from '../run/run-case.ts';
 import type { Deployment } from '../system/deployment.ts';
 import type { SerialRunner } from './baseline.ts';

@@ -1,5 +1,5 @@
 /** Finds the conditions that matched nothing although similar calls or responses occurred. They may be mistyped. */
-import { type Text, text } from '../../common/protocol/text.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import { isCounted } from '../calls/call-counts.ts';
 import { finalAttempts } from '../run/invariants.ts';
 import type { AppStage } from '../run/stage.ts';

@@ -1,11 +1,11 @@
 /** Replays a saved case. */
 
 import type { AppCase, TestedCase } from '../../common/protocol/app/cases.ts';
-import { isConfirmed } from '../../common/protocol/failure-kinds.ts';
 import type { Verdict } from '../../common/protocol/history.ts';
 import { isFullyTested } from '../../common/protocol/injection-results.ts';
-import { notReproduced, unconfirmedFailure } from '../../common/protocol/scene-evidence.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
+import { type Text, text } from '../../common/text/text.ts';
+import { isConfirmed } from '../../common/verdicts/failure-kinds.ts';
+import { notReproduced, unconfirmedFailure } from '../../common/verdicts/scene-evidence.ts';
 import { caveatsOf } from '../report/caveats.ts';
 import { explain } from '../report/explain.ts';
 import { type CaseRun, isEvident, isReached } from '../run/run-case.ts';

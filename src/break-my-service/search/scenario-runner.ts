@@ -1,8 +1,8 @@
 /** Runs a scenario's cases on long-lived processes, and keeps one run's damage from affecting the next. */
 import type { AppCase } from '../../common/protocol/app/cases.ts';
 import type { AppWarning } from '../../common/protocol/app/results.ts';
-import { fallbackNotices } from '../../common/protocol/server-kinds.ts';
-import type { Text } from '../../common/protocol/text.ts';
+import { fallbackNotices } from '../../common/servers/server-kinds.ts';
+import type { Text } from '../../common/text/text.ts';
 import type { Behavior } from '../run/behavior.ts';
 import { isFinal } from '../run/checker.ts';
 import { type CaseRun, isReached, type RunMode, runCase } from '../run/run-case.ts';

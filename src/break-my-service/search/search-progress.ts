@@ -1,6 +1,6 @@
 /** Counts a search's runs, and estimates the time that the others will take. */
 import type { AppCase } from '../../common/protocol/app/cases.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
+import { type Text, text } from '../../common/text/text.ts';
 
 const kindOf = ({ faults }: AppCase): string => faults.map(({ fault }) => fault).join();
 const mean = (values: readonly number[]): number => values.reduce((sum, one) => sum + one, 0) / (values.length || 1);

@@ -1,9 +1,9 @@
 /** Searches one scenario with the engine's search loop, and minimizes the failure that it finds. */
 
 import type { AppCase, AppFaultKind } from '../../common/protocol/app/cases.ts';
-import type { Replays } from '../../common/protocol/diagnosis.ts';
 import type { Verdict } from '../../common/protocol/history.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
+import { type Text, text } from '../../common/text/text.ts';
+import type { Replays } from '../../common/verdicts/diagnosis.ts';
 import { randomFrom, shuffled } from '../../engine/search/random.ts';
 import { searchLoop } from '../../engine/search/search-loop.ts';
 import { shrink } from '../../engine/search/shrink.ts';

@@ -1,6 +1,6 @@
 /** Turns proposed invariants into ordinary ones. */
 
-import { type Text, text } from '../../common/protocol/text.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import type { JsonSource } from './app-file-error.ts';
 import { writtenFile } from './consistency.ts';
 import type { JsonEdit } from './edit.ts';

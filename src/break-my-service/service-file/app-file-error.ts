@@ -1,6 +1,6 @@
 import { type JsonPath, offsetOf, positionOf } from '../../common/history/json-position.ts';
-import { HumanError } from '../../common/protocol/errors.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
+import { HumanError } from '../../common/text/errors.ts';
+import { type Text, text } from '../../common/text/text.ts';
 
 /** A JSON file's name for messages, and its content. */
 export interface JsonSource {

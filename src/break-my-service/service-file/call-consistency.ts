@@ -1,6 +1,6 @@
 /** Finds the mistakes in the routes of test doubles, and in the invariants that count their calls. */
 import type { JsonPath } from '../../common/history/json-position.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import { callVariablesIn, routesFor } from './call-conditions.ts';
 import type { Problem } from './problem.ts';
 import { segmentsOf } from './route-patterns.ts';

@@ -1,7 +1,7 @@
 /** Finds the mistakes in a service file that its schema cannot express. */
 import type { JsonPath } from '../../common/history/json-position.ts';
 import { type InspectedKind, inspectedKinds } from '../../common/protocol/inspector/records.ts';
-import { text } from '../../common/protocol/text.ts';
+import { text } from '../../common/text/text.ts';
 import type { JsonSource } from './app-file-error.ts';
 import { callProblems, headerProblems } from './call-consistency.ts';
 import { databaseProblems } from './database-consistency.ts';

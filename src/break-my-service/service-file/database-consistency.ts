@@ -1,5 +1,5 @@
 /** Finds the mistakes in the services' database names, and in the SQL that names a service. */
-import { text } from '../../common/protocol/text.ts';
+import { text } from '../../common/text/text.ts';
 import type { Problem } from './problem.ts';
 import type { AppFile } from './schema.ts';
 import { servicesOf } from './services.ts';

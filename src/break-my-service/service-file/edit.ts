@@ -5,8 +5,8 @@ import * as v from 'valibot';
 import type { JsonPath } from '../../common/history/json-position.ts';
 import { maxBytes, readUserFile } from '../../common/platform/files/size-limits.ts';
 import { decodeText, encodingOf } from '../../common/platform/files/text-encoding.ts';
-import { errorMessage, HumanError } from '../../common/protocol/errors.ts';
-import { text } from '../../common/protocol/text.ts';
+import { errorMessage, HumanError } from '../../common/text/errors.ts';
+import { text } from '../../common/text/text.ts';
 import { LongInteger, stringifyExact } from './exact-json.ts';
 import { toPlainJson, validate } from './json-file.ts';
 

@@ -4,8 +4,8 @@ import * as v from 'valibot';
 import { parseJson, schemaError } from '../../common/history/json-errors.ts';
 import { maxBytes, readUserFile } from '../../common/platform/files/size-limits.ts';
 import { decodeText } from '../../common/platform/files/text-encoding.ts';
-import { HumanError } from '../../common/protocol/errors.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
+import { HumanError } from '../../common/text/errors.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import { AppFileError, type JsonSource } from './app-file-error.ts';
 import { patternDescriptions } from './syntax.ts';
 

@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import { appFaultKinds, defaultAppFaults } from '../../common/protocol/app/cases.ts';
 import { appWarningNames } from '../../common/protocol/app/results.ts';
 import type { InspectedKind } from '../../common/protocol/inspector/records.ts';
-import { isDatabase } from '../../common/protocol/server-kinds.ts';
+import { isDatabase } from '../../common/servers/server-kinds.ts';
 import type { AppConfig, Invariants, NamedService, RedisCommand, Scenario, Service, Step } from './config.ts';
 import type { AppFile, AppScenario, Proposals, RedisStep, ScenarioStep } from './schema.ts';
 import type { ServiceConfig } from './service-schema.ts';

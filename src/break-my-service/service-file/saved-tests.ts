@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { mkdir, readdir, writeFile } from 'node:fs/promises';
 import { join, relative, resolve, sep } from 'node:path';
 import { type AppTest, appTest } from '../../common/protocol/app/cases.ts';
-import { text } from '../../common/protocol/text.ts';
+import { text } from '../../common/text/text.ts';
 import { readJsonSource, toPlainJson, validate } from './json-file.ts';
 
 /** The folder of the regression tests, relative to a service's `home`. */

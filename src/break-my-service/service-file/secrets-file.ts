@@ -2,8 +2,8 @@
 import { existsSync } from 'node:fs';
 import { appendFile, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { errorMessage, HumanError } from '../../common/protocol/errors.ts';
-import { text } from '../../common/protocol/text.ts';
+import { errorMessage, HumanError } from '../../common/text/errors.ts';
+import { text } from '../../common/text/text.ts';
 import { editJsonFile } from './edit.ts';
 import { parseExact } from './exact-json.ts';
 import { readJsonSource, toPlainJson, validate } from './json-file.ts';

@@ -1,7 +1,7 @@
 /** Recognizes the addresses of the kinds of server that the sandbox replaces. Nothing here resolves a name or connects. */
 import { isIP } from 'node:net';
+import { defaultPorts, type Host } from '../../common/inspector/server-url.ts';
 import { type InspectedKind, inspectedKinds } from '../../common/protocol/inspector/records.ts';
-import { defaultPorts, type Host } from '../../common/protocol/inspector/server-url.ts';
 
 export interface ServerAddress extends Host {
   /** Undefined for a database whose kind the setting does not reveal. */

@@ -1,7 +1,7 @@
 /** Finds the mistakes in the names, kinds, addresses and references of the entries of `services`. */
 import type { JsonPath } from '../../common/history/json-position.ts';
 import { inspectedKinds } from '../../common/protocol/inspector/records.ts';
-import { text } from '../../common/protocol/text.ts';
+import { text } from '../../common/text/text.ts';
 import type { Problem } from './problem.ts';
 import type { AppFile } from './schema.ts';
 import { isAllowed, isLoopback, kindAtPort, parseServiceUrl } from './server-addresses.ts';

@@ -1,5 +1,5 @@
 /** Parsers for the strings in a service file: durations, conditions, selectors and commands. */
-import { type Text, text } from '../../common/protocol/text.ts';
+import { type Text, text } from '../../common/text/text.ts';
 
 const numberWords = ['zero', 'one', 'two', 'three', 'four', 'five', 'six'];
 const bound = `(?:no|(at most|at least|exactly) (\\d{1,4}|${numberWords.join('|')}))`;

@@ -1,10 +1,10 @@
 /** Verifies that the service uses the sandbox, because a test could otherwise change real data. */
 
 import { until } from '../../common/platform/timeouts.ts';
-import { errorMessage, HumanError } from '../../common/protocol/errors.ts';
 import type { InspectedKind } from '../../common/protocol/inspector/records.ts';
-import { isDatabase, serverName } from '../../common/protocol/server-kinds.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
+import { isDatabase, serverName } from '../../common/servers/server-kinds.ts';
+import { errorMessage, HumanError } from '../../common/text/errors.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import { formatList, joinSentences } from '../../engine/checkers/core/message-formatting.ts';
 import { startsJava } from '../../servers/driver-hooks/java-launchers.ts';
 import { serviceOf } from '../service-file/config.ts';

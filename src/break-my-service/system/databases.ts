@@ -1,6 +1,6 @@
 /** Finds the database that a service, a query or a SQL step uses. */
 import type { InspectedKind } from '../../common/protocol/inspector/records.ts';
-import { isDatabase } from '../../common/protocol/server-kinds.ts';
+import { isDatabase } from '../../common/servers/server-kinds.ts';
 import type { SqlDialect } from '../../common/sql/tokens.ts';
 import type { AppData, SqlData } from '../../servers/core/app-data.ts';
 import { type SqlTarget, serviceOf } from '../service-file/config.ts';

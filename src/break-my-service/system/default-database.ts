@@ -1,6 +1,6 @@
 /** Points the service, later steps and the invariants at the database that the SQL files have created. */
 import type { InspectedKind } from '../../common/protocol/inspector/records.ts';
-import { text } from '../../common/protocol/text.ts';
+import { text } from '../../common/text/text.ts';
 import { listedName } from './databases.ts';
 import type { AppSandbox } from './sandbox.ts';
 

@@ -1,8 +1,8 @@
 /** The running processes: instances A and B, the workers, the spares and the named services. They outlive runs. */
 
 import { until } from '../../common/platform/timeouts.ts';
-import { errorMessage, HumanError } from '../../common/protocol/errors.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
+import { errorMessage, HumanError } from '../../common/text/errors.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import type { AppConfig, Command, Scenario } from '../service-file/config.ts';
 import { requireConnections } from './connection-check.ts';
 import type { AppCommand, Interceptor } from './gateway.ts';

@@ -3,8 +3,8 @@
 import { createServer, type Server, type Socket } from 'node:net';
 import type { RunHeader } from '../../common/protocol/history.ts';
 import type { InspectedKind, InspectedProtocol } from '../../common/protocol/inspector/records.ts';
-import { protocolOf } from '../../common/protocol/server-kinds.ts';
 import { withoutCredentials } from '../../common/redaction/http-credentials.ts';
+import { protocolOf } from '../../common/servers/server-kinds.ts';
 import type { SourceLines } from '../../inspector/origins/source-lines.ts';
 import { decoders } from '../../inspector/proxy/traffic-reporter.ts';
 import type { Command, Connection } from '../../inspector/traffic.ts';

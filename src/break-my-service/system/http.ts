@@ -1,6 +1,6 @@
 /** Sends a service file's requests to an instance. Redirects are never followed, so requests stay on this machine. */
 import { type Agent, request as httpRequest, type IncomingHttpHeaders } from 'node:http';
-import { type Text, text } from '../../common/protocol/text.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import type { Credentials } from '../isolation/credentials.ts';
 import type { HttpRequest } from '../service-file/config.ts';
 import { parseExact, stringifyExact } from '../service-file/exact-json.ts';

@@ -1,7 +1,7 @@
 /** Starts, restarts and resets the entries of `services`. */
 import { unlessAborted } from '../../common/platform/timeouts.ts';
-import { HumanError } from '../../common/protocol/errors.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
+import { HumanError } from '../../common/text/errors.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import type { NamedService } from '../service-file/config.ts';
 import { describeResponse, send } from './http.ts';
 import type { AppSandbox } from './sandbox.ts';

@@ -6,8 +6,8 @@ import { recordChild } from '../../common/platform/processes/owned-resources.ts'
 import { killChild } from '../../common/platform/processes/process-tree.ts';
 import { outputsOf, signalGroup, startProcess } from '../../common/platform/processes/start-process.ts';
 import { unlessAborted } from '../../common/platform/timeouts.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
 import { redactOutput } from '../../common/redaction/process-secrets.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import type { Launch } from './environment.ts';
 
 const limits = { keptLines: 300, lineLength: 4000, loggedLines: 2000, stdout: 2 ** 20 } as const;

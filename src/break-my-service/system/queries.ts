@@ -1,8 +1,8 @@
 /** Runs an invariant's query, which can read any service's tables as `<database>.<table>`. */
 import type { JsonPath } from '../../common/history/json-position.ts';
-import { errorMessage } from '../../common/protocol/errors.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
 import { quoteName, replaceTables } from '../../common/sql/qualified-tables.ts';
+import { errorMessage } from '../../common/text/errors.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import type { QueryResult, SqlData } from '../../servers/core/app-data.ts';
 import { AppFileError } from '../service-file/app-file-error.ts';
 import type { Query } from '../service-file/config.ts';

@@ -2,8 +2,8 @@
 
 import type { RunHeader } from '../../common/protocol/history.ts';
 import type { InspectedKind } from '../../common/protocol/inspector/records.ts';
-import { fallbackNotices } from '../../common/protocol/server-kinds.ts';
-import type { Text } from '../../common/protocol/text.ts';
+import { fallbackNotices } from '../../common/servers/server-kinds.ts';
+import type { Text } from '../../common/text/text.ts';
 import { ServerSet } from '../../engine/servers/server-set.ts';
 import { SourceLines } from '../../inspector/origins/source-lines.ts';
 import { applicationAccount } from '../../inspector/sandbox/accounts.ts';

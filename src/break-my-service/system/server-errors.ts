@@ -1,7 +1,7 @@
 /** Explains a failed setup with the error that a server returned, which a service often hides or shortens. */
 import type { InspectedKind } from '../../common/protocol/inspector/records.ts';
-import { protocolOf, serverName } from '../../common/protocol/server-kinds.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
+import { protocolOf, serverName } from '../../common/servers/server-kinds.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import type { Endpoint } from '../../servers/core/admin.ts';
 import type { DecodedReply } from '../../servers/instrumentation/wire/decoder.ts';
 import { problemOf as mariaDbProblem } from '../../servers/mariadb/script-session.ts';

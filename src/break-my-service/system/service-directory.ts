@@ -1,9 +1,9 @@
 /** Knows where each entry of `services` listens, and runs the built-in test doubles. */
 import { Agent } from 'node:http';
 import { isIP } from 'node:net';
+import { hostAndPort } from '../../common/inspector/server-url.ts';
 import { freePort } from '../../common/platform/free-port.ts';
-import { hostAndPort } from '../../common/protocol/inspector/server-url.ts';
-import { text } from '../../common/protocol/text.ts';
+import { text } from '../../common/text/text.ts';
 import type { Address } from '../../servers/network/link.ts';
 import { isListening } from '../../servers/network/listen.ts';
 import type { Callee } from '../calls/call.ts';

@@ -2,8 +2,8 @@
 import { Agent } from 'node:http';
 import { freePort } from '../../common/platform/free-port.ts';
 import { until } from '../../common/platform/timeouts.ts';
-import { HumanError } from '../../common/protocol/errors.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
+import { HumanError } from '../../common/text/errors.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import { joinSentences } from '../../engine/checkers/core/message-formatting.ts';
 import { isListening } from '../../servers/network/listen.ts';
 import type { Credentials } from '../isolation/credentials.ts';

@@ -1,6 +1,6 @@
 /** Tells the user what to do about a SQL file that did not load. */
 import { mebibyte } from '../../common/platform/files/size-limits.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import { maxScriptBytes } from '../../servers/scripts/read-script.ts';
 import type { ScriptProblem } from '../../servers/scripts/session.ts';
 

@@ -1,6 +1,6 @@
 /** Starts one of the user's commands with the sandbox's hooks, and watches its connections. */
 
-import type { Text } from '../../common/protocol/text.ts';
+import type { Text } from '../../common/text/text.ts';
 import { channelVariable } from '../../servers/driver-hooks/channel.ts';
 import type { Launch } from './environment.ts';
 import type { Endpoints } from './gateway.ts';

@@ -1,8 +1,8 @@
 /** Runs the Redis commands and scripts in a service file. They use the servers directly, so they get no faults. */
 import type { JsonPath } from '../../common/history/json-position.ts';
 import { within } from '../../common/platform/timeouts.ts';
-import { errorMessage } from '../../common/protocol/errors.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
+import { errorMessage } from '../../common/text/errors.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import type { Endpoint } from '../../servers/core/admin.ts';
 import { withRedis } from '../../servers/redis/connection.ts';
 import { AppFileError } from '../service-file/app-file-error.ts';

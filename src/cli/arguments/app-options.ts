@@ -1,5 +1,5 @@
 /** The options of `dlab break --app` and `dlab init`. */
-import { text } from '../../common/protocol/text.ts';
+import { text } from '../../common/text/text.ts';
 import type { Options } from './shared-options.ts';
 
 const requires = ['app'];

@@ -1,7 +1,7 @@
 /** Defines the CLI commands. Argument parsing, help text and suggestions are all based on these definitions. */
 import { exerciseLanguageIds } from '../../common/protocol/exercise-languages.ts';
 import { searchSeconds } from '../../common/protocol/search-result.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import { appOptions, initOptions } from './app-options.ts';
 import {
   clientOptions,

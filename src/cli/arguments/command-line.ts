@@ -1,7 +1,7 @@
 /** The arguments of this process, as the user typed them. */
 import { statSync } from 'node:fs';
 import { delimiter, resolve } from 'node:path';
-import { allKinds } from '../../common/protocol/server-kinds.ts';
+import { allKinds } from '../../common/servers/server-kinds.ts';
 import { commands } from './command-definitions.ts';
 import { splitAtSeparator } from './separator.ts';
 import { globalOptions, type Options } from './shared-options.ts';

@@ -1,8 +1,8 @@
 /** Help text, generated from the command definitions. */
 
+import { libraries } from '../../common/course/library-list.ts';
 import { wrap } from '../../common/platform/wrap-text.ts';
-import { libraries } from '../../common/protocol/library-list.ts';
-import { type Language, type Text, text } from '../../common/protocol/text.ts';
+import { type Language, type Text, text } from '../../common/text/text.ts';
 import { type Command, type CommandName, commandNames, commands } from './command-definitions.ts';
 import { globalOptions, type Options } from './shared-options.ts';
 

@@ -1,6 +1,6 @@
 /** Selects the output language and creates usage errors. */
-import { HumanError } from '../../common/protocol/errors.ts';
-import { type Language, languageOf, type Text } from '../../common/protocol/text.ts';
+import { HumanError } from '../../common/text/errors.ts';
+import { type Language, languageOf, type Text } from '../../common/text/text.ts';
 import { argv } from './command-line.ts';
 import { isLocale, takeLocale } from './locale.ts';
 

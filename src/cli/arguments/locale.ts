@@ -1,5 +1,5 @@
-import { HumanError } from '../../common/protocol/errors.ts';
-import { text } from '../../common/protocol/text.ts';
+import { HumanError } from '../../common/text/errors.ts';
+import { text } from '../../common/text/text.ts';
 import { splitAtSeparator } from './separator.ts';
 
 /**

@@ -1,7 +1,7 @@
 /** Validates a command line against the definitions in command-definitions.ts. */
 import { parseArgs } from 'node:util';
 import { userPath } from '../../common/platform/files/user-path.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import { type Arguments, type Command, type CommandName, commandNames, commands } from './command-definitions.ts';
 import { withCurlValue } from './curl-argument.ts';
 import { helpHint, synopsis } from './help.ts';

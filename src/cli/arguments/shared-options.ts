@@ -1,7 +1,7 @@
 /** Option definition types, and the options that several commands share. */
 import { searchSeconds } from '../../common/protocol/search-result.ts';
 import { runtimeChoice } from '../../common/protocol/settings.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
+import { type Text, text } from '../../common/text/text.ts';
 
 export interface Option {
   readonly help: Text;

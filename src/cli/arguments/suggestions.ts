@@ -1,6 +1,6 @@
 /** Suggestions for mistyped names. */
 import leven from 'leven';
-import { type Text, text } from '../../common/protocol/text.ts';
+import { type Text, text } from '../../common/text/text.ts';
 
 const maxNameLength = 100;
 

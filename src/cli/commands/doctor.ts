@@ -1,5 +1,5 @@
 import { withResolvedPaths } from '../../common/platform/files/user-path.ts';
-import { text } from '../../common/protocol/text.ts';
+import { text } from '../../common/text/text.ts';
 import { buildZooKeeperAddon } from '../../engine/toolchains/zookeeper-addon.ts';
 import { diagnose } from '../../servers/runtimes/doctor.ts';
 import type { Arguments } from '../arguments/command-definitions.ts';

@@ -1,7 +1,7 @@
 import { relative } from 'node:path';
 import { labsFolder, typesFolder } from '../../common/platform/package-paths.ts';
 import { isExerciseLanguage } from '../../common/protocol/exercise-languages.ts';
-import { text } from '../../common/protocol/text.ts';
+import { text } from '../../common/text/text.ts';
 import { ensureExercise } from '../../course/exercises/create-exercise.ts';
 import { ensureSingleFile } from '../../course/exercises/single-file.ts';
 import type { Arguments } from '../arguments/command-definitions.ts';

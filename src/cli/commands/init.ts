@@ -13,7 +13,7 @@ import { hasOpenQuote, splitShellCommand } from '../../break-my-service/service-
 import { scaffoldApp } from '../../break-my-service/service-file/scaffold.ts';
 import { defaultAppFile } from '../../break-my-service/service-file/schema.ts';
 import { decodeSource } from '../../common/platform/files/text-encoding.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import type { Arguments } from '../arguments/command-definitions.ts';
 import { language, usageError } from '../arguments/language-and-usage-error.ts';
 import { suggestion } from '../arguments/suggestions.ts';

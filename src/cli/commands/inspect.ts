@@ -1,6 +1,6 @@
+import { parseServerUrl } from '../../common/inspector/server-url.ts';
 import type { ServerRecord } from '../../common/protocol/inspector/records.ts';
-import { parseServerUrl } from '../../common/protocol/inspector/server-url.ts';
-import { text } from '../../common/protocol/text.ts';
+import { text } from '../../common/text/text.ts';
 import { attach } from '../../inspector/attach.ts';
 import type { Arguments } from '../arguments/command-definitions.ts';
 import { invoke } from '../inspector/invocation.ts';

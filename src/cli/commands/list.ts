@@ -1,4 +1,4 @@
-import { text } from '../../common/protocol/text.ts';
+import { text } from '../../common/text/text.ts';
 import { declaredClients } from '../../course/lab.ts';
 import { idOf } from '../../course/lookup.ts';
 import { language } from '../arguments/language-and-usage-error.ts';

@@ -1,5 +1,5 @@
-import { cardText, questionsPage } from '../../common/protocol/interview-questions.ts';
-import { cardsOf } from '../../common/protocol/lab-cards.ts';
+import { cardText, questionsPage } from '../../common/course/interview-questions.ts';
+import { cardsOf } from '../../common/course/lab-cards.ts';
 import type { Arguments } from '../arguments/command-definitions.ts';
 import { language } from '../arguments/language-and-usage-error.ts';
 import { allLabs, knownLab } from '../find-labs.ts';

@@ -1,7 +1,7 @@
 import { resolve } from 'node:path';
 import { mine } from '../../common/protocol/client-ids.ts';
 import type { Verdict } from '../../common/protocol/history.ts';
-import { text } from '../../common/protocol/text.ts';
+import { text } from '../../common/text/text.ts';
 import { maskableWords } from '../../course/check-stored-run.ts';
 import { declaredClients, isInExercise, type Scene } from '../../course/lab.ts';
 import { findScene, idOf, noSearch } from '../../course/lookup.ts';

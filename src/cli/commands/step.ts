@@ -3,7 +3,7 @@ import { dirname, resolve } from 'node:path';
 import { readUserFile } from '../../common/platform/files/size-limits.ts';
 import { decodeText } from '../../common/platform/files/text-encoding.ts';
 import { scheduleOf } from '../../common/protocol/step/schedule.ts';
-import { text } from '../../common/protocol/text.ts';
+import { text } from '../../common/text/text.ts';
 import { maskableWords } from '../../course/check-stored-run.ts';
 import { parseSchedule, writeSchedule } from '../../course/sharing/schedule-file.ts';
 import type { Arguments } from '../arguments/command-definitions.ts';

@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { until } from '../../common/platform/timeouts.ts';
 import { type InspectedKind, inspectedKinds } from '../../common/protocol/inspector/records.ts';
-import { text } from '../../common/protocol/text.ts';
+import { text } from '../../common/text/text.ts';
 import { type StartedSandbox, startSandbox } from '../../inspector/sandbox/sandbox.ts';
 import { mentionsJava } from '../../servers/driver-hooks/java-launchers.ts';
 import { cleanUpWhenKilled, releaseAll } from '../../servers/runtimes/cleanup/sweep.ts';

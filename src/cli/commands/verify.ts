@@ -1,7 +1,7 @@
-import { isUntested, loadCaveat } from '../../common/protocol/scene-evidence.ts';
 import type { SearchResult } from '../../common/protocol/search-result.ts';
-import { searchSummary } from '../../common/protocol/search-summary.ts';
-import { text } from '../../common/protocol/text.ts';
+import { text } from '../../common/text/text.ts';
+import { isUntested, loadCaveat } from '../../common/verdicts/scene-evidence.ts';
+import { searchSummary } from '../../common/verdicts/search-summary.ts';
 import { idOf } from '../../course/lookup.ts';
 import type { Claim } from '../../course/verification/claim.ts';
 import { verifyLab } from '../../course/verification/verify-lab.ts';

@@ -1,8 +1,8 @@
 /** Accumulates state changes and lock releases between reports. */
 import type { HistoryEvent } from '../../common/protocol/history.ts';
-import type { Release, ReportInput } from '../../common/protocol/inspector/json-report.ts';
 import type { Holder, LockRecord } from '../../common/protocol/inspector/records.ts';
 import { type ChangeCause, changeOf, InspectionState } from '../../common/protocol/inspector/state.ts';
+import type { Release, ReportInput } from './json-report.ts';
 
 export const maxReleasesPerReport = 1000;
 

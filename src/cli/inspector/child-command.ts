@@ -7,8 +7,8 @@ import { forgetProcess, recordProcess } from '../../common/platform/processes/ow
 import { identify, isAlive, type ProcessIdentity } from '../../common/platform/processes/process-identity.ts';
 import { descendants, killTree, signal } from '../../common/platform/processes/process-tree.ts';
 import { until } from '../../common/platform/timeouts.ts';
-import { HumanError } from '../../common/protocol/errors.ts';
-import { text } from '../../common/protocol/text.ts';
+import { HumanError } from '../../common/text/errors.ts';
+import { text } from '../../common/text/text.ts';
 import { exitCodeOf } from '../signals.ts';
 import type { Invocation } from './invocation.ts';
 

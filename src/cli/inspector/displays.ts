@@ -1,10 +1,10 @@
 /** The three forms of output: JSON lines, an append-only log, and a terminal display that is redrawn in place. */
 
 import { widthOf, wrap } from '../../common/platform/wrap-text.ts';
-import { formatDuration } from '../../common/protocol/duration.ts';
-import { inspectionReport, type ReportInput, type ReportLine } from '../../common/protocol/inspector/json-report.ts';
-import { type Language, text } from '../../common/protocol/text.ts';
+import { formatDuration } from '../../common/text/duration.ts';
+import { type Language, text } from '../../common/text/text.ts';
 import { formatJson } from '../output/output.ts';
+import { inspectionReport, type ReportInput, type ReportLine } from './json-report.ts';
 import { maxReleasesShown, type SectionName, Sections, sectionNames } from './text-report.ts';
 
 export type LineFields = Pick<ReportLine, 'type' | 'environment' | 'runtime' | 'exitCode'>;

@@ -2,9 +2,9 @@
 import { access, constants, stat } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { pageFolder } from '../../common/platform/package-paths.ts';
-import { HumanError } from '../../common/protocol/errors.ts';
 import type { Settings } from '../../common/protocol/settings.ts';
-import { text } from '../../common/protocol/text.ts';
+import { HumanError } from '../../common/text/errors.ts';
+import { text } from '../../common/text/text.ts';
 import { inspectionPage } from '../../course/sharing/inspection-page.ts';
 import { writePage } from '../../course/sharing/offline-page.ts';
 import type { Inspector } from '../../inspector/inspector.ts';

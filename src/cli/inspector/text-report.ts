@@ -1,8 +1,5 @@
 /** The Inspector's state as lines of text. */
 
-import { type CallSite, hasCallers, lineText, stackText } from '../../common/protocol/call-stack.ts';
-import { formatDuration } from '../../common/protocol/duration.ts';
-import type { SourceLine } from '../../common/protocol/history.ts';
 import {
   asParty,
   collapse,
@@ -10,10 +7,9 @@ import {
   type Members,
   transactionRows,
   waitRows,
-} from '../../common/protocol/inspector/crowds.ts';
-import { addressLines, discoveryText, followHint } from '../../common/protocol/inspector/discovery-text.ts';
-import { headline, siteOf } from '../../common/protocol/inspector/headline.ts';
-import type { Release, ReportInput } from '../../common/protocol/inspector/json-report.ts';
+} from '../../common/inspector/crowds.ts';
+import { addressLines, discoveryText, followHint } from '../../common/inspector/discovery-text.ts';
+import { headline, siteOf } from '../../common/inspector/headline.ts';
 import {
   changeCauses,
   crowdText,
@@ -28,7 +24,11 @@ import {
   transactionDetails,
   transactionText,
   warningTitle,
-} from '../../common/protocol/inspector/labels.ts';
+} from '../../common/inspector/labels.ts';
+import { type Party, serverOf, stateSince, type WaitNode, waitTrees } from '../../common/inspector/wait-graph.ts';
+import { lessonOf } from '../../common/inspector/warning-lessons.ts';
+import { type RunWarnings, warningsByRun } from '../../common/inspector/warning-runs.ts';
+import type { SourceLine } from '../../common/protocol/history.ts';
 import type {
   Holder,
   LockRecord,
@@ -37,18 +37,12 @@ import type {
   Waiter,
   WarningRecord,
 } from '../../common/protocol/inspector/records.ts';
-import {
-  type Party,
-  serverOf,
-  stateSince,
-  type WaitNode,
-  waitTrees,
-} from '../../common/protocol/inspector/wait-graph.ts';
-import { lessonOf } from '../../common/protocol/inspector/warning-lessons.ts';
-import { type RunWarnings, warningsByRun } from '../../common/protocol/inspector/warning-runs.ts';
-import { productLabel, serverName } from '../../common/protocol/server-kinds.ts';
-import { type Language, type Text, text } from '../../common/protocol/text.ts';
+import { productLabel, serverName } from '../../common/servers/server-kinds.ts';
+import { formatDuration } from '../../common/text/duration.ts';
+import { type Language, type Text, text } from '../../common/text/text.ts';
+import { type CallSite, hasCallers, lineText, stackText } from '../../common/verdicts/call-stack.ts';
 import { formatLine } from '../output/output.ts';
+import type { Release, ReportInput } from './json-report.ts';
 
 export const sectionNames = [
   'servers',

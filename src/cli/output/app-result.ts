@@ -1,18 +1,18 @@
 /** Formats the results of Break My Service. */
 import { basename } from 'node:path';
 import { type CitedStatement, rowLines } from '../../common/protocol/app/evidence.ts';
-import { reviewNotice } from '../../common/protocol/app/finding-text.ts';
 import type { AppReplayResult, AppSearchResult, AppWarning } from '../../common/protocol/app/results.ts';
-import { type CallSite, hasCallers, stackText } from '../../common/protocol/call-stack.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
-import { headlineOf } from '../../common/protocol/headline.ts';
 import type { SourceLine, Verdict } from '../../common/protocol/history.ts';
 import { countOutcomes } from '../../common/protocol/injection-results.ts';
 import type { Lesson } from '../../common/protocol/lesson.ts';
-import { loadCaveat } from '../../common/protocol/scene-evidence.ts';
 import { isComplete } from '../../common/protocol/search-result.ts';
-import { searchSummary } from '../../common/protocol/search-summary.ts';
-import { text } from '../../common/protocol/text.ts';
+import { text } from '../../common/text/text.ts';
+import { type CallSite, hasCallers, stackText } from '../../common/verdicts/call-stack.ts';
+import { reviewNotice } from '../../common/verdicts/finding-text.ts';
+import { headlineOf } from '../../common/verdicts/headline.ts';
+import { loadCaveat } from '../../common/verdicts/scene-evidence.ts';
+import { searchSummary } from '../../common/verdicts/search-summary.ts';
 import { language } from '../arguments/language-and-usage-error.ts';
 import type { Result } from './collect-results.ts';
 import { indented, type Line, verbatim } from './output.ts';

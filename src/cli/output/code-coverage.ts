@@ -1,6 +1,6 @@
 /** Formats the code coverage of a fault search. */
 import { type CoverageReport, coverageGaps, describeCoverage, gapLabels } from '../../common/protocol/code-coverage.ts';
-import { text } from '../../common/protocol/text.ts';
+import { text } from '../../common/text/text.ts';
 import { language } from '../arguments/language-and-usage-error.ts';
 import { indented, type Line, verbatim } from './output.ts';
 

@@ -1,8 +1,8 @@
 /** Collects a command's results, so that its output, JUnit report and exit code always agree. */
 import { mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { HumanError } from '../../common/protocol/errors.ts';
-import { text } from '../../common/protocol/text.ts';
+import { HumanError } from '../../common/text/errors.ts';
+import { text } from '../../common/text/text.ts';
 import type { CommandName } from '../arguments/command-definitions.ts';
 import { language, usageError } from '../arguments/language-and-usage-error.ts';
 import { failureOf } from './errors-and-exit-codes.ts';

@@ -1,7 +1,7 @@
 /** Maps an error to its message and exit code. */
 
 import { explainUnwritable } from '../../common/platform/files/writable-folders.ts';
-import { reportOf } from '../../common/protocol/errors.ts';
+import { reportOf } from '../../common/text/errors.ts';
 import type { CommandName } from '../arguments/command-definitions.ts';
 import { helpHint } from '../arguments/help.ts';
 import { language } from '../arguments/language-and-usage-error.ts';

@@ -4,9 +4,9 @@
  */
 
 import { wrap } from '../../common/platform/wrap-text.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
 import { printable, printableLines } from '../../common/redaction/control-characters.ts';
 import { processRedactor, redact } from '../../common/redaction/process-secrets.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import { language } from '../arguments/language-and-usage-error.ts';
 import type { Failure } from './errors-and-exit-codes.ts';
 

@@ -1,10 +1,10 @@
 /** Formats the result of a scene. */
 
-import { stackText } from '../../common/protocol/call-stack.ts';
-import { headlineOf } from '../../common/protocol/headline.ts';
 import type { Verdict } from '../../common/protocol/history.ts';
-import { isInconclusiveFromLoad, isUntested, loadCaveat } from '../../common/protocol/scene-evidence.ts';
-import { text } from '../../common/protocol/text.ts';
+import { text } from '../../common/text/text.ts';
+import { stackText } from '../../common/verdicts/call-stack.ts';
+import { headlineOf } from '../../common/verdicts/headline.ts';
+import { isInconclusiveFromLoad, isUntested, loadCaveat } from '../../common/verdicts/scene-evidence.ts';
 import type { SavedRun } from '../../course/session/run-presenter.ts';
 import { language } from '../arguments/language-and-usage-error.ts';
 import type { Result } from './collect-results.ts';

@@ -1,11 +1,12 @@
 /** Formats the result of a fault search. */
+
+import { caseLabels } from '../../common/faults/published-faults.ts';
 import { coverageToShow } from '../../common/protocol/code-coverage.ts';
 import { describePoint, describePrecondition, type PointResult } from '../../common/protocol/injection-results.ts';
-import { caseLabels } from '../../common/protocol/published-faults.ts';
-import { loadCaveat } from '../../common/protocol/scene-evidence.ts';
 import { isComplete, type SearchResult } from '../../common/protocol/search-result.ts';
-import { searchSummary } from '../../common/protocol/search-summary.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
+import { type Text, text } from '../../common/text/text.ts';
+import { loadCaveat } from '../../common/verdicts/scene-evidence.ts';
+import { searchSummary } from '../../common/verdicts/search-summary.ts';
 import { language } from '../arguments/language-and-usage-error.ts';
 import { coverageLines } from './code-coverage.ts';
 import type { Result } from './collect-results.ts';

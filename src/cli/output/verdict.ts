@@ -1,8 +1,8 @@
 /** The parts of a verdict that `run`, `break` and `check` print. */
 
-import { diagnosisLines } from '../../common/protocol/diagnosis.ts';
-import { detailLines, headlineOf, type VerdictText } from '../../common/protocol/headline.ts';
 import type { Verdict } from '../../common/protocol/history.ts';
+import { diagnosisLines } from '../../common/verdicts/diagnosis.ts';
+import { detailLines, headlineOf, type VerdictText } from '../../common/verdicts/headline.ts';
 import type { CheckResult } from '../../engine/checkers/core/check-result.ts';
 import { language } from '../arguments/language-and-usage-error.ts';
 import type { TestCase } from './junit-xml.ts';

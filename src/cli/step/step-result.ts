@@ -1,11 +1,11 @@
 /** Formats a position in step mode: the moves so far, and then the verdict or the possible moves. */
 import { basename } from 'node:path';
-import { headlineOf } from '../../common/protocol/headline.ts';
 import type { Verdict } from '../../common/protocol/history.ts';
 import type { ActorState, NextStep, StepState } from '../../common/protocol/step/step-state.ts';
-import { text } from '../../common/protocol/text.ts';
 import { processRedactor } from '../../common/redaction/process-secrets.ts';
 import { isStatement } from '../../common/sql/analyze.ts';
+import { text } from '../../common/text/text.ts';
+import { headlineOf } from '../../common/verdicts/headline.ts';
 import { language } from '../arguments/language-and-usage-error.ts';
 import type { Result } from '../output/collect-results.ts';
 import { indented, verbatim } from '../output/output.ts';

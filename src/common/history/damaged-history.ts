@@ -1,6 +1,6 @@
-import { HumanError } from '../protocol/errors.ts';
-import type { Text } from '../protocol/text.ts';
-import { text } from '../protocol/text.ts';
+import { HumanError } from '../text/errors.ts';
+import type { Text } from '../text/text.ts';
+import { text } from '../text/text.ts';
 
 /** An error in a history file, with its position and a description of what was expected. */
 export class DamagedHistory extends HumanError {

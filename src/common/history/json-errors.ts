@@ -1,7 +1,7 @@
 /** Describes and locates JSON syntax errors and schema violations. */
 import type * as v from 'valibot';
 import { excessNestingAt, nestedTooDeeply } from '../platform/files/size-limits.ts';
-import { joinTexts, type Text, text } from '../protocol/text.ts';
+import { joinTexts, type Text, text } from '../text/text.ts';
 import { offsetOf, syntaxErrorOffset } from './json-position.ts';
 
 export interface JsonError {

@@ -1,12 +1,12 @@
 /** Validates each line of a history against the schema, then checks that it is consistent with the preceding lines. */
 import * as v from 'valibot';
 import { maxHistoryLines, tooManyLines } from '../platform/files/size-limits.ts';
-import { HumanError } from '../protocol/errors.ts';
 import type { HistoryEvent, RunHeader } from '../protocol/history.ts';
 import { historyEvent, runHeader } from '../protocol/history.ts';
-import type { Text } from '../protocol/text.ts';
-import { text } from '../protocol/text.ts';
 import { SourcePaths } from '../redaction/source-paths.ts';
+import { HumanError } from '../text/errors.ts';
+import type { Text } from '../text/text.ts';
+import { text } from '../text/text.ts';
 import { DamagedHistory } from './damaged-history.ts';
 import { parseJson, schemaError } from './json-errors.ts';
 import type { JsonPath } from './json-position.ts';

@@ -1,10 +1,10 @@
 import { setImmediate } from 'node:timers/promises';
 import { maxBytes, mebibyte } from '../platform/files/size-limits.ts';
 import { encodingOf } from '../platform/files/text-encoding.ts';
-import { HumanError } from '../protocol/errors.ts';
 import type { History } from '../protocol/history.ts';
 import { sharedIds } from '../protocol/shared-run.ts';
-import { text } from '../protocol/text.ts';
+import { HumanError } from '../text/errors.ts';
+import { text } from '../text/text.ts';
 import { DamagedHistory } from './damaged-history.ts';
 import { streamHistoryOrPage } from './detect-format.ts';
 import { type DataElement, dataElement, isInspectionPage } from './html-embedding.ts';

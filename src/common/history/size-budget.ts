@@ -4,9 +4,9 @@
  */
 
 import { excessNestingAt, mebibyte, nestedTooDeeply } from '../platform/files/size-limits.ts';
-import { formatDuration } from '../protocol/duration.ts';
 import type { HistoryEvent, Verdict } from '../protocol/history.ts';
-import { type Text, text } from '../protocol/text.ts';
+import { formatDuration } from '../text/duration.ts';
+import { type Text, text } from '../text/text.ts';
 
 /** Maximum stored size of a run, excluding its header and verdict. */
 export const maxRunBytes: number = 32 * mebibyte;

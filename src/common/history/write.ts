@@ -3,10 +3,10 @@ import { writeSync } from 'node:fs';
 import type { FileHandle } from 'node:fs/promises';
 import { mkdir, open } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { HumanError } from '../protocol/errors.ts';
 import type { HistoryEvent, RunHeader } from '../protocol/history.ts';
-import { text } from '../protocol/text.ts';
 import { SourcePaths } from '../redaction/source-paths.ts';
+import { HumanError } from '../text/errors.ts';
+import { text } from '../text/text.ts';
 import { HistoryBudget } from './size-budget.ts';
 
 /** Maximum number of buffered characters. Above this limit, `append` writes synchronously. */

@@ -1,7 +1,7 @@
 /** The parts of the learner's code that a fault search executed, and the text that describes them. */
 import * as v from 'valibot';
+import { type Text, text } from '../text/text.ts';
 import { sourceLine } from './history.ts';
-import { type Text, text } from './text.ts';
 
 const count = v.pipe(v.number(), v.integer(), v.minValue(0));
 const { file, line } = sourceLine.entries;

@@ -7,11 +7,11 @@
  */
 
 import * as v from 'valibot';
+import { faultKinds } from '../faults/faults.ts';
+import { serverErrorCodes } from '../servers/server-errors.ts';
 import { appFinding } from './app/evidence.ts';
 import { diagnosis } from './diagnosis-schema.ts';
-import { faultKinds } from './faults.ts';
 import { runSummary } from './run-summary.ts';
-import { serverErrorCodes } from './server-errors.ts';
 import { callStack, sourceLine } from './source-line.ts';
 import { bilingual } from './text-schema.ts';
 

@@ -1,9 +1,9 @@
 /** The injection points that a search has tested, with the outcome of each fault case. */
 import * as v from 'valibot';
-import { faultCaseIds, faultCases } from './faults.ts';
+import { faultCaseIds, faultCases } from '../faults/faults.ts';
+import { publishedCaseNames } from '../faults/published-faults.ts';
+import { type Text, text } from '../text/text.ts';
 import { sourceLine } from './history.ts';
-import { publishedCaseNames } from './published-faults.ts';
-import { type Text, text } from './text.ts';
 import { bilingual } from './text-schema.ts';
 
 /** An injection point and the outcome of each fault case tested there. */

@@ -1,12 +1,12 @@
 /** Messages that the editor or CLI exchanges with the lab process over Node's IPC channel. */
 
 import * as v from 'valibot';
+import { publishedCaseNames } from '../faults/published-faults.ts';
 import { catalogue } from './catalogue.ts';
 import { projectLanguages } from './exercise-languages.ts';
 import { faultKind } from './history.ts';
 import { cancelRequest, errorReport, requestId as id, response } from './ipc-responses.ts';
 import { result, viewMessage } from './panel-state.ts';
-import { publishedCaseNames } from './published-faults.ts';
 import { searchExtents, searchSeconds } from './search-result.ts';
 import { foundFailure } from './step/found-failure.ts';
 import { moveList } from './step/step-state.ts';

@@ -1,11 +1,11 @@
 import * as v from 'valibot';
-import { HumanError } from './errors.ts';
+import { allKinds, commonKinds, type ServerKind, serverKindInfo } from '../servers/server-kinds.ts';
+import { HumanError } from '../text/errors.ts';
+import { text } from '../text/text.ts';
 import { exerciseLanguageIds } from './exercise-languages.ts';
 import { keyPatterns } from './inspector/controls.ts';
 import { inspectedKinds } from './inspector/records.ts';
 import { searchSeconds } from './search-result.ts';
-import { allKinds, commonKinds, type ServerKind, serverKindInfo } from './server-kinds.ts';
-import { text } from './text.ts';
 
 export const runtimeChoice = v.picklist(['auto', 'containers', 'processes', 'external']);
 export type RuntimeChoice = v.InferOutput<typeof runtimeChoice>;

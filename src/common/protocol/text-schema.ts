@@ -1,6 +1,6 @@
 /** The schema of a `Text`. It has its own file so that text.ts does not depend on valibot. */
 import * as v from 'valibot';
-import { type Text, text } from './text.ts';
+import { type Text, text } from '../text/text.ts';
 
 export const bilingual = v.object({ en: v.string(), 'zh-cn': v.string() });
 

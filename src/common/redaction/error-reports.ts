@@ -1,4 +1,4 @@
-import { type ErrorReport, reportOf } from '../protocol/errors.ts';
+import { type ErrorReport, reportOf } from '../text/errors.ts';
 import { processRedactor } from './process-secrets.ts';
 
 /** Like {@link reportOf}, but redacts the report so that it can be displayed or sent to another process. */

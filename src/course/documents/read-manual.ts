@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join, posix } from 'node:path';
-import type { Language } from '../../common/protocol/text.ts';
+import type { Language } from '../../common/text/text.ts';
 import { isDocument, readDocument, unknownFile } from './read-document.ts';
 
 /**

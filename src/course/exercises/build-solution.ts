@@ -4,7 +4,7 @@ import { projectLayouts } from '../../common/platform/files/exercise-projects.ts
 import { solutionBuildId } from '../../common/platform/files/solution-copies.ts';
 import { labsFolder } from '../../common/platform/package-paths.ts';
 import { exerciseLanguages, type ProjectLanguage } from '../../common/protocol/exercise-languages.ts';
-import type { Text } from '../../common/protocol/text.ts';
+import type { Text } from '../../common/text/text.ts';
 import { buildCached } from '../../engine/toolchains/build.ts';
 import type { Build } from '../../engine/toolchains/builders.ts';
 import type { PythonChoice } from '../../engine/toolchains/find-python.ts';

@@ -2,7 +2,7 @@
  * Selects either the English or the Chinese comments in an exercise. In the source file, each Chinese comment follows
  * the English original and starts with a tag such as `//zh-cn` or `// zh-cn`.
  */
-import type { Language } from '../../common/protocol/text.ts';
+import type { Language } from '../../common/text/text.ts';
 
 /** Returns the pattern that starts a comment in the file's programming language. */
 function markOf(file: string): string {

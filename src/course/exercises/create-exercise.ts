@@ -12,10 +12,10 @@ import {
 import { projectLayouts } from '../../common/platform/files/exercise-projects.ts';
 import { extensionOf } from '../../common/platform/programming-languages.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
-import { errorMessage, HumanError } from '../../common/protocol/errors.ts';
 import { type ExerciseLanguage, exerciseLanguages } from '../../common/protocol/exercise-languages.ts';
-import type { Language } from '../../common/protocol/text.ts';
-import { text } from '../../common/protocol/text.ts';
+import { errorMessage, HumanError } from '../../common/text/errors.ts';
+import type { Language } from '../../common/text/text.ts';
+import { text } from '../../common/text/text.ts';
 import { backUp } from './back-up.ts';
 import { commentsIn } from './comment-language.ts';
 import { refreshTypes } from './install-types.ts';

@@ -6,7 +6,7 @@ import { decodeSource } from '../../common/platform/files/text-encoding.ts';
 import { labsFolder } from '../../common/platform/package-paths.ts';
 import type { ExerciseVariant } from '../../common/protocol/catalogue.ts';
 import { exerciseLanguages, projectLanguages } from '../../common/protocol/exercise-languages.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import { hintCode } from './solution-code.ts';
 
 /**

@@ -2,7 +2,7 @@
 import JSON5 from 'json5';
 import { jsonrepair } from 'jsonrepair';
 import * as v from 'valibot';
-import { type Text, text } from '../../common/protocol/text.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import { type LabProgress, type Progress, progressSchema, untouched } from './progress.ts';
 import { mergeResults } from './revision-results.ts';
 

@@ -1,10 +1,10 @@
 /** Records and looks up the results of each revision of the learner's code. */
-import { fileOfRevision } from '../../common/protocol/exercise-results.ts';
+import { fileOfRevision } from '../../common/course/exercise-results.ts';
 import type { Verdict } from '../../common/protocol/history.ts';
 import type { ExerciseProgress, ExerciseResult } from '../../common/protocol/panel-messages.ts';
-import { isFailure, isUntested } from '../../common/protocol/scene-evidence.ts';
 import { type SearchResult, solvesExercise } from '../../common/protocol/search-result.ts';
 import { isSearchScene, searchSceneId } from '../../common/protocol/search-scenes.ts';
+import { isFailure, isUntested } from '../../common/verdicts/scene-evidence.ts';
 import { byHand, type LabProgress, withPass, withSearchPass, withUntested } from './progress.ts';
 
 type Outcome = ExerciseResult['outcome'];

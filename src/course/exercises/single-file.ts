@@ -7,7 +7,7 @@ import { projectLayouts, projectOf } from '../../common/platform/files/exercise-
 import { withChecksum } from '../../common/platform/files/single-file-starter.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
 import type { ProjectLanguage } from '../../common/protocol/exercise-languages.ts';
-import { type Language, text } from '../../common/protocol/text.ts';
+import { type Language, text } from '../../common/text/text.ts';
 import type { ExerciseSources } from './create-exercise.ts';
 import { type StarterProject, starterProject } from './starter-code.ts';
 import { syntaxes } from './starter-syntax.ts';

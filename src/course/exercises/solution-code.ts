@@ -2,7 +2,7 @@
  * Reads a solution in Go, Java or Python. The lines between the comments `// hint 2` and `// end hint 2` replace the
  * TypeScript example in the guide's second hint.
  */
-import type { Language } from '../../common/protocol/text.ts';
+import type { Language } from '../../common/text/text.ts';
 import { commentsIn } from './comment-language.ts';
 
 const marker = /^\s*(?:\/\/|#) (end )?hint (\d+)$/;

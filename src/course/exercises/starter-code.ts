@@ -6,7 +6,7 @@
 import { extname, join, parse } from 'node:path';
 import { projectLayouts } from '../../common/platform/files/exercise-projects.ts';
 import { languageOfFile, type ProjectLanguage } from '../../common/protocol/exercise-languages.ts';
-import { type Language, text } from '../../common/protocol/text.ts';
+import { type Language, text } from '../../common/text/text.ts';
 import { commentsIn } from './comment-language.ts';
 import { projectManifests } from './project-manifests.ts';
 import { type Fragment, syntaxes } from './starter-syntax.ts';

@@ -5,7 +5,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Language, text } from '../../common/protocol/text.ts';
+import { type Language, text } from '../../common/text/text.ts';
 import { commentsIn } from './comment-language.ts';
 
 const firstComment = /(?:^\/\/.*\n)+/m;

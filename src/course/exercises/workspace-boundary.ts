@@ -1,8 +1,8 @@
 /** Prevents exercise and progress files from being written outside the workspace through symbolic links. */
 import { lstat, realpath } from 'node:fs/promises';
 import { dirname, isAbsolute, relative, sep } from 'node:path';
-import { HumanError } from '../../common/protocol/errors.ts';
-import { text } from '../../common/protocol/text.ts';
+import { HumanError } from '../../common/text/errors.ts';
+import { text } from '../../common/text/text.ts';
 
 /**
  * Checks that a path, which need not exist yet, is inside a folder after all symbolic links are resolved.

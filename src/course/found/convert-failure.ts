@@ -1,13 +1,14 @@
 /** Turns a failure of the fault search into moves. Only moves that have produced the same violation are returned. */
+
+import { type FaultKind, faults, sourceOf } from '../../common/faults/faults.ts';
 import { readHistory } from '../../common/history/read.ts';
-import { HumanError } from '../../common/protocol/errors.ts';
-import { type FaultKind, faults, sourceOf } from '../../common/protocol/faults.ts';
 import type { History, Verdict } from '../../common/protocol/history.ts';
 import { isSearchScene } from '../../common/protocol/search-scenes.ts';
 import type { FoundFailure } from '../../common/protocol/step/found-failure.ts';
 import { maxMoves, parseMove } from '../../common/protocol/step/moves.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
 import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
+import { HumanError } from '../../common/text/errors.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import { isMentioned } from '../../engine/diagnosis/evidence.ts';
 import { namesOf } from '../../engine/processes/process-spec.ts';
 import { shrink } from '../../engine/search/shrink.ts';

@@ -1,8 +1,8 @@
 /** Reduces a failing history to the requests, commands and faults that moves can express. Pauses become their order. */
 import { isDeepStrictEqual } from 'node:util';
-import { effectOf, isBlockingCommand } from '../../common/protocol/command-classification.ts';
 import type { FoundRequest } from '../../common/protocol/step/found-failure.ts';
 import type { MoveKind } from '../../common/protocol/step/moves.ts';
+import { effectOf, isBlockingCommand } from '../../common/run-model/command-classification.ts';
 import type { RunOperation } from '../../common/run-model/model-types.ts';
 import { endOf, isCall, wasRefused } from '../../common/run-model/operations.ts';
 import type { RunModel } from '../../common/run-model/run-model.ts';

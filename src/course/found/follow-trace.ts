@@ -1,6 +1,6 @@
 /** Chooses the moves that repeat a trace, one position at a time. */
 import { isDeepStrictEqual } from 'node:util';
-import { sourceOf } from '../../common/protocol/faults.ts';
+import { sourceOf } from '../../common/faults/faults.ts';
 import { maxMoves } from '../../common/protocol/step/moves.ts';
 import type { RunOperation } from '../../common/run-model/model-types.ts';
 import { analyzeCommand, isStatement } from '../../common/sql/analyze.ts';

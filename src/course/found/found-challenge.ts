@@ -1,11 +1,11 @@
 /** Builds the challenge `found` from a lab's fault search and the requests of a failing run. */
 import { solutionClient } from '../../common/protocol/client-ids.ts';
-import { HumanError } from '../../common/protocol/errors.ts';
-import { kindOf } from '../../common/protocol/failure-kinds.ts';
 import type { HistoryEvent } from '../../common/protocol/history.ts';
 import { type FoundFailure, foundChallengeText } from '../../common/protocol/step/found-failure.ts';
 import { foundChallengeId } from '../../common/protocol/step/moves.ts';
-import { text } from '../../common/protocol/text.ts';
+import { HumanError } from '../../common/text/errors.ts';
+import { text } from '../../common/text/text.ts';
+import { kindOf } from '../../common/verdicts/failure-kinds.ts';
 import { type CheckResult, inconclusive } from '../../engine/checkers/core/check-result.ts';
 import type { Stage } from '../../engine/stage/stage.ts';
 import type { Actor } from '../../engine/step/step-workload.ts';

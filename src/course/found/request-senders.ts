@@ -2,9 +2,9 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import type { FoundRequest } from '../../common/protocol/step/found-failure.ts';
-import { text } from '../../common/protocol/text.ts';
 import { endOf } from '../../common/run-model/operations.ts';
 import { runModelOf } from '../../common/run-model/run-model.ts';
+import { text } from '../../common/text/text.ts';
 import { finishes } from '../../engine/search/workload/blocking.ts';
 import type { Driver, RunContext, Workload } from '../../engine/search/workload/workload.ts';
 import { type RunSetup, WorkloadRun } from '../../engine/search/workload/workload-run.ts';

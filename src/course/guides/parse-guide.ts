@@ -1,9 +1,9 @@
 import { join } from 'node:path';
 import { readUserFile } from '../../common/platform/files/size-limits.ts';
 import { decodeText } from '../../common/platform/files/text-encoding.ts';
-import { HumanError } from '../../common/protocol/errors.ts';
-import type { Language } from '../../common/protocol/text.ts';
-import { text } from '../../common/protocol/text.ts';
+import { HumanError } from '../../common/text/errors.ts';
+import type { Language } from '../../common/text/text.ts';
+import { text } from '../../common/text/text.ts';
 
 export interface Guide {
   readonly title: string;

@@ -1,10 +1,10 @@
 /** The format of a built-in lab's `lesson.json`. See "Writing a lesson" in docs/internals/extending.md. */
 import * as v from 'valibot';
-import { HumanError } from '../../common/protocol/errors.ts';
 import { exerciseLanguageIds } from '../../common/protocol/exercise-languages.ts';
 import { labLesson, sceneLesson } from '../../common/protocol/lab-lesson.ts';
-import { text } from '../../common/protocol/text.ts';
 import { bilingual } from '../../common/protocol/text-schema.ts';
+import { HumanError } from '../../common/text/errors.ts';
+import { text } from '../../common/text/text.ts';
 
 /** See `excerptOf`. */
 const excerpt = v.pipe(v.array(v.string()), v.minLength(1), v.maxLength(3));

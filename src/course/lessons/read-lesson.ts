@@ -9,7 +9,7 @@ import {
   exerciseLanguages,
 } from '../../common/protocol/exercise-languages.ts';
 import type { FixDiff, Hunk, LabLesson, SceneLesson } from '../../common/protocol/lab-lesson.ts';
-import type { Language } from '../../common/protocol/text.ts';
+import type { Language } from '../../common/text/text.ts';
 import { documentPath, readDocument } from '../documents/read-document.ts';
 import type { Lab } from '../lab.ts';
 import { findById } from '../lookup.ts';

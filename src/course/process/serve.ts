@@ -1,21 +1,21 @@
 /** Serves a lab session over Node's IPC channel. When the channel closes, stops everything that the session started. */
 
 import { homedir } from 'node:os';
+import { libraries } from '../../common/course/library-list.ts';
 import { bypassProxyForLoopback, setEditorProxy } from '../../common/platform/downloads/http-proxy.ts';
 import { withResolvedPaths } from '../../common/platform/files/user-path.ts';
 import { type Handlers, sendToHost, serveRequests } from '../../common/platform/processes/ipc-server.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
-import { errorOf } from '../../common/protocol/errors.ts';
 import {
   type LabProcessMessage,
   type Request,
   request,
   type WorkspaceLabs,
 } from '../../common/protocol/lab-process-messages.ts';
-import { libraries } from '../../common/protocol/library-list.ts';
 import { parseSettings, type Settings } from '../../common/protocol/settings.ts';
-import type { Text } from '../../common/protocol/text.ts';
 import { registerPasswordsIn } from '../../common/redaction/process-secrets.ts';
+import { errorOf } from '../../common/text/errors.ts';
+import type { Text } from '../../common/text/text.ts';
 import { newSeed } from '../../engine/search/random.ts';
 import { buildLibraryClient } from '../../engine/toolchains/build.ts';
 import type { PythonChoice } from '../../engine/toolchains/find-python.ts';

@@ -4,13 +4,13 @@
  */
 import { rm } from 'node:fs/promises';
 import type { SceneInfo } from '../../common/protocol/catalogue.ts';
-import { HumanError } from '../../common/protocol/errors.ts';
-import { headlineOf } from '../../common/protocol/headline.ts';
-import { isFailure } from '../../common/protocol/scene-evidence.ts';
 import type { SearchResult } from '../../common/protocol/search-result.ts';
 import { searchSceneId } from '../../common/protocol/search-scenes.ts';
-import { failureSceneInfo } from '../../common/protocol/search-summary.ts';
-import { text } from '../../common/protocol/text.ts';
+import { HumanError } from '../../common/text/errors.ts';
+import { text } from '../../common/text/text.ts';
+import { headlineOf } from '../../common/verdicts/headline.ts';
+import { isFailure } from '../../common/verdicts/scene-evidence.ts';
+import { failureSceneInfo } from '../../common/verdicts/search-summary.ts';
 import type { ObservedRun } from '../../engine/diagnosis/passing-runs.ts';
 import { namesOf } from '../../engine/processes/process-spec.ts';
 import type { PlanRunner } from '../../engine/run/plan-runner.ts';

@@ -4,9 +4,9 @@
  */
 
 import { sameServers } from '../../common/platform/server-settings.ts';
-import { HumanError } from '../../common/protocol/errors.ts';
 import { parseSettings, type Settings } from '../../common/protocol/settings.ts';
-import { text } from '../../common/protocol/text.ts';
+import { HumanError } from '../../common/text/errors.ts';
+import { text } from '../../common/text/text.ts';
 import { PlanRunner } from '../../engine/run/plan-runner.ts';
 import { resetServer } from '../../engine/servers/reset-server.ts';
 import type { ServerSet, ServerSetOptions } from '../../engine/servers/server-set.ts';

@@ -2,18 +2,18 @@
  * A lab session, as used by the editor and the CLI. It manages the open lab, its runs and searches, and the view state.
  */
 
+import type { FaultKind } from '../../common/faults/faults.ts';
+import type { PublishedCaseName } from '../../common/faults/published-faults.ts';
 import type { LabInfo, SceneInfo } from '../../common/protocol/catalogue.ts';
-import { HumanError } from '../../common/protocol/errors.ts';
-import type { FaultKind } from '../../common/protocol/faults.ts';
 import type { ProgressCount } from '../../common/protocol/ipc-responses.ts';
 import type { View, ViewMessage } from '../../common/protocol/panel-state.ts';
-import type { PublishedCaseName } from '../../common/protocol/published-faults.ts';
 import type { SearchResult } from '../../common/protocol/search-result.ts';
-import { faultCaseSceneInfo } from '../../common/protocol/search-summary.ts';
-import { fallbackNotices } from '../../common/protocol/server-kinds.ts';
 import { parseSettings } from '../../common/protocol/settings.ts';
 import type { StepState } from '../../common/protocol/step/step-state.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
+import { fallbackNotices } from '../../common/servers/server-kinds.ts';
+import { HumanError } from '../../common/text/errors.ts';
+import { type Text, text } from '../../common/text/text.ts';
+import { faultCaseSceneInfo } from '../../common/verdicts/search-summary.ts';
 import { namesOf } from '../../engine/processes/process-spec.ts';
 import type { RunRequest } from '../../engine/run/run.ts';
 import { describeSchedule } from '../../engine/search/descriptions.ts';

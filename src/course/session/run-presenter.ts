@@ -1,12 +1,12 @@
 /** Displays runs in the panel and saves their histories. Supports both live runs and completed background runs. */
 
 import { rm } from 'node:fs/promises';
+import type { FaultKind } from '../../common/faults/faults.ts';
 import { newHistoryFile } from '../../common/history/history-folder.ts';
 import { HistoryWriter } from '../../common/history/write.ts';
-import type { FaultKind } from '../../common/protocol/faults.ts';
 import type { HistoryEvent, LogLine, Verdict } from '../../common/protocol/history.ts';
 import type { View } from '../../common/protocol/panel-state.ts';
-import { isFailure, isUntested } from '../../common/protocol/scene-evidence.ts';
+import { isFailure, isUntested } from '../../common/verdicts/scene-evidence.ts';
 import type { RunResult } from '../../engine/run/plan-runner.ts';
 import { Run, type RunOptions, type RunRequest } from '../../engine/run/run.ts';
 import type { RunTiming } from '../../engine/scheduling/run-scheduler.ts';

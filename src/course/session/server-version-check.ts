@@ -1,10 +1,10 @@
 /** Checks that the running servers are recent enough for a lab. */
 
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
-import { HumanError } from '../../common/protocol/errors.ts';
-import type { ServerKind } from '../../common/protocol/server-kinds.ts';
 import type { RuntimeKind } from '../../common/protocol/settings.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
+import type { ServerKind } from '../../common/servers/server-kinds.ts';
+import { HumanError } from '../../common/text/errors.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import type { ServerSet } from '../../engine/servers/server-set.ts';
 import { isOlder } from '../../servers/core/versions.ts';
 import { servers } from '../../servers/registry.ts';

@@ -2,8 +2,8 @@
 import { createHash } from 'node:crypto';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { errorMessage, HumanError } from '../../common/protocol/errors.ts';
-import { type Language, type Text, text } from '../../common/protocol/text.ts';
+import { errorMessage, HumanError } from '../../common/text/errors.ts';
+import { type Language, type Text, text } from '../../common/text/text.ts';
 import { escapeHtml } from './escape-html.ts';
 
 export interface PageParts {

@@ -1,16 +1,16 @@
 /** Exports a run as a single HTML file that opens offline, without Distributed Lab installed. */
 
 import { relative } from 'node:path';
+import { clientFile, languageOfRun } from '../../common/course/client-choices.ts';
+import { withSceneOf } from '../../common/course/generated-scenes.ts';
 import { historyElement, jsonInPage } from '../../common/history/html-embedding.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
-import { clientFile, languageOfRun } from '../../common/protocol/client-choices.ts';
 import { mine } from '../../common/protocol/client-ids.ts';
-import { withSceneOf } from '../../common/protocol/generated-scenes.ts';
-import { headlineOf } from '../../common/protocol/headline.ts';
 import type { History } from '../../common/protocol/history.ts';
 import { sharedIds } from '../../common/protocol/shared-run.ts';
 import type { StepState } from '../../common/protocol/step/step-state.ts';
-import type { Language } from '../../common/protocol/text.ts';
+import type { Language } from '../../common/text/text.ts';
+import { headlineOf } from '../../common/verdicts/headline.ts';
 import { offlinePage, writePage } from './offline-page.ts';
 import { type MaskableWords, redactRun, type WholeRun } from './redact-run.ts';
 import { filesNamed, readFiles, type SourceLocations } from './source-files.ts';

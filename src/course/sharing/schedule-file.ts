@@ -6,10 +6,10 @@ import { type JsonError, parseJson, schemaError } from '../../common/history/jso
 import { positionOf, repeatedKeys } from '../../common/history/json-position.ts';
 import { fileTooLarge, maxBytes } from '../../common/platform/files/size-limits.ts';
 import { decodeSource, decodeText } from '../../common/platform/files/text-encoding.ts';
-import { errorMessage, HumanError } from '../../common/protocol/errors.ts';
 import { maxMoves, moveKinds } from '../../common/protocol/step/moves.ts';
 import { type SavedSchedule, savedSchedule, scheduleOf } from '../../common/protocol/step/schedule.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
+import { errorMessage, HumanError } from '../../common/text/errors.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import { readShared } from './read-run-page.ts';
 
 /**

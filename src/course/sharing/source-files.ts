@@ -5,11 +5,11 @@ import { isAbsolute } from 'node:path';
 import { readUserFile } from '../../common/platform/files/size-limits.ts';
 import { decodeSource } from '../../common/platform/files/text-encoding.ts';
 import { isReadable } from '../../common/platform/programming-languages.ts';
-import type { CallSite } from '../../common/protocol/call-stack.ts';
 import type { History } from '../../common/protocol/history.ts';
 import type { SharedFile } from '../../common/protocol/shared-run.ts';
 import type { Position } from '../../common/protocol/step/step-state.ts';
-import { text } from '../../common/protocol/text.ts';
+import { text } from '../../common/text/text.ts';
+import type { CallSite } from '../../common/verdicts/call-stack.ts';
 import { documentPath, readDocument } from '../documents/read-document.ts';
 
 /** The locations to search for source files. */

@@ -10,7 +10,7 @@ import type {
   TransactionRecord,
 } from '../../common/protocol/inspector/records.ts';
 import { changeOf, type RecordChange } from '../../common/protocol/inspector/state.ts';
-import { protocolOf } from '../../common/protocol/server-kinds.ts';
+import { protocolOf } from '../../common/servers/server-kinds.ts';
 import { isStatement } from '../../common/sql/analyze.ts';
 import { withoutLiterals } from '../../common/sql/tokens.ts';
 

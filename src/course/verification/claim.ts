@@ -1,7 +1,8 @@
 /** Defines the properties ("claims") that are checked when a lab is verified. */
-import { HumanError } from '../../common/protocol/errors.ts';
+
 import type { Verdict } from '../../common/protocol/history.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
+import { HumanError } from '../../common/text/errors.ts';
+import { type Text, text } from '../../common/text/text.ts';
 
 export const claims = [
   'readable',

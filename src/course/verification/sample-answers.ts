@@ -9,8 +9,8 @@ import { applyPatch } from 'diff';
 import { readUserFileSync } from '../../common/platform/files/size-limits.ts';
 import { decodeText } from '../../common/platform/files/text-encoding.ts';
 import { labFixturesFolder, labsFolder } from '../../common/platform/package-paths.ts';
-import { HumanError } from '../../common/protocol/errors.ts';
-import { text } from '../../common/protocol/text.ts';
+import { HumanError } from '../../common/text/errors.ts';
+import { text } from '../../common/text/text.ts';
 import type { Lab } from '../lab.ts';
 
 export interface Answer {

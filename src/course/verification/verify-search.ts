@@ -2,9 +2,9 @@
 import { resolve } from 'node:path';
 import { labsFolder } from '../../common/platform/package-paths.ts';
 import { mine } from '../../common/protocol/client-ids.ts';
-import { headlineOf } from '../../common/protocol/headline.ts';
 import { hasInconclusiveRuns, isComplete, type SearchResult } from '../../common/protocol/search-result.ts';
-import { searchSummary } from '../../common/protocol/search-summary.ts';
+import { headlineOf } from '../../common/verdicts/headline.ts';
+import { searchSummary } from '../../common/verdicts/search-summary.ts';
 import type { Lab } from '../lab.ts';
 import type { CodeChoice } from '../session/choices.ts';
 import { type Claim, refuteIfPatchFails } from './claim.ts';

@@ -3,10 +3,10 @@
  * must be valid for its target.
  */
 
+import { type FaultKind, faultKinds, faults } from '../../common/faults/faults.ts';
 import type { JsonPath } from '../../common/history/json-position.ts';
-import { type FaultKind, faultKinds, faults } from '../../common/protocol/faults.ts';
-import type { Text } from '../../common/protocol/text.ts';
-import { text } from '../../common/protocol/text.ts';
+import type { Text } from '../../common/text/text.ts';
+import { text } from '../../common/text/text.ts';
 import type { LabFile, SceneData, SceneStep } from './schema.ts';
 
 export interface Inconsistency {

@@ -2,9 +2,9 @@
 import { readdir, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
-import { reportOf } from '../../common/protocol/errors.ts';
 import type { InvalidLab } from '../../common/protocol/lab-process-messages.ts';
-import { text } from '../../common/protocol/text.ts';
+import { reportOf } from '../../common/text/errors.ts';
+import { text } from '../../common/text/text.ts';
 import { LabFileError } from './lab-file-error.ts';
 import { labFileName, type ReadLab, readLab } from './read.ts';
 

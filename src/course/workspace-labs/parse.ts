@@ -2,7 +2,7 @@
 import * as v from 'valibot';
 import { type JsonError, parseJson, schemaError } from '../../common/history/json-errors.ts';
 import { offsetOf, positionOf } from '../../common/history/json-position.ts';
-import { text } from '../../common/protocol/text.ts';
+import { text } from '../../common/text/text.ts';
 import { inconsistency } from './consistency.ts';
 import { LabFileError } from './lab-file-error.ts';
 import { type LabFile, labFile, stepKeywords } from './schema.ts';

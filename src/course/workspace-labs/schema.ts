@@ -4,8 +4,8 @@
 import * as v from 'valibot';
 import { track } from '../../common/protocol/catalogue.ts';
 import { faultKind } from '../../common/protocol/history.ts';
-import { commonKinds } from '../../common/protocol/server-kinds.ts';
 import { about } from '../../common/protocol/text-schema.ts';
+import { commonKinds } from '../../common/servers/server-kinds.ts';
 
 const milliseconds = v.pipe(v.number(), v.integer(), v.minValue(1), about('Milliseconds.', '毫秒。'));
 const name = v.pipe(v.string(), v.nonEmpty());

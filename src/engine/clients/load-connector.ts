@@ -1,7 +1,7 @@
 /** Loads each server type's connector on demand. Drivers are slow to load, and most clients need only one driver. */
 
 import type { ClientLink } from '../../common/protocol/client-messages.ts';
-import { protocolOf } from '../../common/protocol/server-kinds.ts';
+import { protocolOf } from '../../common/servers/server-kinds.ts';
 import type { Tracer } from '../../servers/instrumentation/tracer.ts';
 import type { WireProtocol } from '../../servers/instrumentation/wire/wire-protocol.ts';
 

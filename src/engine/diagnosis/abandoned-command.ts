@@ -1,7 +1,8 @@
 /** Describes what the code did instead of retrying a failed command until it succeeded. */
-import { type Text, text } from '../../common/protocol/text.ts';
+
 import type { Interval } from '../../common/run-model/fault-intervals.ts';
 import { endOf, isCall } from '../../common/run-model/operations.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import { formatTimes } from '../checkers/core/message-formatting.ts';
 import { type Evidence, linkFaults, type Reaction, wasKilled } from './evidence.ts';
 import { activityText, commandText, exchangeText, listOf, phrase, quote, sentences } from './phrases.ts';

@@ -1,12 +1,12 @@
 /** Describes the faults that a history records. */
 
-import { formatDuration } from '../../common/protocol/duration.ts';
-import { faultBehavior } from '../../common/protocol/faults.ts';
-import { serverName } from '../../common/protocol/server-kinds.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
+import { faultBehavior } from '../../common/faults/faults.ts';
 import type { FaultInterval } from '../../common/run-model/model-types.ts';
 import type { RunModel } from '../../common/run-model/run-model.ts';
 import { clientsOf } from '../../common/run-model/run-queries.ts';
+import { serverName } from '../../common/servers/server-kinds.ts';
+import { formatDuration } from '../../common/text/duration.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import { formatTimes } from '../checkers/core/message-formatting.ts';
 import { phrase, quote, sentences } from './phrases.ts';
 import { nameOf } from './trace.ts';

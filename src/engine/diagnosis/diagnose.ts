@@ -1,8 +1,9 @@
 /** Explains a failing run in terms of the code under test: the fault, the code's reaction and the line to change. */
-import type { VerdictDiagnosis } from '../../common/protocol/diagnosis.ts';
+
 import type { SourceLine } from '../../common/protocol/history.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
 import { endOf } from '../../common/run-model/operations.ts';
+import { type Text, text } from '../../common/text/text.ts';
+import type { VerdictDiagnosis } from '../../common/verdicts/diagnosis.ts';
 import { describeFaults } from './describe-faults.ts';
 import { errorReaction } from './error-reaction.ts';
 import {

@@ -1,10 +1,10 @@
 /** Describes what the code did after a fault made one of its commands fail. */
 
-import { type Text, text } from '../../common/protocol/text.ts';
 import type { Interval } from '../../common/run-model/fault-intervals.ts';
 import type { Change } from '../../common/run-model/model-types.ts';
 import { endOf, observerLag, succeeded } from '../../common/run-model/operations.ts';
 import { writtenAt } from '../../common/run-model/row-changes.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import { abandoned, type ErrorHandling } from './abandoned-command.ts';
 import { type Evidence, linkFaults, type Reaction, wasKilled } from './evidence.ts';
 import { activityText, exchangeText, phrase, quote, responseText, sentences, taskText } from './phrases.ts';

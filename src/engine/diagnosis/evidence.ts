@@ -1,10 +1,10 @@
 /** Collects the facts about a failing run that concern the code under test. */
 import { isAbsolute } from 'node:path';
 import type { Fault, SourceLine } from '../../common/protocol/history.ts';
-import type { Text } from '../../common/protocol/text.ts';
 import type { FaultInterval } from '../../common/run-model/model-types.ts';
 import { endOf, isCall, succeeded } from '../../common/run-model/operations.ts';
 import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
+import type { Text } from '../../common/text/text.ts';
 import type { ObservedRun } from './passing-runs.ts';
 import { SourceIndex } from './source-index.ts';
 import { type Command, type CommandShape, labeledTasks, type Task } from './trace.ts';

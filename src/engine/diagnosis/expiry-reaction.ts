@@ -3,10 +3,10 @@
  * history records the state of only the keys that the lab watches.
  */
 import { hasTrait } from '../../common/commands/traits.ts';
-import { formatDuration } from '../../common/protocol/duration.ts';
 import type { SourceLine } from '../../common/protocol/history.ts';
-import { text } from '../../common/protocol/text.ts';
 import { argumentsOf } from '../../common/run-model/json-rows.ts';
+import { formatDuration } from '../../common/text/duration.ts';
+import { text } from '../../common/text/text.ts';
 import type { Evidence, Reaction } from './evidence.ts';
 import { commandText, exchangeText, phrase, quote, sentences, taskText } from './phrases.ts';
 import type { Command } from './trace.ts';

@@ -1,9 +1,9 @@
 /** Finds mistakes in how a lock client deletes Redis keys. */
 
 import { hasTrait, isWritingScript } from '../../common/commands/traits.ts';
-import { isZnodeCommand } from '../../common/protocol/command-classification.ts';
-import { text } from '../../common/protocol/text.ts';
+import { isZnodeCommand } from '../../common/run-model/command-classification.ts';
 import { endOf, observerLag } from '../../common/run-model/operations.ts';
+import { text } from '../../common/text/text.ts';
 import { type Evidence, mistakeAt, type Reaction } from './evidence.ts';
 import { commandText, phrase, quote, sentences, taskText } from './phrases.ts';
 

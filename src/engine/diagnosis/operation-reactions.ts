@@ -1,9 +1,10 @@
 /** Describes an operation that never finished, handled a duplicate request, or was cited by the checker. */
-import { formatDuration } from '../../common/protocol/duration.ts';
-import { text } from '../../common/protocol/text.ts';
+
 import { endOf, succeeded } from '../../common/run-model/operations.ts';
 import type { RunModel } from '../../common/run-model/run-model.ts';
 import { endsTransaction } from '../../common/sql/predicates.ts';
+import { formatDuration } from '../../common/text/duration.ts';
+import { text } from '../../common/text/text.ts';
 import { type Evidence, isActor, isMentioned, linkFaults, mistakeAt, type Reaction } from './evidence.ts';
 import {
   activityText,

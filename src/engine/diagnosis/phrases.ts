@@ -1,8 +1,8 @@
 /** The building blocks of a diagnosis in both languages. */
 
-import { type Text, text } from '../../common/protocol/text.ts';
 import { rowCountOf } from '../../common/run-model/sql-commands.ts';
 import { countsRows } from '../../common/sql/predicates.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import { formatCount, joinSentences } from '../checkers/core/message-formatting.ts';
 import { isConnectionError } from '../processes/error-advice.ts';
 import { type Command, type CommandShape, isBoundary, isQuery, type Task } from './trace.ts';

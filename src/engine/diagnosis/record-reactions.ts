@@ -1,7 +1,8 @@
 /** Finds out why a row that guards against duplicate or late requests did not stop one. */
-import { text } from '../../common/protocol/text.ts';
+
 import { endOf } from '../../common/run-model/operations.ts';
 import type { RunModel } from '../../common/run-model/run-model.ts';
+import { text } from '../../common/text/text.ts';
 import { type Evidence, isMentioned, mentionedIds, mistakeAt, type Reaction } from './evidence.ts';
 import { commandText, exchangeText, phrase, quote, taskText } from './phrases.ts';
 import { type Command, isChange, isSameData, isSameRequest, parametersOf, transactionAround } from './trace.ts';

@@ -1,7 +1,7 @@
 /** Traces a failure back to the earlier operation that produced the state it relied on. */
-import { isZnodeCommand } from '../../common/protocol/command-classification.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
+import { isZnodeCommand } from '../../common/run-model/command-classification.ts';
 import { endOf } from '../../common/run-model/operations.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import type { Evidence, Reaction } from './evidence.ts';
 import { commandText, exchangeText, phrase, responseText, resultText, sentences, taskText } from './phrases.ts';
 import {

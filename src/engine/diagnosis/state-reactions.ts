@@ -1,8 +1,8 @@
 /** Finds mistakes that put the wrong state in place before the command that did the damage. */
 
-import { text } from '../../common/protocol/text.ts';
 import { endOf } from '../../common/run-model/operations.ts';
 import { changesOf } from '../../common/run-model/row-changes.ts';
+import { text } from '../../common/text/text.ts';
 import { type Evidence, isMentioned, mentionedIds, mistakeAt, type Reaction } from './evidence.ts';
 import { commandText, phrase, quote, taskText } from './phrases.ts';
 import { isChange, isQuery, isSameData, rowIdsOf, type Task } from './trace.ts';

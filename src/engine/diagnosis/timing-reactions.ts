@@ -1,6 +1,7 @@
 /** Describes what the code did around a crash, a pause or a race. */
-import type { Text } from '../../common/protocol/text.ts';
+
 import { endOf } from '../../common/run-model/operations.ts';
+import type { Text } from '../../common/text/text.ts';
 import { isTrigger } from './describe-faults.ts';
 import { type Evidence, isMentioned, isUnrelated, type Reaction, wasKilled } from './evidence.ts';
 import {

@@ -1,8 +1,8 @@
 /** Labels the run model's commands for a diagnosis, and classifies their responses. */
 
 import { commandRole, hasTrait } from '../../common/commands/traits.ts';
-import { effectOf } from '../../common/protocol/command-classification.ts';
 import type { Completion, Invoke, SourceLine } from '../../common/protocol/history.ts';
+import { effectOf } from '../../common/run-model/command-classification.ts';
 import { argumentsOf } from '../../common/run-model/json-rows.ts';
 import type { Operation, RunOperation } from '../../common/run-model/model-types.ts';
 import { endOf, wasRefused } from '../../common/run-model/operations.ts';

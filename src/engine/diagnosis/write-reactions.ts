@@ -1,9 +1,9 @@
 /** Finds operations that committed or reported success although their work was not done. */
 
-import { text } from '../../common/protocol/text.ts';
 import { endOf, succeeded } from '../../common/run-model/operations.ts';
 import { lastStates } from '../../common/run-model/row-changes.ts';
 import { commitsOf } from '../../common/run-model/sql-transactions.ts';
+import { text } from '../../common/text/text.ts';
 import { type Evidence, isMentioned, mentionedIds, mistakeAt, type Reaction } from './evidence.ts';
 import { commandText, exchangeText, phrase, quote, resultText, taskText } from './phrases.ts';
 import {

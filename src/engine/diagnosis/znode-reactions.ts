@@ -1,7 +1,8 @@
 /** Finds mistakes in how a lock client handles ephemeral znodes. */
-import { isZnodeCommand } from '../../common/protocol/command-classification.ts';
+
 import type { ServerState } from '../../common/protocol/history.ts';
-import { text } from '../../common/protocol/text.ts';
+import { isZnodeCommand } from '../../common/run-model/command-classification.ts';
+import { text } from '../../common/text/text.ts';
 import { type Evidence, mistakeAt, type Reaction } from './evidence.ts';
 import { commandText, phrase, taskText } from './phrases.ts';
 import { hasFailed } from './trace.ts';

@@ -1,10 +1,10 @@
 /** Tracks a run's active faults, records them in the history and heals them when the run ends. */
 
-import { HumanError } from '../../common/protocol/errors.ts';
-import { type FaultKind, faults } from '../../common/protocol/faults.ts';
+import { type FaultKind, faults } from '../../common/faults/faults.ts';
 import type { Fault } from '../../common/protocol/history.ts';
-import type { Rejection } from '../../common/protocol/server-errors.ts';
-import { text } from '../../common/protocol/text.ts';
+import type { Rejection } from '../../common/servers/server-errors.ts';
+import { HumanError } from '../../common/text/errors.ts';
+import { text } from '../../common/text/text.ts';
 import { ErrorInjector } from '../../servers/core/error-injector.ts';
 import type { Link } from '../../servers/network/link.ts';
 import type { Recorder } from '../recording/recorder.ts';

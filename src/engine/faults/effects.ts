@@ -3,9 +3,9 @@
  * implementation.
  */
 
-import type { TargetKind } from '../../common/protocol/fault-definition.ts';
-import { clockSkewMinutes, linkDelay } from '../../common/protocol/fault-table.ts';
-import { appliesTo, type FaultKind, type FaultOn } from '../../common/protocol/faults.ts';
+import type { TargetKind } from '../../common/faults/fault-definition.ts';
+import { clockSkewMinutes, linkDelay } from '../../common/faults/fault-table.ts';
+import { appliesTo, type FaultKind, type FaultOn } from '../../common/faults/faults.ts';
 import type { Link } from '../../servers/network/link.ts';
 import type { ServerNode } from '../../servers/runtimes/runtime.ts';
 import type { ClientProcess } from '../processes/client-process.ts';

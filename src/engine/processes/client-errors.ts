@@ -1,9 +1,10 @@
 /** Error messages for client failures other than invariant violations, such as compile errors, crashes and hangs. */
-import { HumanError } from '../../common/protocol/errors.ts';
+
 import type { SourceLine, Verdict } from '../../common/protocol/history.ts';
-import type { Text } from '../../common/protocol/text.ts';
-import { text } from '../../common/protocol/text.ts';
 import { redactOutput } from '../../common/redaction/process-secrets.ts';
+import { HumanError } from '../../common/text/errors.ts';
+import type { Text } from '../../common/text/text.ts';
+import { text } from '../../common/text/text.ts';
 import { adviceFor, exitAdvice, hangAdvice, loadAdvice, memoryAdvice, outputAdvice } from './error-advice.ts';
 
 export const clientFailureKinds = [

@@ -3,9 +3,9 @@
 import { randomBytes } from 'node:crypto';
 import { isModule } from '../../common/platform/programming-languages.ts';
 import type { FromClient, HeldCommand } from '../../common/protocol/client-messages.ts';
-import { HumanError } from '../../common/protocol/errors.ts';
 import type { SourceLine } from '../../common/protocol/history.ts';
-import { text } from '../../common/protocol/text.ts';
+import { HumanError } from '../../common/text/errors.ts';
+import { text } from '../../common/text/text.ts';
 import type { Address } from '../../servers/network/link.ts';
 import { PendingOperations } from '../recording/pending-operations.ts';
 import type { Recorder } from '../recording/recorder.ts';

@@ -2,8 +2,9 @@
  * Suggests a next step when a client's code throws an error. Errors are matched by their text, because they can come
  * from drivers in any language.
  */
-import { pythonInstallAdvice } from '../../common/protocol/python-advice.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
+
+import { type Text, text } from '../../common/text/text.ts';
+import { pythonInstallAdvice } from './python-advice.ts';
 
 const connectionErrors: readonly RegExp[] = [
   /\b(?:ECONN(?:RESET|REFUSED|ABORTED)|EPIPE|ETIMEDOUT|E(?:HOST|NET)UNREACH)\b|(?:: |^|unexpected )EOF$/,

@@ -1,7 +1,8 @@
 /** Determines whether a history can still be checked after an observer was disconnected. */
-import { HumanError } from '../../common/protocol/errors.ts';
+
 import type { HistoryEvent } from '../../common/protocol/history.ts';
-import { text } from '../../common/protocol/text.ts';
+import { HumanError } from '../../common/text/errors.ts';
+import { text } from '../../common/text/text.ts';
 import type { ServerSpec } from '../servers/server-spec.ts';
 
 /** A period when changes on a server were not recorded. Times are in nanoseconds since the run began. */

@@ -1,8 +1,8 @@
 /** Manages one observer per server during a run, and tracks when each observer was disconnected. */
 
 import { NoResponseError, within } from '../../common/platform/timeouts.ts';
-import type { HumanError } from '../../common/protocol/errors.ts';
 import type { HistoryEvent } from '../../common/protocol/history.ts';
+import type { HumanError } from '../../common/text/errors.ts';
 import type { ConnectionListener, Observation, ObservedState } from '../../servers/core/admin.ts';
 import type { RunServers } from '../servers/server-spec.ts';
 import { disconnectionError, type Gap, mayHaveMissedEvents } from './observer-gaps.ts';

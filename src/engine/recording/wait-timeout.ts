@@ -1,6 +1,6 @@
 /** The error for a scene that times out while waiting for an event. */
-import { HumanError } from '../../common/protocol/errors.ts';
-import { text } from '../../common/protocol/text.ts';
+import { HumanError } from '../../common/text/errors.ts';
+import { text } from '../../common/text/text.ts';
 
 /** @param limit The timeout in milliseconds. */
 export function waitTimeoutError(what: string, limit: number): HumanError {

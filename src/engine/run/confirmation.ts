@@ -1,10 +1,10 @@
 /** Keeps a slow machine from being mistaken for a bug: marks the outcomes that load can explain, and replays them. */
 
-import { isConfirmed, isProven, kindOf } from '../../common/protocol/failure-kinds.ts';
 import type { HistoryEvent, Verdict } from '../../common/protocol/history.ts';
-import { isFailure, notReproduced, unconfirmedFailure } from '../../common/protocol/scene-evidence.ts';
-import { text } from '../../common/protocol/text.ts';
 import { faultIntervalsOf } from '../../common/run-model/fault-intervals.ts';
+import { text } from '../../common/text/text.ts';
+import { isConfirmed, isProven, kindOf } from '../../common/verdicts/failure-kinds.ts';
+import { isFailure, notReproduced, unconfirmedFailure } from '../../common/verdicts/scene-evidence.ts';
 import type { Outcome } from './outcome.ts';
 
 /** Abort reasons that mean that a scene did not go on in time. */

@@ -1,9 +1,9 @@
 /** Determines a run's outcome, which is either the checkers' result or the reason why the run could not be checked. */
 
-import { type HumanError, reportOf } from '../../common/protocol/errors.ts';
 import type { HistoryEvent, Verdict } from '../../common/protocol/history.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
 import { runModelOf } from '../../common/run-model/run-model.ts';
+import { type HumanError, reportOf } from '../../common/text/errors.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import type { CheckResult } from '../checkers/core/check-result.ts';
 import { needsFinishedRun } from '../checkers/core/interrupted-run.ts';
 import { ClientError } from '../processes/client-errors.ts';

@@ -1,6 +1,6 @@
 /** Prepares a run's servers, and the links through which its processes reach them. */
 
-import { HumanError } from '../../common/protocol/errors.ts';
+import { HumanError } from '../../common/text/errors.ts';
 import type { ClaimedRun } from '../../servers/core/admin.ts';
 import { errorInjectorFor } from '../../servers/error-injectors.ts';
 import { Link } from '../../servers/network/link.ts';

@@ -2,13 +2,13 @@
 
 import { randomBytes } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
+import type { FaultKind } from '../../common/faults/faults.ts';
 import { LagMonitor } from '../../common/platform/node/event-loop-lag.ts';
 import { unlessAborted } from '../../common/platform/timeouts.ts';
-import { HumanError, reportOf } from '../../common/protocol/errors.ts';
-import { kindOf } from '../../common/protocol/failure-kinds.ts';
-import type { FaultKind } from '../../common/protocol/faults.ts';
 import type { HistoryEvent, RunHeader, Unrecorded, Verdict } from '../../common/protocol/history.ts';
-import { text } from '../../common/protocol/text.ts';
+import { HumanError, reportOf } from '../../common/text/errors.ts';
+import { text } from '../../common/text/text.ts';
+import { kindOf } from '../../common/verdicts/failure-kinds.ts';
 import { isListening } from '../../servers/network/listen.ts';
 import { sourceLinesOf } from '../checkers/core/blame.ts';
 import type { CheckResult } from '../checkers/core/check-result.ts';

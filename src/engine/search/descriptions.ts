@@ -1,10 +1,10 @@
 /** Describes planned faults and interleavings in both languages. */
 
-import { faults } from '../../common/protocol/faults.ts';
-import { serverErrorName } from '../../common/protocol/server-errors.ts';
-import { serverName } from '../../common/protocol/server-kinds.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
+import { faults } from '../../common/faults/faults.ts';
+import { serverErrorName } from '../../common/servers/server-errors.ts';
+import { serverName } from '../../common/servers/server-kinds.ts';
 import { analyzeCommand } from '../../common/sql/analyze.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import { commandName, formatCount, formatList } from '../checkers/core/message-formatting.ts';
 import type { PlannedFault, Schedule } from './fault-schedule.ts';
 import type { InjectionPoint } from './injection-points.ts';

@@ -1,7 +1,7 @@
 /** Generates fault schedules from a seed. A schedule specifies each fault's kind, target and timing. */
 
-import type { FaultKind } from '../../common/protocol/faults.ts';
-import type { ServerErrorCode } from '../../common/protocol/server-errors.ts';
+import type { FaultKind } from '../../common/faults/faults.ts';
+import type { ServerErrorCode } from '../../common/servers/server-errors.ts';
 import type { Interleaving } from './interleavings.ts';
 import { pick, type Random, randomFrom } from './random.ts';
 import type { Scenario } from './scenario.ts';

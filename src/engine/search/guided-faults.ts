@@ -1,6 +1,6 @@
 /** Uses coverage to choose the runs that are worth extending with another fault. */
-import { faultCases } from '../../common/protocol/faults.ts';
-import { serverErrors } from '../../common/protocol/server-errors.ts';
+import { faultCases } from '../../common/faults/faults.ts';
+import { serverErrors } from '../../common/servers/server-errors.ts';
 import { type FaultCasePlan, type Injection, injectionsAt } from './fault-case-plan.ts';
 import { hasEffect, type InjectionPoint, isCall, pointKey } from './injection-points.ts';
 import type { Trace } from './run-trace.ts';

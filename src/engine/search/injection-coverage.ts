@@ -1,7 +1,7 @@
 /** Plans the fault cases at every injection point, and tracks their outcomes. */
-import { faultCases } from '../../common/protocol/faults.ts';
+import { faultCases } from '../../common/faults/faults.ts';
+import type { PublishedCaseName } from '../../common/faults/published-faults.ts';
 import type { PointResult } from '../../common/protocol/injection-results.ts';
-import type { PublishedCaseName } from '../../common/protocol/published-faults.ts';
 import type { SearchResult } from '../../common/protocol/search-result.ts';
 import { describeFault } from './descriptions.ts';
 import { type FaultCasePlan, type Injection, injectionsAt, laterVisits } from './fault-case-plan.ts';

@@ -2,14 +2,14 @@
 
 import { isModule } from '../../common/platform/programming-languages.ts';
 import type { Boundary } from '../../common/protocol/client-messages.ts';
+import type { HistoryEvent, Invoke, SourceLine, Unrecorded } from '../../common/protocol/history.ts';
 import {
   effectOf,
   isCallByHash,
   isUnknownScript,
   leavesTransactionOpen,
-} from '../../common/protocol/command-classification.ts';
-import type { HistoryEvent, Invoke, SourceLine, Unrecorded } from '../../common/protocol/history.ts';
-import { possibleErrors, type ServerErrorCode } from '../../common/protocol/server-errors.ts';
+} from '../../common/run-model/command-classification.ts';
+import { possibleErrors, type ServerErrorCode } from '../../common/servers/server-errors.ts';
 import { analyzeCommand, isStatement } from '../../common/sql/analyze.ts';
 import { statementPhrase } from '../../common/sql/predicates.ts';
 import { commandName, commandPhrase } from '../checkers/core/message-formatting.ts';

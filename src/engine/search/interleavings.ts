@@ -1,7 +1,7 @@
 /** Pure functions that enumerate the orders in which two concurrent clients' commands can reach the servers. */
 
-import { effectOf } from '../../common/protocol/command-classification.ts';
 import type { CommandBoundary } from '../../common/protocol/history.ts';
+import { effectOf } from '../../common/run-model/command-classification.ts';
 import type { CrashPointFilter } from '../stage/crash-point.ts';
 import type { Stage } from '../stage/stage.ts';
 import type { Requests } from './workload/script.ts';

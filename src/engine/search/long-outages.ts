@@ -1,5 +1,5 @@
 /** Plans outages that outlast every retry, so that recovery has more than one batch of work to catch up on. */
-import { sourceOf } from '../../common/protocol/faults.ts';
+import { sourceOf } from '../../common/faults/faults.ts';
 import type { Schedule } from './fault-schedule.ts';
 import { overflowScripts } from './workload/generate-scripts.ts';
 import type { Workload } from './workload/workload.ts';

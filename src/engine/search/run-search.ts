@@ -1,13 +1,13 @@
 /** Searches a plan for a schedule that breaks the code under test, and reports what was covered. */
 
-import { isProven } from '../../common/protocol/failure-kinds.ts';
+import { toPublishedFault } from '../../common/faults/published-faults.ts';
 import type { HistoryEvent, Verdict } from '../../common/protocol/history.ts';
 import { withoutFailures } from '../../common/protocol/injection-results.ts';
 import type { ProgressCount } from '../../common/protocol/ipc-responses.ts';
-import { toPublishedFault } from '../../common/protocol/published-faults.ts';
-import { isFailure } from '../../common/protocol/scene-evidence.ts';
 import type { SearchExtent, SearchResult } from '../../common/protocol/search-result.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
+import { type Text, text } from '../../common/text/text.ts';
+import { isProven } from '../../common/verdicts/failure-kinds.ts';
+import { isFailure } from '../../common/verdicts/scene-evidence.ts';
 import { CodeCoverage } from '../coverage/code-coverage.ts';
 import { PassingRuns } from '../diagnosis/passing-runs.ts';
 import { killOrphanProcesses } from '../processes/orphan-processes.ts';

@@ -2,9 +2,9 @@
 
 import type { HistoryEvent, Verdict } from '../../common/protocol/history.ts';
 import type { PointResult } from '../../common/protocol/injection-results.ts';
-import { isFailure } from '../../common/protocol/scene-evidence.ts';
-import { serverErrorIn } from '../../common/protocol/server-errors.ts';
 import { runModelOf } from '../../common/run-model/run-model.ts';
+import { serverErrorIn } from '../../common/servers/server-errors.ts';
+import { isFailure } from '../../common/verdicts/scene-evidence.ts';
 import type { PlannedFault } from './fault-schedule.ts';
 import { commandsOf, findPoints, type InjectionPoint, type PointFilter, pointKey } from './injection-points.ts';
 

@@ -1,5 +1,5 @@
 import type { HistoryEvent } from '../../common/protocol/history.ts';
-import type { Text } from '../../common/protocol/text.ts';
+import type { Text } from '../../common/text/text.ts';
 import type { CheckResult } from '../checkers/core/check-result.ts';
 import type { Stage } from '../stage/stage.ts';
 

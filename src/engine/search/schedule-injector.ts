@@ -1,8 +1,8 @@
 /** The fault injector that carries out a schedule. */
 
 import { setTimeout as delay } from 'node:timers/promises';
+import { faults as entries } from '../../common/faults/faults.ts';
 import { unlessAborted } from '../../common/platform/timeouts.ts';
-import { faults as entries } from '../../common/protocol/faults.ts';
 import type { Invoke, Unrecorded } from '../../common/protocol/history.ts';
 import { isCompletion } from '../stage/operation.ts';
 import type { Stage } from '../stage/stage.ts';

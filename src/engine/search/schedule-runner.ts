@@ -1,9 +1,10 @@
 /** Runs a search's schedules and classifies their verdicts. */
-import { HumanError } from '../../common/protocol/errors.ts';
-import { isProven } from '../../common/protocol/failure-kinds.ts';
+
 import type { Verdict } from '../../common/protocol/history.ts';
-import { isFailure } from '../../common/protocol/scene-evidence.ts';
-import { counted, joinSentences, type Text, text } from '../../common/protocol/text.ts';
+import { HumanError } from '../../common/text/errors.ts';
+import { counted, joinSentences, type Text, text } from '../../common/text/text.ts';
+import { isProven } from '../../common/verdicts/failure-kinds.ts';
+import { isFailure } from '../../common/verdicts/scene-evidence.ts';
 
 /** The number of runs that may be submitted at once. */
 export interface Capacity {

@@ -4,8 +4,8 @@
  * cannot affect this behavior.
  */
 
-import { isCallByHash, isUnknownScript } from '../../common/protocol/command-classification.ts';
 import type { HistoryEvent } from '../../common/protocol/history.ts';
+import { isCallByHash, isUnknownScript } from '../../common/run-model/command-classification.ts';
 import { runModelOf } from '../../common/run-model/run-model.ts';
 import type { PlannedFault } from './fault-schedule.ts';
 import { type InjectionPoint, isCommandOf } from './injection-points.ts';

@@ -1,9 +1,10 @@
 /** Searches for a fault schedule that makes the code fail, then shrinks that schedule. */
-import { isConfirmed, isProven } from '../../common/protocol/failure-kinds.ts';
+
 import type { Verdict } from '../../common/protocol/history.ts';
-import { isFailure } from '../../common/protocol/scene-evidence.ts';
 import type { SearchExtent } from '../../common/protocol/search-result.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
+import { type Text, text } from '../../common/text/text.ts';
+import { isConfirmed, isProven } from '../../common/verdicts/failure-kinds.ts';
+import { isFailure } from '../../common/verdicts/scene-evidence.ts';
 import { describeFailure, type FailedRun, type RunnerOptions, runSchedule, ScheduleRunner } from './schedule-runner.ts';
 import { shrink } from './shrink.ts';
 

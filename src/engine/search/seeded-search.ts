@@ -1,5 +1,5 @@
 /** Runs the search loop on fault schedules, and fills its remaining time with random schedules. */
-import { text } from '../../common/protocol/text.ts';
+import { text } from '../../common/text/text.ts';
 import { describeSchedule } from './descriptions.ts';
 import { type FaultRange, randomSchedule, type Schedule, scheduleKey } from './fault-schedule.ts';
 import { randomFrom, seedAt, shuffled } from './random.ts';

@@ -1,5 +1,5 @@
 /** The fault cases in which a server responds with an error. */
-import { serverErrorCodes, serverErrors } from '../../common/protocol/server-errors.ts';
+import { serverErrorCodes, serverErrors } from '../../common/servers/server-errors.ts';
 import type { FaultCase } from './fault-case-plan.ts';
 import { hasEffect } from './injection-points.ts';
 

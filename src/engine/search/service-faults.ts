@@ -1,6 +1,6 @@
 /** Derives the faults for a system of services from its processes and links. */
 import { isDeepStrictEqual } from 'node:util';
-import { sourceOf } from '../../common/protocol/faults.ts';
+import { sourceOf } from '../../common/faults/faults.ts';
 import { isStatement } from '../../common/sql/analyze.ts';
 import type { Participant } from '../processes/process-spec.ts';
 import type { FaultCase, FaultCasePlan } from './fault-case-plan.ts';

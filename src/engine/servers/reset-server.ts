@@ -1,8 +1,8 @@
 /** Restores a server to a clean state between runs. */
 
 import { within } from '../../common/platform/timeouts.ts';
-import { HumanError } from '../../common/protocol/errors.ts';
-import { text } from '../../common/protocol/text.ts';
+import { HumanError } from '../../common/text/errors.ts';
+import { text } from '../../common/text/text.ts';
 import { ExternalNode } from '../../servers/runtimes/external/external-runtime.ts';
 import type { RunningServer } from './server-spec.ts';
 

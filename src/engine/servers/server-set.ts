@@ -1,6 +1,6 @@
 /** A set of servers on one runtime. They start in parallel and keep running until the set is closed. */
 
-import type { ServerKind } from '../../common/protocol/server-kinds.ts';
+import type { ServerKind } from '../../common/servers/server-kinds.ts';
 import type { ServerAdmin } from '../../servers/core/admin.ts';
 import { adminOf } from '../../servers/registry.ts';
 import type { Progress, Runtime, ServerNode } from '../../servers/runtimes/runtime.ts';

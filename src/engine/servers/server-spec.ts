@@ -1,5 +1,5 @@
 /** Types for declaring the servers that a test plan or the Inspector's sandbox needs. */
-import type { ServerKind } from '../../common/protocol/server-kinds.ts';
+import type { ServerKind } from '../../common/servers/server-kinds.ts';
 import type { ServerAdmin } from '../../servers/core/admin.ts';
 import type { ServerNode, StartOptions } from '../../servers/runtimes/runtime.ts';
 

@@ -1,6 +1,6 @@
 /** Builds the verdict's explanation for a scene that did not run as planned. */
 import type { Verdict } from '../../common/protocol/history.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
+import { type Text, text } from '../../common/text/text.ts';
 
 type Incomplete = Verdict['incomplete'];
 

@@ -1,8 +1,9 @@
 /** An operation invoked by a scene, with methods for waiting on its progress. */
-import { isPreparation } from '../../common/protocol/command-classification.ts';
-import { HumanError } from '../../common/protocol/errors.ts';
+
 import type { Completion, Invoke, Unrecorded } from '../../common/protocol/history.ts';
-import { text } from '../../common/protocol/text.ts';
+import { isPreparation } from '../../common/run-model/command-classification.ts';
+import { HumanError } from '../../common/text/errors.ts';
+import { text } from '../../common/text/text.ts';
 import { clientError } from '../processes/client-errors.ts';
 import type { Recorder, WaitBounds } from '../recording/recorder.ts';
 import { isWaitTimeout } from '../recording/wait-timeout.ts';

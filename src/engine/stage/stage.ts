@@ -1,8 +1,8 @@
 /** The API that workloads and fault injectors use to invoke operations, inject faults and wait for events. */
 
-import type { FaultKind } from '../../common/protocol/faults.ts';
+import type { FaultKind } from '../../common/faults/faults.ts';
 import type { HistoryEvent, Invoke, ServerState, Unrecorded } from '../../common/protocol/history.ts';
-import type { Rejection } from '../../common/protocol/server-errors.ts';
+import type { Rejection } from '../../common/servers/server-errors.ts';
 import type { ActiveFaults } from '../faults/active-faults.ts';
 import { debugTimeout } from '../processes/client-config.ts';
 import type { ClientGroup } from '../processes/client-group.ts';

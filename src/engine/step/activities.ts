@@ -1,9 +1,9 @@
 /** Tracks what the processes of a stepped run are doing, and explains what they are waiting for. */
 import { hasTrait } from '../../common/commands/traits.ts';
 import type { HeldCommand } from '../../common/protocol/client-messages.ts';
-import { isBlockingCommand, isZnodeCommand } from '../../common/protocol/command-classification.ts';
 import type { Invoke, ServerState, Unrecorded } from '../../common/protocol/history.ts';
 import type { NextStep } from '../../common/protocol/step/step-state.ts';
+import { isBlockingCommand, isZnodeCommand } from '../../common/run-model/command-classification.ts';
 import { isStatement } from '../../common/sql/analyze.ts';
 import { isCompletion } from '../stage/operation.ts';
 

@@ -1,6 +1,6 @@
 /** Runs the actors' scripts, and holds them at their gates. */
 import type { Completion } from '../../common/protocol/history.ts';
-import type { Text } from '../../common/protocol/text.ts';
+import type { Text } from '../../common/text/text.ts';
 import { isCompletion, type Stage, type Stepping } from '../stage/stage.ts';
 import type { Actor, ActorControls, ActorScript } from './step-workload.ts';
 

@@ -1,9 +1,9 @@
 /** Plays written moves on a scheduler, adapts them to other code, and finishes a run. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { HumanError } from '../../common/protocol/errors.ts';
 import { maxMoves, parseMove } from '../../common/protocol/step/moves.ts';
 import type { PlayedMove } from '../../common/protocol/step/step-state.ts';
-import { text } from '../../common/protocol/text.ts';
+import { HumanError } from '../../common/text/errors.ts';
+import { text } from '../../common/text/text.ts';
 import type { Stage } from '../stage/stage.ts';
 import type { Option, StepScheduler } from './step-scheduler.ts';
 import type { StepWorkload } from './step-workload.ts';

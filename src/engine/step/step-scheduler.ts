@@ -1,10 +1,10 @@
 /** Holds the actors' commands, lists the possible moves, and carries them out. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { effectOf, isPreparation, reconnectsEagerly } from '../../common/protocol/command-classification.ts';
-import { formatDuration } from '../../common/protocol/duration.ts';
 import { formatMove, type Move, type MoveKind } from '../../common/protocol/step/moves.ts';
 import type { ActorState, NextStep, PlayedMove, Position } from '../../common/protocol/step/step-state.ts';
-import { text } from '../../common/protocol/text.ts';
+import { effectOf, isPreparation, reconnectsEagerly } from '../../common/run-model/command-classification.ts';
+import { formatDuration } from '../../common/text/duration.ts';
+import { text } from '../../common/text/text.ts';
 import type { Stage, Stepping } from '../stage/stage.ts';
 import { Activities, type Held, type Open } from './activities.ts';
 import { ActorScripts } from './actor-scripts.ts';

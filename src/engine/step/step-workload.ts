@@ -2,7 +2,7 @@
 import type { Completion } from '../../common/protocol/history.ts';
 import type { MoveKind } from '../../common/protocol/step/moves.ts';
 import type { NextStep } from '../../common/protocol/step/step-state.ts';
-import type { Text } from '../../common/protocol/text.ts';
+import type { Text } from '../../common/text/text.ts';
 import type { Stage } from '../stage/stage.ts';
 
 /** Controls one process. A script awaits only these promises, and none of them settles after the process crashes. */

@@ -1,8 +1,9 @@
 /** A run that advances only when it is given moves. */
-import { HumanError } from '../../common/protocol/errors.ts';
+
 import type { HistoryEvent, RunHeader, Verdict } from '../../common/protocol/history.ts';
 import type { PlayedMove, Position } from '../../common/protocol/step/step-state.ts';
-import { text } from '../../common/protocol/text.ts';
+import { HumanError } from '../../common/text/errors.ts';
+import { text } from '../../common/text/text.ts';
 import { Run, type RunOptions } from '../run/run.ts';
 import type { Stage } from '../stage/stage.ts';
 import { adaptMove, findMove, finishRun } from './play-moves.ts';

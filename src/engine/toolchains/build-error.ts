@@ -1,7 +1,7 @@
 /** Converts a failed build's output into an error that explains the failure. */
 import { expandHome } from '../../common/platform/files/user-path.ts';
-import { CompileError, HumanError } from '../../common/protocol/errors.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
+import { CompileError, HumanError } from '../../common/text/errors.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import { compileProblems } from './compile-problems.ts';
 
 /** Error patterns in the output of Go, javac, Maven, npm, node-gyp and pip, paired with advice for the user. The first match is used. */

@@ -3,12 +3,12 @@
 import { createHash } from 'node:crypto';
 import { mkdir, readdir, readFile, rm, stat, utimes, writeFile } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
+import type { Library } from '../../common/course/library-list.ts';
 import { cacheFolder } from '../../common/platform/files/cache-folder.ts';
 import { createAtomically } from '../../common/platform/files/create-atomically.ts';
 import { commandFile } from '../../common/platform/programming-languages.ts';
-import { CompileError, type CompileProblem } from '../../common/protocol/errors.ts';
-import type { Library } from '../../common/protocol/library-list.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
+import { CompileError, type CompileProblem } from '../../common/text/errors.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import { type Build, builders, clientJdk } from './builders.ts';
 import { findPythonWithPip, type PythonChoice } from './find-python.ts';
 import { filesOf, versionOf } from './library-files.ts';

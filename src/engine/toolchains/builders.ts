@@ -5,11 +5,11 @@
 
 import { chmod, readFile, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
+import type { Manifest } from '../../common/course/library-list.ts';
 import { fetchJars, type Jars } from '../../common/platform/downloads/maven.ts';
 import { findJdk, type Jdk } from '../../common/platform/executables/find-java.ts';
-import { HumanError } from '../../common/protocol/errors.ts';
-import type { Manifest } from '../../common/protocol/library-list.ts';
-import { text } from '../../common/protocol/text.ts';
+import { HumanError } from '../../common/text/errors.ts';
+import { text } from '../../common/text/text.ts';
 import { type BuildContext, writeCommand } from './build-context.ts';
 import { compileJava } from './java/compile-java.ts';
 

@@ -1,5 +1,5 @@
 /** Extracts the errors from a compiler's output. */
-import type { CompileProblem } from '../../common/protocol/errors.ts';
+import type { CompileProblem } from '../../common/text/errors.ts';
 
 const errorLine = /^(.+?\.(?:go|java|py)):([1-9]\d{0,8}):(?:\d+:)? (?:error: )?(.+)$/i;
 /** Go reports download errors at the import statement, in the same format as compile errors. */

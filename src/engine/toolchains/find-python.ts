@@ -6,8 +6,8 @@ import { outputOf } from '../../common/platform/executables/find-executable.ts';
 import { toolchainHint } from '../../common/platform/executables/toolchains.ts';
 import { folderName, legacyFolderName } from '../../common/platform/files/exercise-paths.ts';
 import { userPath } from '../../common/platform/files/user-path.ts';
-import { HumanError } from '../../common/protocol/errors.ts';
-import { text } from '../../common/protocol/text.ts';
+import { HumanError } from '../../common/text/errors.ts';
+import { text } from '../../common/text/text.ts';
 
 export interface PythonChoice {
   /** `distributedLab.pythonPath`: an interpreter, a virtual environment or a command on the PATH. */

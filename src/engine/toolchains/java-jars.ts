@@ -2,7 +2,7 @@
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fetchJars } from '../../common/platform/downloads/maven.ts';
-import type { Text } from '../../common/protocol/text.ts';
+import type { Text } from '../../common/text/text.ts';
 import { buildCached } from './build.ts';
 import type { Build } from './builders.ts';
 import { type JavaLibrary, pinnedFile } from './pinned-libraries.ts';

@@ -1,7 +1,7 @@
 /** Builds a learner's Java sources into a cached program. */
 import { basename } from 'node:path';
 import type { Jdk } from '../../common/platform/executables/find-java.ts';
-import type { Text } from '../../common/protocol/text.ts';
+import type { Text } from '../../common/text/text.ts';
 import { buildCached } from './build.ts';
 import type { Build } from './builders.ts';
 import { compileJava } from './java/compile-java.ts';

@@ -1,8 +1,8 @@
 /** Reads the files in a library's folder. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { Library } from '../../common/course/library-list.ts';
 import { librariesFolder } from '../../common/platform/package-paths.ts';
-import type { Library } from '../../common/protocol/library-list.ts';
 
 export function folderOf({ id }: Library): string {
   return join(librariesFolder, id);

@@ -6,9 +6,9 @@ import { downloadEnvironment } from '../../common/platform/downloads/http-proxy.
 import { toolchainHint } from '../../common/platform/executables/toolchains.ts';
 import { startProcess } from '../../common/platform/processes/start-process.ts';
 import { unlessAborted } from '../../common/platform/timeouts.ts';
-import { HumanError } from '../../common/protocol/errors.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
 import { redactOutput } from '../../common/redaction/process-secrets.ts';
+import { HumanError } from '../../common/text/errors.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import type { Run } from './build-context.ts';
 import { buildError } from './build-error.ts';
 

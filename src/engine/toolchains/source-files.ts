@@ -1,8 +1,8 @@
 /** Reads and checks a learner's source files before they are built. */
 import { readUserFile } from '../../common/platform/files/size-limits.ts';
 import { decodeSource, encodingOf, guessEncoding, notUtf8 } from '../../common/platform/files/text-encoding.ts';
-import { HumanError } from '../../common/protocol/errors.ts';
-import { text } from '../../common/protocol/text.ts';
+import { HumanError } from '../../common/text/errors.ts';
+import { text } from '../../common/text/text.ts';
 
 /** @throws HumanError 'no-file' or 'file-too-large' */
 export function readSourceFile(file: string): Promise<Buffer> {

@@ -5,8 +5,8 @@ import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { createAtomically } from '../../common/platform/files/create-atomically.ts';
 import { addonFolder, addonPackage, addonVersion } from '../../common/platform/node/zookeeper-addon.ts';
-import { HumanError } from '../../common/protocol/errors.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
+import { HumanError } from '../../common/text/errors.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import { runIn } from './run-build-tool.ts';
 
 const name = `zookeeper ${addonVersion}`;

@@ -1,17 +1,17 @@
 /** Break My Code: runs a fault search in the lab process and reports the result. */
 import * as v from 'valibot';
 import * as vscode from 'vscode';
+import { isCurrentFailure } from '../../common/course/exercise-results.ts';
+import { publishedCaseNames } from '../../common/faults/published-faults.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
 import { mine } from '../../common/protocol/client-ids.ts';
 import { coverageToShow } from '../../common/protocol/code-coverage.ts';
-import { isCurrentFailure } from '../../common/protocol/exercise-results.ts';
 import type { SourceLine } from '../../common/protocol/history.ts';
-import { publishedCaseNames } from '../../common/protocol/published-faults.ts';
 import type { SearchExtent, SearchResult } from '../../common/protocol/search-result.ts';
 import { isComplete, searchSeconds } from '../../common/protocol/search-result.ts';
 import { faultCaseSceneId, searchSceneId } from '../../common/protocol/search-scenes.ts';
-import { exerciseSearchSummary } from '../../common/protocol/search-summary.ts';
-import { text } from '../../common/protocol/text.ts';
+import { text } from '../../common/text/text.ts';
+import { exerciseSearchSummary } from '../../common/verdicts/search-summary.ts';
 import { section } from '../manifest-ids.ts';
 import type { LabRequestOptions } from '../processes/lab-process.ts';
 import { readSearchResult } from '../processes/message-validation.ts';

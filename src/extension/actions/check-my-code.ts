@@ -1,10 +1,11 @@
 /** Check My Code: runs the exercise's scenes and, if none fails, the complete fault search. */
+
+import { currentOutcome, exerciseScenes, isSolved } from '../../common/course/exercise-results.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
 import { mine } from '../../common/protocol/client-ids.ts';
-import { currentOutcome, exerciseScenes, isSolved } from '../../common/protocol/exercise-results.ts';
 import type { Verdict } from '../../common/protocol/history.ts';
-import { isInconclusiveFromLoad } from '../../common/protocol/scene-evidence.ts';
 import { searchSceneId } from '../../common/protocol/search-scenes.ts';
+import { isInconclusiveFromLoad } from '../../common/verdicts/scene-evidence.ts';
 import { readRunResponse } from '../processes/message-validation.ts';
 import { configuredSeconds, searchForFaults } from './break-my-code.ts';
 import type { Host, Target } from './host.ts';

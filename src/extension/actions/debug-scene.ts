@@ -4,8 +4,8 @@
 import * as vscode from 'vscode';
 import { isModule } from '../../common/platform/programming-languages.ts';
 import { mine } from '../../common/protocol/client-ids.ts';
-import { HumanError } from '../../common/protocol/errors.ts';
-import { text } from '../../common/protocol/text.ts';
+import { HumanError } from '../../common/text/errors.ts';
+import { text } from '../../common/text/text.ts';
 import { localize } from '../ui/notifications.ts';
 import type { Host, Target } from './host.ts';
 import { resolveScene } from './lab-actions.ts';

@@ -1,6 +1,6 @@
 import type { DoctorFinding } from '../../common/protocol/lab-process-messages.ts';
-import type { Language, Text } from '../../common/protocol/text.ts';
-import { text } from '../../common/protocol/text.ts';
+import type { Language, Text } from '../../common/text/text.ts';
+import { text } from '../../common/text/text.ts';
 
 const title = text('Distributed Lab: environment check', 'Distributed Lab：环境诊断');
 const fixesHeading = text('How to fix', '修复命令');

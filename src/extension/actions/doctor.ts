@@ -1,9 +1,9 @@
 import * as v from 'valibot';
 import * as vscode from 'vscode';
-import { HumanError } from '../../common/protocol/errors.ts';
 import { type DoctorFinding, doctorFinding } from '../../common/protocol/lab-process-messages.ts';
-import { text } from '../../common/protocol/text.ts';
 import { processRedactor } from '../../common/redaction/process-secrets.ts';
+import { HumanError } from '../../common/text/errors.ts';
+import { text } from '../../common/text/text.ts';
 import type { LabStarter } from '../labs/lab-starter.ts';
 import { displayLanguage } from '../ui/display-language.ts';
 import { withProgress } from '../ui/progress-indicator.ts';

@@ -1,10 +1,10 @@
 /** The actions behind an exercise's commands, code lenses and panel buttons. */
 import { relative } from 'node:path';
 import * as vscode from 'vscode';
+import { noSolutionNotice, solutionFor } from '../../common/course/exercise-hints.ts';
+import { byTrack } from '../../common/course/tracks.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
 import { mine } from '../../common/protocol/client-ids.ts';
-import { noSolutionNotice, solutionFor } from '../../common/protocol/exercise-hints.ts';
-import { byTrack } from '../../common/protocol/tracks.ts';
 import { documentUri } from '../editor/document-viewer.ts';
 import { saveIfDirty } from '../editor/save-documents.ts';
 import { commands } from '../manifest-ids.ts';

@@ -1,7 +1,7 @@
 /** Commands for browsing and practicing interview questions. */
 
-import { nextQuestion, questionsPage } from '../../common/protocol/interview-questions.ts';
-import { cardKey } from '../../common/protocol/lab-cards.ts';
+import { nextQuestion, questionsPage } from '../../common/course/interview-questions.ts';
+import { cardKey } from '../../common/course/lab-cards.ts';
 import type { FromPanel } from '../../common/protocol/panel-messages.ts';
 import { findLab } from '../labs/catalogue.ts';
 import { displayLanguage } from '../ui/display-language.ts';

@@ -2,9 +2,9 @@
 import * as vscode from 'vscode';
 import type { LabInfo, SceneInfo } from '../../common/protocol/catalogue.ts';
 import { mine, solutionClient } from '../../common/protocol/client-ids.ts';
-import { HumanError } from '../../common/protocol/errors.ts';
 import type { Lesson } from '../../common/protocol/lesson.ts';
-import { text } from '../../common/protocol/text.ts';
+import { HumanError } from '../../common/text/errors.ts';
+import { text } from '../../common/text/text.ts';
 import { makeRoomForLesson } from '../editor/make-room.ts';
 import { solutionLanguage } from '../editor/solution-language.ts';
 import { findLab, lastLabKey } from '../labs/catalogue.ts';

@@ -1,6 +1,7 @@
 /** The actions that move a learner through a lesson. */
+
+import { lessonSteps } from '../../common/course/lesson-steps.ts';
 import type { ExerciseLanguage } from '../../common/protocol/exercise-languages.ts';
-import { lessonSteps } from '../../common/protocol/lesson-steps.ts';
 import { preferLanguage } from '../editor/solution-language.ts';
 import { findLab } from '../labs/catalogue.ts';
 import { stepMode } from '../step/step-mode.ts';

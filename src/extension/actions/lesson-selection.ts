@@ -1,9 +1,9 @@
 /** Translates the steps of a lesson into what the panel selects. */
 import { existsSync } from 'node:fs';
+import { type LessonStep, lessonSteps } from '../../common/course/lesson-steps.ts';
 import { exerciseFile } from '../../common/platform/files/exercise-paths.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
 import type { LessonProgress } from '../../common/protocol/lesson-progress.ts';
-import { type LessonStep, lessonSteps } from '../../common/protocol/lesson-steps.ts';
 import type { Choice } from '../labs/window-session.ts';
 import { savedPlay } from '../step/play.ts';
 import type { Host } from './host.ts';

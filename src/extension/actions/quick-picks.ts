@@ -1,15 +1,15 @@
 /** Quick picks for labs, scenes and clients. Each resolves with undefined if the user cancels. */
 import { relative } from 'node:path';
 import * as vscode from 'vscode';
+import { codeChoices, offeredChoices } from '../../common/course/client-choices.ts';
+import { cardsOf } from '../../common/course/lab-cards.ts';
+import { byTrack, trackTitles } from '../../common/course/tracks.ts';
 import { exerciseFile } from '../../common/platform/files/exercise-paths.ts';
 import type { LabInfo, SceneInfo } from '../../common/protocol/catalogue.ts';
-import { codeChoices, offeredChoices } from '../../common/protocol/client-choices.ts';
 import { mine } from '../../common/protocol/client-ids.ts';
-import { cardsOf } from '../../common/protocol/lab-cards.ts';
 import type { Learning } from '../../common/protocol/lesson-progress.ts';
 import type { ChallengeInfo } from '../../common/protocol/step/step-state.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
-import { byTrack, trackTitles } from '../../common/protocol/tracks.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import type { SceneResult, WindowSession } from '../labs/window-session.ts';
 import { localize } from '../ui/notifications.ts';
 import { challengeLine, courseLine, joined } from '../views/course-progress.ts';

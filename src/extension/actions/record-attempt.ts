@@ -2,8 +2,8 @@
 import * as vscode from 'vscode';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
 import type { Verdict } from '../../common/protocol/history.ts';
-import { isFailure } from '../../common/protocol/scene-evidence.ts';
 import type { SearchResult } from '../../common/protocol/search-result.ts';
+import { isFailure } from '../../common/verdicts/scene-evidence.ts';
 import type { LabProgress } from '../../course/exercises/progress.ts';
 import { readRevision } from '../../course/exercises/revision.ts';
 import { withSearch, withVerdict } from '../../course/exercises/revision-results.ts';

@@ -1,12 +1,12 @@
 /** Prepares the learner's code for Check My Code and Break My Code, and shows their progress in the panel. */
 import * as vscode from 'vscode';
+import { checkStatus } from '../../common/course/check-status.ts';
+import { exerciseScenes } from '../../common/course/exercise-results.ts';
 import { unlessAborted } from '../../common/platform/timeouts.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
-import { checkStatus } from '../../common/protocol/check-status.ts';
 import { mine } from '../../common/protocol/client-ids.ts';
-import { reportOf } from '../../common/protocol/errors.ts';
-import { exerciseScenes } from '../../common/protocol/exercise-results.ts';
 import type { ExerciseCheck } from '../../common/protocol/panel-messages.ts';
+import { reportOf } from '../../common/text/errors.ts';
 import { lastLabKey } from '../labs/catalogue.ts';
 import { commands } from '../manifest-ids.ts';
 import { localize, offerCommand } from '../ui/notifications.ts';

@@ -1,13 +1,13 @@
 /** Builds the selected client's code and runs a scene with it. */
 import * as vscode from 'vscode';
+import { libraryIn } from '../../common/course/library-list.ts';
 import { extensionOf, isModule } from '../../common/platform/programming-languages.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
 import { mine, solutionClient } from '../../common/protocol/client-ids.ts';
-import { CompileError, cancelledError, reportOf } from '../../common/protocol/errors.ts';
 import { exerciseLanguages } from '../../common/protocol/exercise-languages.ts';
-import { headlineOf } from '../../common/protocol/headline.ts';
-import { libraryIn } from '../../common/protocol/library-list.ts';
-import { text } from '../../common/protocol/text.ts';
+import { CompileError, cancelledError, reportOf } from '../../common/text/errors.ts';
+import { text } from '../../common/text/text.ts';
+import { headlineOf } from '../../common/verdicts/headline.ts';
 import { preferLanguage, solutionLanguage } from '../editor/solution-language.ts';
 import { lastLabKey } from '../labs/catalogue.ts';
 import { commands, contexts } from '../manifest-ids.ts';

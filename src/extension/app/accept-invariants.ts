@@ -6,7 +6,7 @@ import { acceptProposals, describeAcceptance } from '../../break-my-service/serv
 import { editJson } from '../../break-my-service/service-file/edit.ts';
 import { proposalsOf } from '../../break-my-service/service-file/invariant-lists.ts';
 import { type App, parseApp } from '../../break-my-service/service-file/read.ts';
-import { text } from '../../common/protocol/text.ts';
+import { text } from '../../common/text/text.ts';
 import { saveIfDirty } from '../editor/save-documents.ts';
 import { localize } from '../ui/notifications.ts';
 import { chooseServiceFile, type Target } from './service-files.ts';

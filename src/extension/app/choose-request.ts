@@ -7,8 +7,8 @@ import { environmentNames, readHttpFile } from '../../break-my-service/service-f
 import { importHttpRequest } from '../../break-my-service/service-file/requests/http-request.ts';
 import { type ImportedRequest, requestLabel } from '../../break-my-service/service-file/requests/request.ts';
 import { within } from '../../common/platform/timeouts.ts';
-import { reportOf } from '../../common/protocol/errors.ts';
-import { text } from '../../common/protocol/text.ts';
+import { reportOf } from '../../common/text/errors.ts';
+import { text } from '../../common/text/text.ts';
 import { pick } from '../actions/quick-picks.ts';
 import { saveIfDirty } from '../editor/save-documents.ts';
 import { errorSentences, localize, withoutLinks } from '../ui/notifications.ts';

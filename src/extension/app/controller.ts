@@ -2,11 +2,11 @@
 import * as v from 'valibot';
 import * as vscode from 'vscode';
 import { readApp } from '../../break-my-service/service-file/read.ts';
-import { appTitle } from '../../common/protocol/app/lab-info.ts';
+import { appTitle } from '../../common/course/service-lab-info.ts';
 import type { AppJob, JobResult } from '../../common/protocol/app/process-messages.ts';
-import { type ErrorReport, reportOf } from '../../common/protocol/errors.ts';
 import { lesson } from '../../common/protocol/lesson.ts';
 import type { FromPanel } from '../../common/protocol/panel-messages.ts';
+import { type ErrorReport, reportOf } from '../../common/text/errors.ts';
 import type { Host } from '../actions/host.ts';
 import { openLesson } from '../actions/lab-actions.ts';
 import { saveAllFiles } from '../editor/save-documents.ts';

@@ -3,7 +3,7 @@ import * as vscode from 'vscode';
 import { AppFileError } from '../../break-my-service/service-file/app-file-error.ts';
 import { parseApp } from '../../break-my-service/service-file/read.ts';
 import { maxBytes } from '../../common/platform/files/size-limits.ts';
-import { text } from '../../common/protocol/text.ts';
+import { text } from '../../common/text/text.ts';
 import { onLanguageChange } from '../ui/display-language.ts';
 import { localize } from '../ui/notifications.ts';
 import { isServiceFile } from './file-names.ts';

@@ -4,7 +4,7 @@ import { proposalsOf } from '../../break-my-service/service-file/invariant-lists
 import { type App, parseApp } from '../../break-my-service/service-file/read.ts';
 import { type JsonPath, offsetOf } from '../../common/history/json-position.ts';
 import { maxBytes } from '../../common/platform/files/size-limits.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import { type AppCommand, appCommands } from '../manifest-ids.ts';
 import { onLanguageChange } from '../ui/display-language.ts';
 import { localize } from '../ui/notifications.ts';

@@ -8,8 +8,8 @@ import { addScenario, describeAddition } from '../../break-my-service/service-fi
 import { findServices, scaffoldApp } from '../../break-my-service/service-file/scaffold.ts';
 import { defaultAppFile } from '../../break-my-service/service-file/schema.ts';
 import { offsetOf, positionOf } from '../../common/history/json-position.ts';
-import { HumanError } from '../../common/protocol/errors.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
+import { HumanError } from '../../common/text/errors.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import { pick } from '../actions/quick-picks.ts';
 import { saveIfDirty } from '../editor/save-documents.ts';
 import { type AppCommand, appCommands, inspectorCommands } from '../manifest-ids.ts';

@@ -2,13 +2,13 @@
 import { basename, resolve } from 'node:path';
 import * as vscode from 'vscode';
 import { listTests, portablePath, readTest } from '../../break-my-service/service-file/saved-tests.ts';
+import { appTitle } from '../../common/course/service-lab-info.ts';
 import { serialQueue } from '../../common/platform/serial-queue.ts';
 import type { AppTest } from '../../common/protocol/app/cases.ts';
-import { appTitle } from '../../common/protocol/app/lab-info.ts';
 import type { JobResult } from '../../common/protocol/app/process-messages.ts';
 import type { AppReplayResult } from '../../common/protocol/app/results.ts';
-import { cancelledError, type ErrorReport } from '../../common/protocol/errors.ts';
 import { redactedReport } from '../../common/redaction/error-reports.ts';
+import { cancelledError, type ErrorReport } from '../../common/text/errors.ts';
 import { localFolders } from '../settings/current-settings.ts';
 import { outputOf, regressionOutcome } from '../test-explorer/test-outcome.ts';
 import { displayLanguage, onLanguageChange } from '../ui/display-language.ts';

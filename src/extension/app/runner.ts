@@ -16,8 +16,8 @@ import {
   jobResult,
 } from '../../common/protocol/app/process-messages.ts';
 import { outsideCallsNotice } from '../../common/protocol/app/results.ts';
-import { cancelledError, reportOf } from '../../common/protocol/errors.ts';
-import { text } from '../../common/protocol/text.ts';
+import { cancelledError, reportOf } from '../../common/text/errors.ts';
+import { text } from '../../common/text/text.ts';
 import type { Host } from '../actions/host.ts';
 import { editorPaths } from '../editor/editor-paths.ts';
 import { saveAllFiles } from '../editor/save-documents.ts';

@@ -1,8 +1,8 @@
 /** The sample program and services. The build copies them from sample/ to dist/samples/. */
 import { cp, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { errorMessage, HumanError } from '../../common/protocol/errors.ts';
-import { text } from '../../common/protocol/text.ts';
+import { errorMessage, HumanError } from '../../common/text/errors.ts';
+import { text } from '../../common/text/text.ts';
 
 const needsNode = text(
   'Requires Node.js. The first run installs its npm packages.',

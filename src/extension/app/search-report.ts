@@ -3,8 +3,8 @@ import type { AppReport } from '../../common/protocol/app/panel-report.ts';
 import type { JobResult } from '../../common/protocol/app/process-messages.ts';
 import { type AppSearchResult, untestedScenarios } from '../../common/protocol/app/results.ts';
 import { isComplete } from '../../common/protocol/search-result.ts';
-import { searchSummary } from '../../common/protocol/search-summary.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
+import { type Text, text } from '../../common/text/text.ts';
+import { searchSummary } from '../../common/verdicts/search-summary.ts';
 
 /** Returns the searches that have a result, with a note about any requested scenarios that have none. */
 export function searchesOf(scenarios: readonly string[], jobs: readonly JobResult[]): AppSearchResult[] {

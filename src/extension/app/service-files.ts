@@ -6,8 +6,8 @@ import { requestLabel } from '../../break-my-service/service-file/requests/reque
 import { portablePath } from '../../break-my-service/service-file/saved-tests.ts';
 import { maxBytes, readUserFile } from '../../common/platform/files/size-limits.ts';
 import { decodeSource } from '../../common/platform/files/text-encoding.ts';
-import { HumanError } from '../../common/protocol/errors.ts';
-import { text } from '../../common/protocol/text.ts';
+import { HumanError } from '../../common/text/errors.ts';
+import { text } from '../../common/text/text.ts';
 import { pick } from '../actions/quick-picks.ts';
 import { appCommands } from '../manifest-ids.ts';
 import { localFolders } from '../settings/current-settings.ts';

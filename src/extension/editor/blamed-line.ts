@@ -2,13 +2,13 @@
 import { isAbsolute } from 'node:path';
 import { wrap } from '../../common/platform/wrap-text.ts';
 import type { CitedStatement } from '../../common/protocol/app/evidence.ts';
-import { reviewNotice, statementLine } from '../../common/protocol/app/finding-text.ts';
-import { framesOf } from '../../common/protocol/call-stack.ts';
 import { mine } from '../../common/protocol/client-ids.ts';
-import { diagnosisLines } from '../../common/protocol/diagnosis.ts';
-import { detailLines, headlineOf } from '../../common/protocol/headline.ts';
 import type { RunHeader, SourceLine, Verdict } from '../../common/protocol/history.ts';
-import { joinTexts, type Language, type Text, text } from '../../common/protocol/text.ts';
+import { joinTexts, type Language, type Text, text } from '../../common/text/text.ts';
+import { framesOf } from '../../common/verdicts/call-stack.ts';
+import { diagnosisLines } from '../../common/verdicts/diagnosis.ts';
+import { reviewNotice, statementLine } from '../../common/verdicts/finding-text.ts';
+import { detailLines, headlineOf } from '../../common/verdicts/headline.ts';
 
 export interface BlamedLine {
   readonly line: SourceLine;

@@ -2,10 +2,10 @@
 
 import { isAbsolute, join, resolve } from 'node:path';
 import * as vscode from 'vscode';
+import { clientFile } from '../../common/course/client-choices.ts';
 import { isReadable } from '../../common/platform/programming-languages.ts';
 import { serialQueue } from '../../common/platform/serial-queue.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
-import { clientFile } from '../../common/protocol/client-choices.ts';
 import type { SourceLine } from '../../common/protocol/history.ts';
 import type { FixDiff } from '../../common/protocol/lab-lesson.ts';
 import type { SharedFile } from '../../common/protocol/shared-run.ts';

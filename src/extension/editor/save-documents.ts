@@ -1,8 +1,8 @@
 /** Saves unsaved changes before a run, so that the files on disk match the editor. */
 import * as vscode from 'vscode';
 import { within } from '../../common/platform/timeouts.ts';
-import { HumanError } from '../../common/protocol/errors.ts';
-import { text } from '../../common/protocol/text.ts';
+import { HumanError } from '../../common/text/errors.ts';
+import { text } from '../../common/text/text.ts';
 
 /** How long to wait for a save that was already in progress. VS Code does not distinguish it from a failed save. */
 const pendingSaveMs = 15_000;

@@ -1,7 +1,7 @@
 /** Shows the source line of the event that is selected in the panel. It never moves the focus or the cursor. */
 import * as vscode from 'vscode';
 import type { FromPanel } from '../../common/protocol/panel-messages.ts';
-import { text } from '../../common/protocol/text.ts';
+import { text } from '../../common/text/text.ts';
 import type { WindowSession } from '../labs/window-session.ts';
 import { panelType, scheme } from '../manifest-ids.ts';
 import type { LabPanel } from '../panel/lab-panel.ts';

@@ -1,7 +1,7 @@
 /** Highlights and annotates the line that caused a failure in the learner's file, and lists it in the Problems view. */
 import * as vscode from 'vscode';
-import { withoutAdvice } from '../../common/protocol/diagnosis.ts';
-import { isCurrentFailure, isStale, resultOfRun } from '../../common/protocol/exercise-results.ts';
+import { isCurrentFailure, isStale, resultOfRun } from '../../common/course/exercise-results.ts';
+import { withoutAdvice } from '../../common/verdicts/diagnosis.ts';
 import type { WindowSession } from '../labs/window-session.ts';
 import { blamedLineOf } from './blamed-line.ts';
 import { LineProblems } from './line-problems.ts';

@@ -3,7 +3,7 @@ import * as vscode from 'vscode';
 import { folderName, legacyFolderName } from '../../common/platform/files/exercise-paths.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
 import { exerciseLanguages, languageOfFile } from '../../common/protocol/exercise-languages.ts';
-import { text } from '../../common/protocol/text.ts';
+import { text } from '../../common/text/text.ts';
 import { commands } from '../manifest-ids.ts';
 import { localize } from '../ui/notifications.ts';
 import type { ExerciseFiles } from './exercise-files.ts';

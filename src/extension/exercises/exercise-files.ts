@@ -6,9 +6,9 @@ import { exerciseFile, labOfPath } from '../../common/platform/files/exercise-pa
 import { projectOf } from '../../common/platform/files/exercise-projects.ts';
 import { serialQueue } from '../../common/platform/serial-queue.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
-import { HumanError } from '../../common/protocol/errors.ts';
 import type { ExerciseLanguage } from '../../common/protocol/exercise-languages.ts';
-import { text } from '../../common/protocol/text.ts';
+import { HumanError } from '../../common/text/errors.ts';
+import { text } from '../../common/text/text.ts';
 import type { EnsuredExercise, ExerciseSources } from '../../course/exercises/create-exercise.ts';
 import { saveIfDirty } from '../editor/save-documents.ts';
 import { localFolders } from '../settings/current-settings.ts';

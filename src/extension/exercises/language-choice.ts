@@ -4,12 +4,12 @@ import { relative } from 'node:path';
 import * as vscode from 'vscode';
 import { exerciseFile } from '../../common/platform/files/exercise-paths.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
-import { cancelledError } from '../../common/protocol/errors.ts';
 import {
   type ExerciseLanguage,
   exerciseLanguages,
   isExerciseLanguage,
 } from '../../common/protocol/exercise-languages.ts';
+import { cancelledError } from '../../common/text/errors.ts';
 import { preferLanguage } from '../editor/solution-language.ts';
 import { commands, section } from '../manifest-ids.ts';
 import { localize, offerCommand } from '../ui/notifications.ts';

@@ -1,11 +1,11 @@
 /** Attaches the Inspector to the user's own servers, and detaches it. */
 import * as v from 'valibot';
 import * as vscode from 'vscode';
+import { parseServerUrl, withoutPassword, withPassword } from '../../common/inspector/server-url.ts';
 import { serialQueue } from '../../common/platform/serial-queue.ts';
-import { HumanError } from '../../common/protocol/errors.ts';
 import { type ServerRecord, serverRecord } from '../../common/protocol/inspector/records.ts';
-import { parseServerUrl, withoutPassword, withPassword } from '../../common/protocol/inspector/server-url.ts';
-import { text } from '../../common/protocol/text.ts';
+import { HumanError } from '../../common/text/errors.ts';
+import { text } from '../../common/text/text.ts';
 import { currentSettings } from '../settings/current-settings.ts';
 import { localize } from '../ui/notifications.ts';
 import { withProgress } from '../ui/progress-indicator.ts';

@@ -1,6 +1,7 @@
 /** Selects the warnings for the Problems view and the status bar. */
+
+import { warningsByRun } from '../../common/inspector/warning-runs.ts';
 import type { Snapshot, WarningRecord } from '../../common/protocol/inspector/records.ts';
-import { warningsByRun } from '../../common/protocol/inspector/warning-runs.ts';
 
 export class CurrentWarnings {
   /** The number of times that each warning had occurred when the user dismissed it. */

@@ -3,10 +3,10 @@
  * Warnings appear in the Problems view, and the status bar shows a summary.
  */
 import * as vscode from 'vscode';
+import { labels } from '../../common/inspector/labels.ts';
 import type { SourceLine } from '../../common/protocol/history.ts';
-import { labels } from '../../common/protocol/inspector/labels.ts';
 import type { WarningRecord } from '../../common/protocol/inspector/records.ts';
-import { text } from '../../common/protocol/text.ts';
+import { text } from '../../common/text/text.ts';
 import { editorPath } from '../editor/editor-paths.ts';
 import { lineAfter } from '../editor/line-tracking.ts';
 import { inspectorCommands } from '../manifest-ids.ts';

@@ -1,8 +1,8 @@
 /** Edits the Inspector's key patterns in the workspace or user settings. */
 import * as vscode from 'vscode';
 import { serialQueue } from '../../common/platform/serial-queue.ts';
-import { HumanError } from '../../common/protocol/errors.ts';
-import { text } from '../../common/protocol/text.ts';
+import { HumanError } from '../../common/text/errors.ts';
+import { text } from '../../common/text/text.ts';
 import { section } from '../manifest-ids.ts';
 import { localFolders } from '../settings/current-settings.ts';
 import { localize } from '../ui/notifications.ts';

@@ -1,9 +1,10 @@
 /** Builds the annotations shown beside source lines, such as "holds lock:x, 25 s left". */
-import { formatDuration } from '../../common/protocol/duration.ts';
+
+import { expiryText, transactionText } from '../../common/inspector/labels.ts';
 import type { SourceLine } from '../../common/protocol/history.ts';
-import { expiryText, transactionText } from '../../common/protocol/inspector/labels.ts';
 import type { Holder, LockRecord, Snapshot } from '../../common/protocol/inspector/records.ts';
-import { joinTexts, type Language, type Text, text } from '../../common/protocol/text.ts';
+import { formatDuration } from '../../common/text/duration.ts';
+import { joinTexts, type Language, type Text, text } from '../../common/text/text.ts';
 
 export interface LineNote {
   readonly line: SourceLine;

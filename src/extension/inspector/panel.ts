@@ -4,15 +4,15 @@
  */
 import * as v from 'valibot';
 import type * as vscode from 'vscode';
+import { windowLimits } from '../../common/inspector/event-window.ts';
 import type { HistoryEvent } from '../../common/protocol/history.ts';
-import { windowLimits } from '../../common/protocol/inspector/event-window.ts';
 import {
   type FromInspectorPanel,
   fromInspectorPanel,
   type ToInspectorPanel,
 } from '../../common/protocol/inspector/panel-messages.ts';
 import type { EventBatch } from '../../common/protocol/inspector/process-messages.ts';
-import { text } from '../../common/protocol/text.ts';
+import { text } from '../../common/text/text.ts';
 import { inspectorPanelTypes } from '../manifest-ids.ts';
 import { WebviewPage } from '../panel/webview-page.ts';
 import { displayLanguage } from '../ui/display-language.ts';

@@ -1,9 +1,9 @@
 /** Tracks the source lines reported during a session. The panel is not allowed to open any other location. */
 
 import { isAbsolute } from 'node:path';
-import { type CallSite, framesOf } from '../../common/protocol/call-stack.ts';
 import type { HistoryEvent, SourceLine } from '../../common/protocol/history.ts';
 import { changeOf } from '../../common/protocol/inspector/state.ts';
+import { type CallSite, framesOf } from '../../common/verdicts/call-stack.ts';
 
 const maxLines = 20_000;
 const keyOf = ({ file, line }: SourceLine): string => `${line}:${file}`;

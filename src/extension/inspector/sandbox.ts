@@ -1,11 +1,11 @@
 /** Starts and stops the sandbox, and connects terminals, launch configurations and the clipboard to it. */
 import * as v from 'valibot';
 import * as vscode from 'vscode';
-import { HumanError } from '../../common/protocol/errors.ts';
 import { environment, type SandboxAccess, sandboxAccess } from '../../common/protocol/inspector/process-messages.ts';
-import { serverName } from '../../common/protocol/server-kinds.ts';
-import { text } from '../../common/protocol/text.ts';
 import { redact, registerPasswordsIn } from '../../common/redaction/process-secrets.ts';
+import { serverName } from '../../common/servers/server-kinds.ts';
+import { HumanError } from '../../common/text/errors.ts';
+import { text } from '../../common/text/text.ts';
 import { currentSettings, localFolders } from '../settings/current-settings.ts';
 import { copySecret } from '../ui/clipboard.ts';
 import { localize, withoutLinks } from '../ui/notifications.ts';

@@ -1,7 +1,7 @@
 /** Remembers the servers that the user has inspected. Passwords are kept only in SecretStorage. */
 import * as v from 'valibot';
 import type * as vscode from 'vscode';
-import { parseServerUrl, withoutPassword, withPassword } from '../../common/protocol/inspector/server-url.ts';
+import { parseServerUrl, withoutPassword, withPassword } from '../../common/inspector/server-url.ts';
 
 const listKey = 'inspector.servers';
 const secretKey = (url: string): string => `inspector.password/${withoutPassword(url)}`;

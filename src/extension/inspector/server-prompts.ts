@@ -3,11 +3,11 @@
  * the user cancels.
  */
 import * as vscode from 'vscode';
-import { reportOf } from '../../common/protocol/errors.ts';
-import { addressLines, discoveryText } from '../../common/protocol/inspector/discovery-text.ts';
+import { addressLines, discoveryText } from '../../common/inspector/discovery-text.ts';
+import { parseServerUrl } from '../../common/inspector/server-url.ts';
 import type { Discovery } from '../../common/protocol/inspector/records.ts';
-import { parseServerUrl } from '../../common/protocol/inspector/server-url.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
+import { reportOf } from '../../common/text/errors.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import { errorSentences, localize, withoutLinks } from '../ui/notifications.ts';
 import type { SavedServers } from './saved-servers.ts';
 

@@ -2,8 +2,7 @@
 import type { ChildProcess } from 'node:child_process';
 import { EventEmitter } from 'node:events';
 import * as v from 'valibot';
-import { cancelledError, HumanError, reportOf } from '../../common/protocol/errors.ts';
-import { EventWindow } from '../../common/protocol/inspector/event-window.ts';
+import { EventWindow } from '../../common/inspector/event-window.ts';
 import type { InspectorStatus } from '../../common/protocol/inspector/panel-messages.ts';
 import {
   type EventBatch,
@@ -13,7 +12,8 @@ import {
 import type { ServerRecord, Snapshot } from '../../common/protocol/inspector/records.ts';
 import type { Inspection, InspectionHeader } from '../../common/protocol/inspector/state.ts';
 import { type LogLevel, response } from '../../common/protocol/ipc-responses.ts';
-import { text } from '../../common/protocol/text.ts';
+import { cancelledError, HumanError, reportOf } from '../../common/text/errors.ts';
+import { text } from '../../common/text/text.ts';
 import { defaultLimits, type RequestOptions, RequestProcess, type WithoutId } from '../processes/request-process.ts';
 
 export type Mode = InspectorStatus['mode'];

@@ -1,8 +1,8 @@
 /** Saves an inspection as a page that opens in any browser. */
 import * as vscode from 'vscode';
-import { HumanError } from '../../common/protocol/errors.ts';
 import type { Inspection } from '../../common/protocol/inspector/state.ts';
-import { text } from '../../common/protocol/text.ts';
+import { HumanError } from '../../common/text/errors.ts';
+import { text } from '../../common/text/text.ts';
 import { inspectionPage } from '../../course/sharing/inspection-page.ts';
 import { writePage } from '../../course/sharing/offline-page.ts';
 import { localFolders } from '../settings/current-settings.ts';

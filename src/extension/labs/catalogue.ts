@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
-import { HumanError } from '../../common/protocol/errors.ts';
-import { text } from '../../common/protocol/text.ts';
+import { HumanError } from '../../common/text/errors.ts';
+import { text } from '../../common/text/text.ts';
 
 /** The key under which the workspace state stores the lab that was started last. */
 export const lastLabKey = 'lab';

@@ -3,7 +3,7 @@ import * as vscode from 'vscode';
 import { serialQueue } from '../../common/platform/serial-queue.ts';
 import { sameServers } from '../../common/platform/server-settings.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
-import { cancelledError } from '../../common/protocol/errors.ts';
+import { cancelledError } from '../../common/text/errors.ts';
 import { section } from '../manifest-ids.ts';
 import type { LabProcess } from '../processes/lab-process.ts';
 import { currentProxy, currentSettings, trustedFolder } from '../settings/current-settings.ts';

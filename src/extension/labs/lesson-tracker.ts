@@ -1,8 +1,8 @@
 /** Credits finished runs to the lesson, and keeps the panel informed of the learner's position in it. */
 import * as vscode from 'vscode';
+import { answerOf, lessonSteps, nextLab } from '../../common/course/lesson-steps.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
 import type { Verdict } from '../../common/protocol/history.ts';
-import { answerOf, lessonSteps, nextLab } from '../../common/protocol/lesson-steps.ts';
 import type { Host } from '../actions/host.ts';
 import { solutionLanguage } from '../editor/solution-language.ts';
 import { section } from '../manifest-ids.ts';

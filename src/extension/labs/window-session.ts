@@ -3,9 +3,9 @@
  * the lab process but keeps run events only in step mode.
  */
 
+import { codeChoices } from '../../common/course/client-choices.ts';
+import { type ShownResult, shownResults } from '../../common/course/exercise-results.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
-import { codeChoices } from '../../common/protocol/client-choices.ts';
-import { type ShownResult, shownResults } from '../../common/protocol/exercise-results.ts';
 import type { History, HistoryEvent, RunHeader, Verdict } from '../../common/protocol/history.ts';
 import type { ExerciseProgress } from '../../common/protocol/panel-messages.ts';
 import type { LabState, RunSelection, ViewMessage } from '../../common/protocol/panel-state.ts';

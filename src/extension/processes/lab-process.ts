@@ -3,7 +3,7 @@ import type { ChildProcess } from 'node:child_process';
 import type { Response } from '../../common/protocol/ipc-responses.ts';
 import type { LabProcessMessage, Request } from '../../common/protocol/lab-process-messages.ts';
 import type { ViewMessage } from '../../common/protocol/panel-state.ts';
-import { text } from '../../common/protocol/text.ts';
+import { text } from '../../common/text/text.ts';
 import {
   type Limits,
   type ProcessDefinition,

@@ -2,10 +2,10 @@
 import type { ChildProcess } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { within } from '../../common/platform/timeouts.ts';
-import { errorOf, HumanError } from '../../common/protocol/errors.ts';
 import type { CancelRequest, LogLevel, ProgressCount, Response } from '../../common/protocol/ipc-responses.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
 import { redact, registerPasswordsIn } from '../../common/redaction/process-secrets.ts';
+import { errorOf, HumanError } from '../../common/text/errors.ts';
+import { type Text, text } from '../../common/text/text.ts';
 
 /** A request that has not been assigned an ID yet. */
 export type WithoutId<Request> = Request extends { id: number } ? Omit<Request, 'id'> : never;

@@ -2,7 +2,7 @@
 import * as vscode from 'vscode';
 import { type GapKind, gapKinds, gapLabels, incompleteCoverage } from '../../common/protocol/code-coverage.ts';
 import type { SearchCoverage } from '../../common/protocol/panel-messages.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import type { LabPanel } from '../panel/lab-panel.ts';
 import { onLanguageChange } from '../ui/display-language.ts';
 import { localize } from '../ui/notifications.ts';

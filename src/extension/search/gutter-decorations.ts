@@ -2,9 +2,9 @@
  * Annotates each line of the user's code that sends a command with the fault cases tested there and their outcomes.
  */
 import * as vscode from 'vscode';
+import { caseLabels, type PublishedCaseName } from '../../common/faults/published-faults.ts';
 import type { SourceLine } from '../../common/protocol/history.ts';
 import { describePoint, describePrecondition, type PointResult } from '../../common/protocol/injection-results.ts';
-import { caseLabels, type PublishedCaseName } from '../../common/protocol/published-faults.ts';
 import { lineAfter } from '../editor/line-tracking.ts';
 import { commands } from '../manifest-ids.ts';
 import { localize } from '../ui/notifications.ts';

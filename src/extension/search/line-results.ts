@@ -1,8 +1,9 @@
 /** Groups the results of a search by line of the user's file, for display in the editor's gutter. */
+
+import { caseLabels } from '../../common/faults/published-faults.ts';
 import type { SourceLine } from '../../common/protocol/history.ts';
 import { describePoint, type PointResult } from '../../common/protocol/injection-results.ts';
-import { caseLabels } from '../../common/protocol/published-faults.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
+import { type Text, text } from '../../common/text/text.ts';
 
 /** An injection point with its index in the search result. */
 export interface NumberedPoint extends PointResult {

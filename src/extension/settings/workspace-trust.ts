@@ -1,6 +1,6 @@
 import * as vscode from 'vscode';
-import { HumanError } from '../../common/protocol/errors.ts';
-import { text } from '../../common/protocol/text.ts';
+import { HumanError } from '../../common/text/errors.ts';
+import { text } from '../../common/text/text.ts';
 
 /** @throws HumanError 'untrusted-workspace' unless the workspace's code may run. */
 export function requireTrust(): void {

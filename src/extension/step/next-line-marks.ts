@@ -2,7 +2,7 @@
 import * as vscode from 'vscode';
 import { type Move, parseMove } from '../../common/protocol/step/moves.ts';
 import type { StepState } from '../../common/protocol/step/step-state.ts';
-import { text } from '../../common/protocol/text.ts';
+import { text } from '../../common/text/text.ts';
 import { locationOf } from '../editor/document-viewer.ts';
 import { localize } from '../ui/notifications.ts';
 

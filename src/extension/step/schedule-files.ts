@@ -2,7 +2,7 @@
 import { basename } from 'node:path';
 import * as vscode from 'vscode';
 import { scheduleOf, scheduleSuffix } from '../../common/protocol/step/schedule.ts';
-import { text } from '../../common/protocol/text.ts';
+import { text } from '../../common/text/text.ts';
 import { readSchedule, writeSchedule } from '../../course/sharing/schedule-file.ts';
 import type { Host } from '../actions/host.ts';
 import { saveIfDirty } from '../editor/save-documents.ts';

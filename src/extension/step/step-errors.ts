@@ -1,9 +1,9 @@
+import { codeChoices } from '../../common/course/client-choices.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
-import { codeChoices } from '../../common/protocol/client-choices.ts';
-import { HumanError } from '../../common/protocol/errors.ts';
 import { maxMoves } from '../../common/protocol/step/moves.ts';
 import type { StepState } from '../../common/protocol/step/step-state.ts';
-import { text } from '../../common/protocol/text.ts';
+import { HumanError } from '../../common/text/errors.ts';
+import { text } from '../../common/text/text.ts';
 import { hasChallenge, type Play } from './play.ts';
 
 const chooseAnother = text('Run the Step Mode command to choose one.', '请运行“单步模式”命令重新选择。');

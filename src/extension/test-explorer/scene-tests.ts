@@ -1,12 +1,12 @@
 /** Presents each scene in the Test Explorer as a test of the learner's code. Loaded on demand. */
 import * as vscode from 'vscode';
+import { isCurrentFailure } from '../../common/course/exercise-results.ts';
 import { exerciseFile } from '../../common/platform/files/exercise-paths.ts';
 import { serialQueue } from '../../common/platform/serial-queue.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
 import { mine } from '../../common/protocol/client-ids.ts';
-import { cancelledError } from '../../common/protocol/errors.ts';
-import { isCurrentFailure } from '../../common/protocol/exercise-results.ts';
 import { redactedReport } from '../../common/redaction/error-reports.ts';
+import { cancelledError } from '../../common/text/errors.ts';
 import { debugScene } from '../actions/debug-scene.ts';
 import type { Host } from '../actions/host.ts';
 import { onExerciseSaved } from '../actions/run-on-save.ts';

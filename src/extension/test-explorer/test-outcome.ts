@@ -1,15 +1,15 @@
 /** Converts verdicts to Test Explorer outcomes. */
 import { isAbsolute } from 'node:path';
-import { reviewNotice, statementLine } from '../../common/protocol/app/finding-text.ts';
+import { failureRemains } from '../../common/course/exercise-results.ts';
 import type { AppReplayResult } from '../../common/protocol/app/results.ts';
-import { stackText } from '../../common/protocol/call-stack.ts';
-import { failureRemains } from '../../common/protocol/exercise-results.ts';
-import { detailLines, headlineOf } from '../../common/protocol/headline.ts';
 import type { LogLine, SourceLine, Verdict } from '../../common/protocol/history.ts';
-import { isInconclusiveFromLoad, isUntested, loadCaveat } from '../../common/protocol/scene-evidence.ts';
-import { joinTexts, type Language, type Text } from '../../common/protocol/text.ts';
 import { printable } from '../../common/redaction/control-characters.ts';
 import { redact } from '../../common/redaction/process-secrets.ts';
+import { joinTexts, type Language, type Text } from '../../common/text/text.ts';
+import { stackText } from '../../common/verdicts/call-stack.ts';
+import { reviewNotice, statementLine } from '../../common/verdicts/finding-text.ts';
+import { detailLines, headlineOf } from '../../common/verdicts/headline.ts';
+import { isInconclusiveFromLoad, isUntested, loadCaveat } from '../../common/verdicts/scene-evidence.ts';
 
 export interface TestOutcome {
   /** The test state. A run that was canceled, lacked its fault or was spoiled by load is `skipped`. */

@@ -1,5 +1,5 @@
 import * as vscode from 'vscode';
-import { text } from '../../common/protocol/text.ts';
+import { text } from '../../common/text/text.ts';
 import { localize } from './notifications.ts';
 
 /** Copies a value to the clipboard. The confirmation message omits the value, which may contain a password. */

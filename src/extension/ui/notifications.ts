@@ -3,10 +3,10 @@
  * relevant actions.
  */
 import * as vscode from 'vscode';
-import type { ErrorReport } from '../../common/protocol/errors.ts';
-import { reportOf } from '../../common/protocol/errors.ts';
-import type { Text } from '../../common/protocol/text.ts';
 import { redact } from '../../common/redaction/process-secrets.ts';
+import type { ErrorReport } from '../../common/text/errors.ts';
+import { reportOf } from '../../common/text/errors.ts';
+import type { Text } from '../../common/text/text.ts';
 import { commands } from '../manifest-ids.ts';
 import { displayLanguage } from './display-language.ts';
 

@@ -1,5 +1,5 @@
 import * as vscode from 'vscode';
-import { cancelledError } from '../../common/protocol/errors.ts';
+import { cancelledError } from '../../common/text/errors.ts';
 import type { LabRequestOptions } from '../processes/lab-process.ts';
 import { localize, withoutLinks } from './notifications.ts';
 

@@ -2,7 +2,7 @@
 import { chmod } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
 import * as vscode from 'vscode';
-import { text } from '../../common/protocol/text.ts';
+import { text } from '../../common/text/text.ts';
 import { localize } from './notifications.ts';
 
 export function addCliToTerminalPath({

@@ -1,10 +1,11 @@
 /** Describes a learner's progress in a lab, for the Home view and the lab picker. */
+
+import { learnedScenes } from '../../common/course/lesson-steps.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
 import { mine } from '../../common/protocol/client-ids.ts';
 import type { LessonProgress } from '../../common/protocol/lesson-progress.ts';
-import { learnedScenes } from '../../common/protocol/lesson-steps.ts';
 import type { ChallengeInfo } from '../../common/protocol/step/step-state.ts';
-import { joinTexts, type Text, text } from '../../common/protocol/text.ts';
+import { joinTexts, type Text, text } from '../../common/text/text.ts';
 import type { SceneResult } from '../labs/window-session.ts';
 import { type Icon, outcomeIcon } from './labels-and-icons.ts';
 

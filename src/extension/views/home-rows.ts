@@ -1,13 +1,14 @@
 /** The rows of the Home view, as plain data. */
+
+import { type CheckStatus, checkStatus } from '../../common/course/check-status.ts';
+import { isSolved } from '../../common/course/exercise-results.ts';
+import { cardKey, cardsOf } from '../../common/course/lab-cards.ts';
+import { reviewList } from '../../common/course/review-list.ts';
+import { byTrack, trackTitles } from '../../common/course/tracks.ts';
 import type { InterviewCard, LabInfo } from '../../common/protocol/catalogue.ts';
-import { type CheckStatus, checkStatus } from '../../common/protocol/check-status.ts';
-import { isSolved } from '../../common/protocol/exercise-results.ts';
-import { cardKey, cardsOf } from '../../common/protocol/lab-cards.ts';
 import type { InvalidLab } from '../../common/protocol/lab-process-messages.ts';
 import type { Learning } from '../../common/protocol/lesson-progress.ts';
-import { reviewList } from '../../common/protocol/review-list.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
-import { byTrack, trackTitles } from '../../common/protocol/tracks.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import type { WindowSession } from '../labs/window-session.ts';
 import { appCommands, commands, inspectorCommands } from '../manifest-ids.ts';
 import { type CourseLine, challengeLine, courseLine, joined } from './course-progress.ts';

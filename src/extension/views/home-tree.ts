@@ -1,6 +1,6 @@
 /** Shows the rows of `home-rows.ts` in the Home view, and keeps them current. */
 import * as vscode from 'vscode';
-import { reportOf } from '../../common/protocol/errors.ts';
+import { reportOf } from '../../common/text/errors.ts';
 import type { Host } from '../actions/host.ts';
 import { lastLabKey } from '../labs/catalogue.ts';
 import { labsWithExercise } from '../labs/started-exercises.ts';

@@ -1,15 +1,15 @@
 /** Builds labels and icons as plain data for the tree views, quick picks and status bar. */
 
+import { checkStatus } from '../../common/course/check-status.ts';
+import { codeChoices } from '../../common/course/client-choices.ts';
+import { type ShownResult, staleLabel } from '../../common/course/exercise-results.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
-import { checkStatus } from '../../common/protocol/check-status.ts';
-import { codeChoices } from '../../common/protocol/client-choices.ts';
 import { mine } from '../../common/protocol/client-ids.ts';
-import { type ShownResult, staleLabel } from '../../common/protocol/exercise-results.ts';
 import type { ExerciseProgress } from '../../common/protocol/panel-messages.ts';
 import type { LabServerStatus, LabState } from '../../common/protocol/panel-state.ts';
-import { shownOutcome } from '../../common/protocol/scene-evidence.ts';
-import type { Language, Text } from '../../common/protocol/text.ts';
-import { text } from '../../common/protocol/text.ts';
+import type { Language, Text } from '../../common/text/text.ts';
+import { text } from '../../common/text/text.ts';
+import { shownOutcome } from '../../common/verdicts/scene-evidence.ts';
 import type { SceneResult } from '../labs/window-session.ts';
 
 export interface Icon {

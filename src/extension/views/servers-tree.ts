@@ -2,8 +2,8 @@
 import * as vscode from 'vscode';
 import type { ServerRecord } from '../../common/protocol/inspector/records.ts';
 import type { LabServerStatus } from '../../common/protocol/panel-state.ts';
-import { isDatabase } from '../../common/protocol/server-kinds.ts';
-import { text } from '../../common/protocol/text.ts';
+import { isDatabase } from '../../common/servers/server-kinds.ts';
+import { text } from '../../common/text/text.ts';
 import type { LazyInspector } from '../inspector/activation.ts';
 import type { Mode } from '../inspector/session.ts';
 import type { WindowSession } from '../labs/window-session.ts';
@@ -84,7 +84,7 @@ function groupItem({ mode, busy }: Group): vscode.TreeItem {
 }
 
 async function offerItem(offer: Offer): Promise<vscode.TreeItem> {
-  const { followLabel } = await import('../../common/protocol/inspector/discovery-text.ts');
+  const { followLabel } = await import('../../common/inspector/discovery-text.ts');
   const title = localize(followLabel);
   const item = new vscode.TreeItem(title);
   item.id = `offer/${offer.offerOf}`;
@@ -103,7 +103,7 @@ async function inspectedItem({
   label,
   error,
 }: InspectedServer): Promise<vscode.TreeItem> {
-  const { serverStates } = await import('../../common/protocol/inspector/labels.ts');
+  const { serverStates } = await import('../../common/inspector/labels.ts');
   const item = new vscode.TreeItem(id);
   const connected = state === 'connected';
   item.id = `${mode}/${id}`;

@@ -4,8 +4,8 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
+import type { ServerUrl } from '../../common/inspector/server-url.ts';
 import type { Discovery, ServerRecord } from '../../common/protocol/inspector/records.ts';
-import type { ServerUrl } from '../../common/protocol/inspector/server-url.ts';
 import { registerPassword } from '../../common/redaction/process-secrets.ts';
 import type { Limitation } from '../../servers/core/sampler.ts';
 import type { SecureEndpoint } from '../../servers/core/tls-socket.ts';

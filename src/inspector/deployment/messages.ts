@@ -1,6 +1,6 @@
 /** Explains what is not inspected in a deployment. Limitations name no address, because shared pages keep them. */
 import type { Discovery, ServerRecord } from '../../common/protocol/inspector/records.ts';
-import { text } from '../../common/protocol/text.ts';
+import { text } from '../../common/text/text.ts';
 import type { Limitation } from '../../servers/core/sampler.ts';
 import { aclCommand } from '../../servers/redis/sampler-commands.ts';
 import { topologyAcl } from '../../servers/redis/topology.ts';

@@ -1,6 +1,7 @@
 /** Keeps the list of a deployment's shards current, by asking only the nodes that the user has allowed. */
+
+import { hostOf, type ServerUrl } from '../../common/inspector/server-url.ts';
 import type { Discovery } from '../../common/protocol/inspector/records.ts';
-import { hostOf, type ServerUrl } from '../../common/protocol/inspector/server-url.ts';
 import type { SecureEndpoint } from '../../servers/core/tls-socket.ts';
 import { logIn } from '../../servers/redis/sampler-login.ts';
 import { readShards, type Shard } from '../../servers/redis/topology.ts';

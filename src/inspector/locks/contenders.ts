@@ -1,6 +1,7 @@
 /** Infers the waiters of one lock from failed attempts to acquire it. */
+
+import { isSameTask } from '../../common/inspector/wait-graph.ts';
 import type { Waiter } from '../../common/protocol/inspector/records.ts';
-import { isSameTask } from '../../common/protocol/inspector/wait-graph.ts';
 import { type Actor, lockLimits, millisecond, second } from './actors.ts';
 import { BoundedMap } from './bounded-map.ts';
 

@@ -1,7 +1,8 @@
 /** Builds the message and evidence for each Redis or ZooKeeper lock warning. */
-import { callSiteOf } from '../../common/protocol/call-stack.ts';
+
 import type { Evidence, Holder } from '../../common/protocol/inspector/records.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
+import { type Text, text } from '../../common/text/text.ts';
+import { callSiteOf } from '../../common/verdicts/call-stack.ts';
 import { wordsOf } from '../key-patterns.ts';
 import type { Finding } from '../tracker.ts';
 import type { Actor } from './actors.ts';

@@ -4,7 +4,7 @@
  */
 
 import type { InspectedProtocol } from '../../common/protocol/inspector/records.ts';
-import { protocolOf } from '../../common/protocol/server-kinds.ts';
+import { protocolOf } from '../../common/servers/server-kinds.ts';
 import type { DecodedCommand, Decoder, DecoderListener, OnReply } from '../../servers/instrumentation/wire/decoder.ts';
 import { MariaDbDecoder } from '../../servers/mariadb/connector/decoder.ts';
 import { PostgresDecoder } from '../../servers/postgres/connector/decoder.ts';

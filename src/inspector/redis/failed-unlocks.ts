@@ -2,7 +2,7 @@
  * Detects a release that the holder's own process sent under the wrong identity. A caller that has itself tried to
  * acquire the lock is only cleaning up: after a refusal, an earlier release or an expired lease.
  */
-import { isSameTask } from '../../common/protocol/inspector/wait-graph.ts';
+import { isSameTask } from '../../common/inspector/wait-graph.ts';
 import { second } from '../locks/actors.ts';
 import { BoundedMap } from '../locks/bounded-map.ts';
 import { type FailedUnlock, unlockFailed } from '../locks/warning-messages.ts';

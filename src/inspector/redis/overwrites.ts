@@ -1,5 +1,5 @@
 /** Detects a write that replaces or extends the live lock of another owner. */
-import { isSameTask } from '../../common/protocol/inspector/wait-graph.ts';
+import { isSameTask } from '../../common/inspector/wait-graph.ts';
 import { areDifferentTasks } from '../locks/contenders.ts';
 import { lockOverwritten } from '../locks/warning-messages.ts';
 import type { EffectOf } from './command-effects.ts';

@@ -3,7 +3,7 @@
  * Sources: https://www.pgbouncer.org/config.html and https://dev.mysql.com/doc/refman/8.4/en/too-many-connections.html
  */
 import type { InspectedKind } from '../../common/protocol/inspector/records.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
+import { type Text, text } from '../../common/text/text.ts';
 
 export type Explanation = readonly [code: string, cause: Text, next: Text];
 

@@ -1,7 +1,8 @@
 /** Opens a sampler, trying each of the server's hosts until a connection succeeds. */
-import type { HumanError } from '../../common/protocol/errors.ts';
+
 import type { InspectedKind } from '../../common/protocol/inspector/records.ts';
-import { serverKindInfo } from '../../common/protocol/server-kinds.ts';
+import { serverKindInfo } from '../../common/servers/server-kinds.ts';
+import type { HumanError } from '../../common/text/errors.ts';
 import type { OpenSampler, Sampler, SamplerOptions } from '../../servers/core/sampler.ts';
 import { openSocket, type SecureEndpoint } from '../../servers/core/tls-socket.ts';
 import { innoDbSampler } from '../../servers/mariadb/sampler.ts';

@@ -2,12 +2,13 @@
  * Converts a driver error into a message that explains the cause and the next step. The original error is discarded
  * because it can contain the password.
  */
-import { errorMessage, HumanError } from '../../common/protocol/errors.ts';
+
+import { hostAndPort } from '../../common/inspector/server-url.ts';
 import type { InspectedKind } from '../../common/protocol/inspector/records.ts';
-import { hostAndPort } from '../../common/protocol/inspector/server-url.ts';
-import { protocolOf, serverKindInfo } from '../../common/protocol/server-kinds.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
 import { redactOutput, registerPassword } from '../../common/redaction/process-secrets.ts';
+import { protocolOf, serverKindInfo } from '../../common/servers/server-kinds.ts';
+import { errorMessage, HumanError } from '../../common/text/errors.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import { statementLimitMs } from '../../servers/core/statement-guard.ts';
 import type { SecureEndpoint } from '../../servers/core/tls-socket.ts';
 import { aclCommand } from '../../servers/redis/sampler-commands.ts';

@@ -1,7 +1,7 @@
 /** Describes what sampling cannot detect on an attached server, even with full privileges. */
 import type { InspectedKind, InspectedProtocol } from '../../common/protocol/inspector/records.ts';
-import { protocolOf } from '../../common/protocol/server-kinds.ts';
-import { text } from '../../common/protocol/text.ts';
+import { protocolOf } from '../../common/servers/server-kinds.ts';
+import { text } from '../../common/text/text.ts';
 import type { Limitation } from '../../servers/core/sampler.ts';
 
 const byKind: Record<InspectedProtocol, readonly Limitation[]> = {

@@ -5,10 +5,10 @@
 import { readFile, stat } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { createSecureContext } from 'node:tls';
-import { HumanError } from '../../common/protocol/errors.ts';
-import type { ServerUrl } from '../../common/protocol/inspector/server-url.ts';
-import { text } from '../../common/protocol/text.ts';
+import type { ServerUrl } from '../../common/inspector/server-url.ts';
 import { registerPassword } from '../../common/redaction/process-secrets.ts';
+import { HumanError } from '../../common/text/errors.ts';
+import { text } from '../../common/text/text.ts';
 import type { SecureEndpoint, TlsSettings } from '../../servers/core/tls-socket.ts';
 import type { Target } from './connect.ts';
 import { explain, passwordVariables } from './errors.ts';

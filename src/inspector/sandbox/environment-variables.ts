@@ -1,6 +1,6 @@
 /** The environment variables that point a program at the sandbox. */
 import { type InspectedKind, inspectedKinds } from '../../common/protocol/inspector/records.ts';
-import { isDatabase } from '../../common/protocol/server-kinds.ts';
+import { isDatabase } from '../../common/servers/server-kinds.ts';
 import type { Endpoint } from '../../servers/core/admin.ts';
 import { connectionUrl, jdbcUrl } from '../../servers/core/connection-url.ts';
 

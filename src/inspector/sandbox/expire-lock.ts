@@ -1,7 +1,8 @@
 /** Forces a lock to expire by ending its lease or its holder's session, as a timeout would. */
-import { HumanError } from '../../common/protocol/errors.ts';
+
 import type { LockRecord } from '../../common/protocol/inspector/records.ts';
-import { text } from '../../common/protocol/text.ts';
+import { HumanError } from '../../common/text/errors.ts';
+import { text } from '../../common/text/text.ts';
 import { withPostgres } from '../../servers/postgres/connection.ts';
 import { withRedis } from '../../servers/redis/connection.ts';
 import { endSession } from '../../servers/zookeeper/end-session.ts';

@@ -1,10 +1,10 @@
 /** Injects the user's faults into a sandbox and records them in its history. */
 
 import * as v from 'valibot';
-import { errorMessage, HumanError } from '../../common/protocol/errors.ts';
-import { inspectorFaults } from '../../common/protocol/faults.ts';
+import { inspectorFaults } from '../../common/faults/faults.ts';
 import { maxDelayMs, type SandboxFault, sandboxFault } from '../../common/protocol/inspector/controls.ts';
-import { text } from '../../common/protocol/text.ts';
+import { errorMessage, HumanError } from '../../common/text/errors.ts';
+import { text } from '../../common/text/text.ts';
 import type { Inspector } from '../inspector.ts';
 import { ClientFaults } from '../proxy/client-faults.ts';
 import type { SandboxProxy } from '../proxy/proxy.ts';

@@ -1,8 +1,8 @@
 /** A sandbox: disposable servers behind proxies that report every client's traffic to an Inspector. */
 
 import type { InspectedKind } from '../../common/protocol/inspector/records.ts';
-import { fallbackNotices } from '../../common/protocol/server-kinds.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
+import { fallbackNotices } from '../../common/servers/server-kinds.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import { ServerSet } from '../../engine/servers/server-set.ts';
 import type { Endpoint } from '../../servers/core/admin.ts';
 import { connectionUrl, jdbcUrl } from '../../servers/core/connection-url.ts';

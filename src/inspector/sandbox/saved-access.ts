@@ -9,7 +9,7 @@ import * as v from 'valibot';
 import { cacheFolder } from '../../common/platform/files/cache-folder.ts';
 import { freePort } from '../../common/platform/free-port.ts';
 import type { InspectedKind } from '../../common/protocol/inspector/records.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
+import { type Text, text } from '../../common/text/text.ts';
 
 const accessSchema = v.object({
   port: v.pipe(v.number(), v.integer(), v.minValue(1024), v.maxValue(65_535)),

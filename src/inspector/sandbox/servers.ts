@@ -4,7 +4,7 @@ import type { Owner } from '../../common/platform/processes/process-identity.ts'
 import { unlessAborted } from '../../common/platform/timeouts.ts';
 import type { InspectedKind } from '../../common/protocol/inspector/records.ts';
 import type { Settings } from '../../common/protocol/settings.ts';
-import { text } from '../../common/protocol/text.ts';
+import { text } from '../../common/text/text.ts';
 import type { ServerSet } from '../../engine/servers/server-set.ts';
 import type { ServerSpec } from '../../engine/servers/server-spec.ts';
 import { chooseRuntime } from '../../servers/runtimes/choose-runtime.ts';

@@ -3,7 +3,7 @@
  * samples instead.
  */
 import type { ChangeCause } from '../../common/protocol/inspector/state.ts';
-import { protocolOf } from '../../common/protocol/server-kinds.ts';
+import { protocolOf } from '../../common/servers/server-kinds.ts';
 import { analyze, analyzeCommand, dialectOf } from '../../common/sql/analyze.ts';
 import { endsTransaction, locksTables, mayWait, mentionsTable, transactionIdOf } from '../../common/sql/predicates.ts';
 import type { SampledSession } from '../../servers/core/sample-types.ts';

@@ -3,9 +3,10 @@
  * transaction. Correct programs also fail to unlock, after a failed attempt or a previous unlock, so those failures need
  * more evidence.
  */
-import { callSiteOf } from '../../common/protocol/call-stack.ts';
-import { isSameTask } from '../../common/protocol/inspector/wait-graph.ts';
-import { text } from '../../common/protocol/text.ts';
+
+import { isSameTask } from '../../common/inspector/wait-graph.ts';
+import { text } from '../../common/text/text.ts';
+import { callSiteOf } from '../../common/verdicts/call-stack.ts';
 import { lockLimits, second } from '../locks/actors.ts';
 import { BoundedMap } from '../locks/bounded-map.ts';
 import type { Finding } from '../tracker.ts';

@@ -2,8 +2,9 @@
  * Raises `shared-session` when two tasks hold an advisory or named lock through one session. A thread or an asyncio task
  * may be a child that reenters its parent's lock, so it is reported only when an unlock shows that the two are peers.
  */
-import { callSiteOf, stackText } from '../../common/protocol/call-stack.ts';
-import { text } from '../../common/protocol/text.ts';
+
+import { text } from '../../common/text/text.ts';
+import { callSiteOf, stackText } from '../../common/verdicts/call-stack.ts';
 import type { Finding } from '../tracker.ts';
 import type { Command } from '../traffic.ts';
 import { sameTask, step } from './failed-unlocks.ts';

@@ -1,10 +1,11 @@
 /** The SQL tracker's state for an open or prepared transaction. */
-import { callSiteOf } from '../../common/protocol/call-stack.ts';
+
 import { recordId, type TransactionRecord } from '../../common/protocol/inspector/records.ts';
 import type { ChangeCause } from '../../common/protocol/inspector/state.ts';
 import { analyze } from '../../common/sql/analyze.ts';
 import { lockFunctionOf } from '../../common/sql/predicates.ts';
 import type { SqlDialect } from '../../common/sql/tokens.ts';
+import { callSiteOf } from '../../common/verdicts/call-stack.ts';
 import type { SampledSession } from '../../servers/core/sample-types.ts';
 import type { Finding, TrackerContext } from '../tracker.ts';
 import type { Command } from '../traffic.ts';

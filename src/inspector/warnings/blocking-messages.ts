@@ -1,16 +1,11 @@
 /** Builds the warnings about idle blockers, prepared transactions and wait cycles. */
-import { callSiteOf } from '../../common/protocol/call-stack.ts';
-import { formatDuration } from '../../common/protocol/duration.ts';
+
+import { isCandidate, isSameTask, serverOf, stateSince, type WaitEdge } from '../../common/inspector/wait-graph.ts';
 import type { TransactionRecord } from '../../common/protocol/inspector/records.ts';
-import {
-  isCandidate,
-  isSameTask,
-  serverOf,
-  stateSince,
-  type WaitEdge,
-} from '../../common/protocol/inspector/wait-graph.ts';
-import { serverName } from '../../common/protocol/server-kinds.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
+import { serverName } from '../../common/servers/server-kinds.ts';
+import { formatDuration } from '../../common/text/duration.ts';
+import { type Text, text } from '../../common/text/text.ts';
+import { callSiteOf } from '../../common/verdicts/call-stack.ts';
 import type { Finding } from '../tracker.ts';
 import {
   blockerEvidence,

@@ -1,6 +1,5 @@
 /** Raises the warnings that follow from the wait-for graph. Each wait gets only its most specific explanation. */
 
-import type { Snapshot, TransactionRecord } from '../../common/protocol/inspector/records.ts';
 import {
   isDatabaseSession,
   isSameTask,
@@ -9,7 +8,8 @@ import {
   type WaitEdge,
   waitCycles,
   waitEdges,
-} from '../../common/protocol/inspector/wait-graph.ts';
+} from '../../common/inspector/wait-graph.ts';
+import type { Snapshot, TransactionRecord } from '../../common/protocol/inspector/records.ts';
 import type { Finding } from '../tracker.ts';
 import type { Command, Reply } from '../traffic.ts';
 import { deadlock, idleBlocker, idleCandidates, preparedInDoubt } from './blocking-messages.ts';

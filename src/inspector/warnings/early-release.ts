@@ -3,14 +3,15 @@
  * process may run unrelated tasks concurrently. To avoid false positives, the warning is suppressed if the traffic
  * suggests that the lock and the transaction are unrelated.
  */
-import { type CallSite, callSiteOf } from '../../common/protocol/call-stack.ts';
-import { formatDuration } from '../../common/protocol/duration.ts';
+
+import { isSameTask } from '../../common/inspector/wait-graph.ts';
 import type { Evidence, Holder, LockRecord } from '../../common/protocol/inspector/records.ts';
 import type { ChangeCause } from '../../common/protocol/inspector/state.ts';
-import { isSameTask } from '../../common/protocol/inspector/wait-graph.ts';
-import { text } from '../../common/protocol/text.ts';
 import { type Analysis, analyze } from '../../common/sql/analyze.ts';
 import { mentionsTable } from '../../common/sql/predicates.ts';
+import { formatDuration } from '../../common/text/duration.ts';
+import { text } from '../../common/text/text.ts';
+import { type CallSite, callSiteOf } from '../../common/verdicts/call-stack.ts';
 import { BoundedMap } from '../locks/bounded-map.ts';
 import type { Statement, Transaction, TransactionListener } from '../sql/transaction.ts';
 import { type Finding, gapDuration } from '../tracker.ts';

@@ -3,7 +3,7 @@
  * the rule needs a caller that the hooks saw waiting while nothing used them.
  */
 import type { Snapshot } from '../../common/protocol/inspector/records.ts';
-import { isDatabase } from '../../common/protocol/server-kinds.ts';
+import { isDatabase } from '../../common/servers/server-kinds.ts';
 import type { PoolWait } from '../../servers/driver-hooks/pool-waits.ts';
 import type { Command, Connection } from '../traffic.ts';
 import { Conditions, type WarningSink } from './conditions.ts';

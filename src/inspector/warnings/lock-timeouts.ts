@@ -1,8 +1,9 @@
 /** Raises `lock-timeout`. Waiting for a busy transaction is ordinary contention, unless the statement gives up. */
-import { callSiteOf } from '../../common/protocol/call-stack.ts';
-import { formatDuration } from '../../common/protocol/duration.ts';
-import { serverOf, stateSince, type WaitEdge } from '../../common/protocol/inspector/wait-graph.ts';
-import { text } from '../../common/protocol/text.ts';
+
+import { serverOf, stateSince, type WaitEdge } from '../../common/inspector/wait-graph.ts';
+import { formatDuration } from '../../common/text/duration.ts';
+import { text } from '../../common/text/text.ts';
+import { callSiteOf } from '../../common/verdicts/call-stack.ts';
 import type { Finding } from '../tracker.ts';
 import type { Command, Reply } from '../traffic.ts';
 import { labelOf, lockEvidence, nameOf, sentence, siteOf, targetOf, waitEvidence } from './wait-evidence.ts';

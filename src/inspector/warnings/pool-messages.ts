@@ -1,9 +1,9 @@
 /** Builds the `pool-exhausted` warning. */
 
-import { callSiteOf } from '../../common/protocol/call-stack.ts';
-import { formatDuration } from '../../common/protocol/duration.ts';
 import type { Evidence, TransactionRecord } from '../../common/protocol/inspector/records.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
+import { formatDuration } from '../../common/text/duration.ts';
+import { type Text, text } from '../../common/text/text.ts';
+import { callSiteOf } from '../../common/verdicts/call-stack.ts';
 import type { PoolWait } from '../../servers/driver-hooks/pool-waits.ts';
 import { statementText } from '../sql/statements.ts';
 import type { Finding } from '../tracker.ts';

@@ -2,8 +2,9 @@
  * Raises the `pool-exhausted` warning. To a server, an exhausted pool looks like a few slow transactions, so the less
  * is known about callers that wait for a connection, the longer the transactions must have been idle.
  */
+
+import { isSameThread } from '../../common/inspector/wait-graph.ts';
 import type { Snapshot, TransactionRecord } from '../../common/protocol/inspector/records.ts';
-import { isSameThread } from '../../common/protocol/inspector/wait-graph.ts';
 import { analyzeCommand } from '../../common/sql/analyze.ts';
 import type { SampledSession } from '../../servers/core/sample-types.ts';
 import type { PoolWait } from '../../servers/driver-hooks/pool-waits.ts';

@@ -1,12 +1,13 @@
 /** Explains a deadlock that the server has resolved by aborting one of its transactions. */
-import { callSiteOf } from '../../common/protocol/call-stack.ts';
-import { formatDuration } from '../../common/protocol/duration.ts';
-import { lockDetailText } from '../../common/protocol/inspector/labels.ts';
+
+import { lockDetailText } from '../../common/inspector/labels.ts';
 import type { Evidence, LockDetail, TransactionRecord } from '../../common/protocol/inspector/records.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
 import { type Analysis, analyze } from '../../common/sql/analyze.ts';
 import { changesSchema, mentionsTable } from '../../common/sql/predicates.ts';
 import type { SqlDialect } from '../../common/sql/tokens.ts';
+import { formatDuration } from '../../common/text/duration.ts';
+import { type Text, text } from '../../common/text/text.ts';
+import { callSiteOf } from '../../common/verdicts/call-stack.ts';
 import { pickLocking } from '../sql/locking-statements.ts';
 import type { Statement } from '../sql/transaction.ts';
 import type { Finding } from '../tracker.ts';

@@ -1,12 +1,12 @@
 /** Finds the schema changes that wait for a lock or hold up other statements. */
 
-import { callSiteOf } from '../../common/protocol/call-stack.ts';
-import { formatDuration } from '../../common/protocol/duration.ts';
-import { isIdleWithTables } from '../../common/protocol/inspector/labels.ts';
+import { isIdleWithTables } from '../../common/inspector/labels.ts';
+import type { Party, WaitEdge } from '../../common/inspector/wait-graph.ts';
 import type { TransactionRecord } from '../../common/protocol/inspector/records.ts';
-import type { Party, WaitEdge } from '../../common/protocol/inspector/wait-graph.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
 import { changesSchema, mentionsTable } from '../../common/sql/predicates.ts';
+import { formatDuration } from '../../common/text/duration.ts';
+import { type Text, text } from '../../common/text/text.ts';
+import { callSiteOf } from '../../common/verdicts/call-stack.ts';
 import type { Finding } from '../tracker.ts';
 import { blockerEvidence, labelOf, lastStatement, nameOf, sentence, waitEvidence } from './wait-evidence.ts';
 import { analysisOf, transactionOf, type Waits } from './waits.ts';

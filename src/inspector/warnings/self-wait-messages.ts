@@ -1,6 +1,6 @@
 /** Builds the warning about a thread that waits for itself. */
-import { isDatabaseSession, type Party, serverOf, type WaitEdge } from '../../common/protocol/inspector/wait-graph.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
+import { isDatabaseSession, type Party, serverOf, type WaitEdge } from '../../common/inspector/wait-graph.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import type { Finding } from '../tracker.ts';
 import { blockerEvidence, nameOf, sentence, siteOf, targetOf, waitEvidence } from './wait-evidence.ts';
 import { isReader, transactionOf } from './waits.ts';

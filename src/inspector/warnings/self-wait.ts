@@ -2,7 +2,7 @@
  * Finds threads that wait for their own locks. A thread can pass a connection to another one, and some programs have no
  * known threads, so the way in which a wait ends can still refute or confirm the diagnosis.
  */
-import { type CallSite, framesOf, maxStackFrames } from '../../common/protocol/call-stack.ts';
+
 import {
   isDatabaseSession,
   isSameTask,
@@ -12,8 +12,9 @@ import {
   serverOf,
   stateSince,
   type WaitEdge,
-} from '../../common/protocol/inspector/wait-graph.ts';
+} from '../../common/inspector/wait-graph.ts';
 import { analyzeCommand } from '../../common/sql/analyze.ts';
+import { type CallSite, framesOf, maxStackFrames } from '../../common/verdicts/call-stack.ts';
 import { BoundedMap } from '../locks/bounded-map.ts';
 import type { Command, Reply } from '../traffic.ts';
 import type { Condition, Conditions } from './conditions.ts';

@@ -1,18 +1,12 @@
 /** Names the parties of a wait, and describes who locked what. */
 
-import { type CallSite, callSiteOf } from '../../common/protocol/call-stack.ts';
-import { isTableLock } from '../../common/protocol/inspector/labels.ts';
+import { isTableLock } from '../../common/inspector/labels.ts';
+import { isCandidate, type Party, serverOf, stateSince, type WaitEdge } from '../../common/inspector/wait-graph.ts';
 import type { Evidence, LockDetail, TransactionRecord } from '../../common/protocol/inspector/records.ts';
-import {
-  isCandidate,
-  type Party,
-  serverOf,
-  stateSince,
-  type WaitEdge,
-} from '../../common/protocol/inspector/wait-graph.ts';
-import { serverName } from '../../common/protocol/server-kinds.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
+import { serverName } from '../../common/servers/server-kinds.ts';
 import { locksTables } from '../../common/sql/predicates.ts';
+import { type Text, text } from '../../common/text/text.ts';
+import { type CallSite, callSiteOf } from '../../common/verdicts/call-stack.ts';
 import { lockingStatements } from '../sql/locking-statements.ts';
 import { analysisOf, isReader, transactionOf } from './waits.ts';
 

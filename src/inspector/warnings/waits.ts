@@ -1,6 +1,7 @@
 /** Indexes the edges of one wait-for graph. */
+
+import { isCandidate, type Party, serverOf, type WaitEdge } from '../../common/inspector/wait-graph.ts';
 import type { TransactionRecord } from '../../common/protocol/inspector/records.ts';
-import { isCandidate, type Party, serverOf, type WaitEdge } from '../../common/protocol/inspector/wait-graph.ts';
 import { type Analysis, analyze } from '../../common/sql/analyze.ts';
 
 export const sessionKey = (party: Party): string => `${serverOf(party)} ${party.actor.session}`;

@@ -1,11 +1,11 @@
 /** Checks that each order ends up in the same state as its payment, and that each paid order ships exactly once. */
 
-import { formatDuration } from '../../common/protocol/duration.ts';
 import type { HistoryEvent, ServerState } from '../../common/protocol/history.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
 import { lastCommandOf, type Operation, succeeded } from '../../common/run-model/operations.ts';
 import { changesOf, lastStates } from '../../common/run-model/row-changes.ts';
 import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
+import { formatDuration } from '../../common/text/duration.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import { blame, blameOperation, blameWrites } from '../../engine/checkers/core/blame.ts';
 import {
   type CheckResult,

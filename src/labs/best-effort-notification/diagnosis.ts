@@ -1,4 +1,4 @@
-import { text } from '../../common/protocol/text.ts';
+import { text } from '../../common/text/text.ts';
 import {
   type Evidence,
   isMentioned,

@@ -4,9 +4,9 @@
  */
 
 import type { HistoryEvent } from '../../common/protocol/history.ts';
-import { text } from '../../common/protocol/text.ts';
 import { lastStates } from '../../common/run-model/row-changes.ts';
 import { runModelOf } from '../../common/run-model/run-model.ts';
+import { text } from '../../common/text/text.ts';
 import { blameOperation } from '../../engine/checkers/core/blame.ts';
 import { type CheckResult, violated } from '../../engine/checkers/core/check-result.ts';
 import { sender } from './harness.ts';

@@ -1,11 +1,11 @@
 /** Checks the sender's retry policy. */
 
-import { formatDuration } from '../../common/protocol/duration.ts';
 import type { HistoryEvent, Invoke } from '../../common/protocol/history.ts';
-import { text } from '../../common/protocol/text.ts';
 import type { Operation } from '../../common/run-model/operations.ts';
 import { lastStates } from '../../common/run-model/row-changes.ts';
 import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
+import { formatDuration } from '../../common/text/duration.ts';
+import { text } from '../../common/text/text.ts';
 import { rowOf } from '../../course/workloads/services/table-rows.ts';
 import { blameCommands } from '../../engine/checkers/core/blame.ts';
 import { type CheckResult, passed, violated } from '../../engine/checkers/core/check-result.ts';

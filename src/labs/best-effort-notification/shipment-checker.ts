@@ -2,11 +2,11 @@
  * Checks that each paid order shipped exactly once, and that no order shipped unpaid or after its refund was recorded.
  */
 
-import { formatDuration } from '../../common/protocol/duration.ts';
 import type { HistoryEvent } from '../../common/protocol/history.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
 import { changesOf, lastStates, operationOf } from '../../common/run-model/row-changes.ts';
 import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
+import { formatDuration } from '../../common/text/duration.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import { type CheckResult, passed, violated } from '../../engine/checkers/core/check-result.ts';
 import { findMiscount } from '../../engine/checkers/messaging/exactly-once.ts';
 import { blameEffects, effectsOf, type ObservedEffect } from '../../engine/checkers/messaging/message-effects.ts';

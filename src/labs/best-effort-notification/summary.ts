@@ -1,7 +1,7 @@
 /** States what a run meant for a customer's payment, order and shipment. */
 
 import type { ComparedValue } from '../../common/protocol/run-summary.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import { type CheckedRun, type Explanation, firstMatch, type Summarizer } from '../../course/summarize-run.ts';
 import { compared, none } from '../../course/workloads/summaries/compared-values.ts';
 import { orderName } from '../../course/workloads/summaries/customer-orders.ts';

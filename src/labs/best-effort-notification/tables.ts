@@ -1,7 +1,7 @@
 /** This lab's tables and sample payments, and functions that read their rows. */
 
 import type { ServerState } from '../../common/protocol/history.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import { shop, shopDatabases } from '../../course/workloads/orders/shop-databases.ts';
 import { rowOf } from '../../course/workloads/services/table-rows.ts';
 import type { ServerSpec } from '../../engine/servers/server-spec.ts';

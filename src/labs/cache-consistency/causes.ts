@@ -1,8 +1,8 @@
 /** Explains from the order of commands why an old price did or did not remain in the cache. */
 
-import { type Text, text } from '../../common/protocol/text.ts';
 import type { RunOperation } from '../../common/run-model/model-types.ts';
 import type { RunModel } from '../../common/run-model/run-model.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import type { Explanation } from '../../course/summarize-run.ts';
 import { isCacheWrite, type Prices, queryOf, type Read, type Update } from './price-history.ts';
 

@@ -1,5 +1,5 @@
-import { text } from '../../common/protocol/text.ts';
 import { analyzeCommand } from '../../common/sql/analyze.ts';
+import { text } from '../../common/text/text.ts';
 import type { Challenge } from '../../course/challenge.ts';
 import type { Actor } from '../../engine/step/step-workload.ts';
 import { checkPrices } from './checker.ts';

@@ -1,7 +1,7 @@
 /** Checks that reads are fresh once an update has settled, and that the cache keeps reads away from the database. */
 
 import type { HistoryEvent } from '../../common/protocol/history.ts';
-import { text } from '../../common/protocol/text.ts';
+import { text } from '../../common/text/text.ts';
 import { blameCommands, blameOperation } from '../../engine/checkers/core/blame.ts';
 import { type CheckResult, inconclusive, passed, violated } from '../../engine/checkers/core/check-result.ts';
 import { withTimeSkips } from '../../engine/time/checked-history.ts';

@@ -1,7 +1,7 @@
 /** The fault search for the price cache. */
 
 import { setTimeout as delay } from 'node:timers/promises';
-import { text } from '../../common/protocol/text.ts';
+import { text } from '../../common/text/text.ts';
 import type { LabSearch } from '../../course/lab-search.ts';
 import { probeDelays } from '../../engine/checkers/core/contract.ts';
 import { part } from '../../engine/processes/process-spec.ts';

@@ -1,6 +1,6 @@
 /** Summarizes which price the readers saw, or how many of them reached the database. */
 
-import { text } from '../../common/protocol/text.ts';
+import { text } from '../../common/text/text.ts';
 import { type CheckedRun, checkerCause, type Explanation, type Summarizer } from '../../course/summarize-run.ts';
 import { compared } from '../../course/workloads/summaries/compared-values.ts';
 import { explainFreshRead, explainStaleRead } from './causes.ts';

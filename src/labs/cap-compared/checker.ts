@@ -1,10 +1,10 @@
 /** Checks each client's lookups against its own registry's state, and summarizes the results in one verdict. */
 
 import type { HistoryEvent } from '../../common/protocol/history.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
 import { cachedByHistory } from '../../common/run-model/history-indexes.ts';
 import type { Completed } from '../../common/run-model/operations.ts';
 import { runModelOf } from '../../common/run-model/run-model.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import { type Lookup, lookupsOf } from '../../course/workloads/registry/lookup-history.ts';
 import { hasAddress } from '../../course/workloads/registry/registry.ts';
 import { blameLastCommand } from '../../engine/checkers/core/blame.ts';

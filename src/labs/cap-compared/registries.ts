@@ -2,7 +2,7 @@
  * The three registries under comparison. In each registry, the service registers with the first server and the client
  * queries the last server, which the scene isolates.
  */
-import { type ServerKind, serverKindInfo } from '../../common/protocol/server-kinds.ts';
+import { type ServerKind, serverKindInfo } from '../../common/servers/server-kinds.ts';
 
 export interface System {
   readonly kind: ServerKind;

@@ -1,6 +1,6 @@
 /** Compares the registries by how each lookup behaved during the partition, not by the product's reputation. */
 
-import { type Text, text } from '../../common/protocol/text.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import { type Claim, checkerCause, claim, type Summarizer } from '../../course/summarize-run.ts';
 import {
   addressRow,

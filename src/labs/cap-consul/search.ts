@@ -1,10 +1,10 @@
 /** Extends the registry fault search with a scenario in which Consul briefly has two leaders. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { HistoryEvent } from '../../common/protocol/history.ts';
-import { text } from '../../common/protocol/text.ts';
 import { activeFaults } from '../../common/run-model/history-indexes.ts';
 import { lastCommandOf, operationsOf } from '../../common/run-model/operations.ts';
 import { runModelOf } from '../../common/run-model/run-model.ts';
+import { text } from '../../common/text/text.ts';
 import type { LabSearch } from '../../course/lab-search.ts';
 import { EnsembleHarness } from '../../course/workloads/registry/ensemble-harness.ts';
 import { lookupsOf } from '../../course/workloads/registry/lookup-history.ts';

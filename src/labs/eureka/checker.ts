@@ -4,12 +4,12 @@
  */
 
 import type { HistoryEvent, ServerState } from '../../common/protocol/history.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
 import { activeFaults, statesByService } from '../../common/run-model/history-indexes.ts';
 import { memoized } from '../../common/run-model/interval-index.ts';
 import type { Operation, RunOperation } from '../../common/run-model/model-types.ts';
 import { endOf, succeeded } from '../../common/run-model/operations.ts';
 import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import { blameOperation } from '../../engine/checkers/core/blame.ts';
 import { type CheckResult, inconclusive, passed, violated } from '../../engine/checkers/core/check-result.ts';
 

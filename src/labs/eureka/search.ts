@@ -1,7 +1,7 @@
 /** The fault search for the checkout client. It makes payments while instances start and crash. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { serialQueue } from '../../common/platform/serial-queue.ts';
-import { text } from '../../common/protocol/text.ts';
+import { text } from '../../common/text/text.ts';
 import type { LabSearch } from '../../course/lab-search.ts';
 import { probeDelays } from '../../engine/checkers/core/contract.ts';
 import { withServiceFaults } from '../../engine/search/service-faults.ts';

@@ -1,10 +1,10 @@
 /** Summarizes the payment that failed, or the last payment that succeeded despite a failed command. */
 
 import type { ComparedValue } from '../../common/protocol/run-summary.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
 import { activeFaults } from '../../common/run-model/history-indexes.ts';
 import type { RunOperation } from '../../common/run-model/model-types.ts';
 import { endOf, succeeded } from '../../common/run-model/operations.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import {
   type CheckedRun,
   type Claim,

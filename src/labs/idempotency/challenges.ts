@@ -1,5 +1,5 @@
-import { text } from '../../common/protocol/text.ts';
 import { operationsOf } from '../../common/run-model/operations.ts';
+import { text } from '../../common/text/text.ts';
 import type { Challenge } from '../../course/challenge.ts';
 import type { Participant } from '../../engine/processes/process-spec.ts';
 import type { Stage } from '../../engine/stage/stage.ts';

@@ -1,11 +1,11 @@
 /** Checks that each payment was charged exactly once, and that every request with its key got the right response. */
 
-import { formatDuration } from '../../common/protocol/duration.ts';
 import type { HistoryEvent } from '../../common/protocol/history.ts';
-import { formatMoney } from '../../common/protocol/money.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
 import { memoized } from '../../common/run-model/interval-index.ts';
 import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
+import { formatDuration } from '../../common/text/duration.ts';
+import { formatMoney } from '../../common/text/money.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import { shop } from '../../course/workloads/orders/shop-databases.ts';
 import { blame, blameWrites } from '../../engine/checkers/core/blame.ts';
 import {

@@ -1,10 +1,10 @@
 /** Explains where a duplicate request came from, and why it was or was not charged. */
 
-import { formatMoney } from '../../common/protocol/money.ts';
-import { text } from '../../common/protocol/text.ts';
 import { endOf, type Operation, succeeded } from '../../common/run-model/operations.ts';
 import { writtenAt } from '../../common/run-model/row-changes.ts';
 import { sqlOf } from '../../common/run-model/sql-commands.ts';
+import { formatMoney } from '../../common/text/money.ts';
+import { text } from '../../common/text/text.ts';
 import { type Claim, claim, type Explanation, lockWaits } from '../../course/summarize-run.ts';
 import { firstSkippedWrite } from '../../course/workloads/summaries/guarding-writes.ts';
 import { formatList } from '../../engine/checkers/core/message-formatting.ts';

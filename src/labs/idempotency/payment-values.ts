@@ -1,11 +1,11 @@
 /** Builds the table of values for a payment's summary. */
 
 import type { HistoryEvent } from '../../common/protocol/history.ts';
-import { formatMoney } from '../../common/protocol/money.ts';
 import type { ComparedValue } from '../../common/protocol/run-summary.ts';
-import { text } from '../../common/protocol/text.ts';
 import { fieldOf } from '../../common/run-model/json-rows.ts';
 import { statesOf } from '../../common/run-model/operations.ts';
+import { formatMoney } from '../../common/text/money.ts';
+import { text } from '../../common/text/text.ts';
 import { type Cell, compared, moneyRow, none } from '../../course/workloads/summaries/compared-values.ts';
 import { totalOf } from '../../course/workloads/summaries/customer-orders.ts';
 import type { Answer } from './charge.ts';

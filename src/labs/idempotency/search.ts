@@ -1,8 +1,8 @@
 /** The fault search for the payment service. */
 
 import type { HistoryEvent } from '../../common/protocol/history.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
 import { operationsOf } from '../../common/run-model/operations.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import type { LabSearch } from '../../course/lab-search.ts';
 import { shop } from '../../course/workloads/orders/shop-databases.ts';
 import { maxAttempts } from '../../course/workloads/services/service-search.ts';

@@ -1,7 +1,7 @@
 /** Summarizes what Ann was charged, and what the idempotency key did about each duplicate. */
 
-import { formatMoney } from '../../common/protocol/money.ts';
-import { text } from '../../common/protocol/text.ts';
+import { formatMoney } from '../../common/text/money.ts';
+import { text } from '../../common/text/text.ts';
 import { type CheckedRun, checkerCause, claim, type Explanation, type Summarizer } from '../../course/summarize-run.ts';
 import { shop } from '../../course/workloads/orders/shop-databases.ts';
 import { totalOf } from '../../course/workloads/summaries/customer-orders.ts';

@@ -1,11 +1,11 @@
 /** Explains why a payment was charged twice or not at all, based on the evidence in the history. */
 
-import { formatDuration } from '../../common/protocol/duration.ts';
 import type { Fault, HistoryEvent, ServerState } from '../../common/protocol/history.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
 import { endOf, type Operation, type Operations, succeeded } from '../../common/run-model/operations.ts';
 import { operationOf, writtenAt } from '../../common/run-model/row-changes.ts';
 import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
+import { formatDuration } from '../../common/text/duration.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import type { Charge } from './payment-history.ts';
 
 /** Explains why the instance that made the second charge did not detect the first. */

@@ -1,9 +1,9 @@
 /** Finds the rule that one database's requests broke, and names the anomaly if the history shows which one it was. */
 
 import type { ComparedValue } from '../../common/protocol/run-summary.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
 import type { RunOperation } from '../../common/run-model/model-types.ts';
 import { sqlOf } from '../../common/run-model/sql-commands.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import { compared, none } from '../../course/workloads/summaries/compared-values.ts';
 import { type Bank, blockerOf, isReadOnly, overlaps, type Request, readsOf, sumOf, writeOf } from './bank-history.ts';
 import { conflictOf } from './conflicts.ts';

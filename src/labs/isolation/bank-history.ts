@@ -1,10 +1,10 @@
 /** Extracts each database's requests and balances from a history. */
 
 import type { HistoryEvent } from '../../common/protocol/history.ts';
-import { serverName } from '../../common/protocol/server-kinds.ts';
 import type { RunOperation } from '../../common/run-model/model-types.ts';
 import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
 import { sqlOf, wroteRows } from '../../common/run-model/sql-commands.ts';
+import { serverName } from '../../common/servers/server-kinds.ts';
 import { rowOf } from '../../course/workloads/services/table-rows.ts';
 import { waitsOf } from '../../engine/checkers/transactions/row-lock-waits.ts';
 import { type Balances, databases, mariaDbMarker } from './setup.ts';

@@ -1,5 +1,5 @@
-import { type Text, text } from '../../common/protocol/text.ts';
 import type { RunOperation } from '../../common/run-model/model-types.ts';
+import { type Text, text } from '../../common/text/text.ts';
 
 /** Names the error with which a database aborted a statement's transaction because of another transaction. */
 export function conflictOf({ error = '' }: RunOperation): Text | undefined {

@@ -1,7 +1,7 @@
 /** The fault search for the bank. */
 
-import { serverName } from '../../common/protocol/server-kinds.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
+import { serverName } from '../../common/servers/server-kinds.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import type { LabSearch } from '../../course/lab-search.ts';
 import { withServiceFaults } from '../../engine/search/service-faults.ts';
 import { type Input, twelveHours, type Workload } from '../../engine/search/workload/workload.ts';

@@ -1,10 +1,10 @@
 /** Aligns the statements that one schedule sent to each database. */
 
 import type { SideBySide } from '../../common/protocol/run-summary.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
 import { parseRow } from '../../common/run-model/json-rows.ts';
 import type { RunOperation } from '../../common/run-model/model-types.ts';
 import { rowCountOf, sqlOf } from '../../common/run-model/sql-commands.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import { formatCount } from '../../engine/checkers/core/message-formatting.ts';
 import type { Anomaly } from './anomalies.ts';
 import { type Bank, blockerOf } from './bank-history.ts';

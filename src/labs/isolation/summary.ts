@@ -1,8 +1,8 @@
 /** Summarizes the anomaly on each database, or what prevented it. */
 
-import { type Text, text } from '../../common/protocol/text.ts';
 import type { RunOperation } from '../../common/run-model/model-types.ts';
 import { sqlOf } from '../../common/run-model/sql-commands.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import type { Summarizer } from '../../course/summarize-run.ts';
 import { compared } from '../../course/workloads/summaries/compared-values.ts';
 import { findAnomaly, totalLabel } from './anomalies.ts';

@@ -1,5 +1,5 @@
 import type { HistoryEvent } from '../../common/protocol/history.ts';
-import { text } from '../../common/protocol/text.ts';
+import { text } from '../../common/text/text.ts';
 import { defineLab, naiveClient, referenceClient, sceneFactory } from '../../course/built-in-lab.ts';
 import type { Lab } from '../../course/lab.ts';
 import {

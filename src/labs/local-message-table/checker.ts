@@ -1,11 +1,11 @@
 /** Checks that stock was deducted exactly once for each committed order, and never for an uncommitted order. */
 
-import { formatDuration } from '../../common/protocol/duration.ts';
 import type { HistoryEvent } from '../../common/protocol/history.ts';
-import { text } from '../../common/protocol/text.ts';
 import type { Operation } from '../../common/run-model/operations.ts';
 import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
 import { mentionsId } from '../../common/run-model/run-queries.ts';
+import { formatDuration } from '../../common/text/duration.ts';
+import { text } from '../../common/text/text.ts';
 import { committedOrders } from '../../course/workloads/messaging/stock-withdrawals.ts';
 import { checkWithdrawals } from '../../course/workloads/messaging/withdrawal-checker.ts';
 import { blame, blameCommands, type Explanation } from '../../engine/checkers/core/blame.ts';

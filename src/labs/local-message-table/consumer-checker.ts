@@ -1,10 +1,10 @@
 /** Checks delivery, per-key order and parking for any mix of customers, poison messages and faults. */
 
 import type { HistoryEvent, ServerState } from '../../common/protocol/history.ts';
-import { text } from '../../common/protocol/text.ts';
 import { type Operation, succeeded } from '../../common/run-model/operations.ts';
 import { lastStates } from '../../common/run-model/row-changes.ts';
 import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
+import { text } from '../../common/text/text.ts';
 import { committedOrders, type Order, withdrawalIn } from '../../course/workloads/messaging/stock-withdrawals.ts';
 import { rowOf } from '../../course/workloads/services/table-rows.ts';
 import { blameCommands, blameWrites } from '../../engine/checkers/core/blame.ts';

@@ -1,6 +1,6 @@
 /** The fault search for the outbox producer and its consumer. */
 
-import { text } from '../../common/protocol/text.ts';
+import { text } from '../../common/text/text.ts';
 import type { LabSearch } from '../../course/lab-search.ts';
 import { drain, draining } from '../../course/workloads/messaging/drain.ts';
 import { isOrderServed } from '../../course/workloads/messaging/order-contract.ts';

@@ -1,8 +1,8 @@
 /** Summarizes runs with a poison message, and leaves other runs to the shared rules. */
 
 import type { ComparedValue } from '../../common/protocol/run-summary.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
 import { lastStates } from '../../common/run-model/row-changes.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import type { Evidence, Explanation, Summarizer } from '../../course/summarize-run.ts';
 import { redisBroker } from '../../course/workloads/messaging/redis-broker.ts';
 import {

@@ -1,4 +1,4 @@
-import { text } from '../../common/protocol/text.ts';
+import { text } from '../../common/text/text.ts';
 import type { Challenge } from '../../course/challenge.ts';
 import type { Actor } from '../../engine/step/step-workload.ts';
 import { checkSales } from './checker.ts';

@@ -1,8 +1,8 @@
 /** Checks that the stock matches the orders, that every response is true, and that no lock outlives its request. */
 
 import type { HistoryEvent } from '../../common/protocol/history.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
 import { runModelOf } from '../../common/run-model/run-model.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import { blameCommands } from '../../engine/checkers/core/blame.ts';
 import { type CheckResult, inconclusive, passed, violated } from '../../engine/checkers/core/check-result.ts';
 import { type Contract, checkContract } from '../../engine/checkers/core/contract.ts';

@@ -1,9 +1,9 @@
 /** Explains what kept the stock correct in a run that passed. */
 
-import { text } from '../../common/protocol/text.ts';
 import { endOf, type Operation, statesOf, succeeded, wasRefused } from '../../common/run-model/operations.ts';
 import { runModelOf } from '../../common/run-model/run-model.ts';
 import { sqlOf } from '../../common/run-model/sql-commands.ts';
+import { text } from '../../common/text/text.ts';
 import { claim, type Explanation, firstMatch } from '../../course/summarize-run.ts';
 import { waitsOf } from '../../engine/checkers/transactions/row-lock-waits.ts';
 import { changedNoRows, isCommit, type Request, readsStock, type Sales, writesStock } from './sales-history.ts';

@@ -1,6 +1,6 @@
 /** The fault search for the shop. */
 
-import { text } from '../../common/protocol/text.ts';
+import { text } from '../../common/text/text.ts';
 import type { LabSearch } from '../../course/lab-search.ts';
 import { resultField } from '../../engine/checkers/core/contract.ts';
 import type { FaultCase } from '../../engine/search/fault-case-plan.ts';

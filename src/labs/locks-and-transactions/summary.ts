@@ -1,7 +1,7 @@
 /** Summarizes what the shop sold, and why the stock does or does not match. */
 
 import type { ComparedValue } from '../../common/protocol/run-summary.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import { claim, type Summarizer } from '../../course/summarize-run.ts';
 import { compared, none } from '../../course/workloads/summaries/compared-values.ts';
 import { formatCount, joinSentences } from '../../engine/checkers/core/message-formatting.ts';

@@ -2,7 +2,6 @@
 
 import { hasTrait } from '../../common/commands/traits.ts';
 import type { HistoryEvent } from '../../common/protocol/history.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
 import {
   isUnanswered,
   isWrite,
@@ -14,6 +13,7 @@ import {
 import { commandOf } from '../../common/run-model/row-changes.ts';
 import { runModelOf } from '../../common/run-model/run-model.ts';
 import { analyzeCommand } from '../../common/sql/analyze.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import { joinSentences } from '../../engine/checkers/core/message-formatting.ts';
 import { waitsOf } from '../../engine/checkers/transactions/row-lock-waits.ts';
 import {

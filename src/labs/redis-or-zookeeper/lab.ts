@@ -1,6 +1,6 @@
 import type { HistoryEvent } from '../../common/protocol/history.ts';
-import { text } from '../../common/protocol/text.ts';
 import { statesOf } from '../../common/run-model/operations.ts';
+import { text } from '../../common/text/text.ts';
 import { defineLab, sceneFactory } from '../../course/built-in-lab.ts';
 import type { Lab } from '../../course/lab.ts';
 import { clientsNamed, lockCheck, workAndRelease } from '../../course/workloads/locks/lock-scenes.ts';

@@ -1,7 +1,7 @@
 /** Finds mistakes in how a client counts the servers' votes. */
 
-import { text } from '../../common/protocol/text.ts';
 import { endOf } from '../../common/run-model/operations.ts';
+import { text } from '../../common/text/text.ts';
 import { type Evidence, type LabRules, mistakeAt, type Reaction } from '../../engine/diagnosis/evidence.ts';
 import { commandText, phrase, resultText, taskText } from '../../engine/diagnosis/phrases.ts';
 import { isBackground, isChange } from '../../engine/diagnosis/trace.ts';

@@ -1,5 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import type { FaultKind } from '../../common/protocol/faults.ts';
+import type { FaultKind } from '../../common/faults/faults.ts';
 import { defineLab, naiveClient, referenceClient, sceneFactory } from '../../course/built-in-lab.ts';
 import type { Lab } from '../../course/lab.ts';
 import { clientsNamed, inBackground, workAndRelease } from '../../course/workloads/locks/lock-scenes.ts';

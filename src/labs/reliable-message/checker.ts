@@ -3,13 +3,13 @@
  * explains the cause of any violation.
  */
 
-import { formatDuration } from '../../common/protocol/duration.ts';
 import type { HistoryEvent } from '../../common/protocol/history.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
 import { asRow } from '../../common/run-model/json-rows.ts';
 import type { Operation } from '../../common/run-model/operations.ts';
 import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
 import { mentionsId } from '../../common/run-model/run-queries.ts';
+import { formatDuration } from '../../common/text/duration.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import { checkWithdrawals } from '../../course/workloads/messaging/withdrawal-checker.ts';
 import { blame, type Explanation } from '../../engine/checkers/core/blame.ts';
 import type { CheckResult } from '../../engine/checkers/core/check-result.ts';

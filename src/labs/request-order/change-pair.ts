@@ -1,10 +1,10 @@
 /** Collects what the history shows about an older and a newer change to the same cart item. */
 
 import type { ServerState } from '../../common/protocol/history.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
 import { activeFaults } from '../../common/run-model/history-indexes.ts';
 import { endOf, type Operation } from '../../common/run-model/operations.ts';
 import { writtenAt } from '../../common/run-model/row-changes.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import { type CheckedRun, type Claim, claim } from '../../course/summarize-run.ts';
 import { changeIn, lineIn, sender } from './cart.ts';
 import type { Change } from './naive.ts';

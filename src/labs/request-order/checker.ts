@@ -1,11 +1,11 @@
 /** Checks that every cart item reflects its latest change, and identifies any change that was applied too late. */
 
-import { formatDuration } from '../../common/protocol/duration.ts';
 import type { HistoryEvent } from '../../common/protocol/history.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
 import type { Operation, Operations } from '../../common/run-model/operations.ts';
 import { changesOf, lastStates, writtenAt } from '../../common/run-model/row-changes.ts';
 import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
+import { formatDuration } from '../../common/text/duration.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import { blame } from '../../engine/checkers/core/blame.ts';
 import { type CheckResult, inconclusive, passed, violated } from '../../engine/checkers/core/check-result.ts';
 import { changeIn, lineIn } from './cart.ts';

@@ -1,10 +1,10 @@
 /** Measures the cost of keeping changes in order: commands per change, write latency and throughput. */
 
-import { formatDuration } from '../../common/protocol/duration.ts';
 import type { HistoryEvent } from '../../common/protocol/history.ts';
-import { text } from '../../common/protocol/text.ts';
 import { changesOf, writtenAt } from '../../common/run-model/row-changes.ts';
 import { runModelOf } from '../../common/run-model/run-model.ts';
+import { formatDuration } from '../../common/text/duration.ts';
+import { text } from '../../common/text/text.ts';
 import { type CheckResult, passed } from '../../engine/checkers/core/check-result.ts';
 import { allOf } from '../../engine/checkers/core/combine-checks.ts';
 import { quantile } from '../../engine/checkers/locks/waiting/polling-cost.ts';

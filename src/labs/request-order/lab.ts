@@ -1,5 +1,5 @@
 import { setTimeout as pause } from 'node:timers/promises';
-import { text } from '../../common/protocol/text.ts';
+import { text } from '../../common/text/text.ts';
 import { defineLab, sceneFactory } from '../../course/built-in-lab.ts';
 import type { Lab } from '../../course/lab.ts';
 import { waitUntilBlocked } from '../../course/workloads/services/wait-for-events.ts';

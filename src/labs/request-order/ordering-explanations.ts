@@ -1,13 +1,13 @@
 /** Explains why an older change did or did not overwrite a newer one. */
 
 import type { Invoke, ServerState } from '../../common/protocol/history.ts';
-import { text } from '../../common/protocol/text.ts';
 import { argumentsOf } from '../../common/run-model/json-rows.ts';
 import { type Operation, statesOf, wasRefused } from '../../common/run-model/operations.ts';
 import { writtenAt } from '../../common/run-model/row-changes.ts';
 import { rowCountOf, sqlOf } from '../../common/run-model/sql-commands.ts';
 import { analyzeCommand } from '../../common/sql/analyze.ts';
 import { mentionsTable } from '../../common/sql/predicates.ts';
+import { text } from '../../common/text/text.ts';
 import { type Claim, claim, type Explanation, lockWaits } from '../../course/summarize-run.ts';
 import { commandPhrase } from '../../engine/checkers/core/message-formatting.ts';
 import { type ChangePair, describeDelay, isQueued, resendOf, sentAt, versionIn } from './change-pair.ts';

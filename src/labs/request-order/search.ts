@@ -1,6 +1,6 @@
 /** The fault search for the cart service. The shop resends each change until it is acknowledged. */
 
-import { type Text, text } from '../../common/protocol/text.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import type { LabSearch } from '../../course/lab-search.ts';
 import { maxAttempts } from '../../course/workloads/services/service-search.ts';
 import { withServiceFaults } from '../../engine/search/service-faults.ts';

@@ -1,7 +1,7 @@
 /** Summarizes whether Ann's cart reflects her latest change. */
 
-import { formatDuration } from '../../common/protocol/duration.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
+import { formatDuration } from '../../common/text/duration.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import { type CheckedRun, checkerCause, type Explanation, type Summarizer } from '../../course/summarize-run.ts';
 import { type Cell, compared, none } from '../../course/workloads/summaries/compared-values.ts';
 import { lineIn } from './cart.ts';

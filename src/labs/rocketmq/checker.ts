@@ -1,9 +1,9 @@
 /** Checks that stock was deducted exactly once for each committed order, and describes how messages were delivered. */
 
-import { formatDuration } from '../../common/protocol/duration.ts';
 import type { HistoryEvent, Invoke } from '../../common/protocol/history.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
 import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
+import { formatDuration } from '../../common/text/duration.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import { committedOrders } from '../../course/workloads/messaging/stock-withdrawals.ts';
 import { checkWithdrawals } from '../../course/workloads/messaging/withdrawal-checker.ts';
 import { rowOf } from '../../course/workloads/services/table-rows.ts';

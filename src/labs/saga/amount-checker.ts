@@ -1,10 +1,10 @@
 /** Checks the amounts that steps moved. A step marked as done or compensated may have used the wrong quantity or price. */
 
 import type { HistoryEvent } from '../../common/protocol/history.ts';
-import { formatMoney } from '../../common/protocol/money.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
 import { lastStates } from '../../common/run-model/row-changes.ts';
 import { runModelOf } from '../../common/run-model/run-model.ts';
+import { formatMoney } from '../../common/text/money.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import type { ShopOrder } from '../../course/workloads/orders/order-inputs.ts';
 import { rowOf } from '../../course/workloads/services/table-rows.ts';
 import { type CheckResult, violated } from '../../engine/checkers/core/check-result.ts';

@@ -1,6 +1,6 @@
 import type { HistoryEvent } from '../../common/protocol/history.ts';
-import { text } from '../../common/protocol/text.ts';
 import { lastStates } from '../../common/run-model/row-changes.ts';
+import { text } from '../../common/text/text.ts';
 import type { Challenge } from '../../course/challenge.ts';
 import { coordinatorActor, finalRecovery } from '../../course/workloads/orders/coordinator-steps.ts';
 import { rowOf } from '../../course/workloads/services/table-rows.ts';

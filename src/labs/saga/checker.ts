@@ -1,11 +1,11 @@
 /** Checks sagas for atomicity, final approval, completion, conservation of money and stock, and dirty reads. */
 
-import { formatDuration } from '../../common/protocol/duration.ts';
 import type { Completion, HistoryEvent, ServerState } from '../../common/protocol/history.ts';
-import { formatMoney } from '../../common/protocol/money.ts';
-import { text } from '../../common/protocol/text.ts';
 import { changesOf, operationOf } from '../../common/run-model/row-changes.ts';
 import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
+import { formatDuration } from '../../common/text/duration.ts';
+import { formatMoney } from '../../common/text/money.ts';
+import { text } from '../../common/text/text.ts';
 import { requireCompleted } from '../../course/workloads/orders/order-checker.ts';
 import { rowOf } from '../../course/workloads/services/table-rows.ts';
 import { blame, blameCommands } from '../../engine/checkers/core/blame.ts';

@@ -1,7 +1,7 @@
 /** Finds the mistakes that make a saga coordinator compensate a step that should have stayed in effect. */
 
-import { text } from '../../common/protocol/text.ts';
 import { isStatement } from '../../common/sql/analyze.ts';
+import { text } from '../../common/text/text.ts';
 import { resultField } from '../../engine/checkers/core/contract.ts';
 import {
   type Evidence,

@@ -1,9 +1,9 @@
 /** The fault search for saga coordinators. One coordinator places orders, and a standby runs recovery beside it. */
 
 import type { HistoryEvent, Unrecorded } from '../../common/protocol/history.ts';
-import { text } from '../../common/protocol/text.ts';
 import { type Completed, type Operation, operationsOf } from '../../common/run-model/operations.ts';
 import { lastStates } from '../../common/run-model/row-changes.ts';
+import { text } from '../../common/text/text.ts';
 import type { LabSearch } from '../../course/lab-search.ts';
 import { orderInputs, orderServed, type ShopOrder, withFullStock } from '../../course/workloads/orders/order-inputs.ts';
 import { raceWithRecovery, stillInProgress } from '../../course/workloads/services/service-search.ts';

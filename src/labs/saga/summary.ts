@@ -1,8 +1,8 @@
 /** Summarizes a saga run in terms of orders, balances and stock. */
 
-import { formatMoney } from '../../common/protocol/money.ts';
 import type { ComparedValue } from '../../common/protocol/run-summary.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
+import { formatMoney } from '../../common/text/money.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import type { Explanation, Summarizer } from '../../course/summarize-run.ts';
 import { isPaid, isPlaced, type Order } from '../../course/workloads/orders/summary/order-run.ts';
 import { orderSummarizer } from '../../course/workloads/orders/summary/order-summary.ts';

@@ -1,9 +1,9 @@
 /** Checks that reports match the tables across splits and outages, and counts their statements and calls. */
 
 import type { HistoryEvent } from '../../common/protocol/history.ts';
-import { text } from '../../common/protocol/text.ts';
 import { isCall, succeeded } from '../../common/run-model/operations.ts';
 import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
+import { text } from '../../common/text/text.ts';
 import { blame, intervalOf } from '../../engine/checkers/core/blame.ts';
 import { type CheckResult, inconclusive, passed, violated } from '../../engine/checkers/core/check-result.ts';
 import { allOf } from '../../engine/checkers/core/combine-checks.ts';

@@ -1,7 +1,7 @@
 /** Summarizes a report that failed, was wrong or made too many calls. */
 
-import { text } from '../../common/protocol/text.ts';
 import { statesOf } from '../../common/run-model/operations.ts';
+import { text } from '../../common/text/text.ts';
 import { type CheckedRun, checkerCause, claim, type Explanation, type Rule } from '../../course/summarize-run.ts';
 import { type Cell, compared, none } from '../../course/workloads/summaries/compared-values.ts';
 import { findWrongCell } from './report-content-checker.ts';

@@ -1,7 +1,7 @@
 /** Compares a report's lines with the expected lines. Lines can be matched even if some of their fields are null. */
 
-import { text } from '../../common/protocol/text.ts';
 import type { RunModel } from '../../common/run-model/run-model.ts';
+import { text } from '../../common/text/text.ts';
 import { blameOperation, intervalOf } from '../../engine/checkers/core/blame.ts';
 import { type CheckResult, type Proof, violated } from '../../engine/checkers/core/check-result.ts';
 import type { Line } from './naive.ts';

@@ -2,9 +2,9 @@
 
 import type { Completion, HistoryEvent, Invoke } from '../../common/protocol/history.ts';
 import type { ComparedValue } from '../../common/protocol/run-summary.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
 import { isCall } from '../../common/run-model/operations.ts';
 import type { RunModel } from '../../common/run-model/run-model.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import { type Claim, claim } from '../../course/summarize-run.ts';
 import { type Cell, compared, none } from '../../course/workloads/summaries/compared-values.ts';
 import { maxCalls } from './checker.ts';

@@ -1,8 +1,8 @@
 /** Explains why a report could not be generated. */
 
-import { text } from '../../common/protocol/text.ts';
 import { isCall } from '../../common/run-model/operations.ts';
 import type { RunModel } from '../../common/run-model/run-model.ts';
+import { text } from '../../common/text/text.ts';
 import { blameOperation, intervalOf } from '../../engine/checkers/core/blame.ts';
 import { type CheckResult, violated } from '../../engine/checkers/core/check-result.ts';
 import { deniedTable, ownerOf, type Report } from './report-history.ts';

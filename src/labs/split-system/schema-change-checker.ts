@@ -4,10 +4,10 @@
  */
 
 import type { HistoryEvent } from '../../common/protocol/history.ts';
-import { text } from '../../common/protocol/text.ts';
 import type { Operation, RunOperation } from '../../common/run-model/model-types.ts';
 import { succeeded } from '../../common/run-model/operations.ts';
 import { runModelOf } from '../../common/run-model/run-model.ts';
+import { text } from '../../common/text/text.ts';
 import { type CheckResult, inconclusive, passed, violated } from '../../engine/checkers/core/check-result.ts';
 import { monolithOperations, operations, type ServiceOperation } from './operations.ts';
 

@@ -1,6 +1,6 @@
 /** The fault search for the order report. It requests the report repeatedly while other services update their data. */
 
-import { text } from '../../common/protocol/text.ts';
+import { text } from '../../common/text/text.ts';
 import type { LabSearch } from '../../course/lab-search.ts';
 import { withServiceFaults } from '../../engine/search/service-faults.ts';
 import { twelveHours, type Workload } from '../../engine/search/workload/workload.ts';

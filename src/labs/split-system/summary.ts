@@ -1,6 +1,6 @@
 /** Summarizes how the order report fared through splits, schema changes and outages. */
 
-import { text } from '../../common/protocol/text.ts';
+import { text } from '../../common/text/text.ts';
 import { type CheckedRun, type Claim, claim, type Explanation, type Summarizer } from '../../course/summarize-run.ts';
 import { compared } from '../../course/workloads/summaries/compared-values.ts';
 import { formatCount, formatList } from '../../engine/checkers/core/message-formatting.ts';

@@ -1,10 +1,10 @@
 /** Checks TCC orders for atomicity, duplicate payments, open reservations and conservation of money. */
 
-import { formatDuration } from '../../common/protocol/duration.ts';
 import type { HistoryEvent, ServerState } from '../../common/protocol/history.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
 import { lastStates } from '../../common/run-model/row-changes.ts';
 import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
+import { formatDuration } from '../../common/text/duration.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import { requireCompleted } from '../../course/workloads/orders/order-checker.ts';
 import { shopServices } from '../../course/workloads/orders/shop-databases.ts';
 import { rowOf } from '../../course/workloads/services/table-rows.ts';

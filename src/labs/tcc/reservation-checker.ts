@@ -1,12 +1,12 @@
 /** Checks that only reserved money is paid or released, and that every reservation is eventually resolved. */
 
-import { formatDuration } from '../../common/protocol/duration.ts';
 import type { HistoryEvent, ServerState } from '../../common/protocol/history.ts';
-import { formatMoney } from '../../common/protocol/money.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
 import type { Operation, Operations } from '../../common/run-model/operations.ts';
 import { type Change, changesOf, operationOf } from '../../common/run-model/row-changes.ts';
 import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
+import { formatDuration } from '../../common/text/duration.ts';
+import { formatMoney } from '../../common/text/money.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import { rowOf } from '../../course/workloads/services/table-rows.ts';
 import { blameOperation, blameWrites } from '../../engine/checkers/core/blame.ts';
 import { type CheckResult, type Proof, passed, violated } from '../../engine/checkers/core/check-result.ts';

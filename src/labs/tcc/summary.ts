@@ -1,10 +1,10 @@
 /** Summarizes a TCC run in terms of orders, payments and reserved money. */
 
-import { formatMoney } from '../../common/protocol/money.ts';
 import type { ComparedValue } from '../../common/protocol/run-summary.ts';
-import { text } from '../../common/protocol/text.ts';
 import type { Change } from '../../common/run-model/model-types.ts';
 import { changesOf } from '../../common/run-model/row-changes.ts';
+import { formatMoney } from '../../common/text/money.ts';
+import { text } from '../../common/text/text.ts';
 import { type Claim, claim, type Summarizer } from '../../course/summarize-run.ts';
 import { isPaid, isPlaced, numberIn, type Order } from '../../course/workloads/orders/summary/order-run.ts';
 import { orderSummarizer } from '../../course/workloads/orders/summary/order-summary.ts';

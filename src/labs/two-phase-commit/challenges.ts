@@ -1,6 +1,6 @@
-import { text } from '../../common/protocol/text.ts';
 import { analyzeCommand } from '../../common/sql/analyze.ts';
 import { endsTransaction, mentionsTable } from '../../common/sql/predicates.ts';
+import { text } from '../../common/text/text.ts';
 import type { Challenge } from '../../course/challenge.ts';
 import { coordinatorActor, finalRecovery } from '../../course/workloads/orders/coordinator-steps.ts';
 import type { Actor } from '../../engine/step/step-workload.ts';

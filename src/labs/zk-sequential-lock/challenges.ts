@@ -1,4 +1,4 @@
-import { text } from '../../common/protocol/text.ts';
+import { text } from '../../common/text/text.ts';
 import type { Challenge } from '../../course/challenge.ts';
 import { acquiredByA, holdingActor, lockActor } from '../../course/workloads/locks/lock-actors.ts';
 import { twoHolders, withLockSafety } from '../../course/workloads/locks/lock-goals.ts';

@@ -1,5 +1,5 @@
-import { text } from '../../common/protocol/text.ts';
 import { endOf } from '../../common/run-model/operations.ts';
+import { text } from '../../common/text/text.ts';
 import type { Evidence, LabRules, Reaction } from '../../engine/diagnosis/evidence.ts';
 import { phrase, taskText } from '../../engine/diagnosis/phrases.ts';
 

@@ -1,7 +1,7 @@
 /** Server operations that are the same in every runtime: checking readiness, resetting, reading and observing. */
 
 import type { ServerState, Unrecorded } from '../../common/protocol/history.ts';
-import type { ServerKind } from '../../common/protocol/server-kinds.ts';
+import type { ServerKind } from '../../common/servers/server-kinds.ts';
 import type { Address } from '../network/link.ts';
 
 /**

@@ -1,6 +1,6 @@
 /** Connection strings for users' programs. They contain the password. */
-import { hostAndPort } from '../../common/protocol/inspector/server-url.ts';
-import { isDatabase, type ServerKind } from '../../common/protocol/server-kinds.ts';
+import { hostAndPort } from '../../common/inspector/server-url.ts';
+import { isDatabase, type ServerKind } from '../../common/servers/server-kinds.ts';
 import type { Endpoint } from './admin.ts';
 
 function credentials(user: string | undefined, password: string | undefined): string {

@@ -1,7 +1,7 @@
 /** Makes a server reject commands on one link. Each server's `error-rewriter.ts` implements its protocol. */
 
-import { type Rejection, type ServerErrorCode, serverErrors } from '../../common/protocol/server-errors.ts';
-import type { ServerKind } from '../../common/protocol/server-kinds.ts';
+import { type Rejection, type ServerErrorCode, serverErrors } from '../../common/servers/server-errors.ts';
+import type { ServerKind } from '../../common/servers/server-kinds.ts';
 import type { Direction, Interceptor } from '../network/link.ts';
 import type { MessageRewriter } from '../network/message-rewriter.ts';
 import type { PipeOptions } from '../network/pipe.ts';

@@ -1,7 +1,8 @@
 /** Shared code for claiming an external server, which reserves it for one editor window. */
-import { HumanError } from '../../common/protocol/errors.ts';
-import { hostAndPort } from '../../common/protocol/inspector/server-url.ts';
-import { text } from '../../common/protocol/text.ts';
+
+import { hostAndPort } from '../../common/inspector/server-url.ts';
+import { HumanError } from '../../common/text/errors.ts';
+import { text } from '../../common/text/text.ts';
 import type { Endpoint } from './admin.ts';
 
 /** Prefix of the keys, znodes and connection names that Distributed Lab uses for itself. */

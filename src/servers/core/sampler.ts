@@ -1,6 +1,6 @@
 /** A sampler reads one server over its own connection and never changes anything on it. */
 import type { Discovery, InspectedKind } from '../../common/protocol/inspector/records.ts';
-import type { Text } from '../../common/protocol/text.ts';
+import type { Text } from '../../common/text/text.ts';
 import type { Sample, SampleScope } from './sample-types.ts';
 import type { StatementGuard } from './statement-guard.ts';
 import type { SecureEndpoint } from './tls-socket.ts';

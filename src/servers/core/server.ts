@@ -1,5 +1,5 @@
-import type { ServerKind } from '../../common/protocol/server-kinds.ts';
-import type { Text } from '../../common/protocol/text.ts';
+import type { ServerKind } from '../../common/servers/server-kinds.ts';
+import type { Text } from '../../common/text/text.ts';
 import type { Interceptor } from '../network/link.ts';
 import type { ServerAdmin } from './admin.ts';
 import type { ContainerFactory } from './container.ts';

@@ -9,8 +9,8 @@ import { join } from 'node:path';
 import { cacheFolder } from '../../common/platform/files/cache-folder.ts';
 import { removeFolder, temporaryFolder } from '../../common/platform/processes/owned-resources.ts';
 import { runCommand } from '../../common/platform/processes/run-command.ts';
-import { HumanError } from '../../common/protocol/errors.ts';
-import { text } from '../../common/protocol/text.ts';
+import { HumanError } from '../../common/text/errors.ts';
+import { text } from '../../common/text/text.ts';
 import type { Account } from './executable.ts';
 
 /** Instructions for building and loading a template. */

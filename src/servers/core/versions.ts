@@ -1,5 +1,5 @@
 /** Minimum server versions for labs. */
-import type { ServerKind } from '../../common/protocol/server-kinds.ts';
+import type { ServerKind } from '../../common/servers/server-kinds.ts';
 
 /**
  * Minimum versions required by Distributed Lab's own queries, and therefore by every lab. Postgres must support

@@ -3,9 +3,9 @@
 import { closeSync, constants, openSync, readSync, unlinkSync } from 'node:fs';
 import { isAbsolute, join, sep } from 'node:path';
 import * as v from 'valibot';
-import { type CallSite, maxStackFrames } from '../../common/protocol/call-stack.ts';
 import type { StackFrame } from '../../common/protocol/history.ts';
 import type { StatementPosition } from '../../common/protocol/statement-position.ts';
+import { type CallSite, maxStackFrames } from '../../common/verdicts/call-stack.ts';
 import { channelVersion, maxRecordBytes, segmentBytes, segmentName } from './channel.ts';
 
 const count = v.pipe(v.number(), v.safeInteger(), v.minValue(0));

@@ -1,5 +1,5 @@
 /** Converts a client's values and errors into what a history records. */
-import { endsSession } from '../../common/protocol/server-errors.ts';
+import { endsSession } from '../../common/servers/server-errors.ts';
 
 /** Formats a thrown value, which may not be an Error. */
 export function describeThrown(error: unknown): string {

@@ -4,7 +4,7 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { clientFrames, clientSourceLine } from '../../common/platform/node/stack-trace.ts';
 import type { FromClient } from '../../common/protocol/client-messages.ts';
 import type { Completion, SourceLine, StackFrame } from '../../common/protocol/history.ts';
-import { recordedError } from '../../common/protocol/server-errors.ts';
+import { recordedError } from '../../common/servers/server-errors.ts';
 import { CrashPoints, commandText } from './crash-points.ts';
 import { describeThrown, isRefusal, toHistoryValue } from './recorded-values.ts';
 

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { Connection } from 'mysql2/promise';
 import { retryUntilReady } from '../../common/platform/timeouts.ts';
-import { type ServerKind, serverName } from '../../common/protocol/server-kinds.ts';
+import { type ServerKind, serverName } from '../../common/servers/server-kinds.ts';
 import type { Endpoint, ServerAdmin } from '../core/admin.ts';
 import { accessDenied } from '../core/external-claim.ts';
 import { recordedVersion, rowsOf, withMariaDb } from './connection.ts';

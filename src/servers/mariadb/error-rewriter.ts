@@ -2,8 +2,8 @@
  * Makes MariaDB or MySQL reject a statement, by replacing it with a KILL for the session's own query or connection.
  */
 
-import type { ServerErrorCode } from '../../common/protocol/server-errors.ts';
-import { mariaDbErrors } from '../../common/protocol/sql-error-rules.ts';
+import type { ServerErrorCode } from '../../common/servers/server-errors.ts';
+import { mariaDbErrors } from '../../common/servers/sql-error-rules.ts';
 import { analyze } from '../../common/sql/analyze.ts';
 import { statementPhrase } from '../../common/sql/predicates.ts';
 import type { ErrorRewriter, TakeError } from '../core/error-injector.ts';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { outputOf } from '../../common/platform/executables/find-executable.ts';
 import { runCommand } from '../../common/platform/processes/run-command.ts';
 import { unlessAborted } from '../../common/platform/timeouts.ts';
-import { serverName } from '../../common/protocol/server-kinds.ts';
+import { serverName } from '../../common/servers/server-kinds.ts';
 import type { Account, Purpose, ServerExecutable } from '../core/executable.ts';
 import { accountFor } from '../core/os-account.ts';
 import { cachedTemplate, copyTree, templateError } from '../core/template-cache.ts';

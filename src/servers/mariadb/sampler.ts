@@ -1,6 +1,6 @@
 /** Samples a MariaDB or MySQL server's transactions, locks, prepared XA branches and latest deadlock. */
 import type { Connection } from 'mysql2/promise';
-import { fallbackNotices } from '../../common/protocol/server-kinds.ts';
+import { fallbackNotices } from '../../common/servers/server-kinds.ts';
 import type { SampledSession, SqlSample } from '../core/sample-types.ts';
 import type { Limitation, OpenSampler, Sampler, SamplerOptions } from '../core/sampler.ts';
 import { connectMariaDb, disconnect, recordedVersion } from './connection.ts';

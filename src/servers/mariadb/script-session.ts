@@ -5,8 +5,8 @@
 import type { Connection as CoreConnection } from 'mysql2';
 import type { Connection, ResultSetHeader } from 'mysql2/promise';
 import { closeOnError } from '../../common/platform/close-resource.ts';
-import { text } from '../../common/protocol/text.ts';
 import { replaceCode, type ScriptStatement, splitScript, withIfExists } from '../../common/sql/script.ts';
+import { text } from '../../common/text/text.ts';
 import type { Endpoint } from '../core/admin.ts';
 import { dataTimeout } from '../core/app-data.ts';
 import { created, skipped, unsupportedCommand } from '../scripts/messages.ts';

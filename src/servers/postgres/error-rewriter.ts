@@ -4,7 +4,7 @@
  * For 57P01, the backend terminates itself. Source: https://www.postgresql.org/docs/current/protocol-flow.html
  */
 
-import { isCommit, newSession, postgresErrors, sessionAfter } from '../../common/protocol/sql-error-rules.ts';
+import { isCommit, newSession, postgresErrors, sessionAfter } from '../../common/servers/sql-error-rules.ts';
 import { analyze } from '../../common/sql/analyze.ts';
 import { statementPhrase } from '../../common/sql/predicates.ts';
 import { type ErrorRewriter, marker, type TakeError } from '../core/error-injector.ts';

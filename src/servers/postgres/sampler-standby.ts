@@ -2,8 +2,8 @@
  * Explains the conflicts between a standby's queries and its startup process, which replays the primary's changes.
  * Source: https://www.postgresql.org/docs/current/hot-standby.html#HOT-STANDBY-CONFLICT
  */
-import { listedBlockers } from '../../common/protocol/inspector/wait-graph.ts';
-import { text } from '../../common/protocol/text.ts';
+import { listedBlockers } from '../../common/inspector/wait-graph.ts';
+import { text } from '../../common/text/text.ts';
 import type { SampledSession } from '../core/sample-types.ts';
 import type { Limitation } from '../core/sampler.ts';
 import type { SessionRow } from './sampler-query.ts';

@@ -3,8 +3,9 @@
  * would lock the server's lock table once per call, and would list every session ahead in the queue.
  * Source: https://www.postgresql.org/docs/current/explicit-locking.html#TABLE-LOCK-COMPATIBILITY
  */
+
+import { listedBlockers } from '../../common/inspector/wait-graph.ts';
 import type { LockDetail } from '../../common/protocol/inspector/records.ts';
-import { listedBlockers } from '../../common/protocol/inspector/wait-graph.ts';
 
 export interface LockRow {
   /** Equal for all locks on the same object. */

@@ -1,9 +1,9 @@
 /** Samples the transactions and locks in all databases of a Postgres server. It reads only system views and catalogs. */
 import type { Client } from 'pg';
-import { HumanError } from '../../common/protocol/errors.ts';
-import { text } from '../../common/protocol/text.ts';
 import { analyze } from '../../common/sql/analyze.ts';
 import { mentionsTable } from '../../common/sql/predicates.ts';
+import { HumanError } from '../../common/text/errors.ts';
+import { text } from '../../common/text/text.ts';
 import type { SampledSession, SqlSample } from '../core/sample-types.ts';
 import type { Limitation, Sampler, SamplerOptions } from '../core/sampler.ts';
 import type { StatementGuard } from '../core/statement-guard.ts';

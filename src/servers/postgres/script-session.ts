@@ -2,8 +2,8 @@
 import { isUtf8 } from 'node:buffer';
 import type { DatabaseError } from 'pg';
 import { guessEncoding } from '../../common/platform/files/text-encoding.ts';
-import { text } from '../../common/protocol/text.ts';
 import { type ScriptStatement, splitScript, withIfExists } from '../../common/sql/script.ts';
+import { text } from '../../common/text/text.ts';
 import type { Endpoint } from '../core/admin.ts';
 import { dataTimeout } from '../core/app-data.ts';
 import { created, readAsGbk, skipped, unsupportedCommand } from '../scripts/messages.ts';

@@ -5,7 +5,7 @@
  */
 
 import { isWritingScript } from '../../common/commands/traits.ts';
-import { type RedisQueue, redisErrors, redisQueueAfter } from '../../common/protocol/redis-error-rules.ts';
+import { type RedisQueue, redisErrors, redisQueueAfter } from '../../common/servers/redis-error-rules.ts';
 import { type ErrorRewriter, marker, type TakeError } from '../core/error-injector.ts';
 import { MessageRewriter, type Scanner } from '../network/message-rewriter.ts';
 import { pushType, RespParser, readMessage } from './connector/resp.ts';

@@ -1,7 +1,7 @@
 /** Logs in to a Redis server that may turn out to be a Sentinel. */
 import type { Redis } from 'ioredis';
-import { errorMessage } from '../../common/protocol/errors.ts';
 import type { Discovery } from '../../common/protocol/inspector/records.ts';
+import { errorMessage } from '../../common/text/errors.ts';
 import type { SecureEndpoint } from '../core/tls-socket.ts';
 import { connectRedis } from './connection.ts';
 

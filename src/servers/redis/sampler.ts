@@ -5,7 +5,7 @@
  */
 import { isUtf8 } from 'node:buffer';
 import type { Redis } from 'ioredis';
-import { text } from '../../common/protocol/text.ts';
+import { text } from '../../common/text/text.ts';
 import type { RedisEntry, RedisSample } from '../core/sample-types.ts';
 import { inBatches, type Limitation, type Sampler, type SamplerOptions } from '../core/sampler.ts';
 import type { SecureEndpoint } from '../core/tls-socket.ts';

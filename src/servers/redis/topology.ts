@@ -3,8 +3,8 @@
  * Sources: https://redis.io/commands/cluster-nodes/ and https://redis.io/docs/latest/develop/reference/sentinel-clients/
  */
 import type { Redis } from 'ioredis';
+import { hostAndPort } from '../../common/inspector/server-url.ts';
 import type { Discovery } from '../../common/protocol/inspector/records.ts';
-import { hostAndPort } from '../../common/protocol/inspector/server-url.ts';
 
 /** A primary with its replicas. Addresses have the form 'host:port'. */
 export interface Shard {

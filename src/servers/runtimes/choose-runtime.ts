@@ -3,10 +3,10 @@
 import { dockerPackages as engineOrigin, installHint } from '../../common/platform/executables/install-hints.ts';
 import { requireWritableFolders } from '../../common/platform/files/writable-folders.ts';
 import type { Owner } from '../../common/platform/processes/process-identity.ts';
-import { HumanError } from '../../common/protocol/errors.ts';
-import { commonKinds, type ServerKind, serverName } from '../../common/protocol/server-kinds.ts';
 import type { Settings } from '../../common/protocol/settings.ts';
-import { text } from '../../common/protocol/text.ts';
+import { commonKinds, type ServerKind, serverName } from '../../common/servers/server-kinds.ts';
+import { HumanError } from '../../common/text/errors.ts';
+import { text } from '../../common/text/text.ts';
 import { servers } from '../registry.ts';
 import { ContainerRuntime } from './containers/container-runtime.ts';
 import type { DockerApi } from './containers/docker-api.ts';

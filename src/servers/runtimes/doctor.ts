@@ -9,18 +9,18 @@ import { unwritableFolders } from '../../common/platform/files/writable-folders.
 import { addonVersion, loadAddon } from '../../common/platform/node/zookeeper-addon.ts';
 import { within } from '../../common/platform/timeouts.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
-import { errorMessage, HumanError } from '../../common/protocol/errors.ts';
 import type { DoctorFinding } from '../../common/protocol/lab-process-messages.ts';
+import type { Settings } from '../../common/protocol/settings.ts';
 import {
   allKinds,
   fallbackNotices,
   isCommon,
   type ServerKind,
   serverKindInfo,
-} from '../../common/protocol/server-kinds.ts';
-import type { Settings } from '../../common/protocol/settings.ts';
-import type { Text } from '../../common/protocol/text.ts';
-import { text } from '../../common/protocol/text.ts';
+} from '../../common/servers/server-kinds.ts';
+import { errorMessage, HumanError } from '../../common/text/errors.ts';
+import type { Text } from '../../common/text/text.ts';
+import { text } from '../../common/text/text.ts';
 import { isOlder } from '../core/versions.ts';
 import { servers } from '../registry.ts';
 import { chooseAutomatically } from './choose-runtime.ts';

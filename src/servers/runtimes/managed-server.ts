@@ -5,10 +5,10 @@
 
 import { serialQueue } from '../../common/platform/serial-queue.ts';
 import { within } from '../../common/platform/timeouts.ts';
-import { HumanError } from '../../common/protocol/errors.ts';
-import type { ServerKind } from '../../common/protocol/server-kinds.ts';
-import { text } from '../../common/protocol/text.ts';
 import { registerPassword } from '../../common/redaction/process-secrets.ts';
+import type { ServerKind } from '../../common/servers/server-kinds.ts';
+import { HumanError } from '../../common/text/errors.ts';
+import { text } from '../../common/text/text.ts';
 import type { Endpoint, ServerAdmin } from '../core/admin.ts';
 import type { PeerNetwork, ServerNode, StartOptions } from './runtime.ts';
 

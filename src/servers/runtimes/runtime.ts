@@ -1,8 +1,8 @@
 /** A runtime provides servers by starting containers, starting local processes or connecting to external servers. */
 
-import type { ServerKind } from '../../common/protocol/server-kinds.ts';
 import type { RuntimeKind } from '../../common/protocol/settings.ts';
-import type { Text } from '../../common/protocol/text.ts';
+import type { ServerKind } from '../../common/servers/server-kinds.ts';
+import type { Text } from '../../common/text/text.ts';
 import type { Endpoint } from '../core/admin.ts';
 import type { Purpose } from '../core/executable.ts';
 

@@ -2,10 +2,10 @@
 import { existsSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { unlessAborted } from '../../common/platform/timeouts.ts';
-import { errorMessage } from '../../common/protocol/errors.ts';
-import { type Text, text } from '../../common/protocol/text.ts';
 import { analyzeStart } from '../../common/sql/predicates.ts';
 import type { ScriptStatement } from '../../common/sql/script.ts';
+import { errorMessage } from '../../common/text/errors.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import { readScript } from './read-script.ts';
 import { ScriptError, type ScriptOptions, type ScriptSession } from './session.ts';
 

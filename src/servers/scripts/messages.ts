@@ -1,5 +1,5 @@
 /** The messages that the loaders of both databases use. */
-import { type Text, text } from '../../common/protocol/text.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import { ScriptError } from './session.ts';
 
 export const skipped = (reason: string): Text => text(`skipped (${reason})`, `已跳过（${reason}）`);

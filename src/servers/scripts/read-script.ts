@@ -3,7 +3,7 @@ import { promisify } from 'node:util';
 import { gunzip } from 'node:zlib';
 import { mebibyte, readUserFile } from '../../common/platform/files/size-limits.ts';
 import { encodingOf } from '../../common/platform/files/text-encoding.ts';
-import { text } from '../../common/protocol/text.ts';
+import { text } from '../../common/text/text.ts';
 import { cannotRead, ScriptError } from './session.ts';
 
 export const maxScriptBytes: number = 256 * mebibyte;

@@ -1,6 +1,7 @@
 /** What the script loader needs from a database, and how a failure is reported. */
-import { type Text, text } from '../../common/protocol/text.ts';
+
 import type { ScriptStatement } from '../../common/sql/script.ts';
+import { type Text, text } from '../../common/text/text.ts';
 
 export interface ScriptOptions {
   /** Whether the service is running, in which case it is too late to create a missing database for it. */

@@ -1,8 +1,8 @@
 /** A ZooKeeper session for observers, samplers and resets: `node-zookeeper-client` with promises and timeouts. */
 
+import { hostAndPort } from '../../common/inspector/server-url.ts';
 import { closeOnError } from '../../common/platform/close-resource.ts';
 import { NoResponseError, within } from '../../common/platform/timeouts.ts';
-import { hostAndPort } from '../../common/protocol/inspector/server-url.ts';
 import type { Endpoint } from '../core/admin.ts';
 import { openSocket, type SecureEndpoint } from '../core/tls-socket.ts';
 import {

@@ -2,8 +2,8 @@
  * Samples a ZooKeeper server's ephemeral nodes. It sets no watches, and spreads the traversal of a large tree over many
  * samples.
  */
-import { HumanError } from '../../common/protocol/errors.ts';
-import { text } from '../../common/protocol/text.ts';
+import { HumanError } from '../../common/text/errors.ts';
+import { text } from '../../common/text/text.ts';
 import type { SampledZnode, ZooKeeperSample } from '../core/sample-types.ts';
 import { inBatches, type Limitation, type Sampler, type SamplerOptions } from '../core/sampler.ts';
 import type { SecureEndpoint } from '../core/tls-socket.ts';

@@ -1,8 +1,8 @@
 /** Tests that the SQL samplers find the root blocker of a long queue without burdening the server. */
 import assert from 'node:assert/strict';
 import { median } from '../../../scripts/bench/statistics.ts';
+import { waitTrees } from '../../../src/common/inspector/wait-graph.ts';
 import type { Snapshot } from '../../../src/common/protocol/inspector/records.ts';
-import { waitTrees } from '../../../src/common/protocol/inspector/wait-graph.ts';
 import { shortQueue } from '../../../src/servers/mariadb/sampler/innodb-tables.ts';
 import { inspectOnce, limitation, whileAttached } from '../../support/attached-server.ts';
 import { itInFullSuite } from '../../support/full-suite.ts';

@@ -7,9 +7,9 @@ import { promisify } from 'node:util';
 import { Redis } from 'ioredis';
 import mysql from 'mysql2/promise';
 import { root } from '../../../scripts/setup/project-paths.ts';
+import { waitTrees } from '../../../src/common/inspector/wait-graph.ts';
 import type { Snapshot, TransactionRecord } from '../../../src/common/protocol/inspector/records.ts';
 import { changeOf } from '../../../src/common/protocol/inspector/state.ts';
-import { waitTrees } from '../../../src/common/protocol/inspector/wait-graph.ts';
 import { sqlKind } from '../../support/mysql-kind.ts';
 import { type TestSandbox, testSandbox, untilSnapshot } from '../../support/sandbox.ts';
 

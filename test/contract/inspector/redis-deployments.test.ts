@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { isDeepStrictEqual } from 'node:util';
-import { headline } from '../../../src/common/protocol/inspector/headline.ts';
+import { headline } from '../../../src/common/inspector/headline.ts';
 import type { Snapshot } from '../../../src/common/protocol/inspector/records.ts';
 import { sharedInspection } from '../../../src/course/sharing/inspection-page.ts';
 import type { AttachSession } from '../../../src/inspector/attach.ts';

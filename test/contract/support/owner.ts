@@ -5,7 +5,7 @@
 
 import { spawn } from 'node:child_process';
 import { recordProcess } from '../../../src/common/platform/processes/owned-resources.ts';
-import type { ServerKind } from '../../../src/common/protocol/server-kinds.ts';
+import type { ServerKind } from '../../../src/common/servers/server-kinds.ts';
 import { ContainerRuntime } from '../../../src/servers/runtimes/containers/container-runtime.ts';
 import { ProcessRuntime } from '../../../src/servers/runtimes/processes/process-runtime.ts';
 import { settingsFor, startOptions, uniqueId } from './runtimes.ts';

@@ -1,8 +1,8 @@
 /** The runtimes on which the server contract tests run. */
 import { randomBytes } from 'node:crypto';
-import type { ServerKind } from '../../../src/common/protocol/server-kinds.ts';
 import type { Settings } from '../../../src/common/protocol/settings.ts';
 import { parseSettings } from '../../../src/common/protocol/settings.ts';
+import type { ServerKind } from '../../../src/common/servers/server-kinds.ts';
 import type { Endpoint } from '../../../src/servers/core/admin.ts';
 import { ContainerRuntime } from '../../../src/servers/runtimes/containers/container-runtime.ts';
 import { ExternalRuntime } from '../../../src/servers/runtimes/external/external-runtime.ts';

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { createConnection } from 'node:net';
 import { Redis } from 'ioredis';
 import pg from 'pg';
-import type { CommonKind } from '../../../src/common/protocol/server-kinds.ts';
+import type { CommonKind } from '../../../src/common/servers/server-kinds.ts';
 import { requestConsul, retryDuringElection } from '../../../src/servers/consul/http-api.ts';
 import type { Endpoint } from '../../../src/servers/core/admin.ts';
 import { rowsOf, withMariaDb } from '../../../src/servers/mariadb/connection.ts';

@@ -1,7 +1,7 @@
 /** A benchmark lab with ten clients, which together produce 1,000 events per second. */
 
 import type { LabInfo } from '../../../src/common/protocol/catalogue.ts';
-import { text } from '../../../src/common/protocol/text.ts';
+import { text } from '../../../src/common/text/text.ts';
 import type { Lab } from '../../../src/course/lab.ts';
 import { clients } from '../../../src/engine/processes/process-spec.ts';
 import type { Stage } from '../../../src/engine/stage/stage.ts';

@@ -2,7 +2,7 @@
 
 import { readHistory } from '../../../src/common/history/read.ts';
 import type { HistoryEvent, RunHeader, Verdict } from '../../../src/common/protocol/history.ts';
-import { text } from '../../../src/common/protocol/text.ts';
+import { text } from '../../../src/common/text/text.ts';
 import type { Lab, Scene } from '../../../src/course/lab.ts';
 import type { LabSearch } from '../../../src/course/lab-search.ts';
 import type { LabSession } from '../../../src/course/session/lab-session.ts';

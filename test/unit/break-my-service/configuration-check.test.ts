@@ -6,7 +6,7 @@ import { parseEnvFile } from '../../../src/break-my-service/service-file/project
 import { parseProperties, parseYaml } from '../../../src/break-my-service/service-file/project/spring-settings.ts';
 import { parseApp } from '../../../src/break-my-service/service-file/read.ts';
 import { isAllowed, serversIn } from '../../../src/break-my-service/service-file/server-addresses.ts';
-import { hostAndPort } from '../../../src/common/protocol/inspector/server-url.ts';
+import { hostAndPort } from '../../../src/common/inspector/server-url.ts';
 import { variable } from '../../support/fixture-service.ts';
 import { scratchFolder } from '../../support/scratch-folder.ts';
 

@@ -3,9 +3,9 @@ import { hash } from 'node:crypto';
 import fc from 'fast-check';
 import { Credentials } from '../../../src/break-my-service/isolation/credentials.ts';
 import { statementOf } from '../../../src/break-my-service/system/statements.ts';
-import { HumanError } from '../../../src/common/protocol/errors.ts';
-import { text } from '../../../src/common/protocol/text.ts';
 import { withoutCredentials } from '../../../src/common/redaction/http-credentials.ts';
+import { HumanError } from '../../../src/common/text/errors.ts';
+import { text } from '../../../src/common/text/text.ts';
 import { resolved, variable } from '../../support/fixture-service.ts';
 
 const base64 = (value) => Buffer.from(value).toString('base64');

@@ -5,7 +5,7 @@ import { helpLines } from '../../../src/cli/arguments/help.ts';
 import { parse, requestOf } from '../../../src/cli/arguments/parse.ts';
 import { globalOptions } from '../../../src/cli/arguments/shared-options.ts';
 import { widthOf } from '../../../src/common/platform/wrap-text.ts';
-import { HumanError } from '../../../src/common/protocol/errors.ts';
+import { HumanError } from '../../../src/common/text/errors.ts';
 
 function read(line: string | string[]): object {
   const request = requestOf(typeof line === 'string' ? (line.match(/"[^"]*"|\S+/g) ?? []) : line);

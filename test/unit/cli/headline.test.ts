@@ -8,7 +8,7 @@ import { formatLines } from '../../../src/cli/output/output.ts';
 import { formatScene } from '../../../src/cli/output/scene-result.ts';
 import { formatSearch } from '../../../src/cli/output/search-result.ts';
 import type { History, Verdict } from '../../../src/common/protocol/history.ts';
-import { text } from '../../../src/common/protocol/text.ts';
+import { text } from '../../../src/common/text/text.ts';
 import { verifySearch } from '../../../src/course/verification/verify-search.ts';
 import { blamedLineOf } from '../../../src/extension/editor/blamed-line.ts';
 import { testOutcome } from '../../../src/extension/test-explorer/test-outcome.ts';

@@ -6,16 +6,12 @@ import { parse } from '../../../src/cli/arguments/parse.ts';
 import { splitAtSeparator } from '../../../src/cli/arguments/separator.ts';
 import { maxReleasesPerReport } from '../../../src/cli/inspector/changes.ts';
 import { jsonDisplay, logDisplay, terminalDisplay } from '../../../src/cli/inspector/displays.ts';
+import { inspectionReport, type ReportInput, type ReportLine } from '../../../src/cli/inspector/json-report.ts';
 import { Reporter } from '../../../src/cli/inspector/reporter.ts';
 import { wrap } from '../../../src/common/platform/wrap-text.ts';
-import {
-  inspectionReport,
-  type ReportInput,
-  type ReportLine,
-} from '../../../src/common/protocol/inspector/json-report.ts';
 import type { LockRecord } from '../../../src/common/protocol/inspector/records.ts';
-import { text } from '../../../src/common/protocol/text.ts';
 import { printable } from '../../../src/common/redaction/control-characters.ts';
+import { text } from '../../../src/common/text/text.ts';
 import { EventLog } from '../../../src/inspector/event-log.ts';
 import { crowdedShop, InspectionFixture, lockedGap, shopRun } from '../../support/inspection-fixture.ts';
 

@@ -7,7 +7,7 @@ import { junitXml } from '../../../src/cli/output/junit-xml.ts';
 import { formatLines } from '../../../src/cli/output/output.ts';
 import { formatSearch } from '../../../src/cli/output/search-result.ts';
 import type { PointResult } from '../../../src/common/protocol/injection-results.ts';
-import { text } from '../../../src/common/protocol/text.ts';
+import { text } from '../../../src/common/text/text.ts';
 import { junitCases } from '../../support/junit.ts';
 
 const awkward = fc.constantFrom('\0', '\x1b', '\n', '\r', '\ud800', '\udc00', '\uffff', '\ufffe', ']]>', '<', '&', '"');

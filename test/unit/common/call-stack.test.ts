@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { hasSource, stackText } from '../../../src/common/protocol/call-stack.ts';
+import { hasSource, stackText } from '../../../src/common/verdicts/call-stack.ts';
 
 describe('call stacks on Windows', () => {
   it('are relative to a folder, whatever the case of its drive letter', () => {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { exists, getKeyIndexes, hasFlag, list } from '@ioredis/commands';
 import { redisCommands } from '../../../src/common/commands/table.ts';
 import { commandRole, hasTrait, knownOperations, usesFirstKey } from '../../../src/common/commands/traits.ts';
-import { effectOf, isPreparation } from '../../../src/common/protocol/command-classification.ts';
+import { effectOf, isPreparation } from '../../../src/common/run-model/command-classification.ts';
 
 const listed = knownOperations.flatMap((operation) => /^redis\.(\w+)$/.exec(operation)?.[1] ?? []);
 const has = (name, ...traits) => hasTrait(`redis.${name}`, ...traits);

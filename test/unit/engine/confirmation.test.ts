@@ -5,7 +5,7 @@ import { formatScene } from '../../../src/cli/output/scene-result.ts';
 import { formatSearch } from '../../../src/cli/output/search-result.ts';
 import type { HistoryEvent, RunHeader, Verdict } from '../../../src/common/protocol/history.ts';
 import { isComplete, type SearchExtent, type SearchResult } from '../../../src/common/protocol/search-result.ts';
-import { text } from '../../../src/common/protocol/text.ts';
+import { text } from '../../../src/common/text/text.ts';
 import { withSearch, withVerdict } from '../../../src/course/exercises/revision-results.ts';
 import { searchPlanOf } from '../../../src/course/lab-plan.ts';
 import { codeOf } from '../../../src/course/lookup.ts';

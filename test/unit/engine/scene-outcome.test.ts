@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { HumanError } from '../../../src/common/protocol/errors.ts';
-import { text } from '../../../src/common/protocol/text.ts';
+import { HumanError } from '../../../src/common/text/errors.ts';
+import { text } from '../../../src/common/text/text.ts';
 import type { CheckResult } from '../../../src/engine/checkers/core/check-result.ts';
 import { clientError } from '../../../src/engine/processes/client-errors.ts';
 import { outcomeOf, withKeys } from '../../../src/engine/run/outcome.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { describeTimeSkip } from '../../../src/common/protocol/duration.ts';
+import { describeTimeSkip } from '../../../src/common/text/duration.ts';
 import { postgresJournal } from '../../../src/course/workloads/services/postgres-journal.ts';
 import { postgresTimeUse, setupWithSkippedTime } from '../../../src/servers/postgres/clock.ts';
 import { mentionsRedisClock } from '../../../src/servers/redis/clock.ts';

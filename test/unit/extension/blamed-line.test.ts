@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { resolve } from 'node:path';
 import type { RunHeader, Verdict } from '../../../src/common/protocol/history.ts';
-import { text } from '../../../src/common/protocol/text.ts';
+import { text } from '../../../src/common/text/text.ts';
 import { blamedLineOf, reasonRows } from '../../../src/extension/editor/blamed-line.ts';
 import { afterEdit } from '../../../src/extension/editor/line-tracking.ts';
 import { outputOf, testOutcome } from '../../../src/extension/test-explorer/test-outcome.ts';

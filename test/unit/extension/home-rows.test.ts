@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
+import { lessonSteps } from '../../../src/common/course/lesson-steps.ts';
 import type { Learning } from '../../../src/common/protocol/lesson-progress.ts';
-import { lessonSteps } from '../../../src/common/protocol/lesson-steps.ts';
 import { catalogueOf } from '../../../src/course/catalogue.ts';
 import { type SceneResult, WindowSession } from '../../../src/extension/labs/window-session.ts';
 import { homeRows, type Row } from '../../../src/extension/views/home-rows.ts';

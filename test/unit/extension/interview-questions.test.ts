@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { nextQuestion } from '../../../src/common/protocol/interview-questions.ts';
-import { reviewList } from '../../../src/common/protocol/review-list.ts';
-import { text } from '../../../src/common/protocol/text.ts';
+import { nextQuestion } from '../../../src/common/course/interview-questions.ts';
+import { reviewList } from '../../../src/common/course/review-list.ts';
+import { text } from '../../../src/common/text/text.ts';
 import { WindowSession } from '../../../src/extension/labs/window-session.ts';
 import { redisLockInfo, viewOf } from '../../support/panel-views.ts';
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { text } from '../../../src/common/protocol/text.ts';
+import { text } from '../../../src/common/text/text.ts';
 import { documentPath, readDocument } from '../../../src/course/documents/read-document.ts';
 import { doctorPage } from '../../../src/extension/actions/doctor-page.ts';
 import { readLabs } from '../../../src/extension/labs/catalogue.ts';

@@ -3,7 +3,7 @@ import type { LabInfo } from '../../../src/common/protocol/catalogue.ts';
 import type { RunHeader, Verdict } from '../../../src/common/protocol/history.ts';
 import type { Change, ViewMessage } from '../../../src/common/protocol/panel-state.ts';
 import { applyChange, emptyView } from '../../../src/common/protocol/panel-state.ts';
-import { text } from '../../../src/common/protocol/text.ts';
+import { text } from '../../../src/common/text/text.ts';
 import { WindowSession } from '../../../src/extension/labs/window-session.ts';
 import { outcomeIcon, sceneLine, statusLine } from '../../../src/extension/views/labels-and-icons.ts';
 

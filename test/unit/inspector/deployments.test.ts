@@ -1,11 +1,6 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import {
-  hostAndPort,
-  hostOf,
-  parseServerUrl,
-  withoutPassword,
-} from '../../../src/common/protocol/inspector/server-url.ts';
+import { hostAndPort, hostOf, parseServerUrl, withoutPassword } from '../../../src/common/inspector/server-url.ts';
 import { parseClusterNodes } from '../../../src/servers/redis/topology.ts';
 
 describe('Redis deployments', () => {

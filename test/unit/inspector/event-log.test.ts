@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { windowLimits } from '../../../src/common/protocol/inspector/event-window.ts';
+import { windowLimits } from '../../../src/common/inspector/event-window.ts';
 import { InspectionState } from '../../../src/common/protocol/inspector/state.ts';
 import { abbreviate } from '../../../src/inspector/abbreviate.ts';
 import { EventLog } from '../../../src/inspector/event-log.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { headline } from '../../../src/common/protocol/inspector/headline.ts';
-import { text } from '../../../src/common/protocol/text.ts';
+import { headline } from '../../../src/common/inspector/headline.ts';
+import { text } from '../../../src/common/text/text.ts';
 import { blockedShop, InspectionFixture, shopRun } from '../../support/inspection-fixture.ts';
 
 const sentence = (shop: InspectionFixture): string => headline(shop.snapshot()).text.en;

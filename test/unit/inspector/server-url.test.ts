@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { inspect } from 'node:util';
 import fc from 'fast-check';
-import { HumanError } from '../../../src/common/protocol/errors.ts';
-import { parseServerUrl, withoutPassword, withPassword } from '../../../src/common/protocol/inspector/server-url.ts';
+import { parseServerUrl, withoutPassword, withPassword } from '../../../src/common/inspector/server-url.ts';
+import { HumanError } from '../../../src/common/text/errors.ts';
 import { connectionUrl, jdbcUrl } from '../../../src/servers/core/connection-url.ts';
 
 describe('server URLs', () => {

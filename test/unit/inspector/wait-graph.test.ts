@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
+import { type WaitNode, waitTrees } from '../../../src/common/inspector/wait-graph.ts';
 import type { LockRecord, TransactionRecord } from '../../../src/common/protocol/inspector/records.ts';
-import { type WaitNode, waitTrees } from '../../../src/common/protocol/inspector/wait-graph.ts';
 
 function transaction(id: string, client: string, since: number, blocker?: string): TransactionRecord {
   const blockedBy = blocker ? [{ transaction: blocker, inferred: false }] : [];

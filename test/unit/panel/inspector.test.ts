@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { windowLimits } from '../../../src/common/protocol/inspector/event-window.ts';
+import { windowLimits } from '../../../src/common/inspector/event-window.ts';
 import { filterFor } from '../../../webview/inspector/model/filter.ts';
 import { Playback } from '../../../webview/inspector/model/playback.ts';
 import { Recording } from '../../../webview/inspector/model/recording.ts';

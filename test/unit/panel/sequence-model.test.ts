@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import type { HistoryEvent } from '../../../src/common/protocol/history.ts';
-import { type Language, text } from '../../../src/common/protocol/text.ts';
+import { type Language, text } from '../../../src/common/text/text.ts';
 import { labs } from '../../../src/labs/index.ts';
 import { whatHappened } from '../../../webview/descriptions/event-text.ts';
 import { withMoney } from '../../../webview/model/money.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import type { History } from '../../../src/common/protocol/history.ts';
-import { text } from '../../../src/common/protocol/text.ts';
+import { text } from '../../../src/common/text/text.ts';
 import { labs } from '../../../src/labs/index.ts';
 import { withMoney } from '../../../webview/model/money.ts';
 import { RunModel } from '../../../webview/model/run-model.ts';

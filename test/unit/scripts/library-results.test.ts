@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { extraScenesOf } from '../../../scripts/libraries/long-lease-scene.ts';
 import { searchCell } from '../../../scripts/libraries/result-tables.ts';
-import { librariesIn } from '../../../src/common/protocol/library-list.ts';
+import { librariesIn } from '../../../src/common/course/library-list.ts';
 import { versionOf } from '../../../src/engine/toolchains/library-files.ts';
 import { labs } from '../../../src/labs/index.ts';
 import { publishedResults } from '../../fixtures/library-results.ts';

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { isFailure } from '../../../src/common/protocol/scene-evidence.ts';
+import { isFailure } from '../../../src/common/verdicts/scene-evidence.ts';
 import { labs } from '../../../src/labs/index.ts';
 import { sceneOnlyMistakes } from '../../fixtures/scene-only-mistakes.ts';
 import { codesOf, runsOf } from '../../support/recordings.ts';

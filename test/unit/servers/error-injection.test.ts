@@ -5,7 +5,7 @@ import {
   type Rejection,
   serverErrorIn,
   serverErrors,
-} from '../../../src/common/protocol/server-errors.ts';
+} from '../../../src/common/servers/server-errors.ts';
 import { errorInjectorFor } from '../../../src/servers/error-injectors.ts';
 import type { Direction } from '../../../src/servers/network/link.ts';
 import * as mariaDb from '../../support/mariadb-packets.ts';

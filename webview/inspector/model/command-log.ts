@@ -1,6 +1,7 @@
 /** The most recent commands, each paired with its reply. */
+
+import { windowLimits } from '../../../src/common/inspector/event-window.ts';
 import type { Completion, Invoke } from '../../../src/common/protocol/history.ts';
-import { windowLimits } from '../../../src/common/protocol/inspector/event-window.ts';
 import { insertSorted, lastIndex } from '../../../src/common/run-model/sorted-lists.ts';
 import type { Filter } from './filter.ts';
 

@@ -1,9 +1,10 @@
 /** Stores an inspection's recent events and indexes them as they arrive. */
+
+import { EventWindow } from '../../../src/common/inspector/event-window.ts';
+import { type WaitNode, waitTrees } from '../../../src/common/inspector/wait-graph.ts';
 import type { HistoryEvent } from '../../../src/common/protocol/history.ts';
-import { EventWindow } from '../../../src/common/protocol/inspector/event-window.ts';
 import type { ProgramRun, Snapshot } from '../../../src/common/protocol/inspector/records.ts';
 import { changeOf, type Inspection, type InspectionHeader } from '../../../src/common/protocol/inspector/state.ts';
-import { type WaitNode, waitTrees } from '../../../src/common/protocol/inspector/wait-graph.ts';
 import { ClientColours } from './client-colours.ts';
 import { CommandLog } from './command-log.ts';
 import { SpanIndex } from './spans.ts';

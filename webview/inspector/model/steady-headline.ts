@@ -1,6 +1,6 @@
 /** Limits how often the live headline changes, so that it can be read on screen and by a screen reader. */
-import type { Headline } from '../../../src/common/protocol/inspector/headline.ts';
-import type { Text } from '../../../src/common/protocol/text.ts';
+import type { Headline } from '../../../src/common/inspector/headline.ts';
+import type { Text } from '../../../src/common/text/text.ts';
 
 /** The minimum time between changes, in milliseconds. */
 const intervals = { shown: 1500, announced: 10_000 } as const;

@@ -1,11 +1,11 @@
 /** The clients at the playhead and, in the sandbox, the controls that inject faults into their connections. */
 
 import { html, nothing, type TemplateResult } from 'lit';
-import { faultTable } from '../../../src/common/protocol/fault-table.ts';
-import { activeFaults, undoLabels } from '../../../src/common/protocol/inspector/active-faults.ts';
+import { faultTable } from '../../../src/common/faults/fault-table.ts';
+import { activeFaults, undoLabels } from '../../../src/common/inspector/active-faults.ts';
+import { collapse, crowdedParties, isWaiting } from '../../../src/common/inspector/crowds.ts';
+import { labels } from '../../../src/common/inspector/labels.ts';
 import { maxDelayMs } from '../../../src/common/protocol/inspector/controls.ts';
-import { collapse, crowdedParties, isWaiting } from '../../../src/common/protocol/inspector/crowds.ts';
-import { labels } from '../../../src/common/protocol/inspector/labels.ts';
 import type { ClientRecord } from '../../../src/common/protocol/inspector/records.ts';
 import type { SessionView } from '../context.ts';
 import type { Row } from '../model/stable-rows.ts';

@@ -3,10 +3,10 @@
  * Inspector only samples server state and cannot see commands.
  */
 import { html, nothing, type TemplateResult } from 'lit';
-import { formatDuration } from '../../../src/common/protocol/duration.ts';
 import type { Completion, Invoke } from '../../../src/common/protocol/history.ts';
 import { analyzeCommand } from '../../../src/common/sql/analyze.ts';
 import { countsRows } from '../../../src/common/sql/predicates.ts';
+import { formatDuration } from '../../../src/common/text/duration.ts';
 import type { SessionView } from '../context.ts';
 import { clockTime, commandLine, valueText } from '../format.ts';
 import type { LoggedCommand } from '../model/command-log.ts';

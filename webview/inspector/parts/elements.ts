@@ -1,14 +1,14 @@
 /** Small UI elements shared by the Inspector's sections. */
 
 import { html, nothing, type TemplateResult } from 'lit';
-import { type CallSite, framesOf } from '../../../src/common/protocol/call-stack.ts';
-import { formatDuration } from '../../../src/common/protocol/duration.ts';
-import { inspectorFaults } from '../../../src/common/protocol/faults.ts';
+import { inspectorFaults } from '../../../src/common/faults/faults.ts';
+import { labels } from '../../../src/common/inspector/labels.ts';
 import type { SourceLine } from '../../../src/common/protocol/history.ts';
 import type { SandboxFault } from '../../../src/common/protocol/inspector/controls.ts';
-import { labels } from '../../../src/common/protocol/inspector/labels.ts';
 import type { Holder } from '../../../src/common/protocol/inspector/records.ts';
-import type { Text } from '../../../src/common/protocol/text.ts';
+import { formatDuration } from '../../../src/common/text/duration.ts';
+import type { Text } from '../../../src/common/text/text.ts';
+import { type CallSite, framesOf } from '../../../src/common/verdicts/call-stack.ts';
 import { shorten, sourceLineText } from '../../model/format.ts';
 import { stackList } from '../../parts/call-stack.ts';
 import type { SessionView, View } from '../context.ts';

@@ -1,6 +1,6 @@
 /** The sentence at the top of the page, with links to its source line, details and lab. */
 import { html, nothing, type TemplateResult } from 'lit';
-import { type Headline, headline } from '../../../src/common/protocol/inspector/headline.ts';
+import { type Headline, headline } from '../../../src/common/inspector/headline.ts';
 import type { SessionView } from '../context.ts';
 import { clockTime } from '../format.ts';
 import type { Playback } from '../model/playback.ts';

@@ -1,16 +1,10 @@
 /** The locks at the playhead, with their holders, leases and waiters. */
 import { html, nothing, type TemplateResult } from 'lit';
-import { collapse, smallestCrowd } from '../../../src/common/protocol/inspector/crowds.ts';
-import {
-  emptyText,
-  expiryText,
-  labels,
-  lockKindText,
-  renewalsText,
-} from '../../../src/common/protocol/inspector/labels.ts';
+import { collapse, smallestCrowd } from '../../../src/common/inspector/crowds.ts';
+import { emptyText, expiryText, labels, lockKindText, renewalsText } from '../../../src/common/inspector/labels.ts';
 import type { Holder, LockRecord, Waiter } from '../../../src/common/protocol/inspector/records.ts';
-import { serverName } from '../../../src/common/protocol/server-kinds.ts';
-import type { Text } from '../../../src/common/protocol/text.ts';
+import { serverName } from '../../../src/common/servers/server-kinds.ts';
+import type { Text } from '../../../src/common/text/text.ts';
 import type { SessionView } from '../context.ts';
 import type { Row } from '../model/stable-rows.ts';
 import { strings } from '../strings.ts';

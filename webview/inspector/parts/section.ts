@@ -1,6 +1,6 @@
 /** Renders collapsible sections, and lists with a limited number of rows. */
 import { html, nothing, type TemplateResult } from 'lit';
-import type { Text } from '../../../src/common/protocol/text.ts';
+import type { Text } from '../../../src/common/text/text.ts';
 import { icons } from '../../parts/icons.ts';
 import type { SessionView } from '../context.ts';
 import type { Row } from '../model/stable-rows.ts';

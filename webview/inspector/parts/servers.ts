@@ -1,11 +1,11 @@
 /** Renders the server list, server errors, and notices about data that the Inspector cannot observe. */
 
 import { html, nothing, type TemplateResult } from 'lit';
-import { faultTable } from '../../../src/common/protocol/fault-table.ts';
-import { discoveryText, followLabel } from '../../../src/common/protocol/inspector/discovery-text.ts';
-import { serverStates } from '../../../src/common/protocol/inspector/labels.ts';
+import { faultTable } from '../../../src/common/faults/fault-table.ts';
+import { discoveryText, followLabel } from '../../../src/common/inspector/discovery-text.ts';
+import { serverStates } from '../../../src/common/inspector/labels.ts';
 import type { ServerRecord } from '../../../src/common/protocol/inspector/records.ts';
-import { serverName } from '../../../src/common/protocol/server-kinds.ts';
+import { serverName } from '../../../src/common/servers/server-kinds.ts';
 import { icons } from '../../parts/icons.ts';
 import type { SessionView } from '../context.ts';
 import { strings } from '../strings.ts';

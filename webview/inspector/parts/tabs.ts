@@ -2,8 +2,8 @@
 import { html, nothing, type TemplateResult } from 'lit';
 import { keyed } from 'lit/directives/keyed.js';
 import { repeat } from 'lit/directives/repeat.js';
-import { labels } from '../../../src/common/protocol/inspector/labels.ts';
-import type { Text } from '../../../src/common/protocol/text.ts';
+import { labels } from '../../../src/common/inspector/labels.ts';
+import type { Text } from '../../../src/common/text/text.ts';
 import { moveSelection } from '../../parts/arrow-keys.ts';
 import type { SessionView } from '../context.ts';
 import type { TabName } from '../preferences.ts';

@@ -1,16 +1,16 @@
 /** The open transactions at the playhead, with their statements. */
 import { html, nothing, type TemplateResult } from 'lit';
-import { asParty, type Members, transactionRows, waitKey } from '../../../src/common/protocol/inspector/crowds.ts';
-import { siteOf } from '../../../src/common/protocol/inspector/headline.ts';
+import { asParty, type Members, transactionRows, waitKey } from '../../../src/common/inspector/crowds.ts';
+import { siteOf } from '../../../src/common/inspector/headline.ts';
 import {
   crowdText,
   emptyText,
   labels,
   transactionDetails,
   transactionText,
-} from '../../../src/common/protocol/inspector/labels.ts';
+} from '../../../src/common/inspector/labels.ts';
 import type { TransactionRecord } from '../../../src/common/protocol/inspector/records.ts';
-import { serverName } from '../../../src/common/protocol/server-kinds.ts';
+import { serverName } from '../../../src/common/servers/server-kinds.ts';
 import type { SessionView } from '../context.ts';
 import { clockTime } from '../format.ts';
 import type { Row } from '../model/stable-rows.ts';

@@ -9,10 +9,10 @@ import {
   nodesOf,
   waitKey,
   waitRows,
-} from '../../../src/common/protocol/inspector/crowds.ts';
-import { siteOf } from '../../../src/common/protocol/inspector/headline.ts';
-import { crowdText, emptyText, labels, partyText, waitDetails } from '../../../src/common/protocol/inspector/labels.ts';
-import { type Party, serverOf, stateSince, type WaitNode } from '../../../src/common/protocol/inspector/wait-graph.ts';
+} from '../../../src/common/inspector/crowds.ts';
+import { siteOf } from '../../../src/common/inspector/headline.ts';
+import { crowdText, emptyText, labels, partyText, waitDetails } from '../../../src/common/inspector/labels.ts';
+import { type Party, serverOf, stateSince, type WaitNode } from '../../../src/common/inspector/wait-graph.ts';
 import type { SessionView } from '../context.ts';
 import { strings } from '../strings.ts';
 import {

@@ -1,9 +1,9 @@
 /** Renders the warnings and their evidence. The list does not depend on the playhead position. */
 import { html, nothing, type TemplateResult } from 'lit';
 import { repeat } from 'lit/directives/repeat.js';
-import { labels, runTitle, warningTitle } from '../../../src/common/protocol/inspector/labels.ts';
+import { labels, runTitle, warningTitle } from '../../../src/common/inspector/labels.ts';
+import { type RunWarnings, warningsByRun } from '../../../src/common/inspector/warning-runs.ts';
 import type { Evidence, WarningRecord } from '../../../src/common/protocol/inspector/records.ts';
-import { type RunWarnings, warningsByRun } from '../../../src/common/protocol/inspector/warning-runs.ts';
 import { icons } from '../../parts/icons.ts';
 import type { SessionView } from '../context.ts';
 import { clockTime } from '../format.ts';

@@ -1,10 +1,10 @@
 /** Text descriptions of the timeline's lanes and spans. */
 
-import { formatDuration } from '../../../src/common/protocol/duration.ts';
-import { faults } from '../../../src/common/protocol/faults.ts';
-import { changeCauses, labels, lockKindText, warningTitle } from '../../../src/common/protocol/inspector/labels.ts';
+import { faults } from '../../../src/common/faults/faults.ts';
+import { changeCauses, labels, lockKindText, warningTitle } from '../../../src/common/inspector/labels.ts';
 import type { ChangeCause } from '../../../src/common/protocol/inspector/state.ts';
-import { serverName } from '../../../src/common/protocol/server-kinds.ts';
+import { serverName } from '../../../src/common/servers/server-kinds.ts';
+import { formatDuration } from '../../../src/common/text/duration.ts';
 import type { SessionView } from '../context.ts';
 import type { Span } from '../model/spans.ts';
 import { strings } from '../strings.ts';

@@ -1,6 +1,6 @@
 /** Assigns spans to a limited number of lanes and converts the spans to bars. A lane has at most one bar per pixel. */
 
-import { asParty, collapse, waitKey } from '../../../src/common/protocol/inspector/crowds.ts';
+import { asParty, collapse, waitKey } from '../../../src/common/inspector/crowds.ts';
 import type { Scale } from '../../timeline/scale.ts';
 import type { Group, Span } from '../model/spans.ts';
 

@@ -1,6 +1,6 @@
 /** The timeline with its controls, the selected span and the legend. */
 import { html, nothing, type TemplateResult } from 'lit';
-import type { Text } from '../../../src/common/protocol/text.ts';
+import type { Text } from '../../../src/common/text/text.ts';
 import { icons } from '../../parts/icons.ts';
 import { bar, cross, horizontal, vertical } from '../../timeline/svg-paths.ts';
 import type { SessionView } from '../context.ts';

@@ -1,11 +1,11 @@
 /** Builds the rows for the workload's requests and for calls between services. */
 
-import { formatMoney } from '../../../src/common/protocol/money.ts';
-import { type Text, text } from '../../../src/common/protocol/text.ts';
 import { asRow, fieldOf } from '../../../src/common/run-model/json-rows.ts';
 import type { RunOperation } from '../../../src/common/run-model/model-types.ts';
 import { isCall } from '../../../src/common/run-model/operations.ts';
 import { sqlOf, wroteRows } from '../../../src/common/run-model/sql-commands.ts';
+import { formatMoney } from '../../../src/common/text/money.ts';
+import { type Text, text } from '../../../src/common/text/text.ts';
 import { formatAmounts } from '../../model/money.ts';
 import { type DraftRow, draftRow, weights } from './draft-row.ts';
 import { errorText, responseRows, statusOf, wasInterrupted } from './outcomes.ts';

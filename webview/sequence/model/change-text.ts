@@ -1,6 +1,5 @@
 /** Describes changes to rows, keys and messages, such as 'ann: balance 100.00 → 75.00'. */
-import { isDatabase } from '../../../src/common/protocol/server-kinds.ts';
-import { type Text, text } from '../../../src/common/protocol/text.ts';
+
 import {
   fieldOf,
   isStreamEntry,
@@ -10,6 +9,8 @@ import {
   tableOf,
 } from '../../../src/common/run-model/json-rows.ts';
 import type { Change } from '../../../src/common/run-model/model-types.ts';
+import { isDatabase } from '../../../src/common/servers/server-kinds.ts';
+import { type Text, text } from '../../../src/common/text/text.ts';
 import { weights } from './draft-row.ts';
 import { listOf, phrase, responseText, scalarText, statusFields, verbatim, withColon } from './phrases.ts';
 import type { RunIndex } from './run-index.ts';

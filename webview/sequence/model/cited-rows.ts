@@ -1,6 +1,6 @@
 /** Builds the rows that only the verdict asks for: cited events that would otherwise be hidden, and missing calls. */
 import type { HistoryEvent } from '../../../src/common/protocol/history.ts';
-import { type Text, text } from '../../../src/common/protocol/text.ts';
+import { type Text, text } from '../../../src/common/text/text.ts';
 import { znodeName } from './change-text.ts';
 import { type DraftRow, draftRow, weights } from './draft-row.ts';
 import { phrase, scalarText, withColon } from './phrases.ts';

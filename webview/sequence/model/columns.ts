@@ -1,6 +1,6 @@
 /** Assigns a run's processes and servers to the columns of its sequence diagram. */
-import { isAppRun } from '../../../src/common/protocol/app/lab-info.ts';
-import { isDatabase } from '../../../src/common/protocol/server-kinds.ts';
+import { isAppRun } from '../../../src/common/course/service-lab-info.ts';
+import { isDatabase } from '../../../src/common/servers/server-kinds.ts';
 import { httpCallsOf } from '../../model/http-calls.ts';
 import type { RunModel } from '../../model/run-model.ts';
 import type { Participant } from './sequence-types.ts';

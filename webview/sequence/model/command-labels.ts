@@ -1,10 +1,10 @@
 /** Decides which commands to brokers, registries and Redis get a row, and labels them. */
 import { hasTrait } from '../../../src/common/commands/traits.ts';
-import { isPreparation } from '../../../src/common/protocol/command-classification.ts';
-import { type Text, text } from '../../../src/common/protocol/text.ts';
+import { isPreparation } from '../../../src/common/run-model/command-classification.ts';
 import { addressOf, argumentsOf, entryIdsIn, fieldOf, parseRow } from '../../../src/common/run-model/json-rows.ts';
 import type { RunOperation } from '../../../src/common/run-model/model-types.ts';
 import { setsWatch } from '../../../src/common/run-model/operations.ts';
+import { type Text, text } from '../../../src/common/text/text.ts';
 import { commandName } from '../../model/format.ts';
 import { isBackground, requestLabel, versionText } from './call-rows.ts';
 import { keyName, znodeName } from './change-text.ts';

@@ -1,10 +1,10 @@
 /** Builds the rows for commands sent to servers, with the changes that they caused. */
 
-import { text } from '../../../src/common/protocol/text.ts';
 import { argumentsOf } from '../../../src/common/run-model/json-rows.ts';
 import type { Change, RunOperation } from '../../../src/common/run-model/model-types.ts';
 import { isCall } from '../../../src/common/run-model/operations.ts';
 import { sqlOf } from '../../../src/common/run-model/sql-commands.ts';
+import { text } from '../../../src/common/text/text.ts';
 import { isBackground, requestLabel } from './call-rows.ts';
 import { weightOfChange } from './change-text.ts';
 import { commandLabel } from './command-labels.ts';

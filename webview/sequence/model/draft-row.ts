@@ -1,7 +1,7 @@
 /** A row under construction. Each request, effect and response starts as its own draft, and drafts are then merged. */
 import type { SourceLine } from '../../../src/common/protocol/history.ts';
-import type { Text } from '../../../src/common/protocol/text.ts';
 import type { Change } from '../../../src/common/run-model/model-types.ts';
+import type { Text } from '../../../src/common/text/text.ts';
 import type { SequenceRow } from './sequence-types.ts';
 
 export interface DraftRow {

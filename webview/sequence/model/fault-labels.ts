@@ -1,11 +1,11 @@
 /** Describes the start and the end of a fault. */
 
-import { formatDuration } from '../../../src/common/protocol/duration.ts';
-import { faultBehavior, faults } from '../../../src/common/protocol/faults.ts';
+import { faultBehavior, faults } from '../../../src/common/faults/faults.ts';
 import type { CommandBoundary } from '../../../src/common/protocol/history.ts';
-import { type Text, text } from '../../../src/common/protocol/text.ts';
 import { asCommand } from '../../../src/common/run-model/sql-commands.ts';
 import { analyze, dialectOf, isStatement } from '../../../src/common/sql/analyze.ts';
+import { formatDuration } from '../../../src/common/text/duration.ts';
+import { type Text, text } from '../../../src/common/text/text.ts';
 import { commandName, statementLabel } from '../../model/format.ts';
 import type { FaultSpan } from '../../model/run-types.ts';
 import { phrase } from './phrases.ts';

@@ -1,6 +1,6 @@
 /** Builds the rows for faults and recoveries. */
 
-import { isAppRun } from '../../../src/common/protocol/app/lab-info.ts';
+import { isAppRun } from '../../../src/common/course/service-lab-info.ts';
 import type { FaultInterval } from '../../../src/common/run-model/model-types.ts';
 import { lastIndex } from '../../../src/common/run-model/sorted-lists.ts';
 import { spansServices } from '../../model/http-calls.ts';

@@ -1,7 +1,7 @@
 /** Gives each move of step mode a row of its own. */
 import type { PlayedMove } from '../../../src/common/protocol/step/step-state.ts';
-import { type Text, text } from '../../../src/common/protocol/text.ts';
 import type { RunOperation } from '../../../src/common/run-model/model-types.ts';
+import { type Text, text } from '../../../src/common/text/text.ts';
 import { commandName } from '../../model/format.ts';
 import { kindOf, subjectOf } from '../../step/position.ts';
 import { stepStrings } from '../../strings/step.ts';

@@ -1,8 +1,8 @@
 /** Determines how a call or command ended, and builds the row for its response. */
 
-import { type Text, text } from '../../../src/common/protocol/text.ts';
 import type { RunOperation } from '../../../src/common/run-model/model-types.ts';
 import { isCall } from '../../../src/common/run-model/operations.ts';
+import { type Text, text } from '../../../src/common/text/text.ts';
 import { covers } from '../../model/state-at-time.ts';
 import { wasNotSent } from '../../model/unsent-commands.ts';
 import { type DraftRow, draftRow, weights } from './draft-row.ts';

@@ -1,6 +1,7 @@
 /** Short bilingual phrases for the values, responses and errors in a sequence diagram. */
-import { type Part, type Text, text } from '../../../src/common/protocol/text.ts';
+
 import { asRow, fieldOf, parseRow } from '../../../src/common/run-model/json-rows.ts';
+import { type Part, type Text, text } from '../../../src/common/text/text.ts';
 
 /** The parts that each label was joined from. A string is a value from the history, and a `Text` is wording. */
 const joinedParts = new WeakMap<Text, readonly (Text | string)[]>();

@@ -1,6 +1,6 @@
 /** The data that a sequence diagram shows. It does not depend on the DOM or on the display language. */
 import type { SourceLine } from '../../../src/common/protocol/history.ts';
-import type { Text } from '../../../src/common/protocol/text.ts';
+import type { Text } from '../../../src/common/text/text.ts';
 
 /** A column of the diagram. */
 export interface Participant {

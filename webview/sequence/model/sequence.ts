@@ -1,10 +1,10 @@
 /** Derives a run's sequence diagram from its history: one row per meaningful event, in causal order. */
-import { isAppRun } from '../../../src/common/protocol/app/lab-info.ts';
+import { isAppRun } from '../../../src/common/course/service-lab-info.ts';
 import type { SourceLine } from '../../../src/common/protocol/history.ts';
 import type { Position } from '../../../src/common/protocol/step/step-state.ts';
-import { type Text, text } from '../../../src/common/protocol/text.ts';
 import { cachedIndex, isCall } from '../../../src/common/run-model/operations.ts';
 import { sqlOf } from '../../../src/common/run-model/sql-commands.ts';
+import { type Text, text } from '../../../src/common/text/text.ts';
 import { spansServices } from '../../model/http-calls.ts';
 import type { RunModel } from '../../model/run-model.ts';
 import { appRows } from './app/rows.ts';

@@ -1,11 +1,11 @@
 /** Decides which SQL statements get a row, and labels them. */
 
-import { isDatabase } from '../../../src/common/protocol/server-kinds.ts';
-import { type Text, text } from '../../../src/common/protocol/text.ts';
 import { asRow, fieldOf, parseRow } from '../../../src/common/run-model/json-rows.ts';
 import type { RunOperation } from '../../../src/common/run-model/model-types.ts';
 import { type SqlCommand, sqlOf, wroteRows } from '../../../src/common/run-model/sql-commands.ts';
 import { isAborted } from '../../../src/common/run-model/sql-transactions.ts';
+import { isDatabase } from '../../../src/common/servers/server-kinds.ts';
+import { type Text, text } from '../../../src/common/text/text.ts';
 import { statementLabel } from '../../model/format.ts';
 import { formatAmounts } from '../../model/money.ts';
 import { isBackground } from './call-rows.ts';

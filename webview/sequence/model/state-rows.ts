@@ -2,9 +2,9 @@
 
 import * as v from 'valibot';
 import type { ServerState } from '../../../src/common/protocol/history.ts';
-import { type Text, text } from '../../../src/common/protocol/text.ts';
 import { fieldOf, isStreamSummary, parseRow, rowIdOf, tableOf } from '../../../src/common/run-model/json-rows.ts';
 import type { Change } from '../../../src/common/run-model/model-types.ts';
+import { type Text, text } from '../../../src/common/text/text.ts';
 import { changeText, weightOfChange } from './change-text.ts';
 import { type DraftRow, draftRow, weights } from './draft-row.ts';
 import { beginsLeadership } from './leaders.ts';

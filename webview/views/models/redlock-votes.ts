@@ -1,5 +1,5 @@
 /** Redlock state at a given time: each master's vote, the client with a majority, and how long that majority lasts. */
-import type { FaultKind } from '../../../src/common/protocol/faults.ts';
+import type { FaultKind } from '../../../src/common/faults/faults.ts';
 import type { RunModel } from '../../model/run-model.ts';
 import type { FaultSpan, ServiceLane } from '../../model/run-types.ts';
 import { type Belief, clientAt, covers, type KeyState, keyAt } from '../../model/state-at-time.ts';

@@ -1,6 +1,6 @@
 /** Derives each registry server's role, its lookup responses and their staleness from a history. */
 
-import type { FaultKind } from '../../../src/common/protocol/faults.ts';
+import type { FaultKind } from '../../../src/common/faults/faults.ts';
 import { fieldOf } from '../../../src/common/run-model/json-rows.ts';
 import { endOf } from '../../../src/common/run-model/operations.ts';
 import type { RunModel } from '../../model/run-model.ts';

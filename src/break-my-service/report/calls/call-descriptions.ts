@@ -1,5 +1,5 @@
 /** Describes how a caller reacted to a failed call, and what became of the call. */
-import { type Text, text } from '../../../common/protocol/text.ts';
+import { type Text, text } from '../../../common/text/text.ts';
 import { formatList } from '../../../engine/checkers/core/message-formatting.ts';
 import type { Execution } from '../../run/trace.ts';
 import { alike } from '../writes.ts';

@@ -1,5 +1,5 @@
 /** The entries of `remedies.ts` for mistakes that involve calls. */
-import { text } from '../../../common/protocol/text.ts';
+import { text } from '../../../common/text/text.ts';
 
 const lostResponse = { lab: 'idempotency', scene: 'lost-answer' };
 

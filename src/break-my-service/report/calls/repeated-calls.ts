@@ -1,7 +1,7 @@
 /** Explains a call that took effect twice. */
 import { hasTrait } from '../../../common/commands/traits.ts';
-import { type Text, text } from '../../../common/protocol/text.ts';
 import { runModelOf } from '../../../common/run-model/run-model.ts';
+import { type Text, text } from '../../../common/text/text.ts';
 import type { Delivery, Execution } from '../../run/trace.ts';
 import { firstEqual } from '../../search/baseline.ts';
 import { type Cause, type Citation, cite } from '../citations.ts';

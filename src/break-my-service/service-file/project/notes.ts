@@ -1,5 +1,5 @@
 /** The notes of a new service file. They name settings and files, and never quote a value that could be a secret. */
-import { type Text, text } from '../../../common/protocol/text.ts';
+import { type Text, text } from '../../../common/text/text.ts';
 
 const maxItems = 5;
 

@@ -1,6 +1,6 @@
 /** Replaces the settings that describe a connection with the sandbox's variables. */
 import type { InspectedKind } from '../../../common/protocol/inspector/records.ts';
-import { isDatabase, protocolOf } from '../../../common/protocol/server-kinds.ts';
+import { isDatabase, protocolOf } from '../../../common/servers/server-kinds.ts';
 import { kindNamed, type ServerAddress, serversIn } from '../server-addresses.ts';
 import { note } from './notes.ts';
 import { type Connections, type Database, variable } from './service.ts';

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { onPath } from '../../../common/platform/executables/find-executable.ts';
 import type { InspectedKind } from '../../../common/protocol/inspector/records.ts';
-import type { Text } from '../../../common/protocol/text.ts';
+import type { Text } from '../../../common/text/text.ts';
 import type { ProjectFiles } from './project-files.ts';
 import type { Lookup } from './settings.ts';
 

@@ -1,6 +1,6 @@
 /** Finds the server that a setting names, either alone or together with the setting for its host or port. */
 
-import { defaultPorts } from '../../../common/protocol/inspector/server-url.ts';
+import { defaultPorts } from '../../../common/inspector/server-url.ts';
 import { kindAtPort, kindNamed, parseHost, type ServerAddress, serversIn } from '../server-addresses.ts';
 
 export interface Setting {

@@ -1,7 +1,7 @@
 /** Points the active configuration of a Spring Boot module at the sandbox. */
 
 import { posix } from 'node:path';
-import { isDatabase } from '../../../common/protocol/server-kinds.ts';
+import { isDatabase } from '../../../common/servers/server-kinds.ts';
 import { serversIn } from '../server-addresses.ts';
 import { note } from './notes.ts';
 import type { ProjectFiles } from './project-files.ts';

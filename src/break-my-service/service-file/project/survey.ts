@@ -1,5 +1,5 @@
 /** Ranks the services in a workspace, and finds what the sandbox cannot do for one. */
-import type { Text } from '../../../common/protocol/text.ts';
+import type { Text } from '../../../common/text/text.ts';
 import { serversIn } from '../server-addresses.ts';
 import { goServices } from './go.ts';
 import { javaServices } from './java.ts';

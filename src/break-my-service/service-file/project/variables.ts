@@ -1,5 +1,5 @@
 /** Configures a service that reads environment variables, from its `.env` files and its source code. */
-import { isDatabase, serverName } from '../../../common/protocol/server-kinds.ts';
+import { isDatabase, serverName } from '../../../common/servers/server-kinds.ts';
 import { parseEnvFile } from './env-files.ts';
 import { note } from './notes.ts';
 import type { ProjectFiles } from './project-files.ts';

@@ -1,7 +1,7 @@
 /** Reads a curl command as browsers and API clients copy it. The command is never run. */
 import { parseArgs } from 'node:util';
-import type { HumanError } from '../../../common/protocol/errors.ts';
-import { type Text, text } from '../../../common/protocol/text.ts';
+import type { HumanError } from '../../../common/text/errors.ts';
+import { type Text, text } from '../../../common/text/text.ts';
 import {
   badRequest,
   basicAuthorization,

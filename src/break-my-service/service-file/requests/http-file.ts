@@ -3,8 +3,8 @@ import { dirname, join, resolve } from 'node:path';
 import { parse } from 'jsonc-parser';
 import { maxBytes, readUserFile } from '../../../common/platform/files/size-limits.ts';
 import { decodeSource } from '../../../common/platform/files/text-encoding.ts';
-import { HumanError } from '../../../common/protocol/errors.ts';
-import { text } from '../../../common/protocol/text.ts';
+import { HumanError } from '../../../common/text/errors.ts';
+import { text } from '../../../common/text/text.ts';
 import { isCurl } from './curl.ts';
 import { badRequest, mapScalars, requestLabel, splitUrl } from './request.ts';
 

@@ -2,9 +2,9 @@
 import { unescape as percentDecoded } from 'node:querystring';
 import { repeatedKeys } from '../../../common/history/json-position.ts';
 import { excessNestingAt } from '../../../common/platform/files/size-limits.ts';
-import { HumanError } from '../../../common/protocol/errors.ts';
-import { type Text, text } from '../../../common/protocol/text.ts';
 import { isCredential } from '../../../common/redaction/http-credentials.ts';
+import { HumanError } from '../../../common/text/errors.ts';
+import { type Text, text } from '../../../common/text/text.ts';
 import { LongInteger, parseExact } from '../exact-json.ts';
 import type { AppRequest } from '../schema.ts';
 

@@ -2,7 +2,7 @@
 
 import { resolve } from 'node:path';
 import * as v from 'valibot';
-import { type Language, type Text, text } from '../../../common/protocol/text.ts';
+import { type Language, type Text, text } from '../../../common/text/text.ts';
 import { editJsonFile } from '../edit.ts';
 import { parseExact, stringifyExact } from '../exact-json.ts';
 import { toPlainJson, validate } from '../json-file.ts';

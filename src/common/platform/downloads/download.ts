@@ -2,8 +2,8 @@
 import type { Agent, IncomingMessage } from 'node:http';
 import { unescape as percentDecode } from 'node:querystring';
 import { Duplex } from 'node:stream';
-import { HumanError } from '../../protocol/errors.ts';
-import { type Text, text } from '../../protocol/text.ts';
+import { HumanError } from '../../text/errors.ts';
+import { type Text, text } from '../../text/text.ts';
 import { proxyFor } from './http-proxy.ts';
 
 const maxRedirects = 10;

@@ -2,8 +2,8 @@
 import { createHash } from 'node:crypto';
 import { mkdir, rename, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { HumanError } from '../../protocol/errors.ts';
-import { text } from '../../protocol/text.ts';
+import { HumanError } from '../../text/errors.ts';
+import { text } from '../../text/text.ts';
 import { configuredUrl, displayUrl, download } from './download.ts';
 
 /** SHA-256 checksums, by path in the repository. */

@@ -2,8 +2,8 @@
 import { constants, existsSync } from 'node:fs';
 import { access, readdir } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
-import { HumanError } from '../../protocol/errors.ts';
-import { text } from '../../protocol/text.ts';
+import { HumanError } from '../../text/errors.ts';
+import { text } from '../../text/text.ts';
 import { runCommand } from '../processes/run-command.ts';
 import type { InstallSource } from './install-hints.ts';
 import { installHint } from './install-hints.ts';

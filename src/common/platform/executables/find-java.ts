@@ -1,8 +1,8 @@
 /** Finds Java for servers, libraries and learners' programs. */
 import { stat } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { HumanError } from '../../protocol/errors.ts';
-import { text } from '../../protocol/text.ts';
+import { HumanError } from '../../text/errors.ts';
+import { text } from '../../text/text.ts';
 import { expandHome } from '../files/user-path.ts';
 import { expandGlob, firstExecutable, notInstalled, onPath, outputOf } from './find-executable.ts';
 import { javaPackages as origin } from './install-hints.ts';

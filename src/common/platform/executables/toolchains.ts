@@ -1,5 +1,5 @@
 /** Explains how to install the tools that build learners' programs. */
-import { type Text, text } from '../../protocol/text.ts';
+import { type Text, text } from '../../text/text.ts';
 import { type InstallSource, installCommand } from './install-hints.ts';
 
 /** Keyed by the name of the command. */

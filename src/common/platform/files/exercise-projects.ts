@@ -2,9 +2,9 @@
 import { existsSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { join, posix, sep } from 'node:path';
-import { HumanError } from '../../protocol/errors.ts';
 import { type ProjectLanguage, projectLanguages } from '../../protocol/exercise-languages.ts';
-import { text } from '../../protocol/text.ts';
+import { HumanError } from '../../text/errors.ts';
+import { text } from '../../text/text.ts';
 
 /** Paths are relative to the project's folder and use '/' as the separator. */
 interface Layout {

@@ -2,8 +2,8 @@
 
 import { readFileSync, statSync } from 'node:fs';
 import { open } from 'node:fs/promises';
-import { HumanError } from '../../protocol/errors.ts';
-import { type Text, text } from '../../protocol/text.ts';
+import { HumanError } from '../../text/errors.ts';
+import { type Text, text } from '../../text/text.ts';
 
 export const mebibyte: number = 1024 * 1024;
 

@@ -1,7 +1,7 @@
 /** Decodes user-edited text files in the encodings that editors, shells and Windows produce. */
 import { isUtf8 } from 'node:buffer';
-import { HumanError } from '../../protocol/errors.ts';
-import { text } from '../../protocol/text.ts';
+import { HumanError } from '../../text/errors.ts';
+import { text } from '../../text/text.ts';
 
 /**
  * Detects the encoding from the byte-order mark. Without one, UTF-16 is recognized by the zero byte in a leading ASCII

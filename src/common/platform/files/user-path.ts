@@ -2,9 +2,9 @@
 import { existsSync, statSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { HumanError } from '../../protocol/errors.ts';
 import type { Settings } from '../../protocol/settings.ts';
-import { type Text, text } from '../../protocol/text.ts';
+import { HumanError } from '../../text/errors.ts';
+import { type Text, text } from '../../text/text.ts';
 
 /** Removes the quotes that "Copy as path" adds on Windows, and replaces a leading `~` with the home folder. */
 export function expandHome(path: string): string {

@@ -5,9 +5,9 @@
 import { mkdtemp, readdir, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join, sep } from 'node:path';
-import { HumanError } from '../../protocol/errors.ts';
 import type { Settings } from '../../protocol/settings.ts';
-import { type Text, text } from '../../protocol/text.ts';
+import { HumanError } from '../../text/errors.ts';
+import { type Text, text } from '../../text/text.ts';
 import { cacheFolder } from './cache-folder.ts';
 
 export type FolderKind = 'cache' | 'history' | 'temporary';

@@ -2,8 +2,8 @@
 
 import { dirname, isAbsolute, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { maxStackFrames } from '../../protocol/call-stack.ts';
 import type { SourceLine, StackFrame } from '../../protocol/history.ts';
+import { maxStackFrames } from '../../verdicts/call-stack.ts';
 
 /**
  * Matches `at name (path:1:2)`, `at path:1:2` and the `path:1` that precedes a syntax error. A path can contain

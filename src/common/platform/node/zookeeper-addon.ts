@@ -2,8 +2,8 @@
 import { existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
-import { errorMessage } from '../../protocol/errors.ts';
-import { type Text, text } from '../../protocol/text.ts';
+import { errorMessage } from '../../text/errors.ts';
+import { type Text, text } from '../../text/text.ts';
 import { cacheFolder } from '../files/cache-folder.ts';
 
 /** Version of the `zookeeper` npm package. It must match the optional peer dependency in package.json. */

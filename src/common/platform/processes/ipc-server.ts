@@ -1,9 +1,9 @@
 /** The child's end of the IPC channel to the extension host. The host's end is src/extension/processes/request-process.ts. */
 import * as v from 'valibot';
-import { cancelledError } from '../../protocol/errors.ts';
 import { type CancelRequest, cancelRequest, type Response } from '../../protocol/ipc-responses.ts';
 import { redactedReport } from '../../redaction/error-reports.ts';
 import { processRedactor, registerPasswordsIn } from '../../redaction/process-secrets.ts';
+import { cancelledError } from '../../text/errors.ts';
 import { explainUnwritable } from '../files/writable-folders.ts';
 
 /**

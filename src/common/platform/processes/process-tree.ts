@@ -1,8 +1,8 @@
 /** Kills process trees on Linux, macOS and Windows, and freezes them on Linux and macOS. */
 import type { ChildProcess } from 'node:child_process';
 import type { Socket } from 'node:net';
-import { HumanError } from '../../protocol/errors.ts';
-import { text } from '../../protocol/text.ts';
+import { HumanError } from '../../text/errors.ts';
+import { text } from '../../text/text.ts';
 import { until, within } from '../timeouts.ts';
 import type { ProcessIdentity } from './process-identity.ts';
 import { isAlive } from './process-identity.ts';

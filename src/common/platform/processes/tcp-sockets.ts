@@ -2,7 +2,7 @@
 import { existsSync, readdirSync, readlinkSync } from 'node:fs';
 import { SocketAddress } from 'node:net';
 import { endianness } from 'node:os';
-import type { Host } from '../../protocol/inspector/server-url.ts';
+import type { Host } from '../../inspector/server-url.ts';
 import { listIds, readStat, readSystemFile } from './procfs.ts';
 import { runCommand } from './run-command.ts';
 

@@ -1,8 +1,8 @@
 /** A run of a scenario in the form of data, so that it can be saved as a regression test and replayed. */
 
 import * as v from 'valibot';
-import { serviceFaults } from '../faults.ts';
-import { serverErrorCodes } from '../server-errors.ts';
+import { serviceFaults } from '../../faults/faults.ts';
+import { serverErrorCodes } from '../../servers/server-errors.ts';
 import { bilingual } from '../text-schema.ts';
 
 export type AppFaultKind = keyof typeof serviceFaults;

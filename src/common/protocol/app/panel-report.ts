@@ -1,6 +1,6 @@
 /** The results of Break My Service that the panel shows beside a run. A history does not contain them. */
 import * as v from 'valibot';
-import { type Text, text } from '../text.ts';
+import { type Text, text } from '../../text/text.ts';
 import { bilingual } from '../text-schema.ts';
 import { appWarning } from './results.ts';
 

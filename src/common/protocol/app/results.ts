@@ -1,10 +1,10 @@
 /** The results of Break My Service. */
 import * as v from 'valibot';
+import { type Text, text } from '../../text/text.ts';
 import { callStack, sourceLine, verdict } from '../history.ts';
 import { warningNames } from '../inspector/records.ts';
 import { lesson } from '../lesson.ts';
 import { searchResult } from '../search-result.ts';
-import { type Text, text } from '../text.ts';
 import { bilingual } from '../text-schema.ts';
 import { appCase } from './cases.ts';
 

@@ -1,6 +1,6 @@
 /** The requests behind a failure that the fault search found. The challenge `found` is built from them. */
 import * as v from 'valibot';
-import { text } from '../text.ts';
+import { text } from '../../text/text.ts';
 import { maxMoves } from './moves.ts';
 
 const name = v.pipe(v.string(), v.maxLength(100), v.regex(/^\w[\w.-]*$/));

@@ -1,5 +1,5 @@
 /** The clients of the lock labs in step mode. */
-import { text } from '../../../common/protocol/text.ts';
+import { text } from '../../../common/text/text.ts';
 import type { Stage } from '../../../engine/stage/stage.ts';
 import { type Actor, type ActorControls, type ActorScript, stepLease } from '../../../engine/step/step-workload.ts';
 

@@ -1,7 +1,7 @@
 /** The goals that lock challenges share. A schedule can delay any command, so no check here sets a deadline. */
 import type { HistoryEvent } from '../../../common/protocol/history.ts';
-import { text } from '../../../common/protocol/text.ts';
 import { runModelOf } from '../../../common/run-model/run-model.ts';
+import { text } from '../../../common/text/text.ts';
 import { type CheckResult, inconclusive, type LockChecker } from '../../../engine/checkers/core/check-result.ts';
 import { checkWrites } from '../../../engine/checkers/locks/fencing/stale-writes.ts';
 import { checkLockSafety } from '../../../engine/checkers/locks/lock-under-faults.ts';

@@ -1,7 +1,7 @@
 /** The workload for locks. Each request is one turn by a free client. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { sourceOf } from '../../../common/protocol/faults.ts';
-import { text } from '../../../common/protocol/text.ts';
+import { sourceOf } from '../../../common/faults/faults.ts';
+import { text } from '../../../common/text/text.ts';
 import { probeDelays } from '../../../engine/checkers/core/contract.ts';
 import { turnServed } from '../../../engine/checkers/locks/lock-results.ts';
 import { type Driver, type RunContext, twelveHours, type Workload } from '../../../engine/search/workload/workload.ts';

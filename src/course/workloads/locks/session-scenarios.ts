@@ -1,6 +1,6 @@
 /** Scripted scenarios for session-based locks, which are released when the holder's session ends. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { text } from '../../../common/protocol/text.ts';
+import { text } from '../../../common/text/text.ts';
 import type { Scenario } from '../../../engine/search/scenario.ts';
 import type { Stage } from '../../../engine/stage/stage.ts';
 import { type LockSetup, LockTurns } from './lock-turns.ts';

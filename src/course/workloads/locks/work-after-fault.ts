@@ -1,6 +1,6 @@
 /** Extends the critical section after a fault, so the fault's delayed effects occur while a client holds the lock. */
 
-import { sourceOf } from '../../../common/protocol/faults.ts';
+import { sourceOf } from '../../../common/faults/faults.ts';
 import type { Stage } from '../../../engine/stage/stage.ts';
 
 /** Minimum work durations in milliseconds. */

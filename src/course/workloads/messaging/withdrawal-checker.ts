@@ -1,8 +1,8 @@
 /** Checks that stock was deducted exactly once for each committed order, and for no other order. */
 
-import { formatDuration } from '../../../common/protocol/duration.ts';
 import type { HistoryEvent } from '../../../common/protocol/history.ts';
-import { type Text, text } from '../../../common/protocol/text.ts';
+import { formatDuration } from '../../../common/text/duration.ts';
+import { type Text, text } from '../../../common/text/text.ts';
 import type { CheckResult } from '../../../engine/checkers/core/check-result.ts';
 import { checkExactlyOnce, findMiscount, type Miscount } from '../../../engine/checkers/messaging/exactly-once.ts';
 import {

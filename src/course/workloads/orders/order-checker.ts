@@ -1,8 +1,8 @@
 /** Checks orders against the rows and prepared transactions that they leave in each database. */
 
 import type { HistoryEvent } from '../../../common/protocol/history.ts';
-import { type Text, text } from '../../../common/protocol/text.ts';
 import { runModelOf } from '../../../common/run-model/run-model.ts';
+import { type Text, text } from '../../../common/text/text.ts';
 import { type CheckResult, violated } from '../../../engine/checkers/core/check-result.ts';
 import { allOf } from '../../../engine/checkers/core/combine-checks.ts';
 import {

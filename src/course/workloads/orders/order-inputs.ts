@@ -1,6 +1,6 @@
 /** The orders that fault searches generate for the bookshop. */
 
-import { type Text, text } from '../../../common/protocol/text.ts';
+import { type Text, text } from '../../../common/text/text.ts';
 import { type Contract, resultField } from '../../../engine/checkers/core/contract.ts';
 import type { Input } from '../../../engine/search/workload/workload.ts';
 import { shop } from './shop-databases.ts';

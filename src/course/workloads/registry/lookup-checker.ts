@@ -3,11 +3,11 @@
  * when a quorum is available.
  */
 
-import { formatDuration } from '../../../common/protocol/duration.ts';
 import type { HistoryEvent } from '../../../common/protocol/history.ts';
-import { type Text, text } from '../../../common/protocol/text.ts';
 import { endOf, lastCommandOf, succeeded } from '../../../common/run-model/operations.ts';
 import { type RunModel, runModelOf } from '../../../common/run-model/run-model.ts';
+import { formatDuration } from '../../../common/text/duration.ts';
+import { type Text, text } from '../../../common/text/text.ts';
 import { blameOperation } from '../../../engine/checkers/core/blame.ts';
 import { type CheckResult, inconclusive, passed, violated } from '../../../engine/checkers/core/check-result.ts';
 import { formatList } from '../../../engine/checkers/core/message-formatting.ts';

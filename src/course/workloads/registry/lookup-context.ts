@@ -2,10 +2,10 @@
 
 import type { Fault, ServerState } from '../../../common/protocol/history.ts';
 import type { ComparedValue } from '../../../common/protocol/run-summary.ts';
-import { type Text, text } from '../../../common/protocol/text.ts';
 import { activeFaults } from '../../../common/run-model/history-indexes.ts';
 import { IntervalIndex } from '../../../common/run-model/interval-index.ts';
 import { type Operation, statesOf } from '../../../common/run-model/operations.ts';
+import { type Text, text } from '../../../common/text/text.ts';
 import type { CheckedRun } from '../../summarize-run.ts';
 import { compared, none } from '../summaries/compared-values.ts';
 import { type Lookup, lookupsOf } from './lookup-history.ts';

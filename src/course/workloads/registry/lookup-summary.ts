@@ -2,8 +2,8 @@
 
 import type { ServerState } from '../../../common/protocol/history.ts';
 import type { ComparedValue } from '../../../common/protocol/run-summary.ts';
-import { type Text, text } from '../../../common/protocol/text.ts';
 import type { Operation } from '../../../common/run-model/operations.ts';
+import { type Text, text } from '../../../common/text/text.ts';
 import type { Lab } from '../../lab.ts';
 import { type CheckedRun, type Claim, checkerCause, claim, type Summarizer } from '../../summarize-run.ts';
 import {

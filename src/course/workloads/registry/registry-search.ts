@@ -1,7 +1,7 @@
 /** The fault search for registry clients. Every client looks up a service whose address keeps changing. */
 
 import { serialQueue } from '../../../common/platform/serial-queue.ts';
-import { text } from '../../../common/protocol/text.ts';
+import { text } from '../../../common/text/text.ts';
 import { withServiceFaults } from '../../../engine/search/service-faults.ts';
 import { twelveHours, type Workload } from '../../../engine/search/workload/workload.ts';
 import type { LabSearch } from '../../lab-search.ts';

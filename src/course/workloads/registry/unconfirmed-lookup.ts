@@ -1,8 +1,8 @@
 /** Detects a ZooKeeper lookup that returned an address although the write that should have confirmed it was lost. */
 
 import type { HistoryEvent } from '../../../common/protocol/history.ts';
-import { text } from '../../../common/protocol/text.ts';
 import { childrenOf, type Operation, operationsOf } from '../../../common/run-model/operations.ts';
+import { text } from '../../../common/text/text.ts';
 import { blame } from '../../../engine/checkers/core/blame.ts';
 import type { CheckResult } from '../../../engine/checkers/core/check-result.ts';
 import { violated } from '../../../engine/checkers/core/check-result.ts';

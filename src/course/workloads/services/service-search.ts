@@ -1,7 +1,7 @@
 /** Helpers for the drivers and checkers of the labs that run services. */
 
 import type { ServerState } from '../../../common/protocol/history.ts';
-import { text } from '../../../common/protocol/text.ts';
+import { text } from '../../../common/text/text.ts';
 import type { CheckResult } from '../../../engine/checkers/core/check-result.ts';
 import { inconclusive } from '../../../engine/checkers/core/check-result.ts';
 import type { Race } from '../../../engine/search/interleavings.ts';

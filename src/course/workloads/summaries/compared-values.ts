@@ -1,8 +1,8 @@
 /** Builds the rows of a summary's table of values. */
 
-import { formatMoney } from '../../../common/protocol/money.ts';
 import type { ComparedValue } from '../../../common/protocol/run-summary.ts';
-import { type Text, text } from '../../../common/protocol/text.ts';
+import { formatMoney } from '../../../common/text/money.ts';
+import { type Text, text } from '../../../common/text/text.ts';
 
 /** Strings and numbers are shown unchanged in both languages. */
 export type Cell = Text | string | number;

@@ -1,5 +1,5 @@
 /** Names and totals a customer's orders. */
-import { type Text, text } from '../../../common/protocol/text.ts';
+import { type Text, text } from '../../../common/text/text.ts';
 
 export const customerName = (id: string): string => id.charAt(0).toUpperCase() + id.slice(1);
 

@@ -1,9 +1,9 @@
 /** Attributes a violation to an operation and a source line. */
 import type { HistoryEvent, ServerState, SourceLine } from '../../../common/protocol/history.ts';
-import type { Text } from '../../../common/protocol/text.ts';
 import type { Interval } from '../../../common/run-model/fault-intervals.ts';
 import { lastCommandOf, lineOf, type Operation, type Operations } from '../../../common/run-model/operations.ts';
 import { type RunModel, runModelOf } from '../../../common/run-model/run-model.ts';
+import type { Text } from '../../../common/text/text.ts';
 import type { Proof, Subjects } from './check-result.ts';
 
 /** The cause of a violation and, if known, the operation responsible for it. */

@@ -1,5 +1,5 @@
 import type { HistoryEvent, Verdict } from '../../../common/protocol/history.ts';
-import type { Text } from '../../../common/protocol/text.ts';
+import type { Text } from '../../../common/text/text.ts';
 
 /** What a failure is about, besides its `operations`. Code reads these fields, and never the verdict's wording. */
 export type Subjects = Pick<Verdict, 'ids' | 'keys' | 'actor'>;

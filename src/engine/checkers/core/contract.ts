@@ -1,9 +1,9 @@
 /** Checks what an exercise promises about each result, in addition to the lab's invariants. */
 import type { HistoryEvent } from '../../../common/protocol/history.ts';
-import { type Text, text } from '../../../common/protocol/text.ts';
 import { type Completed, endOf, type Operation } from '../../../common/run-model/operations.ts';
 import { type RunModel, runModelOf } from '../../../common/run-model/run-model.ts';
 import { indexOperations } from '../../../common/run-model/run-queries.ts';
+import { type Text, text } from '../../../common/text/text.ts';
 import { blameOperation } from './blame.ts';
 import { type CheckResult, violated } from './check-result.ts';
 

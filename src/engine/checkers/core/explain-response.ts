@@ -1,8 +1,8 @@
 /** Explains violations in which a client mistook a negative response for success. */
 
-import { serverName } from '../../../common/protocol/server-kinds.ts';
-import { text } from '../../../common/protocol/text.ts';
 import { lastCommandOf, type Operations } from '../../../common/run-model/operations.ts';
+import { serverName } from '../../../common/servers/server-kinds.ts';
+import { text } from '../../../common/text/text.ts';
 import { blame, type Explanation } from './blame.ts';
 import { commandPhrase } from './message-formatting.ts';
 

@@ -1,5 +1,5 @@
-import { kindOf } from '../../../common/protocol/failure-kinds.ts';
-import { text } from '../../../common/protocol/text.ts';
+import { text } from '../../../common/text/text.ts';
+import { kindOf } from '../../../common/verdicts/failure-kinds.ts';
 import { type CheckResult, inconclusive } from './check-result.ts';
 
 /** Returns whether a violation is proven only if the workload ran to its end. */

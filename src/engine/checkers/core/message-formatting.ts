@@ -1,8 +1,8 @@
 /** Formatting helpers for verdicts in both languages. */
 import type { Invoke } from '../../../common/protocol/history.ts';
-import { serverName } from '../../../common/protocol/server-kinds.ts';
-import { type Text, text } from '../../../common/protocol/text.ts';
+import { serverName } from '../../../common/servers/server-kinds.ts';
 import { analyzeCommand } from '../../../common/sql/analyze.ts';
+import { type Text, text } from '../../../common/text/text.ts';
 
 /** Returns a command's display name, such as DEL for 'redis.del'. Names of client operations are unchanged. */
 export function commandName(operation: string): string {

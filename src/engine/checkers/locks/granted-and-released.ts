@@ -1,13 +1,13 @@
-import { formatDuration } from '../../../common/protocol/duration.ts';
 import type { HistoryEvent, Invoke, ServerState } from '../../../common/protocol/history.ts';
-import { serverName } from '../../../common/protocol/server-kinds.ts';
-import { text } from '../../../common/protocol/text.ts';
 import { indexStates, operationsByProcess } from '../../../common/run-model/history-indexes.ts';
 import { type GroupedIndex, type IntervalIndex, indexByTime } from '../../../common/run-model/interval-index.ts';
 import { argumentsOf } from '../../../common/run-model/json-rows.ts';
 import { type Operation, succeeded, wasRefused } from '../../../common/run-model/operations.ts';
 import { type RunModel, runModelOf } from '../../../common/run-model/run-model.ts';
 import { indexByProcess } from '../../../common/run-model/run-queries.ts';
+import { serverName } from '../../../common/servers/server-kinds.ts';
+import { formatDuration } from '../../../common/text/duration.ts';
+import { text } from '../../../common/text/text.ts';
 import { blame, intervalOf } from '../core/blame.ts';
 import { type CheckResult, inconclusive, type LockChecker, violated } from '../core/check-result.ts';
 import { explainResponse } from '../core/explain-response.ts';

@@ -1,8 +1,6 @@
 /** Checks each result of a lock's operations against what the exercises promise. */
-import { formatDuration } from '../../../common/protocol/duration.ts';
+
 import type { Fault, HistoryEvent } from '../../../common/protocol/history.ts';
-import { serverErrorIn } from '../../../common/protocol/server-errors.ts';
-import { type Text, text } from '../../../common/protocol/text.ts';
 import { cachedByHistory, statesByService } from '../../../common/run-model/history-indexes.ts';
 import { IntervalIndex, indexByGroup, indexByTime } from '../../../common/run-model/interval-index.ts';
 import {
@@ -14,6 +12,9 @@ import {
   successfulAcquires,
 } from '../../../common/run-model/operations.ts';
 import { runModelOf } from '../../../common/run-model/run-model.ts';
+import { serverErrorIn } from '../../../common/servers/server-errors.ts';
+import { formatDuration } from '../../../common/text/duration.ts';
+import { type Text, text } from '../../../common/text/text.ts';
 import { blameOperation } from '../core/blame.ts';
 import { type CheckResult, inconclusive, violated } from '../core/check-result.ts';
 import { quorumOf } from './quorum/majority-view.ts';

@@ -1,12 +1,13 @@
 /** Checks the deadline for the `lost` signal, which stops a holder's work. */
-import { formatDuration } from '../../../common/protocol/duration.ts';
+
 import type { HistoryEvent } from '../../../common/protocol/history.ts';
-import { text } from '../../../common/protocol/text.ts';
 import { operationsByProcess } from '../../../common/run-model/history-indexes.ts';
 import { indexByTime } from '../../../common/run-model/interval-index.ts';
 import type { Operation } from '../../../common/run-model/operations.ts';
 import { runModelOf } from '../../../common/run-model/run-model.ts';
 import { faultsAffecting } from '../../../common/run-model/run-queries.ts';
+import { formatDuration } from '../../../common/text/duration.ts';
+import { text } from '../../../common/text/text.ts';
 import { blame } from '../core/blame.ts';
 import { type CheckResult, violated } from '../core/check-result.ts';
 import { turnsAtOneServer } from './fencing/lock-turns.ts';

@@ -1,9 +1,9 @@
 /** Checks that messages with the same key take effect in the order they were sent. */
 
 import type { HistoryEvent } from '../../../common/protocol/history.ts';
-import { text } from '../../../common/protocol/text.ts';
 import { IntervalIndex } from '../../../common/run-model/interval-index.ts';
 import { runModelOf } from '../../../common/run-model/run-model.ts';
+import { text } from '../../../common/text/text.ts';
 import { blameWrites } from '../core/blame.ts';
 import { type CheckResult, violated } from '../core/check-result.ts';
 import { type EffectReader, effectsOf } from './message-effects.ts';

@@ -1,8 +1,8 @@
-import { formatDuration } from '../../../common/protocol/duration.ts';
 import type { HistoryEvent, ServerState } from '../../../common/protocol/history.ts';
-import { text } from '../../../common/protocol/text.ts';
 import { runModelOf } from '../../../common/run-model/run-model.ts';
 import { mentionsId } from '../../../common/run-model/run-queries.ts';
+import { formatDuration } from '../../../common/text/duration.ts';
+import { text } from '../../../common/text/text.ts';
 import { blameCommands, blameWrites } from '../core/blame.ts';
 import { type CheckResult, inconclusive, passed, violated } from '../core/check-result.ts';
 import { formatCount, formatList, formatTimes } from '../core/message-formatting.ts';

@@ -4,13 +4,13 @@
  * 5.8.3.
  */
 
-import { formatDuration } from '../../../common/protocol/duration.ts';
 import type { HistoryEvent, Invoke, Life, ServerState } from '../../../common/protocol/history.ts';
-import { type Text, text } from '../../../common/protocol/text.ts';
 import { exitAfter, isCall, type Operation, operationsOf } from '../../../common/run-model/operations.ts';
 import { lastStates } from '../../../common/run-model/row-changes.ts';
 import { type RunModel, runModelOf } from '../../../common/run-model/run-model.ts';
 import { sqlOf } from '../../../common/run-model/sql-commands.ts';
+import { formatDuration } from '../../../common/text/duration.ts';
+import { type Text, text } from '../../../common/text/text.ts';
 import { blame } from '../core/blame.ts';
 import { type CheckResult, inconclusive, passed, violated } from '../core/check-result.ts';
 import {

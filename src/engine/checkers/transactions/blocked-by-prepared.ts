@@ -1,11 +1,11 @@
-import { formatDuration } from '../../../common/protocol/duration.ts';
 import type { HistoryEvent, ServerState } from '../../../common/protocol/history.ts';
-import { type Text, text } from '../../../common/protocol/text.ts';
 import { exitAfter, mentionsTransaction, type Operation } from '../../../common/run-model/operations.ts';
 import { lastStates } from '../../../common/run-model/row-changes.ts';
 import { type RunModel, runModelOf } from '../../../common/run-model/run-model.ts';
 import { isResolution } from '../../../common/run-model/run-queries.ts';
 import { sqlOf } from '../../../common/run-model/sql-commands.ts';
+import { formatDuration } from '../../../common/text/duration.ts';
+import { type Text, text } from '../../../common/text/text.ts';
 import { blameCommands, blameRecovery } from '../core/blame.ts';
 import { type CheckResult, passed, violated } from '../core/check-result.ts';
 import { commandPhrase, formatProcess } from '../core/message-formatting.ts';

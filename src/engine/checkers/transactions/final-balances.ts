@@ -1,9 +1,9 @@
 /** Checks that money went to the right accounts. A conserved total does not show that. */
 import type { HistoryEvent, ServerState } from '../../../common/protocol/history.ts';
-import { formatMoney } from '../../../common/protocol/money.ts';
-import { text } from '../../../common/protocol/text.ts';
 import { lastStates } from '../../../common/run-model/row-changes.ts';
 import { runModelOf } from '../../../common/run-model/run-model.ts';
+import { formatMoney } from '../../../common/text/money.ts';
+import { text } from '../../../common/text/text.ts';
 import { blameWrites } from '../core/blame.ts';
 import { type CheckResult, violated } from '../core/check-result.ts';
 

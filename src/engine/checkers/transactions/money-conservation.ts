@@ -1,12 +1,12 @@
 /** Checks that money is neither created nor lost, by summing all balances after each database transaction. */
 
-import { formatDuration } from '../../../common/protocol/duration.ts';
 import type { HistoryEvent, ServerState } from '../../../common/protocol/history.ts';
-import { formatMoney } from '../../../common/protocol/money.ts';
-import { type Text, text } from '../../../common/protocol/text.ts';
 import type { Operation } from '../../../common/run-model/operations.ts';
 import { type Change, changesOf, rowId } from '../../../common/run-model/row-changes.ts';
 import { runModelOf } from '../../../common/run-model/run-model.ts';
+import { formatDuration } from '../../../common/text/duration.ts';
+import { formatMoney } from '../../../common/text/money.ts';
+import { type Text, text } from '../../../common/text/text.ts';
 import { blameWrites } from '../core/blame.ts';
 import { type CheckResult, inconclusive, passed, violated } from '../core/check-result.ts';
 import { commandPhrase } from '../core/message-formatting.ts';

@@ -1,14 +1,14 @@
 /** Checks that one call of `recover` resolves every prepared transaction, whatever its coordinator is doing. */
 
-import { formatDuration } from '../../../common/protocol/duration.ts';
 import type { HistoryEvent, Invoke, ServerState } from '../../../common/protocol/history.ts';
-import { type Text, text } from '../../../common/protocol/text.ts';
 import { IntervalIndex, indexByTime, indexIntervals, memoized } from '../../../common/run-model/interval-index.ts';
 import type { Operation, RunOperation } from '../../../common/run-model/model-types.ts';
 import { mentionsTransaction } from '../../../common/run-model/operations.ts';
 import { rowId } from '../../../common/run-model/row-changes.ts';
 import { type RunModel, runModelOf } from '../../../common/run-model/run-model.ts';
 import { indexOperations, isResolution } from '../../../common/run-model/run-queries.ts';
+import { formatDuration } from '../../../common/text/duration.ts';
+import { type Text, text } from '../../../common/text/text.ts';
 import { blameCommands } from '../core/blame.ts';
 import { type CheckResult, violated } from '../core/check-result.ts';
 import { commandPhrase, formatStore } from '../core/message-formatting.ts';

@@ -4,9 +4,7 @@
  * Isolation Levels" (1995), with compensation taking the role of an abort.
  */
 
-import { formatDuration } from '../../../common/protocol/duration.ts';
 import type { HistoryEvent, ServerState } from '../../../common/protocol/history.ts';
-import { type Text, text } from '../../../common/protocol/text.ts';
 import {
   type IntervalIndex,
   indexByGroup,
@@ -16,6 +14,8 @@ import {
 import { type Operation, observerLag, operationsOf } from '../../../common/run-model/operations.ts';
 import { changesOf, operationOf, rowId } from '../../../common/run-model/row-changes.ts';
 import { type RunModel, runModelOf } from '../../../common/run-model/run-model.ts';
+import { formatDuration } from '../../../common/text/duration.ts';
+import { type Text, text } from '../../../common/text/text.ts';
 import { blame, blameWrites } from '../core/blame.ts';
 import { type CheckResult, inconclusive, passed, violated } from '../core/check-result.ts';
 import { formatProcess } from '../core/message-formatting.ts';

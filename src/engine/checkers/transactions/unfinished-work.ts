@@ -1,12 +1,12 @@
 /** Checks that no prepared transaction, unacknowledged message or reservation remains at the end of a run. */
 
-import { formatDuration } from '../../../common/protocol/duration.ts';
 import type { HistoryEvent, ServerState } from '../../../common/protocol/history.ts';
-import { serverName } from '../../../common/protocol/server-kinds.ts';
-import { type Text, text } from '../../../common/protocol/text.ts';
 import { mentionsTransaction, type Operation } from '../../../common/run-model/operations.ts';
 import { rowId, writtenAt } from '../../../common/run-model/row-changes.ts';
 import { type RunModel, runModelOf } from '../../../common/run-model/run-model.ts';
+import { serverName } from '../../../common/servers/server-kinds.ts';
+import { formatDuration } from '../../../common/text/duration.ts';
+import { type Text, text } from '../../../common/text/text.ts';
 import { blameCommands, blameRecovery } from '../core/blame.ts';
 import { type CheckResult, passed, violated } from '../core/check-result.ts';
 import { formatStore } from '../core/message-formatting.ts';

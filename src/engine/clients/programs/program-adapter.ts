@@ -2,7 +2,7 @@
 
 import type { RedisMastersTools, WritingLock } from '../../../common/learner-api/api.ts';
 import type { ToClient } from '../../../common/protocol/client-messages.ts';
-import { serverName } from '../../../common/protocol/server-kinds.ts';
+import { serverName } from '../../../common/servers/server-kinds.ts';
 import { openTracingRelay } from '../../../servers/instrumentation/wire/tracing-relay.ts';
 import { loadWireProtocol } from '../load-connector.ts';
 import { InvalidClientError, type RoleContext } from '../roles/role.ts';

@@ -6,7 +6,7 @@ import { join, sep } from 'node:path';
 import { cacheFolder } from '../../../common/platform/files/cache-folder.ts';
 import { solutionCopiedTo } from '../../../common/platform/files/solution-copies.ts';
 import { clientSourceFile } from '../../../common/platform/node/stack-trace.ts';
-import { framesOf } from '../../../common/protocol/call-stack.ts';
+import { framesOf } from '../../../common/verdicts/call-stack.ts';
 import { channelVariable } from '../../../servers/driver-hooks/channel.ts';
 import { OriginReader } from '../../../servers/driver-hooks/origin-reader.ts';
 import { callerLine } from '../../../servers/instrumentation/tracer.ts';

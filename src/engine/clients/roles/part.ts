@@ -5,7 +5,7 @@
 
 import type { ZooKeeper } from '../../../common/learner-api/api.ts';
 import type { ClientEntry } from '../../../common/protocol/client-messages.ts';
-import { isDatabase } from '../../../common/protocol/server-kinds.ts';
+import { isDatabase } from '../../../common/servers/server-kinds.ts';
 import type { Tracer } from '../../../servers/instrumentation/tracer.ts';
 import { connectPostgresDatabase } from '../../../servers/postgres/connector.ts';
 import { maxBodyBytes, toBoundedJson } from '../json-body.ts';

@@ -1,8 +1,8 @@
 /** The client's side of a time skip: reports how the code uses time, waits for its commands and advances its clock. */
 
 import { setTimeout as delay, setImmediate as nextTurn } from 'node:timers/promises';
-import { isBlockingCommand } from '../../../common/protocol/command-classification.ts';
 import type { TimeReport, TimeRequest, TimeUse } from '../../../common/protocol/time-skips.ts';
+import { isBlockingCommand } from '../../../common/run-model/command-classification.ts';
 import { realNow, skippedTime } from '../../../servers/instrumentation/skipped-time.ts';
 import type { Command, Tracer } from '../../../servers/instrumentation/tracer.ts';
 import { mariaDbTimeUse } from '../../../servers/mariadb/clock.ts';

@@ -1,6 +1,6 @@
 /** Generates scripts from a workload's inputs. */
 
-import { type Text, text } from '../../../common/protocol/text.ts';
+import { type Text, text } from '../../../common/text/text.ts';
 import { formatList } from '../../checkers/core/message-formatting.ts';
 import { pick, type Random } from '../random.ts';
 import { type Script, type ScriptStep, same } from './script.ts';

@@ -1,5 +1,5 @@
 /** A script is a workload in the form of data, so that it can be generated, described and replayed. */
-import type { Text } from '../../../common/protocol/text.ts';
+import type { Text } from '../../../common/text/text.ts';
 
 /**
  * - A list of input names sends one request for each, concurrently. The name `same` repeats the latest request.

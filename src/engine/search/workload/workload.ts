@@ -3,7 +3,7 @@
  * which requests are sent, when they are repeated and which faults occur.
  */
 
-import type { Text } from '../../../common/protocol/text.ts';
+import type { Text } from '../../../common/text/text.ts';
 import type { Contract } from '../../checkers/core/contract.ts';
 import type { Operation, Stage } from '../../stage/stage.ts';
 import type { PlannedFault } from '../fault-schedule.ts';

@@ -1,8 +1,8 @@
 /** Compiles Java sources in a build folder and writes the command that runs them. */
 
 import { delimiter, resolve } from 'node:path';
-import { CompileError } from '../../../common/protocol/errors.ts';
 import { redactOutput } from '../../../common/redaction/process-secrets.ts';
+import { CompileError } from '../../../common/text/errors.ts';
 import { type BuildContext, writeCommand } from '../build-context.ts';
 import { buildError } from '../build-error.ts';
 import { classArchive } from './class-archive.ts';

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { readFile, rm } from 'node:fs/promises';
 import { delimiter, dirname, join } from 'node:path';
 import { firstExecutable, inHomebrew, onPath } from '../../../common/platform/executables/find-executable.ts';
-import type { Text } from '../../../common/protocol/text.ts';
+import type { Text } from '../../../common/text/text.ts';
 import { buildCached } from '../build.ts';
 import type { Build } from '../builders.ts';
 import { fetchJavaLibraries } from '../java-jars.ts';

@@ -1,4 +1,4 @@
-import type { Text } from '../../../common/protocol/text.ts';
+import type { Text } from '../../../common/text/text.ts';
 import type { PythonChoice } from '../find-python.ts';
 
 /** The input of a project builder. */

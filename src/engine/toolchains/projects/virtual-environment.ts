@@ -9,8 +9,8 @@ import {
   environmentPython,
   projectLayouts,
 } from '../../../common/platform/files/exercise-projects.ts';
-import { HumanError } from '../../../common/protocol/errors.ts';
-import { text } from '../../../common/protocol/text.ts';
+import { HumanError } from '../../../common/text/errors.ts';
+import { text } from '../../../common/text/text.ts';
 import { findPython } from '../find-python.ts';
 import { runIn } from '../run-build-tool.ts';
 import type { ProjectBuild } from './project-build.ts';

@@ -1,8 +1,8 @@
 /** Explains why an order disagrees with its payment, did not ship exactly once, or was notified too often. */
 
-import { text } from '../../../common/protocol/text.ts';
 import { type Operation, succeeded } from '../../../common/run-model/operations.ts';
 import { inSameTransaction, operationOf, writtenAt } from '../../../common/run-model/row-changes.ts';
+import { text } from '../../../common/text/text.ts';
 import { type CheckedRun, checkerCause, type Explanation } from '../../../course/summarize-run.ts';
 import { faultOn, faultSentence } from '../../../course/workloads/messaging/summaries/faults.ts';
 import { receiver, sender } from '../harness.ts';

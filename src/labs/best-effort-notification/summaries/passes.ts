@@ -1,11 +1,11 @@
 /** Explains what protected a payment's notification, or why it got through only by luck. */
 
-import { type Text, text } from '../../../common/protocol/text.ts';
 import { succeeded } from '../../../common/run-model/operations.ts';
 import { inSameTransaction, operationOf, writtenAt } from '../../../common/run-model/row-changes.ts';
 import { sqlOf } from '../../../common/run-model/sql-commands.ts';
 import { analyzeCommand, type Statement } from '../../../common/sql/analyze.ts';
 import { statementPhrase } from '../../../common/sql/predicates.ts';
+import { type Text, text } from '../../../common/text/text.ts';
 import type { CheckedRun, Rule } from '../../../course/summarize-run.ts';
 import { faultOn, faultSentence } from '../../../course/workloads/messaging/summaries/faults.ts';
 import { firstSkippedWrite, firstWriteTo } from '../../../course/workloads/summaries/guarding-writes.ts';

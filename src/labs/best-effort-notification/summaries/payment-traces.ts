@@ -1,10 +1,10 @@
 /** Follows each payment through its notifications to the order and its shipments. */
 
 import type { ServerState } from '../../../common/protocol/history.ts';
-import { text } from '../../../common/protocol/text.ts';
 import type { RunOperation } from '../../../common/run-model/model-types.ts';
 import { type Operation, succeeded } from '../../../common/run-model/operations.ts';
 import { changesOf, operationOf } from '../../../common/run-model/row-changes.ts';
+import { text } from '../../../common/text/text.ts';
 import { type CheckedRun, type Claim, claim } from '../../../course/summarize-run.ts';
 import { faultClause, faultOn } from '../../../course/workloads/messaging/summaries/faults.ts';
 import { link, notifyCall, receiver, sender } from '../harness.ts';

@@ -1,8 +1,8 @@
 /** Explains what kept the sagas of a passing run consistent. */
 
-import { text } from '../../../common/protocol/text.ts';
 import { endOf, isUnanswered, succeeded } from '../../../common/run-model/operations.ts';
 import { sqlOf } from '../../../common/run-model/sql-commands.ts';
+import { text } from '../../../common/text/text.ts';
 import { disruptionOf, isPlaced, pauseDuring } from '../../../course/workloads/orders/summary/order-run.ts';
 import { resultField } from '../../../engine/checkers/core/contract.ts';
 import { formatList } from '../../../engine/checkers/core/message-formatting.ts';

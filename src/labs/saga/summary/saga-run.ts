@@ -1,9 +1,9 @@
 /** Reads the steps and compensations of each saga from a history. */
 
 import type { Completion, ServerState } from '../../../common/protocol/history.ts';
-import { type Text, text } from '../../../common/protocol/text.ts';
 import { fieldOf } from '../../../common/run-model/json-rows.ts';
 import { isCall, type Operation } from '../../../common/run-model/operations.ts';
+import { type Text, text } from '../../../common/text/text.ts';
 import { type CheckedRun, type Claim, claim, type Rule } from '../../../course/summarize-run.ts';
 import { type Order, type OrderRun, ordersOf } from '../../../course/workloads/orders/summary/order-run.ts';
 import { resultField } from '../../../engine/checkers/core/contract.ts';

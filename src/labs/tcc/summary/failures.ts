@@ -1,7 +1,7 @@
 /** Explains how the account service mishandled a Try, Confirm or Cancel. */
 
-import { text } from '../../../common/protocol/text.ts';
 import { endOf, succeeded } from '../../../common/run-model/operations.ts';
+import { text } from '../../../common/text/text.ts';
 import { disruptionOf, isPaid } from '../../../course/workloads/orders/summary/order-run.ts';
 import { resultField } from '../../../engine/checkers/core/contract.ts';
 import { formatTimes } from '../../../engine/checkers/core/message-formatting.ts';

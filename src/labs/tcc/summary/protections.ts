@@ -1,8 +1,8 @@
 /** Explains what kept the reservations of a passing run correct. */
 
-import { text } from '../../../common/protocol/text.ts';
 import { endOf, type Operation, succeeded } from '../../../common/run-model/operations.ts';
 import { analyzeCommand } from '../../../common/sql/analyze.ts';
+import { text } from '../../../common/text/text.ts';
 import { lockWaits } from '../../../course/summarize-run.ts';
 import { resultField } from '../../../engine/checkers/core/contract.ts';
 import { explainRepeat, raceEvidence, requestsOf, type TccRule } from './tcc-run.ts';

@@ -1,9 +1,9 @@
 /** Reads the account service's requests, and the changes that each one made, from a history. */
 
 import type { ServerState } from '../../../common/protocol/history.ts';
-import { text } from '../../../common/protocol/text.ts';
 import { type Operation, succeeded } from '../../../common/run-model/operations.ts';
 import { type Change, changesOf, operationOf, writtenAt } from '../../../common/run-model/row-changes.ts';
+import { text } from '../../../common/text/text.ts';
 import { type CheckedRun, type Claim, claim, type Evidence, type Rule } from '../../../course/summarize-run.ts';
 import {
   disruptionOf,

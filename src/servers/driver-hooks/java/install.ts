@@ -8,7 +8,7 @@ import { fetchJars } from '../../../common/platform/downloads/maven.ts';
 import { findJava, findJdk } from '../../../common/platform/executables/find-java.ts';
 import { driverHooksFolder } from '../../../common/platform/package-paths.ts';
 import { runCommand } from '../../../common/platform/processes/run-command.ts';
-import { maxStackFrames } from '../../../common/protocol/call-stack.ts';
+import { maxStackFrames } from '../../../common/verdicts/call-stack.ts';
 import { channelVariable, channelVersion, maxPoolWaits, maxRecordBytes, segmentBytes } from '../channel.ts';
 
 const asm = {

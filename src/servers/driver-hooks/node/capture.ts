@@ -2,8 +2,8 @@
 
 import type { AsyncLocalStorage } from 'node:async_hooks';
 import { isAbsolute } from 'node:path';
-import { maxStackFrames } from '../../../common/protocol/call-stack.ts';
 import type { StackFrame } from '../../../common/protocol/history.ts';
+import { maxStackFrames } from '../../../common/verdicts/call-stack.ts';
 import type { Origin } from '../channel.ts';
 import { libraryPosition } from './library-frames.ts';
 import { safely, wrapMethod } from './patch.ts';

@@ -4,8 +4,8 @@
  */
 import { connect, createServer, type Socket } from 'node:net';
 import type { ClientLink } from '../../../common/protocol/client-messages.ts';
-import { endsSession } from '../../../common/protocol/server-errors.ts';
 import type { StatementPosition } from '../../../common/protocol/statement-position.ts';
+import { endsSession } from '../../../common/servers/server-errors.ts';
 import { listenOnLoopback } from '../../network/listen.ts';
 import type { CallerLine, Tracer, WatchListener } from '../tracer.ts';
 import { RelayConnection, type RelayHandler } from './relay-connection.ts';

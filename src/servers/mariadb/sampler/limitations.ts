@@ -1,6 +1,6 @@
 /** Describes what a MariaDB or MySQL sampler cannot see, and how an administrator can change that. */
-import { HumanError } from '../../../common/protocol/errors.ts';
-import { joinSentences, type Text, text } from '../../../common/protocol/text.ts';
+import { HumanError } from '../../../common/text/errors.ts';
+import { joinSentences, type Text, text } from '../../../common/text/text.ts';
 import type { Limitation } from '../../core/sampler.ts';
 import { isOlder } from '../../core/versions.ts';
 import type { MetadataLockReader } from './metadata-locks.ts';

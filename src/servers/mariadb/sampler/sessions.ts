@@ -1,6 +1,7 @@
 /** Combines the process list, InnoDB's locks, metadata locks and XA branches into one sample. */
+
+import { listedBlockers } from '../../../common/inspector/wait-graph.ts';
 import type { LockDetail } from '../../../common/protocol/inspector/records.ts';
-import { listedBlockers } from '../../../common/protocol/inspector/wait-graph.ts';
 import type { SampledPrepared, SampledSession, SqlSample } from '../../core/sample-types.ts';
 import { type InnoDbTransaction, identityOf } from '../innodb-status.ts';
 import { tableName } from '../lock-waits.ts';

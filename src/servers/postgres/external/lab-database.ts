@@ -3,10 +3,10 @@
  * keep working in the configured database. If a scratch database cannot be created, labs use the configured database.
  */
 import type { Client, QueryConfig } from 'pg';
+import { hostAndPort } from '../../../common/inspector/server-url.ts';
 import { retryUntilReady } from '../../../common/platform/timeouts.ts';
-import { HumanError } from '../../../common/protocol/errors.ts';
-import { hostAndPort } from '../../../common/protocol/inspector/server-url.ts';
-import { text } from '../../../common/protocol/text.ts';
+import { HumanError } from '../../../common/text/errors.ts';
+import { text } from '../../../common/text/text.ts';
 import type { ClaimedRun, Endpoint } from '../../core/admin.ts';
 import { claimMark, notEmpty } from '../../core/external-claim.ts';
 import { openRelay } from '../../core/ownership-relay.ts';

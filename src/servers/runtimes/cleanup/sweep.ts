@@ -12,7 +12,7 @@ import {
   watchRecordWith,
 } from '../../../common/platform/processes/owned-resources.ts';
 import { killRecordedProcess } from '../../../common/platform/processes/process-tree.ts';
-import { errorMessage, HumanError } from '../../../common/protocol/errors.ts';
+import { errorMessage, HumanError } from '../../../common/text/errors.ts';
 import type { EngineAddress } from '../containers/docker-address.ts';
 import { removeOwn, sweepContainers } from '../containers/labels-and-removal.ts';
 import { startCleanupWatcher } from './cleanup-watcher.ts';

@@ -4,7 +4,7 @@
  */
 import { randomBytes, randomUUID } from 'node:crypto';
 import * as v from 'valibot';
-import { HumanError } from '../../../common/protocol/errors.ts';
+import { HumanError } from '../../../common/text/errors.ts';
 import type { DockerApi } from './docker-api.ts';
 import { removeNetwork } from './labels-and-removal.ts';
 

@@ -2,11 +2,11 @@
 import { randomBytes } from 'node:crypto';
 import { recordEngine } from '../../../common/platform/processes/owned-resources.ts';
 import type { Owner } from '../../../common/platform/processes/process-identity.ts';
-import { errorMessage } from '../../../common/protocol/errors.ts';
-import type { ServerKind } from '../../../common/protocol/server-kinds.ts';
 import type { Settings } from '../../../common/protocol/settings.ts';
-import { text } from '../../../common/protocol/text.ts';
 import { registerPassword } from '../../../common/redaction/process-secrets.ts';
+import type { ServerKind } from '../../../common/servers/server-kinds.ts';
+import { errorMessage } from '../../../common/text/errors.ts';
+import { text } from '../../../common/text/text.ts';
 import { adminOf, servers } from '../../registry.ts';
 import { ManagedNode } from '../managed-server.ts';
 import { NodeSet } from '../node-set.ts';

@@ -3,8 +3,8 @@ import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
-import { HumanError } from '../../../common/protocol/errors.ts';
-import { text } from '../../../common/protocol/text.ts';
+import { HumanError } from '../../../common/text/errors.ts';
+import { text } from '../../../common/text/text.ts';
 
 /**
  * An address in DOCKER_HOST format, such as 'unix:///var/run/docker.sock', 'tcp://host:2375' or

@@ -10,8 +10,8 @@ import {
   dockerPackages as engineOrigin,
   installHint,
 } from '../../../common/platform/executables/install-hints.ts';
-import { HumanError } from '../../../common/protocol/errors.ts';
-import { text } from '../../../common/protocol/text.ts';
+import { HumanError } from '../../../common/text/errors.ts';
+import { text } from '../../../common/text/text.ts';
 import type { EngineSize } from '../runtime.ts';
 import type { EngineAddress } from './docker-address.ts';
 import { certificates, engineAddresses, parseEngineAddress } from './docker-address.ts';

@@ -3,9 +3,9 @@
  * because it hangs if the engine or registry stops responding. It also ignores errors in the response stream.
  */
 import { createInterface } from 'node:readline';
-import { errorMessage, HumanError } from '../../../common/protocol/errors.ts';
-import type { Text } from '../../../common/protocol/text.ts';
-import { text } from '../../../common/protocol/text.ts';
+import { errorMessage, HumanError } from '../../../common/text/errors.ts';
+import type { Text } from '../../../common/text/text.ts';
+import { text } from '../../../common/text/text.ts';
 import type { Progress } from '../runtime.ts';
 import type { DockerApi } from './docker-api.ts';
 import { engineMessage } from './docker-api.ts';

@@ -1,9 +1,10 @@
 /** Parses the server addresses that users enter in the settings. */
-import { HumanError } from '../../../common/protocol/errors.ts';
-import type { CommonKind } from '../../../common/protocol/server-kinds.ts';
-import { text } from '../../../common/protocol/text.ts';
+
 import { redactUrl } from '../../../common/redaction/credential-patterns.ts';
 import { registerPasswordsIn } from '../../../common/redaction/process-secrets.ts';
+import type { CommonKind } from '../../../common/servers/server-kinds.ts';
+import { HumanError } from '../../../common/text/errors.ts';
+import { text } from '../../../common/text/text.ts';
 import type { Endpoint } from '../../core/admin.ts';
 
 const forms: Record<CommonKind, string> = {

@@ -1,15 +1,15 @@
 /** Connects to the user's own servers at configured addresses. This runtime never starts or stops them. */
 import { once } from 'node:events';
 import { createConnection } from 'node:net';
+import { hostAndPort } from '../../../common/inspector/server-url.ts';
 import type { Owner } from '../../../common/platform/processes/process-identity.ts';
 import { machine } from '../../../common/platform/processes/process-identity.ts';
 import { serialQueue } from '../../../common/platform/serial-queue.ts';
 import { within } from '../../../common/platform/timeouts.ts';
-import { errorMessage, HumanError } from '../../../common/protocol/errors.ts';
-import { hostAndPort } from '../../../common/protocol/inspector/server-url.ts';
-import { type CommonKind, isCommon, type ServerKind } from '../../../common/protocol/server-kinds.ts';
 import type { Settings } from '../../../common/protocol/settings.ts';
-import { text } from '../../../common/protocol/text.ts';
+import { type CommonKind, isCommon, type ServerKind } from '../../../common/servers/server-kinds.ts';
+import { errorMessage, HumanError } from '../../../common/text/errors.ts';
+import { text } from '../../../common/text/text.ts';
 import type { Claim, ClaimedRun, Endpoint } from '../../core/admin.ts';
 import { adminOf } from '../../registry.ts';
 import { NodeSet } from '../node-set.ts';

@@ -4,8 +4,8 @@
  */
 import { randomBytes } from 'node:crypto';
 import { freePort } from '../../../common/platform/free-port.ts';
-import { HumanError } from '../../../common/protocol/errors.ts';
-import { text } from '../../../common/protocol/text.ts';
+import { HumanError } from '../../../common/text/errors.ts';
+import { text } from '../../../common/text/text.ts';
 import type { Peers } from '../../core/executable.ts';
 import { type Address, Link } from '../../network/link.ts';
 import { PeerGateways } from '../../network/peer-gateways.ts';

@@ -12,8 +12,8 @@ import {
 } from '../../../common/platform/processes/process-tree.ts';
 import { releaseSharedMemory } from '../../../common/platform/processes/shared-memory.ts';
 import { startProcess } from '../../../common/platform/processes/start-process.ts';
-import { HumanError } from '../../../common/protocol/errors.ts';
-import { text } from '../../../common/protocol/text.ts';
+import { HumanError } from '../../../common/text/errors.ts';
+import { text } from '../../../common/text/text.ts';
 import type { Launch } from '../../core/executable.ts';
 
 const keptLines = 20;

@@ -8,8 +8,8 @@ import { environmentProblems } from '../../../../src/break-my-service/service-fi
 import { parseApp, suggestRoot } from '../../../../src/break-my-service/service-file/read.ts';
 import { asWritten } from '../../../../src/break-my-service/service-file/resolve.ts';
 import { runSqlFile } from '../../../../src/break-my-service/system/prepare.ts';
-import { errorOf, reportOf } from '../../../../src/common/protocol/errors.ts';
 import { errorReport } from '../../../../src/common/protocol/ipc-responses.ts';
+import { errorOf, reportOf } from '../../../../src/common/text/errors.ts';
 import { variable } from '../../../support/fixture-service.ts';
 import { findFiles } from '../../../support/import-graph.ts';
 

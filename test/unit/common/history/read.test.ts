@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { DamagedHistory } from '../../../../src/common/history/damaged-history.ts';
 import { parseHistory, readHistory } from '../../../../src/common/history/read.ts';
-import { HumanError } from '../../../../src/common/protocol/errors.ts';
+import { HumanError } from '../../../../src/common/text/errors.ts';
 import { encodedVariants } from '../../../support/text-encodings.ts';
 import { anyHistory, fileOf } from './random-histories.ts';
 

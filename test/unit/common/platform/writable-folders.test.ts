@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { cacheFolder } from '../../../../src/common/platform/files/cache-folder.ts';
 import { explainUnwritable, unwritableFolders } from '../../../../src/common/platform/files/writable-folders.ts';
 import { parseSettings } from '../../../../src/common/protocol/settings.ts';
-import { text } from '../../../../src/common/protocol/text.ts';
+import { text } from '../../../../src/common/text/text.ts';
 import { doctorPage } from '../../../../src/extension/actions/doctor-page.ts';
 import { quickSubset } from '../../../support/full-suite.ts';
 import { scratchFolder } from '../../../support/scratch-folder.ts';

@@ -3,7 +3,7 @@ import { mkdir, readFile, symlink } from 'node:fs/promises';
 import { parseHistory, readHistory } from '../../../../src/common/history/read.ts';
 import { HistoryWriter } from '../../../../src/common/history/write.ts';
 import type { HistoryEvent } from '../../../../src/common/protocol/history.ts';
-import { text } from '../../../../src/common/protocol/text.ts';
+import { text } from '../../../../src/common/text/text.ts';
 import { recorded } from '../../../support/read-recording.ts';
 import { scratchFolder } from '../../../support/scratch-folder.ts';
 import { withEnvironment } from '../../../support/with-environment.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { readHistory } from '../../../../src/common/history/read.ts';
 import type { History } from '../../../../src/common/protocol/history.ts';
-import { text } from '../../../../src/common/protocol/text.ts';
 import { Redactor } from '../../../../src/common/redaction/redactor.ts';
+import { text } from '../../../../src/common/text/text.ts';
 import { describeLab } from '../../../../src/course/catalogue.ts';
 import { maskableWords, storedScene } from '../../../../src/course/check-stored-run.ts';
 import { inspectionRedactor } from '../../../../src/course/sharing/redact-inspection.ts';

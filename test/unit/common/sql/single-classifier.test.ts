@@ -13,7 +13,7 @@ const exceptions = {
   'src/break-my-service/report/caveats.ts': 'recognizes the queries that the search itself proposes',
   'src/break-my-service/service-file/project/spring.ts': 'matches the values of a Hibernate setting',
   'src/break-my-service/service-file/project/sql-files.ts': 'matches file names',
-  'src/common/protocol/sql-error-rules.ts': "follows a session's isolation settings",
+  'src/common/servers/sql-error-rules.ts': "follows a session's isolation settings",
   'src/engine/coverage/instrument.ts': 'matches JavaScript syntax',
   'src/inspector/sampling/errors.ts': 'matches a Redis error',
   'src/servers/mariadb/connector/statement.ts': "recognizes the drivers' handshakes",

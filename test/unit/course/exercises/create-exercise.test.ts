@@ -13,7 +13,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { root } from '../../../../scripts/setup/project-paths.ts';
-import { HumanError } from '../../../../src/common/protocol/errors.ts';
+import { HumanError } from '../../../../src/common/text/errors.ts';
 import { ensureExercise, restoreStarter } from '../../../../src/course/exercises/create-exercise.ts';
 import { typeScriptStarter } from '../../../../src/course/exercises/task.ts';
 import { redisLockInfo as lab } from '../../../support/panel-views.ts';

@@ -12,7 +12,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
-import type { HumanError } from '../../../../src/common/protocol/errors.ts';
+import type { HumanError } from '../../../../src/common/text/errors.ts';
 import {
   byHand,
   formatProgress,

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import fc from 'fast-check';
+import { hintsFor, solutionFor } from '../../../../src/common/course/exercise-hints.ts';
 import { labsFolder } from '../../../../src/common/platform/package-paths.ts';
-import { hintsFor, solutionFor } from '../../../../src/common/protocol/exercise-hints.ts';
 import { exerciseLanguages } from '../../../../src/common/protocol/exercise-languages.ts';
 import { catalogueOf } from '../../../../src/course/catalogue.ts';
 import { documentPath, readDocument } from '../../../../src/course/documents/read-document.ts';

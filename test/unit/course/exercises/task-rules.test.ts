@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { labFixturesFolder, labsFolder } from '../../../../src/common/platform/package-paths.ts';
-import { failureKinds } from '../../../../src/common/protocol/failure-kinds.ts';
+import { failureKinds } from '../../../../src/common/verdicts/failure-kinds.ts';
 import { taskOf } from '../../../../src/course/exercises/task.ts';
 import type { Lab } from '../../../../src/course/lab.ts';
 import { labs } from '../../../../src/labs/index.ts';

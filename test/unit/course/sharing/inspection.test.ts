@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { homedir } from 'node:os';
 import { InspectionState } from '../../../../src/common/protocol/inspector/state.ts';
-import { text } from '../../../../src/common/protocol/text.ts';
 import { Redactor } from '../../../../src/common/redaction/redactor.ts';
+import { text } from '../../../../src/common/text/text.ts';
 import { sharedInspection } from '../../../../src/course/sharing/inspection-page.ts';
 import { inspectionRedactor } from '../../../../src/course/sharing/redact-inspection.ts';
 import { blockedShop } from '../../../support/inspection-fixture.ts';

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { text } from '../../../../src/common/protocol/text.ts';
+import { text } from '../../../../src/common/text/text.ts';
 import { isExpected, type Lab, type Scene } from '../../../../src/course/lab.ts';
 import type { RunChoice } from '../../../../src/course/session/choices.ts';
 import type { LabSession } from '../../../../src/course/session/lab-session.ts';

@@ -1,7 +1,7 @@
 /** Tests faults on a server group: partitioning one member, and restarting several together. */
 import assert from 'node:assert/strict';
-import { HumanError } from '../../../../src/common/protocol/errors.ts';
 import type { HistoryEvent } from '../../../../src/common/protocol/history.ts';
+import { HumanError } from '../../../../src/common/text/errors.ts';
 import { ActiveFaults } from '../../../../src/engine/faults/active-faults.ts';
 import type { ClientGroup } from '../../../../src/engine/processes/client-group.ts';
 import { Recorder } from '../../../../src/engine/recording/recorder.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import type { HumanError } from '../../../../src/common/protocol/errors.ts';
 import type { HistoryEvent, Unrecorded } from '../../../../src/common/protocol/history.ts';
+import type { HumanError } from '../../../../src/common/text/errors.ts';
 import { Recorder } from '../../../../src/engine/recording/recorder.ts';
 
 const never = new AbortController().signal;

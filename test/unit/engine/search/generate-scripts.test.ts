@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { text } from '../../../../src/common/protocol/text.ts';
+import { text } from '../../../../src/common/text/text.ts';
 import { randomFrom } from '../../../../src/engine/search/random.ts';
 import {
   baseSteps,

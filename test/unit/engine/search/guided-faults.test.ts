@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { FaultCaseId } from '../../../../src/common/protocol/faults.ts';
+import type { FaultCaseId } from '../../../../src/common/faults/faults.ts';
 import { type FaultCasePlan, type Injection, injectionsAt } from '../../../../src/engine/search/fault-case-plan.ts';
 import {
   crashesAfter,

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import type { HistoryEvent, Invoke, Verdict } from '../../../../src/common/protocol/history.ts';
 import { isFullyTested } from '../../../../src/common/protocol/injection-results.ts';
-import { text } from '../../../../src/common/protocol/text.ts';
+import { text } from '../../../../src/common/text/text.ts';
 import { describeFault } from '../../../../src/engine/search/descriptions.ts';
 import { type FaultCasePlan, injectionsAt, laterVisits } from '../../../../src/engine/search/fault-case-plan.ts';
 import type { PlannedFault, Schedule } from '../../../../src/engine/search/fault-schedule.ts';

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { effectOf } from '../../../../src/common/protocol/command-classification.ts';
+import { effectOf } from '../../../../src/common/run-model/command-classification.ts';
 import { InterleavingCoverage } from '../../../../src/engine/search/interleaving-coverage.ts';
 import {
   allInterleavings,

@@ -1,7 +1,7 @@
 /** The fault names and object structures in this file are part of a released format and must not change. */
 import assert from 'node:assert/strict';
-import { faultCaseIds, faultCases } from '../../../../src/common/protocol/faults.ts';
-import { toPublishedFault } from '../../../../src/common/protocol/published-faults.ts';
+import { faultCaseIds, faultCases } from '../../../../src/common/faults/faults.ts';
+import { toPublishedFault } from '../../../../src/common/faults/published-faults.ts';
 import { injectionsAt } from '../../../../src/engine/search/fault-case-plan.ts';
 import type { InjectionPoint } from '../../../../src/engine/search/injection-points.ts';
 import type { Trigger } from '../../../../src/engine/search/triggers.ts';

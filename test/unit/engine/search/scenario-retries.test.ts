@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import type { HistoryEvent } from '../../../../src/common/protocol/history.ts';
 import type { ProgressCount } from '../../../../src/common/protocol/ipc-responses.ts';
-import { searchSummary } from '../../../../src/common/protocol/search-summary.ts';
-import type { Text } from '../../../../src/common/protocol/text.ts';
+import type { Text } from '../../../../src/common/text/text.ts';
+import { searchSummary } from '../../../../src/common/verdicts/search-summary.ts';
 import { searchPlanOf } from '../../../../src/course/lab-plan.ts';
 import { newAddress } from '../../../../src/course/workloads/registry/partition-scenes.ts';
 import { roleKey } from '../../../../src/course/workloads/registry/registry.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { HumanError } from '../../../../src/common/protocol/errors.ts';
 import type { Verdict } from '../../../../src/common/protocol/history.ts';
-import { isFailure } from '../../../../src/common/protocol/scene-evidence.ts';
-import { text } from '../../../../src/common/protocol/text.ts';
+import { HumanError } from '../../../../src/common/text/errors.ts';
+import { text } from '../../../../src/common/text/text.ts';
+import { isFailure } from '../../../../src/common/verdicts/scene-evidence.ts';
 import { lockSearch } from '../../../../src/course/workloads/locks/lock-search.ts';
 import type { Schedule } from '../../../../src/engine/search/fault-schedule.ts';
 import { reproduceAttempts } from '../../../../src/engine/search/search-loop.ts';

@@ -1,12 +1,12 @@
 /** Builds the rows of an HTTP call. An injected fault is drawn on the request or response that it affected. */
 
-import { framesOf } from '../../../../src/common/protocol/call-stack.ts';
-import { formatDuration } from '../../../../src/common/protocol/duration.ts';
 import type { SourceLine } from '../../../../src/common/protocol/history.ts';
-import { type Text, text } from '../../../../src/common/protocol/text.ts';
 import { asRow } from '../../../../src/common/run-model/json-rows.ts';
 import type { FaultInterval, RunOperation } from '../../../../src/common/run-model/model-types.ts';
 import { cachedIndex, endOf } from '../../../../src/common/run-model/operations.ts';
+import { formatDuration } from '../../../../src/common/text/duration.ts';
+import { type Text, text } from '../../../../src/common/text/text.ts';
+import { framesOf } from '../../../../src/common/verdicts/call-stack.ts';
 import { httpCallOf, httpCallsOf } from '../../../model/http-calls.ts';
 import type { RunModel } from '../../../model/run-model.ts';
 import { type DraftRow, draftRow } from '../draft-row.ts';

@@ -1,13 +1,13 @@
 /** Describes a command from its text and response alone, because a service's history has no state changes. */
 
 import { commandRole, hasTrait } from '../../../../src/common/commands/traits.ts';
-import { isZnodeCommand } from '../../../../src/common/protocol/command-classification.ts';
-import { type Text, text } from '../../../../src/common/protocol/text.ts';
+import { isZnodeCommand } from '../../../../src/common/run-model/command-classification.ts';
 import { argumentsOf, asRow, fieldOf } from '../../../../src/common/run-model/json-rows.ts';
 import type { RunOperation } from '../../../../src/common/run-model/model-types.ts';
 import { rowCountOf, type SqlCommand, sqlOf } from '../../../../src/common/run-model/sql-commands.ts';
 import { countsRows } from '../../../../src/common/sql/predicates.ts';
 import { sqlRole } from '../../../../src/common/sql/roles.ts';
+import { type Text, text } from '../../../../src/common/text/text.ts';
 import { commandName, truncate } from '../../../model/format.ts';
 import { httpCallOf } from '../../../model/http-calls.ts';
 import { commandsInScript } from '../command-labels.ts';

@@ -1,6 +1,6 @@
 /** Ranks a service's commands by how much they help to explain the verdict. */
 
-import { isZnodeCommand } from '../../../../src/common/protocol/command-classification.ts';
+import { isZnodeCommand } from '../../../../src/common/run-model/command-classification.ts';
 import { argumentsOf, fieldOf } from '../../../../src/common/run-model/json-rows.ts';
 import type { RunOperation } from '../../../../src/common/run-model/model-types.ts';
 import { isCall } from '../../../../src/common/run-model/operations.ts';

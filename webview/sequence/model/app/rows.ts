@@ -1,10 +1,10 @@
 /** Builds the rows for a run of the user's service: its requests, calls, commands and faults. */
 import { backgroundOperation } from '../../../../src/common/protocol/app/evidence.ts';
-import { text } from '../../../../src/common/protocol/text.ts';
 import { argumentsOf, fieldOf } from '../../../../src/common/run-model/json-rows.ts';
 import type { RunOperation } from '../../../../src/common/run-model/model-types.ts';
 import { lastIndex, timeOf } from '../../../../src/common/run-model/sorted-lists.ts';
 import { sqlOf } from '../../../../src/common/run-model/sql-commands.ts';
+import { text } from '../../../../src/common/text/text.ts';
 import { withMissingCalls } from '../cited-rows.ts';
 import { absorb, type DraftRow, draftRow } from '../draft-row.ts';
 import { faultRows } from '../fault-rows.ts';

@@ -1,9 +1,9 @@
 /** Explains how a lock survived a client that crashed, ran slowly or lost its connection. */
 
-import { formatDuration } from '../../../../common/protocol/duration.ts';
-import { text } from '../../../../common/protocol/text.ts';
 import { indexStates } from '../../../../common/run-model/history-indexes.ts';
 import { isUnanswered, setsWatch, succeeded } from '../../../../common/run-model/operations.ts';
+import { formatDuration } from '../../../../common/text/duration.ts';
+import { text } from '../../../../common/text/text.ts';
 import { commandName, formatTimes } from '../../../../engine/checkers/core/message-formatting.ts';
 import { findRecovery } from '../../../../engine/checkers/locks/leases/crash-recovery.ts';
 import { queueOf } from '../../../../engine/checkers/locks/model/znode-queue.ts';

@@ -1,5 +1,5 @@
 /** Explains how a lock on a replicated Redis survived a failover. */
-import { text } from '../../../../common/protocol/text.ts';
+import { text } from '../../../../common/text/text.ts';
 import type { Explanation } from '../../../summarize-run.ts';
 import type { LockRun } from './lock-run.ts';
 import { registeredWithStore } from './takeovers.ts';

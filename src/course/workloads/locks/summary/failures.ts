@@ -1,9 +1,9 @@
 /** Summarizes a failed lock run. Adds the decisive event to the verdict, and a cause if the verdict has none. */
 
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
-import { type Text, text } from '../../../../common/protocol/text.ts';
 import type { RunOperation } from '../../../../common/run-model/model-types.ts';
 import { observerLag, succeeded } from '../../../../common/run-model/operations.ts';
+import { type Text, text } from '../../../../common/text/text.ts';
 import { explainResponse } from '../../../../engine/checkers/core/explain-response.ts';
 import { commandName } from '../../../../engine/checkers/core/message-formatting.ts';
 import type { Explanation } from '../../../summarize-run.ts';

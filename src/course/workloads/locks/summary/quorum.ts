@@ -1,8 +1,8 @@
 /** Explains how a quorum lock survived masters that were down, slow or restarted. */
 
-import { text } from '../../../../common/protocol/text.ts';
 import { activeFaults } from '../../../../common/run-model/history-indexes.ts';
 import { observerLag } from '../../../../common/run-model/operations.ts';
+import { text } from '../../../../common/text/text.ts';
 import { formatList } from '../../../../engine/checkers/core/message-formatting.ts';
 import { quorumOf } from '../../../../engine/checkers/locks/quorum/majority-view.ts';
 import type { Explanation } from '../../../summarize-run.ts';

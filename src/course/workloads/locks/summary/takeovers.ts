@@ -1,10 +1,10 @@
 /** Explains how a client lost the lock without releasing it, and what its late write or release did. */
 
-import { serverName } from '../../../../common/protocol/server-kinds.ts';
-import { type Text, text } from '../../../../common/protocol/text.ts';
 import { activeFaults, operationsByProcess } from '../../../../common/run-model/history-indexes.ts';
 import { type Operation, observerLag, wasRefused } from '../../../../common/run-model/operations.ts';
 import { sqlOf } from '../../../../common/run-model/sql-commands.ts';
+import { serverName } from '../../../../common/servers/server-kinds.ts';
+import { type Text, text } from '../../../../common/text/text.ts';
 import { fenceBefore } from '../../../../engine/checkers/locks/fencing/describe-ordered-writes.ts';
 import { fenceOfTurn } from '../../../../engine/checkers/locks/fencing/explain-stale-write.ts';
 import { turnsAtOneServer } from '../../../../engine/checkers/locks/fencing/lock-turns.ts';

@@ -1,7 +1,7 @@
 /** Explains how waiting clients took turns. */
 
-import { type Text, text } from '../../../../common/protocol/text.ts';
 import { setsWatch, succeeded, wasRefused } from '../../../../common/run-model/operations.ts';
+import { type Text, text } from '../../../../common/text/text.ts';
 import { handoversOf } from '../../../../engine/checkers/locks/model/handovers.ts';
 import { queueOf } from '../../../../engine/checkers/locks/model/znode-queue.ts';
 import type { Explanation } from '../../../summarize-run.ts';

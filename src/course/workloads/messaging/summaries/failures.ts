@@ -1,8 +1,8 @@
 /** Explains why stock was deducted the wrong number of times for an order, or why its half message is unresolved. */
 
-import { text } from '../../../../common/protocol/text.ts';
 import { fieldOf } from '../../../../common/run-model/json-rows.ts';
 import { writtenAt } from '../../../../common/run-model/row-changes.ts';
+import { text } from '../../../../common/text/text.ts';
 import { formatCount } from '../../../../engine/checkers/core/message-formatting.ts';
 import { checkerCause, type Explanation } from '../../../summarize-run.ts';
 import { rowOf } from '../../services/table-rows.ts';

@@ -1,7 +1,7 @@
 /** Finds and describes the fault that interrupted a process. */
 import type { Fault } from '../../../../common/protocol/history.ts';
-import { type Text, text } from '../../../../common/protocol/text.ts';
 import type { FaultInterval } from '../../../../common/run-model/model-types.ts';
+import { type Text, text } from '../../../../common/text/text.ts';
 import { type Claim, claim } from '../../../summarize-run.ts';
 
 /** The faults that a summary can name, most disruptive first. */

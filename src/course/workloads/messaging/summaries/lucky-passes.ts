@@ -1,7 +1,7 @@
 /** Recognizes passing runs that the same code would have failed with different timing. */
 
-import { text } from '../../../../common/protocol/text.ts';
 import { inSameTransaction } from '../../../../common/run-model/row-changes.ts';
+import { text } from '../../../../common/text/text.ts';
 import { type Claim, claim, type Explanation } from '../../../summarize-run.ts';
 import { earlyAcknowledgment, inboxFlaw } from './consumer-flaws.ts';
 import { consumer, isBeforeCommit, type OrderTrace, producer, type TracedRun } from './order-traces.ts';

@@ -1,8 +1,8 @@
 /** Names the mechanism that protected an order. Each rule returns undefined if its mechanism did not act. */
 
-import { type Text, text } from '../../../../common/protocol/text.ts';
 import { inSameTransaction, writtenAt } from '../../../../common/run-model/row-changes.ts';
 import { sqlOf } from '../../../../common/run-model/sql-commands.ts';
+import { type Text, text } from '../../../../common/text/text.ts';
 import type { Evidence, Explanation } from '../../../summarize-run.ts';
 import { rowOf } from '../../services/table-rows.ts';
 import { firstSkippedWrite, firstWriteTo } from '../../summaries/guarding-writes.ts';

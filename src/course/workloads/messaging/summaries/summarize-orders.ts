@@ -1,7 +1,7 @@
 /** Summarizes a run in which each committed order must cause exactly one stock deduction. */
 
 import type { ComparedValue } from '../../../../common/protocol/run-summary.ts';
-import { type Text, text } from '../../../../common/protocol/text.ts';
+import { type Text, text } from '../../../../common/text/text.ts';
 import { formatCount, formatTimes } from '../../../../engine/checkers/core/message-formatting.ts';
 import { type Explanation, firstMatch, type Rule } from '../../../summarize-run.ts';
 import { rowOf } from '../../services/table-rows.ts';

@@ -1,7 +1,7 @@
 /** Describes what put an order at risk. Passing and failing runs share these sentences. */
 
-import { type Text, text } from '../../../../common/protocol/text.ts';
 import { writtenAt } from '../../../../common/run-model/row-changes.ts';
+import { type Text, text } from '../../../../common/text/text.ts';
 import { formatTimes } from '../../../../engine/checkers/core/message-formatting.ts';
 import { type Claim, claim, type Evidence } from '../../../summarize-run.ts';
 import { faultClause, faultOn, faultSentence } from './faults.ts';

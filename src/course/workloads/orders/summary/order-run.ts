@@ -1,9 +1,9 @@
 /** The orders of a bookshop lab, and the faults that affected them. */
 
 import type { Fault } from '../../../../common/protocol/history.ts';
-import { formatMoney } from '../../../../common/protocol/money.ts';
 import { endOf, type Operation, succeeded } from '../../../../common/run-model/operations.ts';
 import { lastIndex, startTime } from '../../../../common/run-model/sorted-lists.ts';
+import { formatMoney } from '../../../../common/text/money.ts';
 import {
   type TransactionOutcome,
   type Transactions,

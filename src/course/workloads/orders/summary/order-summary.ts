@@ -1,7 +1,7 @@
 /** Summarizes the runs of the bookshop labs, and describes the results that they have in common. */
 
-import { formatMoney } from '../../../../common/protocol/money.ts';
-import { type Text, text } from '../../../../common/protocol/text.ts';
+import { formatMoney } from '../../../../common/text/money.ts';
+import { type Text, text } from '../../../../common/text/text.ts';
 import { formatCount } from '../../../../engine/checkers/core/message-formatting.ts';
 import { firstNonAtomic } from '../../../../engine/checkers/transactions/atomicity.ts';
 import {

@@ -1,7 +1,7 @@
 /** Builds the table of values for the summaries of the bookshop labs. */
 
 import type { ComparedValue } from '../../../../common/protocol/run-summary.ts';
-import { type Text, text } from '../../../../common/protocol/text.ts';
+import { type Text, text } from '../../../../common/text/text.ts';
 import { isContradicted } from '../../../../engine/checkers/transactions/atomicity.ts';
 import type { CheckedRun, Explanation } from '../../../summarize-run.ts';
 import { compared, moneyRow, none } from '../../summaries/compared-values.ts';

@@ -2,9 +2,9 @@
 
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
 import type { MissingCall } from '../../../../common/protocol/run-summary.ts';
-import { text } from '../../../../common/protocol/text.ts';
 import { endOf, type Operation, succeeded } from '../../../../common/run-model/operations.ts';
 import { sqlOf } from '../../../../common/run-model/sql-commands.ts';
+import { text } from '../../../../common/text/text.ts';
 import { formatList } from '../../../../engine/checkers/core/message-formatting.ts';
 import { recoveryAfter } from '../summary/order-run.ts';
 import {

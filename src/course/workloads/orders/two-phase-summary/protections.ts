@@ -1,9 +1,9 @@
 /** Explains what kept the two-phase commits of a passing run atomic. */
 
-import { text } from '../../../../common/protocol/text.ts';
 import { endOf, type Operation, succeeded } from '../../../../common/run-model/operations.ts';
 import { analyzeCommand } from '../../../../common/sql/analyze.ts';
 import { mentionsTable } from '../../../../common/sql/predicates.ts';
+import { text } from '../../../../common/text/text.ts';
 import { faultsDuring, isPlaced, recoveryAfter } from '../summary/order-run.ts';
 import {
   type BranchCommand,

@@ -1,9 +1,9 @@
 /** Summarizes a two-phase commit run, on Postgres or with XA, in terms of orders and the requests that they block. */
 
-import { formatMoney } from '../../../../common/protocol/money.ts';
 import type { ComparedValue } from '../../../../common/protocol/run-summary.ts';
-import { type Text, text } from '../../../../common/protocol/text.ts';
 import { type Operation, succeeded } from '../../../../common/run-model/operations.ts';
+import { formatMoney } from '../../../../common/text/money.ts';
+import { type Text, text } from '../../../../common/text/text.ts';
 import { formatCount, formatList } from '../../../../engine/checkers/core/message-formatting.ts';
 import { isPartial } from '../../../../engine/checkers/transactions/atomicity.ts';
 import type { Summarizer } from '../../../summarize-run.ts';

@@ -1,12 +1,12 @@
 /** Reads each order's prepare, decision, commit and rollback commands from a Postgres or XA history. */
 
 import type { ServerState } from '../../../../common/protocol/history.ts';
-import { type Text, text } from '../../../../common/protocol/text.ts';
 import type { RunOperation } from '../../../../common/run-model/model-types.ts';
 import { type Operation, succeeded } from '../../../../common/run-model/operations.ts';
 import { lastStates } from '../../../../common/run-model/row-changes.ts';
 import { analyzeCommand, type Statement } from '../../../../common/sql/analyze.ts';
 import { endsTransaction, transactionIdOf } from '../../../../common/sql/predicates.ts';
+import { type Text, text } from '../../../../common/text/text.ts';
 import { type Wait, waitsOf } from '../../../../engine/checkers/transactions/row-lock-waits.ts';
 import { type CheckedRun, type Evidence, lockWaits, type Rule } from '../../../summarize-run.ts';
 import { orderTransactions } from '../order-checker.ts';

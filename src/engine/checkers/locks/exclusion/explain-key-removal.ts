@@ -1,14 +1,14 @@
 /** Finds the command that deleted a lock's key while the lock was held, and explains the deletion. */
 
 import { hasTrait, isWritingScript } from '../../../../common/commands/traits.ts';
-import { formatDuration } from '../../../../common/protocol/duration.ts';
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
-import { type Text, text } from '../../../../common/protocol/text.ts';
 import type { Interval } from '../../../../common/run-model/fault-intervals.ts';
 import type { Operation, Operations, RunOperation } from '../../../../common/run-model/model-types.ts';
 import { childrenOf, keyOf, parentOf, wasFrozen, wasRefused } from '../../../../common/run-model/operations.ts';
 import { type RunModel, runModelOf } from '../../../../common/run-model/run-model.ts';
 import { mayTakeEffectIn } from '../../../../common/run-model/run-queries.ts';
+import { formatDuration } from '../../../../common/text/duration.ts';
+import { type Text, text } from '../../../../common/text/text.ts';
 import { blame, type Explanation } from '../../core/blame.ts';
 import { commandName } from '../../core/message-formatting.ts';
 import type { Hold } from '../model/hold-intervals.ts';

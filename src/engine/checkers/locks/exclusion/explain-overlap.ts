@@ -2,14 +2,15 @@
  * Explains why two clients held a lock at the same time. The explanation is based only on the history. The evidence
  * consists of the changes to the key between the two acquisitions and the commands that could have made those changes.
  */
-import { formatDuration } from '../../../../common/protocol/duration.ts';
+
 import type { HistoryEvent, ServerState } from '../../../../common/protocol/history.ts';
-import { serverName } from '../../../../common/protocol/server-kinds.ts';
-import { text } from '../../../../common/protocol/text.ts';
 import type { Interval } from '../../../../common/run-model/fault-intervals.ts';
 import { isWrite, keyOf, wasFrozen, wasRefused } from '../../../../common/run-model/operations.ts';
 import { type RunModel, runModelOf } from '../../../../common/run-model/run-model.ts';
 import { mayTakeEffectIn } from '../../../../common/run-model/run-queries.ts';
+import { serverName } from '../../../../common/servers/server-kinds.ts';
+import { formatDuration } from '../../../../common/text/duration.ts';
+import { text } from '../../../../common/text/text.ts';
 import { blame, type Explanation } from '../../core/blame.ts';
 import { explainResponse } from '../../core/explain-response.ts';
 import { commandPhrase } from '../../core/message-formatting.ts';

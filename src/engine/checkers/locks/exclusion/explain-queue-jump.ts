@@ -1,8 +1,6 @@
 /** Uses the znode queue to explain why a client entered the critical section when it was not first in line. */
 
-import { formatDuration } from '../../../../common/protocol/duration.ts';
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
-import { type Text, text } from '../../../../common/protocol/text.ts';
 import {
   childrenOf,
   lastCommandOf,
@@ -11,6 +9,8 @@ import {
   succeeded,
 } from '../../../../common/run-model/operations.ts';
 import { runModelOf } from '../../../../common/run-model/run-model.ts';
+import { formatDuration } from '../../../../common/text/duration.ts';
+import { type Text, text } from '../../../../common/text/text.ts';
 import { blame, type Explanation } from '../../core/blame.ts';
 import type { Overlap } from '../model/hold-intervals.ts';
 import { acquisitionsOf, isOfOldSession, lastResponseOf } from '../model/server-grants.ts';

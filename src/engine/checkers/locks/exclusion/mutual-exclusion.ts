@@ -1,6 +1,6 @@
-import { formatDuration } from '../../../../common/protocol/duration.ts';
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
-import { type Text, text } from '../../../../common/protocol/text.ts';
+import { formatDuration } from '../../../../common/text/duration.ts';
+import { type Text, text } from '../../../../common/text/text.ts';
 import { type CheckResult, inconclusive, passed, violated } from '../../core/check-result.ts';
 import { formatCount, formatTimes } from '../../core/message-formatting.ts';
 import { analyzeHolds, type Exclusion } from '../model/hold-intervals.ts';

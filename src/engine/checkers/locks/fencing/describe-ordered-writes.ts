@@ -1,9 +1,10 @@
 /** Builds the verdict for a run whose writes followed the lock acquisition order. */
-import { formatDuration } from '../../../../common/protocol/duration.ts';
+
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
-import { text } from '../../../../common/protocol/text.ts';
 import { statesOf } from '../../../../common/run-model/operations.ts';
 import { type RunModel, runModelOf } from '../../../../common/run-model/run-model.ts';
+import { formatDuration } from '../../../../common/text/duration.ts';
+import { text } from '../../../../common/text/text.ts';
 import type { CheckResult } from '../../core/check-result.ts';
 import { formatCount } from '../../core/message-formatting.ts';
 import { analyzeBelievedHolds } from '../model/hold-intervals.ts';

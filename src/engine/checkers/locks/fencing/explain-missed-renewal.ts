@@ -1,8 +1,9 @@
 /** Explains why a slow but healthy client lost its lock, based on its lease renewals. */
-import { formatDuration } from '../../../../common/protocol/duration.ts';
+
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
-import { text } from '../../../../common/protocol/text.ts';
 import { runModelOf } from '../../../../common/run-model/run-model.ts';
+import { formatDuration } from '../../../../common/text/duration.ts';
+import { text } from '../../../../common/text/text.ts';
 import { blame, blameLastCommand, type Explanation } from '../../core/blame.ts';
 import type { RequestedWrite } from './store-writes.ts';
 

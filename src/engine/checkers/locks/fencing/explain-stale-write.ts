@@ -1,10 +1,11 @@
 /** Explains why the store accepted a previous holder's write after a newer holder's write. */
-import { formatDuration } from '../../../../common/protocol/duration.ts';
+
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
-import { type Text, text } from '../../../../common/protocol/text.ts';
 import { type Operations, wasFrozen } from '../../../../common/run-model/operations.ts';
 import { type RunModel, runModelOf } from '../../../../common/run-model/run-model.ts';
 import { analyze } from '../../../../common/sql/analyze.ts';
+import { formatDuration } from '../../../../common/text/duration.ts';
+import { type Text, text } from '../../../../common/text/text.ts';
 import { blame, type Explanation } from '../../core/blame.ts';
 import type { AcceptedWrite, StaleWrite } from './store-writes.ts';
 

@@ -1,10 +1,10 @@
-import { formatDuration } from '../../../../common/protocol/duration.ts';
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
-import { text } from '../../../../common/protocol/text.ts';
 import { faultsByProcess, operationsByProcess } from '../../../../common/run-model/history-indexes.ts';
 import type { Operation } from '../../../../common/run-model/model-types.ts';
 import { succeeded } from '../../../../common/run-model/operations.ts';
 import { type RunModel, runModelOf } from '../../../../common/run-model/run-model.ts';
+import { formatDuration } from '../../../../common/text/duration.ts';
+import { text } from '../../../../common/text/text.ts';
 import { intervalOf } from '../../core/blame.ts';
 import { type CheckResult, violated } from '../../core/check-result.ts';
 import { explainResponse } from '../../core/explain-response.ts';

@@ -3,12 +3,12 @@
  * earlier.
  */
 
-import { formatDuration } from '../../../../common/protocol/duration.ts';
 import type { HistoryEvent, ServerState } from '../../../../common/protocol/history.ts';
-import { serverName } from '../../../../common/protocol/server-kinds.ts';
-import { type Text, text } from '../../../../common/protocol/text.ts';
 import { successfulAcquires } from '../../../../common/run-model/operations.ts';
 import { type RunModel, runModelOf } from '../../../../common/run-model/run-model.ts';
+import { serverName } from '../../../../common/servers/server-kinds.ts';
+import { formatDuration } from '../../../../common/text/duration.ts';
+import { type Text, text } from '../../../../common/text/text.ts';
 import { type CheckResult, inconclusive, passed, violated } from '../../core/check-result.ts';
 import { analyzeHolds, type Hold } from '../model/hold-intervals.ts';
 

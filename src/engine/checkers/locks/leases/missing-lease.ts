@@ -1,9 +1,9 @@
 /** Detects a lock that never expires, which blocks every other client if its holder freezes or crashes. */
 
-import { formatDuration } from '../../../../common/protocol/duration.ts';
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
-import { text } from '../../../../common/protocol/text.ts';
 import { runModelOf } from '../../../../common/run-model/run-model.ts';
+import { formatDuration } from '../../../../common/text/duration.ts';
+import { text } from '../../../../common/text/text.ts';
 import { blameLastCommand } from '../../core/blame.ts';
 import { type CheckResult, violated } from '../../core/check-result.ts';
 import type { Acquisition } from '../model/server-grants.ts';

@@ -1,13 +1,13 @@
 /** Checks the lease validity that a client reports, because callers rely on it to decide how long they can work. */
 
-import { formatDuration } from '../../../../common/protocol/duration.ts';
 import type { HistoryEvent, ServerState } from '../../../../common/protocol/history.ts';
-import { type Text, text } from '../../../../common/protocol/text.ts';
 import { operationsByProcess } from '../../../../common/run-model/history-indexes.ts';
 import { type GroupedIndex, type IntervalIndex, indexByTime } from '../../../../common/run-model/interval-index.ts';
 import { isUnanswered, lastCommandOf, type Operation } from '../../../../common/run-model/operations.ts';
 import { runModelOf } from '../../../../common/run-model/run-model.ts';
 import { faultsAffecting } from '../../../../common/run-model/run-queries.ts';
+import { formatDuration } from '../../../../common/text/duration.ts';
+import { type Text, text } from '../../../../common/text/text.ts';
 import { blameOperation } from '../../core/blame.ts';
 import { type CheckResult, violated } from '../../core/check-result.ts';
 import { type Acquisition, acquisitionsOf } from '../model/server-grants.ts';

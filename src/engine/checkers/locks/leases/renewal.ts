@@ -1,10 +1,10 @@
-import { formatDuration } from '../../../../common/protocol/duration.ts';
 import type { Completion, HistoryEvent } from '../../../../common/protocol/history.ts';
-import { text } from '../../../../common/protocol/text.ts';
 import { faultsByProcess, operationsByProcess } from '../../../../common/run-model/history-indexes.ts';
 import { indexByTime } from '../../../../common/run-model/interval-index.ts';
 import type { Operation } from '../../../../common/run-model/operations.ts';
 import { type RunModel, runModelOf } from '../../../../common/run-model/run-model.ts';
+import { formatDuration } from '../../../../common/text/duration.ts';
+import { text } from '../../../../common/text/text.ts';
 import { blameLastCommand } from '../../core/blame.ts';
 import { type CheckResult, violated } from '../../core/check-result.ts';
 import { explainMissedRenewal } from '../fencing/explain-missed-renewal.ts';

@@ -3,7 +3,7 @@
  * lock. This module therefore reads ownership, lease durations and releases from the observed server state.
  */
 
-import { sourceOf } from '../../../../common/protocol/faults.ts';
+import { sourceOf } from '../../../../common/faults/faults.ts';
 import type { Completion, HistoryEvent, ServerState } from '../../../../common/protocol/history.ts';
 import { operationsByProcess } from '../../../../common/run-model/history-indexes.ts';
 import { type IntervalIndex, indexByGroup } from '../../../../common/run-model/interval-index.ts';

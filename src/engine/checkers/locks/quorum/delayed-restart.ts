@@ -1,7 +1,7 @@
-import { formatDuration } from '../../../../common/protocol/duration.ts';
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
-import { text } from '../../../../common/protocol/text.ts';
 import { runModelOf } from '../../../../common/run-model/run-model.ts';
+import { formatDuration } from '../../../../common/text/duration.ts';
+import { text } from '../../../../common/text/text.ts';
 import type { CheckResult } from '../../core/check-result.ts';
 import { checkExclusion } from '../exclusion/mutual-exclusion.ts';
 

@@ -3,14 +3,14 @@
  * server's copy of the key is called a vote.
  */
 
-import { formatDuration } from '../../../../common/protocol/duration.ts';
 import type { HistoryEvent, ServerState } from '../../../../common/protocol/history.ts';
-import { text } from '../../../../common/protocol/text.ts';
 import type { Interval } from '../../../../common/run-model/fault-intervals.ts';
 import { activeFaults, operationsByProcess, statesByService } from '../../../../common/run-model/history-indexes.ts';
 import type { IntervalIndex } from '../../../../common/run-model/interval-index.ts';
 import type { Operation } from '../../../../common/run-model/operations.ts';
 import { type RunModel, runModelOf } from '../../../../common/run-model/run-model.ts';
+import { formatDuration } from '../../../../common/text/duration.ts';
+import { text } from '../../../../common/text/text.ts';
 import { blameOperation } from '../../core/blame.ts';
 import { type CheckResult, violated } from '../../core/check-result.ts';
 import { formatList } from '../../core/message-formatting.ts';

@@ -3,13 +3,13 @@
  * servers.
  */
 
-import { formatDuration } from '../../../../common/protocol/duration.ts';
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
-import { text } from '../../../../common/protocol/text.ts';
 import { type GroupedIndex, indexByGroup } from '../../../../common/run-model/interval-index.ts';
 import { endOf, succeeded } from '../../../../common/run-model/operations.ts';
 import { type RunModel, runModelOf } from '../../../../common/run-model/run-model.ts';
 import { pausedProcess } from '../../../../common/run-model/run-queries.ts';
+import { formatDuration } from '../../../../common/text/duration.ts';
+import { text } from '../../../../common/text/text.ts';
 import { blameOperation } from '../../core/blame.ts';
 import { type CheckResult, type LockChecker, violated } from '../../core/check-result.ts';
 import { checkExclusion } from '../exclusion/mutual-exclusion.ts';

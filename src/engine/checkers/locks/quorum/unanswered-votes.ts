@@ -1,11 +1,11 @@
-import { formatDuration } from '../../../../common/protocol/duration.ts';
 import type { HistoryEvent, ServerState } from '../../../../common/protocol/history.ts';
-import { text } from '../../../../common/protocol/text.ts';
 import { faultIntervalsOf } from '../../../../common/run-model/fault-intervals.ts';
 import { activeFaults, operationsByProcess, statesByService } from '../../../../common/run-model/history-indexes.ts';
 import { memoized } from '../../../../common/run-model/interval-index.ts';
 import { endOf, observerLag, succeeded } from '../../../../common/run-model/operations.ts';
 import { runModelOf } from '../../../../common/run-model/run-model.ts';
+import { formatDuration } from '../../../../common/text/duration.ts';
+import { text } from '../../../../common/text/text.ts';
 import { blameOperation } from '../../core/blame.ts';
 import { type CheckResult, violated } from '../../core/check-result.ts';
 

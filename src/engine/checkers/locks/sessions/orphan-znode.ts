@@ -1,6 +1,4 @@
-import { formatDuration } from '../../../../common/protocol/duration.ts';
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
-import { type Text, text } from '../../../../common/protocol/text.ts';
 import type { RunOperation } from '../../../../common/run-model/model-types.ts';
 import {
   endOf,
@@ -10,6 +8,8 @@ import {
   succeeded,
 } from '../../../../common/run-model/operations.ts';
 import { type RunModel, runModelOf } from '../../../../common/run-model/run-model.ts';
+import { formatDuration } from '../../../../common/text/duration.ts';
+import { type Text, text } from '../../../../common/text/text.ts';
 import { blameOperation } from '../../core/blame.ts';
 import { type CheckResult, inconclusive, passed, violated } from '../../core/check-result.ts';
 import { type QueueNode, queueNodesByOwner, shortNodeName } from '../model/znode-queue.ts';

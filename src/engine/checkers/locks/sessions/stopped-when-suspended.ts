@@ -1,11 +1,11 @@
-import { formatDuration } from '../../../../common/protocol/duration.ts';
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
-import { text } from '../../../../common/protocol/text.ts';
 import { type IntervalIndex, indexByGroup } from '../../../../common/run-model/interval-index.ts';
 import type { FaultInterval } from '../../../../common/run-model/model-types.ts';
 import { runModelOf } from '../../../../common/run-model/run-model.ts';
 import { pausedProcess } from '../../../../common/run-model/run-queries.ts';
 import { startTime } from '../../../../common/run-model/sorted-lists.ts';
+import { formatDuration } from '../../../../common/text/duration.ts';
+import { text } from '../../../../common/text/text.ts';
 import { blame } from '../../core/blame.ts';
 import { type CheckResult, violated } from '../../core/check-result.ts';
 import { workedUntil } from '../stopped-after-loss.ts';

@@ -1,10 +1,10 @@
-import { isPreparation } from '../../../../common/protocol/command-classification.ts';
-import { formatDuration } from '../../../../common/protocol/duration.ts';
 import type { HistoryEvent, Invoke } from '../../../../common/protocol/history.ts';
-import { text } from '../../../../common/protocol/text.ts';
+import { isPreparation } from '../../../../common/run-model/command-classification.ts';
 import { IntervalIndex } from '../../../../common/run-model/interval-index.ts';
 import { type Completed, successfulAcquires } from '../../../../common/run-model/operations.ts';
 import { type RunModel, runModelOf } from '../../../../common/run-model/run-model.ts';
+import { formatDuration } from '../../../../common/text/duration.ts';
+import { text } from '../../../../common/text/text.ts';
 import { blame } from '../../core/blame.ts';
 import { type CheckResult, inconclusive, passed, violated } from '../../core/check-result.ts';
 import { formatList } from '../../core/message-formatting.ts';

@@ -1,8 +1,8 @@
-import { formatDuration } from '../../../../common/protocol/duration.ts';
 import type { HistoryEvent, Invoke } from '../../../../common/protocol/history.ts';
-import { serverName } from '../../../../common/protocol/server-kinds.ts';
-import { type Text, text } from '../../../../common/protocol/text.ts';
 import { type RunModel, runModelOf } from '../../../../common/run-model/run-model.ts';
+import { serverName } from '../../../../common/servers/server-kinds.ts';
+import { formatDuration } from '../../../../common/text/duration.ts';
+import { type Text, text } from '../../../../common/text/text.ts';
 import { sourceLinesOf } from '../../core/blame.ts';
 import { type CheckResult, violated } from '../../core/check-result.ts';
 

@@ -1,10 +1,10 @@
 /** Checks that waiters do not poll, and measures commands per acquisition, handover time and fairness. */
 
-import { formatDuration } from '../../../../common/protocol/duration.ts';
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
-import { text } from '../../../../common/protocol/text.ts';
 import { endOf, isWrite, type Operation, succeeded, wasRefused } from '../../../../common/run-model/operations.ts';
 import { runModelOf } from '../../../../common/run-model/run-model.ts';
+import { formatDuration } from '../../../../common/text/duration.ts';
+import { text } from '../../../../common/text/text.ts';
 import { sourceLinesOf } from '../../core/blame.ts';
 import { type CheckResult, inconclusive, violated } from '../../core/check-result.ts';
 import { handoversOf } from '../model/handovers.ts';

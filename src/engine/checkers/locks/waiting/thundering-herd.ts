@@ -1,6 +1,6 @@
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
-import { text } from '../../../../common/protocol/text.ts';
 import { operationsOf } from '../../../../common/run-model/operations.ts';
+import { text } from '../../../../common/text/text.ts';
 import { blame } from '../../core/blame.ts';
 import { type CheckResult, inconclusive, passed, violated } from '../../core/check-result.ts';
 import { formatCount } from '../../core/message-formatting.ts';

@@ -6,9 +6,7 @@
  * obtains the key again.
  */
 
-import { formatDuration } from '../../../../common/protocol/duration.ts';
 import type { Completion, HistoryEvent, Invoke, ServerState } from '../../../../common/protocol/history.ts';
-import { type Text, text } from '../../../../common/protocol/text.ts';
 import { indexByGroup } from '../../../../common/run-model/interval-index.ts';
 import { argumentsOf } from '../../../../common/run-model/json-rows.ts';
 import type { Operation, Operations, RunOperation } from '../../../../common/run-model/model-types.ts';
@@ -22,6 +20,8 @@ import {
 } from '../../../../common/run-model/operations.ts';
 import { type RunModel, runModelOf } from '../../../../common/run-model/run-model.ts';
 import { indexByProcess } from '../../../../common/run-model/run-queries.ts';
+import { formatDuration } from '../../../../common/text/duration.ts';
+import { type Text, text } from '../../../../common/text/text.ts';
 import { blame } from '../../core/blame.ts';
 import { type CheckResult, inconclusive, passed, violated } from '../../core/check-result.ts';
 import { commandName } from '../../core/message-formatting.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { text } from '../../../../../src/common/protocol/text.ts';
 import { changesOf, lastStates } from '../../../../../src/common/run-model/row-changes.ts';
+import { text } from '../../../../../src/common/text/text.ts';
 import { findUnfinished } from '../../../../../src/engine/checkers/transactions/unfinished-work.ts';
 import { assertDetected, loadMutant } from '../support/load-mutant.ts';
 import { ServicesScript } from '../support/service-history-builder.ts';

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { text } from '../../../../../src/common/protocol/text.ts';
+import { text } from '../../../../../src/common/text/text.ts';
 import { allOf } from '../../../../../src/engine/checkers/core/combine-checks.ts';
 import { checkExactlyOnce } from '../../../../../src/engine/checkers/messaging/exactly-once.ts';
 import type { EffectReader } from '../../../../../src/engine/checkers/messaging/message-effects.ts';

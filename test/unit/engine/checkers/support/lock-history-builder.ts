@@ -1,6 +1,6 @@
 /** Builds lock histories for tests. Times are in milliseconds, and the remaining event fields get defaults. */
 
-import type { FaultKind } from '../../../../../src/common/protocol/faults.ts';
+import type { FaultKind } from '../../../../../src/common/faults/faults.ts';
 import type { Completion, HistoryEvent, ServerState, Unrecorded } from '../../../../../src/common/protocol/history.ts';
 
 export const key = 'lock:order-42';

@@ -1,6 +1,6 @@
 /** Builds service histories for tests. Times are in milliseconds, and the remaining event fields get defaults. */
 
-import type { FaultKind } from '../../../../../src/common/protocol/faults.ts';
+import type { FaultKind } from '../../../../../src/common/faults/faults.ts';
 import type { Completion, HistoryEvent, Unrecorded } from '../../../../../src/common/protocol/history.ts';
 
 interface Row {

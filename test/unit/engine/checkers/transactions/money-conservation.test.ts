@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { formatMoney } from '../../../../../src/common/protocol/money.ts';
+import { formatMoney } from '../../../../../src/common/text/money.ts';
 import type { Money } from '../../../../../src/engine/checkers/transactions/money-conservation.ts';
 import { checkMoneyConserved } from '../../../../../src/engine/checkers/transactions/money-conservation.ts';
 import { verdictName } from '../support/golden-messages.ts';

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { formatMoney } from '../../../../../src/common/protocol/money.ts';
+import { formatMoney } from '../../../../../src/common/text/money.ts';
 import type { IsolationOptions } from '../../../../../src/engine/checkers/transactions/saga-isolation.ts';
 import { checkIsolation } from '../../../../../src/engine/checkers/transactions/saga-isolation.ts';
 import { verdictName } from '../support/golden-messages.ts';

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { text } from '../../../../../src/common/protocol/text.ts';
+import { text } from '../../../../../src/common/text/text.ts';
 import { waitsOf } from '../../../../../src/engine/checkers/transactions/row-lock-waits.ts';
 import type { OpenItemReader } from '../../../../../src/engine/checkers/transactions/unfinished-work.ts';
 import { checkUnfinished } from '../../../../../src/engine/checkers/transactions/unfinished-work.ts';

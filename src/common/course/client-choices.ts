@@ -1,0 +1,52 @@
+/**
+ * Lists the client implementations available in a lab: built-in clients, the learner's exercise and third-party
+ * libraries.
+ */
+import type { LabInfo } from '../protocol/catalogue.ts';
+import { mine, solutionClient } from '../protocol/client-ids.ts';
+import type { ExerciseLanguage } from '../protocol/exercise-languages.ts';
+import type { HistoryEvent } from '../protocol/history.ts';
+import type { Text } from '../text/text.ts';
+import { text } from '../text/text.ts';
+import { librariesIn, sourceOf } from './library-list.ts';
+
+export interface CodeChoice {
+  readonly id: string;
+  readonly title: Text;
+  readonly whose: 'lab' | 'learner' | 'library';
+  /** The source file to display, relative to the labs folder. Absent for the learner's code. */
+  readonly file?: string;
+}
+
+/** Returns a lab's choices in display order. */
+export function codeChoices(lab: Pick<LabInfo, 'id' | 'clients'>): readonly CodeChoice[] {
+  return [
+    ...lab.clients.map((client): CodeChoice => ({ ...client, whose: 'lab' })),
+    { id: mine, title: text('mine', '我的'), whose: 'learner' },
+    ...librariesIn(lab.id).map((library): CodeChoice => {
+      const [name = ''] = library.title.split(' ');
+      return { id: library.id, title: text(name, name), whose: 'library', file: sourceOf(library) };
+    }),
+  ];
+}
+
+/** Returns the choices for a picker. A client that is another name for the solution is listed only while it is selected. */
+export function offeredChoices(lab: Pick<LabInfo, 'id' | 'clients'>, selected?: string): readonly CodeChoice[] {
+  const solution = lab.clients.find(({ id }) => id === solutionClient);
+  return codeChoices(lab).filter(
+    ({ id, file }) => !solution || file !== solution.file || id === solution.id || id === selected,
+  );
+}
+
+/** Returns the file to display for a client. Only the solution exists in several languages. */
+export function clientFile(lab: LabInfo, client: string, language: ExerciseLanguage): string | undefined {
+  const variant =
+    client === solutionClient ? lab.exercise.languages?.find((one) => one.language === language) : undefined;
+  return variant?.solution ?? codeChoices(lab).find(({ id }) => id === client)?.file;
+}
+
+/** Returns the language of the solution that a run cites. */
+export function languageOfRun({ exercise }: LabInfo, events: readonly HistoryEvent[]): ExerciseLanguage {
+  const cited = new Set(events.flatMap((event) => ('line' in event && event.line ? event.line.file : [])));
+  return exercise.languages?.find(({ solution = '' }) => cited.has(solution))?.language ?? 'typescript';
+}

@@ -136,10 +136,15 @@ export function valueAt(json: unknown, path: string): unknown {
 
 const quoted = /"([^"]*)"|'([^']*)'/g;
 
-/** Splits a command at unquoted spaces. A backslash is an ordinary character, because Windows paths contain them. */
+/**
+ * Splits a command at unquoted spaces, except inside `${calls.…}`. A backslash is an ordinary character, because Windows
+ * paths contain them.
+ */
 export function splitCommand(command: string | readonly string[]): string[] {
   if (typeof command !== 'string') return [...command];
-  return (command.match(/(?:"[^"]*"|'[^']*'|[^\s"'])+/g) ?? []).map((word) => word.replace(quoted, '$1$2'));
+  return (command.match(/(?:"[^"]*"|'[^']*'|\$\{calls\.[^{}"']*\}|[^\s"'])+/g) ?? []).map((word) =>
+    word.replace(quoted, '$1$2'),
+  );
 }
 
 /** Returns the first part of a command that only a shell could interpret, or an unmatched quote. */

@@ -109,6 +109,11 @@ describe('a service file', () => {
       assert.deepEqual([splitCommand(command), shellSyntaxIn(command)], [['run', ...words], undefined]);
     }));
 
+  it('keeps a count of calls in one argument', () => {
+    const count = `\${calls.POST /charges}`;
+    assert.deepEqual(splitCommand(`check --paid=${count} now`), ['check', `--paid=${count}`, 'now']);
+  });
+
   it('parses durations and conditions', () =>
     check(fc.nat(9), fc.integer({ min: 100, max: 599 }), (n, status) => {
       assert.equal(parseDuration(`${n}.5h`), parseDuration(`${n * 3600_000 + 1800_000}`.replace(/000$/, 's')));

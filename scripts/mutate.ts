@@ -9,7 +9,7 @@ import { labsFolder } from '../src/common/platform/package-paths.ts';
 import type { Lab } from '../src/course/lab.ts';
 import { sourceOf } from '../src/course/verification/sample-answers.ts';
 import { labs } from '../src/labs/index.ts';
-import { seededSample } from '../test/support/search-cases.ts';
+import { seededSample } from '../test/support/search/search-cases.ts';
 import { batchOptions, gradeBatch, type Submission } from './grading/grade-batch.ts';
 import { categoryOf } from './grading/results.ts';
 import { type Mutant, mutantsOf } from './mutation/mutants.ts';

@@ -11,9 +11,17 @@ import { isFailure } from '../src/common/verdicts/scene-evidence.ts';
 import type { Lab } from '../src/course/lab.ts';
 import { withAnswerFile } from '../src/course/verification/sample-answers.ts';
 import { labs as all } from '../src/labs/index.ts';
-import { retryInfrastructureFailures } from '../test/support/infrastructure-retry.ts';
-import { type Code, codesOf, isAsClaimed, keep, keepOnly, type Run, runsOf } from '../test/support/recordings.ts';
-import { historyFolder, withLabs } from '../test/support/with-labs.ts';
+import {
+  type Code,
+  codesOf,
+  isAsClaimed,
+  keep,
+  keepOnly,
+  type Run,
+  runsOf,
+} from '../test/support/histories/recordings.ts';
+import { retryInfrastructureFailures } from '../test/support/labs/infrastructure-retry.ts';
+import { historyFolder, withLabs } from '../test/support/labs/with-labs.ts';
 import { exitWithUsage } from './usage.ts';
 
 const named = process.argv.slice(2);

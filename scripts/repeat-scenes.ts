@@ -6,7 +6,7 @@
 import type { SessionContext } from '../src/cli/with-lab-session.ts';
 import type { Lab } from '../src/course/lab.ts';
 import { labs } from '../src/labs/index.ts';
-import { withLab } from '../test/support/with-labs.ts';
+import { withLab } from '../test/support/labs/with-labs.ts';
 import { exitWithUsage } from './usage.ts';
 
 const [id, count, ...named] = process.argv.slice(2);

@@ -6,8 +6,8 @@
 
 import { openOutput, progress } from '../src/cli/output/output.ts';
 import { labs } from '../src/labs/index.ts';
-import { runSchedules } from '../test/support/search-runs.ts';
-import { withLab } from '../test/support/with-labs.ts';
+import { withLab } from '../test/support/labs/with-labs.ts';
+import { runSchedules } from '../test/support/search/search-runs.ts';
 import { exitWithUsage } from './usage.ts';
 
 const [id, ...numbers] = process.argv.slice(2);

@@ -5,8 +5,8 @@
  * Run `npm run package` first.
  * Usage: npm run bench:activation [-- <times>]
  */
-import { CodeServer } from '../../test/support/code-server.ts';
-import { launchChromium, Window } from '../../test/support/vscode.ts';
+import { CodeServer } from '../../test/support/editor/code-server.ts';
+import { launchChromium, Window } from '../../test/support/editor/vscode.ts';
 import { median } from './statistics.ts';
 
 /** A page script that measures the time from the next click until the sidebar lists a lab other than the first. */

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { HistoryEvent } from '../../src/common/protocol/history.ts';
 import type { Lab } from '../../src/course/lab.ts';
-import { type CheckerCase, checkerCases, repeated } from '../../test/support/repeated-history.ts';
+import { type CheckerCase, checkerCases, repeated } from '../../test/support/histories/repeated-history.ts';
 import { root } from '../setup/project-paths.ts';
 
 /** Number of events in the smaller history. With fewer events, process startup would dominate the measurement. */

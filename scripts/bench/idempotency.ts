@@ -30,7 +30,7 @@ import {
 } from '../../src/patterns/idempotency-key.ts';
 import { RedisIdempotencyKeys } from '../../src/patterns/idempotency-key-redis.ts';
 import { ProcessRuntime } from '../../src/servers/runtimes/processes/process-runtime.ts';
-import { TestDatabase } from '../../test/support/databases.ts';
+import { TestDatabase } from '../../test/support/patterns/databases.ts';
 import { countArgument } from '../usage.ts';
 import { batchSize, compareThroughput, printThroughput } from './compare-throughput.ts';
 import { digits, printTable } from './statistics.ts';

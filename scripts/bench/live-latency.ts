@@ -22,7 +22,7 @@ import type { HistoryEvent } from '../../src/common/protocol/history.ts';
 import type { ViewMessage } from '../../src/common/protocol/panel-state.ts';
 import { WindowSession } from '../../src/extension/labs/window-session.ts';
 import { LabProcess } from '../../src/extension/processes/lab-process.ts';
-import { PanelBrowser } from '../../test/support/panel-browser.ts';
+import { PanelBrowser } from '../../test/support/panel/panel-browser.ts';
 import { latencySummary, type Painted, paintLatencies } from './paint-latency.ts';
 
 const [labId = 'busy', scene = 'busy', client = 'naive'] = process.argv.slice(2);

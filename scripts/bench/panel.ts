@@ -7,8 +7,8 @@
  */
 import { availableParallelism, loadavg } from 'node:os';
 import type { HistoryEvent, RunHeader } from '../../src/common/protocol/history.ts';
-import { PanelBrowser } from '../../test/support/panel-browser.ts';
-import { viewOf } from '../../test/support/panel-views.ts';
+import { PanelBrowser } from '../../test/support/panel/panel-browser.ts';
+import { viewOf } from '../../test/support/panel/panel-views.ts';
 import { latencySummary, type Painted, paintLatencies } from './paint-latency.ts';
 
 const seconds = Number(process.argv[2] ?? 20);

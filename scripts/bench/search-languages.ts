@@ -7,8 +7,8 @@ import { labsFolder } from '../../src/common/platform/package-paths.ts';
 import { exerciseLanguageIds, exerciseLanguages } from '../../src/common/protocol/exercise-languages.ts';
 import { isComplete, searchSeconds } from '../../src/common/protocol/search-result.ts';
 import { redisLock } from '../../src/labs/redis-lock/lab.ts';
-import { runSearch } from '../../test/support/search-runs.ts';
-import { withLab } from '../../test/support/with-labs.ts';
+import { withLab } from '../../test/support/labs/with-labs.ts';
+import { runSearch } from '../../test/support/search/search-runs.ts';
 import { digits, printTable } from './statistics.ts';
 
 const limits = { seconds: searchSeconds.max, seed: 1, extent: 'brief' } as const;

@@ -9,7 +9,7 @@ import { labsFolder } from '../../src/common/platform/package-paths.ts';
 import { mine } from '../../src/common/protocol/client-ids.ts';
 import { countOutcomes } from '../../src/common/protocol/injection-results.ts';
 import { redisLock } from '../../src/labs/redis-lock/lab.ts';
-import { withLab } from '../../test/support/with-labs.ts';
+import { withLab } from '../../test/support/labs/with-labs.ts';
 
 const release = /async release\(key.*\{\n/;
 

@@ -9,7 +9,7 @@ import { allKinds, commonKinds, type ServerKind } from '../../src/common/servers
 import { labs } from '../../src/labs/index.ts';
 import { chooseRuntime } from '../../src/servers/runtimes/choose-runtime.ts';
 import { releaseAll } from '../../src/servers/runtimes/cleanup/sweep.ts';
-import { standInImages } from '../../test/support/images.ts';
+import { standInImages } from '../../test/support/servers/images.ts';
 import { digits, median, printTable } from './statistics.ts';
 
 const rounds = 3;

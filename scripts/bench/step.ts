@@ -16,10 +16,10 @@ import { describeLab } from '../../src/course/catalogue.ts';
 import { findById } from '../../src/course/lookup.ts';
 import { LabProcess } from '../../src/extension/processes/lab-process.ts';
 import { labs } from '../../src/labs/index.ts';
-import { CodeServer } from '../../test/support/code-server.ts';
-import { PanelPage } from '../../test/support/panel-page.ts';
-import { plain } from '../../test/support/plain-ui.ts';
-import { launchChromium, Window } from '../../test/support/vscode.ts';
+import { CodeServer } from '../../test/support/editor/code-server.ts';
+import { PanelPage } from '../../test/support/editor/panel-page.ts';
+import { plain } from '../../test/support/editor/plain-ui.ts';
+import { launchChromium, Window } from '../../test/support/editor/vscode.ts';
 import { root } from '../setup/project-paths.ts';
 import { digits, median, printTable, quantile, timed } from './statistics.ts';
 

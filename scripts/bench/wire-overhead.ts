@@ -5,7 +5,7 @@ import type { ClientLink } from '../../src/common/protocol/client-messages.ts';
 import { Link } from '../../src/servers/network/link.ts';
 import { ZooKeeperSession } from '../../src/servers/zookeeper/connection.ts';
 import { processesRuntime, startOptions, uniqueId } from '../../test/contract/support/runtimes.ts';
-import { relayed } from '../../test/support/wire-relay.ts';
+import { relayed } from '../../test/support/servers/wire-relay.ts';
 import { quantile, timed } from './statistics.ts';
 
 const rounds = 10_000;

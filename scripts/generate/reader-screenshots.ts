@@ -9,9 +9,9 @@ import { join, resolve } from 'node:path';
 import { describeLab } from '../../src/course/catalogue.ts';
 import type { Lab } from '../../src/course/lab.ts';
 import { labs } from '../../src/labs/index.ts';
-import { CodeServer } from '../../test/support/code-server.ts';
-import { PanelPage } from '../../test/support/panel-page.ts';
-import { launchChromium, Window } from '../../test/support/vscode.ts';
+import { CodeServer } from '../../test/support/editor/code-server.ts';
+import { PanelPage } from '../../test/support/editor/panel-page.ts';
+import { launchChromium, Window } from '../../test/support/editor/vscode.ts';
 
 const [folder = 'out/reader', seed = '0', ...only] = process.argv.slice(2);
 /** The time limit for starting a lab's servers or running a scene, in milliseconds. */

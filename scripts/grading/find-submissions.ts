@@ -4,7 +4,7 @@ import { basename, resolve, sep } from 'node:path';
 import type { Lab } from '../../src/course/lab.ts';
 import { answersOf } from '../../src/course/verification/sample-answers.ts';
 import { sceneOnlyMistakes } from '../../test/fixtures/scene-only-mistakes.ts';
-import { caseOfFile, searchCasesOf } from '../../test/support/search-cases.ts';
+import { caseOfFile, searchCasesOf } from '../../test/support/search/search-cases.ts';
 import type { Submission } from './grade-batch.ts';
 
 /**

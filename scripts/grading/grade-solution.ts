@@ -9,9 +9,9 @@ import { isFailure, isInconclusiveFromLoad, isUntested } from '../../src/common/
 import { hardestFirst, type Lab } from '../../src/course/lab.ts';
 import type { SavedRun } from '../../src/course/session/run-presenter.ts';
 import { failedToStart } from '../../src/engine/diagnosis/diagnose.ts';
-import { isInfrastructureFailure } from '../../test/support/infrastructure-retry.ts';
-import type { SearchCase } from '../../test/support/search-cases.ts';
-import { type OpenLab, runSearch, withCode } from '../../test/support/search-runs.ts';
+import { isInfrastructureFailure } from '../../test/support/labs/infrastructure-retry.ts';
+import type { SearchCase } from '../../test/support/search/search-cases.ts';
+import { type OpenLab, runSearch, withCode } from '../../test/support/search/search-runs.ts';
 
 export interface GradeOptions {
   readonly searchOnly: boolean;

@@ -1,7 +1,7 @@
 /** Stores grades in a JSON Lines file and summarizes them. */
 import { appendFileSync, existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
-import type { SearchCase } from '../../test/support/search-cases.ts';
+import type { SearchCase } from '../../test/support/search/search-cases.ts';
 import type { Grade, GradeOptions } from './grade-solution.ts';
 
 export interface Result extends SearchCase, Grade {

@@ -13,7 +13,7 @@ import { describeLab } from '../../src/course/catalogue.ts';
 import type { SavedRun } from '../../src/course/session/run-presenter.ts';
 import { versionOf } from '../../src/engine/toolchains/library-files.ts';
 import { labs } from '../../src/labs/index.ts';
-import { type LibraryRuns, runLibrary, unexpectedResults } from '../../test/support/library-runs.ts';
+import { type LibraryRuns, runLibrary, unexpectedResults } from '../../test/support/labs/library-runs.ts';
 import { root } from '../setup/project-paths.ts';
 import { exitWithUsage } from '../usage.ts';
 import { extraScenesOf } from './long-lease-scene.ts';

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { cacheFolder } from '../../src/common/platform/files/cache-folder.ts';
 import { type ServerKind, serverKindInfo } from '../../src/common/servers/server-kinds.ts';
 import { consulExecutable } from '../../src/servers/consul/executable.ts';
-import { standInImages } from '../../test/support/images.ts';
+import { standInImages } from '../../test/support/servers/images.ts';
 import { asRoot, mayInstall } from './apt.ts';
 import { fingerprint } from './fingerprint.ts';
 import { mySqlFolder } from './mysql.ts';

@@ -59,7 +59,7 @@ const minute = 60_000;
 export const defaultLimit: number = (isFullSuite ? 240 : 60) * minute;
 
 /** The exhaustive cases include timing failures, which a search cannot confirm while other suites load the machine. */
-const needIdleMachine: readonly string[] = isFullSuite ? ['test/labs/search-mechanisms.test.ts'] : [];
+const needIdleMachine: readonly string[] = isFullSuite ? ['test/labs/search/search-mechanisms.test.ts'] : [];
 
 /** The editor tests that follow the main path of a feature. */
 const mainPaths: readonly string[] = [
@@ -144,20 +144,21 @@ export const suites: readonly Suite[] = [
   {
     name: 'labs',
     files: [
-      'test/labs/{hostile,languages,services}.test.ts',
-      'test/labs/{break,locks,programs,search,search-mechanisms,transactions,verify,workspace-lab}.test.ts',
+      'test/labs/{engine/hostile,languages/languages,course/services}.test.ts',
+      'test/labs/{cli/{break,verify},course/{locks,transactions},languages/programs}.test.ts',
+      'test/labs/{search/{search,search-mechanisms},workspace/workspace-lab}.test.ts',
       'test/labs/**/*.test.ts',
     ],
     needs: ['servers', 'addon', 'package'],
     processes: 'per-file',
     except: needIdleMachine,
-    exhaustive: 'test/labs/{starters,solution-client,concurrent-requests,late-fencing-token,app-call-findings}.test.ts',
-    perTest: '**/{javascript-driver,locks,services,transactions}.test.ts',
+    exhaustive: 'test/labs/*/{starters,solution-client,concurrent-requests,late-fencing-token,call-findings}.test.ts',
+    perTest: '**/course/{javascript-driver,locks,services,transactions}.test.ts',
     // services.test.ts is CPU-intensive. It runs up to eight servers (including five JVMs) and proxies all of their
     // traffic in the test process.
-    wide: '**/services.test.ts',
+    wide: '**/course/services.test.ts',
     byDefault: {
-      files: ['test/labs/{locks,transactions}.test.ts'],
+      files: ['test/labs/course/{locks,transactions}.test.ts'],
       labs: ['redis-lock', 'zk-sequential-lock', 'two-phase-commit'],
     },
   },

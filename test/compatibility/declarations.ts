@@ -1,5 +1,5 @@
 /**
- * Stores the type declarations of a release for test/labs/declarations.test.ts.
+ * Stores the type declarations of a release for test/labs/package/declarations.test.ts.
  * Usage: node test/compatibility/declarations.ts <built checkout of the release> <name>
  */
 import { globSync, readFileSync, writeFileSync } from 'node:fs';

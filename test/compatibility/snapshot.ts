@@ -1,5 +1,5 @@
 /**
- * Records a release's public interface and stored files for test/labs/compatibility.test.ts.
+ * Records a release's public interface and stored files for test/labs/package/compatibility.test.ts.
  * Usage: node test/compatibility/snapshot.ts <checkout of the release, built with --production> <name>
  */
 import { cpSync, existsSync, globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';

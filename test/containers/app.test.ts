@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { withAppSession } from '../../src/break-my-service/session.ts';
 import { releaseAll } from '../../src/servers/runtimes/cleanup/sweep.ts';
 import { containersOf } from '../contract/support/system-probes.ts';
-import { fixtureOptions } from '../support/fixture-service.ts';
+import { fixtureOptions } from '../support/app/fixture-service.ts';
 import { isFullSuite } from '../support/full-suite.ts';
-import { standInImages } from '../support/images.ts';
 import { scratchFolder } from '../support/scratch-folder.ts';
+import { standInImages } from '../support/servers/images.ts';
 
 describe('Break My Service in containers', function () {
   this.timeout(300_000);

@@ -3,10 +3,10 @@ import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { standInImages } from '../support/images.ts';
 import { nodeExecutable, nodeVersions } from '../support/node-versions.ts';
 import { stillRunning, treeOf, untilNone } from '../support/processes.ts';
 import { scratchFolder } from '../support/scratch-folder.ts';
+import { standInImages } from '../support/servers/images.ts';
 
 const dlab = join(import.meta.dirname, '../../dist/dlab.mjs');
 

@@ -4,8 +4,8 @@
  */
 import { labs } from '../../src/labs/index.ts';
 import { isFullSuite } from '../support/full-suite.ts';
-import { testLabSession } from '../support/lab-session.ts';
-import { assertExpected, labTestTimeout } from '../support/lab-tests.ts';
+import { testLabSession } from '../support/labs/lab-session.ts';
+import { assertExpected, labTestTimeout } from '../support/labs/lab-tests.ts';
 
 /** Scenes that inject server faults (partitions, kills, promotions, and restarts with or without data), by lab ID. */
 const serverFaultScenes: Readonly<Record<string, string>> = {

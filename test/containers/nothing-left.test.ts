@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { clientEntry } from '../../src/common/platform/package-paths.ts';
 import { isFullSuite } from '../support/full-suite.ts';
-import { standInImages } from '../support/images.ts';
 import { type Running, stillRunning, treeOf, untilNone } from '../support/processes.ts';
+import { standInImages } from '../support/servers/images.ts';
 
 const run = promisify(execFile);
 const host = join(import.meta.dirname, '../support/hazards/host.ts');

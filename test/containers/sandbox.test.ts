@@ -3,8 +3,8 @@ import { inspectedKinds } from '../../src/common/protocol/inspector/records.ts';
 import { releaseAll, sweep } from '../../src/servers/runtimes/cleanup/sweep.ts';
 import { containersOf } from '../contract/support/system-probes.ts';
 import { isFullSuite } from '../support/full-suite.ts';
-import { type TestSandbox, testSandbox, untilSnapshot } from '../support/sandbox.ts';
-import { query, sandboxContract } from '../support/sandbox-contract.ts';
+import { type TestSandbox, testSandbox, untilSnapshot } from '../support/inspector/sandbox.ts';
+import { query, sandboxContract } from '../support/inspector/sandbox-contract.ts';
 
 describe('a sandbox in containers', function () {
   this.timeout(240_000);

@@ -16,8 +16,8 @@ import { silentEngine } from '../contract/support/fake-engine.ts';
 import type { Having } from '../contract/support/owner.ts';
 import { containersRuntime, startOptions, uniqueId } from '../contract/support/runtimes.ts';
 import { containersOf, docker, foldersOf, networksOf, pidListeningOn } from '../contract/support/system-probes.ts';
-import { standInImages } from '../support/images.ts';
 import { stillRunning, treeOf, untilNone } from '../support/processes.ts';
+import { standInImages } from '../support/servers/images.ts';
 
 let cache: string;
 let before: string | undefined;

@@ -5,7 +5,7 @@ import { ConnectionWatch } from '../../src/break-my-service/isolation/connection
 import { startProgram } from '../../src/break-my-service/system/start-program.ts';
 import { SourceLines } from '../../src/inspector/origins/source-lines.ts';
 import { listenOnLoopback } from '../../src/servers/network/listen.ts';
-import { resolved } from '../support/fixture-service.ts';
+import { resolved } from '../support/app/fixture-service.ts';
 import { scratchFolder } from '../support/scratch-folder.ts';
 
 const programs = {

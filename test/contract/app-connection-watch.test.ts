@@ -6,7 +6,7 @@ import { ConnectionWatch } from '../../src/break-my-service/isolation/connection
 import { Program } from '../../src/break-my-service/system/program.ts';
 import { parseLsof, parseProcTable, socketSource } from '../../src/common/platform/processes/tcp-sockets.ts';
 import { listenOnLoopback } from '../../src/servers/network/listen.ts';
-import { resolved } from '../support/fixture-service.ts';
+import { resolved } from '../support/app/fixture-service.ts';
 import { scratchFolder } from '../support/scratch-folder.ts';
 
 const app = { config: resolved(), servers: ['postgres'] };

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { withRedis } from '../../src/servers/redis/connection.ts';
 import { releaseAll } from '../../src/servers/runtimes/cleanup/sweep.ts';
 import { ZooKeeperSession } from '../../src/servers/zookeeper/connection.ts';
+import { asService, withOneServer } from '../support/app/sql-sandbox.ts';
 import { scratchFolder } from '../support/scratch-folder.ts';
-import { asService, withOneServer } from '../support/sql-sandbox.ts';
 
 const common = `
 CREATE TABLE child (parent bigint, FOREIGN KEY (parent) REFERENCES item (id) ON DELETE CASCADE);

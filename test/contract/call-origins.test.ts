@@ -13,12 +13,12 @@ import { cacheFolder } from '../../src/common/platform/files/cache-folder.ts';
 import { SourceLines } from '../../src/inspector/origins/source-lines.ts';
 import { logVariable } from '../../src/servers/driver-hooks/connection-log.ts';
 import { listenOnLoopback } from '../../src/servers/network/listen.ts';
-import { resolved } from '../support/fixture-service.ts';
+import { resolved } from '../support/app/fixture-service.ts';
 import { itInFullSuite } from '../support/full-suite.ts';
+import { type TestSandbox, testSandbox } from '../support/inspector/sandbox.ts';
 import { nodeExecutable, nodeVersions } from '../support/node-versions.ts';
-import { pythonPackages } from '../support/python-packages.ts';
-import { type TestSandbox, testSandbox } from '../support/sandbox.ts';
 import { scratchFolder } from '../support/scratch-folder.ts';
+import { pythonPackages } from '../support/servers/python-packages.ts';
 
 const fixture = (name: string): string => join(root, 'test', 'fixtures', 'source-lines', 'calls', name);
 const packages = ['axios@1.23.0', 'ioredis@5.4.1', 'stripe@23.4.0', 'undici@6.29.2'];

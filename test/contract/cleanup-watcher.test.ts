@@ -27,11 +27,15 @@ describe('the cleanup watcher', function () {
   async function startOwner(name: string, variables: NodeJS.ProcessEnv = {}): Promise<Owner> {
     const cwd = scratch.path(name);
     mkdirSync(cwd);
-    const child = spawn(process.execPath, [join(import.meta.dirname, '../support/cleanup-watcher-fixture.ts')], {
-      cwd,
-      env: { ...process.env, DISTRIBUTED_LAB_CACHE: scratch.path('cache'), TMPDIR: cwd, ...variables },
-      stdio: ['pipe', 'pipe', 'pipe', 'pipe'],
-    });
+    const child = spawn(
+      process.execPath,
+      [join(import.meta.dirname, '../support/servers/cleanup-watcher-fixture.ts')],
+      {
+        cwd,
+        env: { ...process.env, DISTRIBUTED_LAB_CACHE: scratch.path('cache'), TMPDIR: cwd, ...variables },
+        stdio: ['pipe', 'pipe', 'pipe', 'pipe'],
+      },
+    );
     assert.ok(child.pid);
     await once(child.stdout, 'data');
     const tree = treeOf(child.pid);

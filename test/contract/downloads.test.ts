@@ -75,7 +75,7 @@ describe('downloads', function () {
     for (const server of servers) await once(server.listen(0, '127.0.0.1'), 'listening');
     await build({
       absWorkingDir: root,
-      entryPoints: ['test/support/download-driver.ts'],
+      entryPoints: ['test/support/servers/download-driver.ts'],
       inject: ['src/common/platform/node/install-polyfills.ts'],
       banner: { js: "const require = process.getBuiltinModule('node:module').createRequire(import.meta.url);" },
       bundle: true,

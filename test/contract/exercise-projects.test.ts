@@ -12,7 +12,7 @@ import { readRevision } from '../../src/course/exercises/revision.ts';
 import { buildCached } from '../../src/engine/toolchains/build.ts';
 import { prepareProgram } from '../../src/engine/toolchains/user-program.ts';
 import { itInFullSuite, quickSubset } from '../support/full-suite.ts';
-import { writeStarter } from '../support/starters.ts';
+import { writeStarter } from '../support/labs/starters.ts';
 
 const never = new AbortController().signal;
 const build = (file) => prepareProgram(file, () => {}, never);

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { writeTypes } from '../../scripts/generate/learner-types.ts';
 import { root } from '../../scripts/setup/project-paths.ts';
 import { ensureExercise } from '../../src/course/exercises/create-exercise.ts';
-import { redisLockInfo as lab } from '../support/panel-views.ts';
+import { redisLockInfo as lab } from '../support/panel/panel-views.ts';
 
 const labs = join(root, 'src', 'labs');
 

@@ -10,7 +10,7 @@ import { connectPostgres } from '../../src/servers/postgres/connection.ts';
 import { withRedis } from '../../src/servers/redis/connection.ts';
 import { adminOf } from '../../src/servers/registry.ts';
 import { releaseAll } from '../../src/servers/runtimes/cleanup/sweep.ts';
-import { externalServers } from '../support/external-servers.ts';
+import { externalServers } from '../support/servers/external-servers.ts';
 import { postgres, redis, serverOperations, zooKeeper } from './support/server-operations.ts';
 
 const notEmpty = { code: 'not-empty' };

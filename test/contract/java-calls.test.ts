@@ -13,9 +13,9 @@ import { SourceLines } from '../../src/inspector/origins/source-lines.ts';
 import { openHooksFolder } from '../../src/servers/driver-hooks/hooks-folder.ts';
 import { installJavaAgent } from '../../src/servers/driver-hooks/java/install.ts';
 import type { Address } from '../../src/servers/network/link.ts';
-import { resolved } from '../support/fixture-service.ts';
+import { resolved } from '../support/app/fixture-service.ts';
 import { isFullSuite, itInFullSuite } from '../support/full-suite.ts';
-import { jarFiles } from '../support/java-drivers.ts';
+import { jarFiles } from '../support/servers/java-drivers.ts';
 
 const fixtures = join(root, 'test', 'fixtures', 'source-lines', 'java');
 const quickStart = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC'];

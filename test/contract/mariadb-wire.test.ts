@@ -9,12 +9,12 @@ import { rowsOf, withMariaDb } from '../../src/servers/mariadb/connection.ts';
 import { maxPayload } from '../../src/servers/mariadb/connector/packets.ts';
 import { addresses, recorded } from '../../src/servers/mariadb/connector/wire.ts';
 import { connect } from '../../src/servers/mariadb/connector.ts';
-import { type OwnServer, startOwnServer } from '../support/attached-server.ts';
 import { itInFullSuite } from '../support/full-suite.ts';
-import { connectorJ, goClient, javaClient, mariaDbConnectorJ, pythonClient } from '../support/mysql-drivers.ts';
-import { sqlKind } from '../support/mysql-kind.ts';
-import { type RecordingSink, useProxies } from '../support/recording-proxy.ts';
-import { relayed, traced } from '../support/wire-relay.ts';
+import { type OwnServer, startOwnServer } from '../support/inspector/attached-server.ts';
+import { type RecordingSink, useProxies } from '../support/inspector/recording-proxy.ts';
+import { connectorJ, goClient, javaClient, mariaDbConnectorJ, pythonClient } from '../support/servers/mysql-drivers.ts';
+import { sqlKind } from '../support/servers/mysql-kind.ts';
+import { relayed, traced } from '../support/servers/wire-relay.ts';
 
 const item = { id: -7, name: '张三', price: '12.50', added: '2024-02-29 01:02:03', note: null };
 const invoke = (...args: unknown[]): string => `invoke mariadb.query ${JSON.stringify(args)}`;

@@ -16,8 +16,8 @@ import { connect as connectMariaDb } from '../../src/servers/mariadb/connector.t
 import { Link } from '../../src/servers/network/link.ts';
 import { connectPostgresDatabase } from '../../src/servers/postgres/connector.ts';
 import type { ServerNode } from '../../src/servers/runtimes/runtime.ts';
-import { message } from '../support/postgres-messages.ts';
-import { traced } from '../support/wire-relay.ts';
+import { message } from '../support/servers/postgres-messages.ts';
+import { traced } from '../support/servers/wire-relay.ts';
 import { processesRuntime, startOptions, uniqueId } from './support/runtimes.ts';
 import { postgres, redis } from './support/server-operations.ts';
 

@@ -1,6 +1,6 @@
 import { releaseAll } from '../../src/servers/runtimes/cleanup/sweep.ts';
+import { checkServiceDatabases } from '../support/app/service-databases.ts';
 import { quickSubset } from '../support/full-suite.ts';
-import { checkServiceDatabases } from '../support/service-databases.ts';
 
 describe("services' own databases", function () {
   this.timeout(120_000);

@@ -12,8 +12,8 @@ import { addresses } from '../../src/servers/postgres/connector/wire.ts';
 import { connectPostgres } from '../../src/servers/postgres/connector.ts';
 import type { ServerNode } from '../../src/servers/runtimes/runtime.ts';
 import { connectZooKeeper } from '../../src/servers/zookeeper/connector.ts';
-import { preparationCases } from '../support/postgres-messages.ts';
-import { relayed, traced } from '../support/wire-relay.ts';
+import { preparationCases } from '../support/servers/postgres-messages.ts';
+import { relayed, traced } from '../support/servers/wire-relay.ts';
 import { processesRuntime, startOptions, uniqueId } from './support/runtimes.ts';
 
 const testRuntime = processesRuntime();

@@ -4,11 +4,11 @@ import { join } from 'node:path';
 import type { Locator } from 'playwright-core';
 import { testsFolder } from '../../src/break-my-service/service-file/saved-tests.ts';
 import { defaultAppFile } from '../../src/break-my-service/service-file/schema.ts';
-import { open, theServer } from '../support/editor.ts';
+import { open, theServer } from '../support/editor/editor.ts';
+import { installExtension } from '../support/editor/test-extension.ts';
+import type { Window } from '../support/editor/vscode.ts';
 import { itInFullSuite } from '../support/full-suite.ts';
 import { type Running, stillRunning, treeOf, untilNone } from '../support/processes.ts';
-import { installExtension } from '../support/test-extension.ts';
-import type { Window } from '../support/vscode.ts';
 
 const server = `import { existsSync } from 'node:fs';
 import { createServer } from 'node:http';

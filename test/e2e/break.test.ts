@@ -3,10 +3,10 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Locator } from 'playwright-core';
 import { labsFolder } from '../../src/common/platform/package-paths.ts';
-import { begin } from '../support/editor.ts';
+import { begin } from '../support/editor/editor.ts';
+import { PanelPage } from '../support/editor/panel-page.ts';
+import type { Window } from '../support/editor/vscode.ts';
 import { itInFullSuite } from '../support/full-suite.ts';
-import { PanelPage } from '../support/panel-page.ts';
-import type { Window } from '../support/vscode.ts';
 
 /**
  * A faulty lock implementation. Its `release` method deletes the key without checking the owner, even though the lease

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { catalogueOf } from '../../src/course/catalogue.ts';
 import { labs } from '../../src/labs/index.ts';
-import { open, theServer } from '../support/editor.ts';
-import { guideAt } from '../support/editor-position.ts';
+import { open, theServer } from '../support/editor/editor.ts';
+import { guideAt } from '../support/editor/editor-position.ts';
+import { PanelPage } from '../support/editor/panel-page.ts';
+import type { Window } from '../support/editor/vscode.ts';
 import { itInFullSuite } from '../support/full-suite.ts';
-import { PanelPage } from '../support/panel-page.ts';
-import type { Window } from '../support/vscode.ts';
 
 /** Names and identifiers that are allowed to appear untranslated in the Chinese UI. */
 const names = new Set([

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { begin } from '../support/editor.ts';
-import { guideAt } from '../support/editor-position.ts';
+import { begin } from '../support/editor/editor.ts';
+import { guideAt } from '../support/editor/editor-position.ts';
+import { redisCli } from '../support/editor/inspector-editor.ts';
+import { PanelPage } from '../support/editor/panel-page.ts';
 import { itInFullSuite } from '../support/full-suite.ts';
-import { redisCli } from '../support/inspector-editor.ts';
-import { PanelPage } from '../support/panel-page.ts';
 
 describe('commands, trees and messages', function () {
   this.timeout(300_000);

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import type { Frame } from 'playwright-core';
-import { begin, theServer } from '../support/editor.ts';
+import { begin, theServer } from '../support/editor/editor.ts';
+import { PanelPage } from '../support/editor/panel-page.ts';
+import type { Window } from '../support/editor/vscode.ts';
 import { itInFullSuite } from '../support/full-suite.ts';
-import { lineWith, rightLock, wrongLock } from '../support/learner-code.ts';
-import { PanelPage } from '../support/panel-page.ts';
-import type { Window } from '../support/vscode.ts';
+import { lineWith, rightLock, wrongLock } from '../support/labs/learner-code.ts';
 
 const file = '.distributed-lab/redis-lock.ts';
 

@@ -3,12 +3,12 @@ import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { exerciseFolder } from '../../src/common/platform/files/exercise-paths.ts';
 import { labsFolder } from '../../src/common/platform/package-paths.ts';
-import { withTypes } from '../support/code-server.ts';
-import { begin, theServer } from '../support/editor.ts';
+import { withTypes } from '../support/editor/code-server.ts';
+import { begin, theServer } from '../support/editor/editor.ts';
+import { PanelPage } from '../support/editor/panel-page.ts';
+import type { Window } from '../support/editor/vscode.ts';
 import { itInFullSuite } from '../support/full-suite.ts';
-import { wrongLock } from '../support/learner-code.ts';
-import { PanelPage } from '../support/panel-page.ts';
-import type { Window } from '../support/vscode.ts';
+import { wrongLock } from '../support/labs/learner-code.ts';
 
 const solution = (): Promise<string> => readFile(join(labsFolder, 'redis-lock', 'solution.ts'), 'utf8');
 

@@ -4,11 +4,11 @@ import { join } from 'node:path';
 import { releaseAll } from '../../src/servers/runtimes/cleanup/sweep.ts';
 import { addressFor } from '../contract/support/runtimes.ts';
 import { serverOperations } from '../contract/support/server-operations.ts';
-import { open, theServer } from '../support/editor.ts';
-import { externalServers } from '../support/external-servers.ts';
+import { open, theServer } from '../support/editor/editor.ts';
+import { PanelPage } from '../support/editor/panel-page.ts';
+import type { Window } from '../support/editor/vscode.ts';
 import { itInFullSuite } from '../support/full-suite.ts';
-import { PanelPage } from '../support/panel-page.ts';
-import type { Window } from '../support/vscode.ts';
+import { externalServers } from '../support/servers/external-servers.ts';
 
 describe('external servers in the editor', function () {
   this.timeout(300_000);

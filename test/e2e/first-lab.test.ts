@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { labs } from '../../src/labs/index.ts';
-import { begin, open, theServer } from '../support/editor.ts';
-import { highlightAt, noHighlight } from '../support/editor-position.ts';
+import { begin, open, theServer } from '../support/editor/editor.ts';
+import { highlightAt, noHighlight } from '../support/editor/editor-position.ts';
+import { PanelPage } from '../support/editor/panel-page.ts';
+import type { Window } from '../support/editor/vscode.ts';
 import { isFullSuite, itInFullSuite } from '../support/full-suite.ts';
-import { wrongLock } from '../support/learner-code.ts';
-import { PanelPage } from '../support/panel-page.ts';
-import type { Window } from '../support/vscode.ts';
+import { wrongLock } from '../support/labs/learner-code.ts';
 
 describe('the first minutes in a new workspace', function () {
   this.timeout(300_000);

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
-import { open, theServer } from '../support/editor.ts';
+import { open, theServer } from '../support/editor/editor.ts';
+import { InspectorEditor, redisCli } from '../support/editor/inspector-editor.ts';
+import type { Window } from '../support/editor/vscode.ts';
 import { itInFullSuite } from '../support/full-suite.ts';
-import { standInImages } from '../support/images.ts';
-import { InspectorEditor, redisCli } from '../support/inspector-editor.ts';
-import { startLockProgram } from '../support/lock-programs.ts';
+import { startLockProgram } from '../support/inspector/lock-programs.ts';
 import { stillRunning, treeOf, untilNone } from '../support/processes.ts';
-import type { Window } from '../support/vscode.ts';
+import { standInImages } from '../support/servers/images.ts';
 import { checkTerminalClients, openInspectorWorkspace } from './inspector-workspace.ts';
 
 const images = Object.entries(standInImages).map(([kind, image]) => [`distributedLab.images.${kind}`, image]);

@@ -2,9 +2,9 @@
 import { mkdir, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { root } from '../../scripts/setup/project-paths.ts';
-import { open, theServer } from '../support/editor.ts';
-import { InspectorEditor } from '../support/inspector-editor.ts';
-import type { Window } from '../support/vscode.ts';
+import { open, theServer } from '../support/editor/editor.ts';
+import { InspectorEditor } from '../support/editor/inspector-editor.ts';
+import type { Window } from '../support/editor/vscode.ts';
 
 export const orderProgram = `import Redis from 'ioredis';
 import pg from 'pg';

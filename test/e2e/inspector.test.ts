@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import { mkdir, readFile, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Frame } from 'playwright-core';
-import { theServer } from '../support/editor.ts';
+import { theServer } from '../support/editor/editor.ts';
+import { InspectorEditor, redisCli } from '../support/editor/inspector-editor.ts';
+import type { Window } from '../support/editor/vscode.ts';
 import { itInFullSuite } from '../support/full-suite.ts';
-import { InspectorEditor, redisCli } from '../support/inspector-editor.ts';
-import { lineWith } from '../support/learner-code.ts';
+import { lineWith } from '../support/labs/learner-code.ts';
 import { type Running, stillRunning, treeOf, untilNone } from '../support/processes.ts';
-import type { Window } from '../support/vscode.ts';
 import { checkTerminalClients, openInspectorWorkspace, orderProgram } from './inspector-workspace.ts';
 
 async function inspectorProcesses(): Promise<Running[]> {

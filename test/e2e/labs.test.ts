@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { describeLab } from '../../src/course/catalogue.ts';
 import type { Lab } from '../../src/course/lab.ts';
 import { labs } from '../../src/labs/index.ts';
-import { begin } from '../support/editor.ts';
+import { begin } from '../support/editor/editor.ts';
+import { PanelPage } from '../support/editor/panel-page.ts';
 import { isFullSuite } from '../support/full-suite.ts';
-import { PanelPage } from '../support/panel-page.ts';
 
 /**
  * The default suite runs one lab with Postgres-backed services. `lesson.test.ts` covers Redis.

@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import { labsFolder } from '../../src/common/platform/package-paths.ts';
 import { solutionCode } from '../../src/course/exercises/solution-code.ts';
 import { lensLine } from '../../src/extension/exercises/lens-line.ts';
-import { begin, theServer } from '../support/editor.ts';
+import { begin, theServer } from '../support/editor/editor.ts';
+import { PanelPage } from '../support/editor/panel-page.ts';
 import { itInFullSuite } from '../support/full-suite.ts';
-import { lineWith } from '../support/learner-code.ts';
-import { PanelPage } from '../support/panel-page.ts';
+import { lineWith } from '../support/labs/learner-code.ts';
 
 const setting = 'distributedLab.exerciseLanguage';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { open, theServer } from '../support/editor.ts';
+import { open, theServer } from '../support/editor/editor.ts';
+import type { Window } from '../support/editor/vscode.ts';
 import { itInFullSuite } from '../support/full-suite.ts';
-import type { Window } from '../support/vscode.ts';
 
 describe('the sample at the end of a lesson', function () {
   this.timeout(300_000);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Frame } from 'playwright-core';
-import { begin } from '../support/editor.ts';
+import { begin } from '../support/editor/editor.ts';
 
 describe('the manual', function () {
   this.timeout(300_000);

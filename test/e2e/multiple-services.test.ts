@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { copyFile, readFile, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { root } from '../../scripts/setup/project-paths.ts';
-import { open, theServer } from '../support/editor.ts';
+import { open, theServer } from '../support/editor/editor.ts';
+import type { Window } from '../support/editor/vscode.ts';
 import { itInFullSuite } from '../support/full-suite.ts';
-import type { Window } from '../support/vscode.ts';
 
 describe('calls between services in VS Code', function () {
   this.timeout(400_000);

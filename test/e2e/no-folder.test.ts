@@ -1,7 +1,7 @@
-import { open, theServer } from '../support/editor.ts';
+import { open, theServer } from '../support/editor/editor.ts';
+import { PanelPage } from '../support/editor/panel-page.ts';
+import type { Window } from '../support/editor/vscode.ts';
 import { itInFullSuite } from '../support/full-suite.ts';
-import { PanelPage } from '../support/panel-page.ts';
-import type { Window } from '../support/vscode.ts';
 
 // Only the full suite runs these tests. In the default suite, `chinese.test.ts` tests a window with no open folder, and
 // `workspace-trust.test.ts` tests an error caused by a setting.

@@ -1,8 +1,8 @@
 /** The workspace lab used by the end-to-end tests. */
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Files } from '../support/code-server.ts';
-import { fixtureWorkspace } from '../support/workspace-lab.ts';
+import type { Files } from '../support/editor/code-server.ts';
+import { fixtureWorkspace } from '../support/labs/workspace-lab.ts';
 
 const folder = join('.distributed-lab', 'order-lock');
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { CodeServer } from '../support/code-server.ts';
+import { CodeServer } from '../support/editor/code-server.ts';
+import { PanelPage } from '../support/editor/panel-page.ts';
+import { launchWithProfile, Window } from '../support/editor/vscode.ts';
 import { itInFullSuite } from '../support/full-suite.ts';
-import { PanelPage } from '../support/panel-page.ts';
-import { launchWithProfile, Window } from '../support/vscode.ts';
 
 describe('interview practice in VS Code', function () {
   this.timeout(300_000);

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { open, theServer } from '../support/editor.ts';
-import { wrongLock } from '../support/learner-code.ts';
-import { PanelPage } from '../support/panel-page.ts';
+import { open, theServer } from '../support/editor/editor.ts';
+import { PanelPage } from '../support/editor/panel-page.ts';
+import type { Window } from '../support/editor/vscode.ts';
+import { wrongLock } from '../support/labs/learner-code.ts';
 import { stillRunning, treeOf, untilNone } from '../support/processes.ts';
-import type { Window } from '../support/vscode.ts';
 
 const files = {
   '.distributed-lab/redis-lock.ts': wrongLock.replace('while', "await redis.set('note', 'sunshine');\nwhile"),

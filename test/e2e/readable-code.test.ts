@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { open, theServer } from '../support/editor.ts';
-import { highlightAt } from '../support/editor-position.ts';
+import { open, theServer } from '../support/editor/editor.ts';
+import { highlightAt } from '../support/editor/editor-position.ts';
+import { PanelPage } from '../support/editor/panel-page.ts';
+import type { Window } from '../support/editor/vscode.ts';
 import { itInFullSuite } from '../support/full-suite.ts';
-import { PanelPage } from '../support/panel-page.ts';
-import type { Window } from '../support/vscode.ts';
 
 const setting = 'distributedLab.exerciseLanguage';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { InspectorEditor } from '../support/inspector-editor.ts';
-import { adminPassword, RedisDeployment, untilReply } from '../support/redis-deployment.ts';
+import { InspectorEditor } from '../support/editor/inspector-editor.ts';
+import { adminPassword, RedisDeployment, untilReply } from '../support/inspector/redis-deployment.ts';
 import { openInspectorWorkspace } from './inspector-workspace.ts';
 
 describe('the Inspector on a Sentinel', function () {

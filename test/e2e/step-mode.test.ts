@@ -4,11 +4,11 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { readSchedule } from '../../src/course/sharing/schedule-file.ts';
 import { stepLease } from '../../src/engine/step/step-workload.ts';
-import { begin, theServer } from '../support/editor.ts';
+import { begin, theServer } from '../support/editor/editor.ts';
+import { PanelPage } from '../support/editor/panel-page.ts';
+import type { Window } from '../support/editor/vscode.ts';
 import { itInFullSuite } from '../support/full-suite.ts';
-import { rightLock, wrongLock } from '../support/learner-code.ts';
-import { PanelPage } from '../support/panel-page.ts';
-import type { Window } from '../support/vscode.ts';
+import { rightLock, wrongLock } from '../support/labs/learner-code.ts';
 
 const goal = 'Make two clients hold the lock';
 /** A acquires, its lease expires, B acquires, A calls release, A deletes the key, and C acquires. */

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { sampleWorkspace } from '../../scripts/setup/sample-workspace.ts';
-import { open, theServer } from '../support/editor.ts';
-import { runInNewTerminal } from '../support/terminal.ts';
+import { open, theServer } from '../support/editor/editor.ts';
+import { runInNewTerminal } from '../support/editor/terminal.ts';
 
 const script = `set -e
 dlab=$(command -v dlab)

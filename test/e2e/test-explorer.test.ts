@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import type { Locator } from 'playwright-core';
-import { begin, theServer } from '../support/editor.ts';
+import { begin, theServer } from '../support/editor/editor.ts';
+import { PanelPage } from '../support/editor/panel-page.ts';
+import type { Window } from '../support/editor/vscode.ts';
 import { itInFullSuite } from '../support/full-suite.ts';
-import { endlessLock, rightLock, wrongLock } from '../support/learner-code.ts';
-import { PanelPage } from '../support/panel-page.ts';
+import { endlessLock, rightLock, wrongLock } from '../support/labs/learner-code.ts';
 import { untilNone } from '../support/processes.ts';
-import type { Window } from '../support/vscode.ts';
 
 const file = '.distributed-lab/redis-lock.ts';
 

@@ -6,10 +6,10 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { run } from '../../scripts/setup/run-command.ts';
-import { CodeServer } from '../support/code-server.ts';
+import { CodeServer } from '../support/editor/code-server.ts';
+import { installExtension } from '../support/editor/test-extension.ts';
+import { launchChromium, Window } from '../support/editor/vscode.ts';
 import { itInFullSuite } from '../support/full-suite.ts';
-import { installExtension } from '../support/test-extension.ts';
-import { launchChromium, Window } from '../support/vscode.ts';
 
 /** Installs a stand-in for the Python extension that always selects `interpreter`. */
 async function installPythonExtension(server: CodeServer, interpreter: string): Promise<void> {

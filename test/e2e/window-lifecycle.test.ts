@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
-import { isClient } from '../support/code-server.ts';
-import { begin, open, theServer } from '../support/editor.ts';
+import { isClient } from '../support/editor/code-server.ts';
+import { begin, open, theServer } from '../support/editor/editor.ts';
+import { PanelPage } from '../support/editor/panel-page.ts';
+import type { Window } from '../support/editor/vscode.ts';
 import { itInFullSuite } from '../support/full-suite.ts';
-import { standInImages } from '../support/images.ts';
-import { endlessLock } from '../support/learner-code.ts';
-import { PanelPage } from '../support/panel-page.ts';
+import { endlessLock } from '../support/labs/learner-code.ts';
 import type { Running } from '../support/processes.ts';
 import { stillRunning, treeOf, untilNone } from '../support/processes.ts';
-import type { Window } from '../support/vscode.ts';
+import { standInImages } from '../support/servers/images.ts';
 
 const endless = { '.distributed-lab/redis-lock.ts': endlessLock };
 

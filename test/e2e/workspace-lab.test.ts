@@ -1,9 +1,9 @@
 import { mkdir, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { withTypes } from '../support/code-server.ts';
-import { begin, theServer } from '../support/editor.ts';
+import { withTypes } from '../support/editor/code-server.ts';
+import { begin, theServer } from '../support/editor/editor.ts';
+import { PanelPage } from '../support/editor/panel-page.ts';
 import { itInFullSuite } from '../support/full-suite.ts';
-import { PanelPage } from '../support/panel-page.ts';
 import { orderLab } from './order-lab.ts';
 
 describe('a workspace lab', function () {

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { readdir } from 'node:fs/promises';
-import { open, theServer } from '../support/editor.ts';
+import { open, theServer } from '../support/editor/editor.ts';
+import { InspectorEditor } from '../support/editor/inspector-editor.ts';
+import { PanelPage } from '../support/editor/panel-page.ts';
+import { runInNewTerminal } from '../support/editor/terminal.ts';
+import type { Window } from '../support/editor/vscode.ts';
 import { itInFullSuite } from '../support/full-suite.ts';
-import { InspectorEditor } from '../support/inspector-editor.ts';
-import { wrongLock } from '../support/learner-code.ts';
-import { PanelPage } from '../support/panel-page.ts';
-import { runInNewTerminal } from '../support/terminal.ts';
-import type { Window } from '../support/vscode.ts';
+import { wrongLock } from '../support/labs/learner-code.ts';
 import { orderLab } from './order-lab.ts';
 
 describe('an untrusted workspace', function () {

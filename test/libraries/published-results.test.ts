@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { librariesIn } from '../../src/common/course/library-list.ts';
 import { versionOf } from '../../src/engine/toolchains/library-files.ts';
 import { labs } from '../../src/labs/index.ts';
-import { runLibrary, unexpectedResults } from '../support/library-runs.ts';
+import { runLibrary, unexpectedResults } from '../support/labs/library-runs.ts';
 
 for (const lab of labs) {
   describe(`libraries in ${lab.id}`, function () {

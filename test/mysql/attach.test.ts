@@ -14,10 +14,10 @@ import {
   readerPassword,
   startOwnServer,
   whileAttached,
-} from '../support/attached-server.ts';
-import { startHotRow } from '../support/hot-row.ts';
-import { eventually, withServer } from '../support/lock-scenes.ts';
-import { untilSnapshot } from '../support/sandbox.ts';
+} from '../support/inspector/attached-server.ts';
+import { startHotRow } from '../support/inspector/hot-row.ts';
+import { eventually, withServer } from '../support/inspector/lock-scenes.ts';
+import { untilSnapshot } from '../support/inspector/sandbox.ts';
 
 const grants = ['PROCESS ON *.*', 'SELECT ON performance_schema.*'];
 const servers = {

@@ -4,9 +4,9 @@ import { retryUntilReady } from '../../src/common/platform/timeouts.ts';
 import { isComplete } from '../../src/common/protocol/search-result.ts';
 import { searchSummary } from '../../src/common/verdicts/search-summary.ts';
 import { releaseAll } from '../../src/servers/runtimes/cleanup/sweep.ts';
-import { fixtureOptions, notOverdrawn, variable } from '../support/fixture-service.ts';
+import { fixtureOptions, notOverdrawn, variable } from '../support/app/fixture-service.ts';
+import { asService, withOneServer } from '../support/app/sql-sandbox.ts';
 import { scratchFolder } from '../support/scratch-folder.ts';
-import { asService, withOneServer } from '../support/sql-sandbox.ts';
 
 describe('Break My Service on MySQL', () => {
   const folder = scratchFolder();

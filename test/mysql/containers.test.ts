@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { freePort } from '../../src/common/platform/free-port.ts';
 import { releaseAll } from '../../src/servers/runtimes/cleanup/sweep.ts';
-import { standInImages } from '../support/images.ts';
-import { type TestSandbox, testSandbox } from '../support/sandbox.ts';
-import { query } from '../support/sandbox-contract.ts';
+import { type TestSandbox, testSandbox } from '../support/inspector/sandbox.ts';
+import { query } from '../support/inspector/sandbox-contract.ts';
+import { standInImages } from '../support/servers/images.ts';
 
 describe('MySQL in a container', () => {
   let sandbox: TestSandbox;

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { readHistory } from '../../src/common/history/read.ts';
 import { isolation } from '../../src/labs/isolation/lab.ts';
-import { guidePath, resultsTable, tableInGuide } from '../support/isolation-results.ts';
-import { assertExpected } from '../support/lab-tests.ts';
-import { withLabs } from '../support/with-labs.ts';
+import { guidePath, resultsTable, tableInGuide } from '../support/histories/isolation-results.ts';
+import { assertExpected } from '../support/labs/lab-tests.ts';
+import { withLabs } from '../support/labs/with-labs.ts';
 
 describe('isolation on MySQL', () => {
   it("measures the results in the guide's table", () =>

@@ -8,9 +8,9 @@ import { skippedTime } from '../../src/servers/instrumentation/skipped-time.ts';
 import { rowsOf, withMariaDb } from '../../src/servers/mariadb/connection.ts';
 import { connect } from '../../src/servers/mariadb/connector.ts';
 import { Link } from '../../src/servers/network/link.ts';
-import { type OwnServer, startOwnServer } from '../support/attached-server.ts';
-import { connectorJ, goClient, javaClient, olderConnectorJ, pythonClient } from '../support/mysql-drivers.ts';
-import { relayed, traced } from '../support/wire-relay.ts';
+import { type OwnServer, startOwnServer } from '../support/inspector/attached-server.ts';
+import { connectorJ, goClient, javaClient, olderConnectorJ, pythonClient } from '../support/servers/mysql-drivers.ts';
+import { relayed, traced } from '../support/servers/wire-relay.ts';
 import { goDsn, itemsTable, outputOf, plainJdbcUrl } from './support.ts';
 
 describe("MySQL's protocol", () => {

@@ -4,9 +4,9 @@ import { parseServerUrl } from '../../src/common/inspector/server-url.ts';
 import { waitTrees } from '../../src/common/inspector/wait-graph.ts';
 import { shortQueue } from '../../src/servers/mariadb/sampler/innodb-tables.ts';
 import { releaseAll } from '../../src/servers/runtimes/cleanup/sweep.ts';
-import { connectorJ, goClient, javaClient, olderConnectorJ, pythonClient } from '../support/mysql-drivers.ts';
-import { type TestSandbox, testSandbox, untilSnapshot } from '../support/sandbox.ts';
-import { query } from '../support/sandbox-contract.ts';
+import { type TestSandbox, testSandbox, untilSnapshot } from '../support/inspector/sandbox.ts';
+import { query } from '../support/inspector/sandbox-contract.ts';
+import { connectorJ, goClient, javaClient, olderConnectorJ, pythonClient } from '../support/servers/mysql-drivers.ts';
 import { goDsn, itemsTable, outputOf, plainJdbcUrl } from './support.ts';
 
 describe('a MySQL sandbox', () => {

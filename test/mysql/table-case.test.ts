@@ -5,12 +5,12 @@ import { prepare } from '../../src/break-my-service/system/prepare.ts';
 import { withSandbox } from '../../src/break-my-service/system/sandbox.ts';
 import { watchTables } from '../../src/break-my-service/system/table-changes.ts';
 import { releaseAll } from '../../src/servers/runtimes/cleanup/sweep.ts';
-import { fixtureOptions, serviceCommand, variable } from '../support/fixture-service.ts';
+import { fixtureOptions, serviceCommand, variable } from '../support/app/fixture-service.ts';
+import { asService } from '../support/app/sql-sandbox.ts';
 import { itInFullSuite, quickSubset } from '../support/full-suite.ts';
-import { testSandbox } from '../support/sandbox.ts';
-import { query } from '../support/sandbox-contract.ts';
+import { testSandbox } from '../support/inspector/sandbox.ts';
+import { query } from '../support/inspector/sandbox-contract.ts';
 import { scratchFolder } from '../support/scratch-folder.ts';
-import { asService } from '../support/sql-sandbox.ts';
 
 const start = [process.execPath, join(import.meta.dirname, '../fixtures/app/hides-errors.mjs')];
 const dump = 'CREATE TABLE `qrtz_locks` (id int PRIMARY KEY, n int); INSERT INTO `qrtz_locks` VALUES (1, 1);';

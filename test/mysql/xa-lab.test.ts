@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { readHistory } from '../../src/common/history/read.ts';
 import { productName } from '../../src/common/servers/server-kinds.ts';
 import { xa } from '../../src/labs/xa/lab.ts';
-import { assertExpected } from '../support/lab-tests.ts';
-import { withLabs } from '../support/with-labs.ts';
+import { assertExpected } from '../support/labs/lab-tests.ts';
+import { withLabs } from '../support/labs/with-labs.ts';
 
 describe('xa on MySQL', () => {
   it('produces the expected outcomes, and records the product', () =>

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { findingsOf } from '../support/axe.ts';
-import { viewOf } from '../support/panel-views.ts';
-import { recorded } from '../support/read-recording.ts';
-import { lostReply, wrongRelease } from '../support/redis-lock-histories.ts';
+import { recorded } from '../support/histories/read-recording.ts';
+import { findingsOf } from '../support/panel/axe.ts';
+import { viewOf } from '../support/panel/panel-views.ts';
+import { lostReply, wrongRelease } from '../support/panel/redis-lock-histories.ts';
 import { onePanel } from './panel-fixture.ts';
 
 describe('axe', () => {

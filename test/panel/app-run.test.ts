@@ -5,9 +5,9 @@ import type { AppReport } from '../../src/common/protocol/app/panel-report.ts';
 import type { History } from '../../src/common/protocol/history.ts';
 import { emptyView, type View } from '../../src/common/protocol/panel-state.ts';
 import { text } from '../../src/common/text/text.ts';
-import { earlyUnlock } from '../support/app-history.ts';
-import { findingsOf } from '../support/axe.ts';
-import { recordedCalls } from '../support/recorded-calls.ts';
+import { earlyUnlock } from '../support/histories/app-history.ts';
+import { recordedCalls } from '../support/histories/recorded-calls.ts';
+import { findingsOf } from '../support/panel/axe.ts';
 import { assertFits, assertReadable, onePanel } from './panel-fixture.ts';
 
 const lesson = { lab: 'redis-lock', scene: 'crash' };

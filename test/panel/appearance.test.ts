@@ -4,9 +4,9 @@ import type { HistoryEvent } from '../../src/common/protocol/history.ts';
 import type { View } from '../../src/common/protocol/panel-state.ts';
 import { text } from '../../src/common/text/text.ts';
 import { stringsOf } from '../../webview/strings/strings.ts';
-import { HistoryBuilder } from '../support/history-builder.ts';
-import { readyRedis, viewOf } from '../support/panel-views.ts';
-import { crash, lostReply, oneAtATime, wrongRelease } from '../support/redis-lock-histories.ts';
+import { HistoryBuilder } from '../support/histories/history-builder.ts';
+import { readyRedis, viewOf } from '../support/panel/panel-views.ts';
+import { crash, lostReply, oneAtATime, wrongRelease } from '../support/panel/redis-lock-histories.ts';
 import { assertFits, assertReadable, onePanel } from './panel-fixture.ts';
 
 const ms = 1e6;

@@ -5,10 +5,10 @@ import type { HistoryEvent, Invoke } from '../../src/common/protocol/history.ts'
 import type { View } from '../../src/common/protocol/panel-state.ts';
 import { describeLab } from '../../src/course/catalogue.ts';
 import { saga } from '../../src/labs/saga/lab.ts';
-import { findingsOf } from '../support/axe.ts';
-import type { PanelUnderTest } from '../support/panel-browser.ts';
-import { viewOf } from '../support/panel-views.ts';
-import { recorded } from '../support/read-recording.ts';
+import { recorded } from '../support/histories/read-recording.ts';
+import { findingsOf } from '../support/panel/axe.ts';
+import type { PanelUnderTest } from '../support/panel/panel-browser.ts';
+import { viewOf } from '../support/panel/panel-views.ts';
 import { assertFits, assertReadable, onePanel } from './panel-fixture.ts';
 
 describe('the Commands tab', () => {

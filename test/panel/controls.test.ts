@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { beforeEach, describe, it } from 'mocha';
 import type { HistoryEvent } from '../../src/common/protocol/history.ts';
-import type { PanelUnderTest } from '../support/panel-browser.ts';
-import { readyRedis, viewOf } from '../support/panel-views.ts';
-import { lostReply, oneAtATime, wrongRelease } from '../support/redis-lock-histories.ts';
+import type { PanelUnderTest } from '../support/panel/panel-browser.ts';
+import { readyRedis, viewOf } from '../support/panel/panel-views.ts';
+import { lostReply, oneAtATime, wrongRelease } from '../support/panel/redis-lock-histories.ts';
 import { onePanel } from './panel-fixture.ts';
 
 const ms = 1e6;

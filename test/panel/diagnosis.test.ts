@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { viewOf } from '../support/panel-views.ts';
-import { wrongRelease } from '../support/redis-lock-histories.ts';
-import { diagnosisOf, recordedFailure } from '../support/search-failures.ts';
+import { diagnosisOf, recordedFailure } from '../support/histories/search-failures.ts';
+import { viewOf } from '../support/panel/panel-views.ts';
+import { wrongRelease } from '../support/panel/redis-lock-histories.ts';
 import { assertFits, assertReadable, onePanel } from './panel-fixture.ts';
 
 describe('the diagnosis in the verdict card', () => {

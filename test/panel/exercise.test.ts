@@ -4,9 +4,9 @@ import type { LabInfo } from '../../src/common/protocol/catalogue.ts';
 import type { ExerciseResult } from '../../src/common/protocol/panel-messages.ts';
 import type { View } from '../../src/common/protocol/panel-state.ts';
 import { text } from '../../src/common/text/text.ts';
-import { findingsOf } from '../support/axe.ts';
-import { redisLockInfo, viewOf } from '../support/panel-views.ts';
-import { wrongRelease } from '../support/redis-lock-histories.ts';
+import { findingsOf } from '../support/panel/axe.ts';
+import { redisLockInfo, viewOf } from '../support/panel/panel-views.ts';
+import { wrongRelease } from '../support/panel/redis-lock-histories.ts';
 import { assertFits, assertReadable, onePanel } from './panel-fixture.ts';
 
 const hints = [

@@ -5,8 +5,8 @@ import { describe, it } from 'mocha';
 import { parseHistory } from '../../src/common/history/read.ts';
 import { describeLab } from '../../src/course/catalogue.ts';
 import { redisFailover } from '../../src/labs/redis-failover/lab.ts';
-import type { PanelUnderTest } from '../support/panel-browser.ts';
-import { viewOf } from '../support/panel-views.ts';
+import type { PanelUnderTest } from '../support/panel/panel-browser.ts';
+import { viewOf } from '../support/panel/panel-views.ts';
 import { assertFits, assertReadable, onePanel } from './panel-fixture.ts';
 
 const ms = 1e6;

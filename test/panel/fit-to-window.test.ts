@@ -5,10 +5,10 @@ import { describeLab } from '../../src/course/catalogue.ts';
 import type { Lab } from '../../src/course/lab.ts';
 import { labs } from '../../src/labs/index.ts';
 import { isFullSuite, quickSubset } from '../support/full-suite.ts';
-import { viewOf } from '../support/panel-views.ts';
-import { recordedNames } from '../support/read-recording.ts';
-import { rechecked } from '../support/recheck-recording.ts';
-import { recordedView } from '../support/recorded-view.ts';
+import { recordedNames } from '../support/histories/read-recording.ts';
+import { rechecked } from '../support/histories/recheck-recording.ts';
+import { viewOf } from '../support/panel/panel-views.ts';
+import { recordedView } from '../support/panel/recorded-view.ts';
 import { onePanel } from './panel-fixture.ts';
 
 /** The panel's size beside the sidebar and the code in a 1400 × 900 window, at 150% zoom, and in a 1000 × 700 window. */

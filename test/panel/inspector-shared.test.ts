@@ -7,10 +7,10 @@ import type { Browser } from 'playwright-core';
 import { readHistory } from '../../src/common/history/read.ts';
 import { inspectionPage } from '../../src/course/sharing/inspection-page.ts';
 import { writePage } from '../../src/course/sharing/offline-page.ts';
-import { findingsOf } from '../support/axe.ts';
-import { frugal } from '../support/chromium.ts';
-import { blockedShop } from '../support/inspection-fixture.ts';
-import { bundled, startBrowser } from '../support/panel-browser.ts';
+import { findingsOf } from '../support/panel/axe.ts';
+import { frugal } from '../support/panel/chromium.ts';
+import { blockedShop } from '../support/panel/inspection-fixture.ts';
+import { bundled, startBrowser } from '../support/panel/panel-browser.ts';
 
 const markup = '</script><img src=x><!--';
 

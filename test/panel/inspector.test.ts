@@ -8,8 +8,8 @@ import {
   type ToInspectorPanel,
 } from '../../src/common/protocol/inspector/panel-messages.ts';
 import { text } from '../../src/common/text/text.ts';
-import { findingsOf } from '../support/axe.ts';
-import { frugal } from '../support/chromium.ts';
+import { findingsOf } from '../support/panel/axe.ts';
+import { frugal } from '../support/panel/chromium.ts';
 import {
   blockedShop,
   crowdedShop,
@@ -17,8 +17,8 @@ import {
   lockedGap,
   shopLine,
   shopRun,
-} from '../support/inspection-fixture.ts';
-import { PanelBrowser, type PanelUnderTest } from '../support/panel-browser.ts';
+} from '../support/panel/inspection-fixture.ts';
+import { PanelBrowser, type PanelUnderTest } from '../support/panel/panel-browser.ts';
 import { assertFits, assertReadable } from './panel-fixture.ts';
 
 describe('the Inspector panel', function () {

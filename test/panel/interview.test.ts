@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import type { Interview } from '../../src/common/protocol/panel-messages.ts';
 import { text } from '../../src/common/text/text.ts';
-import { findingsOf } from '../support/axe.ts';
-import type { PanelUnderTest } from '../support/panel-browser.ts';
-import { redisLockInfo } from '../support/panel-views.ts';
+import { findingsOf } from '../support/panel/axe.ts';
+import type { PanelUnderTest } from '../support/panel/panel-browser.ts';
+import { redisLockInfo } from '../support/panel/panel-views.ts';
 import { assertFits, assertReadable, onePanel } from './panel-fixture.ts';
 
 const followUp = {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { answerOf } from '../../src/common/course/lesson-steps.ts';
-import { findingsOf } from '../support/axe.ts';
-import { recordedView } from '../support/recorded-view.ts';
+import { findingsOf } from '../support/panel/axe.ts';
+import { recordedView } from '../support/panel/recorded-view.ts';
 import { assertFits, assertReadable, onePanel } from './panel-fixture.ts';
 
 describe('a lesson in the panel', () => {

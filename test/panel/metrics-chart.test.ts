@@ -1,8 +1,8 @@
 /** Tests the charts that compare measurements across clients. */
 import assert from 'node:assert/strict';
 import type { View } from '../../src/common/protocol/panel-state.ts';
-import { viewOf } from '../support/panel-views.ts';
-import { oneAtATime } from '../support/redis-lock-histories.ts';
+import { viewOf } from '../support/panel/panel-views.ts';
+import { oneAtATime } from '../support/panel/redis-lock-histories.ts';
 import { assertFits, assertReadable, onePanel } from './panel-fixture.ts';
 
 const own = { commands: 12.4, handoverP50: 56e6, handoverP99: 112e6, fairness: 0.5 };

@@ -1,9 +1,9 @@
 /** Shares one panel among all tests in a process, because opening a new page takes about a second. */
 import assert from 'node:assert/strict';
 import { after, afterEach } from 'mocha';
-import { frugal } from '../support/chromium.ts';
 import { isFullSuite } from '../support/full-suite.ts';
-import { PanelBrowser, type PanelOptions, type PanelUnderTest, type Theme } from '../support/panel-browser.ts';
+import { frugal } from '../support/panel/chromium.ts';
+import { PanelBrowser, type PanelOptions, type PanelUnderTest, type Theme } from '../support/panel/panel-browser.ts';
 
 let starting: Promise<PanelBrowser> | undefined;
 let panel: PanelUnderTest | undefined;

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import type { ToPanel } from '../../src/common/protocol/panel-messages.ts';
-import { findingsOf } from '../support/axe.ts';
-import type { PanelUnderTest } from '../support/panel-browser.ts';
-import { viewOf } from '../support/panel-views.ts';
-import { recordedView } from '../support/recorded-view.ts';
-import { wrongRelease } from '../support/redis-lock-histories.ts';
+import { findingsOf } from '../support/panel/axe.ts';
+import type { PanelUnderTest } from '../support/panel/panel-browser.ts';
+import { viewOf } from '../support/panel/panel-views.ts';
+import { recordedView } from '../support/panel/recorded-view.ts';
+import { wrongRelease } from '../support/panel/redis-lock-histories.ts';
 import { assertFits, onePanel } from './panel-fixture.ts';
 
 describe('earlier runs in the panel', () => {

@@ -5,8 +5,8 @@ import { applyChange, emptyView, type View } from '../../src/common/protocol/pan
 import { describeLab } from '../../src/course/catalogue.ts';
 import { findById } from '../../src/course/lookup.ts';
 import { labs } from '../../src/labs/index.ts';
-import { testLabSession } from '../support/lab-session.ts';
-import { viewOf } from '../support/panel-views.ts';
+import { testLabSession } from '../support/labs/lab-session.ts';
+import { viewOf } from '../support/panel/panel-views.ts';
 
 const challenges = {
   lock: ['redis-lock', 'two-holders'],

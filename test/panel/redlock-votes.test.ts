@@ -1,8 +1,8 @@
 /** Tests the Redlock vote dial and the fault controls for each master. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import type { PanelUnderTest } from '../support/panel-browser.ts';
-import { forgottenVote, mastersView } from '../support/redlock-history.ts';
+import type { PanelUnderTest } from '../support/panel/panel-browser.ts';
+import { forgottenVote, mastersView } from '../support/panel/redlock-history.ts';
 import { assertFits, assertReadable, onePanel } from './panel-fixture.ts';
 
 const ms = 1e6;

@@ -7,9 +7,9 @@ import { describeLab } from '../../src/course/catalogue.ts';
 import { cap } from '../../src/labs/cap/lab.ts';
 import { capCompared } from '../../src/labs/cap-compared/lab.ts';
 import { summarize } from '../../src/labs/cap-compared/summary.ts';
-import type { PanelOptions, PanelUnderTest } from '../support/panel-browser.ts';
-import { viewOf } from '../support/panel-views.ts';
-import { rechecked } from '../support/recheck-recording.ts';
+import { rechecked } from '../support/histories/recheck-recording.ts';
+import type { PanelOptions, PanelUnderTest } from '../support/panel/panel-browser.ts';
+import { viewOf } from '../support/panel/panel-views.ts';
 import { assertFits, assertReadable, onePanel } from './panel-fixture.ts';
 
 const { history } = parseHistory(readFileSync('test/fixtures/cap-deposed-leader-sync.jsonl'));

@@ -6,9 +6,9 @@ import { parseHistory } from '../../src/common/history/read.ts';
 import { describeLab } from '../../src/course/catalogue.ts';
 import { findById } from '../../src/course/lookup.ts';
 import { labs } from '../../src/labs/index.ts';
-import { findingsOf } from '../support/axe.ts';
-import { viewOf } from '../support/panel-views.ts';
-import { recordedView } from '../support/recorded-view.ts';
+import { findingsOf } from '../support/panel/axe.ts';
+import { viewOf } from '../support/panel/panel-views.ts';
+import { recordedView } from '../support/panel/recorded-view.ts';
 import { assertFits, assertReadable, onePanel } from './panel-fixture.ts';
 
 describe('the sequence diagram', () => {

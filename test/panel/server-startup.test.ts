@@ -9,9 +9,9 @@ import { describeLab } from '../../src/course/catalogue.ts';
 import { labs } from '../../src/labs/index.ts';
 import { twoPhaseCommit } from '../../src/labs/two-phase-commit/lab.ts';
 import { isFullSuite } from '../support/full-suite.ts';
-import type { PanelUnderTest } from '../support/panel-browser.ts';
-import { viewOf } from '../support/panel-views.ts';
-import { wrongRelease } from '../support/redis-lock-histories.ts';
+import type { PanelUnderTest } from '../support/panel/panel-browser.ts';
+import { viewOf } from '../support/panel/panel-views.ts';
+import { wrongRelease } from '../support/panel/redis-lock-histories.ts';
 import { onePanel } from './panel-fixture.ts';
 
 const versions: Readonly<Record<string, string>> = { redis: '7.0.15', postgres: '15.18', zookeeper: '3.9.4' };

@@ -19,12 +19,12 @@ import type { Lab } from '../../src/course/lab.ts';
 import { readShared } from '../../src/course/sharing/read-run-page.ts';
 import { sharePage } from '../../src/course/sharing/run-page.ts';
 import { labs } from '../../src/labs/index.ts';
-import { AppHistory } from '../support/app-history.ts';
-import { findingsOf } from '../support/axe.ts';
 import { itInFullSuite } from '../support/full-suite.ts';
-import { bundled, startBrowser } from '../support/panel-browser.ts';
-import { recorded } from '../support/read-recording.ts';
-import { rechecked } from '../support/recheck-recording.ts';
+import { AppHistory } from '../support/histories/app-history.ts';
+import { recorded } from '../support/histories/read-recording.ts';
+import { rechecked } from '../support/histories/recheck-recording.ts';
+import { findingsOf } from '../support/panel/axe.ts';
+import { bundled, startBrowser } from '../support/panel/panel-browser.ts';
 import { recordedPositions } from './recorded-positions.ts';
 
 /** Text that would be interpreted as markup or script if it were not escaped. */

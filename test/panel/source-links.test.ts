@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import type { HistoryEvent, Verdict } from '../../src/common/protocol/history.ts';
-import type { PanelUnderTest } from '../support/panel-browser.ts';
-import { viewOf } from '../support/panel-views.ts';
-import { wrongRelease } from '../support/redis-lock-histories.ts';
+import type { PanelUnderTest } from '../support/panel/panel-browser.ts';
+import { viewOf } from '../support/panel/panel-views.ts';
+import { wrongRelease } from '../support/panel/redis-lock-histories.ts';
 import { assertFits, assertReadable, onePanel } from './panel-fixture.ts';
 
 const ms = 1e6;

@@ -3,10 +3,10 @@ import { before, describe, it } from 'mocha';
 import type { View } from '../../src/common/protocol/panel-state.ts';
 import { text } from '../../src/common/text/text.ts';
 import { failureSceneInfo } from '../../src/common/verdicts/search-summary.ts';
-import { findingsOf } from '../support/axe.ts';
 import { itInFullSuite } from '../support/full-suite.ts';
-import type { PanelUnderTest } from '../support/panel-browser.ts';
-import { recordedView } from '../support/recorded-view.ts';
+import { findingsOf } from '../support/panel/axe.ts';
+import type { PanelUnderTest } from '../support/panel/panel-browser.ts';
+import { recordedView } from '../support/panel/recorded-view.ts';
 import { assertFits, assertReadable, onePanel } from './panel-fixture.ts';
 import { recordedPositions } from './recorded-positions.ts';
 

@@ -1,8 +1,8 @@
 /** Tests the list of steps and how the rest of the panel follows the selected step. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { viewOf } from '../support/panel-views.ts';
-import { wrongRelease } from '../support/redis-lock-histories.ts';
+import { viewOf } from '../support/panel/panel-views.ts';
+import { wrongRelease } from '../support/panel/redis-lock-histories.ts';
 import { assertFits, assertReadable, onePanel } from './panel-fixture.ts';
 
 describe('the list of steps in the panel', () => {

@@ -1,7 +1,7 @@
 import { describe, it } from 'mocha';
 import { wholeSystem } from '../../src/common/protocol/time-skips.ts';
-import { viewOf } from '../support/panel-views.ts';
-import { wrongRelease } from '../support/redis-lock-histories.ts';
+import { viewOf } from '../support/panel/panel-views.ts';
+import { wrongRelease } from '../support/panel/redis-lock-histories.ts';
 import { onePanel } from './panel-fixture.ts';
 
 describe('a time skip in the panel', () => {

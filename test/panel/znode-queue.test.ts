@@ -6,9 +6,9 @@ import type { View } from '../../src/common/protocol/panel-state.ts';
 import { describeLab } from '../../src/course/catalogue.ts';
 import { zkLock } from '../../src/labs/zk-lock/lab.ts';
 import { zkSequentialLock } from '../../src/labs/zk-sequential-lock/lab.ts';
-import { viewOf } from '../support/panel-views.ts';
-import { recordedView } from '../support/recorded-view.ts';
-import { herd } from '../support/thundering-herd-history.ts';
+import { viewOf } from '../support/panel/panel-views.ts';
+import { recordedView } from '../support/panel/recorded-view.ts';
+import { herd } from '../support/panel/thundering-herd-history.ts';
 import { assertFits, assertReadable, onePanel } from './panel-fixture.ts';
 
 const middleWaiter = 'test/fixtures/zk-sequential-lock-middle-waiter-naive.jsonl';

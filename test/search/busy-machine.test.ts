@@ -8,9 +8,9 @@ import { text } from 'node:stream/consumers';
 import { root } from '../../scripts/setup/project-paths.ts';
 import { isFailure } from '../../src/common/verdicts/scene-evidence.ts';
 import { itInFullSuite } from '../support/full-suite.ts';
-import { python } from '../support/lock-programs.ts';
+import { python } from '../support/inspector/lock-programs.ts';
+import { writeStarter } from '../support/labs/starters.ts';
 import { scratchFolder } from '../support/scratch-folder.ts';
-import { writeStarter } from '../support/starters.ts';
 import { tutorialSolution } from '../support/tutorial.ts';
 
 /** How long each command may run before it is interrupted and prints its partial results, in seconds. */

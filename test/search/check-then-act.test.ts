@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import { labsFolder } from '../../src/common/platform/package-paths.ts';
 import { redisLock } from '../../src/labs/redis-lock/lab.ts';
 import { itInFullSuite } from '../support/full-suite.ts';
+import { withLab } from '../support/labs/with-labs.ts';
 import { scratchFolder } from '../support/scratch-folder.ts';
-import { runSearch } from '../support/search-runs.ts';
-import { withLab } from '../support/with-labs.ts';
+import { runSearch } from '../support/search/search-runs.ts';
 
 /** The call of the release script in each solution, and its replacement. */
 const edits: Record<string, readonly [RegExp, string]> = {

@@ -3,10 +3,10 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { labsFolder } from '../../src/common/platform/package-paths.ts';
-import { open, theServer } from '../support/editor.ts';
-import { highlightAt } from '../support/editor-position.ts';
-import { PanelPage } from '../support/panel-page.ts';
-import type { Window } from '../support/vscode.ts';
+import { open, theServer } from '../support/editor/editor.ts';
+import { highlightAt } from '../support/editor/editor-position.ts';
+import { PanelPage } from '../support/editor/panel-page.ts';
+import type { Window } from '../support/editor/vscode.ts';
 
 describe('the redis-lock lesson in VS Code', function () {
   this.timeout(900_000);

@@ -12,10 +12,10 @@ import type { LabSession } from '../../src/course/session/lab-session.ts';
 import { labs } from '../../src/labs/index.ts';
 import { cleanUpWhenKilled } from '../../src/servers/runtimes/cleanup/sweep.ts';
 import { itInFullSuite, quickSubset } from '../support/full-suite.ts';
-import { testLabSession } from '../support/lab-session.ts';
-import { programSamplesOf, searchCasesOf } from '../support/search-cases.ts';
-import { runSearch } from '../support/search-runs.ts';
-import { historyFolder } from '../support/with-labs.ts';
+import { testLabSession } from '../support/labs/lab-session.ts';
+import { historyFolder } from '../support/labs/with-labs.ts';
+import { programSamplesOf, searchCasesOf } from '../support/search/search-cases.ts';
+import { runSearch } from '../support/search/search-runs.ts';
 
 /**
  * A search with `extent: 'brief'` ends on its own and does not need a time limit. `seconds` is set high enough that

@@ -12,9 +12,9 @@ import { solvesExercise } from '../../src/common/protocol/search-result.ts';
 import { labs } from '../../src/labs/index.ts';
 import { cleanUpWhenKilled } from '../../src/servers/runtimes/cleanup/sweep.ts';
 import { itInFullSuite } from '../support/full-suite.ts';
-import { testLabSession } from '../support/lab-session.ts';
-import { runSearch } from '../support/search-runs.ts';
-import { historyFolder } from '../support/with-labs.ts';
+import { testLabSession } from '../support/labs/lab-session.ts';
+import { historyFolder } from '../support/labs/with-labs.ts';
+import { runSearch } from '../support/search/search-runs.ts';
 
 /** The search ends on its own, long before the time limit. */
 const limits = { seconds: 3600, seed: 1, extent: 'brief' } as const;

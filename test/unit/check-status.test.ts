@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { checkStatus } from '../../src/common/course/check-status.ts';
 import { isSolved } from '../../src/common/course/exercise-results.ts';
-import { redisLockInfo as lab } from '../support/panel-views.ts';
+import { redisLockInfo as lab } from '../support/panel/panel-views.ts';
 
 describe("an exercise's status", () => {
   const ids = [...lab.scenes.map(({ id }) => id), 'break'];

@@ -10,7 +10,7 @@ import { clientError } from '../../src/engine/processes/client-errors.ts';
 import { adviceFor } from '../../src/engine/processes/error-advice.ts';
 import { watchLoading } from '../../src/engine/processes/hang-detection.ts';
 import { golden, keepGolden, sameAsGolden } from '../support/golden.ts';
-import { diagnosisOf, failureNames, failuresFolder, recordedFailure } from '../support/search-failures.ts';
+import { diagnosisOf, failureNames, failuresFolder, recordedFailure } from '../support/histories/search-failures.ts';
 
 describe('the diagnosis of a failure', () => {
   const cases = [

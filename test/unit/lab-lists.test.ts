@@ -5,7 +5,7 @@ import type { LabInfo } from '../../src/common/protocol/catalogue.ts';
 import { text } from '../../src/common/text/text.ts';
 import { catalogueOf } from '../../src/course/catalogue.ts';
 import { labs } from '../../src/labs/index.ts';
-import { redisLockInfo } from '../support/panel-views.ts';
+import { redisLockInfo } from '../support/panel/panel-views.ts';
 
 const another: LabInfo = { ...redisLockInfo, id: 'fair', title: text('Read-write lock in a queue', '排队的读写锁') };
 

@@ -5,7 +5,7 @@ import { labs } from '../../src/labs/index.ts';
 describe('lab tracks', () => {
   for (const track of new Set(labs.map((lab) => lab.track))) {
     it(`${track}: has a test file that runs its labs on real servers`, () => {
-      assert.ok(existsSync(`test/labs/${track}.test.ts`), `there is no test/labs/${track}.test.ts`);
+      assert.ok(existsSync(`test/labs/course/${track}.test.ts`), `there is no test/labs/course/${track}.test.ts`);
     });
   }
 });

@@ -3,7 +3,7 @@ import { answerOf } from '../../src/common/course/lesson-steps.ts';
 import { solutionClient } from '../../src/common/protocol/client-ids.ts';
 import { describeLab } from '../../src/course/catalogue.ts';
 import { labs } from '../../src/labs/index.ts';
-import { codesOf, runsOf } from '../support/recordings.ts';
+import { codesOf, runsOf } from '../support/histories/recordings.ts';
 
 /** A longer diff does not fit in the panel. */
 const maxDiffLines = 18;

@@ -5,8 +5,8 @@ import { lockSummarizer } from '../../src/course/workloads/locks/summary/lock-su
 import { checkExclusion } from '../../src/engine/checkers/locks/exclusion/mutual-exclusion.ts';
 import { checkLock } from '../../src/engine/checkers/locks/granted-and-released.ts';
 import { labs } from '../../src/labs/index.ts';
-import { HistoryBuilder, lockKey } from '../support/history-builder.ts';
-import { summarizedRuns } from '../support/summarized-runs.ts';
+import { HistoryBuilder, lockKey } from '../support/histories/history-builder.ts';
+import { summarizedRuns } from '../support/histories/summarized-runs.ts';
 
 /** A freezes, its lease expires, and B acquires the lock at 1,200 ms. */
 function takeover(): HistoryBuilder {

@@ -1,7 +1,7 @@
 /** Checks the messaging labs' summaries against their recorded histories. */
 import assert from 'node:assert/strict';
 import { labs } from '../../src/labs/index.ts';
-import { type SummarizedRun, summarizedRuns } from '../support/summarized-runs.ts';
+import { type SummarizedRun, summarizedRuns } from '../support/histories/summarized-runs.ts';
 
 const labIds = ['local-message-table', 'reliable-message', 'rocketmq', 'best-effort-notification'];
 

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { buildSummary } from '../../src/course/summarize-run.ts';
 import { labs } from '../../src/labs/index.ts';
-import { rechecked } from '../support/recheck-recording.ts';
-import { summarizedRuns } from '../support/summarized-runs.ts';
+import { rechecked } from '../support/histories/recheck-recording.ts';
+import { summarizedRuns } from '../support/histories/summarized-runs.ts';
 
 const labOf = (name: string) => labs.find(({ id }) => id === name.split('/')[0]);
 

@@ -5,8 +5,8 @@ import type { RunSummary } from '../../src/common/protocol/run-summary.ts';
 import { buildSummary } from '../../src/course/summarize-run.ts';
 import { labs } from '../../src/labs/index.ts';
 import { golden, keepGolden, sameAsGolden } from '../support/golden.ts';
-import { recordingsOf } from '../support/recordings.ts';
-import { type SummarizedRun, summarizedRuns } from '../support/summarized-runs.ts';
+import { recordingsOf } from '../support/histories/recordings.ts';
+import { type SummarizedRun, summarizedRuns } from '../support/histories/summarized-runs.ts';
 
 for (const lab of labs) {
   describe(`summaries of ${lab.id}:`, () => {

@@ -8,7 +8,7 @@ import type { Lab } from '../../src/course/lab.ts';
 import { searchedAnswersOf, sourceOf } from '../../src/course/verification/sample-answers.ts';
 import { labs } from '../../src/labs/index.ts';
 import { golden, keepGolden, sameAsGolden, wordsOf } from '../support/golden.ts';
-import { codesOf, isAsClaimed, type Run, recordingsOf, runsOf } from '../support/recordings.ts';
+import { codesOf, isAsClaimed, type Run, recordingsOf, runsOf } from '../support/histories/recordings.ts';
 
 for (const lab of labs) {
   describe(`recorded runs of ${lab.id}`, () => {

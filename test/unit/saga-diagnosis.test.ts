@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { sourceOf } from '../../src/course/verification/sample-answers.ts';
 import { SourceIndex } from '../../src/engine/diagnosis/source-index.ts';
 import { labs } from '../../src/labs/index.ts';
-import { recorded } from '../support/read-recording.ts';
-import { codesOf } from '../support/recordings.ts';
-import { diagnosisOf, type RecordedFailure, recordedFailure } from '../support/search-failures.ts';
+import { recorded } from '../support/histories/read-recording.ts';
+import { codesOf } from '../support/histories/recordings.ts';
+import { diagnosisOf, type RecordedFailure, recordedFailure } from '../support/histories/search-failures.ts';
 
 const saga = labs.find(({ id }) => id === 'saga');
 

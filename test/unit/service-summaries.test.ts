@@ -4,7 +4,7 @@ import type { HistoryEvent, ServerState } from '../../src/common/protocol/histor
 import type { RunSummary } from '../../src/common/protocol/run-summary.ts';
 import { buildSummary } from '../../src/course/summarize-run.ts';
 import { labs } from '../../src/labs/index.ts';
-import { type SummarizedRun, summarizedRuns } from '../support/summarized-runs.ts';
+import { type SummarizedRun, summarizedRuns } from '../support/histories/summarized-runs.ts';
 
 interface Run extends SummarizedRun, RunSummary {
   readonly events: readonly HistoryEvent[];

@@ -5,7 +5,7 @@ import { operationsOf } from '../../src/common/run-model/operations.ts';
 import type { CheckResult } from '../../src/engine/checkers/core/check-result.ts';
 import { explainAbandonedKey } from '../../src/labs/idempotency/violation-causes.ts';
 import { labs } from '../../src/labs/index.ts';
-import { diagnosisOf, recordedFailure } from '../support/search-failures.ts';
+import { diagnosisOf, recordedFailure } from '../support/histories/search-failures.ts';
 
 function recheck(lab: string, name: string): CheckResult {
   const { events, verdict } = recordedFailure(name).failing;

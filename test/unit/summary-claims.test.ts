@@ -4,7 +4,7 @@ import type { HistoryEvent, Verdict } from '../../src/common/protocol/history.ts
 import { findScene } from '../../src/course/lookup.ts';
 import { buildSummary } from '../../src/course/summarize-run.ts';
 import { labs } from '../../src/labs/index.ts';
-import { rechecked } from '../support/recheck-recording.ts';
+import { rechecked } from '../support/histories/recheck-recording.ts';
 
 type Edit = (event: HistoryEvent, all: readonly HistoryEvent[]) => object | object[];
 

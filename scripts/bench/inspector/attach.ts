@@ -5,7 +5,12 @@ import { promisify } from 'node:util';
 import type { Redis } from 'ioredis';
 import { connectionUrl } from '../../../src/servers/core/connection-url.ts';
 import { connectRedis } from '../../../src/servers/redis/connection.ts';
-import { inspectOnce, limitation, startOwnServer, whileAttached } from '../../../test/support/attached-server.ts';
+import {
+  inspectOnce,
+  limitation,
+  startOwnServer,
+  whileAttached,
+} from '../../../test/support/inspector/attached-server.ts';
 import { mean, printTable } from '../statistics.ts';
 
 const keys = 1_000_000;

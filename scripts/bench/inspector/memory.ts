@@ -9,7 +9,7 @@ import { runInNewContext } from 'node:vm';
 import { Redis } from 'ioredis';
 import { Inspector } from '../../../src/inspector/inspector.ts';
 import type { Connection } from '../../../src/inspector/traffic.ts';
-import { testSandbox } from '../../../test/support/sandbox.ts';
+import { testSandbox } from '../../../test/support/inspector/sandbox.ts';
 import { digits, printTable } from '../statistics.ts';
 
 const steps = 5;

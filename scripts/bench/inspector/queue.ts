@@ -2,8 +2,8 @@
 
 import { delimiter, join } from 'node:path';
 import { inspectionReport } from '../../../src/cli/inspector/json-report.ts';
-import { inspectOnce } from '../../../test/support/attached-server.ts';
-import { startHotRow } from '../../../test/support/hot-row.ts';
+import { inspectOnce } from '../../../test/support/inspector/attached-server.ts';
+import { startHotRow } from '../../../test/support/inspector/hot-row.ts';
 import { mySqlFolder, provideMySql } from '../../setup/mysql.ts';
 import { digits, median, printTable } from '../statistics.ts';
 

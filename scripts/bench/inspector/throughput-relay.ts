@@ -8,7 +8,7 @@ import type { InspectedKind } from '../../../src/common/protocol/inspector/recor
 import type { Endpoint } from '../../../src/servers/core/admin.ts';
 import { withPostgres } from '../../../src/servers/postgres/connection.ts';
 import { withRedis } from '../../../src/servers/redis/connection.ts';
-import { testSandbox } from '../../../test/support/sandbox.ts';
+import { testSandbox } from '../../../test/support/inspector/sandbox.ts';
 
 export interface Listening {
   readonly port: number;

@@ -3,7 +3,7 @@ import { Redis } from 'ioredis';
 import pg from 'pg';
 import { ProcessRuntime } from '../../../src/servers/runtimes/processes/process-runtime.ts';
 import type { ServerNode } from '../../../src/servers/runtimes/runtime.ts';
-import { type Around, type Session, TestDatabase } from '../../../test/support/databases.ts';
+import { type Around, type Session, TestDatabase } from '../../../test/support/patterns/databases.ts';
 
 const accounts = 1000;
 /** Initial balance of each account, in cents. */

@@ -1,6 +1,6 @@
 /** The baseline: the same two updates in two parallel, uncoordinated transactions. */
 
-import type { Session, TestDatabase } from '../../../test/support/databases.ts';
+import type { Session, TestDatabase } from '../../../test/support/patterns/databases.ts';
 import { credit, debit } from './bank.ts';
 import type { Contender } from './contender.ts';
 

@@ -1,7 +1,7 @@
 /** Measures the outbox relay's throughput on a backlog, its commit-to-consumer latency and its query rate when idle. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { announcer, enqueue, outboxTables, publishUnsent, relay } from '../../../src/patterns/local-message-table.ts';
-import type { TestDatabase } from '../../../test/support/databases.ts';
+import type { TestDatabase } from '../../../test/support/patterns/databases.ts';
 import { digits, median, printTable, quantile, timed } from '../statistics.ts';
 import type { Bank } from './bank.ts';
 

@@ -1,6 +1,6 @@
 import { type Call, runSaga, type SagaStep, sagaSchema } from '../../../src/patterns/saga.ts';
 import { compensateStep, runStatement, runStep, type StepId, sagaStepSchema } from '../../../src/patterns/saga-step.ts';
-import type { TestDatabase } from '../../../test/support/databases.ts';
+import type { TestDatabase } from '../../../test/support/patterns/databases.ts';
 import { credit, debit, type Transfer } from './bank.ts';
 import type { Contender } from './contender.ts';
 

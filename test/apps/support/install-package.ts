@@ -6,7 +6,7 @@ import { delimiter, join } from 'node:path';
 import { makeFolder, npm } from '../../../scripts/setup/npm-packages.ts';
 import { run } from '../../../scripts/setup/run-command.ts';
 import { cacheFolder } from '../../../src/common/platform/files/cache-folder.ts';
-import { pythonPackages } from '../../support/python-packages.ts';
+import { pythonPackages } from '../../support/servers/python-packages.ts';
 
 /** Returns the environment variables that the service in `folder` needs to find the package. May modify `folder`. */
 export type Installer = (folder: string, version: string) => Promise<NodeJS.ProcessEnv>;

@@ -3,6 +3,7 @@ import type { Connection } from 'mysql2/promise';
 import type { TransactionRecord } from '../../../src/common/protocol/inspector/records.ts';
 import { connectionUrl } from '../../../src/servers/core/connection-url.ts';
 import { connectMariaDb, disconnect, rowsOf } from '../../../src/servers/mariadb/connection.ts';
+import { itInFullSuite } from '../../support/full-suite.ts';
 import {
   assertConnects,
   assertReconnects,
@@ -14,9 +15,8 @@ import {
   readerPassword,
   startOwnServer,
   whileAttached,
-} from '../../support/attached-server.ts';
-import { itInFullSuite } from '../../support/full-suite.ts';
-import { untilSnapshot } from '../../support/sandbox.ts';
+} from '../../support/inspector/attached-server.ts';
+import { untilSnapshot } from '../../support/inspector/sandbox.ts';
 
 describe('attaching to MariaDB', () => {
   let server: OwnServer;

@@ -6,6 +6,7 @@ import { retryUntilReady } from '../../../src/common/platform/timeouts.ts';
 import { connectionUrl } from '../../../src/servers/core/connection-url.ts';
 import { connectPostgres, disconnect } from '../../../src/servers/postgres/connection.ts';
 import { samplerName } from '../../../src/servers/postgres/sampler-query.ts';
+import { itInFullSuite } from '../../support/full-suite.ts';
 import {
   assertConnects,
   assertReconnects,
@@ -17,9 +18,8 @@ import {
   readerPassword,
   startOwnServer,
   whileAttached,
-} from '../../support/attached-server.ts';
-import { itInFullSuite } from '../../support/full-suite.ts';
-import { untilSnapshot } from '../../support/sandbox.ts';
+} from '../../support/inspector/attached-server.ts';
+import { untilSnapshot } from '../../support/inspector/sandbox.ts';
 
 describe('attaching to Postgres', () => {
   let server: OwnServer;

@@ -10,6 +10,7 @@ import { connectionUrl } from '../../../src/servers/core/connection-url.ts';
 import { connectRedis } from '../../../src/servers/redis/connection.ts';
 import { ReadCommands, samplerAcl } from '../../../src/servers/redis/sampler-commands.ts';
 import { ServerLoad } from '../../../src/servers/redis/sampler-load.ts';
+import { itInFullSuite } from '../../support/full-suite.ts';
 import {
   assertConnects,
   assertReconnects,
@@ -21,9 +22,8 @@ import {
   readerPassword,
   startOwnServer,
   whileAttached,
-} from '../../support/attached-server.ts';
-import { itInFullSuite } from '../../support/full-suite.ts';
-import { untilSnapshot } from '../../support/sandbox.ts';
+} from '../../support/inspector/attached-server.ts';
+import { untilSnapshot } from '../../support/inspector/sandbox.ts';
 
 const token = crypto.randomUUID();
 const names = ({ locks }: Snapshot): string[] => locks.map(({ name }) => name).sort();

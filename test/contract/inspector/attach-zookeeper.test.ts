@@ -11,6 +11,7 @@ import { inBatches } from '../../../src/servers/core/sampler.ts';
 import { ZooKeeperSession } from '../../../src/servers/zookeeper/connection.ts';
 import { propertiesOf } from '../../../src/servers/zookeeper/executable.ts';
 import { fourLetterWord } from '../../../src/servers/zookeeper/four-letter-word.ts';
+import { itInFullSuite } from '../../support/full-suite.ts';
 import {
   assertConnects,
   assertReconnects,
@@ -22,9 +23,8 @@ import {
   readerPassword,
   startOwnServer,
   whileAttached,
-} from '../../support/attached-server.ts';
-import { itInFullSuite } from '../../support/full-suite.ts';
-import { untilSnapshot } from '../../support/sandbox.ts';
+} from '../../support/inspector/attached-server.ts';
+import { untilSnapshot } from '../../support/inspector/sandbox.ts';
 
 const [createSession, closeSession, create] = [-10, -11, 1];
 

@@ -10,9 +10,9 @@ import { root } from '../../../scripts/setup/project-paths.ts';
 import { findJdk } from '../../../src/common/platform/executables/find-java.ts';
 import type { Evidence, Snapshot, WarningRecord } from '../../../src/common/protocol/inspector/records.ts';
 import { isFullSuite, itInFullSuite } from '../../support/full-suite.ts';
-import { currentDrivers, jarFiles } from '../../support/java-drivers.ts';
-import { pythonPackages } from '../../support/python-packages.ts';
-import { type TestSandbox, testSandbox, untilSnapshot } from '../../support/sandbox.ts';
+import { type TestSandbox, testSandbox, untilSnapshot } from '../../support/inspector/sandbox.ts';
+import { currentDrivers, jarFiles } from '../../support/servers/java-drivers.ts';
+import { pythonPackages } from '../../support/servers/python-packages.ts';
 
 const fixtures = join(root, 'test', 'fixtures');
 

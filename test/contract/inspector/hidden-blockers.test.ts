@@ -11,10 +11,10 @@ import type { Snapshot } from '../../../src/common/protocol/inspector/records.ts
 import { connectionUrl } from '../../../src/servers/core/connection-url.ts';
 import { connectPostgres, disconnect } from '../../../src/servers/postgres/connection.ts';
 import { connectRedis } from '../../../src/servers/redis/connection.ts';
-import { inspectOnce, limitation, startOwnServer, whileAttached } from '../../support/attached-server.ts';
 import { itInFullSuite } from '../../support/full-suite.ts';
-import { eventually, withServer } from '../../support/lock-scenes.ts';
-import { untilSnapshot } from '../../support/sandbox.ts';
+import { inspectOnce, limitation, startOwnServer, whileAttached } from '../../support/inspector/attached-server.ts';
+import { eventually, withServer } from '../../support/inspector/lock-scenes.ts';
+import { untilSnapshot } from '../../support/inspector/sandbox.ts';
 
 describe('hidden and ambiguous blockers', function () {
   this.timeout(180_000);

@@ -4,9 +4,9 @@ import { median } from '../../../scripts/bench/statistics.ts';
 import { waitTrees } from '../../../src/common/inspector/wait-graph.ts';
 import type { Snapshot } from '../../../src/common/protocol/inspector/records.ts';
 import { shortQueue } from '../../../src/servers/mariadb/sampler/innodb-tables.ts';
-import { inspectOnce, limitation, whileAttached } from '../../support/attached-server.ts';
 import { itInFullSuite } from '../../support/full-suite.ts';
-import { type HotRow, type SqlKind, type SqlSession, startHotRow } from '../../support/hot-row.ts';
+import { inspectOnce, limitation, whileAttached } from '../../support/inspector/attached-server.ts';
+import { type HotRow, type SqlKind, type SqlSession, startHotRow } from '../../support/inspector/hot-row.ts';
 
 const update = 'UPDATE stock SET n = 1 WHERE id = 1';
 const lockingRead = 'SELECT * FROM stock WHERE id = 1 FOR UPDATE';

@@ -21,8 +21,14 @@ import { channelVariable } from '../../../src/servers/driver-hooks/channel.ts';
 import { installJavaAgent, javaAgentOption, withJavaAgent } from '../../../src/servers/driver-hooks/java/install.ts';
 import { OriginReader } from '../../../src/servers/driver-hooks/origin-reader.ts';
 import { isFullSuite, itInFullSuite } from '../../support/full-suite.ts';
-import { currentDrivers, jarFiles, jedis, olderDrivers, springBootLoaders } from '../../support/java-drivers.ts';
-import { type TestSandbox, testSandbox, untilSnapshot } from '../../support/sandbox.ts';
+import { type TestSandbox, testSandbox, untilSnapshot } from '../../support/inspector/sandbox.ts';
+import {
+  currentDrivers,
+  jarFiles,
+  jedis,
+  olderDrivers,
+  springBootLoaders,
+} from '../../support/servers/java-drivers.ts';
 import { withEnvironment } from '../../support/with-environment.ts';
 
 type Sent = Pick<Command, 'operation' | 'args' | 'origin'>;

@@ -3,9 +3,9 @@ import { attach } from '../../../src/inspector/attach.ts';
 import { acquireZooKeeperLock } from '../../../src/patterns/zookeeper-lock.ts';
 import { openZooKeeper } from '../../../src/servers/zookeeper/connector/open-session.ts';
 import { itInFullSuite } from '../../support/full-suite.ts';
-import { untilLock, untilParties, versionsOf, warningsAbout } from '../../support/lock-assertions.ts';
-import { type LockProgram, startLockProgram } from '../../support/lock-programs.ts';
-import { type TestSandbox, testSandbox } from '../../support/sandbox.ts';
+import { untilLock, untilParties, versionsOf, warningsAbout } from '../../support/inspector/lock-assertions.ts';
+import { type LockProgram, startLockProgram } from '../../support/inspector/lock-programs.ts';
+import { type TestSandbox, testSandbox } from '../../support/inspector/sandbox.ts';
 
 describe('Lock libraries in the sandbox', function () {
   this.timeout(600_000);

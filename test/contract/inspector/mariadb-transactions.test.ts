@@ -10,8 +10,8 @@ import { root } from '../../../scripts/setup/project-paths.ts';
 import { waitTrees } from '../../../src/common/inspector/wait-graph.ts';
 import type { Snapshot, TransactionRecord } from '../../../src/common/protocol/inspector/records.ts';
 import { changeOf } from '../../../src/common/protocol/inspector/state.ts';
-import { sqlKind } from '../../support/mysql-kind.ts';
-import { type TestSandbox, testSandbox, untilSnapshot } from '../../support/sandbox.ts';
+import { type TestSandbox, testSandbox, untilSnapshot } from '../../support/inspector/sandbox.ts';
+import { sqlKind } from '../../support/servers/mysql-kind.ts';
 
 describe(`${sqlKind} transactions in the Inspector`, () => {
   let sandbox: TestSandbox;

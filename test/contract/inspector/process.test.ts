@@ -7,7 +7,7 @@ import { root } from '../../../scripts/setup/project-paths.ts';
 import { sandboxAccess } from '../../../src/common/protocol/inspector/process-messages.ts';
 import { InspectorSession } from '../../../src/extension/inspector/session.ts';
 import { forkOptions } from '../../../src/extension/processes/fork-options.ts';
-import { redisCli } from '../../support/inspector-editor.ts';
+import { redisCli } from '../../support/editor/inspector-editor.ts';
 import { type Running, stillRunning, treeOf, untilNone } from '../../support/processes.ts';
 
 describe('the inspector process', function () {

@@ -10,8 +10,8 @@ import type { InspectedKind } from '../../../src/common/protocol/inspector/recor
 import { limits } from '../../../src/inspector/proxy/decoding-budget.ts';
 import { connectionUrl } from '../../../src/servers/core/connection-url.ts';
 import type { ServerNode } from '../../../src/servers/runtimes/runtime.ts';
-import { preparationCases } from '../../support/postgres-messages.ts';
-import { converse, dial, type Proxied, resp, roundTrip, useProxies } from '../../support/recording-proxy.ts';
+import { converse, dial, type Proxied, resp, roundTrip, useProxies } from '../../support/inspector/recording-proxy.ts';
+import { preparationCases } from '../../support/servers/postgres-messages.ts';
 import { processesRuntime, startOptions, uniqueId } from '../support/runtimes.ts';
 
 const place = processesRuntime();

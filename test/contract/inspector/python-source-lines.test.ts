@@ -11,8 +11,8 @@ import { promisify } from 'node:util';
 import { root } from '../../../scripts/setup/project-paths.ts';
 import type { Command } from '../../../src/inspector/traffic.ts';
 import { isFullSuite, itInFullSuite } from '../../support/full-suite.ts';
-import { pythonPackages } from '../../support/python-packages.ts';
-import { type TestSandbox, testSandbox, untilSnapshot } from '../../support/sandbox.ts';
+import { type TestSandbox, testSandbox, untilSnapshot } from '../../support/inspector/sandbox.ts';
+import { pythonPackages } from '../../support/servers/python-packages.ts';
 
 const fixture = (name: string): string => join(root, 'test', 'fixtures', 'source-lines', 'python', name);
 const marker = /@[a-z-]+/;

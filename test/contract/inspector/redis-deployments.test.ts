@@ -7,22 +7,22 @@ import type { Snapshot } from '../../../src/common/protocol/inspector/records.ts
 import { sharedInspection } from '../../../src/course/sharing/inspection-page.ts';
 import type { AttachSession } from '../../../src/inspector/attach.ts';
 import { topologyAcl } from '../../../src/servers/redis/topology.ts';
+import { itInFullSuite } from '../../support/full-suite.ts';
 import {
   assertRefused,
   inspectOnce,
   limitation,
   readerPassword,
   whileAttached,
-} from '../../support/attached-server.ts';
-import { itInFullSuite } from '../../support/full-suite.ts';
+} from '../../support/inspector/attached-server.ts';
 import {
   adminPassword,
   eventually,
   RedisDeployment,
   type RedisNode,
   untilReply,
-} from '../../support/redis-deployment.ts';
-import { untilSnapshot } from '../../support/sandbox.ts';
+} from '../../support/inspector/redis-deployment.ts';
+import { untilSnapshot } from '../../support/inspector/sandbox.ts';
 
 const followPrimaries = true;
 const lock = ({ admin }: RedisNode, tag: string): Promise<unknown> =>

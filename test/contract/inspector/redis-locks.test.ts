@@ -11,8 +11,8 @@ import { acquireFencedLock } from '../../../src/patterns/redis-fenced-lock.ts';
 import { acquireRedisLock, releaseRedisLock } from '../../../src/patterns/redis-lock.ts';
 import { QueueLocks } from '../../../src/patterns/redis-queue-lock.ts';
 import { acquireRedlock } from '../../../src/patterns/redlock.ts';
-import { untilLock, untilParties, versionsOf, warningsAbout } from '../../support/lock-assertions.ts';
-import { type TestSandbox, testSandbox, untilSnapshot } from '../../support/sandbox.ts';
+import { untilLock, untilParties, versionsOf, warningsAbout } from '../../support/inspector/lock-assertions.ts';
+import { type TestSandbox, testSandbox, untilSnapshot } from '../../support/inspector/sandbox.ts';
 
 describe('Redis locks in the sandbox', () => {
   let sandbox: TestSandbox;

@@ -7,10 +7,10 @@ import { startSandbox } from '../../../src/inspector/sandbox/sandbox.ts';
 import { accessFile } from '../../../src/inspector/sandbox/saved-access.ts';
 import { labs } from '../../../src/labs/index.ts';
 import { releaseAll, sweep } from '../../../src/servers/runtimes/cleanup/sweep.ts';
-import { testLabSession } from '../../support/lab-session.ts';
+import { type TestSandbox, type TestSandboxOptions, testSandbox } from '../../support/inspector/sandbox.ts';
+import { query } from '../../support/inspector/sandbox-contract.ts';
+import { testLabSession } from '../../support/labs/lab-session.ts';
 import { treeOf } from '../../support/processes.ts';
-import { type TestSandbox, type TestSandboxOptions, testSandbox } from '../../support/sandbox.ts';
-import { query } from '../../support/sandbox-contract.ts';
 
 describe('starting a sandbox', function () {
   this.timeout(120_000);

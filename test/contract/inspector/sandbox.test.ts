@@ -7,8 +7,8 @@ import { type ClientRecord, inspectedKinds, type LockRecord } from '../../../src
 import { findMariaDb } from '../../../src/servers/mariadb/executable.ts';
 import { findMySql } from '../../../src/servers/mysql/executable.ts';
 import { releaseAll } from '../../../src/servers/runtimes/cleanup/sweep.ts';
-import { type TestSandbox, testSandbox, untilSnapshot } from '../../support/sandbox.ts';
-import { faultsOf, query, sandboxContract, withZooKeeper } from '../../support/sandbox-contract.ts';
+import { type TestSandbox, testSandbox, untilSnapshot } from '../../support/inspector/sandbox.ts';
+import { faultsOf, query, sandboxContract, withZooKeeper } from '../../support/inspector/sandbox-contract.ts';
 
 describe('a running sandbox', function () {
   this.timeout(180_000);

@@ -15,7 +15,7 @@ import { sampleWorkspace } from '../../../scripts/setup/sample-workspace.ts';
 import type { SourceLine } from '../../../src/common/protocol/history.ts';
 import type { LockRecord, Snapshot, WarningRecord } from '../../../src/common/protocol/inspector/records.ts';
 import type { Command } from '../../../src/inspector/traffic.ts';
-import { type TestSandbox, testSandbox, untilSnapshot } from '../../support/sandbox.ts';
+import { type TestSandbox, testSandbox, untilSnapshot } from '../../support/inspector/sandbox.ts';
 
 const fixture = (name: string): string => join(root, 'test', 'fixtures', 'source-lines', name);
 const markerOf = ({ args }: Command): string | undefined => /@[a-z-]+/.exec(JSON.stringify(args))?.[0];

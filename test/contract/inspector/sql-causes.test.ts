@@ -11,8 +11,8 @@ import { waitTrees } from '../../../src/common/inspector/wait-graph.ts';
 import type { Snapshot, WarningRecord } from '../../../src/common/protocol/inspector/records.ts';
 import { attach } from '../../../src/inspector/attach.ts';
 import { itInFullSuite, quickSubset } from '../../support/full-suite.ts';
-import { sqlKind } from '../../support/mysql-kind.ts';
-import { type TestSandbox, testSandbox, untilSnapshot } from '../../support/sandbox.ts';
+import { type TestSandbox, testSandbox, untilSnapshot } from '../../support/inspector/sandbox.ts';
+import { sqlKind } from '../../support/servers/mysql-kind.ts';
 
 interface Client {
   readonly session: string;

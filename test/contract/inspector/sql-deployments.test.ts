@@ -10,16 +10,16 @@ import type { Snapshot } from '../../../src/common/protocol/inspector/records.ts
 import type { Endpoint } from '../../../src/servers/core/admin.ts';
 import { connectionUrl } from '../../../src/servers/core/connection-url.ts';
 import { disconnect } from '../../../src/servers/postgres/connection.ts';
+import { itInFullSuite } from '../../support/full-suite.ts';
 import {
   assertRefused,
   limitation,
   type OwnServer,
   startOwnServer,
   whileAttached,
-} from '../../support/attached-server.ts';
-import { itInFullSuite } from '../../support/full-suite.ts';
-import { eventually } from '../../support/redis-deployment.ts';
-import { untilSnapshot } from '../../support/sandbox.ts';
+} from '../../support/inspector/attached-server.ts';
+import { eventually } from '../../support/inspector/redis-deployment.ts';
+import { untilSnapshot } from '../../support/inspector/sandbox.ts';
 import { startPgBouncer } from '../patterns/conditions/support/pgbouncer.ts';
 
 const replication = ['--wal_level=replica', '--max_wal_senders=4', '--max_connections=20', '--autovacuum=off'];

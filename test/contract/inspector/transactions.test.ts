@@ -10,8 +10,8 @@ import { waitTrees } from '../../../src/common/inspector/wait-graph.ts';
 import type { Snapshot } from '../../../src/common/protocol/inspector/records.ts';
 import { changeOf } from '../../../src/common/protocol/inspector/state.ts';
 import { attach } from '../../../src/inspector/attach.ts';
-import { remoteClient } from '../../support/remote-client.ts';
-import { type TestSandbox, testSandbox, untilSnapshot } from '../../support/sandbox.ts';
+import { remoteClient } from '../../support/inspector/remote-client.ts';
+import { type TestSandbox, testSandbox, untilSnapshot } from '../../support/inspector/sandbox.ts';
 
 type Client = ReturnType<typeof remoteClient>;
 

@@ -11,9 +11,9 @@ import { json } from 'node:stream/consumers';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Database, Delivery, Notice, Session } from '../../../src/patterns/best-effort-notification.ts';
 import type { ServerNode } from '../../../src/servers/runtimes/runtime.ts';
-import { Commands } from '../../support/command-boundaries.ts';
-import { type Around, TestDatabase } from '../../support/databases.ts';
-import { type Bug, itOnMutant, mutantOf } from '../../support/mutants.ts';
+import { Commands } from '../../support/patterns/command-boundaries.ts';
+import { type Around, TestDatabase } from '../../support/patterns/databases.ts';
+import { type Bug, itOnMutant, mutantOf } from '../../support/patterns/mutants.ts';
 import { processesRuntime, startOptions, uniqueId } from '../support/runtimes.ts';
 import { untilWaiting } from './lock-waits.ts';
 

@@ -8,7 +8,7 @@ import pg from 'pg';
 import { order as orderId, orderSchema } from '../../../src/course/workloads/locks/protected-store.ts';
 import { adminOf } from '../../../src/servers/registry.ts';
 import type { ServerNode } from '../../../src/servers/runtimes/runtime.ts';
-import { type Bug, itOnMutant, mutantOf } from '../../support/mutants.ts';
+import { type Bug, itOnMutant, mutantOf } from '../../support/patterns/mutants.ts';
 import { processesRuntime, startOptions, uniqueId } from '../support/runtimes.ts';
 
 type Pattern = typeof import('../../../src/patterns/fenced-write.ts');

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { adminOf } from '../../../src/servers/registry.ts';
 import type { ServerNode } from '../../../src/servers/runtimes/runtime.ts';
-import { type Bug, itOnMutant, mutantOf } from '../../support/mutants.ts';
+import { type Bug, itOnMutant, mutantOf } from '../../support/patterns/mutants.ts';
 import { processesRuntime, startOptions, uniqueId } from '../support/runtimes.ts';
 import { until } from './conditions/support/until.ts';
 import { type Fate, Mortal } from './crashable-process.ts';

@@ -7,7 +7,7 @@ import type * as Simple from '../../../src/patterns/redis-lock.ts';
 import type * as Queue from '../../../src/patterns/redis-queue-lock.ts';
 import type * as Redlock from '../../../src/patterns/redlock.ts';
 import type * as StoreIssued from '../../../src/patterns/store-issued-fence.ts';
-import { type Release, releasedPattern } from '../../support/released-patterns.ts';
+import { type Release, releasedPattern } from '../../support/patterns/released-patterns.ts';
 import type { AnyRedis } from './control-connections.ts';
 
 export type Version = Release | 'current';

@@ -1,4 +1,4 @@
-import type { TestDatabase } from '../../support/databases.ts';
+import type { TestDatabase } from '../../support/patterns/databases.ts';
 
 /**
  * Resolves once the given number of sessions in the database are waiting for a lock.

@@ -9,7 +9,7 @@ import pg from 'pg';
 import { databaseOfPool } from '../../../src/patterns/postgres.ts';
 import { adminOf } from '../../../src/servers/registry.ts';
 import type { ServerNode } from '../../../src/servers/runtimes/runtime.ts';
-import { type Bug, itOnMutant, mutantOf } from '../../support/mutants.ts';
+import { type Bug, itOnMutant, mutantOf } from '../../support/patterns/mutants.ts';
 import { processesRuntime, startOptions, uniqueId } from '../support/runtimes.ts';
 import { type Fate, Mortal, type Session } from './crashable-process.ts';
 

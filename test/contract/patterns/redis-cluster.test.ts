@@ -9,7 +9,7 @@ import type { Cluster, Redis } from 'ioredis';
 import { acquireFencedLock } from '../../../src/patterns/redis-fenced-lock.ts';
 import { QueueLocks } from '../../../src/patterns/redis-queue-lock.ts';
 import { TransactionBroker } from '../../../src/patterns/reliable-message.ts';
-import { itOnMutant, mutantOf } from '../../support/mutants.ts';
+import { itOnMutant, mutantOf } from '../../support/patterns/mutants.ts';
 import { RedisCluster } from '../support/redis-cluster.ts';
 import { plainRedis } from './connect.ts';
 

@@ -9,7 +9,7 @@ import type { Redis } from 'ioredis';
 import { Link } from '../../../src/servers/network/link.ts';
 import { adminOf } from '../../../src/servers/registry.ts';
 import type { ServerNode } from '../../../src/servers/runtimes/runtime.ts';
-import { type Bug, itOnMutant, mutantOf } from '../../support/mutants.ts';
+import { type Bug, itOnMutant, mutantOf } from '../../support/patterns/mutants.ts';
 import { processesRuntime, startOptions, uniqueId } from '../support/runtimes.ts';
 import { plainRedis } from './connect.ts';
 

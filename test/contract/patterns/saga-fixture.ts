@@ -2,7 +2,7 @@
 import type { Call, Orchestrator, SagaStep } from '../../../src/patterns/saga.ts';
 import type { StepId } from '../../../src/patterns/saga-step.ts';
 import type { Endpoint } from '../../../src/servers/core/admin.ts';
-import { type Around, type Session, TestDatabase } from '../../support/databases.ts';
+import { type Around, type Session, TestDatabase } from '../../support/patterns/databases.ts';
 
 export interface Modules {
   readonly saga: typeof import('../../../src/patterns/saga.ts');

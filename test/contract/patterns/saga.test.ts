@@ -8,8 +8,8 @@ import { setTimeout as pause } from 'node:timers/promises';
 import type { Call, SagaState, SagaStep } from '../../../src/patterns/saga.ts';
 import type { StepId } from '../../../src/patterns/saga-step.ts';
 import type { ServerNode } from '../../../src/servers/runtimes/runtime.ts';
-import { Commands } from '../../support/command-boundaries.ts';
-import { type Bug, itOnMutant, mutantOf } from '../../support/mutants.ts';
+import { Commands } from '../../support/patterns/command-boundaries.ts';
+import { type Bug, itOnMutant, mutantOf } from '../../support/patterns/mutants.ts';
 import { processesRuntime, startOptions, uniqueId } from '../support/runtimes.ts';
 import { untilWaiting } from './lock-waits.ts';
 import {

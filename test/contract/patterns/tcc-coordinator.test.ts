@@ -12,8 +12,8 @@ import type {
   TccCoordinator,
   TccOptions,
 } from '../../../src/patterns/tcc-coordinator.ts';
-import { Commands } from '../../support/command-boundaries.ts';
-import { type Bug, itOnMutant, mutantOf } from '../../support/mutants.ts';
+import { Commands } from '../../support/patterns/command-boundaries.ts';
+import { type Bug, itOnMutant, mutantOf } from '../../support/patterns/mutants.ts';
 import { price, World } from './tcc-fixture.ts';
 
 type Pattern = typeof import('../../../src/patterns/tcc-coordinator.ts');

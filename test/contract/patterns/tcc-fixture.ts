@@ -9,7 +9,7 @@ import type { Resource } from '../../../src/patterns/tcc-participant.ts';
 import { TccRefused, tccFence } from '../../../src/patterns/tcc-participant.ts';
 import { adminOf } from '../../../src/servers/registry.ts';
 import type { ServerNode } from '../../../src/servers/runtimes/runtime.ts';
-import { type Around, TestDatabase } from '../../support/databases.ts';
+import { type Around, TestDatabase } from '../../support/patterns/databases.ts';
 import { processesRuntime, startOptions, uniqueId } from '../support/runtimes.ts';
 
 export type Participants = typeof import('../../../src/patterns/tcc-participant.ts');

@@ -6,9 +6,9 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { TccParticipant, TccReply } from '../../../src/patterns/tcc-participant.ts';
-import { Commands } from '../../support/command-boundaries.ts';
-import type { Around } from '../../support/databases.ts';
-import { type Bug, itOnMutant, mutantOf } from '../../support/mutants.ts';
+import { Commands } from '../../support/patterns/command-boundaries.ts';
+import type { Around } from '../../support/patterns/databases.ts';
+import { type Bug, itOnMutant, mutantOf } from '../../support/patterns/mutants.ts';
 import { money, type Participants, World } from './tcc-fixture.ts';
 
 const file = join(import.meta.dirname, '../../../src/patterns/tcc-participant.ts');

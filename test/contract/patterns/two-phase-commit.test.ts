@@ -8,10 +8,10 @@ import { setTimeout as pause } from 'node:timers/promises';
 import type { Branch, Committed, TwoPhaseCommit } from '../../../src/patterns/two-phase-commit.ts';
 import { adminOf } from '../../../src/servers/registry.ts';
 import type { ServerNode } from '../../../src/servers/runtimes/runtime.ts';
-import { Commands } from '../../support/command-boundaries.ts';
-import { TestDatabase } from '../../support/databases.ts';
 import { quickSubset } from '../../support/full-suite.ts';
-import { type Bug, itOnMutant, mutantOf } from '../../support/mutants.ts';
+import { Commands } from '../../support/patterns/command-boundaries.ts';
+import { TestDatabase } from '../../support/patterns/databases.ts';
+import { type Bug, itOnMutant, mutantOf } from '../../support/patterns/mutants.ts';
 import { processesRuntime, startOptions, uniqueId } from '../support/runtimes.ts';
 
 type Pattern = typeof import('../../../src/patterns/two-phase-commit.ts');

@@ -7,8 +7,8 @@ import { join } from 'node:path';
 import type { Write } from '../../../src/patterns/versioned-write.ts';
 import { adminOf } from '../../../src/servers/registry.ts';
 import type { ServerNode } from '../../../src/servers/runtimes/runtime.ts';
-import { TestDatabase } from '../../support/databases.ts';
-import { type Bug, itOnMutant, mutantOf } from '../../support/mutants.ts';
+import { TestDatabase } from '../../support/patterns/databases.ts';
+import { type Bug, itOnMutant, mutantOf } from '../../support/patterns/mutants.ts';
 import { processesRuntime, startOptions, uniqueId } from '../support/runtimes.ts';
 import { deliveries, serialRun } from './shuffled-changes.ts';
 

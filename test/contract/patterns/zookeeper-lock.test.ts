@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import type { ZooKeeper } from '../../../src/common/learner-api/api.ts';
 import type { Link } from '../../../src/servers/network/link.ts';
 import type { Library } from '../../../src/servers/zookeeper/connector/driver.ts';
-import { type Bug, itOnMutant, mutantOf } from '../../support/mutants.ts';
+import { type Bug, itOnMutant, mutantOf } from '../../support/patterns/mutants.ts';
 import { Ensemble, libraries, soon, until } from '../support/zookeeper.ts';
 
 type Pattern = typeof import('../../../src/patterns/zookeeper-lock.ts');

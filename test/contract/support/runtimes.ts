@@ -8,7 +8,7 @@ import { ContainerRuntime } from '../../../src/servers/runtimes/containers/conta
 import { ExternalRuntime } from '../../../src/servers/runtimes/external/external-runtime.ts';
 import { ProcessRuntime } from '../../../src/servers/runtimes/processes/process-runtime.ts';
 import type { Runtime, ServerNode, StartOptions } from '../../../src/servers/runtimes/runtime.ts';
-import { standInImages } from '../../support/images.ts';
+import { standInImages } from '../../support/servers/images.ts';
 import { containersOf, endContainer, networksOf, pidListeningOn } from './system-probes.ts';
 
 /** A runtime with additional operations for tests. */

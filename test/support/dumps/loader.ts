@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { prepare, runSqlFile } from '../../../src/break-my-service/system/prepare.ts';
 import { releaseAll } from '../../../src/servers/runtimes/cleanup/sweep.ts';
-import { resolved } from '../fixture-service.ts';
+import { resolved } from '../app/fixture-service.ts';
+import { asService, withOneServer } from '../app/sql-sandbox.ts';
 import { scratchFolder } from '../scratch-folder.ts';
-import { asService, withOneServer } from '../sql-sandbox.ts';
 
 export const dumpFolder: string = join(import.meta.dirname, '../../fixtures/dumps');
 

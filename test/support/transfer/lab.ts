@@ -8,8 +8,8 @@ import type { LabSearch } from '../../../src/course/lab-search.ts';
 import type { LabSession } from '../../../src/course/session/lab-session.ts';
 import { postgresJournal } from '../../../src/course/workloads/services/postgres-journal.ts';
 import { part } from '../../../src/engine/processes/process-spec.ts';
-import { testLabSession } from '../lab-session.ts';
-import { redisLockInfo } from '../panel-views.ts';
+import { testLabSession } from '../labs/lab-session.ts';
+import { redisLockInfo } from '../panel/panel-views.ts';
 
 const never = new AbortController().signal;
 const label = text('transfer', '转账');

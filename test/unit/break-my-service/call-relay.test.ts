@@ -10,7 +10,7 @@ import { Credentials } from '../../../src/break-my-service/isolation/credentials
 import { callStatement } from '../../../src/break-my-service/system/statements.ts';
 import { Link } from '../../../src/servers/network/link.ts';
 import { listenOnLoopback } from '../../../src/servers/network/listen.ts';
-import { resolved } from '../../support/fixture-service.ts';
+import { resolved } from '../../support/app/fixture-service.ts';
 
 const echo = () =>
   createServer(async (request, response) => {

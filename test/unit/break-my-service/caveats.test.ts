@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { hasOneUser } from '../../../src/break-my-service/report/caveats.ts';
-import { variable } from '../../support/fixture-service.ts';
+import { variable } from '../../support/app/fixture-service.ts';
 
 const send = 'POST /redeem';
 const browser = { 'User-Agent': 'Mozilla', 'Sec-Fetch-User': '?1' };

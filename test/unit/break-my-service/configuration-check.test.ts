@@ -7,7 +7,7 @@ import { parseProperties, parseYaml } from '../../../src/break-my-service/servic
 import { parseApp } from '../../../src/break-my-service/service-file/read.ts';
 import { isAllowed, serversIn } from '../../../src/break-my-service/service-file/server-addresses.ts';
 import { hostAndPort } from '../../../src/common/inspector/server-url.ts';
-import { variable } from '../../support/fixture-service.ts';
+import { variable } from '../../support/app/fixture-service.ts';
 import { scratchFolder } from '../../support/scratch-folder.ts';
 
 const redis = 'redis://:madeup987@127.0.0.1:7001/0';

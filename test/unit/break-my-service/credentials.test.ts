@@ -6,7 +6,7 @@ import { statementOf } from '../../../src/break-my-service/system/statements.ts'
 import { withoutCredentials } from '../../../src/common/redaction/http-credentials.ts';
 import { HumanError } from '../../../src/common/text/errors.ts';
 import { text } from '../../../src/common/text/text.ts';
-import { resolved, variable } from '../../support/fixture-service.ts';
+import { resolved, variable } from '../../support/app/fixture-service.ts';
 
 const base64 = (value) => Buffer.from(value).toString('base64');
 const withRequests = (...together) => new Credentials(resolved({ scenarios: { one: { together } } }));

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { parseApp } from '../../../src/break-my-service/service-file/read.ts';
 import { namedIn } from '../../../src/break-my-service/system/table-changes.ts';
 import { replaceTables } from '../../../src/common/sql/qualified-tables.ts';
-import { resolved } from '../../support/fixture-service.ts';
+import { resolved } from '../../support/app/fixture-service.ts';
 
 const replaced = (sql: string) =>
   replaceTables(sql, 'postgres', async ([database]) => (database === 'db' ? '#' : undefined));

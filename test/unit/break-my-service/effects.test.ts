@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { Effects } from '../../../src/break-my-service/search/effects.ts';
-import { resolved } from '../../support/fixture-service.ts';
-import { ServiceTrace } from '../../support/service-trace.ts';
+import { resolved } from '../../support/app/fixture-service.ts';
+import { ServiceTrace } from '../../support/app/service-trace.ts';
 
 describe("the effects of a service's runs", () => {
   it('do not include a table that a write only reads', () => {

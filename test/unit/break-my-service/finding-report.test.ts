@@ -11,7 +11,7 @@ import { randomFrom, shuffled } from '../../../src/engine/search/random.ts';
 import { outcomeOf } from '../../../src/extension/app/search-report.ts';
 import { blamedLineOf } from '../../../src/extension/editor/blamed-line.ts';
 import { regressionOutcome } from '../../../src/extension/test-explorer/test-outcome.ts';
-import { AppHistory } from '../../support/app-history.ts';
+import { AppHistory } from '../../support/histories/app-history.ts';
 
 const mysql = (...args) => ({ operation: 'mariadb.query', args });
 const postgres = (...args) => ({ operation: 'postgres.query', args });

@@ -6,7 +6,7 @@ import { environmentProblems } from '../../../src/break-my-service/service-file/
 import { parseApp } from '../../../src/break-my-service/service-file/read.ts';
 import { parseServiceUrl } from '../../../src/break-my-service/service-file/server-addresses.ts';
 import { resetRequest } from '../../../src/break-my-service/service-file/services.ts';
-import { variable } from '../../support/fixture-service.ts';
+import { variable } from '../../support/app/fixture-service.ts';
 import { scratchFolder } from '../../support/scratch-folder.ts';
 
 const start = 'node server.js';

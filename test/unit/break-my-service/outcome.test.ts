@@ -5,7 +5,7 @@ import { parseApp } from '../../../src/break-my-service/service-file/read.ts';
 import { expand, expandJson } from '../../../src/break-my-service/service-file/variables.ts';
 import { select } from '../../../src/break-my-service/system/http.ts';
 import { withOutcome } from '../../../src/break-my-service/system/outcome.ts';
-import { variable } from '../../support/fixture-service.ts';
+import { variable } from '../../support/app/fixture-service.ts';
 
 const response = (body, status = 200) => ({ status, headers: {}, body });
 

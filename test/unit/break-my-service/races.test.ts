@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { findRace } from '../../../src/break-my-service/report/races.ts';
 import { Writes } from '../../../src/break-my-service/report/writes.ts';
-import { ServiceTrace } from '../../support/service-trace.ts';
+import { ServiceTrace } from '../../support/app/service-trace.ts';
 
 const rows = (...found) => ({ value: { rowCount: found.length, rows: found.map((row) => JSON.stringify(row)) } });
 const query = 'SELECT * FROM session_seat WHERE sold > 1';

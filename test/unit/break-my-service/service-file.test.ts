@@ -13,7 +13,7 @@ import {
   valueAt,
 } from '../../../src/break-my-service/service-file/syntax.ts';
 import { expand, expandJson, variablesIn } from '../../../src/break-my-service/service-file/variables.ts';
-import { variable } from '../../support/fixture-service.ts';
+import { variable } from '../../support/app/fixture-service.ts';
 import { scratchFolder } from '../../support/scratch-folder.ts';
 
 const example = `{

@@ -3,8 +3,8 @@ import { list } from '@ioredis/commands';
 import fc from 'fast-check';
 import { pointKey, Trace } from '../../../src/break-my-service/run/trace.ts';
 import { statementOf } from '../../../src/break-my-service/system/statements.ts';
-import { ServiceTrace } from '../../support/service-trace.ts';
-import { sqlCases } from '../../support/sql-cases.ts';
+import { ServiceTrace } from '../../support/app/service-trace.ts';
+import { sqlCases } from '../../support/servers/sql-cases.ts';
 
 const sql = (statement) => statementOf({ operation: 'postgres.query', args: [statement] });
 const redis = (name, key) => statementOf({ operation: `redis.${name}`, key, args: [key] });

@@ -6,7 +6,7 @@ import { acceptProposals } from '../../../src/break-my-service/service-file/acce
 import { parseApp } from '../../../src/break-my-service/service-file/read.ts';
 import { matchRoute, routesOverlap } from '../../../src/break-my-service/service-file/route-patterns.ts';
 import { parseCallCondition, parseCallFilter } from '../../../src/break-my-service/service-file/syntax.ts';
-import { variable } from '../../support/fixture-service.ts';
+import { variable } from '../../support/app/fixture-service.ts';
 
 function fileWith(routes, scenario = {}, others = {}) {
   const scenarios = { one: { together: [{ send: 'POST /pay' }], ...scenario } };

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { isBookkeeping, sentAt, Writes } from '../../../src/break-my-service/report/writes.ts';
-import { ServiceTrace } from '../../support/service-trace.ts';
+import { ServiceTrace } from '../../support/app/service-trace.ts';
 
 const value = { rowCount: 1 };
 const error = { code: '40001', message: 'refused' };

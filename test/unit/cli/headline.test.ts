@@ -15,7 +15,7 @@ import { testOutcome } from '../../../src/extension/test-explorer/test-outcome.t
 import { labs } from '../../../src/labs/index.ts';
 import { verdictCard } from '../../../webview/parts/verdict.ts';
 import { stringsOf } from '../../../webview/strings/strings.ts';
-import { rechecked } from '../../support/recheck-recording.ts';
+import { rechecked } from '../../support/histories/recheck-recording.ts';
 import { scratchFolder } from '../../support/scratch-folder.ts';
 
 const headline = text('Ann paid 25.00 for a rejected order.', 'Ann 为一笔被拒绝的订单支付了 25.00。')[language];

@@ -13,7 +13,7 @@ import type { LockRecord } from '../../../src/common/protocol/inspector/records.
 import { printable } from '../../../src/common/redaction/control-characters.ts';
 import { text } from '../../../src/common/text/text.ts';
 import { EventLog } from '../../../src/inspector/event-log.ts';
-import { crowdedShop, InspectionFixture, lockedGap, shopRun } from '../../support/inspection-fixture.ts';
+import { crowdedShop, InspectionFixture, lockedGap, shopRun } from '../../support/panel/inspection-fixture.ts';
 
 const seeded = { seed: 1 };
 const lock: LockRecord = {

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { explainVerdict } from '../../../src/course/explain-verdict.ts';
 import { codeOf } from '../../../src/course/lookup.ts';
 import { twoPhaseCommit as lab } from '../../../src/labs/two-phase-commit/lab.ts';
-import { rechecked } from '../../support/recheck-recording.ts';
+import { rechecked } from '../../support/histories/recheck-recording.ts';
 
 describe('the blamed line of a transaction that stays prepared', () => {
   const code = codeOf(lab, 'naive', undefined);

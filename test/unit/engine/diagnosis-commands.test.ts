@@ -3,8 +3,8 @@ import { runModelOf } from '../../../src/common/run-model/run-model.ts';
 import { errorReaction } from '../../../src/engine/diagnosis/error-reaction.ts';
 import { evidenceOf } from '../../../src/engine/diagnosis/evidence.ts';
 import { isChange, labeledTasks, nameOf } from '../../../src/engine/diagnosis/trace.ts';
-import { AppHistory, sqlResult } from '../../support/app-history.ts';
-import { recorded } from '../../support/read-recording.ts';
+import { AppHistory, sqlResult } from '../../support/histories/app-history.ts';
+import { recorded } from '../../support/histories/read-recording.ts';
 
 describe('the commands in a diagnosis', () => {
   it('are named after their main table', () => {

@@ -5,8 +5,8 @@ import type { CheckResult } from '../../../src/engine/checkers/core/check-result
 import { clientError } from '../../../src/engine/processes/client-errors.ts';
 import { outcomeOf, withKeys } from '../../../src/engine/run/outcome.ts';
 import { localMessageTable } from '../../../src/labs/local-message-table/lab.ts';
-import { recorded } from '../../support/read-recording.ts';
-import { rechecked } from '../../support/recheck-recording.ts';
+import { recorded } from '../../support/histories/read-recording.ts';
+import { rechecked } from '../../support/histories/recheck-recording.ts';
 
 const sentence = text('Text.', '文本。');
 const scene = { missedFault: sentence };

@@ -9,7 +9,7 @@ import { copySample } from '../../../src/extension/app/samples.ts';
 import { outcomeOf, searchesOf, summaryOf } from '../../../src/extension/app/search-report.ts';
 import { editorPaths } from '../../../src/extension/editor/editor-paths.ts';
 import { regressionOutcome } from '../../../src/extension/test-explorer/test-outcome.ts';
-import { AppHistory } from '../../support/app-history.ts';
+import { AppHistory } from '../../support/histories/app-history.ts';
 import { scratchFolder } from '../../support/scratch-folder.ts';
 
 describe('Break My Service in the extension host', () => {

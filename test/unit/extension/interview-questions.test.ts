@@ -3,7 +3,7 @@ import { nextQuestion } from '../../../src/common/course/interview-questions.ts'
 import { reviewList } from '../../../src/common/course/review-list.ts';
 import { text } from '../../../src/common/text/text.ts';
 import { WindowSession } from '../../../src/extension/labs/window-session.ts';
-import { redisLockInfo, viewOf } from '../../support/panel-views.ts';
+import { redisLockInfo, viewOf } from '../../support/panel/panel-views.ts';
 
 describe('choosing an interview question', () => {
   const card = { question: text('Why?', '为什么？'), answer: text('Because.', '因为。'), next: [] };

@@ -13,7 +13,7 @@ import { resultsByLine } from '../../../src/extension/search/line-results.ts';
 import { scratchFolder } from '../../support/scratch-folder.ts';
 import { withWindowsPaths } from '../../support/simulated-windows.ts';
 
-const script = join(import.meta.dirname, '..', '..', 'support', 'scripted-lab-process.ts');
+const script = join(import.meta.dirname, '..', '..', 'support', 'labs', 'scripted-lab-process.ts');
 
 describe("the host's connection to the lab process", () => {
   const children: ChildProcess[] = [];

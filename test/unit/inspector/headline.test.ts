@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { headline } from '../../../src/common/inspector/headline.ts';
 import { text } from '../../../src/common/text/text.ts';
-import { blockedShop, InspectionFixture, shopRun } from '../../support/inspection-fixture.ts';
+import { blockedShop, InspectionFixture, shopRun } from '../../support/panel/inspection-fixture.ts';
 
 const sentence = (shop: InspectionFixture): string => headline(shop.snapshot()).text.en;
 const kind = (shop: InspectionFixture, options = {}): string => headline(shop.snapshot(), options).kind;

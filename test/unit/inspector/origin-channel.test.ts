@@ -13,7 +13,7 @@ import { OriginWriter } from '../../../src/servers/driver-hooks/node/origin-writ
 import { budget } from '../../../src/servers/driver-hooks/node/token-bucket.ts';
 import { OriginReader } from '../../../src/servers/driver-hooks/origin-reader.ts';
 import { PostgresDecoder } from '../../../src/servers/postgres/connector/decoder.ts';
-import { message } from '../../support/postgres-messages.ts';
+import { message } from '../../support/servers/postgres-messages.ts';
 import { withWindowsFileSharing } from '../../support/simulated-windows.ts';
 
 describe('source line channel @posix', () => {

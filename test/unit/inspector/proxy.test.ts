@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { Budget, limits } from '../../../src/inspector/proxy/decoding-budget.ts';
 import type { Address } from '../../../src/servers/network/link.ts';
-import { dial, roundTrip, useProxies } from '../../support/recording-proxy.ts';
+import { dial, roundTrip, useProxies } from '../../support/inspector/recording-proxy.ts';
 
 describe('sandbox proxy', () => {
   const open = useProxies();

@@ -2,7 +2,7 @@
 
 import { RedisTracker } from '../../../src/inspector/redis/tracker.ts';
 import type { RedisEntry } from '../../../src/servers/core/sample-types.ts';
-import { TrackerHarness } from '../../support/tracker-harness.ts';
+import { TrackerHarness } from '../../support/inspector/tracker-harness.ts';
 
 export const uuid = '3f2b8c1e-7a4d-4e9b-8c55-0d1e2f3a4b5c';
 export const unlock = "if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('del', KEYS[1]) end return 0";

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { ZooKeeperTracker } from '../../../src/inspector/zookeeper/tracker.ts';
-import { TrackerHarness } from '../../support/tracker-harness.ts';
+import { TrackerHarness } from '../../support/inspector/tracker-harness.ts';
 
 describe('ZooKeeperTracker', () => {
   let zk: TrackerHarness;

@@ -6,8 +6,8 @@ import { runCheckers } from '../../../src/engine/plan.ts';
 import { checkPrices } from '../../../src/labs/cache-consistency/checker.ts';
 import { isCacheWrite } from '../../../src/labs/cache-consistency/price-history.ts';
 import { labs } from '../../../src/labs/index.ts';
-import { recorded } from '../../support/read-recording.ts';
-import { rechecked } from '../../support/recheck-recording.ts';
+import { recorded } from '../../support/histories/read-recording.ts';
+import { rechecked } from '../../support/histories/recheck-recording.ts';
 
 describe('cache-consistency', () => {
   const lab = labs.find(({ id }) => id === 'cache-consistency');

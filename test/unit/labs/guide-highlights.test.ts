@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { History } from '../../../src/common/protocol/history.ts';
 import { catalogueOf } from '../../../src/course/catalogue.ts';
 import { labs } from '../../../src/labs/index.ts';
-import { recorded } from '../../support/read-recording.ts';
+import { recorded } from '../../support/histories/read-recording.ts';
 
 function has({ header, events }: History, name: string): boolean {
   const [service, word = ''] = name.split(':');

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { hasSerialOrder } from '../../../src/labs/isolation/serial-order.ts';
 import { keepGolden, sameAsGolden } from '../../support/golden.ts';
-import { guidePath, resultsTable, tableInGuide } from '../../support/isolation-results.ts';
-import { recorded } from '../../support/read-recording.ts';
+import { guidePath, resultsTable, tableInGuide } from '../../support/histories/isolation-results.ts';
+import { recorded } from '../../support/histories/read-recording.ts';
 
 describe("the isolation lab's table of results", () => {
   for (const language of ['en', 'zh-cn'] as const) {

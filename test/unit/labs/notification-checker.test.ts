@@ -4,7 +4,7 @@ import { describe, it } from 'mocha';
 import { parseHistory } from '../../../src/common/history/read.ts';
 import { checkNotifications } from '../../../src/labs/best-effort-notification/checker.ts';
 import { checkRetries } from '../../../src/labs/best-effort-notification/retry-checker.ts';
-import { recorded } from '../../support/read-recording.ts';
+import { recorded } from '../../support/histories/read-recording.ts';
 
 /** A run in which a service commits a refund and is killed before it can respond. */
 const { history } = parseHistory(readFileSync('test/fixtures/best-effort-notification-refund-unanswered.jsonl'));

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { twoPhaseCommit } from '../../../src/labs/two-phase-commit/lab.ts';
-import { recorded } from '../../support/read-recording.ts';
+import { recorded } from '../../support/histories/read-recording.ts';
 
 describe('a committed order in the search of two-phase-commit', () => {
   const { events } = recorded('two-phase-commit/reference/all-or-none');

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { checkSales } from '../../../src/labs/locks-and-transactions/checker.ts';
-import { recorded } from '../../support/read-recording.ts';
+import { recorded } from '../../support/histories/read-recording.ts';
 
 describe('the checker of locks-and-transactions', () => {
   it('reports a leaked lock even if closing the clients ends the wait', () => {

@@ -10,7 +10,7 @@ import { reliableMessageSearch } from '../../../src/labs/reliable-message/search
 import { sagaSearch } from '../../../src/labs/saga/search.ts';
 import { tccSearch } from '../../../src/labs/tcc/search.ts';
 import { twoPhaseCommit } from '../../../src/labs/two-phase-commit/lab.ts';
-import { scenarioOf } from '../../support/narrow-search.ts';
+import { scenarioOf } from '../../support/search/narrow-search.ts';
 import { ServicesScript } from '../engine/checkers/support/service-history-builder.ts';
 
 const base = { processes: [], watch: [] };

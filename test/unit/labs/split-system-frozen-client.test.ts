@@ -3,7 +3,7 @@ import type { HistoryEvent } from '../../../src/common/protocol/history.ts';
 import { isCall } from '../../../src/common/run-model/operations.ts';
 import { checkReports } from '../../../src/labs/split-system/checker.ts';
 import { reportsOf } from '../../../src/labs/split-system/report-history.ts';
-import { recorded, recordedNames } from '../../support/read-recording.ts';
+import { recorded, recordedNames } from '../../support/histories/read-recording.ts';
 
 /**
  * Returns a recorded run of the reference implementation with two changes. The report omits the customers, and `target`

@@ -4,7 +4,7 @@ import { RunModel } from '../../../webview/model/run-model.ts';
 import { sequenceOf } from '../../../webview/sequence/model/sequence.ts';
 import type { Sequence, SequenceRow } from '../../../webview/sequence/model/sequence-types.ts';
 import { keyRows } from '../../../webview/sequence/visible-rows.ts';
-import { AppHistory, earlyUnlock, sqlResult } from '../../support/app-history.ts';
+import { AppHistory, earlyUnlock, sqlResult } from '../../support/histories/app-history.ts';
 
 const diagramOf = ({ header, events }: History): Sequence => sequenceOf(new RunModel(header, events));
 const textOf = ({ from, label, reply, count }: SequenceRow): string =>

@@ -6,7 +6,7 @@ import { refs, tooltipContent } from '../../../webview/descriptions/tooltip-cont
 import { RunModel } from '../../../webview/model/run-model.ts';
 import { faultEvents } from '../../../webview/story/faults.ts';
 import { stringsOf } from '../../../webview/strings/strings.ts';
-import { oneAtATime } from '../../support/redis-lock-histories.ts';
+import { oneAtATime } from '../../support/panel/redis-lock-histories.ts';
 
 describe('a client with a debugger', () => {
   const { header, events } = oneAtATime();

@@ -4,7 +4,7 @@ import { sequenceOf } from '../../../webview/sequence/model/sequence.ts';
 import type { SequenceRow } from '../../../webview/sequence/model/sequence-types.ts';
 import { keyRows } from '../../../webview/sequence/visible-rows.ts';
 import { lineName } from '../../../webview/source/line-names.ts';
-import { recordedCalls } from '../../support/recorded-calls.ts';
+import { recordedCalls } from '../../support/histories/recorded-calls.ts';
 
 const runs = recordedCalls();
 type Name = keyof typeof runs;

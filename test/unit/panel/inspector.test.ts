@@ -8,7 +8,7 @@ import { SteadyHeadline } from '../../../webview/inspector/model/steady-headline
 import { LaneCache } from '../../../webview/inspector/timeline/lane-cache.ts';
 import { barsOf, lanesOf, spanNear } from '../../../webview/inspector/timeline/lanes.ts';
 import { scaleOf } from '../../../webview/timeline/scale.ts';
-import { blockedShop, InspectionFixture } from '../../support/inspection-fixture.ts';
+import { blockedShop, InspectionFixture } from '../../support/panel/inspection-fixture.ts';
 
 const lockNames = ({ recording, at }: Playback): string[] => recording.at(at).locks.map(({ name }) => name);
 

@@ -3,7 +3,7 @@ import type { HistoryEvent } from '../../../src/common/protocol/history.ts';
 import { commandsOf } from '../../../webview/commands/commands-of-run.ts';
 import { RunModel } from '../../../webview/model/run-model.ts';
 import { lineAt } from '../../../webview/source/line-at-time.ts';
-import { recorded } from '../../support/read-recording.ts';
+import { recorded } from '../../support/histories/read-recording.ts';
 
 function modelOf(name: string): RunModel {
   const { header, events } = recorded(name);

@@ -5,7 +5,7 @@ import { RunModel } from '../../../webview/model/run-model.ts';
 import { liveSequenceOf } from '../../../webview/sequence/model/live-sequence.ts';
 import { sequenceOf } from '../../../webview/sequence/model/sequence.ts';
 import type { Sequence } from '../../../webview/sequence/model/sequence-types.ts';
-import { recorded } from '../../support/read-recording.ts';
+import { recorded } from '../../support/histories/read-recording.ts';
 
 const lastRows = ({ rows }: Sequence): string[] =>
   rows

@@ -9,8 +9,8 @@ import { rowsAt } from '../../../webview/views/models/fenced-writes.ts';
 import { mastersAt } from '../../../webview/views/models/redlock-votes.ts';
 import { membersAt } from '../../../webview/views/models/replication.ts';
 import { queuesAt, sessionsAt } from '../../../webview/views/models/znode-queue.ts';
-import { rechecked } from '../../support/recheck-recording.ts';
-import { summarizedRuns } from '../../support/summarized-runs.ts';
+import { rechecked } from '../../support/histories/recheck-recording.ts';
+import { summarizedRuns } from '../../support/histories/summarized-runs.ts';
 
 const t = stringsOf('en');
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { RunModel } from '../../../webview/model/run-model.ts';
 import { eventAt, Playback, stepFrom } from '../../../webview/state/playback.ts';
-import { wrongRelease } from '../../support/redis-lock-histories.ts';
+import { wrongRelease } from '../../support/panel/redis-lock-histories.ts';
 
 const ms = 1e6;
 

@@ -5,7 +5,7 @@ import { labs } from '../../../src/labs/index.ts';
 import { RunModel } from '../../../webview/model/run-model.ts';
 import { serviceStateAt } from '../../../webview/model/service-state.ts';
 import { sequenceOf } from '../../../webview/sequence/model/sequence.ts';
-import { summarizedRuns } from '../../support/summarized-runs.ts';
+import { summarizedRuns } from '../../support/histories/summarized-runs.ts';
 
 const expectedStates = [
   [/^killed/, 'killed'],

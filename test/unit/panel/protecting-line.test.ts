@@ -6,7 +6,7 @@ import { saga } from '../../../src/labs/saga/lab.ts';
 import { RunModel } from '../../../webview/model/run-model.ts';
 import { sequenceOf } from '../../../webview/sequence/model/sequence.ts';
 import { openingSelection } from '../../../webview/state/opening-selection.ts';
-import { rechecked } from '../../support/recheck-recording.ts';
+import { rechecked } from '../../support/histories/recheck-recording.ts';
 
 function solutionRun(lab, scene: string): RunModel {
   const { header, events } = rechecked(lab, `${lab.id}/${solutionClient}/${scene}`).run;

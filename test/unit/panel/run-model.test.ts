@@ -7,8 +7,8 @@ import type { History } from '../../../src/common/protocol/history.ts';
 import { RunModel } from '../../../webview/model/run-model.ts';
 import type { ClientLane } from '../../../webview/model/run-types.ts';
 import { clientAt, keyAt } from '../../../webview/model/state-at-time.ts';
-import { HistoryBuilder } from '../../support/history-builder.ts';
-import { crash, lostReply, oneAtATime, wrongRelease } from '../../support/redis-lock-histories.ts';
+import { HistoryBuilder } from '../../support/histories/history-builder.ts';
+import { crash, lostReply, oneAtATime, wrongRelease } from '../../support/panel/redis-lock-histories.ts';
 
 const ms = 1e6;
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { RunModel } from '../../../webview/model/run-model.ts';
 import { timeOfSourceLine } from '../../../webview/timeline/seek-to-source-line.ts';
-import { oneAtATime, wrongRelease } from '../../support/redis-lock-histories.ts';
+import { oneAtATime, wrongRelease } from '../../support/panel/redis-lock-histories.ts';
 
 describe('seeking to a source line', () => {
   const { header, events } = wrongRelease('naive');

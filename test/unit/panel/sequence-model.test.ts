@@ -11,7 +11,7 @@ import { RunIndex } from '../../../webview/sequence/model/run-index.ts';
 import { sequenceOf } from '../../../webview/sequence/model/sequence.ts';
 import { essential } from '../../../webview/sequence/model/sequence-types.ts';
 import { stringsOf } from '../../../webview/strings/strings.ts';
-import { recorded } from '../../support/read-recording.ts';
+import { recorded } from '../../support/histories/read-recording.ts';
 
 function modelOf(name: string, edit = (event: HistoryEvent): HistoryEvent => event): RunModel {
   const { header, events } = recorded(name);

@@ -9,7 +9,7 @@ import { sequenceOf } from '../../../webview/sequence/model/sequence.ts';
 import { essential, type SequenceRow } from '../../../webview/sequence/model/sequence-types.ts';
 import { storyOf } from '../../../webview/story/story.ts';
 import { quickSubset } from '../../support/full-suite.ts';
-import { type SummarizedRun, summarizedRuns } from '../../support/summarized-runs.ts';
+import { type SummarizedRun, summarizedRuns } from '../../support/histories/summarized-runs.ts';
 
 const sqlText = ({ operation, value }: Invoke): string =>
   operation.endsWith('.query') ? String((value as unknown[])[0]) : '';

@@ -7,10 +7,10 @@ import { withMoney } from '../../../webview/model/money.ts';
 import { RunModel } from '../../../webview/model/run-model.ts';
 import { stepAt, storyOf } from '../../../webview/story/story.ts';
 import { stringsOf } from '../../../webview/strings/strings.ts';
-import { HistoryBuilder } from '../../support/history-builder.ts';
-import { recorded, recordedNames } from '../../support/read-recording.ts';
-import { rechecked } from '../../support/recheck-recording.ts';
-import { crash, oneAtATime, wrongRelease } from '../../support/redis-lock-histories.ts';
+import { HistoryBuilder } from '../../support/histories/history-builder.ts';
+import { recorded, recordedNames } from '../../support/histories/read-recording.ts';
+import { rechecked } from '../../support/histories/recheck-recording.ts';
+import { crash, oneAtATime, wrongRelease } from '../../support/panel/redis-lock-histories.ts';
 
 /** Returns the text of a run's steps. An asterisk marks the step that caused the violation. */
 function stepsOf({ header, events }: History, language: 'en' | 'zh-cn' = 'en'): string[] {

@@ -8,9 +8,9 @@ import { keyAt } from '../../../webview/model/state-at-time.ts';
 import { sceneLanes } from '../../../webview/story/relevant-lanes.ts';
 import { stringsOf } from '../../../webview/strings/strings.ts';
 import { followingPlayhead, panned, shortestRange, zoomed } from '../../../webview/timeline/zoom.ts';
-import { drawTimeline } from '../../support/drawn-timeline.ts';
-import { recorded } from '../../support/read-recording.ts';
-import { wrongRelease } from '../../support/redis-lock-histories.ts';
+import { recorded } from '../../support/histories/read-recording.ts';
+import { drawTimeline } from '../../support/panel/drawn-timeline.ts';
+import { wrongRelease } from '../../support/panel/redis-lock-histories.ts';
 
 const ms = 1e6;
 const locks = wrongRelease('naive');

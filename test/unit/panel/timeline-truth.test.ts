@@ -5,9 +5,9 @@ import { describe, it } from 'mocha';
 import { labFixturesFolder } from '../../../src/common/platform/package-paths.ts';
 import type { History, Invoke, ServerState } from '../../../src/common/protocol/history.ts';
 import { RunModel } from '../../../webview/model/run-model.ts';
-import { type DrawnTimeline, drawTimeline } from '../../support/drawn-timeline.ts';
 import { quickSubset } from '../../support/full-suite.ts';
-import { recorded } from '../../support/read-recording.ts';
+import { recorded } from '../../support/histories/read-recording.ts';
+import { type DrawnTimeline, drawTimeline } from '../../support/panel/drawn-timeline.ts';
 
 interface Command extends Invoke {
   readonly sql: string;

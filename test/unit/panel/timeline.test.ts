@@ -7,7 +7,7 @@ import { RunModel } from '../../../webview/model/run-model.ts';
 import { stringsOf } from '../../../webview/strings/strings.ts';
 import { placeLabels } from '../../../webview/timeline/labels.ts';
 import { fittingEnd, scaleOf, ticksOf } from '../../../webview/timeline/scale.ts';
-import { lostReply, wrongRelease } from '../../support/redis-lock-histories.ts';
+import { lostReply, wrongRelease } from '../../support/panel/redis-lock-histories.ts';
 
 describe('the time axis', () => {
   it('converts between times and positions', () => {

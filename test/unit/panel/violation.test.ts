@@ -3,8 +3,8 @@ import type { HistoryEvent, Verdict } from '../../../src/common/protocol/history
 import { violationText } from '../../../webview/descriptions/violation-label.ts';
 import { RunModel } from '../../../webview/model/run-model.ts';
 import { stringsOf } from '../../../webview/strings/strings.ts';
-import { recorded } from '../../support/read-recording.ts';
-import { wrongRelease } from '../../support/redis-lock-histories.ts';
+import { recorded } from '../../support/histories/read-recording.ts';
+import { wrongRelease } from '../../support/panel/redis-lock-histories.ts';
 
 const [from, second] = [10, 1e9];
 

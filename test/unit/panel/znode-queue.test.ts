@@ -4,8 +4,8 @@ import { describe, it } from 'mocha';
 import { parseHistory } from '../../../src/common/history/read.ts';
 import { RunModel } from '../../../webview/model/run-model.ts';
 import { type QueueState, queuesAt, sessionsAt } from '../../../webview/views/models/znode-queue.ts';
-import { wrongRelease } from '../../support/redis-lock-histories.ts';
-import { herd } from '../../support/thundering-herd-history.ts';
+import { wrongRelease } from '../../support/panel/redis-lock-histories.ts';
+import { herd } from '../../support/panel/thundering-herd-history.ts';
 
 const ms = 1e6;
 const fixture = 'test/fixtures/zk-sequential-lock-middle-waiter-naive.jsonl';

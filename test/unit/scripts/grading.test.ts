@@ -7,7 +7,7 @@ import { requireStarted, sceneGrade } from '../../../scripts/grading/grade-solut
 import { appendResult, categoryOf, type Result, readResults } from '../../../scripts/grading/results.ts';
 import type { Verdict } from '../../../src/common/protocol/history.ts';
 import { labs } from '../../../src/labs/index.ts';
-import { recordedFailure } from '../../support/search-failures.ts';
+import { recordedFailure } from '../../support/histories/search-failures.ts';
 
 describe('batch grading', () => {
   let folder: string;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Verdict } from '../../../src/common/protocol/history.ts';
-import { retryInfrastructureFailures } from '../../support/infrastructure-retry.ts';
+import { retryInfrastructureFailures } from '../../support/labs/infrastructure-retry.ts';
 
 const passed = { outcome: 'holds', expected: true } as const;
 const aborted = (reason: string) => ({ outcome: 'aborted', reason }) as const;

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { isFailure } from '../../../src/common/verdicts/scene-evidence.ts';
 import { labs } from '../../../src/labs/index.ts';
 import { sceneOnlyMistakes } from '../../fixtures/scene-only-mistakes.ts';
-import { codesOf, runsOf } from '../../support/recordings.ts';
+import { codesOf, runsOf } from '../../support/histories/recordings.ts';
 
 describe('mistakes that the search does not detect', () => {
   for (const { lab: labId, scene, answers } of sceneOnlyMistakes) {

@@ -3,7 +3,7 @@ import { globSync } from 'node:fs';
 import { join } from 'node:path';
 import { labFixturesFolder } from '../../../src/common/platform/package-paths.ts';
 import { labs } from '../../../src/labs/index.ts';
-import { searchCasesOf } from '../../support/search-cases.ts';
+import { searchCasesOf } from '../../support/search/search-cases.ts';
 
 describe('the cases of the search suite', () => {
   for (const [folder, kind] of Object.entries({ searched: 'wrong', right: 'right' })) {

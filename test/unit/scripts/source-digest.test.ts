@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { sourceDigest } from '../../support/source-digest.ts';
+import { sourceDigest } from '../../support/histories/source-digest.ts';
 
 let projects = 0;
 

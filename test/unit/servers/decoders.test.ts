@@ -9,8 +9,8 @@ import { PostgresDecoder } from '../../../src/servers/postgres/connector/decoder
 import { RedisDecoder } from '../../../src/servers/redis/connector/decoder.ts';
 import { readMessage } from '../../../src/servers/redis/connector/resp.ts';
 import { ZooKeeperDecoder } from '../../../src/servers/zookeeper/connector/decoder.ts';
-import { message } from '../../support/postgres-messages.ts';
-import { resp } from '../../support/recording-proxy.ts';
+import { resp } from '../../support/inspector/recording-proxy.ts';
+import { message } from '../../support/servers/postgres-messages.ts';
 
 const options = { seed: 43, numRuns: 150 };
 const chunkSizes = fc.array(fc.oneof(fc.integer({ min: 1, max: 7 }), fc.constant(300)), { minLength: 1 });

@@ -8,8 +8,8 @@ import {
 } from '../../../src/common/servers/server-errors.ts';
 import { errorInjectorFor } from '../../../src/servers/error-injectors.ts';
 import type { Direction } from '../../../src/servers/network/link.ts';
-import * as mariaDb from '../../support/mariadb-packets.ts';
-import { message } from '../../support/postgres-messages.ts';
+import * as mariaDb from '../../support/servers/mariadb-packets.ts';
+import { message } from '../../support/servers/postgres-messages.ts';
 
 const options = { seed: 1, numRuns: 200 };
 const invoke = (operation: string, ...value: string[]) =>

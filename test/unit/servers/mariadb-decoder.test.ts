@@ -21,7 +21,7 @@ import {
   packet,
   response,
   ssl,
-} from '../../support/mariadb-packets.ts';
+} from '../../support/servers/mariadb-packets.ts';
 
 const options = { seed: 49, numRuns: 150 };
 const chunkSizes = fc.array(fc.oneof(fc.integer({ min: 1, max: 7 }), fc.constant(300)), { minLength: 1 });

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { databaseOfClient, databaseOfPool } from '../../../../src/patterns/postgres.ts';
 import { type Call, nextLeaseEnd, resumeSagas, runSaga, type SagaStep } from '../../../../src/patterns/saga.ts';
 import { type Branch, TransactionAborted } from '../../../../src/patterns/two-phase-commit.ts';
-import { TestDatabase } from '../../../support/databases.ts';
+import { TestDatabase } from '../../../support/patterns/databases.ts';
 import { effect } from '../control-connections.ts';
 import { atEveryAbortPoint } from './support/abort-points.ts';
 import { coordinators, sagaServices, sagaSteps, twoPhaseCommit } from './support/coordinators.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import type * as FencedWrite from '../../../../src/patterns/fenced-write.ts';
 import type * as ZooKeeperLock from '../../../../src/patterns/zookeeper-lock.ts';
-import { releases } from '../../../support/released-patterns.ts';
+import { releases } from '../../../support/patterns/released-patterns.ts';
 import { Ensemble, libraries } from '../../support/zookeeper.ts';
 import { until } from '../conditions/support/until.ts';
 import { lockNames, lockOf, patternOf, type Version } from '../lock-adapters.ts';

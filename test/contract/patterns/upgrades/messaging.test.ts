@@ -10,7 +10,7 @@ import * as outbox from '../../../../src/patterns/local-message-table.ts';
 import * as inbox from '../../../../src/patterns/message-inbox.ts';
 import * as reliable from '../../../../src/patterns/reliable-message.ts';
 import * as consumer from '../../../../src/patterns/stream-consumer.ts';
-import { releasedPattern, releases } from '../../../support/released-patterns.ts';
+import { releasedPattern, releases } from '../../../support/patterns/released-patterns.ts';
 import { RedisCluster } from '../../support/redis-cluster.ts';
 import { apply, MessagingFixture, messageNamed, numbered, payloadsIn } from '../conditions/support/messaging.ts';
 import { until } from '../conditions/support/until.ts';

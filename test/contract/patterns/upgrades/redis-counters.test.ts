@@ -1,7 +1,7 @@
 /** Tests that fencing counters and waiter queues are preserved when clients switch between releases. */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { releases } from '../../../support/released-patterns.ts';
+import { releases } from '../../../support/patterns/released-patterns.ts';
 import { until } from '../conditions/support/until.ts';
 import type { AnyRedis } from '../control-connections.ts';
 import { type LockName, lockOf, type Version } from '../lock-adapters.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import fc from 'fast-check';
 import type * as Pattern from '../../../../src/patterns/idempotency-key-redis.ts';
-import { releases } from '../../../support/released-patterns.ts';
+import { releases } from '../../../support/patterns/released-patterns.ts';
 import { until } from '../conditions/support/until.ts';
 import type { AnyRedis } from '../control-connections.ts';
 import { patternOf, type Version } from '../lock-adapters.ts';

@@ -10,7 +10,7 @@ import { asWritten } from '../../../../src/break-my-service/service-file/resolve
 import { runSqlFile } from '../../../../src/break-my-service/system/prepare.ts';
 import { errorReport } from '../../../../src/common/protocol/ipc-responses.ts';
 import { errorOf, reportOf } from '../../../../src/common/text/errors.ts';
-import { variable } from '../../../support/fixture-service.ts';
+import { variable } from '../../../support/app/fixture-service.ts';
 import { findFiles } from '../../../support/import-graph.ts';
 
 const together = [{ send: 'GET /' }];

@@ -15,7 +15,7 @@ import { loadSecrets } from '../../../../src/break-my-service/service-file/secre
 import { secretsFile } from '../../../../src/break-my-service/service-file/variables.ts';
 import { send } from '../../../../src/break-my-service/system/http.ts';
 import { listenOnLoopback } from '../../../../src/servers/network/listen.ts';
-import { variable } from '../../../support/fixture-service.ts';
+import { variable } from '../../../support/app/fixture-service.ts';
 import { scratchFolder } from '../../../support/scratch-folder.ts';
 
 const quote = (word) => `'${word.replaceAll("'", "'\\''")}'`;

@@ -5,7 +5,7 @@ import fc from 'fast-check';
 import { parse, stringify } from 'yaml';
 import { ProjectFiles } from '../../../../src/break-my-service/service-file/project/project-files.ts';
 import { parseYaml, springSettingsOf } from '../../../../src/break-my-service/service-file/project/spring-settings.ts';
-import { variable } from '../../../support/fixture-service.ts';
+import { variable } from '../../../support/app/fixture-service.ts';
 import { scratchFolder } from '../../../support/scratch-folder.ts';
 
 const packaged = 'src/main/resources';

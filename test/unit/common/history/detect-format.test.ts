@@ -11,7 +11,7 @@ import { parseHistory, readHistory } from '../../../../src/common/history/read.t
 import { describeLab } from '../../../../src/course/catalogue.ts';
 import { readShared } from '../../../../src/course/sharing/read-run-page.ts';
 import { redisLock } from '../../../../src/labs/redis-lock/lab.ts';
-import { recorded } from '../../../support/read-recording.ts';
+import { recorded } from '../../../support/histories/read-recording.ts';
 import { scratchFolder } from '../../../support/scratch-folder.ts';
 import { encodedVariants } from '../../../support/text-encodings.ts';
 import { anyHistory } from './random-histories.ts';

@@ -11,7 +11,7 @@ import type { History, Unrecorded } from '../../../../src/common/protocol/histor
 import { RunPresenter } from '../../../../src/course/session/run-presenter.ts';
 import { ViewPublisher } from '../../../../src/course/session/view-publisher.ts';
 import { ServerSet } from '../../../../src/engine/servers/server-set.ts';
-import { recorded, recordedNames } from '../../../support/read-recording.ts';
+import { recorded, recordedNames } from '../../../support/histories/read-recording.ts';
 import { scratchFolder } from '../../../support/scratch-folder.ts';
 
 const cli = join(import.meta.dirname, '../../../../src/cli/main.ts');

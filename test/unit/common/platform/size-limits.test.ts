@@ -15,9 +15,9 @@ import {
 import { parseLab } from '../../../../src/course/workspace-labs/parse.ts';
 import { readLab } from '../../../../src/course/workspace-labs/read.ts';
 import { itInFullSuite } from '../../../support/full-suite.ts';
-import { recorded } from '../../../support/read-recording.ts';
+import { recorded } from '../../../support/histories/read-recording.ts';
+import { fixtureFile, writeLab } from '../../../support/labs/workspace-lab.ts';
 import { scratchFolder } from '../../../support/scratch-folder.ts';
-import { fixtureFile, writeLab } from '../../../support/workspace-lab.ts';
 
 const nested = (depth: number): string => `${'{"a":'.repeat(depth)}1${'}'.repeat(depth)}`;
 const depthOf = (value: unknown): number =>

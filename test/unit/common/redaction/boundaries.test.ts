@@ -13,7 +13,7 @@ import { Recorder } from '../../../../src/engine/recording/recorder.ts';
 import { Logins } from '../../../../src/engine/servers/logins.ts';
 import { outputOf } from '../../../../src/extension/test-explorer/test-outcome.ts';
 import { redisLock } from '../../../../src/labs/redis-lock/lab.ts';
-import { recorded } from '../../../support/read-recording.ts';
+import { recorded } from '../../../support/histories/read-recording.ts';
 
 const log = (line: string): LogLine => ({ type: 'log', index: 0, time: 0, of: 'A', text: line });
 const command = { type: 'invoke', index: 0, time: 0, op: 1, process: 'A', operation: 'redis.set' } as const;

@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { redactUrl } from '../../../../src/common/redaction/credential-patterns.ts';
 import { redactEvent } from '../../../../src/common/redaction/events.ts';
 import { Redactor } from '../../../../src/common/redaction/redactor.ts';
-import { recorded, recordedNames } from '../../../support/read-recording.ts';
+import { recorded, recordedNames } from '../../../support/histories/read-recording.ts';
 
 const seeded = { seed: 44, numRuns: 150 };
 const awkward = fc.string({ unit: fc.constantFrom(...'aZ9 \\/"\'@:%+,$(.\r密é😀'), minLength: 3 });

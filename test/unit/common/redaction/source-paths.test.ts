@@ -4,7 +4,7 @@ import { parseHistory, readHistory } from '../../../../src/common/history/read.t
 import { HistoryWriter } from '../../../../src/common/history/write.ts';
 import type { HistoryEvent } from '../../../../src/common/protocol/history.ts';
 import { text } from '../../../../src/common/text/text.ts';
-import { recorded } from '../../../support/read-recording.ts';
+import { recorded } from '../../../support/histories/read-recording.ts';
 import { scratchFolder } from '../../../support/scratch-folder.ts';
 import { withEnvironment } from '../../../support/with-environment.ts';
 

@@ -8,7 +8,7 @@ import { maskableWords, storedScene } from '../../../../src/course/check-stored-
 import { inspectionRedactor } from '../../../../src/course/sharing/redact-inspection.ts';
 import { redactRun } from '../../../../src/course/sharing/redact-run.ts';
 import { redisLock } from '../../../../src/labs/redis-lock/lab.ts';
-import { recorded } from '../../../support/read-recording.ts';
+import { recorded } from '../../../support/histories/read-recording.ts';
 import { scratchFolder } from '../../../support/scratch-folder.ts';
 
 describe('a password that is an ordinary word', () => {

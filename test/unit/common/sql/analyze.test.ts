@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { analyze } from '../../../../src/common/sql/analyze.ts';
 import { tokenize } from '../../../../src/common/sql/tokens.ts';
-import { sqlCases, summarizeSql } from '../../../support/sql-cases.ts';
+import { sqlCases, summarizeSql } from '../../../support/servers/sql-cases.ts';
 
 const seeded = { seed: 65, numRuns: 300 };
 const dialects = fc.constantFrom('postgres', 'mariadb');

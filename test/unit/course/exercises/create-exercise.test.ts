@@ -16,7 +16,7 @@ import { root } from '../../../../scripts/setup/project-paths.ts';
 import { HumanError } from '../../../../src/common/text/errors.ts';
 import { ensureExercise, restoreStarter } from '../../../../src/course/exercises/create-exercise.ts';
 import { typeScriptStarter } from '../../../../src/course/exercises/task.ts';
-import { redisLockInfo as lab } from '../../../support/panel-views.ts';
+import { redisLockInfo as lab } from '../../../support/panel/panel-views.ts';
 
 const labs = join(root, 'src', 'labs');
 

@@ -7,7 +7,7 @@ import { exerciseFile, resolveSingleFilePath } from '../../../../src/common/plat
 import { exerciseLanguages, projectLanguages } from '../../../../src/common/protocol/exercise-languages.ts';
 import { ensureExercise } from '../../../../src/course/exercises/create-exercise.ts';
 import { ensureSingleFile } from '../../../../src/course/exercises/single-file.ts';
-import { redisLockInfo as lab } from '../../../support/panel-views.ts';
+import { redisLockInfo as lab } from '../../../support/panel/panel-views.ts';
 
 for (const language of projectLanguages) {
   describe(`the single-file path of a ${language} exercise`, () => {

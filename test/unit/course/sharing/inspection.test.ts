@@ -5,7 +5,7 @@ import { Redactor } from '../../../../src/common/redaction/redactor.ts';
 import { text } from '../../../../src/common/text/text.ts';
 import { sharedInspection } from '../../../../src/course/sharing/inspection-page.ts';
 import { inspectionRedactor } from '../../../../src/course/sharing/redact-inspection.ts';
-import { blockedShop } from '../../../support/inspection-fixture.ts';
+import { blockedShop } from '../../../support/panel/inspection-fixture.ts';
 
 const folders = ['/projects/shop'];
 

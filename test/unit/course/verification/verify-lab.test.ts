@@ -7,7 +7,7 @@ import type { SavedRun } from '../../../../src/course/session/run-presenter.ts';
 import type { Claim } from '../../../../src/course/verification/claim.ts';
 import { verifyLab } from '../../../../src/course/verification/verify-lab.ts';
 import { clients } from '../../../../src/engine/processes/process-spec.ts';
-import { redisLockInfo } from '../../../support/panel-views.ts';
+import { redisLockInfo } from '../../../support/panel/panel-views.ts';
 
 const scene: Scene = {
   id: 'only',

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { labJsonSchema } from '../../../../scripts/generate/json-schemas.ts';
 import { findLabs } from '../../../../src/course/workspace-labs/find.ts';
-import { writeDocumentLab } from '../../../support/authoring-example-lab.ts';
+import { writeDocumentLab } from '../../../support/labs/authoring-example-lab.ts';
 
 describe('the manual for workspace labs', () => {
   it('shows a lab that can be read and compiled', async () => {

@@ -3,8 +3,8 @@ import { mkdir, mkdtemp, readFile, rm, symlink, unlink, writeFile } from 'node:f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { findLabs, findWorkspaceRoot, infosOf } from '../../../../src/course/workspace-labs/find.ts';
+import { fixtureFile, fixtureWorkspace, writeLab } from '../../../support/labs/workspace-lab.ts';
 import { encodedVariants } from '../../../support/text-encodings.ts';
-import { fixtureFile, fixtureWorkspace, writeLab } from '../../../support/workspace-lab.ts';
 
 describe('workspace lab discovery', () => {
   let workspace: string;

@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import * as v from 'valibot';
 import { labJsonSchema } from '../../../../scripts/generate/json-schemas.ts';
 import { labFile } from '../../../../src/course/workspace-labs/schema.ts';
-import { fixtureFile } from '../../../support/workspace-lab.ts';
+import { fixtureFile } from '../../../support/labs/workspace-lab.ts';
 
 const schema = labJsonSchema('en');
 

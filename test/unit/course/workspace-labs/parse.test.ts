@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { LabFileError } from '../../../../src/course/workspace-labs/lab-file-error.ts';
 import { parseLab } from '../../../../src/course/workspace-labs/parse.ts';
 import type { LabFile } from '../../../../src/course/workspace-labs/schema.ts';
-import { fixtureFile } from '../../../support/workspace-lab.ts';
+import { fixtureFile } from '../../../support/labs/workspace-lab.ts';
 
 /** Returns the error for an invalid lab file, and the text at the reported position. */
 function rejection(json: string): { error: LabFileError; at: string } {

@@ -10,7 +10,7 @@ import { lineOf, operationsOf } from '../../../../src/common/run-model/operation
 import { checkFailFast } from '../../../../src/engine/checkers/locks/quorum/fail-fast.ts';
 import { labs } from '../../../../src/labs/index.ts';
 import { quickSubset } from '../../../support/full-suite.ts';
-import { type CheckerCase, checkerCases, repeated } from '../../../support/repeated-history.ts';
+import { type CheckerCase, checkerCases, repeated } from '../../../support/histories/repeated-history.ts';
 
 function countReads({ history, scene }: CheckerCase, copies: number): number {
   let reads = 0;

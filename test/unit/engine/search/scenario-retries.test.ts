@@ -11,7 +11,7 @@ import type { Parallelism } from '../../../../src/engine/scheduling/run-schedule
 import { InjectionCoverage } from '../../../../src/engine/search/injection-coverage.ts';
 import { runSearch } from '../../../../src/engine/search/run-search.ts';
 import { labs } from '../../../../src/labs/index.ts';
-import { narrowSearch, scenarioOf } from '../../../support/narrow-search.ts';
+import { narrowSearch, scenarioOf } from '../../../support/search/narrow-search.ts';
 
 const lab = labs.find(({ id }) => id === 'cap-consul') ?? assert.fail();
 const consul = narrowSearch(lab).search ?? assert.fail();

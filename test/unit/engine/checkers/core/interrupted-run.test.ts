@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import type { CheckResult } from '../../../../../src/engine/checkers/core/check-result.ts';
 import { checkInterruptedRun } from '../../../../../src/engine/checkers/core/interrupted-run.ts';
 import { labs } from '../../../../../src/labs/index.ts';
-import { recorded, recordedNames } from '../../../../support/read-recording.ts';
+import { recorded, recordedNames } from '../../../../support/histories/read-recording.ts';
 
 /**
  * Truncates a recording at evenly spaced points. Yields the checker's result for each truncated history, along with its

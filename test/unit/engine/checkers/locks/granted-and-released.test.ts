@@ -3,7 +3,7 @@ import { checkExclusion } from '../../../../../src/engine/checkers/locks/exclusi
 import { checkLock } from '../../../../../src/engine/checkers/locks/granted-and-released.ts';
 import { acquisitionsOf } from '../../../../../src/engine/checkers/locks/model/server-grants.ts';
 import { checkSelfWait } from '../../../../../src/engine/checkers/locks/waiting/waiting-for-own-lock.ts';
-import { HistoryBuilder, lockKey } from '../../../../support/history-builder.ts';
+import { HistoryBuilder, lockKey } from '../../../../support/histories/history-builder.ts';
 import { verdictName } from '../support/golden-messages.ts';
 
 const check = (builder: HistoryBuilder) => checkLock(builder.history().events, lockKey, checkExclusion);

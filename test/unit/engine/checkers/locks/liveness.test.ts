@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { checkLiveness } from '../../../../../src/engine/checkers/locks/waiting/liveness.ts';
-import { HistoryBuilder, lockKey } from '../../../../support/history-builder.ts';
+import { HistoryBuilder, lockKey } from '../../../../support/histories/history-builder.ts';
 
 describe('checkLiveness', () => {
   /**

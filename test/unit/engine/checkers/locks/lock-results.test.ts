@@ -3,7 +3,7 @@ import { checkRenewal } from '../../../../../src/engine/checkers/locks/leases/re
 import { checkLeaseLength } from '../../../../../src/engine/checkers/locks/leases/wrong-lease.ts';
 import { checkLockResults } from '../../../../../src/engine/checkers/locks/lock-results.ts';
 import { checkLiveness } from '../../../../../src/engine/checkers/locks/waiting/liveness.ts';
-import { HistoryBuilder, lockKey } from '../../../../support/history-builder.ts';
+import { HistoryBuilder, lockKey } from '../../../../support/histories/history-builder.ts';
 
 const masters = ['m1', 'm2', 'm3', 'm4', 'm5'];
 const newHistory = (): HistoryBuilder => new HistoryBuilder('break', 'mine', ['A', 'B']);

@@ -6,7 +6,7 @@ import {
 } from '../../../../../src/common/run-model/fault-intervals.ts';
 import type { CheckResult } from '../../../../../src/engine/checkers/core/check-result.ts';
 import { checkLockUnderFaults } from '../../../../../src/engine/checkers/locks/lock-under-faults.ts';
-import { HistoryBuilder, lockKey } from '../../../../support/history-builder.ts';
+import { HistoryBuilder, lockKey } from '../../../../support/histories/history-builder.ts';
 import { verdictName } from '../support/golden-messages.ts';
 
 const timeout = { toFindItself: 450, quiet: 3000 };

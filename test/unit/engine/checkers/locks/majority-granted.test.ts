@@ -7,7 +7,7 @@ import {
   checkQuorumUnderFaults,
 } from '../../../../../src/engine/checkers/locks/quorum/majority-granted.ts';
 import { maxLag } from '../../../../../src/engine/scheduling/concurrency-limit.ts';
-import { HistoryBuilder, lockKey } from '../../../../support/history-builder.ts';
+import { HistoryBuilder, lockKey } from '../../../../support/histories/history-builder.ts';
 import { verdictName } from '../support/golden-messages.ts';
 
 const masters = ['redis-1', 'redis-2', 'redis-3', 'redis-4', 'redis-5'];

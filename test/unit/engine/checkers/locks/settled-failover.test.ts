@@ -3,7 +3,7 @@ import { orderStore } from '../../../../../src/course/workloads/locks/protected-
 import { turnsAtOneServer } from '../../../../../src/engine/checkers/locks/fencing/lock-turns.ts';
 import { checkWrites } from '../../../../../src/engine/checkers/locks/fencing/stale-writes.ts';
 import { withSettledFailover } from '../../../../../src/engine/checkers/locks/model/settled-failover.ts';
-import { HistoryBuilder, lockKey } from '../../../../support/history-builder.ts';
+import { HistoryBuilder, lockKey } from '../../../../support/histories/history-builder.ts';
 
 /** A holds the lock during a failover until `released`. B acquires it at 2000 ms, and its write is rejected. */
 function isBlamed(released: number | undefined): boolean {

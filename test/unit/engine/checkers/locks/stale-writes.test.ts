@@ -3,7 +3,7 @@ import { orderStore } from '../../../../../src/course/workloads/locks/protected-
 import type { CheckResult } from '../../../../../src/engine/checkers/core/check-result.ts';
 import { turnsAtOneServer } from '../../../../../src/engine/checkers/locks/fencing/lock-turns.ts';
 import { checkWrites } from '../../../../../src/engine/checkers/locks/fencing/stale-writes.ts';
-import { HistoryBuilder, lockKey } from '../../../../support/history-builder.ts';
+import { HistoryBuilder, lockKey } from '../../../../support/histories/history-builder.ts';
 import { verdictName } from '../support/golden-messages.ts';
 
 const check = (builder: HistoryBuilder): CheckResult =>

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { checkStoppedAfterLoss } from '../../../../../src/engine/checkers/locks/stopped-after-loss.ts';
-import { HistoryBuilder, lockKey } from '../../../../support/history-builder.ts';
+import { HistoryBuilder, lockKey } from '../../../../support/histories/history-builder.ts';
 
 /** A's 600 ms lease expires at 710 ms during an outage, and its work ends at `end`. */
 function verdict(end: number, more: (builder: HistoryBuilder) => void = () => {}, start = 120): string | undefined {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { HistoryEvent } from '../../../../../src/common/protocol/history.ts';
 import { checkStoppedWhenSuspended } from '../../../../../src/engine/checkers/locks/sessions/stopped-when-suspended.ts';
-import { recorded } from '../../../../support/read-recording.ts';
+import { recorded } from '../../../../support/histories/read-recording.ts';
 
 const check = (events: readonly HistoryEvent[]) => checkStoppedWhenSuspended(events, '/order-42', 1500)?.name;
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { checkUnansweredVotes } from '../../../../../src/engine/checkers/locks/quorum/unanswered-votes.ts';
-import { HistoryBuilder, lockKey } from '../../../../support/history-builder.ts';
+import { HistoryBuilder, lockKey } from '../../../../support/histories/history-builder.ts';
 
 interface Attempt {
   /** How the slow master's vote ends, and when. */

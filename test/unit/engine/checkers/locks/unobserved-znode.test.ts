@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import type { HistoryEvent } from '../../../../../src/common/protocol/history.ts';
 import { labs } from '../../../../../src/labs/index.ts';
-import { recorded } from '../../../../support/read-recording.ts';
+import { recorded } from '../../../../support/histories/read-recording.ts';
 
 function nameOf(run: string, keeps: (event: HistoryEvent) => boolean): string | undefined {
   const { header, events } = recorded(run);

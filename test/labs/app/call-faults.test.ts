@@ -1,0 +1,92 @@
+import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { withAppSession } from '../../../src/break-my-service/session.ts';
+import { releaseAll } from '../../../src/servers/runtimes/cleanup/sweep.ts';
+import { fixtureOptions, variable } from '../../support/app/fixture-service.ts';
+import { itInFullSuite } from '../../support/full-suite.ts';
+import { scratchFolder } from '../../support/scratch-folder.ts';
+
+const start = [process.execPath, join(import.meta.dirname, '../../fixtures/app/call-faults.mjs')];
+const agree = 'SELECT * FROM orders LEFT JOIN hold ON true WHERE accepted::int <> coalesce(units, 0)';
+const order = (query, faults?) => ({ together: [{ send: `POST /order?${query}` }], noRows: { agree }, faults });
+const limits = { seconds: 1, extent: 'whole', seed: 1 } as const;
+const scopeOf = ({ scope }) => scope.map(({ en }) => en).join('\n');
+const trialsAt = ({ search }, label) =>
+  search.places.filter(({ command }) => command === label).flatMap(({ trials }) => trials);
+
+describe('faults at calls between services', function () {
+  this.timeout(300_000);
+  const folder = scratchFolder();
+  after(releaseAll);
+
+  const withServices = (scenarios, use, stock = {}) =>
+    withAppSession(
+      fixtureOptions(folder.path('.'), {
+        start,
+        ready: undefined,
+        prepare: [],
+        services: { stock: { start, ...stock } },
+        env: { DATABASE_URL: variable('postgres.url'), STOCK_URL: variable('stock.url') },
+        scenarios,
+      }),
+      use,
+    );
+
+  it('deliver a call after its compensation, and record the SQL under each call', () =>
+    withServices({ late: order('release&timeout', ['late-request']) }, async (session) => {
+      const { search, history, test } = await session.search('late', limits);
+      assert.equal(search.verdict.finding.lesson.lab, 'tcc');
+      const lines = (await readFile(history, 'utf8')).trim().split('\n');
+      const invokes = lines.map((line) => JSON.parse(line)).filter(({ type }) => type === 'invoke');
+      const chain = (one) => (one ? [...chain(invokes.find(({ op }) => op === one.parent)), one.operation] : []);
+      assert.deepEqual(
+        invokes.filter(({ process, service }) => process === 'stock' && service).map((one) => chain(one).slice(1)),
+        ['release', 'reserve'].map((step) => [`call POST /${step}`, `POST /${step}`, 'postgres.query']),
+      );
+      const { verdict } = await session.replayTest(JSON.parse(await readFile(test, 'utf8')));
+      assert.equal(verdict.outcome, 'violated');
+    }));
+
+  itInFullSuite('expose a bug with each kind of fault', () => {
+    const scenarios = {
+      'drop-reply': order('', ['drop-reply']),
+      'drop-request': order('careless', ['drop-request']),
+      unavailable: order('careless', ['unavailable']),
+      duplicate: order('', ['duplicate']),
+      crash: order('', ['crash']),
+      pause: { together: [{ send: 'POST /last', times: 2 }], noRows: { once: 'SELECT * FROM hold WHERE units > 1' } },
+    };
+    return withServices(scenarios, async (session) => {
+      for (const kind of Object.keys(scenarios)) {
+        const { faults, playbacks } = (await session.search(kind, limits)).search;
+        const target = kind === 'crash' || kind === 'pause' ? 'stock' : 'A';
+        assert.deepEqual([faults[0].kind, faults[0].target, playbacks.failed], [kind, target, playbacks.of]);
+      }
+    });
+  });
+
+  itInFullSuite('pass a fenced compensation, and name the calls that got no fault', () =>
+    withServices({ fixed: order('release&timeout&fence') }, async (session) => {
+      const result = await session.search('fixed', limits);
+      assert.deepEqual(
+        trialsAt(result, 'POST /reserve').map(({ name, outcome }) => outcome === 'holds' && name),
+        ['dies', 'requests-lost', 'unavailable', 'late-delivery', 'answer-lost', 'dies', 'callee-crash'],
+      );
+      assert.match(scopeOf(result), /received none themselves: POST \/release.*\nNo call was delivered twice/);
+    }),
+  );
+
+  itInFullSuite('claim no late delivery if the caller never gives up, unless a gateway does', async () => {
+    const scenarios = { waits: order('release', ['late-request', 'unavailable']) };
+    const found = await withServices(scenarios, (one) => one.search('waits', limits), { gatewayTimeout: '50ms' });
+    assert.equal(found.search.faults[0].kind, 'late-request');
+    await withServices(scenarios, async (session) => {
+      const result = await session.search('waits', limits);
+      assert.deepEqual(trialsAt(result, 'POST /reserve'), [{ name: 'unavailable', outcome: 'holds' }]);
+      assert.match(scopeOf(result), /Late delivery of POST \/reserve \(stock\) was not tested/);
+      const { verdict } = await session.replayTest(JSON.parse(await readFile(found.test, 'utf8')));
+      assert.equal(verdict.outcome, 'unknown');
+    });
+  });
+});

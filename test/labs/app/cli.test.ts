@@ -1,0 +1,78 @@
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { cp, readFile, symlink } from 'node:fs/promises';
+import { join } from 'node:path';
+import { root } from '../../../scripts/setup/project-paths.ts';
+import { itInFullSuite } from '../../support/full-suite.ts';
+import { junitCases } from '../../support/junit.ts';
+import { scratchFolder } from '../../support/scratch-folder.ts';
+
+describe('dlab break --app', function () {
+  this.timeout(600_000);
+  const folder = scratchFolder();
+
+  const dlab = (...args) =>
+    new Promise((resolve) => {
+      const options = { cwd: folder.path('.'), env: { ...process.env, LC_ALL: 'C' } };
+      execFile(process.execPath, [join(root, 'bin/dlab.mjs'), ...args], options, (error, out, err) =>
+        resolve({ code: error?.code ?? 0, out, err }),
+      );
+    });
+  const breakShop = (...args) =>
+    dlab('break', '--app', 'shop/buggy.app.json', '--runtime', 'processes', '--junit', 'junit.xml', ...args);
+  const statuses = async () => junitCases(await readFile(folder.path('junit.xml'), 'utf8')).map(({ status }) => status);
+
+  it("finds the Express sample's bugs from its parent folder, and replays them until they are fixed", async () => {
+    await cp(join(root, 'sample/shop-express'), folder.path('shop'), {
+      recursive: true,
+      filter: (path) => !/(node_modules|\.distributed-lab)$/.test(path),
+    });
+    await symlink(join(root, 'node_modules'), folder.path('node_modules'), 'junction');
+    const search = await breakShop('--json', '--html', 'finding.html');
+    assert.equal(search.code, 1, search.err);
+    assert.match(JSON.parse(search.err).message, /Calls to anything else.*real and will be repeated/);
+    assert.deepEqual(await statuses(), ['failure', 'failure', 'failure']);
+    const [lostUpdate, earlyUnlock] = search.out
+      .trim()
+      .split('\n')
+      .map((line) => JSON.parse(line));
+    assert.deepEqual(lostUpdate.rows.values, [['book', '9', '2']]);
+    assert.match((await readFile(lostUpdate.line.file, 'utf8')).split('\n')[lostUpdate.line.line - 1], /SELECT stock/);
+    assert.match(lostUpdate.test, /shop.\.distributed-lab.app-tests/);
+    assert.equal(earlyUnlock.lesson.scene, 'unlock-before-commit');
+    assert.deepEqual(
+      earlyUnlock.warnings.map(({ name }) => name),
+      ['released-before-commit'],
+    );
+
+    const page = await dlab('check', 'finding.html');
+    assert.equal(page.code, 1);
+    assert.match(page.out, /"stock matches orders" was violated/);
+
+    const replay = await breakShop('--test', lostUpdate.test, '--locale', 'zh-cn');
+    assert.equal(replay.code, 1, replay.err);
+    assert.match(replay.out, /违反了不变量.*book \| 9 +\| 2.*锁与数据库事务/s);
+
+    await cp(folder.path('shop/fixed.mjs'), folder.path('shop/buggy.mjs'));
+    const fixed = await breakShop('--replay');
+    assert.equal(fixed.code, 0, fixed.out + fixed.err);
+    assert.deepEqual(await statuses(), ['passed', 'passed', 'passed']);
+  });
+
+  itInFullSuite('scaffolds a file, and rejects wrong input before it starts anything', async () => {
+    const { file, created } = JSON.parse((await dlab('init', '--json')).out);
+    assert.ok(created);
+    await folder.write('wrong.json', '{\n  "start": 1\n}');
+    for (const [args, message] of [
+      [['none.json'], /none\.json does not exist.*dlab init/s],
+      [['wrong.json'], /wrong\.json:2:12: "start" must be/],
+      [[file, '--scenario', 'none'], /Unknown scenario/],
+      [[file, '--replay'], /no matching regression test/],
+      [[file, '--client', 'mine'], /--client or --app, not both/],
+    ]) {
+      const { code, err } = await dlab('break', '--app', ...args);
+      assert.equal(code, 2);
+      assert.match(err, message);
+    }
+  });
+});

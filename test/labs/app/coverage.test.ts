@@ -1,0 +1,221 @@
+/** A pass says what it did not cover, and a regression test never outlives its invariant. */
+import assert from 'node:assert/strict';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { runJobs } from '../../../src/break-my-service/jobs.ts';
+import { acceptProposals } from '../../../src/break-my-service/service-file/accept.ts';
+import { editJson } from '../../../src/break-my-service/service-file/edit.ts';
+import { formatAppReplay, formatAppSearch } from '../../../src/cli/output/app-result.ts';
+import { junitXml } from '../../../src/cli/output/junit-xml.ts';
+import { regressionOutcome } from '../../../src/extension/test-explorer/test-outcome.ts';
+import { releaseAll } from '../../../src/servers/runtimes/cleanup/sweep.ts';
+import { fixtureOptions, variable } from '../../support/app/fixture-service.ts';
+import { itInFullSuite } from '../../support/full-suite.ts';
+import { scratchFolder } from '../../support/scratch-folder.ts';
+
+const fixture = (name) => join(import.meta.dirname, '../../fixtures/app', name);
+const subject = { app: 'app.json', catalogue: [] };
+
+const take = { require: 'UPDATE item SET stock = stock - 1 WHERE id = 1 AND stock > 0' };
+const giveBack = 'UPDATE item SET stock = stock + 1 WHERE id = 1';
+const order = (status) => `INSERT INTO orders (item_id, status) VALUES (1, '${status}')`;
+const mark = (status) => `UPDATE orders SET status = '${status}' WHERE id = 2`;
+const spend = { require: 'UPDATE card SET spent = true WHERE id = 1 AND NOT spent' };
+const credit = (amount) => `INSERT INTO ledger (amount) VALUES (${amount})`;
+const charge = { call: '/charges' };
+const orElse = (step, ...otherwise) => ({ attempt: [step], otherwise });
+const refuse = { require: 'DELETE FROM task WHERE id = 0' };
+
+const sends = (json, more) => ({ together: [{ send: 'POST /', json, times: 2, ...more }] });
+const proposing = (json, more, rest) => ({ ...sends(json, more), proposed: {}, ...rest });
+const once = { times: 1 };
+const atCalls = { faults: ['unavailable'] };
+const noOversale = { 'no oversale': 'SELECT * FROM item WHERE stock < 0' };
+
+describe('the coverage of a pass in Break My Service', function () {
+  this.timeout(600_000);
+  const folder = scratchFolder();
+  after(releaseAll);
+
+  /** Returns the result or the error of each job, by the name of its scenario. */
+  async function runAll(scenarios, job, { server = 'postgres', ...config } = {}) {
+    const options = fixtureOptions(folder.path('.'), {
+      start: [process.execPath, fixture('writes.mjs')],
+      env: { DATABASE_URL: variable(`${server}.url`), BANK_URL: variable('bank.url') },
+      ready: undefined,
+      prepare: [{ sql: fixture('writes.sql') }],
+      services: { bank: { routes: { 'POST /charges': {}, 'POST /refunds/:id': {} } } },
+      faults: ['drop-reply'],
+      settle: '20ms',
+      scenarios,
+      ...config,
+    });
+    writeFileSync(options.app.path, options.app.json);
+    const results = {};
+    await runJobs(options, Object.keys(scenarios), {
+      async run(session, name) {
+        results[name] = await job(session, name);
+      },
+      failed(name, error) {
+        results[name] = { status: 'error', report: error.message + error.next?.en };
+      },
+    });
+    return results;
+  }
+
+  const search = async (session, name) => {
+    const result = formatAppSearch(subject, await session.search(name, { seconds: 1, extent: 'whole', seed: 1 }));
+    return { ...result, report: junitXml('test', [result]).replaceAll('&#34;', '"') };
+  };
+
+  const replay = (test) => async (session, scenario) => {
+    const result = await session.replayTest({ order: [1, 2], faults: [], ...test, scenario });
+    const formatted = formatAppReplay(subject, 'test.json', result);
+    return { ...formatted, report: junitXml('test', [formatted]), editor: regressionOutcome(result).message.en };
+  };
+
+  /** Returns the scenarios of the last service file, with their proposals accepted. */
+  function accepted() {
+    const json = readFileSync(folder.path('app.json'), 'utf8');
+    return JSON.parse(editJson(json, acceptProposals({ json }).edits)).scenarios;
+  }
+
+  function expect({ status, report }, wanted, ...patterns) {
+    assert.equal(status, wanted, report);
+    for (const pattern of patterns) assert.match(report, pattern);
+  }
+
+  it('finds separate commits with its proposals, and keeps the caveats of a pass after they are accepted', async () => {
+    const headers = { Authorization: 'Bearer ann-token' };
+    const steps = [take, order('placed')];
+    const scenarios = { split: proposing(steps), paused: proposing(steps, { headers }, { faults: ['pause'] }) };
+    const caveats = [/separately \(item → orders\)/, /from one user/, /No serial request was refused/, /check Redis/];
+    const first = await runAll(scenarios, search);
+    expect(first.split, 'skipped', /"item and orders change together.*" was violated/);
+    expect(first.paused, 'passed', /Only proposed/, ...caveats);
+    const second = await runAll(accepted(), search);
+    expect(second.split, 'failure', /change together/);
+    expect(second.paused, 'passed', ...caveats);
+  });
+
+  for (const server of ['postgres', 'mariadb']) {
+    itInFullSuite(`compares any tables that change together on ${server}`, async () => {
+      const line = "INSERT INTO line (note) VALUES ('a'), ('b')";
+      const results = await runAll(
+        {
+          'line and orders': proposing([order('placed'), line]),
+          'card and ledger': proposing([spend, credit(12.5)]),
+          'item and ledger': proposing([credit(-3), take], once),
+          'item, line and orders': proposing([{ atomic: [take, order('placed')] }, line]),
+          'ledger and orders': proposing([
+            { require: "UPDATE orders SET status = 'refunded' WHERE status = 'canceled'" },
+            credit(5),
+          ]),
+        },
+        search,
+        { server },
+      );
+      for (const [tables, result] of Object.entries(results))
+        expect(result, 'skipped', new RegExp(`"${tables} change together.*" was violated`));
+    });
+
+    itInFullSuite(`does not blame a correct service for them on ${server}`, async () => {
+      const incidental = [
+        "UPDATE member SET last_ip = '127.0.0.1' WHERE id = 1",
+        ...['user_session', 'audit_entry'].map((table) => `INSERT INTO ${table} (member_id) VALUES (1)`),
+      ];
+      const both = { atomic: [take, order('placed')] };
+      const scenarios = {
+        atomic: proposing([...incidental, both]),
+        retried: proposing([both], { retry: true }),
+        refused: proposing([...incidental, { atomic: [spend, credit(5)] }]),
+        undone: proposing([take, orElse(charge, giveBack, refuse), order('placed')], {}, atCalls),
+        canceled: proposing([both, orElse(charge, giveBack, mark('canceled'), refuse)], once, atCalls),
+        pending: proposing([order('pending'), { atomic: [take, mark('paid')] }], once),
+        reversed: proposing([take, credit(5), orElse(charge, credit(-5), giveBack, refuse)], {}, atCalls),
+        queued: proposing(
+          [{ atomic: [take, 'INSERT INTO task VALUES (1)'] }, { atomic: [order('placed'), 'DELETE FROM task'] }],
+          once,
+        ),
+      };
+      await runAll(scenarios, search, { server });
+      const comparisons = Object.entries(accepted()).map(([name, { together, faults, noRows }]) => {
+        const own = Object.entries(noRows).filter(([claim]) => claim.includes('change together'));
+        assert.equal(own.length, 1, name);
+        return [name, { together, faults, noRows: Object.fromEntries(own) }];
+      });
+      for (const result of Object.values(await runAll(Object.fromEntries(comparisons), search, { server })))
+        expect(result, 'passed');
+    });
+  }
+
+  itInFullSuite('names the retries, calls and commands that followed only from a fault', async () => {
+    const scenario = (steps, more) => ({ ...sends(steps, more), noRows: noOversale, ...atCalls });
+    const results = await runAll(
+      {
+        call: scenario([take, orElse(charge, charge)]),
+        request: scenario([take, charge], { retry: true }),
+        undone: scenario([take, orElse(charge, { call: '/refunds/1' }, giveBack)]),
+        plain: scenario([take, charge]),
+      },
+      search,
+    );
+    expect(results.call, 'passed', /retry or repetition of POST \/charges \(bank\) received no fault/);
+    expect(results.request, 'passed', /retry or repetition of POST \/ and POST \/charges \(bank\) received no fault/);
+    expect(results.undone, 'passed', /only from a fault received none themselves: POST \/refunds.* and UPDATE item/);
+    assert.doesNotMatch(results.plain.report, /only from|one user/);
+  });
+
+  itInFullSuite('names a condition that similar calls or responses did not match', async () => {
+    const counted = (name) => ({ noRows: { it: `SELECT * FROM item WHERE ${variable(name)} > 5` } });
+    const cases = {
+      'cliam-1': { calls: { it: 'no POST /charges containing cliam-1' } },
+      'refunds/l': { calls: { it: 'no POST /refunds/l' } },
+      claim_1: counted('calls.POST /charges containing claim_1'),
+      'count.200': counted('count.200'),
+      'no 200': { responses: { it: 'no 200' } },
+      strored: { responses: { it: 'no 201 containing strored' } },
+      correct: { calls: { it: 'at most two POST /charges containing claim-1' }, responses: { ok: 'no 5xx' } },
+    };
+    const base = { ...sends([take, charge, { call: '/refunds/1' }]), ...atCalls };
+    const scenarios = Object.fromEntries(Object.entries(cases).map(([name, one]) => [name, { ...base, ...one }]));
+    const { correct, ...mistyped } = await runAll(scenarios, search);
+    for (const [name, result] of Object.entries(mistyped))
+      expect(result, 'passed', new RegExp(`matched "[^"]*${name}"`));
+    assert.doesNotMatch(correct.report, /matched/);
+  });
+
+  it('does not pass a regression test whose invariant is gone or tested nothing', async () => {
+    const base = { ...sends([take], { headers: { 'X-Member': 'ann' } }), noRows: noOversale };
+    const always = 'SELECT * FROM item';
+    const withOwn = (query) => ({ ...base, noRows: { ...noOversale, own: query } });
+    const step = { name: 'own', send: 'POST /', json: [] };
+    const results = await runAll(
+      {
+        kept: withOwn('SELECT * FROM item WHERE stock > 10'),
+        deleted: base,
+        renamed: { ...base, noRows: { other: always } },
+        hidden: { together: base.together, proposed: { noRows: { other: always } } },
+        untested: withOwn('SELECT * FROM ledger'),
+        proposed: { ...base, proposed: { responses: { own: 'at most two 201' } } },
+        expected: { ...base, after: [{ ...step, expect: { status: 201 } }] },
+        unexpected: { ...base, after: [step] },
+      },
+      replay({ invariant: 'own', expects: true }),
+    );
+    for (const name of ['kept', 'proposed', 'expected']) expect(results[name], 'passed', /from one user/);
+    assert.match(results.kept.editor + results.kept.json.notes, /from one user.*from one user/s);
+    for (const name of ['deleted', 'hidden', 'unexpected']) expect(results[name], 'error', /no longer has. Restore/);
+    expect(results.renamed, 'failure');
+    expect(results.untested, 'error', /tested nothing.*"own" reads ledger/);
+  });
+
+  itInFullSuite('passes a regression test for a warning only while "failOn" selects it', async () => {
+    const statuses = [];
+    for (const failOn of [['5xx'], ['warnings'], ['deadlock']]) {
+      const { one } = await runAll({ one: sends([take]) }, replay({ invariant: '5xx' }), { failOn });
+      statuses.push(one.status);
+    }
+    assert.deepEqual(statuses, ['passed', 'passed', 'error']);
+  });
+});

@@ -1,0 +1,146 @@
+import assert from 'node:assert/strict';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { join } from 'node:path';
+import { CaseMap } from '../../../src/break-my-service/search/case-map.ts';
+import { withAppSession } from '../../../src/break-my-service/session.ts';
+import { isComplete } from '../../../src/common/protocol/search-result.ts';
+import { listenOnLoopback } from '../../../src/servers/network/listen.ts';
+import { releaseAll } from '../../../src/servers/runtimes/cleanup/sweep.ts';
+import { fixtureOptions } from '../../support/app/fixture-service.ts';
+import { itInFullSuite } from '../../support/full-suite.ts';
+import { scratchFolder } from '../../support/scratch-folder.ts';
+
+const common = `${['other', 'item', 'flag', 'source', 'parent'].map((name) => `CREATE TABLE ${name} (id integer PRIMARY KEY);`).join('')}
+  CREATE TABLE child (id integer, FOREIGN KEY (id) REFERENCES parent (id) ON DELETE CASCADE);
+  CREATE TABLE follower (id integer, FOREIGN KEY (id) REFERENCES parent (id) ON UPDATE CASCADE);
+  CREATE TABLE sale (id integer); CREATE VIEW listing AS SELECT id FROM item; INSERT INTO parent VALUES (1);`;
+const schemas = {
+  postgres: `${common}
+    CREATE FUNCTION copied() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN INSERT INTO item VALUES (1); RETURN NEW; END';
+    CREATE TRIGGER copies AFTER INSERT ON source FOR EACH ROW EXECUTE FUNCTION copied();
+    CREATE FUNCTION total() RETURNS bigint LANGUAGE sql AS 'SELECT count(*) FROM item';
+    CREATE PROCEDURE fill() LANGUAGE sql AS 'INSERT INTO item VALUES (1)';`,
+  mariadb: `${common}
+    CREATE TRIGGER copies AFTER INSERT ON source FOR EACH ROW INSERT INTO item VALUES (1);
+    CREATE FUNCTION total() RETURNS integer READS SQL DATA RETURN (SELECT count(*) FROM item);
+    CREATE PROCEDURE fill() INSERT INTO item VALUES (1);`,
+};
+const padding = Array(8).fill('SELECT id FROM other');
+const post = (json, more) => ({ send: 'POST /', json, ...more });
+const read = (table) => `SELECT id AS probe FROM ${table}`;
+const insert = (table) => `INSERT INTO ${table} VALUES (1)`;
+const sell = { if: 'SELECT count(*) FROM sale HAVING count(*) = 0', run: insert('sale') };
+const noRows = { once: 'SELECT count(*) FROM sale HAVING count(*) > 1' };
+const limits = { seconds: 1, extent: 'whole', seed: 1 };
+
+describe('the order of work in Break My Service', function () {
+  this.timeout(600_000);
+  const folder = scratchFolder();
+  after(releaseAll);
+
+  function withSession(config, use, progress = () => {}) {
+    writeFileSync(folder.path('schema.sql'), schemas[config.servers?.[0] ?? 'postgres']);
+    const start = [process.execPath, join(import.meta.dirname, '../../fixtures/app/scripted.mjs')];
+    const whole = { start, ready: undefined, settle: '100ms', prepare: [{ sql: 'schema.sql' }], ...config };
+    return withAppSession({ ...fixtureOptions(folder.path('.'), whole), progress }, use);
+  }
+
+  it('tries the likeliest pause first, skips equivalent ones and reports its progress', async () => {
+    const twice = (...steps) => ({
+      together: ['ann', 'bob'].map((name) => post([...padding, ...padding, ...steps], { name })),
+      faults: ['pause'],
+      noRows,
+    });
+    const scenarios = { buggy: twice(sell), fixed: twice('BEGIN', `${read('parent')} FOR UPDATE`, sell, 'COMMIT') };
+    const messages = [];
+    const use = async (session) => {
+      assert.equal((await session.search('buggy', limits)).search.tries, 2);
+      const { search, scope, cases } = await session.search('fixed', limits);
+      assert.ok(!search.found && isComplete(search));
+      const skipped = Number(/skipped as equivalent.*?(\d+)/.exec(scope.map(({ en }) => en).join())[1]);
+      assert.ok(skipped >= 28, `Only ${skipped} pauses were skipped.`);
+      assert.equal(search.places.length + skipped, 40);
+      const [[first]] = cases;
+      const replay = await session.replayCase({ ...first, faults: [{ ...first.faults[0], occurrence: 5 }] });
+      assert.equal(replay.verdict.outcome, 'holds');
+    };
+    await withSession({ scenarios }, use, ({ en }) => messages.push(en));
+    assert.match(messages.join('\n'), /^fixed: 2 of 41, about \d+ (s|min) left\. Testing: A pauses/m);
+  });
+
+  for (const server of Object.keys(schemas)) {
+    itInFullSuite(`skips no pause at a command with a hidden conflict on ${server}`, async () => {
+      const provider = createServer((_, response) => response.end()).unref();
+      const url = `http://127.0.0.1:${await listenOnLoopback(provider)}`;
+      const padded = (step) => [...padding, step, ...padding];
+      const requests = {
+        'unrelated table': [padded(read('item')), [insert('flag')]],
+        'unrelated key': [padded(['GET', 'probe']), [['SET', 'a', 1]]],
+        'unrelated cascade': [padded(read('child')), ['UPDATE parent SET id = 2']],
+        'update cascade': [padded(read('follower')), ['UPDATE parent SET id = 2']],
+        table: [padded(read('item')), [insert('item')]],
+        view: [padded(read('listing')), [insert('item')]],
+        'write to a view': [padded(read('item')), [insert('listing')]],
+        function: [padded('SELECT total() AS probe FROM parent'), [insert('item')]],
+        procedure: [padded(read('item')), ['CALL fill()']],
+        trigger: [padded(read('item')), [insert('source')]],
+        cascade: [padded(read('child')), ['DELETE FROM parent']],
+        lock: [['BEGIN', ...padded(`${read('parent')} FOR UPDATE`), 'COMMIT'], [insert('child')]],
+        snapshot: [[...padding, 'BEGIN', insert('flag'), read('other'), ...padding, 'COMMIT'], [insert('item')]],
+        script: [padded(['GET', 'probe']), [['EVAL', "redis.call('set', 'probe', 1)", 1, 'a']]],
+        'second key': [padded(['GET', 'probe']), [['MSET', 'a', 1, 'probe', 1]]],
+        'write only in a race': [
+          [insert('flag'), ...padded(read('item')), 'DELETE FROM flag'],
+          [{ if: 'SELECT id FROM flag', run: insert('item') }],
+        ],
+        'outgoing call': [padded(read('item')), [insert('flag'), { fetch: url }]],
+      };
+      const entries = Object.entries(requests).map(([name, both]) => [
+        name,
+        { together: both.map((one) => post(one)) },
+      ]);
+      const skipped = [];
+      await withSession({ servers: [server, 'redis'], scenarios: Object.fromEntries(entries) }, async (session) => {
+        for (const name of Object.keys(requests)) {
+          const runner = await session.runnerFor(name);
+          assert.deepEqual(
+            runner.warnings.filter((one) => one.name === '5xx'),
+            [],
+          );
+          const map = new CaseMap(runner, ['pause']);
+          const pauses = map.cases.flat().filter(({ faults }) => faults[0].side === 'after');
+          const at = pauses.findIndex(({ faults }) => faults[0].statement.includes('probe'));
+          map.record(await runner.run(pauses[at - 1]));
+          if (map.isSkipped(pauses[at])) skipped.push(name);
+        }
+      }).finally(() => provider.close());
+      assert.deepEqual(skipped, ['unrelated table', 'unrelated key', 'unrelated cascade']);
+    });
+
+    itInFullSuite(`loads B while A migrates ${server}, and checks the file on A`, () => {
+      const together = [post([sell], { times: 2 })];
+      const registered = 'SELECT count(*) FROM instance HAVING count(*) = 0';
+      const scenarios = {
+        wrong: { together, noRows: { q: 'SELECT * FROM none' } },
+        right: { together, noRows: { ...noRows, registered } },
+      };
+      const starts = () => readFileSync(folder.path('starts.log'), 'utf8');
+      return withSession({ servers: [server], env: { SLOW: 1 }, scenarios }, async (session) => {
+        await assert.rejects(session.search('wrong', limits), /the query "q" failed/);
+        assert.equal(starts().match(/ready/g).length, 1);
+        assert.equal((await session.search('right', limits)).search.faults.length, 1);
+        assert.equal(starts().match(/launched/g).length, 2);
+        const { sandbox } = (await session.runnerFor('right')).deployment;
+        assert.equal((await sandbox.data.get(server).query('SELECT port FROM instance')).rows.length, 2);
+      });
+    });
+  }
+
+  itInFullSuite('restarts a service that remembers the requests with which the file was checked', () => {
+    const scenarios = { one: { together: [1, 2].map((once) => post([{ once }, sell])), noRows, faults: ['pause'] } };
+    return withSession({ env: { SLOW: 1 }, scenarios }, async (session) =>
+      assert.equal((await session.search('one', limits)).search.faults.length, 1),
+    );
+  });
+});

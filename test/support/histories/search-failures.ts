@@ -1,0 +1,48 @@
+/** Loads failures that real fault searches found. Each has the solution's source, the failing run and a passing run. */
+import { globSync, readFileSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { brotliDecompressSync } from 'node:zlib';
+import { root } from '../../../scripts/setup/project-paths.ts';
+import { searchSceneId } from '../../../src/common/protocol/search-scenes.ts';
+import { withSubjects } from '../../../src/course/check-stored-run.ts';
+import type { Lab } from '../../../src/course/lab.ts';
+import { type Diagnosis, diagnose } from '../../../src/engine/diagnosis/diagnose.ts';
+import { type ObservedRun, PassingRuns } from '../../../src/engine/diagnosis/passing-runs.ts';
+import { labs } from '../../../src/labs/index.ts';
+
+export interface RecordedFailure {
+  readonly lab?: Lab | undefined;
+  readonly file: string;
+  readonly source: string;
+  readonly failing: ObservedRun;
+  readonly passing: readonly ObservedRun[];
+}
+
+/** Has one subfolder per lab. */
+export const failuresFolder: string = join(root, 'test', 'fixtures', 'diagnosis');
+const files = new Map(
+  globSync('*/*.json.br', { cwd: failuresFolder }).map((file) => [basename(file, '.json.br'), file]),
+);
+
+export const failureNames: readonly string[] = [...files.keys()].sort();
+
+/** The stored verdicts have no subjects, so they get them in the same way as any older history. */
+export function recordedFailure(name: string): RecordedFailure {
+  const file = files.get(name) ?? name;
+  const stored: RecordedFailure = JSON.parse(brotliDecompressSync(readFileSync(join(failuresFolder, file))).toString());
+  const lab = labs.find(({ id }) => id === dirname(file));
+  if (!lab) throw new Error(`${file} is not in the folder of a lab.`);
+  const events = stored.failing.events.toSorted((a, b) => a.time - b.time);
+  // A fixture does not name its scene.
+  for (const scene of [searchSceneId, ...lab.scenes.map(({ id }) => id)]) {
+    const verdict = withSubjects(lab, scene, events, stored.failing.verdict);
+    if (verdict !== stored.failing.verdict) return { ...stored, lab, failing: { ...stored.failing, verdict } };
+  }
+  return { ...stored, lab };
+}
+
+export function diagnosisOf({ lab, file, source, failing, passing }: RecordedFailure): Diagnosis {
+  const runs = new PassingRuns();
+  for (const run of passing) runs.add(run);
+  return diagnose(failing, runs, [file], { source, rules: lab?.rules });
+}

@@ -4,8 +4,7 @@ import type { HistoryEvent, ServerState, Unrecorded, Verdict } from '../common/p
 import { type ComparedValue, type MissingCall, type RunSummary, runSummary } from '../common/protocol/run-summary.ts';
 import type { Operation } from '../common/run-model/model-types.ts';
 import { type RunModel, runModelOf } from '../common/run-model/run-model.ts';
-import type { Text } from '../common/text/text.ts';
-import { joinSentences } from '../engine/checkers/core/message-formatting.ts';
+import { joinSentences, type Text } from '../common/text/text.ts';
 
 /** A run that passed or failed. The client's ID is omitted, so that a summary can rely only on what happened. */
 export interface CheckedRun {

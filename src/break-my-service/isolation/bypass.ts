@@ -2,8 +2,7 @@
 
 import { hostAndPort } from '../../common/inspector/server-url.ts';
 import { protocolOf, serverName } from '../../common/servers/server-kinds.ts';
-import { type Text, text } from '../../common/text/text.ts';
-import { joinSentences } from '../../engine/checkers/core/message-formatting.ts';
+import { joinSentences, type Text, text } from '../../common/text/text.ts';
 import { connectionVariables } from '../../inspector/sandbox/environment-variables.ts';
 import type { App } from '../service-file/read.ts';
 import type { ServerAddress } from '../service-file/server-addresses.ts';

@@ -7,8 +7,8 @@ import { defaultPorts, type Host, hostAndPort } from '../../common/inspector/ser
 import { readSystemFile } from '../../common/platform/processes/procfs.ts';
 import { type SocketSource, socketSource, type TcpSocket } from '../../common/platform/processes/tcp-sockets.ts';
 import { HumanError } from '../../common/text/errors.ts';
-import { type Text, text } from '../../common/text/text.ts';
-import { formatList, joinSentences } from '../../engine/checkers/core/message-formatting.ts';
+import { joinSentences, type Text, text } from '../../common/text/text.ts';
+import { formatList } from '../../engine/checkers/core/message-formatting.ts';
 import { blockedVariable, logVariable } from '../../servers/driver-hooks/connection-log.ts';
 import type { App } from '../service-file/read.ts';
 import {

@@ -3,8 +3,8 @@
 import { serviceFaults } from '../../common/faults/faults.ts';
 import { runModelOf } from '../../common/run-model/run-model.ts';
 import { isStatement } from '../../common/sql/analyze.ts';
-import { type Text, text } from '../../common/text/text.ts';
-import { formatList, joinSentences } from '../../engine/checkers/core/message-formatting.ts';
+import { joinSentences, type Text, text } from '../../common/text/text.ts';
+import { formatList } from '../../engine/checkers/core/message-formatting.ts';
 import { backgroundRace } from '../run/background-race.ts';
 import type { CaseRun } from '../run/run-case.ts';
 import type { Injected } from '../run/stage.ts';

@@ -2,7 +2,7 @@
 
 import { errorsOf, serverErrorName } from '../../common/servers/server-errors.ts';
 import { serverName } from '../../common/servers/server-kinds.ts';
-import { type Text, text } from '../../common/text/text.ts';
+import { joinTexts, type Text, text } from '../../common/text/text.ts';
 import { formatList } from '../../engine/checkers/core/message-formatting.ts';
 import type { CaseMap } from '../search/case-map.ts';
 import type { ScenarioRunner } from '../search/scenario-runner.ts';
@@ -96,8 +96,7 @@ function serverErrorScope({ services }: AppSandbox, map: CaseMap): Text[] {
     tested.has(code) ? 'tested' : planned.has(code) ? 'missed' : 'impossible',
   );
   return Array.from(groups, ([group, members]) => {
-    const names = members.map(serverErrorName);
-    const [en, zh] = [names.map((name) => name.en).join(', '), names.map((name) => name['zh-cn']).join('、')];
+    const { en, 'zh-cn': zh } = joinTexts(members.map(serverErrorName), ', ', '、');
     return text(`${errorHeadings[group].en}: ${en}.`, `${errorHeadings[group]['zh-cn']}：${zh}。`);
   });
 }

@@ -1,7 +1,6 @@
 /** Describes the responses of a scenario's serial runs, and rejects a scenario in which none succeeds. */
 
-import { type Text, text } from '../../common/text/text.ts';
-import { joinSentences } from '../../engine/checkers/core/message-formatting.ts';
+import { joinSentences, type Text, text } from '../../common/text/text.ts';
 import { finalAttempts } from '../run/invariants.ts';
 import type { CaseRun } from '../run/run-case.ts';
 import { AppFileError } from '../service-file/app-file-error.ts';

@@ -6,8 +6,7 @@ import type { LabInfo } from '../protocol/catalogue.ts';
 import { mine, solutionClient } from '../protocol/client-ids.ts';
 import type { ExerciseLanguage } from '../protocol/exercise-languages.ts';
 import type { HistoryEvent } from '../protocol/history.ts';
-import type { Text } from '../text/text.ts';
-import { text } from '../text/text.ts';
+import { type Text, text } from '../text/text.ts';
 import { librariesIn, sourceOf } from './library-list.ts';
 
 export interface CodeChoice {

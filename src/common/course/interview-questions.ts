@@ -3,8 +3,7 @@
 import type { InterviewCard, LabInfo } from '../protocol/catalogue.ts';
 import type { Learning } from '../protocol/lesson-progress.ts';
 import type { Interview } from '../protocol/panel-messages.ts';
-import type { Language } from '../text/text.ts';
-import { text } from '../text/text.ts';
+import { type Language, text } from '../text/text.ts';
 import { cardKey, cardsOf } from './lab-cards.ts';
 import { type PracticeItem, reviewList } from './review-list.ts';
 import { byTrack, trackTitles } from './tracks.ts';

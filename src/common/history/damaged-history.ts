@@ -1,6 +1,5 @@
 import { HumanError } from '../text/errors.ts';
-import type { Text } from '../text/text.ts';
-import { text } from '../text/text.ts';
+import { type Text, text } from '../text/text.ts';
 
 /** An error in a history file, with its position and a description of what was expected. */
 export class DamagedHistory extends HumanError {

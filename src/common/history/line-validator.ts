@@ -1,16 +1,13 @@
 /** Validates each line of a history against the schema, then checks that it is consistent with the preceding lines. */
 import * as v from 'valibot';
 import { maxHistoryLines, tooManyLines } from '../platform/files/size-limits.ts';
-import type { HistoryEvent, RunHeader } from '../protocol/history.ts';
-import { historyEvent, runHeader } from '../protocol/history.ts';
+import { type HistoryEvent, historyEvent, type RunHeader, runHeader } from '../protocol/history.ts';
 import { SourcePaths } from '../redaction/source-paths.ts';
 import { HumanError } from '../text/errors.ts';
-import type { Text } from '../text/text.ts';
-import { text } from '../text/text.ts';
+import { type Text, text } from '../text/text.ts';
 import { DamagedHistory } from './damaged-history.ts';
 import { parseJson, schemaError } from './json-errors.ts';
-import type { JsonPath } from './json-position.ts';
-import { offsetOf } from './json-position.ts';
+import { type JsonPath, offsetOf } from './json-position.ts';
 
 const reformatted = text(
   'expected one JSON object per line, but found indented JSON or an array',

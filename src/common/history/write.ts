@@ -1,7 +1,6 @@
 /** Streams a run's history to a file. The format is described in `docs/reference/history.md`. */
 import { writeSync } from 'node:fs';
-import type { FileHandle } from 'node:fs/promises';
-import { mkdir, open } from 'node:fs/promises';
+import { type FileHandle, mkdir, open } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { HistoryEvent, RunHeader } from '../protocol/history.ts';
 import { SourcePaths } from '../redaction/source-paths.ts';

@@ -15,7 +15,7 @@ import type {
 import type { ChangeCause } from '../protocol/inspector/state.ts';
 import { serverName } from '../servers/server-kinds.ts';
 import { formatDuration } from '../text/duration.ts';
-import { type Text, text } from '../text/text.ts';
+import { joinTexts, type Text, text } from '../text/text.ts';
 import { incompleteLists, type ListName } from './blind-spots.ts';
 import type { Party, WaitNode } from './wait-graph.ts';
 
@@ -148,7 +148,7 @@ function lockList(label: Text, locks: readonly (LockDetail & { readonly table?: 
   const distinct = [...new Map(all.map((one) => [one.en, one])).values()];
   const rest = distinct.splice(maxLocksListed).length;
   if (rest > 0) distinct.push(text(`${rest} more`, `另外 ${rest} 种`));
-  const [en, zh] = [distinct.map((one) => one.en).join('; '), distinct.map((one) => one['zh-cn']).join('；')];
+  const { en, 'zh-cn': zh } = joinTexts(distinct, '; ', '；');
   return en ? [text(`${label.en}: ${en}`, `${label['zh-cn']}：${zh}`)] : [];
 }
 

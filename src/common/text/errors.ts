@@ -1,5 +1,4 @@
-import type { Text } from './text.ts';
-import { text } from './text.ts';
+import { type Text, text } from './text.ts';
 
 /** What a program needs to know about an error, apart from its code. */
 export interface ErrorFacts {

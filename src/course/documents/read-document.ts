@@ -3,8 +3,7 @@
 import { readFile } from 'node:fs/promises';
 import { join, posix } from 'node:path';
 import { HumanError } from '../../common/text/errors.ts';
-import type { Language } from '../../common/text/text.ts';
-import { text } from '../../common/text/text.ts';
+import { type Language, text } from '../../common/text/text.ts';
 import { solutionCode } from '../exercises/solution-code.ts';
 import { readTranslations, translateComments } from './translate-comments.ts';
 

@@ -2,8 +2,7 @@ import { join } from 'node:path';
 import { readUserFile } from '../../common/platform/files/size-limits.ts';
 import { decodeText } from '../../common/platform/files/text-encoding.ts';
 import { HumanError } from '../../common/text/errors.ts';
-import type { Language } from '../../common/text/text.ts';
-import { text } from '../../common/text/text.ts';
+import { type Language, text } from '../../common/text/text.ts';
 
 export interface Guide {
   readonly title: string;

@@ -5,8 +5,7 @@
 
 import { type FaultKind, faultKinds, faults } from '../../common/faults/faults.ts';
 import type { JsonPath } from '../../common/history/json-position.ts';
-import type { Text } from '../../common/text/text.ts';
-import { text } from '../../common/text/text.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import type { LabFile, SceneData, SceneStep } from './schema.ts';
 
 export interface Inconsistency {

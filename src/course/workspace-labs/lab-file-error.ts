@@ -1,6 +1,5 @@
 import { HumanError } from '../../common/text/errors.ts';
-import type { Text } from '../../common/text/text.ts';
-import { text } from '../../common/text/text.ts';
+import { type Text, text } from '../../common/text/text.ts';
 
 /** An error in a workspace lab, with its file, position and cause. */
 export class LabFileError extends HumanError {

@@ -2,8 +2,7 @@
 
 import { rowCountOf } from '../../common/run-model/sql-commands.ts';
 import { countsRows } from '../../common/sql/predicates.ts';
-import { type Text, text } from '../../common/text/text.ts';
-import { formatCount, joinSentences } from '../checkers/core/message-formatting.ts';
+import { counted, joinSentences, joinTexts, type Text, text } from '../../common/text/text.ts';
 import { isConnectionError } from '../processes/error-advice.ts';
 import { type Command, type CommandShape, isBoundary, isQuery, type Task } from './trace.ts';
 
@@ -20,7 +19,7 @@ export function phrase(en: string, zh: string, ...parts: readonly Part[]): Text 
 }
 
 export function sentences(...parts: readonly (Text | undefined | false)[]): Text {
-  return joinSentences(parts.filter((part) => typeof part === 'object'));
+  return joinSentences(parts);
 }
 
 /** Formats recorded data as one short line of code. */
@@ -60,8 +59,8 @@ export function responseText(command: Command): Text {
   const [row] = (value as { rows?: unknown[] }).rows ?? [];
   if (count === 1 && row && row !== '{}') return phrase('returned {0}', '返回了 {0}', quote(row));
   return isQuery(command)
-    ? text(`found ${formatCount(count, 'row')}`, `查到 ${count} 行`)
-    : text(`changed ${formatCount(count, 'row')}`, `修改了 ${count} 行`);
+    ? text(`found ${counted(count, 'row')}`, `查到 ${count} 行`)
+    : text(`changed ${counted(count, 'row')}`, `修改了 ${count} 行`);
 }
 
 /** Describes a command and its response as a clause. */
@@ -87,7 +86,7 @@ export function resultText({ completion }: Task): Text {
 export function listOf(items: readonly Text[], limit = 4): Text {
   const all = [...new Map(items.map((item) => [item.en, item])).values()];
   const shown = all.length > limit ? [...all.slice(0, limit - 1), text('…', '……'), ...all.slice(-1)] : all;
-  return text(shown.map(({ en }) => en).join(', '), shown.map((item) => item['zh-cn']).join('、'));
+  return joinTexts(shown, ', ', '、');
 }
 
 /** Describes the commands that an operation sent and how it ended, as a predicate. */

@@ -3,8 +3,7 @@
 import type { SourceLine, Verdict } from '../../common/protocol/history.ts';
 import { redactOutput } from '../../common/redaction/process-secrets.ts';
 import { HumanError } from '../../common/text/errors.ts';
-import type { Text } from '../../common/text/text.ts';
-import { text } from '../../common/text/text.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import { adviceFor, exitAdvice, hangAdvice, loadAdvice, memoryAdvice, outputAdvice } from './error-advice.ts';
 
 export const clientFailureKinds = [

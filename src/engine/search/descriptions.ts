@@ -4,8 +4,8 @@ import { faults } from '../../common/faults/faults.ts';
 import { serverErrorName } from '../../common/servers/server-errors.ts';
 import { serverName } from '../../common/servers/server-kinds.ts';
 import { analyzeCommand } from '../../common/sql/analyze.ts';
-import { type Text, text } from '../../common/text/text.ts';
-import { commandName, formatCount, formatList } from '../checkers/core/message-formatting.ts';
+import { counted, type Text, text } from '../../common/text/text.ts';
+import { commandName, formatList } from '../checkers/core/message-formatting.ts';
 import type { PlannedFault, Schedule } from './fault-schedule.ts';
 import type { InjectionPoint } from './injection-points.ts';
 import type { Race, Turn } from './interleavings.ts';
@@ -148,7 +148,7 @@ function describeAtPoint(
   }
   if (sever && tries) {
     return fromCall(
-      `${process} cannot reach ${service} for up to ${formatCount(tries, 'attempt')}`,
+      `${process} cannot reach ${service} for up to ${counted(tries, 'attempt')}`,
       `${process}连不上${service}，最多连续失败${tries}次`,
     );
   }

@@ -7,8 +7,12 @@ import type { LabInfo } from '../../common/protocol/catalogue.ts';
 import { mine } from '../../common/protocol/client-ids.ts';
 import { coverageToShow } from '../../common/protocol/code-coverage.ts';
 import type { SourceLine } from '../../common/protocol/history.ts';
-import type { SearchExtent, SearchResult } from '../../common/protocol/search-result.ts';
-import { isComplete, searchSeconds } from '../../common/protocol/search-result.ts';
+import {
+  isComplete,
+  type SearchExtent,
+  type SearchResult,
+  searchSeconds,
+} from '../../common/protocol/search-result.ts';
 import { faultCaseSceneId, searchSceneId } from '../../common/protocol/search-scenes.ts';
 import { text } from '../../common/text/text.ts';
 import { exerciseSearchSummary } from '../../common/verdicts/search-summary.ts';

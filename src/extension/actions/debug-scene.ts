@@ -10,8 +10,7 @@ import { localize } from '../ui/notifications.ts';
 import type { Host, Target } from './host.ts';
 import { resolveScene } from './lab-actions.ts';
 import { pickProcess } from './quick-picks.ts';
-import type { SceneRun } from './run-scene.ts';
-import { runScene, type SceneOptions } from './run-scene.ts';
+import { runScene, type SceneOptions, type SceneRun } from './run-scene.ts';
 
 export interface DebugTarget extends Target {
   /** The client to debug, such as 'A'. */

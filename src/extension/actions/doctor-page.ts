@@ -1,6 +1,5 @@
 import type { DoctorFinding } from '../../common/protocol/lab-process-messages.ts';
-import type { Language, Text } from '../../common/text/text.ts';
-import { text } from '../../common/text/text.ts';
+import { type Language, type Text, text } from '../../common/text/text.ts';
 
 const title = text('Distributed Lab: environment check', 'Distributed Lab：环境诊断');
 const fixesHeading = text('How to fix', '修复命令');

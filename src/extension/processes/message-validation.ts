@@ -3,15 +3,16 @@
  * build the message schemas.
  */
 import * as v from 'valibot';
-import type { HistoryEvent } from '../../common/protocol/history.ts';
-import { logLine, runHeader, verdict } from '../../common/protocol/history.ts';
-import type { LabProcessMessage, WorkspaceLabs } from '../../common/protocol/lab-process-messages.ts';
-import { labProcessMessage, workspaceLabs } from '../../common/protocol/lab-process-messages.ts';
-import type { FromPanel } from '../../common/protocol/panel-messages.ts';
-import { fromPanel } from '../../common/protocol/panel-messages.ts';
+import { type HistoryEvent, logLine, runHeader, verdict } from '../../common/protocol/history.ts';
+import {
+  type LabProcessMessage,
+  labProcessMessage,
+  type WorkspaceLabs,
+  workspaceLabs,
+} from '../../common/protocol/lab-process-messages.ts';
+import { type FromPanel, fromPanel } from '../../common/protocol/panel-messages.ts';
 import { batchMessage, change, snapshotMessage, view } from '../../common/protocol/panel-state.ts';
-import type { SearchResult } from '../../common/protocol/search-result.ts';
-import { searchResult } from '../../common/protocol/search-result.ts';
+import { type SearchResult, searchResult } from '../../common/protocol/search-result.ts';
 import { editorPaths } from '../editor/editor-paths.ts';
 
 // Skip validation of run events, because the panel validates them. Validating 40,000 events here would block the

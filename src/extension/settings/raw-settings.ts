@@ -1,5 +1,4 @@
-import type { SettingKey } from '../manifest-ids.ts';
-import { settingKeys } from '../manifest-ids.ts';
+import { type SettingKey, settingKeys } from '../manifest-ids.ts';
 
 /** A setting's value in each VS Code configuration scope. */
 export interface SettingScopes {

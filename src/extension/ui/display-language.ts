@@ -2,8 +2,7 @@
  * The display language for labs, guides, panels, verdicts and exercises. Menus and commands follow VS Code's language.
  */
 import * as vscode from 'vscode';
-import type { Language } from '../../common/text/text.ts';
-import { languageOf } from '../../common/text/text.ts';
+import { type Language, languageOf } from '../../common/text/text.ts';
 import { section } from '../manifest-ids.ts';
 
 /** Returns the configured language, or VS Code's language if the setting is `auto`. */

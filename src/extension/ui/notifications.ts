@@ -4,8 +4,7 @@
  */
 import * as vscode from 'vscode';
 import { redact } from '../../common/redaction/process-secrets.ts';
-import type { ErrorReport } from '../../common/text/errors.ts';
-import { reportOf } from '../../common/text/errors.ts';
+import { type ErrorReport, reportOf } from '../../common/text/errors.ts';
 import type { Text } from '../../common/text/text.ts';
 import { commands } from '../manifest-ids.ts';
 import { displayLanguage } from './display-language.ts';

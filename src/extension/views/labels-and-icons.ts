@@ -7,8 +7,7 @@ import type { LabInfo } from '../../common/protocol/catalogue.ts';
 import { mine } from '../../common/protocol/client-ids.ts';
 import type { ExerciseProgress } from '../../common/protocol/panel-messages.ts';
 import type { LabServerStatus, LabState } from '../../common/protocol/panel-state.ts';
-import type { Language, Text } from '../../common/text/text.ts';
-import { text } from '../../common/text/text.ts';
+import { type Language, type Text, text } from '../../common/text/text.ts';
 import { shownOutcome } from '../../common/verdicts/scene-evidence.ts';
 import type { SceneResult } from '../labs/window-session.ts';
 

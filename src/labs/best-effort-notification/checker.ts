@@ -5,7 +5,7 @@ import { lastCommandOf, type Operation, succeeded } from '../../common/run-model
 import { changesOf, lastStates } from '../../common/run-model/row-changes.ts';
 import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
 import { formatDuration } from '../../common/text/duration.ts';
-import { type Text, text } from '../../common/text/text.ts';
+import { joinTexts, type Text, text } from '../../common/text/text.ts';
 import { blame, blameOperation, blameWrites } from '../../engine/checkers/core/blame.ts';
 import {
   type CheckResult,
@@ -77,7 +77,7 @@ function checkAgreement(run: RunModel): CheckResult {
     const ids = formatList(group.map(({ id }) => id));
     return text(`${ids.en} as ${status}`, `${ids['zh-cn']} ${statusLabel(status)['zh-cn']}`);
   });
-  const [en, zh] = [all.map((one) => one.en).join(' and '), all.map((one) => one['zh-cn']).join('，')];
+  const { en, 'zh-cn': zh } = joinTexts(all, ' and ', '，');
   const sentence = text(`${receiver} correctly recorded ${en}.`, `${receiver} 的记录正确：${zh}。`);
   return passed('services-agree', sentence);
 }

@@ -1,6 +1,6 @@
 /** Compares the registries by how each lookup behaved during the partition, not by the product's reputation. */
 
-import { type Text, text } from '../../common/text/text.ts';
+import { joinSentences, type Text, text } from '../../common/text/text.ts';
 import { type Claim, checkerCause, claim, type Summarizer } from '../../course/summarize-run.ts';
 import {
   addressRow,
@@ -12,7 +12,7 @@ import {
   noTradeOff,
   readOf,
 } from '../../course/workloads/registry/lookup-context.ts';
-import { formatList, joinSentences } from '../../engine/checkers/core/message-formatting.ts';
+import { formatList } from '../../engine/checkers/core/message-formatting.ts';
 import { lookupsOn } from './checker.ts';
 import { eureka, type System, systems } from './registries.ts';
 

@@ -1,10 +1,9 @@
 /** Checks that each database behaved as if its requests had run one at a time. */
 
 import type { HistoryEvent } from '../../common/protocol/history.ts';
-import { type Text, text } from '../../common/text/text.ts';
+import { joinSentences, type Text, text } from '../../common/text/text.ts';
 import { blameCommands } from '../../engine/checkers/core/blame.ts';
 import { type CheckResult, inconclusive, passed, violated } from '../../engine/checkers/core/check-result.ts';
-import { joinSentences } from '../../engine/checkers/core/message-formatting.ts';
 import { findAnomaly } from './anomalies.ts';
 import { type Bank, banksOf } from './bank-history.ts';
 import { hasSerialOrder } from './serial-order.ts';

@@ -4,8 +4,7 @@ import type { SideBySide } from '../../common/protocol/run-summary.ts';
 import { parseRow } from '../../common/run-model/json-rows.ts';
 import type { RunOperation } from '../../common/run-model/model-types.ts';
 import { rowCountOf, sqlOf } from '../../common/run-model/sql-commands.ts';
-import { type Text, text } from '../../common/text/text.ts';
-import { formatCount } from '../../engine/checkers/core/message-formatting.ts';
+import { counted, type Text, text } from '../../common/text/text.ts';
 import type { Anomaly } from './anomalies.ts';
 import { type Bank, blockerOf } from './bank-history.ts';
 import { conflictOf } from './conflicts.ts';
@@ -93,7 +92,7 @@ function replyOf(command: RunOperation): Text {
   if (outcome === 'fail' && !/connection/i.test(error)) return conflictOf(command) ?? literal(error);
   if (outcome !== 'ok') return text('connection lost', '连接断开');
   const [kind, count = 0] = [sqlOf(command)?.kind, rowCountOf(command)];
-  if (kind === 'write') return text(formatCount(count, 'row'), `${count} 行`);
+  if (kind === 'write') return text(counted(count, 'row'), `${count} 行`);
   if (kind !== 'query') return literal('OK');
   const rows: unknown[] = Object(command.reply).rows ?? [];
   return rows.length > 0 ? literal(rows.map(balanceIn).join(', ')) : text('no rows', '没有行');

@@ -2,11 +2,10 @@
 
 import type { HistoryEvent } from '../../common/protocol/history.ts';
 import { runModelOf } from '../../common/run-model/run-model.ts';
-import { type Text, text } from '../../common/text/text.ts';
+import { counted, type Text, text } from '../../common/text/text.ts';
 import { blameCommands } from '../../engine/checkers/core/blame.ts';
 import { type CheckResult, inconclusive, passed, violated } from '../../engine/checkers/core/check-result.ts';
 import { type Contract, checkContract } from '../../engine/checkers/core/contract.ts';
-import { formatCount } from '../../engine/checkers/core/message-formatting.ts';
 import { type Request, type Sales, salesOf } from './sales-history.ts';
 import { instances } from './shop.ts';
 import { type Cause, explainRefusal, explainStock, findLeakedKey, findLeakedLock } from './violation-causes.ts';
@@ -51,13 +50,13 @@ function checkStock(sales: Sales): Violation | undefined {
   const cause = explainStock(sales, product);
   if (sold > initial) {
     const sentence = text(
-      `The shop sold ${formatCount(sold, id)}, but had only ${initial}.`,
+      `The shop sold ${counted(sold, id)}, but had only ${initial}.`,
       `${id} 超卖了：库存只有 ${initial} 件，却卖出了 ${sold} 件。`,
     );
     return { name: 'oversold', sentence, cause };
   }
   const sentence = text(
-    `The shop sold ${sold} of ${formatCount(initial, id)}, but the stock is ${stock} instead of ${initial - sold}.`,
+    `The shop sold ${sold} of ${counted(initial, id)}, but the stock is ${stock} instead of ${initial - sold}.`,
     `${id} 原有 ${initial} 件，卖出 ${sold} 件后应剩 ${initial - sold} 件，库存却是 ${stock}。`,
   );
   return { name: 'stock-miscounted', sentence, cause };

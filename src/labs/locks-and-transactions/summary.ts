@@ -1,10 +1,9 @@
 /** Summarizes what the shop sold, and why the stock does or does not match. */
 
 import type { ComparedValue } from '../../common/protocol/run-summary.ts';
-import { type Text, text } from '../../common/text/text.ts';
+import { counted, joinSentences, type Text, text } from '../../common/text/text.ts';
 import { claim, type Summarizer } from '../../course/summarize-run.ts';
 import { compared, none } from '../../course/workloads/summaries/compared-values.ts';
-import { formatCount, joinSentences } from '../../engine/checkers/core/message-formatting.ts';
 import { findViolation } from './checker.ts';
 import { explainPass } from './protections.ts';
 import { type Product, type Request, salesOf } from './sales-history.ts';
@@ -28,7 +27,7 @@ export const summarize: Summarizer = ({ events, verdict }) => {
 
 function describeSales({ id, initial, sold, stock }: Product): Text {
   return text(
-    `The shop sold ${formatCount(sold, id)}, and the stock went from ${initial} to ${stock}.`,
+    `The shop sold ${counted(sold, id)}, and the stock went from ${initial} to ${stock}.`,
     `${id} 卖出 ${sold} 件，库存从 ${initial} 变为 ${stock}。`,
   );
 }

@@ -13,8 +13,7 @@ import {
 import { commandOf } from '../../common/run-model/row-changes.ts';
 import { runModelOf } from '../../common/run-model/run-model.ts';
 import { analyzeCommand } from '../../common/sql/analyze.ts';
-import { type Text, text } from '../../common/text/text.ts';
-import { joinSentences } from '../../engine/checkers/core/message-formatting.ts';
+import { joinSentences, type Text, text } from '../../common/text/text.ts';
 import { waitsOf } from '../../engine/checkers/transactions/row-lock-waits.ts';
 import {
   changedNoRows,

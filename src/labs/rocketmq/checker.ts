@@ -3,13 +3,13 @@
 import type { HistoryEvent, Invoke } from '../../common/protocol/history.ts';
 import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
 import { formatDuration } from '../../common/text/duration.ts';
-import { type Text, text } from '../../common/text/text.ts';
+import { joinSentences, type Text, text } from '../../common/text/text.ts';
 import { committedOrders } from '../../course/workloads/messaging/stock-withdrawals.ts';
 import { checkWithdrawals } from '../../course/workloads/messaging/withdrawal-checker.ts';
 import { rowOf } from '../../course/workloads/services/table-rows.ts';
 import { blame, type Explanation } from '../../engine/checkers/core/blame.ts';
 import { type CheckResult, passed } from '../../engine/checkers/core/check-result.ts';
-import { formatTimes, joinSentences } from '../../engine/checkers/core/message-formatting.ts';
+import { formatTimes } from '../../engine/checkers/core/message-formatting.ts';
 import type { Miscount } from '../../engine/checkers/messaging/exactly-once.ts';
 import { checkUnfinished } from '../../engine/checkers/transactions/unfinished-work.ts';
 import type { HalfMessage } from './harness.ts';

@@ -3,11 +3,10 @@
 import type { HistoryEvent } from '../../common/protocol/history.ts';
 import { isCall, succeeded } from '../../common/run-model/operations.ts';
 import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
-import { text } from '../../common/text/text.ts';
+import { counted, text } from '../../common/text/text.ts';
 import { blame, intervalOf } from '../../engine/checkers/core/blame.ts';
 import { type CheckResult, inconclusive, passed, violated } from '../../engine/checkers/core/check-result.ts';
 import { allOf } from '../../engine/checkers/core/combine-checks.ts';
-import { formatCount } from '../../engine/checkers/core/message-formatting.ts';
 import { operations as all } from './operations.ts';
 import { checkReportLines, linesOf } from './report-content-checker.ts';
 import { findReportFailure } from './report-failure-checker.ts';
@@ -32,7 +31,7 @@ export function checkReports(events: readonly HistoryEvent[]): CheckResult {
   }
   const [lines, calls] = [last.truth.length, last.commands.filter(isCall).length];
   const statements = last.commands.length - calls;
-  const [statementCount, callCount] = [formatCount(statements, 'SQL statement'), formatCount(calls, 'service call')];
+  const [statementCount, callCount] = [counted(statements, 'SQL statement'), counted(calls, 'service call')];
   const sentence =
     reports.length === 1
       ? text(

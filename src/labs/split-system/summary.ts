@@ -1,9 +1,9 @@
 /** Summarizes how the order report fared through splits, schema changes and outages. */
 
-import { text } from '../../common/text/text.ts';
+import { counted, text } from '../../common/text/text.ts';
 import { type CheckedRun, type Claim, claim, type Explanation, type Summarizer } from '../../course/summarize-run.ts';
 import { compared } from '../../course/workloads/summaries/compared-values.ts';
-import { formatCount, formatList } from '../../engine/checkers/core/message-formatting.ts';
+import { formatList } from '../../engine/checkers/core/message-formatting.ts';
 import { maxCalls } from './checker.ts';
 import { failureRules } from './failure-summary.ts';
 import { monolithOperations, operations } from './operations.ts';
@@ -73,7 +73,7 @@ function containedChange({ events, verdict }: CheckedRun, report: ComparedReport
   const parts = formatList([...new Set(after.broken.map(({ process }) => process))].filter((name) => name !== owner));
   const including = parts.en ? text(` (which includes ${parts.en})`, `（包括 ${parts['zh-cn']}）`) : text('', ' ');
   const contained = text(
-    `After the split, only ${owner}${including.en} reads the price table, and other services use its API. ${formatCount(length, 'dependent operation')} will work again once ${owner} is fixed, with no code changes.`,
+    `After the split, only ${owner}${including.en} reads the price table, and other services use its API. ${counted(length, 'dependent operation')} will work again once ${owner} is fixed, with no code changes.`,
     `拆分后只有 ${owner}${including['zh-cn']}读价格表，其他服务都走它的接口。依赖它的 ${length} 个操作不用改代码，等 ${owner} 修好就能恢复。`,
   );
   const reason = [
@@ -140,7 +140,7 @@ function describeFetching(report: Report): Claim {
           `orders 发了 ${length} 次零散的调用（N+1 问题），只是这次运行不限制调用次数。`,
         )
       : text(
-          `The orders service fetched the other services' data in ${formatCount(length, 'batched call')} and joined the results itself (API composition).`,
+          `The orders service fetched the other services' data in ${counted(length, 'batched call')} and joined the results itself (API composition).`,
           `orders 用 ${length} 次批量调用取回其他服务的数据，再自行拼装（API 组合）。`,
         );
   return claim(sentence, ...calls.slice(0, 5));

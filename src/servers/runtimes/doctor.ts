@@ -19,14 +19,12 @@ import {
   serverKindInfo,
 } from '../../common/servers/server-kinds.ts';
 import { errorMessage, HumanError } from '../../common/text/errors.ts';
-import type { Text } from '../../common/text/text.ts';
-import { text } from '../../common/text/text.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import { isOlder } from '../core/versions.ts';
 import { servers } from '../registry.ts';
 import { chooseAutomatically } from './choose-runtime.ts';
 import { countStaleRecords } from './cleanup/sweep.ts';
-import type { DockerApi } from './containers/docker-api.ts';
-import { engineName, findContainerEngine } from './containers/docker-api.ts';
+import { type DockerApi, engineName, findContainerEngine } from './containers/docker-api.ts';
 import { hasImage } from './containers/pull-image.ts';
 
 /**

@@ -88,19 +88,16 @@ export function connectionsOf(service: Service, { url, hasPort }: Conventions = 
     (name) => isOwn(name) || needed.includes('redis') || !/redis/i.test(`${name} ${lookup(name)}`),
   );
   const { env, servers, notes } = redirect(usable, lookup, database, url?.(database) ?? '');
-  const [examples, unset] = [lookupIn(template), new Set<string>()];
+  const unset: string[] = [];
+  const examples = lookupIn(template);
   for (const name of usable.filter((one) => !(one in env))) {
-    const [written, example] = [lookup(name) ?? '', examples(name)];
+    const written = lookup(name) ?? '';
     let value: string | undefined;
     if (httpPort.test(name) && name !== 'ADDRESS') value = listenValue(name, written);
     else if (database && dialect.test(name)) value = dialectName(name, written, database, dependencies);
     else if (migrationSwitch.test(name)) value = 'true';
-    else if (own.length > 0 || !read.has(name)) continue;
-    else if (signingKey.test(name)) value = testSecret;
-    else if (example && !hasDefault(name, code)) {
-      value = standInFor(name, example);
-      if (!value) unset.add(name);
-    }
+    else if (own.length === 0 && read.has(name)) value = requiredValue(name, examples(name), code);
+    if (value === '') unset.push(name);
     if (value) env[name] = value;
   }
   const unread = Object.keys(env).filter((name) => !names.includes(name) && name !== 'PGPORT');
@@ -117,6 +114,12 @@ export function connectionsOf(service: Service, { url, hasPort }: Conventions = 
 function listenValue(name: string, written: string): string | undefined {
   if (name.endsWith('PORT')) return variable('port');
   return !written || written.includes(':') ? `127.0.0.1:${variable('port')}` : undefined;
+}
+
+/** Returns a value for a variable that no `.env` file sets: undefined if none is needed, and '' if none is known. */
+function requiredValue(name: string, example: string | undefined, code: string): string | undefined {
+  if (signingKey.test(name)) return testSecret;
+  return example && !hasDefault(name, code) ? (standInFor(name, example) ?? '') : undefined;
 }
 
 /** Returns a value like the template's example, which is copied only if it cannot be a secret or a real address. */

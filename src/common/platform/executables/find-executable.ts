@@ -5,8 +5,7 @@ import { delimiter, join } from 'node:path';
 import { HumanError } from '../../text/errors.ts';
 import { text } from '../../text/text.ts';
 import { runCommand } from '../processes/run-command.ts';
-import type { InstallSource } from './install-hints.ts';
-import { installHint } from './install-hints.ts';
+import { type InstallSource, installHint } from './install-hints.ts';
 
 async function isExecutable(path: string): Promise<boolean> {
   try {

@@ -1,8 +1,7 @@
 /** Suggests platform-specific commands for installing missing programs. */
 import { existsSync, readlinkSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
-import type { Text } from '../../text/text.ts';
-import { text } from '../../text/text.ts';
+import { type Text, text } from '../../text/text.ts';
 
 type Manager = 'apt' | 'dnf' | 'pacman' | 'apk' | 'brew' | 'winget';
 

@@ -1,7 +1,7 @@
 /** Combines several checks of one run into a single result. */
 
+import { joinSentences } from '../../../common/text/text.ts';
 import type { CheckResult, LockChecker } from './check-result.ts';
-import { joinSentences } from './message-formatting.ts';
 
 /**
  * Returns the first violation. If there is no violation, returns the first inconclusive result. If every check passed,

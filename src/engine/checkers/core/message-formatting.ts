@@ -40,17 +40,8 @@ export function formatDatabases(ids: readonly string[]): string {
   return `the ${formatList(ids).en} ${ids.length === 1 ? 'database' : 'databases'}`;
 }
 
-/** Formats a count with a regular English noun, such as '1 write' or '3 writes'. */
-export function formatCount(count: number, noun: string): string {
-  return `${count} ${noun}${count === 1 ? '' : 's'}`;
-}
-
 /** Formats a number of occurrences in English, such as 'once', 'twice' or '3 times'. */
 export function formatTimes(count: number): string {
   if (count === 1) return 'once';
   return count === 2 ? 'twice' : `${count} times`;
-}
-
-export function joinSentences(sentences: readonly Text[]): Text {
-  return text(sentences.map(({ en }) => en).join(' '), sentences.map((one) => one['zh-cn']).join(''));
 }

@@ -2,10 +2,10 @@ import type { HistoryEvent, ServerState } from '../../../common/protocol/history
 import { runModelOf } from '../../../common/run-model/run-model.ts';
 import { mentionsId } from '../../../common/run-model/run-queries.ts';
 import { formatDuration } from '../../../common/text/duration.ts';
-import { text } from '../../../common/text/text.ts';
+import { counted, text } from '../../../common/text/text.ts';
 import { blameCommands, blameWrites } from '../core/blame.ts';
 import { type CheckResult, inconclusive, passed, violated } from '../core/check-result.ts';
-import { formatCount, formatList, formatTimes } from '../core/message-formatting.ts';
+import { formatList, formatTimes } from '../core/message-formatting.ts';
 import { type EffectReader, effectsOf } from './message-effects.ts';
 
 /** Options for checking that a poison message is dead-lettered without blocking other keys. */
@@ -77,7 +77,7 @@ export function checkPoisonMessage(events: readonly HistoryEvent[], options: Poi
   }
   const [names, rest] = [formatList(behind), formatList(others)];
   const sentence = text(
-    `${poison} was dead-lettered after ${formatCount(row.tries, 'attempt')}. ${names.en} ${behind.length === 1 ? 'has the same key and is' : 'have the same key and are'} waiting behind it, while ${rest.en} ${others.length === 1 ? 'was' : 'were'} processed normally.`,
+    `${poison} was dead-lettered after ${counted(row.tries, 'attempt')}. ${names.en} ${behind.length === 1 ? 'has the same key and is' : 'have the same key and are'} waiting behind it, while ${rest.en} ${others.length === 1 ? 'was' : 'were'} processed normally.`,
     `${poison} 试了 ${row.tries} 次后转入死信；同一个 key 的 ${names['zh-cn']} 在后面等着，${rest['zh-cn']} 照常处理。`,
   );
   return passed('poison-parked', sentence);

@@ -10,17 +10,10 @@ import { lastStates } from '../../../common/run-model/row-changes.ts';
 import { type RunModel, runModelOf } from '../../../common/run-model/run-model.ts';
 import { sqlOf } from '../../../common/run-model/sql-commands.ts';
 import { formatDuration } from '../../../common/text/duration.ts';
-import { type Text, text } from '../../../common/text/text.ts';
+import { joinSentences, type Text, text } from '../../../common/text/text.ts';
 import { blame } from '../core/blame.ts';
 import { type CheckResult, inconclusive, passed, violated } from '../core/check-result.ts';
-import {
-  commandPhrase,
-  formatDatabases,
-  formatList,
-  formatProcess,
-  formatStore,
-  joinSentences,
-} from '../core/message-formatting.ts';
+import { commandPhrase, formatDatabases, formatList, formatProcess, formatStore } from '../core/message-formatting.ts';
 
 /** The state of one transaction branch, as recorded in a row. */
 export interface BranchState {

@@ -1,6 +1,6 @@
 /** Generates scripts from a workload's inputs. */
 
-import { type Text, text } from '../../../common/text/text.ts';
+import { joinTexts, type Text, text } from '../../../common/text/text.ts';
 import { formatList } from '../../checkers/core/message-formatting.ts';
 import { pick, type Random } from '../random.ts';
 import { type Script, type ScriptStep, same } from './script.ts';
@@ -124,8 +124,6 @@ function describeSteps({ inputs }: Workload, steps: readonly ScriptStep[]): Text
     const [en, zh] = [formatList(all.map((one) => one.en)).en, all.map((one) => one['zh-cn']).join('和')];
     return all.length > 1 ? text(`${en} at the same time`, `${zh}同时到达`) : text(en, zh);
   });
-  return text(
-    `Workload: ${phrases.map(({ en }) => en).join(', then ')}.`,
-    `工作负载：${phrases.map((one) => one['zh-cn']).join('，然后是')}。`,
-  );
+  const { en, 'zh-cn': zh } = joinTexts(phrases, ', then ', '，然后是');
+  return text(`Workload: ${en}.`, `工作负载：${zh}。`);
 }

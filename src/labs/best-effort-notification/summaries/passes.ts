@@ -5,11 +5,10 @@ import { inSameTransaction, operationOf, writtenAt } from '../../../common/run-m
 import { sqlOf } from '../../../common/run-model/sql-commands.ts';
 import { analyzeCommand, type Statement } from '../../../common/sql/analyze.ts';
 import { statementPhrase } from '../../../common/sql/predicates.ts';
-import { type Text, text } from '../../../common/text/text.ts';
+import { counted, type Text, text } from '../../../common/text/text.ts';
 import type { CheckedRun, Rule } from '../../../course/summarize-run.ts';
 import { faultOn, faultSentence } from '../../../course/workloads/messaging/summaries/faults.ts';
 import { firstSkippedWrite, firstWriteTo } from '../../../course/workloads/summaries/guarding-writes.ts';
-import { formatCount } from '../../../engine/checkers/core/message-formatting.ts';
 import { receiver, sender } from '../harness.ts';
 import { attemptsOf } from '../retry-checker.ts';
 import { failureOf, type PaymentTrace } from './payment-traces.ts';
@@ -22,7 +21,7 @@ const reconciled: PaymentRule = (run, { appliedBy, attempts, queries, updates, r
   if (appliedBy?.invoke.operation !== 'reconcile' || !query) return undefined;
   const failure = first && !attempts.some(succeeded) ? failureOf(run, first) : undefined;
   const gaveUp = text(
-    `${sender} stopped after ${formatCount(attempts.length, 'attempt')}.`,
+    `${sender} stopped after ${counted(attempts.length, 'attempt')}.`,
     `${sender} 发了 ${attempts.length} 次后停止。`,
   );
   const queried = text(

@@ -4,7 +4,7 @@ import type { HistoryEvent } from '../../../common/protocol/history.ts';
 import type { MissingCall } from '../../../common/protocol/run-summary.ts';
 import { endOf, succeeded } from '../../../common/run-model/operations.ts';
 import { sqlOf } from '../../../common/run-model/sql-commands.ts';
-import { text } from '../../../common/text/text.ts';
+import { counted, text } from '../../../common/text/text.ts';
 import {
   crashDuring,
   disruptionOf,
@@ -13,7 +13,6 @@ import {
   pauseDuring,
   recoveryAfter,
 } from '../../../course/workloads/orders/summary/order-run.ts';
-import { formatCount } from '../../../engine/checkers/core/message-formatting.ts';
 import {
   callsOf,
   charge,
@@ -67,7 +66,7 @@ const abandonedCompensation: SagaRule = (run, order) => {
   if (!last?.completion || attempts.some(succeeded) || order.crash || crashDuring(run, last)) return undefined;
   const failure = failureOf(last);
   const sentence = text(
-    `The compensation, \`${nameOf(last)}\`, ${failure.en}. The coordinator gave up after ${formatCount(attempts.length, 'attempt')} instead of retrying until it succeeded.`,
+    `The compensation, \`${nameOf(last)}\`, ${failure.en}. The coordinator gave up after ${counted(attempts.length, 'attempt')} instead of retrying until it succeeded.`,
     `补偿操作 \`${nameOf(last)}\` ${failure['zh-cn']}，协调者尝试 ${attempts.length} 次就放弃了，没有重试到成功为止。`,
   );
   return {

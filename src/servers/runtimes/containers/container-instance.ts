@@ -15,8 +15,7 @@ import { ContainerLog } from './container-log.ts';
 import { type DockerApi, engineMessage } from './docker-api.ts';
 import { labelsFor, removeContainer, removeContainers } from './labels-and-removal.ts';
 import type { PublishedHost } from './published-host.ts';
-import type { ImageSpec } from './testcontainers.ts';
-import { container } from './testcontainers.ts';
+import { container, type ImageSpec } from './testcontainers.ts';
 
 /**
  * Timeout for creating and starting a container, in milliseconds. An engine that takes longer is assumed to be hung.

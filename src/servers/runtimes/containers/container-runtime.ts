@@ -13,11 +13,9 @@ import { NodeSet } from '../node-set.ts';
 import type { EngineSize, Runtime, ServerNode, StartOptions } from '../runtime.ts';
 import { ContainerNetwork } from './cluster-network.ts';
 import { ContainerInstance } from './container-instance.ts';
-import type { DockerApi } from './docker-api.ts';
-import { engineSize, findContainerEngine } from './docker-api.ts';
+import { type DockerApi, engineSize, findContainerEngine } from './docker-api.ts';
 import { sweepContainers, windowLabels } from './labels-and-removal.ts';
-import type { PublishedHost } from './published-host.ts';
-import { findPublishedHost } from './published-host.ts';
+import { findPublishedHost, type PublishedHost } from './published-host.ts';
 import { hasImage, pullImage } from './pull-image.ts';
 
 /** Starts containers on one engine. If the engine is local, ports are published on the loopback interface. */

@@ -13,8 +13,7 @@ import {
 import { HumanError } from '../../../common/text/errors.ts';
 import { text } from '../../../common/text/text.ts';
 import type { EngineSize } from '../runtime.ts';
-import type { EngineAddress } from './docker-address.ts';
-import { certificates, engineAddresses, parseEngineAddress } from './docker-address.ts';
+import { certificates, type EngineAddress, engineAddresses, parseEngineAddress } from './docker-address.ts';
 
 /**
  * Default request timeout in milliseconds. The timeout is long enough for a busy container engine to respond, but

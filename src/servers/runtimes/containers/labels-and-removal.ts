@@ -3,10 +3,8 @@
  * exited.
  */
 import * as v from 'valibot';
-import type { Owner } from '../../../common/platform/processes/process-identity.ts';
-import { boot, isDead, machine, self } from '../../../common/platform/processes/process-identity.ts';
-import type { EngineAddress } from './docker-address.ts';
-import { parseEngineAddress } from './docker-address.ts';
+import { boot, isDead, machine, type Owner, self } from '../../../common/platform/processes/process-identity.ts';
+import { type EngineAddress, parseEngineAddress } from './docker-address.ts';
 import { DockerApi, engineMessage } from './docker-api.ts';
 
 const prefix = 'distributed-lab';

@@ -4,11 +4,9 @@
  */
 import { createInterface } from 'node:readline';
 import { errorMessage, HumanError } from '../../../common/text/errors.ts';
-import type { Text } from '../../../common/text/text.ts';
-import { text } from '../../../common/text/text.ts';
+import { type Text, text } from '../../../common/text/text.ts';
 import type { Progress } from '../runtime.ts';
-import type { DockerApi } from './docker-api.ts';
-import { engineMessage } from './docker-api.ts';
+import { type DockerApi, engineMessage } from './docker-api.ts';
 
 export interface PullOptions {
   readonly signal: AbortSignal;

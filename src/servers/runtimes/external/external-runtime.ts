@@ -2,8 +2,7 @@
 import { once } from 'node:events';
 import { createConnection } from 'node:net';
 import { hostAndPort } from '../../../common/inspector/server-url.ts';
-import type { Owner } from '../../../common/platform/processes/process-identity.ts';
-import { machine } from '../../../common/platform/processes/process-identity.ts';
+import { machine, type Owner } from '../../../common/platform/processes/process-identity.ts';
 import { serialQueue } from '../../../common/platform/serial-queue.ts';
 import { within } from '../../../common/platform/timeouts.ts';
 import type { Settings } from '../../../common/protocol/settings.ts';

@@ -2,8 +2,7 @@
 
 import { fieldOf } from '../../../../common/run-model/json-rows.ts';
 import { writtenAt } from '../../../../common/run-model/row-changes.ts';
-import { text } from '../../../../common/text/text.ts';
-import { formatCount } from '../../../../engine/checkers/core/message-formatting.ts';
+import { counted, text } from '../../../../common/text/text.ts';
 import { checkerCause, type Explanation } from '../../../summarize-run.ts';
 import { rowOf } from '../../services/table-rows.ts';
 import { earlyAcknowledgment, inboxFlaw } from './consumer-flaws.ts';
@@ -113,7 +112,7 @@ export function explainUnresolved(run: TracedRun, order: OrderTrace): Explanatio
   const { checks, givenUp, unresolved, prepares, decisions, fault, row } = order;
   const events = { decisive: givenUp ?? unresolved, evidence: [prepares[0], row, fault, checks[0]?.event] };
   if (!givenUp || checks.length === 0 || decisions.length > 0) return { ...events, reason: checkerCause(run) };
-  const count = formatCount(checks.length, 'status check');
+  const count = counted(checks.length, 'status check');
   const neverQueried = checks.every((one) => !one.statements[0] && fieldOf(one.command.reply, 'state') === 'unknown');
   const cause = neverQueried
     ? text(

@@ -1,8 +1,8 @@
 /** Summarizes a run in which each committed order must cause exactly one stock deduction. */
 
 import type { ComparedValue } from '../../../../common/protocol/run-summary.ts';
-import { type Text, text } from '../../../../common/text/text.ts';
-import { formatCount, formatTimes } from '../../../../engine/checkers/core/message-formatting.ts';
+import { counted, type Text, text } from '../../../../common/text/text.ts';
+import { formatTimes } from '../../../../engine/checkers/core/message-formatting.ts';
 import { type Explanation, firstMatch, type Rule } from '../../../summarize-run.ts';
 import { rowOf } from '../../services/table-rows.ts';
 import { compared, none } from '../../summaries/compared-values.ts';
@@ -96,7 +96,7 @@ function stockOf({ model, orders, verdict }: TracedRun, { id, item }: OrderTrace
   const [before, after] = [levels[0], levels.at(-1)];
   if (before === undefined || after === undefined || orders.some((order) => order.item !== item)) return [];
   const placed = orders.filter(({ row }) => row);
-  const label = text(`Stock (${formatCount(placed.length, 'order')} placed)`, `库存（共下单 ${placed.length} 笔）`);
+  const label = text(`Stock (${counted(placed.length, 'order')} placed)`, `库存（共下单 ${placed.length} 笔）`);
   const expected = placed.reduce((left, { quantity }) => left - quantity, before);
   const value = compared(label, before, after, expected);
   // The checker counts deductions, and does not compare quantities.

@@ -1,8 +1,7 @@
 /** Summarizes the runs of the bookshop labs, and describes the results that they have in common. */
 
 import { formatMoney } from '../../../../common/text/money.ts';
-import { type Text, text } from '../../../../common/text/text.ts';
-import { formatCount } from '../../../../engine/checkers/core/message-formatting.ts';
+import { counted, type Text, text } from '../../../../common/text/text.ts';
 import { firstNonAtomic } from '../../../../engine/checkers/transactions/atomicity.ts';
 import {
   type CheckedRun,
@@ -112,11 +111,11 @@ function correctPayments(run: OrderRun, { id, customer, buyer }: Order, { done, 
     unpaid === 0
       ? text('', '')
       : text(
-          ` and nothing for ${formatCount(unpaid, `${refused.en.replace(' ', '-')} order`)}`,
+          ` and nothing for ${counted(unpaid, `${refused.en.replace(' ', '-')} order`)}`,
           `，${unpaid} 笔${refused['zh-cn']}的订单分文未付`,
         );
   return text(
-    `${buyer} paid ${total} for ${formatCount(paid.length, `${done.en} order`)}${rest.en}.`,
+    `${buyer} paid ${total} for ${counted(paid.length, `${done.en} order`)}${rest.en}.`,
     `${buyer} 为 ${paid.length} 笔${done['zh-cn']}的订单支付了 ${total}${rest['zh-cn']}。`,
   );
 }

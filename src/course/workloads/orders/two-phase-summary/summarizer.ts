@@ -3,8 +3,8 @@
 import type { ComparedValue } from '../../../../common/protocol/run-summary.ts';
 import { type Operation, succeeded } from '../../../../common/run-model/operations.ts';
 import { formatMoney } from '../../../../common/text/money.ts';
-import { type Text, text } from '../../../../common/text/text.ts';
-import { formatCount, formatList } from '../../../../engine/checkers/core/message-formatting.ts';
+import { counted, type Text, text } from '../../../../common/text/text.ts';
+import { formatList } from '../../../../engine/checkers/core/message-formatting.ts';
 import { isPartial } from '../../../../engine/checkers/transactions/atomicity.ts';
 import type { Summarizer } from '../../../summarize-run.ts';
 import { compared, none } from '../../summaries/compared-values.ts';
@@ -80,7 +80,7 @@ function describeDamage(_: TwoPhaseRun, order: TwoPhaseOrder): Text {
   }
   const count = order.inDoubt.length;
   return text(
-    `${buyer}'s ${id} is stuck in doubt and still holds locks in ${formatCount(count, 'database')}.`,
+    `${buyer}'s ${id} is stuck in doubt and still holds locks in ${counted(count, 'database')}.`,
     `${buyer} 的 ${id} 悬而未决，仍在 ${count} 个库中持有锁。`,
   );
 }

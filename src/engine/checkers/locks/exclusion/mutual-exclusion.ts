@@ -1,8 +1,8 @@
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
 import { formatDuration } from '../../../../common/text/duration.ts';
-import { type Text, text } from '../../../../common/text/text.ts';
+import { counted, type Text, text } from '../../../../common/text/text.ts';
 import { type CheckResult, inconclusive, passed, violated } from '../../core/check-result.ts';
-import { formatCount, formatTimes } from '../../core/message-formatting.ts';
+import { formatTimes } from '../../core/message-formatting.ts';
 import { analyzeHolds, type Exclusion } from '../model/hold-intervals.ts';
 import { explainExclusion } from './explain-overlap.ts';
 
@@ -38,7 +38,7 @@ export function exclusionSentence({ key, violation, acquisitions, unknown }: Exc
   const extra =
     unknown === 0
       ? text('', '')
-      : text(` The outcome of ${formatCount(unknown, 'other attempt')} is unknown.`, `（另有 ${unknown} 次结果未知）`);
+      : text(` The outcome of ${counted(unknown, 'other attempt')} is unknown.`, `（另有 ${unknown} 次结果未知）`);
   return text(
     `${key} was acquired ${formatTimes(acquisitions)} and never had more than one holder.${extra.en}`,
     `${key} 从未被两个客户端同时持有：加锁成功 ${acquisitions} 次${acquisitions === 1 ? '' : '，一次一个'}${extra['zh-cn']}。`,

@@ -4,9 +4,8 @@ import type { HistoryEvent } from '../../../../common/protocol/history.ts';
 import { statesOf } from '../../../../common/run-model/operations.ts';
 import { type RunModel, runModelOf } from '../../../../common/run-model/run-model.ts';
 import { formatDuration } from '../../../../common/text/duration.ts';
-import { text } from '../../../../common/text/text.ts';
+import { counted, text } from '../../../../common/text/text.ts';
 import type { CheckResult } from '../../core/check-result.ts';
-import { formatCount } from '../../core/message-formatting.ts';
 import { analyzeBelievedHolds } from '../model/hold-intervals.ts';
 import { fenceOfTurn } from './explain-stale-write.ts';
 import type { Turn } from './lock-turns.ts';
@@ -35,7 +34,7 @@ export function describeOrderedWrites(
   const overlap = analyzeBelievedHolds(events, key).violation;
   if (!overlap) {
     const sentence = text(
-      `The store accepted ${formatCount(taken.length, 'write')}${taken.length === 1 ? ', which was not stale' : ' in lock acquisition order'}.`,
+      `The store accepted ${counted(taken.length, 'write')}${taken.length === 1 ? ', which was not stale' : ' in lock acquisition order'}.`,
       `存储接受了 ${taken.length} 次写入，先后和拿锁的先后一致。`,
     );
     return { name: 'written-in-turn', sentence };

@@ -1,9 +1,8 @@
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
 import { operationsOf } from '../../../../common/run-model/operations.ts';
-import { text } from '../../../../common/text/text.ts';
+import { counted, text } from '../../../../common/text/text.ts';
 import { blame } from '../../core/blame.ts';
 import { type CheckResult, inconclusive, passed, violated } from '../../core/check-result.ts';
-import { formatCount } from '../../core/message-formatting.ts';
 import { handoversOf } from '../model/handovers.ts';
 
 /** Options for checking that releasing a lock does not wake too many waiters (a thundering herd). */
@@ -37,10 +36,10 @@ export function checkThunderingHerd(
     );
     return inconclusive('no-two-waiters', sentence);
   }
-  const cost = `In total, ${formatCount(count, 'handoff')} caused ${formatCount(wakeUps, 'wakeup')}, with ${requests} requests per handoff.`;
+  const cost = `In total, ${counted(count, 'handoff')} caused ${counted(wakeUps, 'wakeup')}, with ${requests} requests per handoff.`;
   if (largest.woken.length <= mostWoken) {
     const sentence = text(
-      `No release woke more than ${formatCount(largest.woken.length, 'waiter')}. ${cost}`,
+      `No release woke more than ${counted(largest.woken.length, 'waiter')}. ${cost}`,
       `每次释放最多唤醒 ${largest.woken.length} 个等待者：${count} 次交接共唤醒 ${wakeUps} 次，每次 ${requests} 个请求。`,
     );
     return passed('no-herd', sentence);

@@ -1,6 +1,6 @@
 /** The languages that clients can be written in, and the commands that run them. */
-import { readFileSync } from 'node:fs';
-import { basename, extname } from 'node:path';
+import { existsSync, readFileSync } from 'node:fs';
+import { basename, dirname, extname, join } from 'node:path';
 
 const isWindows = process.platform === 'win32';
 
@@ -37,6 +37,14 @@ export function isModule(file: string): boolean {
 
 /** The name of a file that holds a command line as a JSON array. */
 export const commandFile = 'command.json';
+
+/** The name of a second command file in the same folder, which starts a host that can run the program repeatedly. */
+export const hostCommandFile = 'host-command.json';
+
+export function hostCommandOf(file: string): readonly [program: string, ...args: string[]] | undefined {
+  const host = join(dirname(file), hostCommandFile);
+  return basename(file) === commandFile && existsSync(host) ? JSON.parse(readFileSync(host, 'utf8')) : undefined;
+}
 
 /** Returns the command line for a file that is not a module. A file with no known interpreter is executed directly. */
 export function commandOf(file: string): readonly [program: string, ...args: string[]] {

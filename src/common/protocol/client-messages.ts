@@ -102,6 +102,8 @@ export type ToClient =
       readonly hooks?: ProgramHooks | undefined;
       /** Additional environment variables for a program. */
       readonly environment?: Readonly<Record<string, string>>;
+      /** Whether later runs will start the same program from this process. */
+      readonly isRepeated?: boolean;
     }
   /** Starts the run. `epoch` is time zero: the lab process's `process.hrtime.bigint()` as a decimal string. */
   | { readonly type: 'begin'; readonly epoch: string }
@@ -122,6 +124,8 @@ export type ToClient =
   | { readonly type: 'clock'; readonly ahead: number }
   | TimeRequest
   | { readonly type: 'freeze' }
+  /** Kills the process's programs and closes their connections. The client responds with a `killed` message. */
+  | { readonly type: 'kill' }
   /** Ends the run and prepares the process for reuse. */
   | { readonly type: 'leave' };
 
@@ -174,6 +178,7 @@ export const fromClient = v.variant('type', [
   /** In step mode, a command is ready to be sent. The message is repeated if the command is abandoned. */
   v.object({ type: v.literal('held'), ...sender, held: heldCommand }),
   v.object({ type: v.literal('thawed') }),
+  v.object({ type: v.literal('killed') }),
   ...timeReports,
   /** The process has executed a branch for the first time in this run. */
   v.object({ type: v.literal('branch'), index: v.number() }),

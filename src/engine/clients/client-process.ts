@@ -13,7 +13,7 @@ import { Tracer } from '../../servers/instrumentation/tracer.ts';
 import { setClockSkew } from './clock-skew.ts';
 import { loadConnector } from './load-connector.ts';
 import { importOwnCode } from './own-code.ts';
-import { signalPrograms } from './programs/signals.ts';
+import { launchers } from './programs/signals.ts';
 import { lockRole } from './roles/lock.ts';
 import { partRole } from './roles/part.ts';
 import { InvalidClientError, type Role, type RoleContext } from './roles/role.ts';
@@ -178,13 +178,13 @@ function describe(error: unknown): Pick<Extract<FromClient, { type: 'crashed' }>
 /** Simulates a garbage collection pause by blocking the main thread until the lab process sends a line. */
 function freeze(): void {
   Atomics.store(shared, 0, 1);
-  signalPrograms('SIGSTOP');
+  for (const launcher of launchers) launcher.signal('SIGSTOP');
   writeSync(descriptors.control, `${controlLine.frozen}\n`);
   const line = Buffer.alloc(64);
   // End of file means that the lab process has exited.
   if (readSync(descriptors.control, line) === 0) process.kill(process.pid, 'SIGKILL');
   clock.skipTo(Number(/\d+/.exec(line.toString())));
-  signalPrograms('SIGCONT');
+  for (const launcher of launchers) launcher.signal('SIGCONT');
   Atomics.store(shared, 0, 0);
   lagMonitor?.reset();
   send({ type: 'thawed' });
@@ -241,6 +241,11 @@ function receive(message: ToClient): void {
     case 'freeze':
       freeze();
       break;
+    case 'kill':
+      for (const launcher of launchers) launcher.crash();
+      for (const { tracer } of members.values()) tracer.end();
+      send({ type: 'killed' });
+      break;
     case 'leave':
       void leave();
       break;
@@ -252,6 +257,8 @@ export function runClientProcess(started: ClientHost): void {
   start = started;
   process.on('message', receive);
   process.on('uncaughtException', (error) => send({ type: 'crashed', ...describe(error) }, () => exit(1)));
-  process.on('exit', () => signalPrograms('SIGKILL'));
+  process.on('exit', () => {
+    for (const launcher of launchers) launcher.kill();
+  });
   process.on('disconnect', () => exit());
 }

@@ -49,7 +49,7 @@ type Effects<V extends TargetKind, Body> = Readonly<
 const onClient: Effects<'client', ClientProcess> = {
   freeze: (client) => ({ inject: () => client.freeze(), heal: () => client.thaw() }),
   kill: (client, name, { revivals }) => ({
-    inject: () => client.kill(),
+    inject: () => client.crash(),
     heal: revivals.get(name),
     ends: ['freeze', 'stop'],
     outlastsRun: true,

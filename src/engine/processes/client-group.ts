@@ -14,7 +14,7 @@ import { ArmedCrashPoints } from './armed-crash-points.ts';
 import { ClientClocks } from './client-clocks.ts';
 import { debugTimeout, type LoadOptions, loadMessage, sourceRootOf } from './client-config.ts';
 import { type ClientFailure, clientError, stalledError } from './client-errors.ts';
-import type { ClientProcess, ExceededLimit } from './client-process.ts';
+import type { ClientEvents, ClientProcess, ExceededLimit } from './client-process.ts';
 import { type HangWatch, watchForHang, watchLoading } from './hang-detection.ts';
 import { ProcessAllocator, type ProcessOptions } from './process-allocator.ts';
 import { namesOf, type ProcessSpec } from './process-spec.ts';
@@ -197,8 +197,8 @@ export class ClientGroup {
     const { log } = this.#options;
     const names = namesOf(participants);
     const [first = ''] = names;
-    const { client: forked, environment } = this.#processes.take(participants);
-    forked.join({
+    const { client: forked, environment, isRepeated, killPrograms } = this.#processes.take(participants);
+    const events: ClientEvents = {
       message: (message) => {
         // Ignore late messages from a process that has been replaced.
         if (this.clients.get(first) !== forked) return;
@@ -216,9 +216,11 @@ export class ClientGroup {
         for (const name of names) if (this.#blocked.has(name)) this.#watch(name);
       },
       exit: (reason, why) => {
+        killPrograms();
         for (const name of names) this.#exit(name, reason, why);
       },
-    });
+    };
+    forked.join(events, isRepeated);
     for (const participant of participants) {
       const { name } = participant;
       this.clients.set(name, forked);
@@ -226,7 +228,7 @@ export class ClientGroup {
       const firstCommand = this.#operations.nextCommand(name);
       const skipped = this.#options.plan.skipsTime ? this.clocks.skipped : undefined;
       const message = loadMessage(participant, this.#options, { token: this.#token, firstCommand });
-      forked.send({ ...message, skipped, environment, hooks: this.#hooks.of(participant) });
+      forked.send({ ...message, skipped, environment, isRepeated, hooks: this.#hooks.of(participant) });
     }
   }
 

@@ -69,6 +69,10 @@ export class ClientProcess {
   readonly #control: Duplex;
   readonly #frozen = new Set<() => void>();
   readonly exited: Promise<void>;
+  /** Whether a kill fault can spare this process, because it only adapts programs and later runs can use it. */
+  #isSpared = false;
+  /** Set once a kill fault has spared this process. The run then treats it as dead. */
+  #programsKilled: PromiseWithResolvers<void> | undefined;
   #thawed: (() => void) | undefined;
   /** The inspector's URL, which Node prints only once. */
   readonly #inspector = Promise.withResolvers<string>();
@@ -179,6 +183,7 @@ export class ClientProcess {
         this.#thawed?.();
       }
       if (message.output.type === 'left') this.#left?.(true);
+      if (message.output.type === 'killed') this.#reportKilled();
       this.#events?.message(message.output);
     });
     this.exited = new Promise((resolve) => {
@@ -191,6 +196,7 @@ export class ClientProcess {
         for (const frozen of this.#frozen) frozen();
         this.#thawed?.();
         this.#left?.(false);
+        this.#programsKilled?.resolve();
         this.#events?.exit(reason, this.#excess ?? (this.#killed ? 'ours' : undefined));
         resolve();
       };
@@ -217,9 +223,13 @@ export class ClientProcess {
     return this.#hasRunCode;
   }
 
-  /** Attaches the process to a run. All later process events are sent to `events`. */
-  join(events: ClientEvents): void {
+  /**
+   * Attaches the process to a run. All later process events are sent to `events`.
+   * @param isSpared whether {@link crash} may kill only the process's programs
+   */
+  join(events: ClientEvents, isSpared = false): void {
     this.#events = events;
+    this.#isSpared = isSpared;
     this.#hasRunCode = false;
     this.#left = undefined;
     this.#skipped = 0;
@@ -231,6 +241,8 @@ export class ClientProcess {
   leave(): Promise<boolean> {
     this.#events = undefined;
     if (!this.#child.connected) return Promise.resolve(false);
+    this.#programsKilled?.resolve();
+    this.#programsKilled = undefined;
     this.send({ type: 'leave' });
     return new Promise((resolve) => {
       this.#left = resolve;
@@ -239,15 +251,17 @@ export class ClientProcess {
 
   #isExpected({ type }: FromClient): boolean {
     if (type === 'thawed') return this.#thawed !== undefined;
+    if (type === 'killed') return this.#programsKilled !== undefined;
     return type !== 'left' || this.#left !== undefined;
   }
 
   send(message: ToClient): void {
-    if (this.#child.connected) this.#child.send(message, () => {});
+    if (this.#child.connected && !this.#programsKilled) this.#child.send(message, () => {});
   }
 
   /** Freezes the main thread, like a long garbage collection pause. Resolves when the thread is frozen. */
   async freeze(): Promise<void> {
+    if (this.#programsKilled) return this.#programsKilled.promise;
     let done = (): void => {};
     const frozen = new Promise<void>((resolve) => {
       done = resolve;
@@ -294,6 +308,23 @@ export class ClientProcess {
   #killForFlooding(): void {
     this.#excess ??= 'output';
     this.#child.kill('SIGKILL');
+  }
+
+  /** Kills the process that runs the client's code, and resolves once the client can no longer act. */
+  crash(): Promise<void> {
+    if (this.#programsKilled) return this.#programsKilled.promise;
+    // A frozen process reads no messages.
+    if (!this.#isSpared || this.#isFrozen || this.#frozen.size > 0 || !this.#child.connected) return this.kill();
+    this.send({ type: 'kill' });
+    this.#programsKilled = Promise.withResolvers();
+    return this.#programsKilled.promise;
+  }
+
+  #reportKilled(): void {
+    const events = this.#events;
+    this.#events = undefined;
+    events?.exit('SIGKILL', 'ours');
+    this.#programsKilled?.resolve();
   }
 
   /** Kills the process immediately and waits for it to exit. */

@@ -19,6 +19,25 @@ export interface ProcessOptions extends Pick<LoadOptions, 'debug'> {
   log(line: string): void;
 }
 
+interface AllocatedProcess {
+  readonly client: ClientProcess;
+  /** A program carries the mark of this run even if its adapter is pooled, so its descendants never outlive the run. */
+  readonly environment: Readonly<Record<string, string>>;
+  /** Whether the process only adapts a program, which later runs will start from it again. */
+  readonly isRepeated: boolean;
+  /** Kills the programs that the clients started. Call it when the clients exit. */
+  killPrograms(): void;
+}
+
+const childMark = (mark: string): string => mark + randomBytes(4).toString('hex');
+
+/** A program's host outlives the run, so it carries the mark of its adapter. */
+function startClient(mark: string, watchdog: boolean, startsHosts: boolean): ClientProcess {
+  const client = new ClientProcess(mark, watchdog);
+  if (startsHosts) client.exited.then(() => killOrphanProcesses(mark)).catch(() => {});
+  return client;
+}
+
 export class ProcessAllocator {
   readonly #options: ProcessOptions;
   readonly #mark = randomBytes(12).toString('hex');
@@ -35,24 +54,23 @@ export class ProcessAllocator {
     this.#options = options;
   }
 
-  /**
-   * Returns a pooled or newly forked process for these clients, and the environment for any program that it starts. A
-   * program carries the mark of this run even if its adapter is pooled, so its descendants never outlive the run.
-   */
-  take(participants: readonly ProcessSpec[]): { client: ClientProcess; environment: Record<string, string> } {
+  /** Returns a pooled or newly forked process for these clients. */
+  take(participants: readonly ProcessSpec[]): AllocatedProcess {
     const { debug, kept } = this.#options;
     const watchdog = debug !== undefined || participants.some(({ trusted }) => !trusted);
     const isProgram = participants.some(({ file }) => !isModule(file));
     const isUnderTest = participants.every(({ fixture }) => !fixture);
     const pool = watchdog ? (isUnderTest ? kept?.searched : undefined) : isProgram ? undefined : kept?.trusted;
-    const mark = this.#mark + randomBytes(4).toString('hex');
-    const taken = pool?.take() ?? new ClientProcess(pool?.mark ?? mark, watchdog);
-    this.#all.set(taken, pool);
+    const isRepeated = pool !== undefined && participants.every(({ file }) => !isModule(file));
+    const mark = childMark(this.#mark);
+    const client = pool?.take() ?? startClient(pool ? childMark(pool.mark) : mark, watchdog, isRepeated);
+    this.#all.set(client, pool);
     this.#mayHaveOrphans ||= isProgram || (!pool && watchdog);
-    // When a client exits, kill the external program that it started. Any remaining processes are killed at the end of
-    // the run.
-    if (isProgram) taken.exited.then(() => (this.#isOver ? undefined : killOrphanProcesses(mark))).catch(() => {});
-    return { client: taken, environment: { [markVariable]: mark } };
+    // Any remaining processes are killed at the end of the run.
+    const killPrograms = (): void => {
+      if (isProgram && !this.#isOver) killOrphanProcesses(mark).catch(() => {});
+    };
+    return { client, environment: { [markVariable]: mark }, isRepeated, killPrograms };
   }
 
   /**

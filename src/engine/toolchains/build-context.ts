@@ -21,7 +21,11 @@ export interface BuildContext {
 }
 
 /** Writes a command line to a command file and returns the file's name. */
-export async function writeCommand(folder: string, argv: readonly string[]): Promise<string> {
-  await writeFile(join(folder, commandFile), JSON.stringify(argv));
-  return commandFile;
+export async function writeCommand(
+  folder: string,
+  argv: readonly string[],
+  name: string = commandFile,
+): Promise<string> {
+  await writeFile(join(folder, name), JSON.stringify(argv));
+  return name;
 }

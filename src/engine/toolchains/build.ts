@@ -6,7 +6,7 @@ import { dirname, join, resolve } from 'node:path';
 import type { Library } from '../../common/course/library-list.ts';
 import { cacheFolder } from '../../common/platform/files/cache-folder.ts';
 import { createAtomically } from '../../common/platform/files/create-atomically.ts';
-import { commandFile } from '../../common/platform/programming-languages.ts';
+import { commandFile, hostCommandFile } from '../../common/platform/programming-languages.ts';
 import { CompileError, type CompileProblem } from '../../common/text/errors.ts';
 import { type Text, text } from '../../common/text/text.ts';
 import { type Build, builders, clientJdk } from './builders.ts';
@@ -90,9 +90,17 @@ export async function buildCached(
   return join(folder, await readFile(join(folder, programRecord), 'utf8'));
 }
 
-/** Saves a command line in a command file and returns the path, which can be used in place of a client file. */
-export function programOfCommand(argv: readonly string[], signal: AbortSignal): Promise<string> {
+/**
+ * Saves a command line in a command file and returns the path, which can be used in place of a client file.
+ * @param host the command line of a host that can run the program repeatedly
+ */
+export function programOfCommand(
+  argv: readonly string[],
+  signal: AbortSignal,
+  host?: readonly string[],
+): Promise<string> {
   const files = new Map([[commandFile, JSON.stringify(argv)]]);
+  if (host) files.set(hostCommandFile, JSON.stringify(host));
   return buildCached(
     { id: 'command', name: argv.join(' '), files, kept: 200, build: async () => commandFile },
     () => {},

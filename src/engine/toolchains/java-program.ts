@@ -25,6 +25,8 @@ export interface JavaProgram {
   readonly main: string;
   readonly jars: readonly string[];
   readonly tool: Jdk;
+  /** The folder of the compiled `ProgramHost.java`, if the program can run in it. */
+  readonly host?: string | undefined;
 }
 
 /** The resource that tells the Java agent where the user's source files are. */
@@ -38,7 +40,7 @@ export function qualified(code: string, name: string, separator = '.'): string {
 
 /** @throws CompileError, or the other errors of {@link buildCached}. */
 export function buildJavaProgram(
-  { name, sources, main, jars, tool }: JavaProgram,
+  { name, sources, main, jars, tool, host }: JavaProgram,
   report: (message: Text) => void,
   signal: AbortSignal,
 ): Promise<string> {
@@ -46,12 +48,12 @@ export function buildJavaProgram(
     .filter(({ isUserCode }) => isUserCode)
     .map((source) => `${qualified(source.code, basename(source.name), '/')}\t${source.original}\n`);
   const files = new Map([
-    ['jars.txt', jars.join('\n')],
+    ['jars.txt', jars.concat(host ?? []).join('\n')],
     [sourceList, listed.join('')],
     ...sources.map((source): [string, string] => [source.name, source.code]),
   ]);
   const originals = new Map(sources.map((source) => [source.name, source.original]));
   const compiled = [...originals.keys()].filter((file) => file.endsWith('.java'));
-  const build: Build = (context) => compileJava(context, compiled, main, jars);
+  const build: Build = (context) => compileJava(context, compiled, main, jars, host);
   return buildCached({ id: 'own', name, files, originals, tool, build }, report, signal);
 }

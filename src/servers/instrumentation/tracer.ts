@@ -121,6 +121,7 @@ export class Tracer {
   end(): void {
     this.#isOver = true;
     for (const close of this.#atEnd) close();
+    this.#atEnd.clear();
   }
 
   /** Registers a cleanup callback for {@link end}. Returns a function that unregisters it. */

@@ -19,17 +19,22 @@ import { ProgramProcess } from './program-process.ts';
  * @throws InvalidClientError if the program cannot be started or does not follow the protocol.
  */
 export async function adaptProgram(
-  { file, runs, name, links, calling, labs, hooks, environment: given }: Extract<ToClient, { type: 'load' }>,
+  {
+    file,
+    runs,
+    name,
+    links,
+    calling,
+    labs,
+    hooks,
+    environment: given,
+    isRepeated = false,
+  }: Extract<ToClient, { type: 'load' }>,
   tracer: RoleContext['tracer'],
 ): Promise<Pick<RoleContext, 'code' | 'links'>> {
   const tasks = new OperationTracker();
   const lines = hooks && new ProgramLines(hooks.folder, labs);
-  const environment: Record<string, string> = {
-    ...given,
-    ...hooks?.environment,
-    ...lines?.environment,
-    CLIENT_NAME: name,
-  };
+  const environment: Record<string, string> = { ...given, CLIENT_NAME: name };
   for (const [service, link] of Object.entries(links)) {
     const wire = await loadWireProtocol(link.kind);
     if (!wire)
@@ -57,7 +62,9 @@ export async function adaptProgram(
       lines,
       tracer,
     );
-  const program = new ProgramProcess(file, hooks?.arguments ?? [], environment, tasks);
+  const hookEnvironment = { ...hooks?.environment, ...lines?.environment };
+  const options = hooks?.arguments ?? [];
+  const program = new ProgramProcess({ file, options, hookEnvironment, environment, isRepeated }, tasks);
   tracer.onEnd(() => program.close());
   await program.begin({ name, ...('part' in runs ? { part: runs.part } : {}) });
   return {

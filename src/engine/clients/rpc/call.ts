@@ -49,7 +49,7 @@ export function createCall({ ports, token, limit }: PeerCalls, tracer: Tracer, l
           authorization: `Bearer ${token}`,
           ...(op === undefined ? {} : { [parentHeader]: String(op) }),
         };
-        return post({ to, port, operation, body: JSON.stringify(payload), headers, limit });
+        return post({ to, port, operation, body: JSON.stringify(payload), headers, limit }, tracer);
       },
     );
     return reply as Reply;
@@ -57,10 +57,13 @@ export function createCall({ ports, token, limit }: PeerCalls, tracer: Tracer, l
 }
 
 /** @throws CallError if the receiver returns an error or does not respond. */
-function post({ to, port, operation, body, headers, limit }: Post): Promise<unknown> {
+function post({ to, port, operation, body, headers, limit }: Post, run: Pick<Tracer, 'onEnd'>): Promise<unknown> {
   const { promise, resolve, reject } = Promise.withResolvers<unknown>();
-  const onNoResponse = ({ message }: Error): void =>
+  let isOver = false;
+  const onNoResponse = ({ message }: Error): void => {
+    if (isOver) return;
     reject(new CallError(`${to} did not respond to '${operation}' (${message}), so the outcome is unknown.`, false));
+  };
   // Importing node:http would load all of its exports, including WebSocket, which takes longer than the rest of client
   // startup.
   const { request: open } = process.getBuiltinModule('node:http');
@@ -76,7 +79,16 @@ function post({ to, port, operation, body, headers, limit }: Post): Promise<unkn
     }, onNoResponse);
   });
   outgoing.end(body);
-  return promise.finally(() => clearTimeout(timer));
+  // The caller's code must not continue after its run, so the promise never settles.
+  const forget = run.onEnd(() => {
+    isOver = true;
+    clearTimeout(timer);
+    outgoing.destroy();
+  });
+  return promise.finally(() => {
+    clearTimeout(timer);
+    forget();
+  });
 }
 
 function errorOf(reply: unknown): string {

@@ -38,7 +38,7 @@ export async function serveCalls(role: Role, token: string, tracer: Tracer): Pro
   const port = await listenOnLoopback(server);
   // The server must not keep the client alive after the lab process exits.
   server.unref();
-  tracer.onEnd(() => server.close());
+  tracer.onEnd(() => server.close().closeAllConnections());
   return port;
 }
 

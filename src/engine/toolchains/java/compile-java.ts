@@ -1,6 +1,7 @@
 /** Compiles Java sources in a build folder and writes the command that runs them. */
 
 import { delimiter, resolve } from 'node:path';
+import { hostCommandFile } from '../../../common/platform/programming-languages.ts';
 import { redactOutput } from '../../../common/redaction/process-secrets.ts';
 import { CompileError } from '../../../common/text/errors.ts';
 import { type BuildContext, writeCommand } from '../build-context.ts';
@@ -13,6 +14,7 @@ import { compilerOptions, javacArguments, programOptions } from './jvm-options.t
  * The build folder is on the program's class path, so its other files are available as resources.
  * @param sources paths relative to the build folder
  * @param jars paths that are absolute or relative to the build folder
+ * @param host the folder of the compiled `ProgramHost.java`, if the program can run in it
  * @returns the name of the command file
  * @throws CompileError, the errors of `context.run`, or the signal's abort reason.
  */
@@ -21,6 +23,7 @@ export async function compileJava(
   sources: readonly string[],
   main: string,
   jars: readonly string[],
+  host?: string,
 ): Promise<string> {
   const { folder, home, signal, tool: java } = context;
   // The JARs come first, because the class path must start with the class path of the archive.
@@ -30,7 +33,13 @@ export async function compileJava(
   const archive = await classArchive(java, jars, signal);
   // With -Xshare:auto, the JVM ignores an archive that is missing or does not match.
   const sharing = archive ? ['-Xshare:auto', `-XX:SharedArchiveFile=${archive}`] : [];
-  return writeCommand(folder, [java, ...programOptions, ...sharing, '-cp', classPath(home), main]);
+  const jvm = [java, ...programOptions, ...sharing];
+  if (host) {
+    // The host changes the environment variables for each run, which needs reflection.
+    const options = ['--add-opens=java.base/java.util=ALL-UNNAMED', '-cp', classPath(home) + delimiter + host];
+    await writeCommand(folder, [...jvm, ...options, 'distributedlab.ProgramHost', home, main], hostCommandFile);
+  }
+  return writeCommand(folder, [...jvm, '-cp', classPath(home), main]);
 }
 
 /** Compiles with the compile server. A separate javac process retries any failure that is not an error in the code. */

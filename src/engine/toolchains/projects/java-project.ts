@@ -4,7 +4,8 @@ import { findJdk } from '../../../common/platform/executables/find-java.ts';
 import { javaResourceRoot, javaSourceRoot, projectLayouts } from '../../../common/platform/files/exercise-projects.ts';
 import { decodeSource } from '../../../common/platform/files/text-encoding.ts';
 import { buildJavaProgram, type JavaSource, qualified } from '../java-program.ts';
-import { classPathOf } from './maven-dependencies.ts';
+import { buildJavaHost, canShareJvm } from '../program-hosts.ts';
+import { classPathOf, pinnedLibrariesOf } from './maven-dependencies.ts';
 import type { ProjectBuild } from './project-build.ts';
 
 const { exercise, support, manifest } = projectLayouts.java;
@@ -27,5 +28,7 @@ export async function buildJavaProject({ folder, files, report, signal }: Projec
       };
     });
   const main = qualified(codeOf(exercise), basename(name, '.java'));
-  return buildJavaProgram({ name, sources, main, jars, tool }, report, signal);
+  const isKnown = pinnedLibrariesOf(codeOf(manifest)) && sources.every(({ code }) => canShareJvm(code));
+  const host = isKnown ? await buildJavaHost(tool, signal) : undefined;
+  return buildJavaProgram({ name, sources, main, jars, tool, host }, report, signal);
 }

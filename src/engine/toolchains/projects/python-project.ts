@@ -2,6 +2,7 @@
 import { join } from 'node:path';
 import { projectLayouts } from '../../../common/platform/files/exercise-projects.ts';
 import { programOfCommand } from '../build.ts';
+import { canFork, forkServer } from '../program-hosts.ts';
 import { runIn } from '../run-build-tool.ts';
 import { checkPythonEncoding } from '../source-files.ts';
 import type { ProjectBuild } from './project-build.ts';
@@ -24,12 +25,15 @@ sys.exit(failed)
 /** Installs the dependencies, checks the syntax, and returns the program that runs the exercise. */
 export async function preparePythonProject(build: ProjectBuild): Promise<string> {
   const { folder, files, signal } = build;
-  const { exercise } = projectLayouts.python;
+  const { exercise, support } = projectLayouts.python;
   const sources = [...files].filter(([path]) => path.endsWith('.py'));
   for (const [path, bytes] of sources) checkPythonEncoding(path, bytes);
   const python = await provideEnvironment(build);
   const run = runIn(folder, exercise, () => {}, signal);
   await run(python, '-I', '-S', '-X', 'utf8', '-c', checkSyntax, ...sources.map(([path]) => join(folder, path)));
   // Without -B, Python could reuse the bytecode of a module that was edited within the same second.
-  return programOfCommand([python, '-B', join(folder, exercise)], signal);
+  const [interpreter, main] = [[python, '-B'], join(folder, exercise)];
+  const isForkable = files.has(support) && sources.every(([, bytes]) => canFork(bytes.toString('latin1')));
+  const host = isForkable ? [...interpreter, forkServer, main, join(folder, support)] : undefined;
+  return programOfCommand([...interpreter, main], signal, host);
 }

@@ -47,8 +47,14 @@ function tracing(program: Socket, watches: Map<string, WatchListener>, relaying:
   const { link, wire, tracer, service, within, log } = relaying;
   const lineAt = relaying.linesOf?.(program);
   const closed = new Promise((resolve) => program.once('close', resolve));
+  const server = connect({ host: link.host, port: link.port, noDelay: true });
+  const forget = tracer.onEnd(() => {
+    server.destroy();
+    program.destroy();
+  });
+  void closed.then(forget);
   return {
-    server: connect({ host: link.host, port: link.port, noDelay: true }),
+    server,
     wire,
     client: tracer.name,
     listener: {

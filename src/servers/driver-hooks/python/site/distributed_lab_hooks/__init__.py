@@ -32,9 +32,14 @@ _HOOKS = {
     "asyncpg.pool": ("pools", "hook_asyncpg"),
 }
 
+# A fork server replaces this value in each process that it forks.
 channel_folder = ""
 # Python 3.8 reports the main script by a relative path, and the program may change its working directory later.
 initial_directory = ""
+
+
+def folder_of(port: int) -> str:
+    return os.path.join(channel_folder, str(port))
 
 
 def _hook(name: str, module: object) -> None:

@@ -9,7 +9,7 @@ from os import close, getpid, write
 from os import open as open_file
 from os.path import exists, join
 
-from . import channel_folder
+from . import folder_of
 from .patch import safely
 
 TYPE_CHECKING = False
@@ -59,12 +59,12 @@ class OriginWriter:
         host, port = connection.getpeername()[:2]
         if host not in _LOOPBACK:
             raise OSError("The server is not local.")
-        self._prefix = join(channel_folder, str(port), f"{connection.getsockname()[1]}.")
+        self._prefix = join(folder_of(port), f"{connection.getsockname()[1]}.")
         self._pid = getpid()
         self._segment = 0
         self._size = 0
         self._create(0)
-        recorded_folders.add(join(channel_folder, str(port)))
+        recorded_folders.add(folder_of(port))
 
     def is_active(self) -> bool:
         """Call this before every command, whether or not the command is recorded."""

@@ -16,7 +16,7 @@ const javaNames =
 
 const javaLeaks = [
   // Static setters, such as Locale.setDefault and DriverManager.registerDriver, and assignments to other classes' fields.
-  /\b[A-Z]\w*\s*(\.|::)\s*(set|add|remove|insert|(de)?register)[A-Z]|\b[A-Z]\w*\.\w+\s*=[^=]/,
+  /\b[A-Z]\w*\s*(\.|::)\s*(set|add|remove|insert|(de)?register)(?!Params)[A-Z]|\b[A-Z]\w*\.\w+\s*=[^=]/,
   /\bSystem\s*(\.|::)(?!\s*(in|out|err|getenv|getProperty|nanoTime|currentTimeMillis|exit|arraycopy|lineSeparator)\b)/,
   /\b(Runtime|ProcessBuilder|ClassLoader|forName|setAccessible|FileDescriptor|intern)\b|\bimport\s+static\s[^;]*\*/,
 ];
@@ -46,6 +46,6 @@ export const forkServer: string = join(librariesFolder, 'python', 'fork_server.p
  */
 export function canFork(source: string): boolean {
   const unsafe =
-    /\b(fork|multiprocessing|ProcessPoolExecutor|subprocess|gevent|eventlet)\b|\bos\.(system|popen|\w*spawn)/;
+    /\b(fork|multiprocessing|ProcessPoolExecutor|subprocess|popen|posix_spawnp?|gevent|eventlet)\b|\bsystem\(/;
   return process.platform === 'linux' && !unsafe.test(source);
 }

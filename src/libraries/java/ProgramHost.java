@@ -22,17 +22,19 @@ import java.util.Timer;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.regex.Pattern;
 
 /**
  * Runs an exercise once for each run of a search, with new copies of its classes. The libraries stay loaded. The JVM
- * exits unless every thread of a run ends with it. src/engine/clients/programs/program-launcher.ts defines the protocol.
+ * exits unless every thread of a run ends with it.
+ * src/engine/clients/programs/program-launcher.ts defines the protocol.
  *
  * <p>Arguments: the folder of the exercise's classes, its main class and the marker of control lines.
  */
 public final class ProgramHost {
-    /** Threads that the JDK and the drivers keep for themselves. They never run the exercise's code. */
-    private static final List<String> HOUSEKEEPING = List.of(
-        "Keep-Alive-Timer", "Keep-Alive-SocketCleaner", "PostgreSQL-JDBC-Cleaner", "mysql-cj-abandoned-connection-cleanup");
+    /** The names of threads that the JDK and the drivers keep for themselves. They never run the exercise's code. */
+    private static final Pattern HOUSEKEEPING =
+        Pattern.compile("Keep-Alive-(Timer|SocketCleaner)|Cleaner-\\d+|mysql-cj-abandoned-connection-cleanup");
     /** The time that a run's threads get to end, in nanoseconds. */
     private static final long STOP_TIME = 250_000_000;
     private static final List<Thread> OWN_THREADS = allThreads();
@@ -61,7 +63,8 @@ public final class ProgramHost {
                 String[] fields = line.split(" ");
                 for (int i = 2; i < fields.length; i++) {
                     String variable = new String(Base64.getDecoder().decode(fields[i]), StandardCharsets.UTF_8);
-                    environment.put(variable.substring(0, variable.indexOf('=')), variable.substring(variable.indexOf('=') + 1));
+                    int equals = variable.indexOf('=');
+                    environment.put(variable.substring(0, equals), variable.substring(equals + 1));
                 }
                 System.out.println(marker + " started");
                 run = new Run(new ExerciseLoader(args[0]), args[1]);
@@ -89,7 +92,8 @@ public final class ProgramHost {
     private static List<Thread> runThreads() {
         List<Thread> found = new ArrayList<>();
         for (Thread thread : allThreads()) {
-            if (thread != Thread.currentThread() && !OWN_THREADS.contains(thread) && !HOUSEKEEPING.contains(thread.getName())) {
+            boolean isShared = OWN_THREADS.contains(thread) || HOUSEKEEPING.matcher(thread.getName()).matches();
+            if (thread != Thread.currentThread() && !isShared) {
                 found.add(thread);
             }
         }

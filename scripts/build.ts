@@ -15,6 +15,7 @@ import {
   keepTestcontainersLazy,
   lightContainers,
   lightMySql,
+  lightPostgres,
   lightRedis,
   mySqlApart,
 } from './generate/bundle-plugins.ts';
@@ -96,7 +97,7 @@ const client: BuildOptions = {
     'client-code': 'src/engine/clients/client-process.ts',
     'client-mysql': 'node_modules/mysql2/promise.js',
   },
-  plugins: [lightRedis, lightMySql, mySqlApart],
+  plugins: [lightRedis, lightPostgres, lightMySql, mySqlApart],
   outdir: 'dist',
   outExtension: { '.js': '.cjs' },
   format: 'cjs',

@@ -109,6 +109,38 @@ export const lightRedis: Plugin = {
   },
 };
 
+/** The functions of pg's login that {@link lightPostgres} replaces. */
+const quickLogin = `const keys = new Map();
+Object.assign(module.exports, {
+  randomBytes: nodeCrypto.randomBytes,
+  sha256: async (text) => nodeCrypto.createHash('sha256').update(text).digest(),
+  hmacSha256: async (key, text) => nodeCrypto.createHmac('sha256', key).update(text).digest(),
+  async deriveKey(password, salt, iterations) {
+    const id = JSON.stringify([password, salt.toString('base64'), iterations]);
+    if (!keys.has(id)) keys.set(id, nodeCrypto.pbkdf2Sync(password, salt, iterations, 32, 'sha256'));
+    return keys.get(id);
+  },
+});`;
+
+/**
+ * Makes pg log in faster. A client logs in to the same few servers in every run, and pg uses the Web Crypto API, which
+ * is slow to load and derives the key each time. RFC 5802, section 5.1, allows a client to cache that key.
+ */
+export const lightPostgres: Plugin = {
+  name: 'light-postgres',
+  setup(build) {
+    const edit = (filter: RegExp, from: string, to: string, addition = ''): void =>
+      build.onLoad({ filter }, async ({ path }) => {
+        const source = await readFile(path, 'utf8');
+        if (!source.includes(from)) throw new Error(`${path} has changed. Update the light-postgres plugin.`);
+        return { contents: source.replace(from, to) + addition };
+      });
+    edit(/[\\/]pg[\\/]lib[\\/]crypto[\\/]utils\.js$/, 'nodeCrypto.webcrypto || globalThis.crypto', '{}', quickLogin);
+    // On Node 20, this test loads the whole of fetch.
+    edit(/[\\/]pg[\\/]lib[\\/]stream\.js$/, 'if (isCloudflareRuntime())', 'if (false)');
+  },
+};
+
 /**
  * Excludes the AWS certificates from mysql2. The encoding tables stay because they are needed to decode column names.
  */

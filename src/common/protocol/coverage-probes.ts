@@ -4,4 +4,10 @@
 export const probeFunction = '__dlabBranch';
 
 /** Source code with probes, keyed by the real path of the file that it replaces. */
-export type InstrumentedSources = Readonly<Record<string, string>>;
+export type InstrumentedSources = Readonly<Record<string, InstrumentedSource>>;
+
+export interface InstrumentedSource {
+  readonly code: string;
+  /** Whether the code is a TypeScript module without its types. A client then does not need to load the compiler. */
+  readonly isStripped: boolean;
+}

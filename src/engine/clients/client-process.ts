@@ -42,10 +42,16 @@ if (process.argv.includes(watchdogFlags.inside)) {
   const { Worker } = process.getBuiltinModule('node:worker_threads');
   new Worker(watchdogEntry, { workerData: { shared, descriptor: descriptors.watchdog } }).unref();
   setInterval(() => Atomics.add(shared, 1, 1), 20).unref();
-} else if (process.argv.includes(watchdogFlags.outside)) {
-  const heartbeat = (): unknown => writeSync(descriptors.watchdog, '.');
-  heartbeat();
-  setInterval(heartbeat, sampleInterval).unref();
+}
+
+/** The timer of the heartbeat that the lab process monitors. It stops between runs, to let an idle process sleep. */
+let heartbeat: NodeJS.Timeout | undefined;
+
+function startHeartbeat(): void {
+  if (heartbeat || !process.argv.includes(watchdogFlags.outside)) return;
+  const beat = (): unknown => writeSync(descriptors.watchdog, '.');
+  beat();
+  heartbeat = setInterval(beat, sampleInterval).unref();
 }
 
 /** Whether this process runs code other than the built-in clients. */
@@ -201,17 +207,22 @@ async function leave(): Promise<void> {
   setClockSkew(0);
   clock.reset();
   await waitUntilIdle();
+  clearInterval(heartbeat);
+  heartbeat = undefined;
   send({ type: 'left' });
 }
 
 function receive(message: ToClient): void {
   switch (message.type) {
     case 'load':
+      startHeartbeat();
       void load(message);
       break;
     case 'begin':
       for (const { tracer } of members.values()) tracer.begin(BigInt(message.epoch));
       lagMonitor ??= new LagMonitor((late) => send({ type: 'late', late }), threadCpuTime);
+      // Timers that start together wake the process only once.
+      heartbeat?.refresh();
       break;
     case 'invoke': {
       const { op, operation, key, value, name } = message;

@@ -1,12 +1,15 @@
 /** Instruments the code under test and its local imports. The result is reused until one of the files changes. */
 import { realpathSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { readUserFileSync } from '../../common/platform/files/size-limits.ts';
 import { decodeSource } from '../../common/platform/files/text-encoding.ts';
 import { clientSourceFile } from '../../common/platform/node/stack-trace.ts';
+import { typeScriptHooks } from '../../common/platform/package-paths.ts';
 import { isModule } from '../../common/platform/programming-languages.ts';
-import type { InstrumentedSources } from '../../common/protocol/coverage-probes.ts';
+import type { InstrumentedSource, InstrumentedSources } from '../../common/protocol/coverage-probes.ts';
 import type { SourceLine } from '../../common/protocol/history.ts';
+import type * as compiler from '../clients/typescript/compile-hooks.ts';
 import type { Probe } from './instrument.ts';
 
 /** A branch and its source line. `file` has the same form as in a history. */
@@ -37,8 +40,9 @@ export async function instrumentProgram(entries: readonly string[], sourceRoot: 
   if (cached?.key === key && [...cached.originals].every(([path, bytes]) => read(path).equals(bytes)))
     return cached.program;
 
+  const { stripModule } = (await import(pathToFileURL(typeScriptHooks).href)) as typeof compiler;
   const originals = new Map<string, Buffer>();
-  const sources: Record<string, string> = {};
+  const sources: Record<string, InstrumentedSource> = {};
   const branches: Branch[] = [];
   const paths = new Set(entries);
   let size = 0;
@@ -53,7 +57,8 @@ export async function instrumentProgram(entries: readonly string[], sourceRoot: 
       const { code, probes, imports } = instrument(decodeSource(bytes), /tsx?$/i.test(real), branches.length);
       if (branches.length + probes.length > coverageLimits.branches) continue;
       size += bytes.length;
-      sources[real] = code;
+      const stripped = /\.m?ts$/.test(real) ? stripModule(code) : undefined;
+      sources[real] = { code: stripped ?? code, isStripped: stripped !== undefined };
       branches.push(...probes.map((probe, i) => ({ ...probe, file, id: `${file}:${probe.line}#${i}` })));
       for (const name of imports) if (name.startsWith('.') && isModule(name)) paths.add(resolve(dirname(real), name));
     } catch {

@@ -82,6 +82,9 @@ export class ClientProcess {
   /** The number of modules under test whose top-level statements are running. */
   #evaluating = 0;
   #hasRunCode = false;
+  /** The number of heartbeats. A process is monitored from its first heartbeat in a run until it is idle. */
+  #turns = 0;
+  #turnsAtJoin = Number.POSITIVE_INFINITY;
   #skipped = 0;
   #killed = false;
   #excess: ExceededLimit | undefined;
@@ -101,8 +104,13 @@ export class ClientProcess {
     // `--inspect-port` does not start Node's inspector. If the inspector is activated later, it listens on a free
     // loopback port.
     // V8's semi-space is enlarged to fit everything that loads at startup. With the default size, garbage collection
-    // takes a fifth of the startup time.
-    const options = [`--max-old-space-size=${clientHeap}`, '--min-semi-space-size=16', '--inspect-port=127.0.0.1:0'];
+    // takes a fifth of the startup time. Helper threads for such a small heap only add CPU time.
+    const options = [
+      `--max-old-space-size=${clientHeap}`,
+      '--min-semi-space-size=16',
+      '--single-threaded-gc',
+      '--inspect-port=127.0.0.1:0',
+    ];
     const [command, ...withCommand] = outside ? [...dieWithParent, process.execPath] : [process.execPath];
     this.#child = fork(clientEntry, watchdog ? [outside ? watchdogFlags.outside : watchdogFlags.inside] : [], {
       ...platformOptions(watchdog),
@@ -146,10 +154,11 @@ export class ClientProcess {
     };
     let endWatch = (): void => {};
     if (outside) {
-      let turns = 0;
-      watching?.on('data', () => turns++);
+      watching?.on('data', () => {
+        this.#turns++;
+      });
       const at = (): { turns: number; frozen: boolean } | undefined =>
-        turns > 0 ? { turns, frozen: this.#freezeAcknowledged } : undefined;
+        this.#turns > this.#turnsAtJoin ? { turns: this.#turns, frozen: this.#freezeAcknowledged } : undefined;
       endWatch = monitorProcess(this.#child.pid ?? 0, at, (line) => {
         seen(line);
         if (line === controlLine.memory) this.#child.kill('SIGKILL');
@@ -182,7 +191,10 @@ export class ClientProcess {
         this.#freezeAcknowledged = false;
         this.#thawed?.();
       }
-      if (message.output.type === 'left') this.#left?.(true);
+      if (message.output.type === 'left') {
+        this.#turnsAtJoin = Number.POSITIVE_INFINITY;
+        this.#left?.(true);
+      }
       if (message.output.type === 'killed') this.#reportKilled();
       this.#events?.message(message.output);
     });
@@ -230,6 +242,7 @@ export class ClientProcess {
   join(events: ClientEvents, isSpared = false): void {
     this.#events = events;
     this.#isSpared = isSpared;
+    this.#turnsAtJoin = this.#turns;
     this.#hasRunCode = false;
     this.#left = undefined;
     this.#skipped = 0;

@@ -14,6 +14,9 @@ export const dieWithParent = ['setpriv', '--pdeathsig', 'KILL'] as const;
 const heartbeatsPerMemoryRead = 3;
 
 let possible: boolean | undefined;
+/** All monitors share one timer, because a search has dozens of them and each wake-up costs CPU time. */
+const samplers = new Set<() => void>();
+let timer: NodeJS.Timeout | undefined;
 
 /** Returns whether external monitoring is supported. Minimal systems may lack a compatible `setpriv`. */
 export function canMonitor(): boolean {
@@ -25,7 +28,7 @@ export function canMonitor(): boolean {
 /**
  * Starts monitoring a process.
  * @param at Returns the event loop's heartbeat count and whether the process is deliberately frozen. Returns undefined
- * before the first heartbeat.
+ * while no heartbeat is expected.
  * @returns A function that stops monitoring.
  */
 export function monitorProcess(
@@ -36,7 +39,7 @@ export function monitorProcess(
   const watch = new HealthCheck(notify);
   let previousTurns = 0;
   let memory = { bytes: 0, turns: 0 };
-  const timer = setInterval(() => {
+  const sample = (): void => {
     const now = at();
     if (!now) return;
     const { turns, frozen } = now;
@@ -44,8 +47,17 @@ export function monitorProcess(
     if (isBlocked || turns - memory.turns >= heartbeatsPerMemoryRead) memory = { bytes: memoryOf(pid), turns };
     previousTurns = turns;
     watch.sample(turns, frozen, memory.bytes);
+  };
+  samplers.add(sample);
+  timer ??= setInterval(() => {
+    for (const one of samplers) one();
   }, sampleInterval);
-  return () => clearInterval(timer);
+  return () => {
+    samplers.delete(sample);
+    if (samplers.size > 0) return;
+    clearInterval(timer);
+    timer = undefined;
+  };
 }
 
 /**

@@ -15,6 +15,8 @@ type Sent = Extract<FromClient, { type: 'event' }>['event'];
  * by the lab process.
  */
 const firstCommand = 1_000_000;
+/** A client replaces this function with one that inspects its caller, which is slow. */
+const nanoseconds = process.hrtime.bigint;
 
 /** The outcome of an operation, with the details to record. */
 export interface Outcome extends Partial<Pick<Completion, 'token' | 'lease' | 'error' | 'value' | 'fence' | 'line'>> {
@@ -75,7 +77,7 @@ export type WatchListener = (key: string, event: string) => void;
 
 export class Tracer {
   readonly name: string;
-  #epoch = process.hrtime.bigint();
+  #epoch = nanoseconds();
   readonly #labs: string;
   readonly #offset: number;
   readonly #send: (message: FromClient) => void;
@@ -143,7 +145,7 @@ export class Tracer {
 
   /** Returns the time since the start of the run, in nanoseconds. */
   now(): number {
-    return Number(process.hrtime.bigint() - this.#epoch);
+    return Number(nanoseconds() - this.#epoch);
   }
 
   /**

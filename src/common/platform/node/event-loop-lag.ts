@@ -6,6 +6,8 @@ const interval = 50;
 const unmeasured = 30;
 /** Minimum lag to report, in milliseconds. Timers and short tasks cause smaller delays on any machine. */
 const minLag = 40;
+/** A client replaces `performance.now` with a function that inspects its caller, which is slow. */
+const now = performance.now.bind(performance);
 
 export class LagMonitor {
   readonly #notify: (late: number) => void;
@@ -32,7 +34,7 @@ export class LagMonitor {
    * as lag.
    */
   reset(): void {
-    this.#last = performance.now();
+    this.#last = now();
     this.#used = this.#excludedTime();
   }
 
@@ -41,7 +43,7 @@ export class LagMonitor {
   }
 
   #sample(): void {
-    const late = performance.now() - this.#last - interval - (this.#excludedTime() - this.#used);
+    const late = now() - this.#last - interval - (this.#excludedTime() - this.#used);
     this.reset();
     if (late >= minLag) this.#notify(late + unmeasured);
   }

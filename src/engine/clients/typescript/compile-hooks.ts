@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { type MessagePort, receiveMessageOnPort } from 'node:worker_threads';
 import { transformSync } from 'amaro';
 import type { InstrumentedSources } from '../../../common/protocol/coverage-probes.ts';
-import { readModule, withProbes } from './read-module.ts';
+import { exportsValues, readModule, withProbes } from './read-module.ts';
 
 /**
  * Returns JavaScript with an inline source map.
@@ -28,6 +28,16 @@ export function compile(source: string, url: string): string {
     const error = new SyntaxError(message);
     error.stack = `${fileURLToPath(url)}:${startLine}\n${snippet}\nSyntaxError: ${message}`;
     throw error;
+  }
+}
+
+/** Strips the types of an ES module as this version of Node would. Returns undefined if Node would do anything else. */
+export function stripModule(source: string): string | undefined {
+  if (!process.features.typescript || !exportsValues(source)) return undefined;
+  try {
+    return transformSync(source, { mode: 'strip-only' }).code;
+  } catch {
+    return undefined;
   }
 }
 

@@ -8,7 +8,7 @@ import type { MessagePort } from 'node:worker_threads';
 import { typeScriptHooks } from '../../../common/platform/package-paths.ts';
 import type { InstrumentedSources } from '../../../common/protocol/coverage-probes.ts';
 import type * as hooks from './compile-hooks.ts';
-import { readModule, withProbes } from './read-module.ts';
+import { exportsValues, readModule, withProbes } from './read-module.ts';
 
 let instrumented: InstrumentedSources = {};
 /** The channel to the hooks, on Node versions that run them in another thread. */
@@ -44,7 +44,7 @@ export function registerTypeScriptLoader(): void {
         return { format, source: compile(source, url), shortCircuit: true };
       }
       // Node rejects `export` in a package with "type": "commonjs", which `npm init` creates.
-      const isMisclassified = context.format === 'commonjs-typescript' && /^export\s+(?!type|interface)/m.test(source);
+      const isMisclassified = context.format === 'commonjs-typescript' && exportsValues(source);
       if (isPlain && !isMisclassified) return withProbes(nextLoad(url, context), file);
       return { format: isTypeScript ? `${format}-typescript` : format, source, shortCircuit: true };
     },

@@ -18,6 +18,8 @@ export interface ModuleSource {
   readonly isInstrumented: boolean;
 }
 
+export const exportsValues = (source: string): boolean => /^export\s+(?!type|interface)/m.test(source);
+
 /** Returns undefined for built-in modules, installed packages and other file types. */
 export function readModule(url: string, instrumented: InstrumentedSources): ModuleSource | undefined {
   const extension = /^file:[^?#]*\.([cm]?[jt]sx?)(?:[?#]|$)/i.exec(url)?.[1];
@@ -25,12 +27,15 @@ export function readModule(url: string, instrumented: InstrumentedSources): Modu
   const isTypeScript = /ts/i.test(extension);
   if (!isTypeScript && url.includes('/node_modules/')) return undefined;
   const path = fileURLToPath(url);
+  const probed = instrumented[path];
+  if (probed?.isStripped)
+    return { source: probed.code, format: 'module', isTypeScript: false, isPlain: false, isInstrumented: true };
   const bytes = readFileSync(path);
   const source = decodeSource(bytes);
   const looksCommon = /^module\.exports\b|^exports\.\w/m.test(source) && !/^export\s/m.test(source);
   return {
-    source: instrumented[path] ?? source,
-    isInstrumented: path in instrumented,
+    source: probed?.code ?? source,
+    isInstrumented: probed !== undefined,
     format: /^c/i.test(extension) || (!/^m/i.test(extension) && looksCommon) ? 'commonjs' : 'module',
     isTypeScript,
     isPlain: /^[cm]?[jt]s$/.test(extension) && guessEncoding(bytes) === 'utf-8',

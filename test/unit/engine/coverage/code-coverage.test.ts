@@ -28,7 +28,12 @@ describe('code coverage', () => {
   async function run(code: string, fails: boolean): Promise<{ coverage: RunCoverage }> {
     const coverage = new RunCoverage(await instrumentProgram([await scratch.write('a/lock.js', code)], labsFolder));
     const probe = (index: number): void => coverage.record(index, 'A', 0);
-    runInNewContext(Object.values(coverage.program.sources).join(''), { fails, [probeFunction]: probe });
+    runInNewContext(
+      Object.values(coverage.program.sources)
+        .map(({ code }) => code)
+        .join(''),
+      { fails, [probeFunction]: probe },
+    );
     return { coverage };
   }
 

@@ -44,7 +44,7 @@ describe('Break My Code in VS Code', function () {
   let input: Locator;
   let sentence: string;
 
-  it('marks the failing line and replays a fault case', async () => {
+  it('marks the failing line, replays a fault case, and replays the failure first after an edit', async () => {
     window = await begin({ '.distributed-lab/redis-lock.ts': deletes });
     await window.openExercise();
     await window.command('Distributed Lab: Break My Code');
@@ -79,6 +79,15 @@ describe('Break My Code in VS Code', function () {
     await shown.locator('.verdict .result-notice.failure').waitFor();
     await window.page.locator('.squiggly-error').first().waitFor();
     await window.screenshot('break-trial');
+
+    await window.replaceText('redis-lock.ts', `// This edit moves every line.\n${deletes}`);
+    await shown.locator('.passes li.stale', { hasText: 'Fault search' }).waitFor();
+    await panel.next('Check My Code');
+    await shown.locator('.check-status', { hasText: 'Replaying the last failure' }).waitFor();
+    await shown.locator('.check-status', { hasText: 'The fault search found a failure' }).waitFor({ timeout: 120_000 });
+    sentence = await panel.verdict('Failed');
+    assert.equal(await shown.locator('.passes li.none').count(), 4, 'no scene should run');
+    await window.screenshot('break-replayed');
   });
 
   itInFullSuite('keeps the failure after a reload, and marks the unexecuted lines of the fixed code', async () => {
@@ -124,6 +133,14 @@ describe('Check My Code in VS Code', function () {
     await panel.verdict('Failed');
     await shown.locator('.passes li.none', { hasText: 'Fault search' }).waitFor();
     await window.screenshot('check-failed');
+
+    await window.replaceText('redis-lock.ts', `// not a fix\n${deletes}`);
+    await status(/Changed since the last check/);
+    await (await panel.button('Check My Code')).click();
+    await status(/Replaying the last failure/);
+    await window.screenshot('check-replaying');
+    await status(/of 4 scenes failed/);
+    assert.equal(await shown.locator('.passes li.holds').count(), 0, 'only the failed scenes should run');
 
     await window.replaceText('redis-lock.ts', withDeadCode);
     await (await panel.button('Check My Code')).click();

@@ -145,6 +145,26 @@ describe('the exercise in the panel', () => {
     assert.deepEqual(await shown.posted(), [{ type: 'exercise', action: 'next' }]);
   });
 
+  it('offers a longer search for solved code, and shows its result beside what the check tested', async () => {
+    const shown = await open();
+    const card = shown.page.locator('.exercise');
+    const longer = card.getByRole('button', { name: 'Search longer' });
+    await shown.snapshot(passing);
+    await shown.send({ ...progress, revision, results: saved('passed', sceneIds) });
+    assert.equal(await longer.count(), 0);
+    const solved = { ...progress, revision, results: saved('passed', [...sceneIds, 'break']) };
+    await shown.send(solved);
+    await longer.press('Enter');
+    assert.deepEqual((await shown.posted()).at(-1), { type: 'exercise', action: 'longer' });
+
+    const [tested, note] = [text('90 fault cases.', '90 个故障用例。'), text('200 more runs.', '另外运行了 200 次。')];
+    await shown.send({ ...solved, check: { phase: 'longer', ended: 'finished', revision, tested, note } });
+    assert.match(await card.innerText(), /^Solved.*200 more runs/s);
+    await card.getByText('What the search tested').click();
+    assert.match(await card.innerText(), /90 fault cases/);
+    assert.deepEqual(await findingsOf(shown.page), []);
+  });
+
   it('marks results as stale after an edit, and leaves out the results of another file', async () => {
     const shown = await open();
     const counts = (): Promise<number[]> =>

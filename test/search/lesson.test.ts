@@ -14,8 +14,7 @@ describe('the redis-lock lesson in VS Code', function () {
 
   // The shared window has the results of earlier tests, so it cannot show what a first-time user sees.
   before(async () => {
-    const settings = { '.vscode/settings.json': '{ "distributedLab.search.seconds": 1 }' };
-    window = await open((await theServer()).folder('lesson'), settings);
+    window = await open((await theServer()).folder('lesson'), {});
   });
   after(() => window?.close());
 
@@ -61,6 +60,11 @@ describe('the redis-lock lesson in VS Code', function () {
     await frame.locator('.check-status.checking', { hasText: /\d+ of \d\d/ }).waitFor({ timeout: 120_000 });
     assert.equal(await frame.locator('.check-status:not(.checking)').innerText({ timeout: 600_000 }), 'Solved');
     await window.screenshot('lesson-solved');
+
+    await (await panel.button('Search longer')).press('Enter');
+    await frame.locator('.check-status', { hasText: /Searching longer: [1-9]\d* of 60 s/ }).waitFor();
+    await panel.next('Stop');
+    await frame.locator('.check-status.solved').waitFor();
 
     await panel.next('Recap');
     await frame.locator('.recap', { hasText: /Exercise: solved\.\s+Predictions: 0 of 1 right/ }).waitFor();

@@ -22,6 +22,16 @@ describe("an exercise's status", () => {
     assert.ok(!isSolved(lab, { ...solved, check: { phase: 'search' } }));
   });
 
+  it('stays solved after a longer search, unless that search finds a failure', () => {
+    const check = { phase: 'longer', count: { done: 12, total: 60 } } as const;
+    assert.equal(checkStatus(lab, { ...solved, check }).label.en, 'Searching longer: 12 of 60 s');
+    for (const ended of ['finished', 'canceled', 'error'] as const) {
+      assert.equal(checkStatus(lab, { ...solved, check: { ...check, ended } }).state, 'solved');
+    }
+    const results = { ...solved.results, break: { outcome: 'failed', stale: false } };
+    assert.equal(checkStatus(lab, { ...solved, results, check: { ...check, ended: 'finished' } }).state, 'failed');
+  });
+
   it('needs a passed scene in a lab without a search', () => {
     assert.ok(isSolved({ ...lab, searched: false }, solved));
     assert.ok(!isSolved({ ...lab, searched: false }, { ...solved, results: all('untested') }));

@@ -1,7 +1,7 @@
 /** The exercise card, with the task, progress and hints. It is shown while the learner's code is selected. */
 import { html, nothing, type TemplateResult } from 'lit';
 import { keyed } from 'lit/directives/keyed.js';
-import { type CheckStatus, checkStatus } from '../../src/common/course/check-status.ts';
+import { type CheckStatus, checkStatus, searchLongerLabel } from '../../src/common/course/check-status.ts';
 import { hintsFor } from '../../src/common/course/exercise-hints.ts';
 import {
   asShownResult,
@@ -90,16 +90,20 @@ function activity(frame: Frame, label: Text): TemplateResult {
 
 /** Says what the last check did and did not test, or why the code does not compile. */
 function outcome(frame: Frame, lab: LabInfo, solved: boolean): TemplateResult {
-  const { note, problems = [] } = frame.exercise?.check ?? {};
+  const { phase, note, tested, problems = [] } = frame.exercise?.check ?? {};
   if (problems.length > 0) {
     return html`${problems.slice(0, 3).map(({ message, ...line }) => html`<p class="check-note">${sourceLink(frame, line)} ${message}</p>`)}`;
   }
   const scenes = exerciseScenes(lab);
   const untested = scenes.filter(({ id }) => currentOutcome(frame.exercise, id) === 'untested').length;
-  const search = html`${noteLine(frame, note)}${codeCoverage(frame)}`;
+  const [summary, longerSummary] = phase === 'longer' ? [tested, note] : [note];
+  const search = html`${noteLine(frame, summary)}${codeCoverage(frame)}`;
+  const longer = html`<p class="check-note dim"><button class="quiet" @click=${() => frame.act.post({ type: 'exercise', action: 'longer' })}>${localize(frame, searchLongerLabel)}</button>
+    ${localize(frame, longerSummary ?? strings.longer)}</p>`;
   return html`${solved ? noteLine(frame, strings.passed(scenes.length - untested, Boolean(lab.searched))) : nothing}
     ${untested > 0 ? noteLine(frame, strings.untested(untested)) : nothing}
-    ${solved && note ? html`<details class="search-details"><summary>${localize(frame, strings.searchDetails)}</summary>${search}</details>` : search}`;
+    ${solved && lab.searched ? longer : nothing}
+    ${solved && summary ? html`<details class="search-details"><summary>${localize(frame, strings.searchDetails)}</summary>${search}</details>` : search}`;
 }
 
 function noteLine(frame: Frame, note: Text | undefined): TemplateResult | typeof nothing {
@@ -141,10 +145,9 @@ function statusOf(result: ShownResult | undefined): Status {
 function sceneStatus(frame: Frame, scene: string): Status {
   const { view, exercise } = frame;
   const check = isChecking(exercise) ? exercise?.check : undefined;
-  const isSearch = scene === searchSceneId;
-  if (isSearch ? check?.phase === 'search' : check?.pending?.includes(scene)) return { state: 'running', stale: false };
+  if (check?.pending?.includes(scene)) return { state: 'running', stale: false };
   // A replay that passes is not a result of the search.
-  if (isSearch) return statusOf(savedResult(frame, scene));
+  if (scene === searchSceneId) return statusOf(savedResult(frame, scene));
   const latest = shownResults(view.results, exercise).find((one) => one.scene === scene && one.client === mine);
   const result = latest ?? savedResult(frame, scene);
   const isMarked = exercise?.scenes[scene] === 'marked' && (!result || result.stale);

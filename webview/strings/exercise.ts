@@ -9,6 +9,7 @@ export const checkStrings = {
   running: text('running', '运行中'),
   suggestion: text('Hint: how to fix this', '提示：如何修复'),
   searchDetails: text('What the search tested', '搜索测试了什么'),
+  longer: text('Adds random faults and pairs of faults.', '追加测试随机故障和两两组合的故障。'),
   edited: text(
     'You have edited your code, so this check does not count for it.',
     '代码已被修改，这次检查的结果不适用于当前代码。',

@@ -10,6 +10,8 @@ export interface CheckStatus {
   readonly label: Text;
 }
 
+export const searchLongerLabel = text('Search longer', '继续搜索');
+
 export function checkStatus(lab: LabInfo, progress: ExerciseProgress | undefined): CheckStatus {
   const { check, results = {} } = progress ?? {};
   if (check && !check.ended) return { state: 'checking', label: activity(check) };
@@ -30,11 +32,14 @@ export function checkStatus(lab: LabInfo, progress: ExerciseProgress | undefined
 function activity({ phase, count }: ExerciseCheck): Text {
   const { en, 'zh-cn': zh } = {
     preparing: text('Preparing your code', '正在准备你的代码'),
+    replay: text('Replaying the last failure', '正在重放上次的失败'),
     scenes: text('Checking scenes', '正在检查场景'),
     search: text('Searching for faults', '正在搜索故障'),
+    longer: text('Searching longer', '正在继续搜索'),
   }[phase];
+  const unit = phase === 'longer' ? text(' s', ' 秒') : text('', '');
   return count
-    ? text(`${en}: ${count.done} of ${count.total}`, `${zh}：${count.done}/${count.total}`)
+    ? text(`${en}: ${count.done} of ${count.total}${unit.en}`, `${zh}：${count.done}/${count.total}${unit['zh-cn']}`)
     : text(`${en}…`, `${zh}…`);
 }
 
@@ -55,8 +60,8 @@ function failureLabel(lab: LabInfo, progress: ExerciseProgress | undefined): Tex
 function incompleteLabel({ ended, phase, count }: ExerciseCheck): Text {
   if (ended === 'error') return text('The check could not finish', '检查未能完成');
   if (ended === 'finished') return text('Not fully checked yet', '尚未完整检查');
-  if (!count) return text('Stopped', '已停止');
-  const [en, zh] = phase === 'scenes' ? (['scene', '个场景'] as const) : (['case', '个用例'] as const);
+  if (!count || phase === 'longer') return text('Stopped', '已停止');
+  const [en, zh] = phase === 'search' ? (['case', '个用例'] as const) : (['scene', '个场景'] as const);
   return text(
     `Stopped after ${count.done} of ${counted(count.total, en)}`,
     `已停止，完成了 ${count.done}/${count.total} ${zh}`,

@@ -58,7 +58,7 @@ export const fromPanel = v.variant('type', [
   /** A button on the exercise card was clicked. */
   v.object({
     type: v.literal('exercise'),
-    action: v.picklist(['open', 'hint', 'solution', 'language', 'done', 'check', 'next']),
+    action: v.picklist(['open', 'hint', 'solution', 'language', 'done', 'check', 'longer', 'next']),
   }),
   /** Replays the run in which the learner's code failed a scene. */
   v.object({ type: v.literal('failure'), scene: name }),
@@ -88,19 +88,21 @@ export const exerciseResult = v.object({
 });
 export type ExerciseResult = v.InferOutput<typeof exerciseResult>;
 
-/** The state of Check My Code or Break My Code. */
+/** The state of Check My Code, Search longer or Break My Code. */
 const exerciseCheck = v.object({
-  phase: v.picklist(['preparing', 'scenes', 'search']),
+  phase: v.picklist(['preparing', 'replay', 'scenes', 'search', 'longer']),
   /** Absent while the check runs. */
   ended: v.optional(v.picklist(['finished', 'canceled', 'error'])),
   /** The revision under test. */
   revision: v.optional(v.string()),
-  /** The phase's completed and planned scenes or cases. */
+  /** The phase's completed and planned scenes, cases or seconds. */
   count: v.optional(progressCount),
-  /** The scenes that have no result yet. */
+  /** The scenes that have no result yet. A running search is listed as `searchSceneId`. */
   pending: v.optional(v.array(v.string())),
   /** The current activity or, after the end, what the search covered or why the code does not compile. */
   note: v.optional(bilingual),
+  /** What the search before a longer search covered. */
+  tested: v.optional(bilingual),
   problems: errorReport.entries.problems,
 });
 export type ExerciseCheck = v.InferOutput<typeof exerciseCheck>;

@@ -13,10 +13,18 @@ export const searchSeconds = { max: 3600, usual: 60 } as const;
 /**
  * Search modes. By default, a search runs until its time budget is used up.
  * - 'whole' and 'complete' finish every systematic phase, even if that exceeds the budget.
+ * - 'systematic' finishes every systematic phase, and then ends even if there is time left.
  * - 'brief' stops at the first failure, and skips shrinking and random schedules.
+ * - 'random' skips the systematic phases, except for the fault-free run.
+ * - 'replay' runs only the last failure that the session found in the same file.
  */
-export const searchExtents = ['whole', 'complete', 'brief'] as const;
+export const searchExtents = ['whole', 'complete', 'systematic', 'brief', 'random', 'replay'] as const;
 export type SearchExtent = (typeof searchExtents)[number];
+
+/** Returns whether a search only supplements a systematic one. It reports no coverage, so it can fail but not pass. */
+export function isSupplement(extent: SearchExtent | undefined): boolean {
+  return extent === 'random' || extent === 'replay';
+}
 
 const common = {
   /**

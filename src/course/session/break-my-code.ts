@@ -14,6 +14,7 @@ import { failureSceneInfo } from '../../common/verdicts/search-summary.ts';
 import type { ObservedRun } from '../../engine/diagnosis/passing-runs.ts';
 import { namesOf } from '../../engine/processes/process-spec.ts';
 import type { PlanRunner } from '../../engine/run/plan-runner.ts';
+import type { Schedule } from '../../engine/search/fault-schedule.ts';
 import type { InjectionCoverage } from '../../engine/search/injection-coverage.ts';
 import { coverageFor, type RunSearchOptions, runSearch, type SearchReport } from '../../engine/search/run-search.ts';
 import { explainVerdict } from '../explain-verdict.ts';
@@ -29,7 +30,7 @@ export interface SearchLimits extends Pick<RunSearchOptions, 'seconds' | 'seed' 
   onAborted?(partial: SearchResult): void;
 }
 
-interface Options extends SearchLimits, Pick<RunSearchOptions, 'signal' | 'progress'> {
+interface Options extends SearchLimits, Pick<RunSearchOptions, 'signal' | 'progress' | 'lastFailure'> {
   readonly lab: Lab;
   readonly search: LabSearch;
   readonly code: Code;
@@ -37,7 +38,7 @@ interface Options extends SearchLimits, Pick<RunSearchOptions, 'signal' | 'progr
   /** Called with the empty coverage map before the search starts. */
   onStart(map: InjectionCoverage): void;
   /** Called just before a failure is replayed. Receives the scene that reproduces the failure. */
-  onFound(scene: Scene, info: SceneInfo): void;
+  onFound(scene: Scene, info: SceneInfo, schedule: Schedule): void;
 }
 
 /**
@@ -80,7 +81,7 @@ async function replay(
   const { lab, search, code, revision, signal, progress } = options;
   const { minimized, run, passing, replays, ...result } = report;
   const scene = scheduledScene(search, minimized);
-  options.onFound(scene, failureSceneInfo(namesOf(scene.processes), result.shrunk));
+  options.onFound(scene, failureSceneInfo(namesOf(scene.processes), result.shrunk), minimized);
   /** Diagnoses the run that is shown. Its replay count includes the replays that confirmed the failure. */
   const explain = <Run extends ObservedRun>(shown: Run, of: number, failed: number): Run['verdict'] =>
     withSummary(

@@ -7,7 +7,7 @@ import type { PublishedCaseName } from '../../common/faults/published-faults.ts'
 import type { LabInfo, SceneInfo } from '../../common/protocol/catalogue.ts';
 import type { ProgressCount } from '../../common/protocol/ipc-responses.ts';
 import type { View, ViewMessage } from '../../common/protocol/panel-state.ts';
-import type { SearchResult } from '../../common/protocol/search-result.ts';
+import { isSupplement, type SearchResult } from '../../common/protocol/search-result.ts';
 import { parseSettings } from '../../common/protocol/settings.ts';
 import type { StepState } from '../../common/protocol/step/step-state.ts';
 import { fallbackNotices } from '../../common/servers/server-kinds.ts';
@@ -17,6 +17,7 @@ import { faultCaseSceneInfo } from '../../common/verdicts/search-summary.ts';
 import { namesOf } from '../../engine/processes/process-spec.ts';
 import type { RunRequest } from '../../engine/run/run.ts';
 import { describeSchedule } from '../../engine/search/descriptions.ts';
+import type { Schedule } from '../../engine/search/fault-schedule.ts';
 import type { InjectionCoverage } from '../../engine/search/injection-coverage.ts';
 import type { Progress } from '../../servers/runtimes/runtime.ts';
 import type { Challenge } from '../challenge.ts';
@@ -51,13 +52,15 @@ export class LabSession {
   readonly #presenter: RunPresenter;
   readonly #steps: StepSession;
   /**
-   * The open lab. `map` is the coverage map from its last fault search, and `generated` has the scenes that
+   * The open lab. `map` is the coverage map from its last systematic search, and `generated` has the scenes that
    * replay the search's failure and the selected fault case.
    */
   #open:
     | { readonly lab: Lab; readonly info: LabInfo; map?: InjectionCoverage; generated?: GeneratedScene[] }
     | undefined;
   readonly #tasks: SessionTasks;
+  /** The last schedule that broke each of the learner's files, by path. */
+  readonly #lastFailures = new Map<string, Schedule>();
   /** True once the panel has shown an unexpected result for the current batch of background runs. */
   #shown = false;
 
@@ -204,14 +207,20 @@ export class LabSession {
     const { search } = lab;
     if (!search) throw noSearch(lab.id);
     this.#servers.requireReady(lab);
+    const lastFailure = mine ? this.#lastFailures.get(mine) : undefined;
+    if (limits.extent === 'replay' && !lastFailure) return { found: false, seed: limits.seed, tries: 0, ms: 0 };
     // A workspace lab may be reloaded before the search starts. Capture the open lab now, so that the coverage map is
     // not attached to the reloaded definition.
-    const open = this.#open;
+    const open = isSupplement(limits.extent) ? undefined : this.#open;
     delete open?.map;
     const onStart = (map: InjectionCoverage): void => {
       if (open) open.map = map;
     };
-    const options = { ...limits, lab, search, revision, progress, onStart, onFound: this.#addScene.bind(this) };
+    const onFound = (scene: Scene, info: SceneInfo, schedule: Schedule): void => {
+      if (mine) this.#lastFailures.set(mine, schedule);
+      this.#addScene(scene, info);
+    };
+    const options = { ...limits, lab, search, revision, progress, lastFailure, onStart, onFound };
     return this.#startInBackground(codeOf(lab, client, program, mine), signal, (code, runSignal) =>
       breakMyCode(this.#servers.runner, this.#presenter, { ...options, code, signal: runSignal }),
     );

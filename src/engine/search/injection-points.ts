@@ -263,6 +263,6 @@ export function pointKey(point: InjectionPoint): string {
 }
 
 /** Returns a key that is equal for injection points that differ only in their source lines. */
-function commandKey({ process, during, side, operation, command, service }: InjectionPoint): string {
+export function commandKey({ process, during, side, operation, command, service }: InjectionPoint): string {
   return [process, during, side, operation, command, service].join(' ');
 }

@@ -4,7 +4,7 @@ import { toPublishedFault } from '../../common/faults/published-faults.ts';
 import type { HistoryEvent, Verdict } from '../../common/protocol/history.ts';
 import { withoutFailures } from '../../common/protocol/injection-results.ts';
 import type { ProgressCount } from '../../common/protocol/ipc-responses.ts';
-import type { SearchExtent, SearchResult } from '../../common/protocol/search-result.ts';
+import { isSupplement, type SearchExtent, type SearchResult } from '../../common/protocol/search-result.ts';
 import { type Text, text } from '../../common/text/text.ts';
 import { isProven } from '../../common/verdicts/failure-kinds.ts';
 import { isFailure } from '../../common/verdicts/scene-evidence.ts';
@@ -17,6 +17,7 @@ import type { PlanRunner, RunResult } from '../run/plan-runner.ts';
 import type { RunRequest } from '../run/run.ts';
 import { countCases } from './case-count.ts';
 import { describeInterleaving, describeSchedule } from './descriptions.ts';
+import { replayRounds } from './failure-replay.ts';
 import { casesForFile } from './fault-case-plan.ts';
 import type { Schedule } from './fault-schedule.ts';
 import { InjectionCoverage } from './injection-coverage.ts';
@@ -44,6 +45,8 @@ export interface RunSearchOptions extends Pick<RunRequest, 'label' | 'signal'> {
   /** The maximum number of schedules. */
   readonly maxRuns?: number | undefined;
   readonly extent?: SearchExtent | undefined;
+  /** The schedule to run if the extent is 'replay'. */
+  readonly lastFailure?: Schedule | undefined;
   /** Collects the fault cases that ran at each injection point. */
   readonly map?: InjectionCoverage;
   /**
@@ -103,7 +106,7 @@ async function explore(runner: Runner, options: RunSearchOptions, pool?: Process
   const { space } = plan;
   /** Maps each failing verdict to the run that produced it. */
   const failedRuns = new Map<Verdict, RunResult>();
-  const orders = space.race && new InterleavingCoverage(space.race);
+  const orders = space.race && !isSupplement(extent) ? new InterleavingCoverage(space.race) : undefined;
   const [code, passing] = [new CodeCoverage(), new PassingRuns()];
   const generates = space.generateScripts ?? true;
   let [batchSize, missedWindows] = [0, 0];
@@ -145,6 +148,7 @@ async function explore(runner: Runner, options: RunSearchOptions, pool?: Process
     addRequired(schedules);
     return schedules;
   };
+  const rounds = extent === 'random' ? [] : [firstRound, ...map.followUps(seed), lastRound];
   let timeNotSkipped = false;
   const began = performance.now();
   let runs = 0;
@@ -152,16 +156,18 @@ async function explore(runner: Runner, options: RunSearchOptions, pool?: Process
   let hasRunAllRounds = false;
   const count = (): ProgressCount | undefined => {
     const coverage = { ...map.result, ...orders?.result };
-    if (!coverage.places && required === 0) return undefined;
+    if (isSupplement(extent) || (!coverage.places && required === 0)) return undefined;
     const others = { done: required - untried.size, total: required };
     return countCases(coverage, others, hasRunAllRounds && failedRuns.size === 0);
   };
   const strategy: SearchOptions = {
     faults: space.faults,
-    rounds: [firstRound, ...map.followUps(seed), lastRound],
+    rounds: extent === 'replay' && options.lastFailure ? replayRounds(options.lastFailure, rounds) : rounds,
     orders: () => orders?.schedules(seed) ?? [],
     *extras() {
       hasRunAllRounds = true;
+      // Pairs combine the planned cases, even if those have not run.
+      if (extent === 'random') map.schedules(seed);
       const cuts = partitions().slice(systematicCount(space.partitions));
       for (const pair of map.pairs(seed)) yield* [pair, ...cuts.splice(0, 1)];
     },
@@ -220,9 +226,7 @@ async function explore(runner: Runner, options: RunSearchOptions, pool?: Process
     const common = {
       seed,
       ms,
-      ...map.result,
-      ...orders?.result,
-      ...code.result,
+      ...(!isSupplement(extent) && { ...map.result, ...orders?.result, ...code.result }),
       ...(timeNotSkipped && { timeNotSkipped }),
     };
     if (!outcome.found || !evidence) {

@@ -122,7 +122,8 @@ async function* findFailures<S>(
   options: SearchStrategy<S>,
 ): AsyncGenerator<FailedRun<S>, void> {
   const { faultFree, maxRuns, rounds = [], orders, extras, extent, complexity, isRelated = () => true } = options;
-  const overtime = extent === 'whole' || extent === 'complete';
+  const skipsExtras = extent === 'systematic' || extent === 'replay';
+  const overtime = skipsExtras || extent === 'whole' || extent === 'complete';
   const interleavings = (function* (): Generator<S, void> {
     yield* orders?.() ?? [];
   })();
@@ -159,7 +160,7 @@ async function* findFailures<S>(
   }
   yield* broke;
   yield* tries.failures(interleavings, undefined, overtime);
-  if (extent !== 'brief') yield* tries.failures(extras());
+  if (!skipsExtras && extent !== 'brief') yield* tries.failures(extras());
 }
 
 async function shrunkOf<S extends HasFaults>(

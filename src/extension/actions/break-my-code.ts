@@ -1,4 +1,4 @@
-/** Break My Code: runs a fault search in the lab process and reports the result. */
+/** Break My Code and Search longer: run a fault search in the lab process and report the result. */
 import * as v from 'valibot';
 import * as vscode from 'vscode';
 import { isCurrentFailure } from '../../common/course/exercise-results.ts';
@@ -7,8 +7,10 @@ import type { LabInfo } from '../../common/protocol/catalogue.ts';
 import { mine } from '../../common/protocol/client-ids.ts';
 import { coverageToShow } from '../../common/protocol/code-coverage.ts';
 import type { SourceLine } from '../../common/protocol/history.ts';
+import type { ExerciseCheck } from '../../common/protocol/panel-messages.ts';
 import {
   isComplete,
+  isSupplement,
   type SearchExtent,
   type SearchResult,
   searchSeconds,
@@ -50,20 +52,45 @@ export async function breakMyCode(host: Host, target: Target): Promise<void> {
   if (seconds !== undefined) await runCheck(host, lab, (check) => searchForFaults(host, lab, check, { seconds }));
 }
 
-export function configuredSeconds(): number {
-  return vscode.workspace.getConfiguration(section).get<number>('search.seconds', searchSeconds.usual);
+/** Tests pairs of faults and random schedules until the time limit, without repeating the systematic runs. */
+export async function searchLonger(host: Host, target: Target = {}): Promise<void> {
+  const lab = await resolveLab(host, target.lab);
+  if (!lab) return;
+  const before = host.session.progressOf(lab.id)?.check;
+  const tested = before?.phase === 'search' ? before.note : before?.tested;
+  await runCheck(host, lab, (check) => {
+    const show = (state: ExerciseCheck): void => check.show({ ...state, tested });
+    return searchForFaults(host, lab, { ...check, show }, { seconds: configuredSeconds(), extent: 'random' });
+  });
 }
 
-/** Runs the search of a check, records its result and marks the tested lines. A canceled search can fail, but not pass. */
+export function configuredSeconds(): number {
+  return explicitSeconds() ?? searchSeconds.usual;
+}
+
+/** Returns the time limit, if the user has set one. */
+export function explicitSeconds(): number | undefined {
+  const values = vscode.workspace.getConfiguration(section).inspect<number>('search.seconds');
+  return values?.workspaceValue ?? values?.globalValue;
+}
+
+/**
+ * Runs the search of a check, records its result and marks the tested lines. A canceled search can fail, but not pass.
+ * @returns whether the search found a failure
+ */
 export async function searchForFaults(
   host: Host,
   lab: LabInfo,
   { attempt, code, signal, show }: Check,
   limits: { readonly seconds: number; readonly extent?: SearchExtent },
-): Promise<void> {
+): Promise<boolean> {
+  const { seconds, extent } = limits;
+  const phase = extent === 'random' ? 'longer' : extent === 'replay' ? 'replay' : 'search';
+  const running = { phase, pending: [searchSceneId] } satisfies ExerciseCheck;
   marks ??= createMarks(host);
   const { faultMap, coverage } = marks;
   const keep = async (result: SearchResult, finished: boolean): Promise<void> => {
+    if (isSupplement(extent) && !result.found) return;
     if (finished || result.found) await attempt.recordSearch(result);
     // After an edit, the line numbers may no longer match.
     const isCurrent = host.session.progressOf(lab.id)?.revision === attempt.revision;
@@ -71,13 +98,16 @@ export async function searchForFaults(
     if (finished) showCoverage(coverage, result, code.mine);
     if (result.found) await setLatestHistory(host, result.file);
   };
-  coverage.beginSearch();
-  show({ phase: 'search' });
+  if (!isSupplement(extent)) coverage.beginSearch();
+  show(running);
   let partial: unknown;
   const options: LabRequestOptions = {
     signal,
-    progress: (note, _fraction, count) =>
-      show({ phase: 'search', count, note: count && count.done === count.total ? randomPhase : note }),
+    progress: (note, fraction = 0, cases) => {
+      const count = phase === 'longer' ? { done: Math.floor(fraction * seconds), total: seconds } : cases;
+      const isRandom = extent !== 'systematic' && cases && cases.done === cases.total;
+      show({ ...running, count, note: isRandom ? randomPhase : note });
+    },
     partial: (result) => {
       partial = result;
     },
@@ -92,7 +122,8 @@ export async function searchForFaults(
   await keep(result, true);
   // The verdict reports a failure, and a pass does not clear an earlier failure of the same code.
   const hasFailed = result.found || isCurrentFailure(host.session.progressOf(lab.id)?.results?.[searchSceneId]);
-  show({ phase: 'search', note: hasFailed ? undefined : exerciseSearchSummary(result) });
+  show({ phase, note: hasFailed || phase === 'replay' ? undefined : exerciseSearchSummary(result) });
+  return result.found;
 }
 
 const caseArgument = v.object({ place: v.number(), trial: v.picklist(publishedCaseNames) });

@@ -1,13 +1,14 @@
-/** Check My Code: runs the exercise's scenes and, if none fails, the complete fault search. */
+/** Check My Code: replays the last failure, then runs the scenes and the fault search. It ends at a failure. */
 
 import { currentOutcome, exerciseScenes, isSolved } from '../../common/course/exercise-results.ts';
-import type { LabInfo } from '../../common/protocol/catalogue.ts';
+import type { SceneInfo } from '../../common/protocol/catalogue.ts';
 import { mine } from '../../common/protocol/client-ids.ts';
 import type { Verdict } from '../../common/protocol/history.ts';
 import { searchSceneId } from '../../common/protocol/search-scenes.ts';
+import { reportOf } from '../../common/text/errors.ts';
 import { isInconclusiveFromLoad } from '../../common/verdicts/scene-evidence.ts';
 import { readRunResponse } from '../processes/message-validation.ts';
-import { configuredSeconds, searchForFaults } from './break-my-code.ts';
+import { configuredSeconds, explicitSeconds, searchForFaults } from './break-my-code.ts';
 import type { Host, Target } from './host.ts';
 import { resolveLab } from './lab-actions.ts';
 import { type Check, runCheck } from './run-check.ts';
@@ -17,15 +18,31 @@ export async function checkMyCode(host: Host, target: Target = {}): Promise<void
   const lab = await resolveLab(host, target.lab);
   if (!lab) return;
   const wasSolved = isSolved(lab, host.session.progressOf(lab.id));
+  const [scenes, seconds] = [exerciseScenes(lab), configuredSeconds()];
   await runCheck(host, lab, async (check) => {
-    const verdicts = await runScenes(host, lab, check);
+    const { results, revision } = host.session.progressOf(lab.id) ?? {};
+    // The published progress can lag behind the latest edit.
+    const failedEarlier = (id: string): boolean =>
+      results?.[id]?.outcome === 'failed' && (results[id].stale || revision !== check.attempt.revision);
+    const first = scenes.filter(({ id }) => failedEarlier(id));
+    const rest = scenes.filter(({ id }) => !failedEarlier(id));
+    if ((await runScenes(host, check, 'replay', first)).some(preventsSearch)) return;
+    if (failedEarlier(searchSceneId)) {
+      if (await searchForFaults(host, lab, check, { seconds, extent: 'replay' }).catch(ignoreLoadError)) return;
+    }
+    const verdicts = await runScenes(host, check, 'scenes', rest);
     const progress = host.session.progressOf(lab.id);
-    const hasFailed = exerciseScenes(lab).some(({ id }) => currentOutcome(progress, id) === 'failed');
+    const hasFailed = scenes.some(({ id }) => currentOutcome(progress, id) === 'failed');
     if (!lab.searched || hasFailed || verdicts.some(preventsSearch)) return;
     // If only a scene was missing, the learner does not wait for the same search again.
     if (!wasSolved && currentOutcome(progress, searchSceneId) === 'passed') return;
-    await searchForFaults(host, lab, check, { seconds: configuredSeconds(), extent: 'whole' });
+    await searchForFaults(host, lab, check, { seconds, extent: explicitSeconds() ? 'whole' : 'systematic' });
   });
+}
+
+/** Leaves code that cannot be loaded to the scenes, which report the error in the panel. */
+function ignoreLoadError(error: unknown): void {
+  if (!['does-not-compile', 'does-not-fit'].includes(reportOf(error).code)) throw error;
 }
 
 /** Returns whether a run failed, or could not load the code. */
@@ -34,12 +51,15 @@ function preventsSearch(verdict: Verdict): boolean {
 }
 
 /** Runs the scenes in parallel, and records each result as it arrives. */
-async function runScenes(host: Host, lab: LabInfo, { attempt, code, signal, show }: Check): Promise<Verdict[]> {
-  const pending = new Set(exerciseScenes(lab).map(({ id }) => id));
+async function runScenes(host: Host, check: Check, phase: 'replay' | 'scenes', all: SceneInfo[]): Promise<Verdict[]> {
+  const { attempt, code, signal, show } = check;
+  const pending = new Set(all.map(({ id }) => id));
   const total = pending.size;
-  const report = (): void =>
-    show({ phase: 'scenes', pending: [...pending], count: { done: total - pending.size, total } });
-  report();
+  const report = (): void => {
+    const note = phase === 'replay' ? all.find(({ id }) => pending.has(id))?.title : undefined;
+    show({ phase, note, pending: [...pending], count: { done: total - pending.size, total } });
+  };
+  if (total > 0) report();
   const runs = [...pending].map(async (scene) => {
     const request = { method: 'run', scene, client: mine, ...code, aside: true } as const;
     const { verdict, file } = readRunResponse(await host.process.request(request, { signal }));

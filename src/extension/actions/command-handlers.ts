@@ -40,7 +40,10 @@ export function commandHandlers(
     [commands.runThisScene]: (node) => runScene(host, target(node)),
     [commands.stopScene]: () => abortScene(host),
     [commands.checkMyCode]: async (node) => (await import('./check-my-code.ts')).checkMyCode(host, target(node)),
-    [commands.breakMyCode]: async (node) => (await import('./break-my-code.ts')).breakMyCode(host, target(node)),
+    [commands.breakMyCode]: async (node) => {
+      const { breakMyCode, searchLonger } = await import('./break-my-code.ts');
+      await ((node as { longer?: boolean } | undefined)?.longer ? searchLonger : breakMyCode)(host, target(node));
+    },
     [commands.watchTrial]: async (faultCase) => (await import('./break-my-code.ts')).runFaultCase(host, faultCase),
     [commands.chooseClient]: () => chooseClient(host),
     [commands.nextScene]: () => nextScene(host),

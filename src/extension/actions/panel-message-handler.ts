@@ -79,5 +79,6 @@ const exerciseActions = {
   language: changeLanguage,
   done: markDone,
   check: async (host: Host): Promise<void> => (await import('./check-my-code.ts')).checkMyCode(host),
+  longer: async (host: Host): Promise<void> => (await import('./break-my-code.ts')).searchLonger(host),
   next: startNextLab,
 };

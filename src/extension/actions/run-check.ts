@@ -1,6 +1,6 @@
 /** Prepares the learner's code for Check My Code and Break My Code, and shows their progress in the panel. */
 import * as vscode from 'vscode';
-import { checkStatus } from '../../common/course/check-status.ts';
+import { checkStatus, searchLongerLabel } from '../../common/course/check-status.ts';
 import { exerciseScenes } from '../../common/course/exercise-results.ts';
 import { unlessAborted } from '../../common/platform/timeouts.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
@@ -9,7 +9,7 @@ import type { ExerciseCheck } from '../../common/protocol/panel-messages.ts';
 import { reportOf } from '../../common/text/errors.ts';
 import { lastLabKey } from '../labs/catalogue.ts';
 import { commands } from '../manifest-ids.ts';
-import { localize, offerCommand } from '../ui/notifications.ts';
+import { localize } from '../ui/notifications.ts';
 import type { Host } from './host.ts';
 import { selectExercise, setSelection, startServers } from './lab-actions.ts';
 import { type Attempt, beginAttempt } from './record-attempt.ts';
@@ -27,7 +27,7 @@ export interface Check {
  * Opens the exercise, compiles it, starts the servers and runs `work`.
  * @throws HumanError if the check cannot run. A cancellation or a compile error is shown in the panel instead.
  */
-export async function runCheck(host: Host, lab: LabInfo, work: (check: Check) => Promise<void>): Promise<void> {
+export async function runCheck(host: Host, lab: LabInfo, work: (check: Check) => Promise<unknown>): Promise<void> {
   const { progress, session } = host;
   await selectExercise(host, lab);
   await host.workspaceState.update(lastLabKey, lab.id);
@@ -66,7 +66,12 @@ export async function runCheck(host: Host, lab: LabInfo, work: (check: Check) =>
 
 function notifyIfHidden({ panel, session }: Host, lab: LabInfo): void {
   if (panel.page.visible && session.state.client === mine && !session.state.page) return;
-  const { label } = checkStatus(lab, session.progressOf(lab.id));
+  const { state, label } = checkStatus(lab, session.progressOf(lab.id));
   const message = `${localize(lab.title)} · ${localize(label)}`;
-  offerCommand(message, vscode.l10n.t('Open Panel'), commands.openExercise, { lab: lab.id });
+  const [open, longer] = [vscode.l10n.t('Open Panel'), localize(searchLongerLabel)];
+  const buttons = state === 'solved' && lab.searched ? [open, longer] : [open];
+  void vscode.window.showInformationMessage(message, ...buttons).then((chosen) => {
+    if (chosen === open) void vscode.commands.executeCommand(commands.openExercise, { lab: lab.id });
+    if (chosen === longer) void vscode.commands.executeCommand(commands.breakMyCode, { lab: lab.id, longer: true });
+  });
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
-import { mkdtemp, readdir, rm } from 'node:fs/promises';
+import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { readHistory } from '../../../src/common/history/read.ts';
@@ -9,7 +9,7 @@ import { mine } from '../../../src/common/protocol/client-ids.ts';
 import type { Verdict } from '../../../src/common/protocol/history.ts';
 import type { PointResult } from '../../../src/common/protocol/injection-results.ts';
 import { applyChange, emptyView, type View, type ViewMessage } from '../../../src/common/protocol/panel-state.ts';
-import type { SearchResult } from '../../../src/common/protocol/search-result.ts';
+import { type SearchResult, solvesExercise } from '../../../src/common/protocol/search-result.ts';
 import type { HumanError } from '../../../src/common/text/errors.ts';
 import type { CodeChoice } from '../../../src/course/session/choices.ts';
 import type { LabSession } from '../../../src/course/session/lab-session.ts';
@@ -17,6 +17,7 @@ import { isDisruptive } from '../../../src/engine/search/injection-points.ts';
 import { redisLock } from '../../../src/labs/redis-lock/lab.ts';
 import { isFullSuite, itInFullSuite } from '../../support/full-suite.ts';
 import { testLabSession } from '../../support/labs/lab-session.ts';
+import { rightLock, wrongLock } from '../../support/labs/learner-code.ts';
 import { stillRunning, treeOf, untilNone } from '../../support/processes.ts';
 import { narrowSearch, onlyAt } from '../../support/search/narrow-search.ts';
 
@@ -162,6 +163,33 @@ describe('the fault search on a lock', function () {
     }
     assert.equal(names.at(-1), 'held-by-two', names.join());
     assert.throws(() => session.selectFaultCase(release, 'no-such' as 'dies'), { code: 'no-search' });
+  });
+
+  itInFullSuite("replays a file's last failure at its new lines, and never passes the code", async () => {
+    const choice = { client: mine, mine: join(folder, 'edited.ts') };
+    const searchIn = async (code: string, extent: 'systematic' | 'replay'): Promise<SearchResult> => {
+      await writeFile(choice.mine, code);
+      return session.search(choice, { seed: 5, seconds: 60, extent }, never, () => {});
+    };
+    assert.equal((await searchIn(wrongLock, 'replay')).tries, 0);
+    const first = await searchIn(wrongLock, 'systematic');
+    const again = await searchIn(`// not a fix\n${wrongLock}`, 'replay');
+    assert.ok(first.found && again.found);
+    assert.deepEqual([again.tries, again.shrunk], [2, first.shrunk]);
+    const fixed = await searchIn(rightLock, 'replay');
+    assert.deepEqual([fixed.found, solvesExercise(fixed)], [false, false]);
+  });
+
+  it('skips the systematic runs in a random search, which cannot solve the exercise', async () => {
+    const sizes: number[] = [];
+    const result = await session.search(
+      { client: 'reference' },
+      { seed: 5, seconds: 60, maxRuns: 2, extent: 'random', onRun: (_run, { faults }) => sizes.push(faults.length) },
+      never,
+      () => {},
+    );
+    assert.deepEqual(sizes, [0, 2]);
+    assert.deepEqual([result.found, result.places, solvesExercise(result)], [false, undefined, false]);
   });
 
   itInFullSuite('breaks the starter code', async () => {

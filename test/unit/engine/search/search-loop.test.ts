@@ -137,6 +137,12 @@ describe('the search loop', () => {
       assert.equal(await runRounds({ budget: 0, extent: 'whole' }), '-ABC|DE false');
       assert.equal(await runRounds({ budget: 0, extent: 'complete' }), '-ABC|DE false');
     });
+
+    it('ends a systematic search after the last round, whatever the time limit', async () => {
+      for (const budget of [0, 60_000]) {
+        assert.equal(await runRounds({ budget, extent: 'systematic', maxRuns: 20 }), '-ABC|DE false');
+      }
+    });
   });
 
   it('stops at the first failing schedule and shrinks it to the faults that cause the failure', async () => {

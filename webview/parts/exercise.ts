@@ -99,7 +99,7 @@ function outcome(frame: Frame, lab: LabInfo, solved: boolean): TemplateResult {
   const [summary, longerSummary] = phase === 'longer' ? [tested, note] : [note];
   const search = html`${noteLine(frame, summary)}${codeCoverage(frame)}`;
   const longer = html`<p class="check-note dim"><button class="quiet" @click=${() => frame.act.post({ type: 'exercise', action: 'longer' })}>${localize(frame, searchLongerLabel)}</button>
-    ${localize(frame, longerSummary ?? strings.longer)}</p>`;
+    · ${localize(frame, longerSummary ?? strings.longer)}</p>`;
   return html`${solved ? noteLine(frame, strings.passed(scenes.length - untested, Boolean(lab.searched))) : nothing}
     ${untested > 0 ? noteLine(frame, strings.untested(untested)) : nothing}
     ${solved && lab.searched ? longer : nothing}

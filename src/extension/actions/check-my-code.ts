@@ -54,12 +54,11 @@ function preventsSearch(verdict: Verdict): boolean {
 async function runScenes(host: Host, check: Check, phase: 'replay' | 'scenes', all: SceneInfo[]): Promise<Verdict[]> {
   const { attempt, code, signal, show } = check;
   const pending = new Set(all.map(({ id }) => id));
-  const total = pending.size;
   const report = (): void => {
     const note = phase === 'replay' ? all.find(({ id }) => pending.has(id))?.title : undefined;
-    show({ phase, note, pending: [...pending], count: { done: total - pending.size, total } });
+    show({ phase, note, pending: [...pending], count: { done: all.length - pending.size, total: all.length } });
   };
-  if (total > 0) report();
+  if (all.length > 0) report();
   const runs = [...pending].map(async (scene) => {
     const request = { method: 'run', scene, client: mine, ...code, aside: true } as const;
     const { verdict, file } = readRunResponse(await host.process.request(request, { signal }));

@@ -68,10 +68,10 @@ function notifyIfHidden({ panel, session }: Host, lab: LabInfo): void {
   if (panel.page.visible && session.state.client === mine && !session.state.page) return;
   const { state, label } = checkStatus(lab, session.progressOf(lab.id));
   const message = `${localize(lab.title)} · ${localize(label)}`;
-  const [open, longer] = [vscode.l10n.t('Open Panel'), localize(searchLongerLabel)];
+  const open = { title: vscode.l10n.t('Open Panel'), command: commands.openExercise, longer: false };
+  const longer = { title: localize(searchLongerLabel), command: commands.breakMyCode, longer: true };
   const buttons = state === 'solved' && lab.searched ? [open, longer] : [open];
   void vscode.window.showInformationMessage(message, ...buttons).then((chosen) => {
-    if (chosen === open) void vscode.commands.executeCommand(commands.openExercise, { lab: lab.id });
-    if (chosen === longer) void vscode.commands.executeCommand(commands.breakMyCode, { lab: lab.id, longer: true });
+    if (chosen) void vscode.commands.executeCommand(chosen.command, { lab: lab.id, longer: chosen.longer });
   });
 }

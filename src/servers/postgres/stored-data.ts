@@ -14,25 +14,28 @@ export const scratchPrefix = 'distributed_lab_scratch_';
  * objects.
  */
 export const ledgerSchema = 'distributed_lab_claim';
-/** Selects all roles except system roles and the current user. */
-const otherRoles = `SELECT rolname AS name FROM pg_roles WHERE rolname NOT LIKE 'pg\\_%' AND rolname <> current_user ORDER BY 1`;
-const otherDatabases = `SELECT datname AS name FROM pg_database WHERE NOT datistemplate AND datname <> current_database() ORDER BY 1`;
-
+const preparedTransactions = 'SELECT gid AS name FROM pg_prepared_xacts WHERE database = current_database()';
 /**
- * Returns whether a Distributed Lab runtime started the server, as indicated by a custom setting. Databases and roles
- * may be dropped only on such a server. On an external server, the lab may modify only one database.
+ * SQL condition that holds if a Distributed Lab runtime started the server, as indicated by a custom setting. Databases
+ * and roles may be dropped only on such a server. On an external server, the lab may modify only one database.
  */
-async function isOwned(client: Client): Promise<boolean> {
-  const { rows } = await client.query<{ ours: boolean }>(
-    `SELECT coalesce(current_setting('distributed_lab.own', true), '') = 'on'
-       AND NOT starts_with(current_database(), '${scratchPrefix}') AS ours`,
-  );
-  return rows[0]?.ours ?? false;
-}
+const isOwned = `(coalesce(current_setting('distributed_lab.own', true), '') = 'on'
+  AND NOT starts_with(current_database(), '${scratchPrefix}'))`;
+/** These two queries select nothing on an external server. System roles and the current user are excluded. */
+const otherRoles = `SELECT rolname AS name FROM pg_roles
+  WHERE ${isOwned} AND rolname NOT LIKE 'pg\\_%' AND rolname <> current_user ORDER BY 1`;
+const otherDatabases = `SELECT datname AS name FROM pg_database
+  WHERE ${isOwned} AND NOT datistemplate AND datname <> current_database() ORDER BY 1`;
 
 async function names(client: Client, query: string): Promise<string[]> {
   const { rows } = await client.query<{ name: string }>(query);
   return rows.map(({ name }) => name);
+}
+
+/** Like {@link names}, for several queries in one round trip. Each query sees the effects of the previous ones. */
+async function nameLists(client: Client, ...queries: readonly string[]): Promise<string[][]> {
+  const results = [await client.query<{ name: string }>(queries.join(';'))].flat();
+  return results.map(({ rows }) => rows.map(({ name }) => name));
 }
 
 /**
@@ -40,46 +43,38 @@ async function names(client: Client, query: string): Promise<string[]> {
  * other databases and roles.
  */
 export async function wipeServer(endpoint: Endpoint, client: Client): Promise<void> {
-  const ours = await isOwned(client);
   // Terminate sessions first, because a session that is idle in a transaction would keep its locks.
-  await client.query(
+  const [, prepared = [], schemas = [], databases = [], roles = []] = await nameLists(
+    client,
     `SELECT pg_terminate_backend(pid) FROM pg_stat_activity
-     WHERE (datname = current_database() OR $1) AND pid <> pg_backend_pid() AND application_name NOT LIKE $2
-       AND backend_type = 'client backend'`,
-    [ours, `${claimMark}%`],
+     WHERE (datname = current_database() OR ${isOwned}) AND pid <> pg_backend_pid()
+       AND application_name NOT LIKE '${claimMark}%' AND backend_type = 'client backend'`,
+    preparedTransactions,
+    `SELECT nspname AS name FROM pg_namespace WHERE ${ownSchemas}`,
+    otherDatabases,
+    otherRoles,
   );
-  await rollBackPrepared(client);
-  if (ours) await dropDatabases(endpoint, client);
-  await emptyDatabase(client);
-  if (ours) for (const role of await names(client, otherRoles)) await dropRole(client, role);
+  await rollBack(client, prepared);
+  for (const database of databases) await dropDatabase(endpoint, client, database);
+  // The statements of one query form a transaction.
+  const drops = schemas.map((schema) => `DROP SCHEMA ${client.escapeIdentifier(schema)} CASCADE;`);
+  await client.query(`${drops.join(' ')} CREATE SCHEMA public; GRANT USAGE ON SCHEMA public TO PUBLIC`);
+  for (const role of roles) await dropRole(client, role);
 }
 
-async function rollBackPrepared(client: Client): Promise<void> {
-  const prepared = 'SELECT gid AS name FROM pg_prepared_xacts WHERE database = current_database()';
-  for (const gid of await names(client, prepared)) await client.query(`ROLLBACK PREPARED ${client.escapeLiteral(gid)}`);
+async function rollBack(client: Client, prepared: readonly string[]): Promise<void> {
+  for (const gid of prepared) await client.query(`ROLLBACK PREPARED ${client.escapeLiteral(gid)}`);
 }
 
-async function dropDatabases(endpoint: Endpoint, client: Client): Promise<void> {
-  for (const database of await names(client, otherDatabases)) {
-    // Prepared transactions block DROP DATABASE, and can be rolled back only from within their own database.
-    await withPostgres({ ...endpoint, database }, rollBackPrepared);
-    await client.query(`DROP DATABASE ${client.escapeIdentifier(database)} WITH (FORCE)`);
-  }
+async function dropDatabase(endpoint: Endpoint, client: Client, database: string): Promise<void> {
+  // Prepared transactions block DROP DATABASE, and can be rolled back only from within their own database.
+  await withPostgres({ ...endpoint, database }, async (own) => rollBack(own, await names(own, preparedTransactions)));
+  await client.query(`DROP DATABASE ${client.escapeIdentifier(database)} WITH (FORCE)`);
 }
 
 async function dropRole(client: Client, role: string): Promise<void> {
   await client.query(`DROP OWNED BY ${client.escapeIdentifier(role)}`);
   await client.query(`DROP ROLE ${client.escapeIdentifier(role)}`);
-}
-
-async function emptyDatabase(client: Client): Promise<void> {
-  await client.query('BEGIN');
-  for (const schema of await names(client, `SELECT nspname AS name FROM pg_namespace WHERE ${ownSchemas}`)) {
-    await client.query(`DROP SCHEMA ${client.escapeIdentifier(schema)} CASCADE`);
-  }
-  await client.query('CREATE SCHEMA public');
-  await client.query('GRANT USAGE ON SCHEMA public TO PUBLIC');
-  await client.query('COMMIT');
 }
 
 export interface ListedObject {
@@ -142,7 +137,6 @@ export async function fingerprint(endpoint: Endpoint): Promise<string> {
   const hash = createHash('sha256');
   const others = await withPostgres(endpoint, async (client) => {
     await digestDatabase(client, hash);
-    if (!(await isOwned(client))) return [];
     hash.update(JSON.stringify(await names(client, otherRoles)));
     return names(client, otherDatabases);
   });

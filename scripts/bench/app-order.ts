@@ -25,7 +25,7 @@ async function allPauses(runner: ScenarioRunner): Promise<number[]> {
   for (const planned of [...map.pauses('after'), ...map.pauses('before')])
     if (!map.isSkipped(planned)) map.record(await runner.run(planned));
   const [all, held] = [map.singles('pause').length, map.withOutcome('holds').length];
-  if (held + map.skipped < all) throw new Error(`The fixed version of "${runner.scenario}" did not pass.`);
+  if (held + map.skipped('pause') < all) throw new Error(`The fixed version of "${runner.scenario}" did not pass.`);
   return [all, held];
 }
 

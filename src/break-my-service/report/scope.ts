@@ -68,21 +68,26 @@ export function scopeOf(runner: ScenarioRunner, map: CaseMap): Text[] {
   return [
     ...lines,
     ...map.calls.limits(config, tested),
-    ...pauseScope(map),
+    ...equivalenceScope(map),
     ...serverErrorScope(deployment.sandbox, map),
   ];
 }
 
-function pauseScope({ skipped, isSmall, hasOutsideState }: CaseMap): Text[] {
+function equivalenceScope(map: CaseMap): Text[] {
   const none = text(
     'No pause was skipped as equivalent, because the service or a check script may use state outside the sandbox.',
     '服务或检查脚本可能用到沙箱之外的状态，因此没有跳过任何等价的暂停。',
   );
-  const some = text(
-    `Pauses skipped as equivalent to one that ran: ${skipped}. If requests share state outside the servers, such as files, set "allPauses" to true.`,
-    `有 ${skipped} 个暂停与已运行的暂停等价，已跳过。如果请求之间共享服务器之外的状态（例如文件），请把 "allPauses" 设为 true。`,
-  );
-  return skipped > 0 ? [some] : hasOutsideState && !isSmall ? [none] : [];
+  if (map.hasOutsideState) return map.isSmall ? [] : [none];
+  const names = { pause: text('Pauses', '暂停'), crash: text('Crashes', '宕机') };
+  return (['pause', 'crash'] as const).flatMap((kind) => {
+    const [count, { en, 'zh-cn': zh }] = [map.skipped(kind), names[kind]];
+    const some = text(
+      `${en} skipped as equivalent to one that ran: ${count}. If requests share state outside the servers, such as files, set "allPauses" to true.`,
+      `有 ${count} 个${zh}与已运行的${zh}等价，已跳过。如果请求之间共享服务器之外的状态（例如文件），请把 "allPauses" 设为 true。`,
+    );
+    return count > 0 ? [some] : [];
+  });
 }
 
 function serverErrorScope({ services }: AppSandbox, map: CaseMap): Text[] {

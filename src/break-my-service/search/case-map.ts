@@ -11,6 +11,7 @@ import type { Injected } from '../run/stage.ts';
 import { type Execution, pointKey } from '../run/trace.ts';
 import { firstEqual } from './baseline.ts';
 import { CallCoverage } from './call-coverage.ts';
+import { EquivalentCrashes } from './equivalent-crashes.ts';
 import { EquivalentPauses, snapshotReads } from './equivalent-pauses.ts';
 import { faultRanks } from './fault-ranks.ts';
 import { conflicts, type Footprint, footprintOf } from './footprint.ts';
@@ -44,7 +45,7 @@ export class CaseMap {
   readonly #entries = new Map<AppCase, Entry>();
   readonly #pairs = new Map<AppCase, readonly Injected[]>();
   readonly #runner: ScenarioRunner;
-  readonly #equivalent: EquivalentPauses;
+  readonly #equivalent: { readonly pause: EquivalentPauses; readonly crash: EquivalentCrashes };
   /** The tables and keys that the serial runs use. */
   readonly #used: Footprint;
   readonly #hasScripts: boolean;
@@ -61,7 +62,11 @@ export class CaseMap {
     this.#runner = runner;
     this.calls = new CallCoverage(runs);
     this.kinds = kinds ?? scenario.faults;
-    this.#equivalent = new EquivalentPauses(runs, runner.catalogs);
+    this.#equivalent = {
+      pause: new EquivalentPauses(runs, runner.catalogs),
+      // Background work can act between any two commands of a request.
+      crash: new EquivalentCrashes(hasBackground || runner.behavior.polls.size > 0 ? [] : runs, runner.catalogs),
+    };
     this.#hasScripts = Object.keys(scenario.commands).length > 0 || scenario.after.some((one) => 'run' in one);
     const steps = runs.flatMap((run) => {
       const rankOf = faultRanks(run, runs, scenario, runner.catalogs);
@@ -112,7 +117,7 @@ export class CaseMap {
     this.isSmall = this.singles('pause').length <= fewPauses;
   }
 
-  /** Whether requests may affect each other between their commands, so that no two pauses are known to be equivalent. */
+  /** Whether requests may affect each other between their commands, so that no two faults are known to be equivalent. */
   get hasOutsideState(): boolean {
     const { app, isolation } = this.#runner.deployment.sandbox;
     return this.#hasScripts || app.config.written.has('services') || isolation.connections.mayCallOut;
@@ -123,13 +128,14 @@ export class CaseMap {
     const entry = this.#entries.get(planned);
     if (entry?.fault.fault === 'late-request')
       return entry.result.outcome === 'untried' && this.calls.isAwaited(entry.step);
-    if (this.isSmall || this.hasOutsideState || this.#runner.deployment.config.allPauses) return false;
-    return entry?.result.outcome === 'untried' && this.#equivalent.has(planned);
+    if (entry?.result.outcome !== 'untried' || this.hasOutsideState || this.#runner.deployment.config.allPauses)
+      return false;
+    return this.#equivalent.pause.has(planned) || this.#equivalent.crash.has(planned);
   }
 
-  /** The number of skipped pauses. They have no outcome, and are not part of {@link places}. */
-  get skipped(): number {
-    return this.singles('pause').filter((planned) => this.isSkipped(planned)).length;
+  /** The number of cases that are skipped as equivalent. They have no outcome, and are not part of {@link places}. */
+  skipped(kind: 'pause' | 'crash'): number {
+    return this.singles(kind).filter((planned) => this.isSkipped(planned)).length;
   }
 
   /** Returns the cases with one pause on the given side of a command. */
@@ -170,8 +176,10 @@ export class CaseMap {
     entry.result = violation
       ? { outcome: 'broke', sentence: verdict.sentence }
       : { outcome: isReached(run) ? 'holds' : 'unreached' };
-    if (entry.result.outcome !== 'holds' || !this.kinds.includes('pause')) return;
-    if (entry.fault.fault === 'pause' && !this.isSmall) this.#equivalent.record(run);
+    if (entry.result.outcome !== 'holds') return;
+    if (entry.fault.fault === 'crash') this.#equivalent.crash.record(run);
+    if (!this.kinds.includes('pause')) return;
+    if (entry.fault.fault === 'pause' && !this.isSmall) this.#equivalent.pause.record(run);
     const snapshots = snapshotReads(stage.trace.steps);
     const matters = (step: Execution): boolean => snapshots.has(step) || this.#canConflict(step);
     if (!stage.injected.some(({ step }) => matters(step))) return;

@@ -15,7 +15,7 @@ const endsTransaction = ({ command }: Execution): boolean => /commit|rollback/.t
 const pings: ReadonlySet<string> = new Set(['', 'PING', 'SELECT ?']);
 
 /** Other setup commands can release a lock, as `ROLLBACK TO` and `SET autocommit` do. */
-const isInert = ({ command: { statement } }: Execution): boolean =>
+export const isInert = ({ command: { statement } }: Execution): boolean =>
   statement.role === 'setup' && pings.has(statement.shape.toUpperCase());
 
 export class EquivalentPauses {

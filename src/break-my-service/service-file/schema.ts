@@ -260,8 +260,8 @@ export const appFile = v.strictObject({
   ),
   allPauses: optional(
     v.boolean(),
-    'Whether to run equivalent pauses too. Set it if requests share state outside the servers, such as files. Default: false.',
-    '是否连等价的暂停也全部运行。如果请求之间共享服务器之外的状态（例如文件），请设为 true。默认为 false。',
+    'Whether to run equivalent pauses and crashes too. Set it if requests share state outside the servers, such as files. Default: false.',
+    '是否连等价的暂停和宕机也全部运行。如果请求之间共享服务器之外的状态（例如文件），请设为 true。默认为 false。',
   ),
   spare: optional(
     v.boolean(),

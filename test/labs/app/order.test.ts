@@ -69,6 +69,23 @@ describe('the order of work in Break My Service', function () {
     assert.match(messages.join('\n'), /^fixed: 2 of 41, about \d+ (s|min) left\. Testing: A pauses/m);
   });
 
+  itInFullSuite('skips a crash only if the request has just read since the last one', async () => {
+    const sale = (step) => ({ together: [post([insert('item'), step, insert('sale')])], faults: ['crash'], noRows });
+    const scenarios = { reads: sale(read('other')), unknown: sale(read('listing')) };
+    const crashesIn = async (session, name) => {
+      const { search, scope } = await session.search(name, limits);
+      assert.ok(!search.found && isComplete(search));
+      return [search.places.length, scope.some(({ en }) => /^Crashes skipped as equivalent.*: 1\./.test(en))];
+    };
+    await withSession({ scenarios }, async (session) => {
+      assert.deepEqual(await crashesIn(session, 'reads'), [3, true]);
+      assert.deepEqual(await crashesIn(session, 'unknown'), [4, false]);
+    });
+    await withSession({ scenarios, allPauses: true }, async (session) =>
+      assert.deepEqual(await crashesIn(session, 'reads'), [4, false]),
+    );
+  });
+
   for (const server of Object.keys(schemas)) {
     itInFullSuite(`skips no pause at a command with a hidden conflict on ${server}`, async () => {
       const provider = createServer((_, response) => response.end()).unref();

@@ -196,6 +196,9 @@ export class Deployment {
     await Promise.all(this.#services.processes.map((one) => this.#stop(one)));
     await this.#restore();
     await this.#services.startAll();
+    // As spares, both instances start at once.
+    if (this.config.spare && !this.#startupWrites && !this.#run && !this.isAlone)
+      this.stockSpares(instanceNames.length);
     for (const one of own) await this.replace(one);
   }
 

@@ -1,6 +1,7 @@
 /**
  * Compares the cost of a Break My Service run with the cost of its requests, on the fixed Express samples.
- * It then counts the runs of a search on a larger service. Usage: `npm run bench:app -- [cost|calls|order]`
+ * It then counts the runs of a search on a larger service, and times a search of the Spring sample.
+ * Usage: `npm run bench:app -- [cost|calls|order|search [<built checkout>…]]`
  */
 import { join } from 'node:path';
 import type { CaseRun } from '../../src/break-my-service/run/run-case.ts';
@@ -14,6 +15,7 @@ import { root } from '../setup/project-paths.ts';
 import { measureCalls } from './app-calls.ts';
 import { DirectServices, rowOf, type Sample } from './app-direct.ts';
 import { measureOrder } from './app-order.ts';
+import { measureSearch } from './app-search.ts';
 import { printTable } from './statistics.ts';
 
 const samples = 200;
@@ -94,8 +96,9 @@ const parts = Object.entries({
   cost: () => withAppSession({ ...options, app }, measureCost),
   calls: () => measureCalls(options),
   order: () => measureOrder(options),
+  search: () => measureSearch(process.argv.slice(3)),
 }).filter(([name]) => name === (process.argv[2] ?? name));
-if (parts.length === 0) throw new Error('Usage: npm run bench:app -- [cost|calls|order]');
+if (parts.length === 0) throw new Error('Usage: npm run bench:app -- [cost|calls|order|search [<built checkout>…]]');
 try {
   for (const [, run] of parts) await run();
 } finally {

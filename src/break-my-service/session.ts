@@ -55,13 +55,18 @@ function usesJava(config: AppConfig): boolean {
   return isJavaProject || [...services.flatMap(({ start = [] }) => start), ...config.workers.flat()].some(startsJava);
 }
 
-interface SearchOptions extends Omit<SearchLimits, 'seed'> {
+export interface SearchOptions extends Omit<SearchLimits, 'seed'> {
   readonly seed?: number | undefined;
   /** The language of the names of proposed invariants. */
   readonly language?: Language | undefined;
+  /** Receives the result of the faults that precede the crashes. The session is free for other calls until it resolves. */
+  readonly beforeCrashes?: (partial: AppSearchResult) => Promise<void>;
 }
 
-/** Calls must not overlap, because all runs share the same servers. */
+/** Another scenario has inferred a rule for `outcome`, which changes the statuses of the runs so far. */
+class OutcomeChanged extends Error {}
+
+/** Calls must not overlap, except during `beforeCrashes`, because all runs share the same servers. */
 export class AppSession {
   readonly #deployment: Deployment;
   readonly #condition: Condition = { health: 'good', hasRun: false, recoversAtStartup: false };
@@ -78,18 +83,22 @@ export class AppSession {
   }
 
   /** Searches a scenario, and saves any failure as a regression test. A canceled search returns its partial result. */
-  search(scenario: string, { seed = newSeed(), language = 'en', ...limits }: SearchOptions): Promise<AppSearchResult> {
+  search(scenario: string, options: SearchOptions): Promise<AppSearchResult> {
+    const { seed = newSeed(), language = 'en', beforeCrashes, ...limits } = options;
     return this.#report(async () => {
       const { config } = this.#deployment;
       const runner = await this.runnerFor(scenario);
       const notes: Text[] = [];
+      const suspend = beforeCrashes && ((partial: AppSearchResult) => this.#suspend(runner, partial, beforeCrashes));
       const work = async (): Promise<AppSearchResult> => {
         const { outcome } = config;
         const { proposed } = config.scenarios[scenario] ?? {};
         if (proposed && proposalsOf({ proposed }).length === 0) notes.push(...(await propose(runner, language)));
         // A new rule changes the statuses of the serial runs.
         if (config.outcome !== outcome) await runner.prepare();
-        return searchWithProposals(runner, { ...limits, seed });
+        return searchWithProposals(runner, { ...limits, seed }, suspend).catch((error: unknown) =>
+          error instanceof OutcomeChanged ? runner.prepare().then(work) : Promise.reject(error),
+        );
       };
       const result = await runner.verified(work, ({ search }) => search.found);
       const { search, scope } = result;
@@ -119,7 +128,9 @@ export class AppSession {
     deployment.sandbox.progress(
       text(`${scenario}: running the requests one at a time`, `${scenario}：正在逐个发送请求`),
     );
-    await this.#runner?.handOver();
+    await this.#handOver();
+    // A spare's background work would add a third instance to the serial runs.
+    await deployment.discardSpares();
     const isFirst = !this.#idle;
     this.#idle ??= await this.#runIdle(scenario);
     learnPolls(runner.behavior, this.#idle, deployment.config.settle);
@@ -127,6 +138,32 @@ export class AppSession {
     await runner.prepare();
     this.#runner = runner;
     return runner;
+  }
+
+  async #handOver(): Promise<void> {
+    const previous = this.#runner;
+    this.#runner = undefined;
+    await previous?.handOver();
+  }
+
+  /** Publishes a partial result, and takes the processes back from any scenario that has used them in the meantime. */
+  async #suspend(
+    runner: ScenarioRunner,
+    partial: AppSearchResult,
+    publish: (partial: AppSearchResult) => Promise<void>,
+  ): Promise<void> {
+    const { config, sandbox } = this.#deployment;
+    const { outcome } = config;
+    // A later comparison could not tell this scenario's memory from another's.
+    await runner.recover(true);
+    await publish(sandbox.credentials.json({ ...partial, awaitsCrashes: true }));
+    this.signal.throwIfAborted();
+    if (this.#runner === runner) return;
+    await this.#handOver();
+    this.#runner = runner;
+    if (config.outcome !== outcome) throw new OutcomeChanged();
+    this.#condition.health = 'suspect';
+    await runner.recover(true);
   }
 
   /** Checks a scenario on instance A, so that its mistakes surface without a wait for B. */

@@ -14,20 +14,21 @@ import {
 } from '../../common/protocol/app/process-messages.ts';
 import { parseSettings } from '../../common/protocol/settings.ts';
 import { redactedReport } from '../../common/redaction/error-reports.ts';
-import type { Language, Text } from '../../common/text/text.ts';
+import type { Text } from '../../common/text/text.ts';
 import { cleanUpWhenKilled, releaseAll } from '../../servers/runtimes/cleanup/sweep.ts';
 import { runJobs } from '../jobs.ts';
 import { readApp } from '../service-file/read.ts';
-import type { AppSession } from '../session.ts';
+import type { AppSession, SearchOptions } from '../session.ts';
 
-async function runJob(session: AppSession, job: AppJob, seconds: number, language?: Language): Promise<JobResult> {
-  if (job.kind === 'search')
-    return { kind: 'search', result: await session.search(job.scenario, { seconds, extent: 'whole', language }) };
+async function runJob(session: AppSession, job: AppJob, options: SearchOptions): Promise<JobResult> {
+  if (job.kind === 'search') return { kind: 'search', result: await session.search(job.scenario, options) };
   return {
     kind: 'replay',
     result: await (job.kind === 'test' ? session.replayTest(job.test) : session.replayCase(job.case)),
   };
 }
+
+const publish = (job: JobResult): void => sendToHost<JobFinished>({ type: 'job', job });
 
 let answer: ((confirmed: boolean) => void) | undefined;
 
@@ -42,31 +43,37 @@ async function runSession({ id, root, file, jobs, ...request }: AppRunRequest, s
   setEditorProxy(request.proxy);
   const settings = withResolvedPaths(parseSettings(request.settings), root);
   let current: number | undefined;
+  /** The part of each job that is done. */
+  const parts = jobs.map(() => 0);
   const options = {
     app: await readApp(root, file),
     settings,
     owner: { window: process.env['DISTRIBUTED_LAB_WINDOW'] ?? `pid-${process.pid}` },
     signal,
     confirm,
-    progress: (text: Text, part = 0): void =>
-      sendToHost({
-        type: 'progress',
-        id,
-        text,
-        fraction: current === undefined ? undefined : (current + part) / jobs.length,
-      }),
+    progress(text: Text, part?: number): void {
+      if (current !== undefined && part !== undefined) parts[current] = part;
+      const fraction = parts.reduce((sum, one) => sum + one, 0) / jobs.length;
+      sendToHost({ type: 'progress', id, text, fraction: current === undefined ? undefined : fraction });
+    },
     log: (text: string): void => sendToHost({ type: 'log', level: 'info', text }),
   };
   await runJobs(options, [...jobs.entries()], {
-    async run(session, [index, job]) {
+    async run(session, [index, job], giveWay) {
       current = index;
-      sendToHost<JobFinished>({
-        type: 'job',
-        job: await runJob(session, job, settings.search.seconds, request.language),
-      });
+      const result = await runJob(session, job, {
+        seconds: settings.search.seconds,
+        extent: 'whole',
+        language: request.language,
+        async beforeCrashes(result) {
+          publish({ kind: 'search', result });
+          await giveWay();
+          current = index;
+        },
+      }).finally(() => (parts[index] = 1));
+      publish(result);
     },
-    failed: (_, error) =>
-      sendToHost<JobFinished>({ type: 'job', job: { kind: 'error', error: redactedReport(error) } }),
+    failed: (_, error) => publish({ kind: 'error', error: redactedReport(error) }),
   });
 }
 

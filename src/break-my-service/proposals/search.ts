@@ -12,11 +12,20 @@ import type { Scenario } from '../service-file/config.ts';
 import { proposalsOf } from '../service-file/invariant-lists.ts';
 import { describeResponse } from '../system/http.ts';
 
-export async function searchWithProposals(runner: ScenarioRunner, limits: SearchLimits): Promise<AppSearchResult> {
+/** @param beforeCrashes receives the result so far */
+export async function searchWithProposals(
+  runner: ScenarioRunner,
+  limits: SearchLimits,
+  beforeCrashes?: (partial: AppSearchResult) => Promise<void>,
+): Promise<AppSearchResult> {
   const { signal } = runner.deployment.sandbox;
   const scenario = runner.deployment.scenario(runner.scenario);
   runner.behavior.checksProposals = true;
-  const first = await searchScenario(runner, limits);
+  const first = await searchScenario(
+    runner,
+    limits,
+    beforeCrashes && (async (partial) => beforeCrashes(await searchResultOf(runner, partial, limits.seed))),
+  );
   if (!first.failure && !signal.aborted) {
     await runner.recover();
     await requireSharedSession(runner);
@@ -28,7 +37,8 @@ export async function searchWithProposals(runner: ScenarioRunner, limits: Search
   if (!run || !scenario.canFailBuild) return result;
   // The first search stopped early, so a violation of an accepted invariant may remain to be found.
   runner.behavior.checksProposals = false;
-  const second = await searchResultOf(runner, await searchScenario(runner, limits), limits.seed);
+  const rest = await searchScenario(runner, limits, beforeCrashes && (() => beforeCrashes(result)));
+  const second = await searchResultOf(runner, rest, limits.seed);
   const hasPassed = !second.search.found && !second.interrupted && isComplete(second.search);
   if (!hasPassed) return { ...second, notes: [run.verdict.sentence, ...second.notes] };
   const others = second.notes.filter(({ en }) => !result.notes.some((note) => note.en === en));

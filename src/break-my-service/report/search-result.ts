@@ -16,14 +16,14 @@ import { scopeOf } from './scope.ts';
 /** @throws AppFileError if the search found no failure because it tested nothing. */
 export async function searchResultOf(
   runner: ScenarioRunner,
-  { map, tries, ms, pairsRun, failure, unconfirmed = [], gaps }: ScenarioSearch,
+  { map, tries, ms, pairsRun, failure, unconfirmed = [], gaps, isPartial }: ScenarioSearch,
   seed: number,
 ): Promise<AppSearchResult> {
   const { scenario, warnings, notes, baseline, deployment } = runner;
   const { app, signal, isolation, credentials } = deployment.sandbox;
   // A bypass interrupts the search as a cancellation does, but it is an error.
   await isolation.connections.check();
-  if (!failure && !signal.aborted && gaps.length + unconfirmed.length === 0) {
+  if (!failure && !isPartial && !signal.aborted && gaps.length + unconfirmed.length === 0) {
     notes.push(...runner.effects.requireTested(baseline.runs));
     if (map.withOutcome('holds').length + map.withOutcome('untried').length === 0) throw noFaultApplies(runner);
   }
@@ -42,7 +42,7 @@ export async function searchResultOf(
   const common = { seed, tries, ms, places: map.places };
   if (!failure) {
     const all = map.pairs.length;
-    if (pairsRun < all) {
+    if (pairsRun < all && !isPartial) {
       notes.push(
         text(
           `The search ran ${pairsRun} of ${all} interleavings with two pauses. Increase the time limit to run the rest.`,

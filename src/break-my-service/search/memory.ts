@@ -87,7 +87,9 @@ export class Memory {
     if (repeated.length === 0) return false;
     await this.#runner.deployment.restartAll();
     const third = this.#differences(expected, await again());
-    this.#evidence = repeated.find(([key]) => !third.has(key))?.[1];
+    // New processes can also differ because an earlier scenario affected the baseline.
+    const isStale = this.#isInherited && !tableChanges;
+    this.#evidence = repeated.find(([key]) => isStale || !third.has(key))?.[1];
     if (this.restarts) throw new StateInMemory();
     for (const [key] of repeated) this.#lasting.add(key);
     if (recurs || !tableChanges || wasOvertaken(expected)) return false;

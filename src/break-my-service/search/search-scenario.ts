@@ -42,6 +42,8 @@ export interface ScenarioSearch {
   readonly unconfirmed?: readonly Text[];
   /** What the search could not test, apart from the cases in `map`. It makes the search incomplete. */
   readonly gaps: readonly Text[];
+  /** Set if the search has been canceled, or will continue. */
+  readonly isPartial?: true;
 }
 
 /** The number of pairs that run before the time limit applies. Runs are slow if they wait for background work, or send many commands. */
@@ -50,17 +52,25 @@ const slowReaction = 100;
 const slowCommands = 100;
 const maxRelatedRuns = 20;
 
-/** If the search is canceled, resolves with its partial results. */
+const needsSpare = ({ faults }: AppCase): boolean => faults.some((one) => one.fault === 'crash' && !failsCommand(one));
+
+/**
+ * If the search is canceled, resolves with its partial results.
+ * @param beforeCrashes is awaited before the first crash, unless a run has failed. The time limit excludes the wait.
+ */
 export async function searchScenario(
   runner: ScenarioRunner,
   { seconds, extent, seed, kinds }: SearchLimits,
+  beforeCrashes?: (partial: ScenarioSearch) => Promise<void>,
 ): Promise<ScenarioSearch> {
   const { deployment, behavior, baseline, scenario } = runner;
   const { app, signal, progress } = deployment.sandbox;
   const map = new CaseMap(runner, kinds);
   const failures = new Map<Verdict, CaseRun>();
   const gaps = new Gaps(app, scenario, baseline);
-  const began = performance.now();
+  let began = performance.now();
+  const elapsed = (): number => performance.now() - began;
+  let hasCrashed = false;
   let [tries, pairsRun] = [0, 0];
   const meter = new SearchProgress(deployment.startupTime);
   const isSlow =
@@ -75,16 +85,30 @@ export async function searchScenario(
   };
   // Later evidence can show that a skipped pause must run after all.
   const missed = (): AppCase[] => [...map.withOutcome('unreached'), ...map.withOutcome('untried')];
-  const crashes = new Set(map.singles('crash').filter(({ faults }) => !faults.some(failsCommand)));
   const status = (): Text => {
     const more = map.pairs.slice(pairsRun);
     const required = [...map.withOutcome('untried'), ...more.splice(0, Math.max(0, count - pairsRun))];
-    const [needed, allowed] = [meter.estimate(required), seconds * 1000 - (performance.now() - began)];
+    const [needed, allowed] = [meter.estimate(required), seconds * 1000 - elapsed()];
     const extras = more.slice(0, Math.max(0, (allowed - needed) / (meter.estimate(more.slice(0, 1)) || 1)));
     const ms = needed + meter.estimate(extras);
     const runs = required.length + extras.length + (tries === 0 ? 1 : 0);
     const { en, 'zh-cn': zh } = meter.update(runs, extent ? ms : Math.min(ms, allowed));
     return text(`${en}.`, `${zh}。`);
+  };
+  let announce = (): void => {};
+  const partial = (): ScenarioSearch => {
+    const seen = [...failures.values(), ...(baseline.violated ? [baseline.violated] : [])];
+    const run = seen.find(isEvident);
+    return {
+      map,
+      tries,
+      ms: Math.round(elapsed()),
+      pairsRun,
+      failure: run && { original: run, run, replays: { of: 0, failed: 0 } },
+      unconfirmed: seen.map(({ verdict }) => verdict.sentence),
+      gaps: gaps.sentences,
+      isPartial: true,
+    };
   };
   try {
     const outcome = await searchLoop<AppCase>({
@@ -122,18 +146,28 @@ export async function searchScenario(
       complexity: ({ faults }) => faults.length,
       describe: (planned) => map.faultsOf(planned).map(describeFault),
       budget: seconds * 1000,
+      now: elapsed,
       extent,
       signal,
       // All runs share one set of servers.
       room: { width: 1, widened: () => new Promise(() => {}) },
-      progress: (message) =>
-        progress(text(`${scenario}: ${message.en}`, `${scenario}：${message['zh-cn']}`), meter.fraction),
+      progress({ en, 'zh-cn': zh }) {
+        announce = () => progress(text(`${scenario}: ${en}`, `${scenario}：${zh}`), meter.fraction);
+        announce();
+      },
       async tryOut(planned) {
+        const isCrash = planned.faults[0]?.fault === 'crash';
+        if (isCrash && !hasCrashed && beforeCrashes && failures.size === 0 && !baseline.violated) {
+          const soFar = partial();
+          await beforeCrashes(soFar).finally(() => (began = performance.now() - soFar.ms));
+          announce();
+        }
+        hasCrashed ||= isCrash;
         const started = performance.now();
         // Most findings need only a pause, and starting spares would slow those runs down.
         const [only, second] = map.faultsOf(planned);
-        runner.crashesLeft = only && !second && only.fault.fault !== 'pause' ? crashes.size : 0;
-        crashes.delete(planned);
+        const isDamaging = only && !second && only.fault.fault !== 'pause';
+        runner.crashesLeft = isDamaging ? map.withOutcome('untried').filter(needsSpare).length : 0;
         // A spare's background work would add a third instance to the failure.
         if (runner.crashesLeft === 0 && failures.size > 0 && behavior.reaction > 0) await deployment.discardSpares();
         const run = await runner.run(planned);
@@ -164,17 +198,7 @@ export async function searchScenario(
     return { ...result, failure: { original, run: await withFewerRequests(runner, shrunk), replays: outcome.replays } };
   } catch (error) {
     if (!signal.aborted) throw error;
-    const seen = [...failures.values(), ...(baseline.violated ? [baseline.violated] : [])];
-    const run = seen.find(isEvident);
-    return {
-      map,
-      tries,
-      ms: Math.round(performance.now() - began),
-      pairsRun,
-      failure: run && { original: run, run, replays: { of: 0, failed: 0 } },
-      unconfirmed: seen.map(({ verdict }) => verdict.sentence),
-      gaps: gaps.sentences,
-    };
+    return partial();
   } finally {
     runner.crashesLeft = 0;
   }

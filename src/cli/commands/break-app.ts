@@ -7,7 +7,7 @@ import { listTests, portablePath, readTest, testsFolder } from '../../break-my-s
 import type { AppOptions } from '../../break-my-service/system/sandbox.ts';
 import { appLabInfo } from '../../common/course/service-lab-info.ts';
 import type { AppTest } from '../../common/protocol/app/cases.ts';
-import { outsideCallsNotice, untestedScenarios } from '../../common/protocol/app/results.ts';
+import { type AppSearchResult, outsideCallsNotice, untestedScenarios } from '../../common/protocol/app/results.ts';
 import { reportOf } from '../../common/text/errors.ts';
 import { type Text, text } from '../../common/text/text.ts';
 import { releaseAll } from '../../servers/runtimes/cleanup/sweep.ts';
@@ -15,10 +15,10 @@ import type { Arguments } from '../arguments/command-definitions.ts';
 import { language, usageError } from '../arguments/language-and-usage-error.ts';
 import { suggestion } from '../arguments/suggestions.ts';
 import { allLabs } from '../find-labs.ts';
-import { formatAppReplay, formatAppSearch, testName } from '../output/app-result.ts';
+import { formatAppReplay, formatAppSearch, partialLines, testName } from '../output/app-result.ts';
 import type { Report, Result } from '../output/collect-results.ts';
 import { failureOf } from '../output/errors-and-exit-codes.ts';
-import { indented, printFailure, printResult, progress, warn } from '../output/output.ts';
+import { indented, printFailure, printLines, printResult, progress, warn } from '../output/output.ts';
 import { writeRunPage } from '../output/run-page.ts';
 import { canPrompt, promptToContinue } from '../prompt.ts';
 import { readSettings } from '../settings-file.ts';
@@ -46,8 +46,8 @@ export async function breakApp(file: string, values: Values, report: Report): Pr
     seconds === undefined ? ({ seed, seconds: settings.search.seconds, extent: 'whole' } as const) : { seed, seconds };
   let pageRank = 0;
   /** The page shows the first failure, or else the first violated proposal, or else the last run. */
-  const publish = async (result: Result, historyFile: string): Promise<void> => {
-    report(result);
+  const publish = async (job: Job, result: Result, historyFile: string): Promise<void> => {
+    finish(job, result);
     const rank = result.status === 'failure' ? 2 : Number(Boolean(Reflect.get(result.json ?? {}, 'proposed')));
     if (html === undefined || (pageRank > 0 && rank <= pageRank)) return;
     pageRank = rank;
@@ -58,25 +58,40 @@ export async function breakApp(file: string, values: Values, report: Report): Pr
   const jobs: Job[] = tests
     ? [...tests].map(([path, test]) => ({ name: testName(test.scenario, path), replay: { path, test } }))
     : scenarios.map((name) => ({ name }));
-  const pending = new Set(jobs);
+  const results = new Map<Job, Result>();
+  const unreported = new Set(jobs);
+  /** Searches can finish in any order, but JSON lines keep the order of the jobs. */
+  const flush = (waits: boolean): void => {
+    for (const job of unreported) {
+      const result = results.get(job);
+      if (!result && waits) return;
+      if (result && unreported.delete(job)) report(result);
+    }
+  };
+  const finish = (job: Job, result: Result): void => {
+    results.set(job, result);
+    flush(values.json === true);
+  };
   const handlers: JobHandlers<Job> = {
-    async run(session, job) {
+    async run(session, job, giveWay) {
       const { name, replay } = job;
       if (replay) {
         const result = await session.replayTest(replay.test);
-        await publish(formatAppReplay(subject, replay.path, result), result.history);
+        await publish(job, formatAppReplay(subject, replay.path, result), result.history);
       } else {
-        const result = await session.search(name, { ...limits, language });
-        await publish(formatAppSearch(subject, result, strict), result.history);
+        const beforeCrashes = (partial: AppSearchResult): Promise<void> => {
+          if (!values.json) printLines(partialLines(subject, partial));
+          return giveWay();
+        };
+        const result = await session.search(name, { ...limits, language, beforeCrashes });
+        await publish(job, formatAppSearch(subject, result, strict), result.history);
       }
-      pending.delete(job);
     },
     failed(job, error) {
-      pending.delete(job);
       const failure = failureOf(error, 'break');
       const { message, next = '', exitCode } = failure;
       printFailure({ ...failure, scenario: job.replay?.test.scenario ?? job.name });
-      report({
+      finish(job, {
         suite: subject.app,
         name: job.name,
         status: 'error',
@@ -112,7 +127,8 @@ export async function breakApp(file: string, values: Values, report: Report): Pr
     if (suggested) warn(suggested.advice);
     throw error;
   } finally {
-    if (jobs.length > 1 && pending.size > 0) warn(untestedScenarios([...pending].map(({ name }) => name)));
+    flush(false);
+    if (jobs.length > 1 && unreported.size > 0) warn(untestedScenarios([...unreported].map(({ name }) => name)));
   }
 }
 

@@ -11,6 +11,7 @@ import { text } from '../../common/text/text.ts';
 import { type CallSite, hasCallers, stackText } from '../../common/verdicts/call-stack.ts';
 import { reviewNotice } from '../../common/verdicts/finding-text.ts';
 import { headlineOf } from '../../common/verdicts/headline.ts';
+import { crashesUntested, partialSummary } from '../../common/verdicts/partial-search.ts';
 import { loadCaveat } from '../../common/verdicts/scene-evidence.ts';
 import { searchSummary } from '../../common/verdicts/search-summary.ts';
 import { language } from '../arguments/language-and-usage-error.ts';
@@ -97,7 +98,7 @@ export function formatAppSearch(subject: AppSubject, result: AppSearchResult, re
   const { app } = subject;
   const complete = !interrupted && isComplete(search);
   const verdict = search.found ? search.verdict : undefined;
-  const message = searchSummary(search)[language];
+  const message = (partialSummary(result) ?? searchSummary(search))[language];
   const review = reviewMarks(verdict);
   const notes = [...(result.scope ?? []), ...result.notes].map((note) => note[language]);
   return {
@@ -126,6 +127,17 @@ export function formatAppSearch(subject: AppSubject, result: AppSearchResult, re
       ...warningLines(subject, warnings),
     ],
   };
+}
+
+/** Formats the result that precedes a scenario's crashes. The final result has the details. */
+export function partialLines(subject: AppSubject, result: AppSearchResult): Line[] {
+  const { scenario, search, warnings } = result;
+  return [
+    `… ${scenario}`,
+    ...(search.found ? verdictLines(subject, search.verdict) : []),
+    ...indented((partialSummary(result) ?? crashesUntested)[language]),
+    ...warningLines(subject, warnings),
+  ];
 }
 
 export const testName = (scenario: string, test: string): string => `${scenario} · ${basename(test)}`;

@@ -16,6 +16,8 @@ export interface Capacity {
 export interface RunnerOptions<S> {
   /** The time budget in milliseconds. Runs in progress are allowed to finish. */
   readonly budget: number;
+  /** Returns the clock that the budget is measured on, in milliseconds. Default: `performance.now()`. */
+  now?(): number;
   /** The maximum number of schedules. By default, only the time budget applies. */
   readonly maxRuns?: number | undefined;
   /** Aborts the search, which then rejects with the signal's reason. */
@@ -43,7 +45,8 @@ export interface FailedRun<S> {
 /** Runs as many schedules in parallel as capacity allows, until the time budget is used up. */
 export class ScheduleRunner<S> {
   readonly #options: RunnerOptions<S>;
-  readonly #began = performance.now();
+  readonly #now: () => number;
+  readonly #began: number;
   readonly #underWay = new Map<S, Promise<Verdict>>();
   #begun = 0;
   #failure: Verdict | undefined;
@@ -52,11 +55,13 @@ export class ScheduleRunner<S> {
 
   constructor(options: RunnerOptions<S>) {
     this.#options = options;
+    this.#now = options.now ?? (() => performance.now());
+    this.#began = this.#now();
   }
 
   /** Milliseconds since the search began. */
   get ms(): number {
-    return performance.now() - this.#began;
+    return this.#now() - this.#began;
   }
 
   isRunning(schedule: S): boolean {

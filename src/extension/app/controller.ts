@@ -1,8 +1,9 @@
 /** The commands of Break My Service. */
 import * as v from 'valibot';
 import * as vscode from 'vscode';
-import { readApp } from '../../break-my-service/service-file/read.ts';
+import { type App, readApp } from '../../break-my-service/service-file/read.ts';
 import { appTitle } from '../../common/course/service-lab-info.ts';
+import { serialQueue } from '../../common/platform/serial-queue.ts';
 import type { AppJob, JobResult } from '../../common/protocol/app/process-messages.ts';
 import { lesson } from '../../common/protocol/lesson.ts';
 import type { FromPanel } from '../../common/protocol/panel-messages.ts';
@@ -93,29 +94,44 @@ export class AppController {
     if (this.#isSearching)
       return void vscode.window.showInformationMessage(vscode.l10n.t('Break My Service is already running.'));
     this.#isSearching = true;
-    let edits: EditTracker | undefined;
     try {
       const app = await readApp(service.root, service.file);
       const scenarios = await chooseScenarios(app, wanted);
       if (!scenarios) return;
       await this.#runner.prepare();
-      edits = new EditTracker();
-      const jobs = await this.#runJobs(
-        service,
-        scenarios.map((scenario) => ({ kind: 'search', scenario })),
-      );
-      const searches = searchesOf(scenarios, jobs);
-      // The search may have written proposals to the file, which moves its scenarios.
-      const current = await readApp(service.root, service.file).catch(() => app);
-      if (edits.lastEdited?.fsPath !== app.path) edits.changedFiles.delete(app.path);
-      if (searches.length > 0) await this.#results.setSearches({ ...current, root: service.root }, searches, edits);
+      const jobs = await this.#searchAndShow(service, app, scenarios);
       await this.tests.refresh();
       await this.#showErrors(service, jobs);
     } catch (error) {
       await this.#showError(service, reportOf(error));
     } finally {
       this.#isSearching = false;
-      edits?.dispose();
+    }
+  }
+
+  /** Shows the results at the end, and also as they arrive while any scenario waits for its crashes. */
+  async #searchAndShow(service: ServiceFile, app: App, scenarios: readonly string[]): Promise<JobResult[]> {
+    const edits = new EditTracker();
+    const enqueue = serialQueue();
+    const show = (jobs: readonly JobResult[], isOver: boolean): Promise<void> =>
+      enqueue(async () => {
+        const searches = searchesOf(scenarios, jobs, isOver);
+        if (!searches.some(({ awaitsCrashes }) => isOver || awaitsCrashes)) return;
+        // The search may have written proposals to the file, which moves its scenarios.
+        const current = await readApp(service.root, service.file).catch(() => app);
+        if (edits.lastEdited?.fsPath !== app.path) edits.changedFiles.delete(app.path);
+        await this.#results.setSearches({ ...current, root: service.root }, searches, edits, isOver);
+      });
+    try {
+      const jobs = await this.#runJobs(
+        service,
+        scenarios.map((scenario) => ({ kind: 'search', scenario })),
+        (soFar) => void showingErrors(this.#host.log, () => show(soFar, false)),
+      );
+      await show(jobs, true);
+      return jobs;
+    } finally {
+      edits.dispose();
     }
   }
 
@@ -129,14 +145,18 @@ export class AppController {
   }
 
   /** Returns the results of the jobs that finished, followed by any error that ended the session. */
-  async #runJobs(service: ServiceFile, jobs: AppJob[]): Promise<JobResult[]> {
-    const finished: JobResult[] = [];
+  async #runJobs(service: ServiceFile, jobs: AppJob[], changed?: (soFar: JobResult[]) => void): Promise<JobResult[]> {
+    const results: JobResult[] = [];
+    const finished = (job: JobResult): void => {
+      results.push(job);
+      changed?.(results);
+    };
     await withProgress(localize(appTitle), vscode.ProgressLocation.Notification, (options) =>
       this.#runner
-        .run(service, jobs, { ...options, finished: (job) => finished.push(job) })
-        .catch((error: unknown) => finished.push({ kind: 'error', error: reportOf(error) })),
+        .run(service, jobs, { ...options, finished })
+        .catch((error: unknown) => results.push({ kind: 'error', error: reportOf(error) })),
     );
-    return finished;
+    return results;
   }
 
   async #showErrors(service: ServiceFile, jobs: readonly JobResult[]): Promise<void> {

@@ -46,8 +46,13 @@ export class AppResults implements vscode.Disposable {
     this.#gutter.dispose();
   }
 
-  /** Replaces all results, and shows the first failure. */
-  async setSearches(app: App, searches: readonly AppSearchResult[], edits: EditTracker): Promise<void> {
+  /** Replaces all results, and shows the first failure. Its source line opens only when the session is over. */
+  async setSearches(
+    app: App,
+    searches: readonly AppSearchResult[],
+    edits: EditTracker,
+    isOver: boolean,
+  ): Promise<void> {
     const { changedFiles } = edits;
     this.#last = { app, searches };
     const places = searches.flatMap(({ search }) => search.places ?? []);
@@ -67,6 +72,7 @@ export class AppResults implements vscode.Disposable {
       await this.#problems.add([...problems, ...listed].filter((problem) => !changedFiles.has(problem.line.file)));
     }
     await vscode.commands.executeCommand('setContext', contexts.hasServiceResult, true);
+    if (!isOver) return this.showSearch(undefined, false);
     const { lastEdited } = edits;
     if (lastEdited)
       this.#host.log.info(`Keeping the current editor, because ${lastEdited.fsPath} was edited during the search.`);

@@ -34,7 +34,7 @@ const noticeKey = 'outsideCallsAccepted';
 type AppProcess = RequestProcess<WithoutId<AppProcessRequest>, JobFinished | AppQuestion>;
 
 interface SessionOptions extends RequestOptions {
-  /** Called for each job, in order. */
+  /** Called with each result. Replays finish in order, and a search can have a partial result before its last. */
   readonly finished: (job: JobResult) => void;
 }
 

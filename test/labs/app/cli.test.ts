@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
+import { execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { cp, readFile, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { root } from '../../../scripts/setup/project-paths.ts';
@@ -22,12 +23,16 @@ describe('dlab break --app', function () {
     dlab('break', '--app', 'shop/buggy.app.json', '--runtime', 'processes', '--junit', 'junit.xml', ...args);
   const statuses = async () => junitCases(await readFile(folder.path('junit.xml'), 'utf8')).map(({ status }) => status);
 
-  it("finds the Express sample's bugs from its parent folder, and replays them until they are fixed", async () => {
+  async function copyShop() {
     await cp(join(root, 'sample/shop-express'), folder.path('shop'), {
       recursive: true,
       filter: (path) => !/(node_modules|\.distributed-lab)$/.test(path),
     });
     await symlink(join(root, 'node_modules'), folder.path('node_modules'), 'junction');
+  }
+
+  it("finds the Express sample's bugs from its parent folder, and replays them until they are fixed", async () => {
+    await copyShop();
     const search = await breakShop('--json', '--html', 'finding.html');
     assert.equal(search.code, 1, search.err);
     assert.match(JSON.parse(search.err).message, /Calls to anything else.*real and will be repeated/);
@@ -57,6 +62,36 @@ describe('dlab break --app', function () {
     const fixed = await breakShop('--replay');
     assert.equal(fixed.code, 0, fixed.out + fixed.err);
     assert.deepEqual(await statuses(), ['passed', 'passed', 'passed']);
+  });
+
+  it('reports every scenario before any crash, and keeps those results as partial after Ctrl+C @posix', async () => {
+    await copyShop();
+    const args = ['break', '--app', 'shop/fixed.app.json', '--runtime', 'processes', '--junit', 'junit.xml'];
+    const options = { cwd: folder.path('.'), env: { ...process.env, LC_ALL: 'C' } };
+    const child = spawn(process.execPath, [join(root, 'bin/dlab.mjs'), ...args], options);
+    let out = '';
+    child.stderr.resume();
+    child.stdout.setEncoding('utf8').on('data', (chunk) => {
+      out += chunk;
+      if (!child.killed && out.match(/Crashes have not been tested yet/g)?.length === 3) child.kill('SIGINT');
+    });
+    assert.deepEqual(await once(child, 'close'), [130, null], out);
+    assert.deepEqual(out.match(/^\S/gm), ['…', '…', '…', '?', '?', '?']);
+    assert.equal(out.match(/Partial result: canceled after \d+ runs.*Not fully tested: crashes\./g).length, 3, out);
+    assert.deepEqual(await statuses(), ['skipped', 'skipped', 'skipped', 'error']);
+  });
+
+  itInFullSuite('keeps the order of the scenarios in JSON lines, although a later one finishes first', async () => {
+    await copyShop();
+    const file = JSON.parse(await readFile(folder.path('shop/fixed.app.json'), 'utf8'));
+    file.scenarios['flash sale'].faults = ['drop-reply'];
+    await folder.write('shop/buggy.app.json', JSON.stringify(file));
+    const { code, out, err } = await breakShop('--json', '--strict');
+    assert.equal(code, 0, err);
+    assert.deepEqual(
+      out.match(/.+/g).map((line) => JSON.parse(line).scenario),
+      Object.keys(file.scenarios),
+    );
   });
 
   itInFullSuite('scaffolds a file, and rejects wrong input before it starts anything', async () => {

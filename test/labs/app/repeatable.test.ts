@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import { withAppSession } from '../../../src/break-my-service/session.ts';
 import { isComplete } from '../../../src/common/protocol/search-result.ts';
 import { searchSummary } from '../../../src/common/verdicts/search-summary.ts';
@@ -67,6 +68,29 @@ describe('the later runs of Break My Service', function () {
         assertFound(await searchIn(session));
       }),
     );
+
+    itInFullSuite("sees an earlier scenario's flag that a restart erases before the crashes", () => {
+      // The flag does not affect the second request, so its crashes are reached after the restart too.
+      const one = { together: [post('open'), post('enqueue'), post('open')], noRows: oversold };
+      const scenarios = { first: { together: [post('close')], noRows: oversold }, one };
+      return withSession(scenarios, { faults: ['pause', 'crash'], env: { FIXED: 1 } }, async (session) => {
+        await session.runnerFor('first');
+        const beforeCrashes = async () => (await session.runnerFor('first')).deployment.restartAll();
+        const result = await session.search('one', { seconds: 1, extent: 'whole', seed: 1, beforeCrashes });
+        assert.match(english(result.notes), restarted);
+      });
+    });
+
+    itInFullSuite('injects its crashes although a later scenario has set a flag', () => {
+      const scenarios = { one: twice('open'), later: { together: [post('close')], noRows: oversold } };
+      return withSession(scenarios, { faults: ['crash'], env: { FIXED: 1 } }, async (session) => {
+        // The time limit must not include this wait.
+        const beforeCrashes = () => session.runnerFor('later').then(() => delay(5000));
+        const result = await session.search('one', { seconds: 5, seed: 1, beforeCrashes });
+        assertPassed(result);
+        assert.doesNotMatch(english(result.notes), restarted);
+      });
+    });
 
     itInFullSuite('sees a counter that trips after the baseline, in a search and in a replay', async () => {
       const result = await search(twice('counter'));

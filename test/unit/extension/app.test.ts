@@ -33,9 +33,21 @@ describe('Break My Service in the extension host', () => {
     };
     const canceled = { ...passed, interrupted: true } as const;
     assert.deepEqual([passed, canceled].map(outcomeOf), ['holds', 'unknown']);
-    assert.match(summaryOf(canceled).en, /^Canceled/);
+    assert.match(summaryOf(canceled).en, /^Partial result: canceled/);
     const [first] = searchesOf(['one', 'two'], [{ kind: 'search', result: passed }]);
     assert.match(first?.notes[0]?.en ?? '', /not tested.*: two\.$/);
+  });
+
+  it('shows the result before the crashes as partial, until the final one replaces it', () => {
+    const search = { found: false, places: [], seed: 1, tries: 2, ms: 1 } satisfies AppSearchResult['search'];
+    const passed: AppSearchResult = { ...common, cases: [], notes: [], search };
+    const partial = { ...passed, awaitsCrashes: true } as const;
+    assert.equal(outcomeOf(partial), 'unknown');
+    assert.match(summaryOf(partial).en, /^Partial result.*Crashes have not been tested yet\.$/);
+    const other = { ...passed, scenario: 'two' };
+    const jobs = [partial, other, passed].map((result) => ({ kind: 'search', result }) as const);
+    assert.deepEqual(searchesOf(['one', 'two'], jobs.slice(0, 1), false), [partial]);
+    assert.deepEqual(searchesOf(['one', 'two'], jobs), [passed, other]);
   });
 
   it('fails a regression test with its rows, and passes it only if the invariants hold', () => {

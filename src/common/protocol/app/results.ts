@@ -41,6 +41,8 @@ export const appSearchResult = v.object({
   test: v.optional(v.string()),
   /** Set if the search was canceled, so the result is partial. */
   interrupted: v.optional(v.literal(true)),
+  /** Set on the partial result that precedes the crashes. The scenario's next result replaces it. */
+  awaitsCrashes: v.optional(v.literal(true)),
 });
 export type AppSearchResult = v.InferOutput<typeof appSearchResult>;
 

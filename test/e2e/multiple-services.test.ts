@@ -37,7 +37,8 @@ describe('calls between services in VS Code', function () {
     await window.command('Distributed Lab: Break My Service', 'buggy.app.json', 'place an order');
     await page.getByRole('button', { name: 'Run Service' }).click();
     await window.tab('Distributed Lab').waitFor({ timeout: 240_000 });
-    await problems.filter({ hasText: 'reservations match orders' }).waitFor();
+    // The panel opens with the partial result that precedes the crashes.
+    await problems.filter({ hasText: 'reservations match orders' }).waitFor({ timeout: 240_000 });
     await window.command('View: Toggle Panel Visibility');
     const panel = await window.panel();
     const rows = panel.locator('.sequence .row');

@@ -54,7 +54,7 @@ describe('Break My Service with a wrong setup', function () {
     const controller = new AbortController();
     let started = [];
     const progress = ({ en }) => {
-      if (!en.includes('crashes')) return;
+      if (!en.includes('A crashes')) return;
       started = treeOf(process.pid).filter(({ command }) => command.includes('service.mjs'));
       controller.abort(new Error('canceled'));
     };

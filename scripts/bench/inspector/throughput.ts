@@ -6,6 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { freePort } from '../../../src/common/platform/free-port.ts';
 import type { Endpoint } from '../../../src/servers/core/admin.ts';
+import { exitWithUsage } from '../../usage.ts';
 import { median } from '../statistics.ts';
 import type { Listening } from './throughput-relay.ts';
 
@@ -149,13 +150,22 @@ async function compare(
   }
 }
 
-export async function run(rounds = 3): Promise<void> {
+/** @param filter selects the workloads whose names contain this text */
+export async function run(filter = '', rounds = 3): Promise<void> {
+  const isChosen = ({ name }: Workload): boolean => name.includes(filter);
+  const all = Object.values(workloads).flat();
+  if (!all.some(isChosen))
+    exitWithUsage(
+      `bench:inspector -- throughput=<part of a name>\nWorkloads: ${all.map(({ name }) => name).join(', ')}`,
+    );
   const hasToxiproxy = spawnSync('toxiproxy-server', ['-version']).status === 0;
   if (!hasToxiproxy) console.log('toxiproxy-server is not on the PATH, so Toxiproxy is not measured.');
   console.log(`Medians of ${rounds} interleaved rounds. The sandbox proxy's target is a ratio of 0.70.\n`);
   console.log('| Workload | Through | Per second | Ratio to plain relay (range) | Relay CPU per operation, µs |');
   console.log('| --- | --- | --- | --- | --- |');
   for (const kind of ['redis', 'postgres'] as const) {
+    const chosen = workloads[kind].filter(isChosen);
+    if (chosen.length === 0) continue;
     const sandbox = await nodeContender('sandbox proxy', kind);
     const { server } = sandbox;
     const contenders: Contender[] = [sandbox];
@@ -163,7 +173,7 @@ export async function run(rounds = 3): Promise<void> {
       if (kind === 'postgres') await pgbench(server, '-i -q -s 4');
       contenders.unshift(await nodeContender('plain relay', 'plain', String(server.port)));
       if (hasToxiproxy) contenders.push(await toxiproxy(server));
-      for (const workload of workloads[kind]) await compare(workload, server, contenders, rounds);
+      for (const workload of chosen) await compare(workload, server, contenders, rounds);
     } finally {
       for (const contender of contenders) contender.stop();
     }

@@ -82,6 +82,24 @@ export function analyze(sql: string, dialect: SqlDialect): Analysis {
   return analysis;
 }
 
+/** The tokens whose content no analysis depends on, if they end at the same place in every dialect and mode. */
+const variablePart = /'[^'\\]*'|(?<![\w$\u0080-\uffff])\d+|\/\*(?!M?!)[^*/]*\*\//;
+const quotedName = /"[^"\\]*"|`[\w ]*`/;
+/** Everything from a token that is harder to delimit, or from a setting whose value matters. */
+const remainder = /(?:['"`#]|--|\/\*|\$(?!\d)|autocommit|isolation).*/;
+const blankable = new RegExp(`(${variablePart.source})|${quotedName.source}|${remainder.source}`, 'gis');
+const placeholders: Readonly<Record<string, string>> = { "'": "''", '/': ' ' };
+
+/**
+ * Returns the same as {@link analyze}, except that `text` has other literals and may lack comments. Statements that
+ * differ only in those parts share a cache entry, which makes this function suitable for live traffic.
+ */
+export function analyzeShape(sql: string, dialect: SqlDialect): Analysis {
+  const blank = (part: string, isVariable?: string): string =>
+    isVariable ? (placeholders[part.charAt(0)] ?? '0') : part;
+  return analyze(sql.replace(blankable, blank), dialect);
+}
+
 function analyzeStatement(all: readonly Token[], dialect: SqlDialect): Statement {
   const tokens = all.filter(({ kind }) => kind !== 'space' && kind !== 'comment');
   const words = tokens.map(({ text }) => text.toUpperCase());

@@ -11,7 +11,7 @@ import { gapDuration, type SampleTime } from '../tracker.ts';
 import type { Command, Reply } from '../traffic.ts';
 import type { PreparedTransactions } from './prepared.ts';
 import { statementOf, statementText } from './statements.ts';
-import { type SqlTrackerContext, type Statement, Transaction } from './transaction.ts';
+import { analysisOf, type SqlTrackerContext, type Statement, Transaction } from './transaction.ts';
 
 /** An autocommit statement is listed as a transaction once it has been running for this many nanoseconds. */
 const slowStatement = 50e6;
@@ -143,7 +143,7 @@ export class DatabaseSession {
   }
 
   #followTableLock(statement: Statement): void {
-    for (const one of analyze(statement.sql, 'mariadb').statements) {
+    for (const one of analysisOf(statement).statements) {
       // BEGIN releases the locks of LOCK TABLES, but not the global read lock.
       const endsLock = one.verb === 'BEGIN' && analyze(this.#tableLock?.sql ?? '', 'mariadb').verb === 'LOCK';
       if (locksTables(one)) this.#tableLock = statement;

@@ -2,7 +2,7 @@
 
 import { recordId, type TransactionRecord } from '../../common/protocol/inspector/records.ts';
 import type { ChangeCause } from '../../common/protocol/inspector/state.ts';
-import { analyze } from '../../common/sql/analyze.ts';
+import { type Analysis, analyzeShape } from '../../common/sql/analyze.ts';
 import { lockFunctionOf } from '../../common/sql/predicates.ts';
 import type { SqlDialect } from '../../common/sql/tokens.ts';
 import { callSiteOf } from '../../common/verdicts/call-stack.ts';
@@ -29,6 +29,8 @@ export interface Statement {
   /** The last wait that a sample showed. */
   wait?: SampledSession['wait'];
 }
+
+export const analysisOf = ({ sql, dialect = 'postgres' }: Statement): Analysis => analyzeShape(sql, dialect);
 
 /** Receives events only for transactions whose traffic was observed in full. */
 export interface TransactionListener {
@@ -93,9 +95,7 @@ export class Transaction {
   }
 
   #keepIfFirst(statement: Statement): void {
-    const first = analyze(statement.sql, statement.dialect ?? 'postgres').statements.find(
-      (one) => one.table ?? lockFunctionOf(one),
-    );
+    const first = analysisOf(statement).statements.find((one) => one.table ?? lockFunctionOf(one));
     if (!first || (first.kind === 'query' && !first.lock && this.#earlier.size >= earlierStatements / 2)) return;
     const key = `${first.verb} ${first.lock} ${first.table}`;
     if (!this.#earlier.has(key)) this.#earlier.set(key, statement);

@@ -7,13 +7,12 @@
 import { isSameTask } from '../../common/inspector/wait-graph.ts';
 import type { Evidence, Holder, LockRecord } from '../../common/protocol/inspector/records.ts';
 import type { ChangeCause } from '../../common/protocol/inspector/state.ts';
-import { type Analysis, analyze } from '../../common/sql/analyze.ts';
 import { mentionsTable } from '../../common/sql/predicates.ts';
 import { formatDuration } from '../../common/text/duration.ts';
 import { text } from '../../common/text/text.ts';
 import { type CallSite, callSiteOf } from '../../common/verdicts/call-stack.ts';
 import { BoundedMap } from '../locks/bounded-map.ts';
-import type { Statement, Transaction, TransactionListener } from '../sql/transaction.ts';
+import { analysisOf, type Statement, type Transaction, type TransactionListener } from '../sql/transaction.ts';
 import { type Finding, gapDuration } from '../tracker.ts';
 import type { Command } from '../traffic.ts';
 
@@ -137,9 +136,8 @@ export class EarlyReleases implements TransactionListener {
     const release = this.#releases.get(transaction);
     activity.open.delete(transaction);
     this.#releases.delete(transaction);
-    const writes = transaction.statements.filter(writtenTableOf);
-    const lastWrite = writes.at(-1);
-    if (cause !== 'committed' || !lastWrite) return;
+    const lastWrite = cause === 'committed' && transaction.statements.findLast(writtenTableOf);
+    if (!lastWrite) return;
     for (const [lock, holders] of transaction.explicit ? activity.holds : []) {
       if (holders.some(({ since }) => since > lastWrite.time)) activity.acquiredAfterWrite.set(lock, true);
     }
@@ -149,11 +147,10 @@ export class EarlyReleases implements TransactionListener {
     }
     // Consider reads as well as writes. An ORM may read a row while the lock is held but defer the write until commit
     // time.
+    const tables = transaction.statements.flatMap((one) => writtenTableOf(one) ?? []);
     const guarded =
       release.statements.find(writtenTableOf) ??
-      release.statements.find((read) =>
-        writes.some((write) => mentionsTable(analysisOf(read), writtenTableOf(write) ?? '')),
-      );
+      release.statements.find((read) => tables.some((table) => mentionsTable(analysisOf(read), table)));
     if (!guarded) return;
     const isLinked = release.lock.kind === 'advisory' || isSameTask(release.holder, guarded.origin ?? {}) === true;
     this.#pending.push({
@@ -227,7 +224,6 @@ function findingOf(
   };
 }
 
-const analysisOf = ({ sql, dialect = 'postgres' }: Statement): Analysis => analyze(sql, dialect);
 const shapeOf = (statement: Statement): string => String(analysisOf(statement).statements.map(({ words }) => words));
 const writtenTableOf = (statement: Statement): string | undefined =>
   statement.dialect && analysisOf(statement).statements.flatMap(({ writes }) => writes)[0]?.table;

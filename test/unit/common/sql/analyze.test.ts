@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { analyze } from '../../../../src/common/sql/analyze.ts';
+import { type Analysis, analyze, analyzeShape } from '../../../../src/common/sql/analyze.ts';
 import { tokenize } from '../../../../src/common/sql/tokens.ts';
 import { sqlCases, summarizeSql } from '../../../support/servers/sql-cases.ts';
 
@@ -83,6 +83,27 @@ describe('the SQL analyzer', () => {
       for (const { text } of analyze(sql, dialect).statements) assert.ok(sql.includes(text));
     });
     fc.assert(property, seeded);
+  });
+
+  it('analyzes the shape of a statement as it does the statement', () => {
+    const withoutText = (analysis: Analysis): object[] => analysis.statements.map((one) => ({ ...one, text: '' }));
+    const piece = fc.constantFrom(
+      ...`'|'|'a 1'|"|"t 1"|\`|\`t 1\`|\\|/*|*/|/* 1 */|/*!|M|/|*|-|--|#|\n|$|$1|$a1$|7|12|.|e|x|+|é|t|;| | `.split(
+        '|',
+      ),
+      ...['SET autocommit = ', "SET transaction_isolation = 'serializable'", " ISOLATION = 'serializable'", 'UPDATE '],
+    );
+    const generated = fc.array(piece, { maxLength: 12, size: 'max' }).map((pieces) => pieces.join(''));
+    const property = fc.property(generated, dialects, (sql, dialect) => {
+      assert.deepEqual(withoutText(analyzeShape(sql, dialect)), withoutText(analyze(sql, dialect)));
+    });
+    fc.assert(property, { ...seeded, numRuns: 2000, examples: sqlCases.map(({ sql, dialect }) => [sql, dialect]) });
+  });
+
+  it('shares one analysis among statements that differ in their literals and comments', () => {
+    const shape = (id: number): Analysis =>
+      analyzeShape(`/* trace ${id} */ UPDATE \`t1\` SET a = 'user ${id}', b = ${id}.5 WHERE id = ${id}`, 'mariadb');
+    assert.equal(shape(1), shape(234));
   });
 
   it('takes the main table from the first item of the outer FROM clause', () => {

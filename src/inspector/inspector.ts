@@ -12,6 +12,7 @@ import type {
 import type { ChangeCause, Inspection, InspectionHeader } from '../common/protocol/inspector/state.ts';
 import { protocolOf } from '../common/servers/server-kinds.ts';
 import type { Sample, SampleScope } from '../servers/core/sample-types.ts';
+import { Backlog } from './backlog.ts';
 import { ClientList } from './client-list.ts';
 import { type EventListener, EventLog } from './event-log.ts';
 import { RedisTracker } from './redis/tracker.ts';
@@ -47,7 +48,8 @@ export interface InspectorOptions extends Pick<InspectionHeader, 'mode' | 'runti
 
 export class Inspector {
   readonly header: InspectionHeader;
-  readonly now: () => number;
+  readonly backlog: Backlog;
+  readonly now = (): number => this.backlog.now();
   readonly #servers = new Map<string, { readonly tracker: Tracker; readonly status: ServerStatus }>();
   readonly #log = new EventLog(() => {
     for (const { tracker } of this.#servers.values()) tracker.flush?.();
@@ -105,7 +107,7 @@ export class Inspector {
 
   constructor({ mode, runtime, patterns, clock, warn }: InspectorOptions) {
     const epoch = performance.now();
-    this.now = clock ?? (() => Math.round((performance.now() - epoch) * 1e6));
+    this.backlog = new Backlog(clock ?? (() => Math.round((performance.now() - epoch) * 1e6)));
     this.header = { type: 'inspection', format: 1, mode, runtime, startedAt: new Date().toISOString() };
     this.#patterns = patterns;
     this.#warn = warn ?? ((finding) => this.#warnings.add(finding));
@@ -148,6 +150,7 @@ export class Inspector {
   }
 
   sample(server: string, sample: Sample, time: SampleTime): void {
+    this.backlog.run();
     this.#tracker(server)?.sample(sample, time);
     if (sample.kind === 'sql' && this.header.mode === 'attach') this.#pools.sample(server, sample.sessions);
   }
@@ -204,6 +207,7 @@ export class Inspector {
    * final report.
    */
   flush(): void {
+    this.backlog.run();
     for (const { tracker } of this.#servers.values()) tracker.settle?.();
     this.#tick();
     this.#blocking.check(this.snapshot(), true);

@@ -4,6 +4,7 @@ import { type AddressInfo, connect, createServer, type Server, type Socket } fro
 import type { InspectedKind } from '../../common/protocol/inspector/records.ts';
 import { type Address, Link } from '../../servers/network/link.ts';
 import { reset } from '../../servers/network/pipe.ts';
+import type { Backlog } from '../backlog.ts';
 import type { ClientIdentity, TrafficSink } from '../traffic.ts';
 import type { ClientFaults } from './client-faults.ts';
 import { Budget, limits } from './decoding-budget.ts';
@@ -28,6 +29,7 @@ export interface ProxyOptions {
   readonly sink: TrafficSink;
   /** The inspection's clock, in nanoseconds. */
   now(): number;
+  readonly backlog: Pick<Backlog, 'add' | 'run'>;
   /** Receives errors thrown by `sink`, `identify` and `target`, for logging. */
   onError?(error: unknown): void;
 }

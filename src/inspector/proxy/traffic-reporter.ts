@@ -10,6 +10,7 @@ import { MariaDbDecoder } from '../../servers/mariadb/connector/decoder.ts';
 import { PostgresDecoder } from '../../servers/postgres/connector/decoder.ts';
 import { RedisDecoder } from '../../servers/redis/connector/decoder.ts';
 import { ZooKeeperDecoder } from '../../servers/zookeeper/connector/decoder.ts';
+import type { Backlog } from '../backlog.ts';
 import type { Command, Connection, TrafficSink } from '../traffic.ts';
 import type { ClientFaults } from './client-faults.ts';
 import type { Budget, limits } from './decoding-budget.ts';
@@ -34,6 +35,7 @@ export interface ReporterOptions {
   readonly faults: ClientFaults;
   readonly budgets: Readonly<Record<keyof typeof limits, Budget>>;
   now(): number;
+  readonly backlog: Pick<Backlog, 'add' | 'run'>;
   onSessionPassword?(session: string, password: Uint8Array): void;
   onError?(error: unknown): void;
 }
@@ -64,9 +66,17 @@ export class Reporter implements DecoderListener {
   }
 
   decode(side: Side, chunk: Buffer): void {
+    const { backlog, faults } = this.#options;
+    const { dropNextReply } = faults.of(this.#connection.client.id);
+    backlog.add(() => this.#decode(side, chunk, dropNextReply), chunk.length);
+    // To drop a reply, the proxy must know what each chunk contains before it forwards the next one.
+    if (dropNextReply || this.#droppedReply) backlog.run();
+  }
+
+  #decode(side: Side, chunk: Buffer, isDropRequested: boolean): void {
     if (this.#isClosed) return;
     this.#time = this.#options.now();
-    this.#isDropRequested = this.#options.faults.of(this.#connection.client.id).dropNextReply;
+    this.#isDropRequested = isDropRequested;
     try {
       if (side === 'fromClient') this.#decoder?.fromClient(chunk);
       else this.#decoder?.fromServer(chunk);
@@ -77,6 +87,7 @@ export class Reporter implements DecoderListener {
   }
 
   close(): void {
+    this.#options.backlog.run();
     if (!this.#isClosed) this.#notify((sink) => sink.closed(this.#connection));
     this.#isClosed = true;
   }

@@ -126,7 +126,8 @@ async function assemble(options: SandboxOptions, resources: Resource[]): Promise
         },
         faults: injector.clientFaults,
         sink,
-        now: () => inspector.now(),
+        now: inspector.now,
+        backlog: inspector.backlog,
         onError: (error) => log(`${kind} proxy: ${error instanceof Error ? error.stack : error}`),
       });
     const proxy = own(await open(savedPort).catch((error) => (isUnavailable(error) ? open(0) : Promise.reject(error))));

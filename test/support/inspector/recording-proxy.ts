@@ -76,6 +76,8 @@ export function useProxies(): (
       target: () => target,
       identify: async () => ({ id: 'app' }),
       now: () => performance.now() * 1e6,
+      // Decode immediately, so that a client's reply implies that the sink has it.
+      backlog: { add: (work) => work(), run() {} },
       ...options,
     });
     proxies.push(proxy);

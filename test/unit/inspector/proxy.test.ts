@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
+import { Backlog } from '../../../src/inspector/backlog.ts';
 import { Budget, limits } from '../../../src/inspector/proxy/decoding-budget.ts';
 import type { Address } from '../../../src/servers/network/link.ts';
 import { dial, roundTrip, useProxies } from '../../support/inspector/recording-proxy.ts';
@@ -55,6 +56,22 @@ describe('sandbox proxy', () => {
     });
     assert.equal(String(await dial(port).end('DEL k\r\n').toArray()), '+OK\r\n');
     assert.deepEqual(errors, ['identify', 'opened', 'isLockKey', 'command', 'reply', 'closed']);
+  });
+
+  it('reports deferred traffic before the end of its connection', async () => {
+    const { port, sink } = await open('redis', await serve(), { backlog: new Backlog(() => 0) });
+    const atClose = new Promise((resolve) => sink.once('closed', () => resolve(sink.lines)));
+    dial(port).end('GET k\r\n').resume();
+    assert.deepEqual(await atClose, ['get k -> "OK"']);
+  });
+
+  it('drops the reply to the next command, not to one whose decoding is deferred', async () => {
+    const { port, sink, faults } = await open('redis', await serve(), { backlog: new Backlog(() => 0) });
+    const socket = dial(port);
+    await roundTrip(socket, 'GET before\r\n');
+    faults.update('app', { dropNextReply: true });
+    await assert.rejects(roundTrip(socket, 'GET after\r\n'), { code: 'ECONNRESET' });
+    assert.deepEqual(sink.lines, ['get before -> "OK"', 'get after -> "OK"']);
   });
 
   it("cuts one client's old and new connections until it is healed", async () => {

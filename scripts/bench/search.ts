@@ -1,6 +1,6 @@
 /**
  * `npm run bench:search` runs `search-languages.ts`, measures the search's runs per minute and CPU time per run, then
- * runs `search-scaling.ts`. With `--languages`, it stops after the first.
+ * runs `search-scaling.ts`. With `--languages`, it stops after the first, which then covers the named labs.
  */
 import { execFileSync } from 'node:child_process';
 import { availableParallelism } from 'node:os';
@@ -35,9 +35,9 @@ function measure(lab: string, client: string, seconds: number): Measured {
   return { rate: (tries * 60_000) / ms, cost: used.reduce((sum, each) => sum + each, 0) / tries };
 }
 
-function runScript(name: string): void {
+function runScript(name: string, ...args: readonly string[]): void {
   const env = { ...process.env, DISTRIBUTED_LAB_CLIENTS: 'built' };
-  execFileSync(process.execPath, [join(import.meta.dirname, name)], { env, stdio: 'inherit' });
+  execFileSync(process.execPath, [join(import.meta.dirname, name), ...args], { env, stdio: 'inherit' });
 }
 
 const usage = 'bench:search -- [lab…] [--seconds 10] [--languages]';
@@ -49,7 +49,7 @@ const seconds = countArgument(values.seconds, usage);
 const ids = positionals.length > 0 ? positionals : ['redis-lock', 'saga', 'zk-sequential-lock'];
 if (!ids.every((id) => labs.some((lab) => lab.id === id))) exitWithUsage(usage, labs);
 
-runScript('search-languages.ts');
+runScript('search-languages.ts', ...(values.languages && positionals.length > 0 ? positionals : ['redis-lock']));
 if (values.languages) process.exit();
 
 const rows = ids.flatMap((lab) =>

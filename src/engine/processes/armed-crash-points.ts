@@ -30,7 +30,7 @@ export class ArmedCrashPoints {
     const go = (): void => client.send({ type: 'go', name, id });
     this.#armed.set(id, { name, armed: resolve, onHit: (at) => onHit(at, go) });
     client.send({ type: 'arm', name, id, boundary });
-    await Promise.race([armed, client.exited]);
+    await Promise.race([armed, client.gone]);
     return () => {
       if (this.#armed.delete(id)) go();
     };

@@ -33,7 +33,7 @@ export class ClientClocks {
     const id = this.#ids++;
     const response = new Promise<readonly number[]>((resolve) => this.#waiting.set(id, resolve));
     client.send({ type: 'settle', id, maxWait, hold });
-    return within(maxWait + responseMargin, Promise.race([response, client.exited.then(() => [])]))
+    return within(maxWait + responseMargin, Promise.race([response, client.gone.then(() => [])]))
       .catch(() => [])
       .finally(() => this.#waiting.delete(id));
   }
@@ -45,7 +45,7 @@ export class ClientClocks {
     const id = this.#ids++;
     const response = new Promise<readonly number[]>((resolve) => this.#waiting.set(id, resolve));
     client.send({ type: 'probe', id });
-    return Promise.race([response, client.exited.then(() => [])]).finally(() => this.#waiting.delete(id));
+    return Promise.race([response, client.gone.then(() => [])]).finally(() => this.#waiting.delete(id));
   }
 
   /** Gives every process the history's new epoch, and moves its clock by `ms` in either direction. */

@@ -72,7 +72,8 @@ export class ClientProcess {
   /** Whether a kill fault can spare this process, because it only adapts programs and later runs can use it. */
   #isSpared = false;
   /** Set once a kill fault has spared this process. The run then treats it as dead. */
-  #programsKilled: PromiseWithResolvers<void> | undefined;
+  #hasCrashed = false;
+  #gone = Promise.withResolvers<void>();
   #thawed: (() => void) | undefined;
   /** The inspector's URL, which Node prints only once. */
   readonly #inspector = Promise.withResolvers<string>();
@@ -208,7 +209,7 @@ export class ClientProcess {
         for (const frozen of this.#frozen) frozen();
         this.#thawed?.();
         this.#left?.(false);
-        this.#programsKilled?.resolve();
+        this.#gone.resolve();
         this.#events?.exit(reason, this.#excess ?? (this.#killed ? 'ours' : undefined));
         resolve();
       };
@@ -224,6 +225,11 @@ export class ClientProcess {
 
   get pid(): number | undefined {
     return this.#child.pid;
+  }
+
+  /** Resolves when the process no longer responds to its current run. It may outlive a kill fault. */
+  get gone(): Promise<void> {
+    return this.#gone.promise;
   }
 
   get isEvaluating(): boolean {
@@ -242,6 +248,7 @@ export class ClientProcess {
   join(events: ClientEvents, isSpared = false): void {
     this.#events = events;
     this.#isSpared = isSpared;
+    this.#gone = Promise.withResolvers();
     this.#turnsAtJoin = this.#turns;
     this.#hasRunCode = false;
     this.#left = undefined;
@@ -254,8 +261,8 @@ export class ClientProcess {
   leave(): Promise<boolean> {
     this.#events = undefined;
     if (!this.#child.connected) return Promise.resolve(false);
-    this.#programsKilled?.resolve();
-    this.#programsKilled = undefined;
+    this.#hasCrashed = false;
+    this.#gone.resolve();
     this.send({ type: 'leave' });
     return new Promise((resolve) => {
       this.#left = resolve;
@@ -264,17 +271,17 @@ export class ClientProcess {
 
   #isExpected({ type }: FromClient): boolean {
     if (type === 'thawed') return this.#thawed !== undefined;
-    if (type === 'killed') return this.#programsKilled !== undefined;
+    if (type === 'killed') return this.#hasCrashed;
     return type !== 'left' || this.#left !== undefined;
   }
 
   send(message: ToClient): void {
-    if (this.#child.connected && !this.#programsKilled) this.#child.send(message, () => {});
+    if (this.#child.connected && !this.#hasCrashed) this.#child.send(message, () => {});
   }
 
   /** Freezes the main thread, like a long garbage collection pause. Resolves when the thread is frozen. */
   async freeze(): Promise<void> {
-    if (this.#programsKilled) return this.#programsKilled.promise;
+    if (this.#hasCrashed) return this.gone;
     let done = (): void => {};
     const frozen = new Promise<void>((resolve) => {
       done = resolve;
@@ -325,19 +332,19 @@ export class ClientProcess {
 
   /** Kills the process that runs the client's code, and resolves once the client can no longer act. */
   crash(): Promise<void> {
-    if (this.#programsKilled) return this.#programsKilled.promise;
+    if (this.#hasCrashed) return this.gone;
     // A frozen process reads no messages.
     if (!this.#isSpared || this.#isFrozen || this.#frozen.size > 0 || !this.#child.connected) return this.kill();
     this.send({ type: 'kill' });
-    this.#programsKilled = Promise.withResolvers();
-    return this.#programsKilled.promise;
+    this.#hasCrashed = true;
+    return this.gone;
   }
 
   #reportKilled(): void {
     const events = this.#events;
     this.#events = undefined;
     events?.exit('SIGKILL', 'ours');
-    this.#programsKilled?.resolve();
+    this.#gone.resolve();
   }
 
   /** Kills the process immediately and waits for it to exit. */

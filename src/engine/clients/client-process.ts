@@ -137,8 +137,8 @@ async function load(message: Extract<ToClient, { type: 'load' }>): Promise<void>
     const port = calling.serves ? await serveCalls(member.role, calling.token, tracer) : undefined;
     send({ type: 'loaded', client: name, ...(port === undefined ? {} : { port }) });
     // Flush the compile cache early, because most clients are killed and never exit normally. The call has no effect
-    // unless NODE_COMPILE_CACHE is set. A later instance of the code has a URL that few other processes will ask for.
-    if (instance === '') flushCompileCache();
+    // unless NODE_COMPILE_CACHE is set.
+    flushCompileCache();
   } catch (error) {
     const why = error instanceof InvalidClientError ? 'shape' : isCompileError(error) ? 'compile' : 'threw';
     send({ type: 'unfit', client: name, why, ...describe(error) });

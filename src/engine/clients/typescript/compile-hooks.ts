@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { type MessagePort, receiveMessageOnPort } from 'node:worker_threads';
 import { transformSync } from 'amaro';
 import type { InstrumentedSources } from '../../../common/protocol/coverage-probes.ts';
-import { exportsValues, readModule, withProbes } from './read-module.ts';
+import { readModule, withProbes } from './read-module.ts';
 
 /**
  * Returns JavaScript with an inline source map.
@@ -31,9 +31,9 @@ export function compile(source: string, url: string): string {
   }
 }
 
-/** Strips the types of an ES module as this version of Node would. Returns undefined if Node would do anything else. */
-export function stripModule(source: string): string | undefined {
-  if (!process.features.typescript || !exportsValues(source)) return undefined;
+/** Strips types as this version of Node would. Returns undefined if the source needs to be compiled instead. */
+export function stripTypes(source: string): string | undefined {
+  if (!process.features.typescript) return undefined;
   try {
     return transformSync(source, { mode: 'strip-only' }).code;
   } catch {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { realpath, symlink } from 'node:fs/promises';
+import { join } from 'node:path';
 import { runInNewContext } from 'node:vm';
 import { formatLines } from '../../../../src/cli/output/output.ts';
 import { formatSearch } from '../../../../src/cli/output/search-result.ts';
@@ -89,5 +90,14 @@ describe('code coverage', () => {
     );
     assert.partialDeepStrictEqual(json, { coverage });
     assert.equal(coverageToShow({ found: true, coverage }), undefined);
+  });
+});
+
+describe('an instrumented TypeScript module', () => {
+  it('reaches the clients without its types, so that they do not load the compiler', async () => {
+    const { sources } = await instrumentProgram([join(labsFolder, 'redis-lock', 'solution.ts')], labsFolder);
+    const [{ code, isStripped }] = Object.values(sources);
+    assert.equal(isStripped, true);
+    assert.doesNotMatch(code, /LockFactory/);
   });
 });

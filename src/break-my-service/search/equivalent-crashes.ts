@@ -4,6 +4,7 @@
  * too, because it shows that the request had not responded yet.
  */
 import type { AppPoint } from '../../common/protocol/app/cases.ts';
+import { analyzeCommand } from '../../common/sql/analyze.ts';
 import type { CaseRun } from '../run/run-case.ts';
 import { type Execution, pointKey } from '../run/trace.ts';
 import { isInert } from './equivalent-pauses.ts';
@@ -46,11 +47,12 @@ export class EquivalentCrashes {
 
 /** An uncommitted write can leave something behind: it may advance a sequence, or its table may not roll back. */
 function leavesNothing(step: Execution, catalogs: Catalogs): boolean {
-  const { statement, transaction, connection, call } = step.command;
-  const { role, shape, blocks } = statement;
-  if (call || blocks || /;|\bINTO\b/i.test(shape)) return false;
+  const { operation, args, statement, transaction, connection, call } = step.command;
+  const { role, blocks } = statement;
+  const { statements, words } = analyzeCommand({ operation, value: args });
+  if (call || blocks || statements.length > 1 || words.includes('INTO')) return false;
   // In MySQL, both can commit an open transaction.
-  if (role === 'begin' || /^SET autocommit ?= ?\?$/i.test(shape)) return transaction === undefined;
+  if (role === 'begin' || words.join(' ') === 'SET AUTOCOMMIT = ?') return transaction === undefined;
   if (role !== 'read' && role !== 'lock') return isInert(step);
   return !footprintOf([step], catalogs).writes.has(connection.kind);
 }

@@ -11,3 +11,6 @@ export interface InstrumentedSource {
   /** Whether the code is a TypeScript module without its types. A client then does not need to load the compiler. */
   readonly isStripped: boolean;
 }
+
+/** Strips an ES module with probes as this version of Node would. Returns undefined if Node would do anything else. */
+export type StripModule = (withProbes: string, original: string) => string | undefined;

@@ -7,10 +7,8 @@ import { decodeSource } from '../../common/platform/files/text-encoding.ts';
 import { clientSourceFile } from '../../common/platform/node/stack-trace.ts';
 import { typeScriptHooks } from '../../common/platform/package-paths.ts';
 import { isModule } from '../../common/platform/programming-languages.ts';
-import type { InstrumentedSource, InstrumentedSources } from '../../common/protocol/coverage-probes.ts';
+import type { InstrumentedSource, InstrumentedSources, StripModule } from '../../common/protocol/coverage-probes.ts';
 import type { SourceLine } from '../../common/protocol/history.ts';
-import type * as compiler from '../clients/typescript/compile-hooks.ts';
-import { exportsValues } from '../clients/typescript/read-module.ts';
 import type { Probe } from './instrument.ts';
 
 /** A branch and its source line. `file` has the same form as in a history. */
@@ -41,7 +39,7 @@ export async function instrumentProgram(entries: readonly string[], sourceRoot: 
   if (cached?.key === key && [...cached.originals].every(([path, bytes]) => read(path).equals(bytes)))
     return cached.program;
 
-  const { stripTypes } = (await import(pathToFileURL(typeScriptHooks).href)) as typeof compiler;
+  const { stripModule }: { stripModule: StripModule } = await import(pathToFileURL(typeScriptHooks).href);
   const originals = new Map<string, Buffer>();
   const sources: Record<string, InstrumentedSource> = {};
   const branches: Branch[] = [];
@@ -59,7 +57,7 @@ export async function instrumentProgram(entries: readonly string[], sourceRoot: 
       const { code, probes, imports } = instrument(source, /tsx?$/i.test(real), branches.length);
       if (branches.length + probes.length > coverageLimits.branches) continue;
       size += bytes.length;
-      const stripped = /\.m?ts$/.test(real) && exportsValues(source) ? stripTypes(code) : undefined;
+      const stripped = /\.m?ts$/.test(real) ? stripModule(code, source) : undefined;
       sources[real] = { code: stripped ?? code, isStripped: stripped !== undefined };
       branches.push(...probes.map((probe, i) => ({ ...probe, file, id: `${file}:${probe.line}#${i}` })));
       for (const name of imports) if (name.startsWith('.') && isModule(name)) paths.add(resolve(dirname(real), name));

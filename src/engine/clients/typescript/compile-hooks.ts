@@ -6,8 +6,8 @@ import type { InitializeHook, LoadHook } from 'node:module';
 import { fileURLToPath } from 'node:url';
 import { type MessagePort, receiveMessageOnPort } from 'node:worker_threads';
 import { transformSync } from 'amaro';
-import type { InstrumentedSources } from '../../../common/protocol/coverage-probes.ts';
-import { readModule, withProbes } from './read-module.ts';
+import type { InstrumentedSources, StripModule } from '../../../common/protocol/coverage-probes.ts';
+import { exportsValues, readModule, withProbes } from './read-module.ts';
 
 /**
  * Returns JavaScript with an inline source map.
@@ -31,15 +31,15 @@ export function compile(source: string, url: string): string {
   }
 }
 
-/** Strips types as this version of Node would. Returns undefined if the source needs to be compiled instead. */
-export function stripTypes(source: string): string | undefined {
-  if (!process.features.typescript) return undefined;
+/** The engine loads this module too, to strip the code under test once for a whole search. */
+export const stripModule: StripModule = (source, original) => {
+  if (!process.features.typescript || !exportsValues(original)) return undefined;
   try {
     return transformSync(source, { mode: 'strip-only' }).code;
   } catch {
     return undefined;
   }
-}
+};
 
 let port: MessagePort;
 let instrumented: InstrumentedSources = {};

@@ -15,6 +15,7 @@ const exceptions = {
   'src/break-my-service/service-file/project/sql-files.ts': 'matches file names',
   'src/common/servers/sql-error-rules.ts': "follows a session's isolation settings",
   'src/engine/coverage/instrument.ts': 'matches JavaScript syntax',
+  'src/engine/toolchains/program-hosts.ts': 'matches Java syntax',
   'src/inspector/sampling/errors.ts': 'matches a Redis error',
   'src/servers/mariadb/connector/statement.ts': "recognizes the drivers' handshakes",
   'src/servers/mariadb/innodb-status.ts': "parses InnoDB's status report",

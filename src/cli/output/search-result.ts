@@ -88,6 +88,7 @@ export function searchJson(result: SearchResult): object {
     ...common,
     ...verdictJson(verdict),
     words: shrunk.map((fault) => fault[language]),
+    requests: result.requests?.[language],
     faults,
     playbacks,
     history: file,

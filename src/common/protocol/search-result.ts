@@ -53,7 +53,7 @@ export const searchResult = v.variant('found', [
   v.object({
     found: v.literal(false),
     ...common,
-    /** Descriptions of the generated workloads, partitions and scenarios that did not run as intended. Absent if there are none. */
+    /** Descriptions of the workloads, partitions, scenarios and situations that did not occur as intended. Absent if there are none. */
     untriedSituations: v.optional(v.array(bilingual)),
     /** How many of `untriedSituations` ran and passed, but missed the moment that they test. */
     missedWindows: v.optional(count),
@@ -69,6 +69,8 @@ export const searchResult = v.variant('found', [
      */
     schedule: v.array(bilingual),
     shrunk: v.array(bilingual),
+    /** The requests that remain after shrinking. Absent if none could be removed. */
+    requests: v.optional(bilingual),
     /** The shrunk schedule in machine-readable form. See `src/engine/search/fault-schedule.ts` for the fields. */
     faults: v.array(v.looseObject({ kind: v.string(), target: v.string() })),
     /** The total number of replays and the number that failed. Replays stop as soon as the failure is reproduced. */

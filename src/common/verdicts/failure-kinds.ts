@@ -66,6 +66,7 @@ export const failureKinds = {
     'stock-miscounted',
     'uncommitted-price',
     'wrong-balance',
+    'wrong-final-state',
   ],
   /** A missed deadline, a lack of progress, a refusal or an error. A slow machine can cause any of these. */
   timing: [

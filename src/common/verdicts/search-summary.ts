@@ -41,14 +41,14 @@ function summarize(result: SearchResult, passed: boolean): Text {
     const left = joinSentences(result.untriedSituations);
     return text(`${summary.en} Not tested: ${left.en}`, `${summary['zh-cn']}以下情形未能测试：${left['zh-cn']}`);
   }
-  const { verdict, shrunk, playbacks } = result;
+  const { verdict, shrunk, requests, playbacks } = result;
   const headline = headlineOf(verdict);
   return joinSentences([
     text(terminated(headline.en, '.'), terminated(headline['zh-cn'], '。')),
     text(`Found after ${counted(tries, 'run')}.`, `运行 ${tries} 次后找到。`),
     shrunk.length === 0
-      ? text('The code fails even without faults.', '不注入任何故障也会出错。')
-      : joinSentences([text('Minimal reproduction:', '最小复现：'), ...shrunk]),
+      ? joinSentences([text('The code fails even without faults.', '不注入任何故障也会出错。'), requests])
+      : joinSentences([text('Minimal reproduction:', '最小复现：'), requests, ...shrunk]),
     // A diagnosis reports its own replays.
     !verdict.diagnosis && replaySummary(playbacks),
   ]);

@@ -81,7 +81,11 @@ async function replay(
   const { lab, search, code, revision, signal, progress } = options;
   const { minimized, run, passing, replays, ...result } = report;
   const scene = scheduledScene(search, minimized);
-  options.onFound(scene, failureSceneInfo(namesOf(scene.processes), result.shrunk), minimized);
+  options.onFound(
+    scene,
+    failureSceneInfo(namesOf(scene.processes), [result.requests ?? [], result.shrunk].flat()),
+    minimized,
+  );
   /** Diagnoses the run that is shown. Its replay count includes the replays that confirmed the failure. */
   const explain = <Run extends ObservedRun>(shown: Run, of: number, failed: number): Run['verdict'] =>
     withSummary(

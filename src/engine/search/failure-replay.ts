@@ -1,6 +1,7 @@
 /** Narrows a search to a schedule that broke an earlier version of the code. */
 import type { PlannedFault, Schedule } from './fault-schedule.ts';
 import { commandKey } from './injection-points.ts';
+import { baseScriptId } from './workload/script.ts';
 
 type Round = () => readonly Schedule[];
 
@@ -13,13 +14,16 @@ export function replayRounds(failed: Schedule, rounds: readonly Round[]): Round[
   const keys = failed.faults.map(faultKey);
   const planned: Schedule[] = [];
   const isPart = ({ faults, script, scenario }: Schedule): boolean =>
-    script?.id === failed.script?.id &&
+    (script?.id ?? baseScriptId) === (failed.script?.id ?? baseScriptId) &&
     scenario?.id === failed.scenario?.id &&
     faults.every((fault) => keys.includes(faultKey(fault)));
   const narrowed = rounds.map((round) => () => {
     const schedules = round();
     planned.push(...schedules);
-    return schedules.filter(isPart);
+    const { script } = failed;
+    return schedules
+      .filter(isPart)
+      .map((one) => (script && one.faults.length === keys.length ? { ...one, script } : one));
   });
   /** Rebuilds a schedule that no round plans, such as a pair of faults, a random schedule or an interleaving. */
   const rebuilt: Round = () => {

@@ -20,6 +20,8 @@ import { randomFrom, seedAt, shuffled } from './random.ts';
 import { type CaseOutcome, type ObservedRun, outcomeOf, type Trace, traceOf } from './run-trace.ts';
 import { cacheFlushesAt, cacheFlushesFor, hitUnknownScript, isCacheFlush } from './script-cache.ts';
 import type { Script } from './workload/script.ts';
+import { situationFaults } from './workload/situation-runs.ts';
+import type { Workload } from './workload/workload.ts';
 
 /**
  * The maximum number of retries for a fault case. `unreached` applies if no fault has reached the injection point yet,
@@ -48,14 +50,18 @@ type RunOrder = <T extends Injection>(injections: readonly T[]) => readonly T[];
 
 export class InjectionCoverage {
   readonly #cases: FaultCasePlan;
+  readonly #workload: Workload | undefined;
   /** Injection points by key. The points found in the fault-free run come first, in execution order. */
   readonly #points = new Map<string, InjectionPoint>();
   readonly #entries: Entry[] = [];
   /** The runs without faults, starting with the base script. */
   readonly #faultFree: { readonly script: Script | undefined; readonly trace: Trace }[] = [];
+  /** The faults that each situation's script made possible, by script ID. */
+  readonly #inSituations = new Map<string, readonly Injection[]>();
 
-  constructor(trials: FaultCasePlan = { visited: [], each: [] }) {
+  constructor(trials: FaultCasePlan = { visited: [], each: [] }, workload?: Workload) {
     this.#cases = trials;
+    this.#workload = workload;
   }
 
   /** The injection points of the fault-free run. */
@@ -73,8 +79,10 @@ export class InjectionCoverage {
       if (entry.end.outcome === 'unknown') entry.inconclusiveRuns = (entry.inconclusiveRuns ?? 0) + 1;
       entry.idle =
         entry.end.outcome === 'holds' && !faults.some(isCacheFlush) && hitUnknownScript(entry.point, run.events);
-      entry.trace = traceOf(run, visited, entry.fault.from.at);
+      entry.trace = traceOf({ ...run, window: undefined }, visited, entry.fault.from.at);
     }
+    if (this.#workload && script?.situation && faults.length === 0)
+      this.#inSituations.set(script.id, situationFaults(this.#workload, script, run, this.#cases));
     if (!faults.every(isCacheFlush) || order || scenario || script?.id === 'random') return;
     const trace = traceOf(run, visited);
     if (script || faults.length > 0 || this.#points.size > 0) this.#faultFree.push({ script, trace });
@@ -104,8 +112,11 @@ export class InjectionCoverage {
    * before calling the next function.
    */
   followUps(seed: number): readonly (() => readonly Schedule[])[] {
+    const inSituations = (): Injection[] =>
+      [...this.#inSituations.keys()].sort().flatMap((id) => this.#inSituations.get(id) ?? []);
     return [
-      () => this.#plan(seed, [...this.#missed(), ...this.#secondFaults(), ...this.#inOtherScripts()]),
+      () =>
+        this.#plan(seed, [...inSituations(), ...this.#missed(), ...this.#secondFaults(), ...this.#inOtherScripts()]),
       () => [...this.#again(seed, 0), ...this.#plan(seed, this.#afterRepeatedErrors())],
       ...Array.from({ length: retries.unreached - 1 }, (_, round) => () => this.#again(seed, round + 1)),
       ...Array.from({ length: retries.other }, () => () => this.#inconclusive()),
@@ -126,6 +137,13 @@ export class InjectionCoverage {
     );
     const entry = crashes[Math.min(1, crashes.length - 1)];
     return entry ? [{ ...entry.schedule, faults: [{ ...entry.fault, crowd: size }] }] : [];
+  }
+
+  /** The single faults during which other requests arrive. */
+  get pauses(): PlannedFault[] {
+    return this.#entries.flatMap(({ fault, planned }) =>
+      !planned && fault.meanwhile?.includes('others') ? fault : [],
+    );
   }
 
   /** Returns whether two schedules test the same injection point or the same fault case. */

@@ -9,6 +9,7 @@ import {
   isUnknownScript,
   leavesTransactionOpen,
 } from '../../common/run-model/command-classification.ts';
+import type { Interval } from '../../common/run-model/fault-intervals.ts';
 import { possibleErrors, type ServerErrorCode } from '../../common/servers/server-errors.ts';
 import { analyzeCommand, isStatement } from '../../common/sql/analyze.ts';
 import { statementPhrase } from '../../common/sql/predicates.ts';
@@ -74,12 +75,13 @@ export interface PointFilter {
 export function findPoints(
   events: readonly HistoryEvent[],
   visited: readonly PointFilter[],
+  { from, to }: Interval = { from: 0, to: Infinity },
 ): readonly InjectionPoint[] {
   const points = new Map<string, InjectionPoint>();
   const begun = new Set<string>();
   /** The injection points that are reachable without a NOSCRIPT error. */
   const usual = new Set<string>();
-  const commands = commandsOf(events, visited);
+  const commands = commandsOf(events, visited).filter(({ invoke }) => invoke.time >= from && invoke.time <= to);
   const executions = Map.groupBy(commands, ({ point }) => pointKey(point));
   const operations = Map.groupBy(commands, ({ parent }) => parent);
   const results = new Map(events.flatMap((event) => (event.type === 'ok' ? [[event.op, event.value]] : [])));

@@ -5,6 +5,7 @@ import type { HistoryEvent, Verdict } from '../../common/protocol/history.ts';
 import { withoutFailures } from '../../common/protocol/injection-results.ts';
 import type { ProgressCount } from '../../common/protocol/ipc-responses.ts';
 import { isSupplement, type SearchExtent, type SearchResult } from '../../common/protocol/search-result.ts';
+import type { Interval } from '../../common/run-model/fault-intervals.ts';
 import { type Text, text } from '../../common/text/text.ts';
 import { isProven } from '../../common/verdicts/failure-kinds.ts';
 import { isFailure } from '../../common/verdicts/scene-evidence.ts';
@@ -16,7 +17,7 @@ import { isReloadableFile } from '../processes/reloadable-code.ts';
 import type { PlanRunner, RunResult } from '../run/plan-runner.ts';
 import type { RunRequest } from '../run/run.ts';
 import { countCases } from './case-count.ts';
-import { describeInterleaving, describeSchedule } from './descriptions.ts';
+import { describeFault, describeInterleaving, describeSchedule } from './descriptions.ts';
 import { replayRounds } from './failure-replay.ts';
 import { casesForFile } from './fault-case-plan.ts';
 import type { Schedule } from './fault-schedule.ts';
@@ -26,7 +27,7 @@ import { InterleavingCoverage } from './interleaving-coverage.ts';
 import { extendedFor } from './interleavings.ts';
 import { longOutages } from './long-outages.ts';
 import { partitionsOf, systematicCount } from './partitions.ts';
-import { randomFrom, seedAt } from './random.ts';
+import { pick, randomFrom, seedAt } from './random.ts';
 import { stepsOf } from './run-interleaving.ts';
 import { byPriority, spreadAmong } from './run-order.ts';
 import { outcomeOf } from './run-trace.ts';
@@ -35,7 +36,10 @@ import type { Found, SearchOutcome } from './search-loop.ts';
 import { type SearchPlan, type SearchSpace, scheduledPlan, testedIn } from './search-plan.ts';
 import { type SearchOptions, search } from './seeded-search.ts';
 import { batchSizeOf } from './workload/batch-size.ts';
+import { requestsOf } from './workload/fewer-requests.ts';
 import { capacityOf, randomScript, systematicScripts } from './workload/generate-scripts.ts';
+import { situationScripts } from './workload/situation-runs.ts';
+import { reachedIn } from './workload/situations.ts';
 
 export interface RunSearchOptions extends Pick<RunRequest, 'label' | 'signal'> {
   readonly plan: SearchPlan;
@@ -78,9 +82,10 @@ const maxUnconfirmed = 5;
 type Runner = Pick<PlanRunner, 'run'> & { readonly scheduler: Capacity };
 
 /** Creates an empty coverage map for the fault cases that apply to the plan's code. */
-export function coverageFor({ space: { faultCases }, processes }: SearchPlan): InjectionCoverage {
+export function coverageFor({ space: { faultCases }, processes, workload }: SearchPlan): InjectionCoverage {
   return new InjectionCoverage(
     faultCases && processes.reduce((cases, { file }) => casesForFile(cases, file), faultCases),
+    workload,
   );
 }
 
@@ -108,6 +113,8 @@ async function explore(runner: Runner, options: RunSearchOptions, pool?: Process
   const failedRuns = new Map<Verdict, RunResult>();
   const orders = space.race && !isSupplement(extent) ? new InterleavingCoverage(space.race) : undefined;
   const [code, passing] = [new CodeCoverage(), new PassingRuns()];
+  const { model, situations = {} } = plan.workload;
+  const unreached = new Set(isSupplement(extent) ? [] : Object.values(situations));
   const generates = space.generateScripts ?? true;
   let [batchSize, missedWindows] = [0, 0];
   const partitions = (): Schedule[] =>
@@ -133,6 +140,7 @@ async function explore(runner: Runner, options: RunSearchOptions, pool?: Process
     const workloads = [
       ...(space.scenarios ?? []).map((scenario) => ({ scenario })),
       ...outages(),
+      ...situationScripts(plan.workload).map((script) => ({ script })),
       ...(generates ? systematicScripts(plan.workload, batchSize) : []).map((script) => ({ script })),
     ].map((one) => ({ seed: seedAt(seed, 0), faults: [], ...one }));
     const cuts = partitions().slice(0, systematicCount(space.partitions));
@@ -158,7 +166,7 @@ async function explore(runner: Runner, options: RunSearchOptions, pool?: Process
     const coverage = { ...map.result, ...orders?.result };
     if (isSupplement(extent) || (!coverage.places && required === 0)) return undefined;
     const others = { done: required - untried.size, total: required };
-    return countCases(coverage, others, hasRunAllRounds && failedRuns.size === 0);
+    return countCases(coverage, others, hasRunAllRounds && failedRuns.size === 0 && unreached.size === 0);
   };
   const strategy: SearchOptions = {
     faults: space.faults,
@@ -171,8 +179,14 @@ async function explore(runner: Runner, options: RunSearchOptions, pool?: Process
       const cuts = partitions().slice(systematicCount(space.partitions));
       for (const pair of map.pairs(seed)) yield* [pair, ...cuts.splice(0, 1)];
     },
-    vary: (one) =>
-      generates && one.seed % 2 ? { ...one, script: randomScript(plan.workload, randomFrom(one.seed)) } : one,
+    vary(one) {
+      if (!generates || one.seed % 2 === 0) return one;
+      const [random, { pauses }] = [randomFrom(one.seed), map];
+      const hasPause = one.seed % 4 === 3 && pauses.length > 0;
+      const script = randomScript(plan.workload, random, hasPause);
+      return { ...one, script, ...(hasPause && { faults: [pick(random, pauses)] }) };
+    },
+    requestsOf: (schedule) => requestsOf(plan.workload, schedule),
     isRelated: (failed, other) => map.areRelated(failed, other),
     seed,
     budget: seconds * 1000,
@@ -182,7 +196,11 @@ async function explore(runner: Runner, options: RunSearchOptions, pool?: Process
     progress: (message, fraction) => progress(message, fraction, count()),
     room: runner.scheduler,
     async tryOut(schedule, ends) {
-      const request = { plan: scheduledPlan(plan, schedule), label, signal: ends, coverage: true };
+      let window: Interval | undefined;
+      const scheduled = scheduledPlan(plan, schedule, (one) => {
+        window = one;
+      });
+      const request = { plan: scheduled, label, signal: ends, coverage: true };
       const isRequired = untried.has(schedule) || schedule.faults.length === 0;
       const retries = (run: RunResult): number => (isRequired ? retriesFor(schedule, run) : 0);
       let tried = await runner.run(request, 'beside-others', pool);
@@ -195,7 +213,11 @@ async function explore(runner: Runner, options: RunSearchOptions, pool?: Process
       options.onRun?.(tried, schedule);
       code.record(tried);
       timeNotSkipped ||= tried.declinedTimeSkip === true;
-      if (tried.verdict.outcome === 'holds') passing.add(tried);
+      if (tried.verdict.outcome === 'holds') {
+        passing.add(tried);
+        const reached = model && unreached.size > 0 ? reachedIn(model, [...unreached], tried.events) : [];
+        for (const situation of reached) unreached.delete(situation);
+      }
       batchSize = Math.max(batchSize, batchSizeOf(tried.events, testedIn(plan)));
       if (isFailure(tried.verdict)) {
         failedRuns.set(tried.verdict, tried);
@@ -215,7 +237,7 @@ async function explore(runner: Runner, options: RunSearchOptions, pool?: Process
       }
       if (retries(tried) === 0) untried.delete(schedule);
       else if (tried.verdict.outcome === 'holds' && untried.has(schedule)) missedWindows++;
-      map.record(schedule, tried);
+      map.record(schedule, { ...tried, window });
       orders?.record(schedule, tried);
       return tried.verdict;
     },
@@ -230,7 +252,12 @@ async function explore(runner: Runner, options: RunSearchOptions, pool?: Process
       ...(timeNotSkipped && { timeNotSkipped }),
     };
     if (!outcome.found || !evidence) {
-      const left = untried.size > 0 ? { untriedSituations: [...untried].flatMap(describeSchedule) } : {};
+      const untriedSituations = [
+        ...[...untried].flatMap(describeSchedule),
+        ...[...unreached].map((one) => one.description),
+      ];
+      // Whatever kept a situation's runs from passing is already reported as untried or inconclusive.
+      const missed = missedWindows + unreached.size;
       const unconfirmed = [...failedRuns.keys()].slice(0, maxUnconfirmed).map(({ sentence }) => sentence);
       const doubts = unconfirmed.length > 0 && {
         unconfirmed,
@@ -241,15 +268,17 @@ async function explore(runner: Runner, options: RunSearchOptions, pool?: Process
         tries: outcome.tries,
         ...common,
         ...doubts,
-        ...left,
-        ...(missedWindows > 0 && { missedWindows }),
+        ...(untriedSituations.length > 0 && { untriedSituations }),
+        ...(missed > 0 && { missedWindows: missed }),
       };
     }
     const { tries, schedule, shrunk, replays } = outcome;
+    const requests = outcome.hasFewerRequests && shrunk.script?.description;
     return {
       ...{ found: true, tries, ...common },
       schedule: describeRun(schedule, space, evidence),
-      shrunk: describeRun(shrunk, space, evidence),
+      shrunk: requests ? shrunk.faults.map(describeFault) : describeRun(shrunk, space, evidence),
+      ...(requests && { requests }),
       faults: shrunk.faults.map(toPublishedFault),
       minimized: shrunk,
       run: evidence,

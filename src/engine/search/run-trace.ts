@@ -2,6 +2,7 @@
 
 import type { HistoryEvent, Verdict } from '../../common/protocol/history.ts';
 import type { PointResult } from '../../common/protocol/injection-results.ts';
+import type { Interval } from '../../common/run-model/fault-intervals.ts';
 import { runModelOf } from '../../common/run-model/run-model.ts';
 import { serverErrorIn } from '../../common/servers/server-errors.ts';
 import { isFailure } from '../../common/verdicts/scene-evidence.ts';
@@ -12,6 +13,8 @@ export interface ObservedRun {
   readonly verdict: Verdict;
   readonly events: readonly HistoryEvent[];
   readonly coverage?: { readonly branches: ReadonlySet<string> } | undefined;
+  /** The period in which the script accepts faults at injection points. Default: the whole run. */
+  readonly window?: Interval | undefined;
 }
 
 export interface Trace {
@@ -28,7 +31,7 @@ export interface Trace {
 }
 
 export function traceOf(
-  { events, coverage }: ObservedRun,
+  { events, coverage, window }: ObservedRun,
   filters: readonly PointFilter[],
   at?: InjectionPoint,
 ): Trace {
@@ -46,7 +49,7 @@ export function traceOf(
       return keys.map((key, i) => `${keys[i - 1]} ${key}`);
     });
   return {
-    points: findPoints(events, filters),
+    points: findPoints(events, filters, window),
     beforeFault: findPoints(first < 0 ? events : events.slice(0, first), filters),
     afterFault: interrupted.slice(faulted + 1),
     branches: coverage?.branches ?? new Set(paths()),

@@ -48,6 +48,7 @@ export class ScheduleInjector {
   readonly #deadlines = new Map<Trigger, number>();
   readonly #unlisten: () => void;
 
+  #deferred: PlannedFault[] = [];
   #over = false;
   #hadOutage = false;
 
@@ -71,11 +72,19 @@ export class ScheduleInjector {
     });
   }
 
-  /** Resolves once the initial faults are injected and the crash points are armed. */
-  async start(): Promise<void> {
+  /**
+   * Resolves once the initial faults are injected and the crash points are armed.
+   * @param defersPoints Whether the faults at injection points wait for {@link armPoints}.
+   */
+  async start(defersPoints = false): Promise<void> {
     for (const { failover } of this.#faults) if (failover) await this.#stage.fault('cut', failover);
     const ready = this.#faults.filter(({ follows }, i) => !follows || !this.#faults[i - 1]?.from.at);
-    await Promise.all(ready.map((fault) => this.#arm(fault)));
+    this.#deferred = ready.filter(({ from }) => defersPoints && from.at);
+    await Promise.all(ready.filter((fault) => !this.#deferred.includes(fault)).map((fault) => this.#arm(fault)));
+  }
+
+  async armPoints(): Promise<void> {
+    await Promise.all(this.#deferred.splice(0).map((fault) => this.#arm(fault)));
   }
 
   /** Returns whether an outage with a late recovery has begun since the last call. */

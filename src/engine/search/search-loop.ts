@@ -13,6 +13,13 @@ interface HasFaults {
   readonly faults: readonly unknown[];
 }
 
+/** The requests of a schedule. */
+export interface Parts<S> {
+  readonly count: number;
+  /** Returns the schedule with only the requests at these indexes, or undefined if it could not run. */
+  keeping(indexes: readonly number[]): S | undefined;
+}
+
 export interface SearchStrategy<S> extends RunnerOptions<S> {
   readonly faultFree: S;
   /**
@@ -31,6 +38,8 @@ export interface SearchStrategy<S> extends RunnerOptions<S> {
   isRelated?(failed: S, other: S): boolean;
   /** Selects the schedules of a round that earlier runs have made unnecessary. */
   isSkipped?(schedule: S): boolean;
+  /** Lets a confirmed failure shrink to the requests that it needs. */
+  requestsOf?(schedule: S): Parts<S> | undefined;
   readonly extent?: SearchExtent | undefined;
 }
 
@@ -38,6 +47,8 @@ export interface Found<S> extends FailedRun<S> {
   readonly found: true;
   /** The shrunk schedule. `verdict` comes from its last failed run. */
   readonly shrunk: S;
+  /** Set if shrinking removed requests. */
+  readonly hasFewerRequests?: true;
   /** The number of times that the shrunk schedule was run again, and how many of those runs failed. */
   readonly replays: { readonly of: number; readonly failed: number };
 }
@@ -66,6 +77,8 @@ const lastReplays = 8;
  * instead.
  */
 const minShrinkBudget = 20_000;
+/** The time for removing requests, in milliseconds. It is short, because the user is waiting for a known failure. */
+const requestBudget = 8000;
 
 /**
  * Runs schedules in parallel until the code fails or the time budget is used up. The fault-free schedule runs first,
@@ -91,7 +104,8 @@ export async function searchLoop<S extends HasFaults>(options: SearchStrategy<S>
       const { runs, verdicts } = await reproduce(own, shrunk, confirmations, isQuiet);
       const found: Found<S> = { ...unshrunk, shrunk, verdict, replays: { of: runs, failed: verdicts.length } };
       const counts = isProven(verdict) || isConfirmed(verdicts, runs);
-      if (counts && (isBrief || verdicts.length >= confirmations.enough)) return found;
+      if (counts && isBrief) return found;
+      if (counts && verdicts.length >= confirmations.enough) return await withFewestRequests(own, found);
       if (counts) rare ??= found;
       // Shrinking may have replaced a proven failure with one that a slow machine caused.
       else if (isProven(broke.verdict)) rare ??= unshrunk;
@@ -185,6 +199,30 @@ async function shrunkOf<S extends HasFaults>(
   return { shrunk: { ...schedule, faults: parts }, verdict };
 }
 
+/** Accepts a smaller workload only if it fails twice in a row in the same way, so that it is no less reproducible. */
+async function withFewestRequests<S>(options: SearchStrategy<S>, found: Found<S>): Promise<Found<S>> {
+  const requests = options.requestsOf?.(found.shrunk);
+  if (!requests) return found;
+  const until = performance.now() + requestBudget;
+  const isSame = (one: Verdict): boolean =>
+    isFailure(one) && one.name === found.verdict.name && one.reason === found.verdict.reason;
+  let fewest = found;
+  await shrink(
+    Array.from({ length: requests.count }, (_, i) => i),
+    async (indexes) => {
+      options.progress(removingRequests(found.verdict), 1);
+      const shrunk = requests.keeping(indexes);
+      if (!shrunk || !isSame(await runSchedule(options, shrunk))) return false;
+      const verdict = await runSchedule(options, shrunk);
+      if (isSame(verdict))
+        fewest = { ...found, shrunk, verdict, hasFewerRequests: true, replays: { of: 2, failed: 2 } };
+      return isSame(verdict);
+    },
+    () => performance.now() >= until,
+  );
+  return fewest;
+}
+
 /**
  * Reruns a schedule in parallel and returns the failing verdicts. The `of` option limits the number of runs. The
  * `enough` option is the number of failures needed to stop early.
@@ -219,6 +257,11 @@ async function reproduce<S>(
 function confirming(verdict: Verdict): Text {
   const { en, 'zh-cn': zh } = describeFailure(verdict);
   return text(`${en} Checking whether it is reproducible.`, `${zh}正在确认能否重现。`);
+}
+
+function removingRequests(verdict: Verdict): Text {
+  const { en, 'zh-cn': zh } = describeFailure(verdict);
+  return text(`${en} Trying to reproduce it with fewer requests.`, `${zh}正在尝试用更少的请求重现。`);
 }
 
 function shrinking(verdict: Verdict, from: number, to: number): Text {

@@ -2,6 +2,7 @@
 
 import type { CheckResult } from '../checkers/core/check-result.ts';
 import { checkContract } from '../checkers/core/contract.ts';
+import { checkModel } from '../checkers/core/model/check-model.ts';
 import { type Checker, runCheckers, type TestPlan } from '../plan.ts';
 import { namesOf } from '../processes/process-spec.ts';
 import type { Stage } from '../stage/stage.ts';
@@ -13,7 +14,7 @@ import type { PartitionPlan } from './partitions.ts';
 import { runInterleaving } from './run-interleaving.ts';
 import type { Scenario } from './scenario.ts';
 import type { Workload } from './workload/workload.ts';
-import { WorkloadRun } from './workload/workload-run.ts';
+import { type RunSetup, WorkloadRun } from './workload/workload-run.ts';
 
 export interface SearchSpace {
   /** Scripted scenarios, for behavior of a particular server that no general mechanism produces. */
@@ -53,9 +54,14 @@ export function applySchedule(
   { workload, checkers: own, space: { race, supervised = [] } }: Pick<SearchPlan, 'workload' | 'checkers' | 'space'>,
   tested: readonly string[],
   schedule: Schedule,
+  onWindow?: RunSetup['onWindow'],
 ): Pick<TestPlan, 'workload' | 'checkers'> {
   const { faults, scenario, order, script } = schedule;
-  const checkers: TestPlan['checkers'] = [...own, (events) => checkContract(events, workload.contract, tested)];
+  const checkers: TestPlan['checkers'] = [
+    ...own,
+    (events) => workload.model && checkModel(workload.model, events),
+    (events) => checkContract(events, workload.contract, tested),
+  ];
   if (scenario) {
     const check: Checker<CheckResult | undefined> = (events) => {
       const result = scenario.check?.(events);
@@ -65,7 +71,7 @@ export function applySchedule(
   }
   const check: Checker = (events) => runCheckers(checkers, events);
   const execute = (stage: Stage): Promise<void> => {
-    const run = new WorkloadRun(stage, { workload, check, tested, supervised }, schedule);
+    const run = new WorkloadRun(stage, { workload, check, tested, supervised, onWindow }, schedule);
     if (race && order) return run.run(() => runInterleaving(stage, race, order, run));
     return faults.length > 0 || script ? run.run() : failIfAlwaysThrows(stage, () => run.run());
   };
@@ -76,9 +82,9 @@ export function applySchedule(
  * Returns the test plan for one run in a search. Fixtures share a single process unless they are the target of a fault.
  * This optimization is skipped for scenarios, because a scenario may inject a fault into any fixture.
  */
-export function scheduledPlan(plan: SearchPlan, schedule: Schedule): TestPlan {
+export function scheduledPlan(plan: SearchPlan, schedule: Schedule, onWindow?: RunSetup['onWindow']): TestPlan {
   const targets = [...(plan.space.faultTargets ?? []), ...schedule.faults.map(({ target }) => target)];
   const spared = plan.processes.filter(({ name, fixture }) => fixture && !targets.includes(name));
   const sharing = schedule.scenario ? plan.sharing : [namesOf(spared)];
-  return { ...plan, ...applySchedule(plan, testedIn(plan), schedule), sharing, skipsTime: true };
+  return { ...plan, ...applySchedule(plan, testedIn(plan), schedule, onWindow), sharing, skipsTime: true };
 }

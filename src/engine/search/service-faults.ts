@@ -23,10 +23,10 @@ const standbyOutage = { ...outage, tries: 400, most: 4000 } as const;
 const boundaries = 40;
 const overtaking: readonly Activity[] = ['others', 'duplicates', 'recovery', 'time', 'another'];
 
-export interface ServiceSystem<Request> extends Pick<FaultCasePlan, 'recovered' | 'standby'> {
+export interface ServiceSystem extends Pick<FaultCasePlan, 'recovered' | 'standby'> {
   /** A process without a file of its own runs the code under test. */
   readonly processes: readonly Participant[];
-  readonly workload: Workload<Request>;
+  readonly workload: Workload;
   /** The processes to inject faults into. Default: all that run the code under test, except the standby. */
   readonly faulted?: readonly string[];
   /** How long a network outage lasts, in milliseconds. It must exceed the timeouts in the system. Default: no outages. */
@@ -38,10 +38,9 @@ export interface ServiceSystem<Request> extends Pick<FaultCasePlan, 'recovered' 
 }
 
 /** Returns a system's declaration together with all the faults that apply to it. */
-export function withServiceFaults<Request>(
-  system: ServiceSystem<Request>,
-): Pick<ServiceSystem<Request>, 'processes' | 'workload'> &
-  Required<Pick<SearchSpace, 'faults' | 'faultCases' | 'partitions'>> {
+export function withServiceFaults(
+  system: ServiceSystem,
+): Pick<ServiceSystem, 'processes' | 'workload'> & Required<Pick<SearchSpace, 'faults' | 'faultCases' | 'partitions'>> {
   const { processes, workload, silence, standby } = system;
   const faulted = system.faulted ?? processes.flatMap(({ name, file }) => (file || name === standby ? [] : name));
   const links = processes
@@ -79,7 +78,7 @@ export function withServiceFaults<Request>(
 }
 
 /** A search may end before it has tested every fault case, so the cases that find the most bugs come first. */
-function casesOf(system: ServiceSystem<unknown>, faulted: readonly string[], links: readonly string[]): FaultCase[] {
+function casesOf(system: ServiceSystem, faulted: readonly string[], links: readonly string[]): FaultCase[] {
   const { processes, workload, silence } = system;
   const outgoing = links.filter((link) => faulted.includes(sourceOf(link)));
   // A standby runs the same recovery code as a restarted process, so it gets only the faults that can change a decision.

@@ -5,9 +5,21 @@ import type { RunOperation } from '../../common/run-model/model-types.ts';
 import { sqlOf } from '../../common/run-model/sql-commands.ts';
 import { type Text, text } from '../../common/text/text.ts';
 import { compared, none } from '../../course/workloads/summaries/compared-values.ts';
-import { type Bank, blockerOf, isReadOnly, overlaps, type Request, readsOf, sumOf, writeOf } from './bank-history.ts';
+import { describeMismatch, findMismatch } from '../../engine/checkers/core/model/check-model.ts';
+import { linearize } from '../../engine/checkers/core/model/linearize.ts';
+import {
+  type Bank,
+  blockerOf,
+  isReadOnly,
+  overlaps,
+  type Request,
+  readsOf,
+  subjectOf,
+  sumOf,
+  writeOf,
+} from './bank-history.ts';
 import { conflictOf } from './conflicts.ts';
-import { hasSerialOrder } from './serial-order.ts';
+import { bankModel } from './model.ts';
 import { initialBalances } from './setup.ts';
 
 export interface Anomaly {
@@ -23,11 +35,12 @@ export interface Anomaly {
 export const totalLabel: Text = text('total balance', '总余额');
 
 export function findAnomaly(bank: Bank): Anomaly | undefined {
-  const { requests, balances } = bank;
-  if (hasSerialOrder(requests, balances) !== false) return insertConflict(bank);
+  const { requests } = bank;
+  const hasNoOrder = (some: readonly Request[]): boolean => linearize(bankModel, subjectOf(bank, some)) === 'none';
+  if (!hasNoOrder(requests)) return insertConflict(bank);
   const writers = requests.filter((one) => !isReadOnly(one));
-  if (hasSerialOrder(writers, balances) === false) return staleWrite(bank) ?? unexplained(bank, writers);
-  const reader = requests.find((one) => isReadOnly(one) && hasSerialOrder([...writers, one], balances) === false);
+  if (hasNoOrder(writers)) return staleWrite(bank) ?? unexplained(bank, writers);
+  const reader = requests.find((one) => isReadOnly(one) && hasNoOrder([...writers, one]));
   return (reader && (dirtyRead(bank, reader, writers) ?? changedRead(reader, writers))) ?? unexplained(bank, requests);
 }
 
@@ -116,11 +129,12 @@ function staleWrite({ requests, balances, model }: Bank): Anomaly | undefined {
 const reportedTotal = text('reported total', '报告的总额');
 
 /** Matches a response that would have been right if a failed request had committed. */
-function dirtyRead({ balances }: Bank, reader: Request, writers: readonly Request[]): Anomaly | undefined {
+function dirtyRead(bank: Bank, reader: Request, writers: readonly Request[]): Anomaly | undefined {
   const writer = writers.find((one) => !one.response && overlaps(one, reader) && writeOf(one));
   const write = writer && writeOf(writer);
   const read = write && readsOf(reader).find(({ from }) => from > write.from);
-  if (!read || !hasSerialOrder([...writers, reader])) return undefined;
+  const uncommitted = { ...subjectOf(bank, [...writers, reader]), final: undefined };
+  if (!read || typeof linearize(bankModel, uncommitted) === 'string') return undefined;
   const total = String(reader.response?.total);
   return {
     name: 'dirty-read',
@@ -137,7 +151,7 @@ function dirtyRead({ balances }: Bank, reader: Request, writers: readonly Reques
       reportedTotal,
       none,
       total,
-      writers.length === 1 ? sumOf(balances) : text('a committed total', '已提交的总额'),
+      writers.length === 1 ? sumOf(bank.balances) : text('a committed total', '已提交的总额'),
     ),
   };
 }
@@ -177,19 +191,17 @@ function changedRead(reader: Request, writers: readonly Request[]): Anomaly | un
 }
 
 /** Blames the earliest response that no order explains, or else the final balances. */
-function unexplained({ balances }: Bank, requests: readonly Request[]): Anomaly {
-  const knownAt = (time: number): Request[] =>
-    requests.map((one) => (one.to > time ? { ...one, response: undefined } : one));
-  const answered = requests.filter(({ response }) => response).sort((a, b) => a.to - b.to);
-  const wrong = answered.find(({ to }) => hasSerialOrder(knownAt(to)) === false);
-  const [response, final] = [JSON.stringify(wrong?.response), Object.values(balances).join(', ')];
-  const damage = wrong
-    ? text(
-        `${wrong.process}'s ${wrong.name}() returned ${response}, which is impossible if the requests run one at a time.`,
-        `${wrong.process} 的 ${wrong.name}() 返回了 ${response}，逐个执行这些请求不可能得到这个结果。`,
-      )
-    : text(`the final balances (${final}) do not match the responses.`, `最终余额（${final}）与各请求的响应不符。`);
-  const suspect = wrong ?? answered.find(({ commands }) => commands.some(({ error }) => error));
+function unexplained(bank: Bank, requests: readonly Request[]): Anomaly {
+  const mismatch = findMismatch(bankModel, subjectOf(bank, requests));
+  const call = typeof mismatch === 'object' ? mismatch.call : undefined;
+  const final = Object.values(bank.balances).join(', ');
+  const damage =
+    typeof mismatch === 'object' && call
+      ? describeMismatch(mismatch)
+      : text(`the final balances (${final}) do not match the responses.`, `最终余额（${final}）与各请求的响应不符。`);
+  const suspect =
+    requests.find(({ operation }) => operation === call?.operation) ??
+    requests.find(({ response, commands }) => response && commands.some(({ error }) => error));
   const command = suspect && (suspect.commands.find(({ error }) => error) ?? readsOf(suspect).at(-1));
   return { name: 'not-serializable', damage, commands: [command] };
 }

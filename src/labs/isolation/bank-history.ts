@@ -6,14 +6,20 @@ import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
 import { sqlOf, wroteRows } from '../../common/run-model/sql-commands.ts';
 import { serverName } from '../../common/servers/server-kinds.ts';
 import { rowOf } from '../../course/workloads/services/table-rows.ts';
+import type { Subject } from '../../engine/checkers/core/model/model.ts';
 import { waitsOf } from '../../engine/checkers/transactions/row-lock-waits.ts';
-import { type Balances, databases, mariaDbMarker } from './setup.ts';
+import { type Balances, type DatabaseId, databases, initialBalances, mariaDbMarker } from './setup.ts';
 
-export interface Request extends Pick<RunOperation, 'op' | 'process' | 'name' | 'from'> {
-  /** The latest time at which the request can have taken effect. */
-  readonly to: number;
+export interface Asked {
+  readonly name: string;
   readonly account: number;
   readonly amount: number;
+}
+
+export interface Request extends Asked, Pick<RunOperation, 'op' | 'process' | 'from'> {
+  readonly operation: RunOperation;
+  /** The latest time at which the request can have taken effect. */
+  readonly to: number;
   /** Undefined if the request failed or has not ended. */
   readonly response: { readonly status?: unknown; readonly balances?: unknown; readonly total?: unknown } | undefined;
   readonly commands: readonly RunOperation[];
@@ -21,6 +27,7 @@ export interface Request extends Pick<RunOperation, 'op' | 'process' | 'name' | 
 
 /** What happened on one database. */
 export interface Bank {
+  readonly id: DatabaseId;
   readonly product: string;
   readonly requests: readonly Request[];
   readonly balances: Balances;
@@ -36,19 +43,30 @@ export const readsOf = ({ commands }: Request): RunOperation[] =>
 
 /** Returns the databases that received requests. */
 export function banksOf(events: readonly HistoryEvent[]): Bank[] {
-  const model = runModelOf(events);
-  return databases.flatMap((id) => {
-    const requests = model.requests
-      .filter(({ args }) => Object(args).database === id)
-      .map((one) => requestOf(model, one));
-    const latest = new Map(model.states.filter(({ service }) => service === id).map((state) => [state.key, state]));
-    const rows = [...latest.values()].flatMap(
-      (state) => rowOf<{ id: number; balance: number }>('account', state) ?? [],
-    );
-    const balances = Object.fromEntries(rows.map((row) => [row.id, row.balance]));
-    const product = serverName(latest.has(mariaDbMarker) ? 'mariadb' : id);
-    return requests.length > 0 ? { product, requests, balances, model } : [];
-  });
+  return databases.map((id) => bankOf(runModelOf(events), id)).filter(({ requests }) => requests.length > 0);
+}
+
+export function bankOf(model: RunModel, id: DatabaseId): Bank {
+  const requests = model.requests
+    .filter(({ args }) => Object(args).database === id)
+    .map((one) => requestOf(model, one));
+  const latest = new Map(model.states.filter(({ service }) => service === id).map((state) => [state.key, state]));
+  const rows = [...latest.values()].flatMap((state) => rowOf<{ id: number; balance: number }>('account', state) ?? []);
+  const balances = Object.fromEntries(rows.map((row) => [row.id, row.balance]));
+  return { id, product: serverName(latest.has(mariaDbMarker) ? 'mariadb' : id), requests, balances, model };
+}
+
+/** Returns a database's requests, or some of them, in the form that the model judges. */
+export function subjectOf(bank: Bank, requests = bank.requests): Subject<{ balances: Balances }, Asked> {
+  const calls = requests.map(({ operation, name, account, amount, from, to, response }) => ({
+    operation,
+    request: { name, account, amount },
+    from,
+    to,
+    response: response && { value: operation.reply },
+  }));
+  const final = bank.requests.length > 0 ? { balances: bank.balances } : undefined;
+  return { id: bank.id, initial: { balances: initialBalances }, calls, final };
 }
 
 function requestOf(model: RunModel, operation: RunOperation): Request {
@@ -59,7 +77,7 @@ function requestOf(model: RunModel, operation: RunOperation): Request {
   // A statement without a response can reach the server after its request has failed.
   const isOver =
     response || (!model.exitAfter(invoke) && commands.every((one) => ['ok', 'fail'].includes(one.outcome)));
-  return { op, process, name, from, to: isOver ? to : Infinity, account, amount, response, commands };
+  return { operation, op, process, name, from, to: isOver ? to : Infinity, account, amount, response, commands };
 }
 
 /** Returns the process whose lock a statement waited for, if the server reported a wait while the statement ran. */

@@ -4,9 +4,10 @@ import type { HistoryEvent } from '../../common/protocol/history.ts';
 import { joinSentences, type Text, text } from '../../common/text/text.ts';
 import { blameCommands } from '../../engine/checkers/core/blame.ts';
 import { type CheckResult, inconclusive, passed, violated } from '../../engine/checkers/core/check-result.ts';
+import { checkModel } from '../../engine/checkers/core/model/check-model.ts';
 import { findAnomaly } from './anomalies.ts';
 import { type Bank, banksOf } from './bank-history.ts';
-import { hasSerialOrder } from './serial-order.ts';
+import { bankModel } from './model.ts';
 
 export function checkBank(events: readonly HistoryEvent[]): CheckResult {
   const banks = banksOf(events);
@@ -24,16 +25,11 @@ export function checkBank(events: readonly HistoryEvent[]): CheckResult {
   }
   if (!banks.some(({ requests }) => requests.some(({ response }) => response)))
     return inconclusive('nobody-answered', text('No request received a response.', '没有任何请求得到响应。'));
-  if (!banks.every(({ requests, balances }) => hasSerialOrder(requests, balances)))
-    return inconclusive(
-      'too-many-orders',
-      text('There are too many requests to check every order.', '请求太多，无法检查所有顺序。'),
-    );
   const clause = text(
     'the results are the same as if the requests had run one at a time.',
     '结果与逐个执行这些请求相同。',
   );
-  return passed('serializable', perDatabase(banks.map((bank) => [bank, clause])));
+  return checkModel(bankModel, events) ?? passed('serializable', perDatabase(banks.map((bank) => [bank, clause])));
 }
 
 /** Turns each database's clause into a sentence. Databases with the same clause share a sentence. */

@@ -1,50 +1,50 @@
 /** The fault search for the bank. */
 
 import { serverName } from '../../common/servers/server-kinds.ts';
-import { type Text, text } from '../../common/text/text.ts';
+import { text } from '../../common/text/text.ts';
 import type { LabSearch } from '../../course/lab-search.ts';
 import { withServiceFaults } from '../../engine/search/service-faults.ts';
-import { type Input, twelveHours, type Workload } from '../../engine/search/workload/workload.ts';
+import { type Input, type Inputs, twelveHours, type Workload } from '../../engine/search/workload/workload.ts';
 import type { Operation } from '../../engine/stage/stage.ts';
+import type { Asked } from './bank-history.ts';
 import { checkBank } from './checker.ts';
-import { audit, type Call, type DatabaseId, databases, open, processesOn, report, watch, withdraw } from './setup.ts';
-
-type Request = Call & { readonly database: DatabaseId };
+import { bankModel, inputs, type Request, type State, situationsOn } from './model.ts';
+import { type DatabaseId, databases, processesOn, watch, withdraw } from './setup.ts';
 
 /** Ann can afford this amount once. */
-const large = 150;
+const amount = 150;
 
-/** @param call Receives the request's number, and the number of earlier large withdrawals from the database. */
-function input(database: DatabaseId, what: Text, call: (n: number, withdrawn: number) => Call): Input<Request> {
-  const isLarge = (one: Request): boolean => one.database === database && one.values?.amount === large;
-  return {
-    description: text(`${what.en} on ${serverName(database)}`, `${what['zh-cn']}（${serverName(database)}）`),
-    generate: (n, earlier) => ({ database, ...call(n, earlier.filter(isLarge).length) }),
-  };
-}
-
-const small = (database: DatabaseId): Input<Request> =>
-  input(database, text('a small withdrawal', '小额取款'), (n) => withdraw(1, 1 + (n % 3)));
-
-const inputsOn = (database: DatabaseId): Record<string, Input<Request>> => ({
-  [`large-${database}`]: input(database, text('a large withdrawal', '大额取款'), (_, withdrawn) =>
-    withdraw(1 + (withdrawn % 2), large),
-  ),
-  [`report-${database}`]: input(database, text('a report', '报表请求'), () => report),
-  [`audit-${database}`]: input(database, text('an audit', '审计请求'), () => audit),
-  [`open-${database}`]: input(database, text('a request to open account 3', '开设第三个账户的请求'), () => open(3)),
+/** Alternates between the accounts, so that two of these withdrawals share no row. */
+const large = (database: DatabaseId): Input<Request> => ({
+  description: text(`a large withdrawal on ${serverName(database)}`, `大额取款（${serverName(database)}）`),
+  generate(_, earlier) {
+    const { length } = earlier.filter((one) => one.database === database && one.values?.amount === amount);
+    return { database, ...withdraw(1 + (length % 2), amount) };
+  },
 });
 
-const workload: Workload<Request> = {
+const inputsOn = (database: DatabaseId, names: readonly string[]): Inputs<Request, State> =>
+  Object.fromEntries(
+    Object.entries({ large, ...inputs })
+      .filter(([name]) => names.includes(name))
+      .map(([name, input]) => [`${name}-${database}`, input(database)]),
+  );
+
+const usual = ['large', 'report', 'audit', 'open'];
+
+const workload: Workload<Request, State, Asked> = {
+  model: bankModel,
   inputs: {
-    ...inputsOn('mysql'),
-    ordinary: small('mysql'),
-    ...inputsOn('postgres'),
-    'small-postgres': small('postgres'),
+    ...inputsOn('mysql', usual),
+    ordinary: inputs.small('mysql'),
+    ...inputsOn('postgres', usual),
+    'small-postgres': inputs.small('postgres'),
   },
+  boundaryInputs: { ...inputsOn('mysql', Object.keys(inputs)), ...inputsOn('postgres', Object.keys(inputs)) },
+  situations: { ...situationsOn('mysql'), ...situationsOn('postgres') },
   horizon: twelveHours,
   capacity: 40,
-  // The checker verifies that the response is the right one.
+  // The model verifies that the response is the right one.
   contract: { served: ({ completion }) => completion.type === 'ok' },
   start({ stage }) {
     const ask = (process: string, { operation, database, values }: Request): Operation =>

@@ -33,7 +33,7 @@ const hang: FaultCase = {
 
 export function twoPhaseSearch({ processes, watch, databases, check }: TwoPhaseSearchOptions): LabSearch {
   return {
-    ...withServiceFaults<ShopOrder>({
+    ...withServiceFaults({
       processes,
       cases: [hang],
       workload: {

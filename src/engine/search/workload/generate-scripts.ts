@@ -1,10 +1,10 @@
 /** Generates scripts from a workload's inputs. */
 
-import { joinTexts, type Text, text } from '../../../common/text/text.ts';
+import { joinSentences, joinTexts, type Text, text } from '../../../common/text/text.ts';
 import { formatList } from '../../checkers/core/message-formatting.ts';
 import { pick, type Random } from '../random.ts';
 import { type Script, type ScriptStep, same } from './script.ts';
-import type { Workload } from './workload.ts';
+import type { Inputs, Workload } from './workload.ts';
 
 /** Enough requests to reach two-digit sequence numbers and to exhaust a connection pool of the default size. */
 const many = 12;
@@ -14,6 +14,10 @@ const inSequence = (names: readonly string[]): ScriptStep[] => names.map((name) 
 const times = <T>(count: number, one: T): T[] => Array.from({ length: count }, () => one);
 
 export const capacityOf = ({ capacity = 120 }: Workload): number => capacity;
+
+export function allInputs({ inputs, separateInputs, boundaryInputs }: Workload): Inputs<unknown, unknown> {
+  return { ...inputs, ...separateInputs, ...boundaryInputs };
+}
 
 export function baseSteps({ steps, inputs }: Workload): readonly ScriptStep[] {
   return steps ?? inSequence(Object.keys(inputs));
@@ -101,29 +105,40 @@ export function overflowScripts(workload: Workload, batchSize: number): Script[]
   });
 }
 
-export function scriptOf(workload: Workload, steps: readonly ScriptStep[]): Script {
-  const inputs = { ...workload.inputs, ...workload.separateInputs };
-  return { id: steps.flat().join('-'), description: describeSteps({ ...workload, inputs }, steps), steps };
+export function scriptOf(workload: Workload, steps: readonly ScriptStep[], others?: readonly string[]): Script {
+  const description = describeSteps(workload, steps, others);
+  return { id: steps.flat().join('-'), description, steps, ...(others && { others }) };
 }
 
-export function randomScript(workload: Workload, random: Random): Script {
+/** @param hasPause Whether to choose the requests that arrive during a pause as well. */
+export function randomScript(workload: Workload, random: Random, hasPause = false): Script {
   const names = [...Object.keys(workload.inputs), ...(workload.repeatable ? [same] : [])];
   const first = Object.keys(workload.inputs).filter((name) => !workload.inputs[name]?.dependent);
   const upTo = (max: number): unknown[] => times(1 + Math.floor(random() * max), 0);
   const step = (): ScriptStep =>
     random() < 0.25 ? pick<ScriptStep>(random, ['idle', 'redeliver']) : upTo(2).map(() => pick(random, names));
   const steps = [[pick(random, first)], ...upTo(3).map(step)];
-  return { id: 'random', description: describeSteps(workload, steps), steps };
+  const others = hasPause ? upTo(4).map(() => pick(random, names)) : undefined;
+  return { ...scriptOf(workload, steps, others), id: 'random' };
 }
 
-function describeSteps({ inputs }: Workload, steps: readonly ScriptStep[]): Text {
-  const phrases = steps.map((step): Text => {
+function describeSteps(workload: Workload, steps: readonly ScriptStep[], others: readonly string[] = []): Text {
+  const [all, during] = [steps, inSequence(others)].map((some) => listSteps(workload, some)) as [Text, Text];
+  return joinSentences([
+    text(`Workload: ${all.en}.`, `工作负载：${all['zh-cn']}。`),
+    others.length > 0 && text(`During the pause: ${during.en}.`, `停顿期间：${during['zh-cn']}。`),
+  ]);
+}
+
+function listSteps(workload: Workload, steps: readonly ScriptStep[]): Text {
+  const inputs = allInputs(workload);
+  const phrases = steps.flatMap((step): Text | [] => {
+    if (step === 'inject' || step === 'settle') return [];
     if (step === 'redeliver') return text('duplicates of the earlier requests', '此前请求的重复投递');
     if (typeof step === 'string') return text('an idle period', '一段空闲');
     const all = step.map((name) => inputs[name]?.description ?? repeated);
     const [en, zh] = [formatList(all.map((one) => one.en)).en, all.map((one) => one['zh-cn']).join('和')];
     return all.length > 1 ? text(`${en} at the same time`, `${zh}同时到达`) : text(en, zh);
   });
-  const { en, 'zh-cn': zh } = joinTexts(phrases, ', then ', '，然后是');
-  return text(`Workload: ${en}.`, `工作负载：${zh}。`);
+  return joinTexts(phrases, ', then ', '，然后是');
 }

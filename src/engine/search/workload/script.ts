@@ -6,16 +6,23 @@ import type { Text } from '../../../common/text/text.ts';
  * - 'settle' finishes outstanding work and checks the history.
  * - 'idle' settles, then lets time pass.
  * - 'redeliver' delivers the recorded requests and messages again.
+ * - 'inject' activates the faults at injection points. Without this step, they are active from the start.
  */
-export type ScriptStep = readonly string[] | 'settle' | 'idle' | 'redeliver';
+export type ScriptStep = readonly string[] | 'settle' | 'idle' | 'redeliver' | 'inject';
 
 export const same = 'same';
+/** The ID of a script that consists of some of the workload's own steps. */
+export const baseScriptId = 'base';
 
 export interface Script {
   /** Identifies the script within a search. */
   readonly id: string;
   readonly description: Text;
   readonly steps: readonly ScriptStep[];
+  /** The inputs that the 'others' activity sends, in order. Default: all, as the workload declares them. */
+  readonly others?: readonly string[];
+  /** The ID of the situation whose injection points the script finds. */
+  readonly situation?: string;
   /** Whether concurrent requests advance one command at a time, so that all of them read before any of them writes. */
   readonly lockstep?: boolean;
   /** Set if no faults may be injected into the script. */
@@ -26,7 +33,7 @@ export interface Script {
 
 /**
  * What the rest of the system does while a process is paused or down:
- * - 'others': one new request of each input.
+ * - 'others': new requests. See {@link Script.others}.
  * - 'another': one new ordinary request.
  * - 'duplicates': the requests and calls so far are delivered again.
  * - 'recovery': a recovery pass.

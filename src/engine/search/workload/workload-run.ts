@@ -4,10 +4,13 @@
  * first violation so that later requests cannot repair the damage.
  */
 import { setTimeout as delay } from 'node:timers/promises';
+import type { Interval } from '../../../common/run-model/fault-intervals.ts';
 import { type Operation, operationsOf } from '../../../common/run-model/operations.ts';
+import { runModelOf } from '../../../common/run-model/run-model.ts';
 import type { CheckResult } from '../../checkers/core/check-result.ts';
 import { isLatestServed, probeDelays } from '../../checkers/core/contract.ts';
 import { needsFinishedRun } from '../../checkers/core/interrupted-run.ts';
+import { linearize, stateAt } from '../../checkers/core/model/linearize.ts';
 import type { Checker } from '../../plan.ts';
 import { ClientError } from '../../processes/client-errors.ts';
 import type { Stage } from '../../stage/stage.ts';
@@ -15,7 +18,7 @@ import type { Schedule } from '../fault-schedule.ts';
 import { randomFrom } from '../random.ts';
 import { type Bystanders, ScheduleInjector } from '../schedule-injector.ts';
 import { blockedAfter, finishes, untilQuiet } from './blocking.ts';
-import { baseSteps } from './generate-scripts.ts';
+import { allInputs, baseSteps } from './generate-scripts.ts';
 import { inLockstep } from './lockstep.ts';
 import { ProcessTracker } from './process-tracker.ts';
 import { type Activity, type ScriptStep, same } from './script.ts';
@@ -34,6 +37,8 @@ export interface RunSetup {
   /** The processes that run the code under test. */
   readonly tested: readonly string[];
   readonly supervised: readonly string[];
+  /** Receives the time between the script's 'inject' step and its end. */
+  readonly onWindow?: ((window: Interval) => void) | undefined;
 }
 
 export class WorkloadRun implements Bystanders {
@@ -48,6 +53,7 @@ export class WorkloadRun implements Bystanders {
   readonly #calls = new Map<string, () => Work>();
   readonly #pending = new Set<Promise<unknown>>();
   #timeLeft: number;
+  #injectedFrom: number | undefined;
   /** The first request timeout. It fails the run if a request is still open after the faults have healed. */
   #timeout: ClientError | undefined;
 
@@ -71,12 +77,13 @@ export class WorkloadRun implements Bystanders {
     const { seed, faults, script } = this.#schedule;
     const { workload } = this.#setup;
     try {
-      await this.#injector.start();
+      await this.#injector.start(script?.steps.includes('inject'));
       const context = { stage: this.#stage, tracker: this.#tracker, random: randomFrom(seed), faults };
       this.#started.resolve(await workload.start(context));
       if (!script?.backlog) await this.#startBackground(false);
       await instead?.();
       for (const step of instead ? [] : (script?.steps ?? baseSteps(workload))) if (!(await this.#step(step))) return;
+      if (this.#injectedFrom !== undefined) this.#setup.onWindow?.({ from: this.#injectedFrom, to: this.#now() });
       if (script?.backlog) await this.#startBackground(true);
       if (!(await this.#checkpoint()) || instead) return;
       await this.#skipTime(1);
@@ -99,6 +106,7 @@ export class WorkloadRun implements Bystanders {
 
   async perform(activities: readonly Activity[], patient = false): Promise<void> {
     const blocked: Promise<unknown>[] = [];
+    const others = this.#schedule.script?.others ?? Object.keys(this.#setup.workload.inputs);
     const ends = (work: Promise<unknown>, quiet?: number): Promise<boolean> =>
       patient ? work.then(() => true) : finishes(this.#stage, work, quiet);
     // Once one activity is blocked, the next ones usually wait for the same lock, so they get less time.
@@ -110,7 +118,7 @@ export class WorkloadRun implements Bystanders {
       else if (activity === 'duplicates') await this.#redeliver(attempt);
       else if (activity === 'recovery') await ends(this.recover(), this.#setup.workload.recoveryTimeout);
       else if (activity === 'another') await attempt(this.send('ordinary'));
-      else for (const input of Object.keys(this.#setup.workload.inputs)) await attempt(this.send(input));
+      else for (const input of others) await attempt(this.send(input));
     }
     if (blocked.length > 1) await finishes(this.#stage, Promise.all(blocked), blockedAfter / 2);
   }
@@ -126,6 +134,11 @@ export class WorkloadRun implements Bystanders {
       await this.#restarted();
       const send = (): Promise<void> => this.#wait(Promise.all(step.map((input) => this.send(input))));
       await (this.#schedule.script?.lockstep ? inLockstep(this.#stage, this.#setup.tested, send) : send());
+      return true;
+    }
+    if (step === 'inject') {
+      this.#injectedFrom = this.#now();
+      await this.#injector.armPoints();
       return true;
     }
     if (!(await this.#checkpoint())) return false;
@@ -249,11 +262,23 @@ export class WorkloadRun implements Bystanders {
   }
 
   #generate(input: string): unknown {
-    if (input === same) return this.#sent.at(-1);
-    const generator = this.#setup.workload.inputs[input] ?? this.#setup.workload.separateInputs?.[input];
+    if (input === same) return this.#sent.at(-1) ?? this.#generate('ordinary');
+    const generator = allInputs(this.#setup.workload)[input];
     if (!generator) throw new Error(`The workload has no input '${input}'.`);
-    this.#sent.push(generator.generate(this.#sent.length + 1, this.#sent));
+    this.#sent.push(generator.generate(this.#sent.length + 1, this.#sent, (id) => this.#state(id)));
     return this.#sent.at(-1);
+  }
+
+  /** A paused request is not part of the state, so the requests that overtake it compete for the same data. */
+  #state(id: string | undefined): unknown {
+    const { model } = this.#setup.workload;
+    const subject = model?.read(runModelOf(this.#stage.history())).find((one) => one.id === id);
+    if (!model || !subject) throw new Error(`The workload's model has no subject '${id}'.`);
+    return stateAt(subject.initial, linearize(model, { ...subject, final: undefined }));
+  }
+
+  #now(): number {
+    return this.#stage.history().at(-1)?.time ?? 0;
   }
 
   #track(begin: (driver: Driver<unknown>) => Work | undefined): Promise<unknown> {

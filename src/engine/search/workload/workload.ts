@@ -1,21 +1,30 @@
 /**
- * What a lab declares for the fault search: its inputs, how to perform operations, and the contract. The engine decides
+ * What a lab declares for the fault search: its model, its inputs, and how to perform operations. The engine decides
  * which requests are sent, when they are repeated and which faults occur.
  */
 
 import type { Text } from '../../../common/text/text.ts';
 import type { Contract } from '../../checkers/core/contract.ts';
+import type { Model } from '../../checkers/core/model/model.ts';
 import type { Operation, Stage } from '../../stage/stage.ts';
 import type { PlannedFault } from '../fault-schedule.ts';
 import type { Random } from '../random.ts';
 import type { ProcessTracker } from './process-tracker.ts';
 import type { ScriptStep } from './script.ts';
+import type { Situation } from './situations.ts';
 
-export interface Workload<Request = unknown> {
+/** `Modeled` is a request as the model reads it from a history. */
+export interface Workload<Request = unknown, State = unknown, Modeled = unknown> {
+  /** Judges every run, and supplies the state from which inputs are generated. */
+  readonly model?: Model<State, Modeled>;
+  /** The situations that a complete search must reach, by ID. They require a model. */
+  readonly situations?: Readonly<Record<string, Situation<State, Modeled>>>;
   /** Input generators by name. A healthy system must serve every request that `ordinary` generates. */
-  readonly inputs: { readonly ordinary: Input<Request> } & Readonly<Record<string, Input<Request>>>;
+  readonly inputs: { readonly ordinary: Input<Request, State> } & Inputs<Request, State>;
   /** Inputs that are too slow to repeat, or unfair under faults. Each runs once, alone, and in scripts that name it. */
-  readonly separateInputs?: Readonly<Record<string, Input<Request>>>;
+  readonly separateInputs?: Inputs<Request, State>;
+  /** Inputs that are sent only where a situation names them, because they use up or change what others rely on. */
+  readonly boundaryInputs?: Inputs<Request, State>;
   /** The script into which faults are injected. Default: one request of each input, in sequence. */
   readonly steps?: readonly ScriptStep[];
   /** Processes whose `run` operation is started before the first request, and again whenever it fails. */
@@ -37,7 +46,9 @@ export interface Workload<Request = unknown> {
   start(context: RunContext): Driver<Request> | Promise<Driver<Request>>;
 }
 
-export interface Input<Request> {
+export type Inputs<Request, State> = Readonly<Record<string, Input<Request, State>>>;
+
+export interface Input<Request, State = unknown> {
   /** A noun phrase, such as 'an order that the customer cannot afford'. */
   readonly description: Text;
   /** Whether the request refers to an earlier one, in which case no generated script begins with it. */
@@ -45,8 +56,9 @@ export interface Input<Request> {
   /**
    * @param n The request's number in the run, starting at 1.
    * @param earlier The requests generated so far.
+   * @param state Returns the model's state after the responses so far. Its argument selects a subject by ID.
    */
-  generate(n: number, earlier: readonly Request[]): Request;
+  generate(n: number, earlier: readonly Request[], state: (subject?: string) => State): Request;
 }
 
 export interface RunContext {

@@ -1,19 +1,23 @@
 /** Adds a diagnosis to the verdict on the learner's code, so that every view shows the same report and the same line. */
 
 import { relative, sep } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { readUserFileSync } from '../common/platform/files/size-limits.ts';
 import { decodeSource } from '../common/platform/files/text-encoding.ts';
 import { labsFolder } from '../common/platform/package-paths.ts';
 import { mine } from '../common/protocol/client-ids.ts';
 import { redactEvent } from '../common/redaction/events.ts';
+import { runModelOf } from '../common/run-model/run-model.ts';
 import type { Replays } from '../common/verdicts/diagnosis.ts';
 import { isFailure } from '../common/verdicts/scene-evidence.ts';
+import { sourceLinesOf } from '../engine/checkers/core/blame.ts';
 import { diagnose } from '../engine/diagnosis/diagnose.ts';
 import { ownLine } from '../engine/diagnosis/evidence.ts';
 import { type ObservedRun, PassingRuns } from '../engine/diagnosis/passing-runs.ts';
 import { SourceIndex } from '../engine/diagnosis/source-index.ts';
 import type { Lab, Scene } from './lab.ts';
 import type { Code } from './lookup.ts';
+import { withCallers } from './supplied-helpers.ts';
 
 /** What a fault search knows about a failure beyond the history of one run. */
 export interface SearchEvidence {
@@ -26,11 +30,12 @@ export interface SearchEvidence {
 /** Adds the diagnosis, and either the blamed command's call stack or the definition of a blamed operation. */
 export function explainVerdict<Run extends ObservedRun>(
   lab: Pick<Lab, 'rules'>,
-  run: Run,
+  recorded: Run,
   scene: Pick<Scene, 'processes'>,
   code: Code,
   search?: SearchEvidence,
 ): Run['verdict'] {
+  const run = code.id === mine && isFailure(recorded.verdict) ? atOwnLines(recorded, code) : recorded;
   // A search explains a verdict again and may blame another line.
   const { stack: _, ...verdict } = diagnosed(lab, run, scene, code, search);
   const { guilty, line } = verdict;
@@ -45,6 +50,18 @@ export function explainVerdict<Run extends ObservedRun>(
   const source = sourceText(code.id === mine ? code : { source: code.source ?? code.file });
   const definition = new SourceIndex(fileOf(code), source ?? '').definitionOf(blamed.operation);
   return definition ? { ...verdict, line: definition } : verdict;
+}
+
+/** Moves the lines of commands, and of the verdict that cites them, out of the helpers that the exercise supplied. */
+function atOwnLines<Run extends ObservedRun>(run: Run, code: Code): Run {
+  const events = withCallers(run.events, fileOf(code), sourceText(code));
+  const { guilty, operations, places, line } = run.verdict;
+  const [before, after] = [run.events, events].map((all) => runModelOf(all).operations.get(guilty ?? -1)?.line);
+  const moved = {
+    ...(places && { places: sourceLinesOf(events, operations) }),
+    ...(line && isDeepStrictEqual(line, before) && { line: after }),
+  };
+  return { ...run, events, verdict: { ...run.verdict, ...moved } };
 }
 
 /** Returns the code's path as histories write it. */

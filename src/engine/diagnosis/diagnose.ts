@@ -4,6 +4,7 @@ import type { SourceLine } from '../../common/protocol/history.ts';
 import { endOf } from '../../common/run-model/operations.ts';
 import { type Text, text } from '../../common/text/text.ts';
 import type { VerdictDiagnosis } from '../../common/verdicts/diagnosis.ts';
+import { resentStatementReaction } from './aborted-transactions.ts';
 import { describeFaults } from './describe-faults.ts';
 import { errorReaction } from './error-reaction.ts';
 import {
@@ -131,6 +132,7 @@ function reactionsOf(evidence: Evidence, { early = [], late = [], replacements }
     queuedTwiceReaction,
     mixedRequestsReaction,
     changedDecisionReaction,
+    resentStatementReaction,
     ...early,
     loweredFenceReaction,
     ignoredConflictReaction,

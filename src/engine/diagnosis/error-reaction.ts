@@ -6,6 +6,7 @@ import { endOf, observerLag, succeeded } from '../../common/run-model/operations
 import { writtenAt } from '../../common/run-model/row-changes.ts';
 import { type Text, text } from '../../common/text/text.ts';
 import { abandoned, type ErrorHandling } from './abandoned-command.ts';
+import { wasRestarted } from './aborted-transactions.ts';
 import { type Evidence, linkFaults, type Reaction, wasKilled } from './evidence.ts';
 import { activityText, exchangeText, phrase, quote, responseText, sentences, taskText } from './phrases.ts';
 import {
@@ -66,13 +67,15 @@ function attemptsOf(evidence: Evidence): Attempts | undefined {
       command.name !== 'ROLLBACK' &&
       !wasKilled(evidence, command),
   );
-  const all = [...Map.groupBy(failed, ({ task, signature }) => `${task.op} ${signature}`).values()].map((group) => {
-    const [first, last] = [group[0], group.at(-1)] as [Command, Command];
-    const retry = following(last).find(
-      (next) => next.signature === last.signature && next.completion && !isError(next),
-    );
-    return { first, last, count: group.length, retry };
-  });
+  const all = [...Map.groupBy(failed, ({ task, signature }) => `${task.op} ${signature}`).values()]
+    .map((group) => {
+      const [first, last] = [group[0], group.at(-1)] as [Command, Command];
+      const retry = following(last).find(
+        (next) => next.signature === last.signature && next.completion && !isError(next),
+      );
+      return { first, last, count: group.length, retry };
+    })
+    .filter(({ last, retry }) => retry || !wasRestarted(evidence, last));
   const score = ({ last, retry }: Attempts): number =>
     (retry ? 0 : 2) +
     (!retry && succeeded(last.task) ? 2 : 0) +

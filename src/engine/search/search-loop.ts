@@ -18,6 +18,8 @@ export interface Parts<S> {
   readonly count: number;
   /** Returns the schedule with only the requests at these indexes, or undefined if it could not run. */
   keeping(indexes: readonly number[]): S | undefined;
+  /** The same requests without any fault, if a fault adds requests. The failure may need only those. */
+  readonly faultFree?: S | undefined;
 }
 
 export interface SearchStrategy<S> extends RunnerOptions<S> {
@@ -78,7 +80,7 @@ const lastReplays = 8;
  */
 const minShrinkBudget = 20_000;
 /** The time for removing requests, in milliseconds. It is short, because the user is waiting for a known failure. */
-const requestBudget = 8000;
+const requestBudget = 15_000;
 
 /**
  * Runs schedules in parallel until the code fails or the time budget is used up. The fault-free schedule runs first,
@@ -199,25 +201,26 @@ async function shrunkOf<S extends HasFaults>(
   return { shrunk: { ...schedule, faults: parts }, verdict };
 }
 
-/** Accepts a smaller workload only if it fails twice in a row in the same way, so that it is no less reproducible. */
+/** Accepts a smaller workload only if it fails twice in the same way, so that it is no less reproducible. */
 async function withFewestRequests<S>(options: SearchStrategy<S>, found: Found<S>): Promise<Found<S>> {
-  const requests = options.requestsOf?.(found.shrunk);
-  if (!requests) return found;
   const until = performance.now() + requestBudget;
-  const isSame = (one: Verdict): boolean =>
-    isFailure(one) && one.name === found.verdict.name && one.reason === found.verdict.reason;
+  const twice = { of: 2, enough: 2 };
   let fewest = found;
+  const stillFails = async (shrunk: S | undefined): Promise<boolean> => {
+    if (!shrunk) return false;
+    options.progress(removingRequests(found.verdict), 1);
+    const { verdicts } = await reproduce(options, shrunk, twice);
+    const [, verdict] = verdicts.filter(
+      ({ name, reason }) => name === found.verdict.name && reason === found.verdict.reason,
+    );
+    if (verdict) fewest = { ...found, shrunk, verdict, hasFewerRequests: true, replays: { of: 2, failed: 2 } };
+    return verdict !== undefined;
+  };
+  await stillFails(options.requestsOf?.(found.shrunk)?.faultFree);
+  const requests = options.requestsOf?.(fewest.shrunk);
   await shrink(
-    Array.from({ length: requests.count }, (_, i) => i),
-    async (indexes) => {
-      options.progress(removingRequests(found.verdict), 1);
-      const shrunk = requests.keeping(indexes);
-      if (!shrunk || !isSame(await runSchedule(options, shrunk))) return false;
-      const verdict = await runSchedule(options, shrunk);
-      if (isSame(verdict))
-        fewest = { ...found, shrunk, verdict, hasFewerRequests: true, replays: { of: 2, failed: 2 } };
-      return isSame(verdict);
-    },
+    Array.from({ length: requests?.count ?? 0 }, (_, i) => i),
+    (indexes) => stillFails(requests?.keeping(indexes)),
     () => performance.now() >= until,
   );
   return fewest;

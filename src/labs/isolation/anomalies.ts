@@ -3,8 +3,9 @@
 import type { ComparedValue } from '../../common/protocol/run-summary.ts';
 import type { RunOperation } from '../../common/run-model/model-types.ts';
 import { sqlOf } from '../../common/run-model/sql-commands.ts';
-import { type Text, text } from '../../common/text/text.ts';
+import { joinSentences, type Text, text } from '../../common/text/text.ts';
 import { compared, none } from '../../course/workloads/summaries/compared-values.ts';
+import { conflictOf } from '../../engine/checkers/core/conflicts.ts';
 import { describeMismatch, findMismatch } from '../../engine/checkers/core/model/check-model.ts';
 import { linearize } from '../../engine/checkers/core/model/linearize.ts';
 import {
@@ -18,7 +19,6 @@ import {
   sumOf,
   writeOf,
 } from './bank-history.ts';
-import { conflictOf } from './conflicts.ts';
 import { bankModel } from './model.ts';
 import { initialBalances } from './setup.ts';
 
@@ -94,6 +94,7 @@ function staleWrite({ requests, balances, model }: Bank): Anomaly | undefined {
     const [before = 0, after = 0, total] = [initialBalances[account], balances[account], sumOf(balances)];
     const taken = sumOf(paid.map((one) => (one.account === account ? one.amount : 0)));
     const commands = [late.read, early.write, late.write];
+    const [conflict] = late.commands.flatMap((one) => (one.from > late.read.from && conflictOf(one)) || []);
     if (early.account === account && after > before - taken)
       return {
         name: 'lost-update',
@@ -115,10 +116,21 @@ function staleWrite({ requests, balances, model }: Bank): Anomaly | undefined {
           `both withdrawals were paid, and Ann's total is ${total}.`,
           `两笔取款都成功了，Ann 的总余额变成了 ${total}。`,
         ),
-        cause: text(
-          `${process} checked the total before ${early.process} committed. They updated different rows, so their writes did not conflict.`,
-          `${process} 在 ${early.process} 提交之前检查了总额。两者更新的是不同的行，所以写入没有冲突。`,
-        ),
+        cause: joinSentences([
+          text(
+            `${process} checked the total before ${early.process} committed.`,
+            `${process} 在 ${early.process} 提交之前检查了总额。`,
+          ),
+          conflict
+            ? text(
+                `The database reported a ${conflict.en}, but ${process} then wrote without reading the total again.`,
+                `数据库报告了${conflict['zh-cn']}，但 ${process} 没有重新读取总额就再次写入。`,
+              )
+            : text(
+                'They updated different rows, so their writes did not conflict.',
+                '两者更新的是不同的行，所以写入没有冲突。',
+              ),
+        ]),
         commands,
         value: compared(totalLabel, sumOf(initialBalances), total, text('at least 0', '不小于 0')),
       };
@@ -202,6 +214,11 @@ function unexplained(bank: Bank, requests: readonly Request[]): Anomaly {
   const suspect =
     requests.find(({ operation }) => operation === call?.operation) ??
     requests.find(({ response, commands }) => response && commands.some(({ error }) => error));
-  const command = suspect && (suspect.commands.find(({ error }) => error) ?? readsOf(suspect).at(-1));
+  const command =
+    suspect &&
+    (suspect.commands.find(({ error }) => error) ??
+      readsOf(suspect).at(-1) ??
+      suspect.commands.findLast((one) => sqlOf(one)?.table) ??
+      suspect.commands.at(-1));
   return { name: 'not-serializable', damage, commands: [command] };
 }

@@ -2,9 +2,9 @@
 
 import { runModelOf } from '../../common/run-model/run-model.ts';
 import { waitForEvent, waitUntilBlocked } from '../../course/workloads/services/wait-for-events.ts';
+import { conflictOf } from '../../engine/checkers/core/conflicts.ts';
 import type { CrashPointFilter } from '../../engine/stage/crash-point.ts';
 import type { Operation, Stage } from '../../engine/stage/stage.ts';
-import { conflictOf } from './conflicts.ts';
 import { type Call, type DatabaseId, databases, instances } from './setup.ts';
 
 export interface Schedule {

@@ -5,9 +5,9 @@ import { parseRow } from '../../common/run-model/json-rows.ts';
 import type { RunOperation } from '../../common/run-model/model-types.ts';
 import { rowCountOf, sqlOf } from '../../common/run-model/sql-commands.ts';
 import { counted, type Text, text } from '../../common/text/text.ts';
+import { conflictOf } from '../../engine/checkers/core/conflicts.ts';
 import type { Anomaly } from './anomalies.ts';
 import { type Bank, blockerOf } from './bank-history.ts';
-import { conflictOf } from './conflicts.ts';
 
 type Result = SideBySide['rows'][number]['results'][number];
 

@@ -5,10 +5,10 @@ import { sqlOf } from '../../common/run-model/sql-commands.ts';
 import { type Text, text } from '../../common/text/text.ts';
 import type { Summarizer } from '../../course/summarize-run.ts';
 import { compared } from '../../course/workloads/summaries/compared-values.ts';
+import { conflictOf } from '../../engine/checkers/core/conflicts.ts';
 import { findAnomaly, totalLabel } from './anomalies.ts';
 import { type Bank, banksOf, blockerOf, isReadOnly, overlaps, readsOf, sumOf, writeOf } from './bank-history.ts';
 import { perDatabase } from './checker.ts';
-import { conflictOf } from './conflicts.ts';
 import { initialBalances } from './setup.ts';
 import { sideBySide } from './side-by-side.ts';
 

@@ -1,4 +1,4 @@
-/** Runs the isolation lab's correct code under schedules of three or more requests, which no scene covers. */
+/** Runs the isolation lab with requests that no scene covers. */
 import assert from 'node:assert/strict';
 import { buildSolution } from '../../../src/course/exercises/build-solution.ts';
 import { answersOf, withAnswerFile } from '../../../src/course/verification/sample-answers.ts';
@@ -8,6 +8,8 @@ import { audit, databases, open, processesOn, report, withdraw } from '../../../
 import { itInFullSuite } from '../../support/full-suite.ts';
 import { retryInfrastructureFailures } from '../../support/labs/infrastructure-retry.ts';
 import { withLab } from '../../support/labs/with-labs.ts';
+import { searchCasesOf } from '../../support/search/search-cases.ts';
+import { runSearch } from '../../support/search/search-runs.ts';
 
 /** The first request pauses before a statement. Each of the others runs until it ends or blocks. Then the first resumes. */
 const schedules = [
@@ -75,4 +77,18 @@ describe('isolation with three or more requests', function () {
       withLab(lab, (bench) => withAnswerFile(lab, file, (mine) => assertSerializable(bench, { client: 'mine', mine }))),
     );
   }
+});
+
+describe('the model of the isolation lab', function () {
+  this.timeout(240_000);
+
+  it('generates a boundary value, explains the wrong result and shrinks the workload to one request', async () => {
+    const sample = searchCasesOf(isolation).find(({ id }) => id.endsWith('refuses-the-whole-total'));
+    const limits = { seconds: 200, seed: 1, extent: 'systematic' };
+    const { result } = await withLab(isolation, (bench) => runSearch(bench, isolation, sample, limits));
+    assert.ok(result.found);
+    assert.match(result.verdict.sentence.en, /"amount":200}\) returned {"status":"refused"}.* only {"status":"paid"}/);
+    assert.match(result.requests?.en ?? '', /^Workload: a withdrawal of the whole total[^,]*$/);
+    assert.deepEqual(result.shrunk, []);
+  });
 });

@@ -37,6 +37,10 @@ export class AppHistory {
     return task.op;
   }
 
+  reject(command: Task, error: string): void {
+    this.#add({ type: 'fail', ...command, error });
+  }
+
   command(task: Task, operation: string, args: readonly unknown[], reply: unknown): number {
     return this.end(this.send(task, operation, args), reply);
   }

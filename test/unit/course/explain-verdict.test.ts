@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { explainVerdict } from '../../../src/course/explain-verdict.ts';
 import { codeOf } from '../../../src/course/lookup.ts';
+import { withCallers } from '../../../src/course/supplied-helpers.ts';
 import { twoPhaseCommit as lab } from '../../../src/labs/two-phase-commit/lab.ts';
 import { rechecked } from '../../support/histories/recheck-recording.ts';
 
@@ -15,4 +16,14 @@ describe('the blamed line of a transaction that stays prepared', () => {
       assert.match(readFileSync(code.file, 'utf8').split('\n')[(line?.line ?? 0) - 1] ?? '', /async recover\(/);
     });
   }
+});
+
+describe('the line of a command in a single-file exercise', () => {
+  it('is the caller of a helper that the exercise supplied', () => {
+    const file = '/exercises/tcc.java';
+    const source = 'return statement.executeUpdate();\r\nsession.update("DELETE FROM payment");\r\n';
+    const stack = [1, 2].map((line) => ({ file, line }));
+    const [command] = withCallers([{ type: 'invoke', line: stack[0], stack }], file, source);
+    assert.deepEqual(command, { type: 'invoke', line: stack[1], stack: [stack[1]] });
+  });
 });

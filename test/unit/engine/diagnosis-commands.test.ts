@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { runModelOf } from '../../../src/common/run-model/run-model.ts';
+import { resentStatementReaction } from '../../../src/engine/diagnosis/aborted-transactions.ts';
 import { errorReaction } from '../../../src/engine/diagnosis/error-reaction.ts';
 import { evidenceOf } from '../../../src/engine/diagnosis/evidence.ts';
 import { isChange, labeledTasks, nameOf } from '../../../src/engine/diagnosis/trace.ts';
@@ -42,4 +43,34 @@ describe('the commands in a diagnosis', () => {
       assert.match(found?.reaction.en ?? '', /did execute it and changed `[^`]*order-42/);
     });
   }
+});
+
+describe('the diagnosis of a deadlock', () => {
+  const [read, write] = ['SELECT * FROM account', 'UPDATE account SET balance = 0'];
+
+  function evidenceAfter(...statements) {
+    const run = new AppHistory();
+    const task = run.begin('A', 'withdraw');
+    const send = (sql) => run.command(task, 'mariadb.query', [sql], sqlResult([], 1));
+    run.pauseBefore(task, 'update', () => ['BEGIN', read].map(send));
+    run.reject(run.send(task, 'mariadb.query', [write]), 'Deadlock found when trying to get lock');
+    statements.map(send);
+    run.end(task, { status: 'refused' });
+    const { events } = run.finish();
+    return evidenceOf({ events, verdict: events.at(-1) }, ['/shop/orders.js'], {});
+  }
+
+  it('names the deadlock if only the failed statement is sent again', () => {
+    const found = resentStatementReaction(evidenceAfter(write, 'COMMIT'));
+    assert.match(found?.reaction.en ?? '', /Deadlock found.*rolled back the whole transaction.*`SELECT account`/);
+  });
+
+  it('does not blame a retry of the whole transaction that takes another path', () => {
+    const evidence = evidenceAfter('ROLLBACK', 'BEGIN', read, 'COMMIT');
+    assert.deepEqual([errorReaction(evidence), resentStatementReaction(evidence)], [undefined, undefined]);
+  });
+
+  it('blames code that returns a result without trying again', () => {
+    assert.match(errorReaction(evidenceAfter('ROLLBACK'))?.reaction.en ?? '', /did not retry/);
+  });
 });

@@ -12,7 +12,10 @@ export function requestsOf(workload: Workload, schedule: Schedule): Parts<Schedu
   const steps = script?.steps ?? baseSteps(workload);
   const hasOthers = faults.some(({ meanwhile }) => meanwhile?.includes('others'));
   const others = hasOthers ? (script?.others ?? Object.keys(workload.inputs)) : [];
+  const id = script?.id ?? baseScriptId;
+  const inSequence = { ...scriptOf(workload, [...steps, ...others.map((one) => [one])]), id };
   return {
+    faultFree: hasOthers ? { ...schedule, faults: [], script: inSequence } : undefined,
     count: steps.flat().filter((one) => one !== 'inject').length + others.length,
     keeping(indexes) {
       let next = 0;
@@ -23,7 +26,7 @@ export function requestsOf(workload: Workload, schedule: Schedule): Parts<Schedu
       });
       if (left.every((step) => typeof step === 'string')) return undefined;
       const fewer = scriptOf(workload, left, hasOthers ? others.filter(isKept) : undefined);
-      return { ...schedule, script: { ...script, ...fewer, id: script?.id ?? baseScriptId } };
+      return { ...schedule, script: { ...script, ...fewer, id } };
     },
   };
 }

@@ -31,7 +31,7 @@ export function resentStatementReaction(evidence: Evidence): Reaction | undefine
       '发生冲突后，请开启新事务并重新执行其中的全部语句，包括 {0}。',
       commandText(lost),
     );
-    return { ...mistakeAt(next), reaction, advice };
+    return { ...mistakeAt(failed), reaction, advice };
   }
   return undefined;
 }

@@ -79,8 +79,9 @@ const lastReplays = 8;
  * instead.
  */
 const minShrinkBudget = 20_000;
-/** The time for removing requests, in milliseconds. It is short, because the user is waiting for a known failure. */
-const requestBudget = 15_000;
+
+const shrinkDeadline = ({ budget }: { readonly budget: number }): number =>
+  performance.now() + Math.max(budget / 2, minShrinkBudget);
 
 /**
  * Runs schedules in parallel until the code fails or the time budget is used up. The fault-free schedule runs first,
@@ -184,8 +185,8 @@ async function shrunkOf<S extends HasFaults>(
   schedule: S,
   first: Verdict,
 ): Promise<Pick<Found<S>, 'shrunk' | 'verdict'>> {
-  const { budget, progress } = options;
-  const until = performance.now() + Math.max(budget / 2, minShrinkBudget);
+  const { progress } = options;
+  const until = shrinkDeadline(options);
   let verdict = first;
   const parts = await shrink(
     schedule.faults,
@@ -203,18 +204,16 @@ async function shrunkOf<S extends HasFaults>(
 
 /** Accepts a smaller workload only if it fails twice in the same way, so that it is no less reproducible. */
 async function withFewestRequests<S>(options: SearchStrategy<S>, found: Found<S>): Promise<Found<S>> {
-  const until = performance.now() + requestBudget;
-  const twice = { of: 2, enough: 2 };
+  const until = shrinkDeadline(options);
+  const isSame = (one: Verdict): boolean =>
+    isFailure(one) && one.name === found.verdict.name && one.reason === found.verdict.reason;
   let fewest = found;
   const stillFails = async (shrunk: S | undefined): Promise<boolean> => {
-    if (!shrunk) return false;
     options.progress(removingRequests(found.verdict), 1);
-    const { verdicts } = await reproduce(options, shrunk, twice);
-    const [, verdict] = verdicts.filter(
-      ({ name, reason }) => name === found.verdict.name && reason === found.verdict.reason,
-    );
-    if (verdict) fewest = { ...found, shrunk, verdict, hasFewerRequests: true, replays: { of: 2, failed: 2 } };
-    return verdict !== undefined;
+    if (!shrunk || !isSame(await runSchedule(options, shrunk))) return false;
+    const verdict = await runSchedule(options, shrunk);
+    if (isSame(verdict)) fewest = { ...found, shrunk, verdict, hasFewerRequests: true, replays: { of: 2, failed: 2 } };
+    return isSame(verdict);
   };
   await stillFails(options.requestsOf?.(found.shrunk)?.faultFree);
   const requests = options.requestsOf?.(fewest.shrunk);

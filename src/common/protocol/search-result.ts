@@ -69,7 +69,7 @@ export const searchResult = v.variant('found', [
      */
     schedule: v.array(bilingual),
     shrunk: v.array(bilingual),
-    /** The requests that remain after shrinking. Absent if none could be removed. */
+    /** The requests of the normal workload that remain after shrinking. Absent if none could be removed. */
     requests: v.optional(bilingual),
     /** The shrunk schedule in machine-readable form. See `src/engine/search/fault-schedule.ts` for the fields. */
     faults: v.array(v.looseObject({ kind: v.string(), target: v.string() })),

@@ -273,7 +273,9 @@ async function explore(runner: Runner, options: RunSearchOptions, pool?: Process
       };
     }
     const { tries, schedule, shrunk, replays } = outcome;
-    const requests = outcome.hasFewerRequests && shrunk.script?.description;
+    // The sentences of a schedule never describe the normal workload, so what remains of it has its own field.
+    const isNormal = !schedule.script && (shrunk.faults.length > 0 || schedule.faults.length === 0);
+    const requests = isNormal && shrunk.script?.description;
     return {
       ...{ found: true, tries, ...common },
       schedule: describeRun(schedule, space, evidence),

@@ -49,8 +49,6 @@ export interface Found<S> extends FailedRun<S> {
   readonly found: true;
   /** The shrunk schedule. `verdict` comes from its last failed run. */
   readonly shrunk: S;
-  /** Set if shrinking removed requests. */
-  readonly hasFewerRequests?: true;
   /** The number of times that the shrunk schedule was run again, and how many of those runs failed. */
   readonly replays: { readonly of: number; readonly failed: number };
 }
@@ -212,7 +210,7 @@ async function withFewestRequests<S>(options: SearchStrategy<S>, found: Found<S>
     options.progress(removingRequests(found.verdict), 1);
     if (!shrunk || !isSame(await runSchedule(options, shrunk))) return false;
     const verdict = await runSchedule(options, shrunk);
-    if (isSame(verdict)) fewest = { ...found, shrunk, verdict, hasFewerRequests: true, replays: { of: 2, failed: 2 } };
+    if (isSame(verdict)) fewest = { ...found, shrunk, verdict, replays: { of: 2, failed: 2 } };
     return isSame(verdict);
   };
   await stillFails(options.requestsOf?.(found.shrunk)?.faultFree);

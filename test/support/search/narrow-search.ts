@@ -7,22 +7,23 @@ import type { InjectionPoint } from '../../../src/engine/search/injection-points
 import type { Scenario } from '../../../src/engine/search/scenario.ts';
 
 /** A fault case, or another systematic phase of a search. */
-export type SearchPart = PublishedCaseName | 'scripts' | 'race' | 'partitions' | 'scenarios';
+export type SearchPart = PublishedCaseName | 'scripts' | 'race' | 'partitions' | 'scenarios' | 'situations';
 
 /** Restricts the systematic runs of a lab's search to the fault-free run and the named parts. */
 export function narrowSearch(lab: Lab, ...parts: readonly SearchPart[]): Lab {
   assert.ok(lab.search?.faultCases);
   const { faultCases, race, scenarios, partitions, ...search } = lab.search;
+  const workload = parts.includes('situations') ? search.workload : { ...search.workload, situations: {} };
   const each = faultCases.each.filter(({ id }) => parts.includes(definitions[id].name));
   const phases = {
     ...(parts.includes('race') && race && { race }),
     ...(parts.includes('partitions') && partitions && { partitions }),
     ...(parts.includes('scenarios') && scenarios?.[0] && { scenarios }),
   };
-  const known = ['scripts', ...Object.keys(phases), ...each.map(({ id }) => definitions[id].name)];
+  const known = ['scripts', 'situations', ...Object.keys(phases), ...each.map(({ id }) => definitions[id].name)];
   for (const part of parts) assert.ok(known.includes(part), `The search of ${lab.id} has no '${part}'.`);
   const generateScripts = parts.includes('scripts');
-  return { ...lab, search: { ...search, ...phases, generateScripts, faultCases: { ...faultCases, each } } };
+  return { ...lab, search: { ...search, ...phases, workload, generateScripts, faultCases: { ...faultCases, each } } };
 }
 
 type PointPattern = { readonly [Field in keyof InjectionPoint]?: InjectionPoint[Field] | RegExp };

@@ -5,6 +5,7 @@ import { cachedByHistory } from '../../common/run-model/history-indexes.ts';
 import type { Completed } from '../../common/run-model/operations.ts';
 import { runModelOf } from '../../common/run-model/run-model.ts';
 import { joinSentences, type Text, text } from '../../common/text/text.ts';
+import { findImpatientLookup } from '../../course/workloads/registry/lookup-checker.ts';
 import { type Lookup, lookupsOf } from '../../course/workloads/registry/lookup-history.ts';
 import { hasAddress } from '../../course/workloads/registry/registry.ts';
 import { blameLastCommand } from '../../engine/checkers/core/blame.ts';
@@ -16,8 +17,9 @@ const cachedModel = cachedByHistory(runModelOf);
 
 /** Returns the lookups of one registry's client. */
 export function lookupsOn(events: readonly HistoryEvent[], system: System): Lookup[] {
-  const own = events.filter((event) => event.type !== 'state' || system.servers.includes(event.service));
-  return lookupsOf(own, system).flatMap((one) => (one.client === system.client ? { ...one, server: system.last } : []));
+  return lookupsOf(events, system).flatMap((one) =>
+    one.client === system.client ? { ...one, server: system.last } : [],
+  );
 }
 
 export function checkRegistries(events: readonly HistoryEvent[], systems: readonly System[] = all): CheckResult {
@@ -56,14 +58,17 @@ export function checkRegistries(events: readonly HistoryEvent[], systems: readon
   return broken('needless-refusal', unavailable.decisive, cause);
 }
 
-/** Checks the Eureka client for stale reads only. In a search, {@link isLookupServed} covers availability. */
+/** Checks the Eureka client for stale reads and short timeouts. {@link isLookupServed} covers other refusals. */
 export function checkEurekaReads(events: readonly HistoryEvent[]): CheckResult {
   const result = checkRegistries(events, [eureka]);
-  return result.name === 'needless-refusal' ? inconclusive('nobody-answered', result.sentence) : result;
+  const isRefusal = result.name === 'needless-refusal';
+  return (
+    findImpatientLookup(events, minTimeout) ?? (isRefusal ? inconclusive('nobody-answered', result.sentence) : result)
+  );
 }
 
 /** How long a client must wait for a server before it may give up, in nanoseconds. */
-const minTimeout = 300e6;
+export const minTimeout = 300e6;
 
 /** Returns whether a lookup returned an address, or undefined if a slow server excuses it. */
 export function isLookupServed(

@@ -12,16 +12,16 @@ import { blameOperation } from '../../../engine/checkers/core/blame.ts';
 import { type CheckResult, inconclusive, passed, violated } from '../../../engine/checkers/core/check-result.ts';
 import { formatList } from '../../../engine/checkers/core/message-formatting.ts';
 import { type Cluster, clusterOf, electionOf, type Lookup, lookupsOf } from './lookup-history.ts';
-import type { Registry } from './registry.ts';
+import { hasAddress, type Registry } from './registry.ts';
 
 /** How long a client must wait for a response before it may give up, in nanoseconds. */
-const timeout = 500e6;
+export const timeout = 500e6;
 /** The time allowed for a client to reconnect after a fault. */
 const recoveryNs = 10e9;
 
 /**
  * @param mode Pass 'retried' if the workload repeats lookups until they succeed. A single lookup may then also fail after
- * any fault, or while its client is busy with another lookup.
+ * any fault or a deregistration, or if it competes with another lookup of its client.
  */
 export function checkLookups(events: readonly HistoryEvent[], registry: Registry, mode?: 'retried'): CheckResult {
   const lookups = lookupsOf(events, registry);
@@ -36,7 +36,11 @@ export function checkLookups(events: readonly HistoryEvent[], registry: Registry
   if (lasting) return permanentFailureResult(run, lasting);
   const isContended = ({ op, client, from, to }: Lookup): boolean =>
     lookups.some((other) => other.op !== op && other.client === client && other.from < to && other.to > from);
-  const isExcused = (lookup: Lookup): boolean => mode === 'retried' && (cluster.lastFault >= 0 || isContended(lookup));
+  const hasTried = ({ op, from, to }: Lookup): boolean =>
+    to - from > timeout || new Set(run.childrenOf(op).map(({ name }) => name)).size < run.childrenOf(op).length;
+  const isDisturbed = cluster.lastFault >= 0 || run.named('register').some(({ args }) => !hasAddress(args));
+  const isExcused = (one: Lookup): boolean =>
+    mode === 'retried' && (isDisturbed || (isContended(one) && hasTried(one)));
   const refusal = lookups.find(
     (lookup) =>
       lookup.address === undefined && !isExcused(lookup) && shouldHaveSucceeded(cluster, run, registry, lookup),
@@ -52,6 +56,25 @@ export function checkLookups(events: readonly HistoryEvent[], registry: Registry
     `${refused['zh-cn']}没有读到旧地址。${election['zh-cn']}`,
   );
   return passed('no-stale-read', sentence);
+}
+
+/**
+ * Finds a lookup that gave up on a response that was merely slow.
+ * @param limit How long the task requires the client to wait, in nanoseconds.
+ */
+export function findImpatientLookup(events: readonly HistoryEvent[], limit: number): CheckResult | undefined {
+  const run = runModelOf(events);
+  const lookup = run.named('lookup').find(({ completion, reply }) => completion && !hasAddress(reply));
+  if (!lookup || run.faults.length === 0 || run.faults.some(({ kind }) => kind !== 'hold')) return undefined;
+  const pending = run.childrenOf(lookup).find((one) => endOf(one) > endOf(lookup));
+  const waited = endOf(lookup) - lookup.from;
+  // A timer can fire slightly early.
+  if (!pending || waited > 0.9 * limit) return undefined;
+  const sentence = text(
+    `${lookup.process} gave up on a healthy server after ${formatDuration(waited)}, but must wait at least ${formatDuration(limit)} for a response.`,
+    `服务器是正常的，${lookup.process} 却只等了 ${formatDuration(waited)} 就放弃了。每个响应至少要等 ${formatDuration(limit)}。`,
+  );
+  return violated('needless-refusal', sentence, blameOperation(run, lookup.op, pending.op));
 }
 
 function staleReadResult(run: RunModel, lookup: Lookup): CheckResult {

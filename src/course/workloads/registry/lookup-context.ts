@@ -4,11 +4,11 @@ import type { Fault, ServerState } from '../../../common/protocol/history.ts';
 import type { ComparedValue } from '../../../common/protocol/run-summary.ts';
 import { activeFaults } from '../../../common/run-model/history-indexes.ts';
 import { IntervalIndex } from '../../../common/run-model/interval-index.ts';
-import { type Operation, statesOf } from '../../../common/run-model/operations.ts';
+import type { Operation } from '../../../common/run-model/operations.ts';
 import { type Text, text } from '../../../common/text/text.ts';
 import type { CheckedRun } from '../../summarize-run.ts';
 import { compared, none } from '../summaries/compared-values.ts';
-import { type Lookup, lookupsOf } from './lookup-history.ts';
+import { addressesOf, type Lookup, lookupsOf } from './lookup-history.ts';
 import type { Registry } from './registry.ts';
 
 export const ap: Text = text(
@@ -44,11 +44,7 @@ export function lookupContexts(
   lookups: readonly Lookup[] = lookupsOf(events, registry),
 ): LookupContext[] {
   const partitionAt = activeFaults(events.filter((event) => event.type === 'fault' && event.fault === 'cut'));
-  const reports = statesOf(events, registry.registered).filter(
-    ({ service, value }) => value && registry.servers.includes(service),
-  );
-  const firstReports = [...Map.groupBy(reports, ({ value }) => value).values()].flatMap(([first]) => first ?? []);
-  const addresses = new IntervalIndex(firstReports, ({ time }) => time);
+  const addresses = new IntervalIndex(addressesOf(model, registry), ({ time }) => time);
   const returned = new Map<string, string | undefined>();
   return lookups.map((lookup) => {
     const { op, client, server, address, from, to } = lookup;

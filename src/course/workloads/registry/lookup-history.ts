@@ -3,7 +3,7 @@
 import type { Fault, HistoryEvent, ServerState } from '../../../common/protocol/history.ts';
 import { activeFaults, type FaultAt, statesByService } from '../../../common/run-model/history-indexes.ts';
 import { type Operation, statesOf } from '../../../common/run-model/operations.ts';
-import { runModelOf } from '../../../common/run-model/run-model.ts';
+import { type RunModel, runModelOf } from '../../../common/run-model/run-model.ts';
 import { clientOf, hasAddress, type Registry, roleKey } from './registry.ts';
 
 /** A completed lookup. */
@@ -24,45 +24,30 @@ export interface Lookup {
   readonly outdated: number | undefined;
 }
 
-/** Returns all completed lookups, ordered by start time. */
-export function lookupsOf(
-  events: readonly HistoryEvent[],
-  { servers, registered }: Omit<Registry, 'hasSessions'>,
-): Lookup[] {
+/** Returns all completed lookups of payments, ordered by start time. */
+export function lookupsOf(events: readonly HistoryEvent[], registry: Omit<Registry, 'hasSessions'>): Lookup[] {
   const model = runModelOf(events);
-  const replacedAt = replacementTimes(model.statesOf(registered));
+  const replacedAt = new Map(
+    addressesOf(model, registry).map(({ value }, i, all) => [value, all[i + 1]?.time ?? Infinity]),
+  );
   return model.named('lookup').flatMap((operation) => {
-    const { op, process: client, from, completion } = operation;
-    if (!completion) return [];
+    const { op, process: client, from, completion, args } = operation;
+    if (!completion || (Object(args).service ?? 'payments') !== 'payments') return [];
     const address = completion.type === 'ok' && hasAddress(completion.value) ? completion.value.address : undefined;
-    const since = address === undefined ? undefined : replacedAt(address);
-    const outdated = since !== undefined && since < from ? since : undefined;
-    const server = servers.find((one) => clientOf(one) === client) ?? '';
+    const since = address === undefined ? Infinity : (replacedAt.get(address) ?? 0);
+    const outdated = since < from ? since : undefined;
+    const server = registry.servers.find((one) => clientOf(one) === client) ?? '';
     return { operation, op, client, server, from, to: completion.time, address, outdated };
   });
 }
 
 /**
- * Returns a function that looks up when an address was replaced. The function returns 0 for an address that was never
- * registered. The order of the addresses is inferred from each server's reports. Servers report only committed values,
- * so an address is considered replaced as soon as any server reports a newer address.
+ * Returns the first report of each address, in order. Servers report only committed values, so an address counts as
+ * replaced as soon as any server reports the next one.
  */
-function replacementTimes(states: readonly ServerState[]): (address: string) => number | undefined {
-  const firstReport = new Map<string, number>();
-  for (const { value, time } of states) if (value && !firstReport.has(value)) firstReport.set(value, time);
-  const reportedAt = (address: string): number => firstReport.get(address) ?? 0;
-  const replaced = new Map<string, number>();
-  // Walk backward through the reports, and track the addresses that each server went on to report. Only the oldest
-  // address that differs from the current address is needed, so keeping the two oldest addresses is enough.
-  const successors = new Map<string, readonly string[]>();
-  for (const { service, value } of states.toReversed()) {
-    if (!value) continue;
-    const others = (successors.get(service) ?? []).filter((address) => address !== value);
-    if (others[0])
-      replaced.set(value, Math.min(reportedAt(others[0]), replaced.get(value) ?? Number.POSITIVE_INFINITY));
-    successors.set(service, [...others, value].sort((a, b) => reportedAt(a) - reportedAt(b)).slice(0, 2));
-  }
-  return (address) => (firstReport.has(address) ? replaced.get(address) : 0);
+export function addressesOf(run: RunModel, { servers, registered }: Omit<Registry, 'hasSessions'>): ServerState[] {
+  const reports = run.statesOf(registered).filter(({ service, value }) => value && servers.includes(service));
+  return [...Map.groupBy(reports, ({ value }) => value).values()].flatMap(([first]) => first ?? []);
 }
 
 /** The history of server roles and faults during a run. All times are in nanoseconds. */

@@ -1,25 +1,42 @@
 /** The fault search for registry clients. Every client looks up a service whose address keeps changing. */
 
+import { setTimeout as delay } from 'node:timers/promises';
 import { serialQueue } from '../../../common/platform/serial-queue.ts';
-import { text } from '../../../common/text/text.ts';
+import type { Participant } from '../../../engine/processes/process-spec.ts';
 import { withServiceFaults } from '../../../engine/search/service-faults.ts';
 import { twelveHours, type Workload } from '../../../engine/search/workload/workload.ts';
+import type { Stage } from '../../../engine/stage/stage.ts';
 import type { LabSearch } from '../../lab-search.ts';
 import { EnsembleHarness } from './ensemble-harness.ts';
-import { checkLookups } from './lookup-checker.ts';
+import { checkLookups, findImpatientLookup, timeout } from './lookup-checker.ts';
+import { type Asked, boundaryInputs, inputs, type Request, registerModel, type State, situations } from './model.ts';
 import { clientOf, type Registry } from './registry.ts';
 import { findUnconfirmedLookup } from './unconfirmed-lookup.ts';
 
-/** A request is the address that the service moves to before the lookup, if any. */
 export const lookups = {
-  inputs: {
-    moved: { description: text('a lookup after a move', '地址变更后的一次查询'), generate: (n) => `10.0.1.${n}:8080` },
-    ordinary: { description: text('a lookup', '一次查询'), generate: () => undefined },
-  },
+  model: registerModel,
+  inputs,
   steps: [['ordinary'], ['moved']],
   horizon: twelveHours,
   capacity: 4,
-} satisfies Partial<Workload<string | undefined>>;
+} satisfies Partial<Workload<Request, State, Asked>>;
+
+/** Lets the service deregister. */
+export function withDeployer(processes: readonly Participant[]): Participant[] {
+  const deployer = { file: 'cap/deployer.ts', runs: { part: 'payments', operations: ['register'] } };
+  return processes.map((one) => (one.name === 'payments' ? { ...one, ...deployer } : one));
+}
+
+/** Holds back the responses on some links for `ms` milliseconds while the lookups begin. */
+export async function slowly(
+  stage: Stage,
+  links: readonly string[],
+  ms: number,
+  lookUp: () => Promise<unknown>,
+): Promise<void> {
+  await Promise.all(links.map((link) => stage.fault('hold', link)));
+  await Promise.all([lookUp(), ...links.map((link) => delay(ms).then(() => stage.heal('hold', link)))]);
+}
 
 /** No time is skipped during a lookup, because its timeout would hide a stale result. */
 const meanwhile = ['others', 'another'] as const;
@@ -33,23 +50,32 @@ export const overrides = {
   'freeze:long': off,
 };
 
-export function registrySearch(
-  registry: Registry,
-  { processes, watch }: Pick<LabSearch, 'processes' | 'watch'>,
-): LabSearch {
-  const { servers } = registry;
+export function registrySearch(registry: Registry, scene: Pick<LabSearch, 'processes' | 'watch'>): LabSearch {
+  const [{ servers }, { watch }, processes] = [registry, scene, withDeployer(scene.processes)];
   const clients = servers.map(clientOf);
-  const workload: Workload<string | undefined> = {
+  const workload: Workload<Request, State, Asked> = {
     ...lookups,
+    boundaryInputs,
+    situations,
     // The checker verifies availability, because it depends on elections.
     contract: {},
-    async start({ stage }) {
+    async start({ stage, tracker }) {
       const ensemble = await EnsembleHarness.start(stage, registry);
       const inTurn = serialQueue();
+      const links = servers.map((server) => `${clientOf(server)}>${server}`);
       return {
-        async send(address) {
+        async send({ address, service = 'payments', leaves, isSlow }) {
+          const lookUp = (): Promise<unknown> =>
+            Promise.all(
+              clients.map((one) => tracker.allUp().then(() => stage.client(one).ask('lookup', { service }).done)),
+            );
+          if (leaves)
+            await stage
+              .client('payments')
+              .ask('register', { address: null, through: ensemble.leader })
+              .done.then(lookUp);
           await inTurn(async () => address && ensemble.move(address));
-          await Promise.all(servers.map((server) => ensemble.lookup(server)));
+          await (isSlow ? slowly(stage, links, timeout / 1e6, lookUp) : lookUp());
         },
         settle: () => Promise.all(servers.map((server) => ensemble.lookupUntilAnswered(server))),
       };
@@ -73,7 +99,8 @@ export function registrySearch(
     faultCases: { ...faultCases, visited: clients.map((process, i) => ({ process, caller: i > 0 })) },
     check(events) {
       const result = checkLookups(events, registry, 'retried');
-      return result.outcome === 'violated' ? result : (findUnconfirmedLookup(events, registry) ?? result);
+      if (result.outcome === 'violated') return result;
+      return findUnconfirmedLookup(events, registry) ?? findImpatientLookup(events, timeout) ?? result;
     },
   };
 }

@@ -1,14 +1,14 @@
 import type { ServiceTools } from 'distributed-lab';
 
-// The order report lists every order line with its current customer and product details. This version
-// was written for a single shared schema. Make it work after each split:
+// The order report lists every order line, in any order, with its current customer and product details.
+// This version was written for a single shared schema. Make it work after each split:
 //
 //   roundOne  report  The orders service owns `orders`, `order_line`, `cart` and `price`.
 //   roundTwo  report  `cart` and `price` have moved to their own services.
 //
 // Query only the tables that the orders service owns. Without faults, a report may make at most 10
 // calls to other services. Each operation below takes { ids: [1, 2, …] } through `call`, and returns
-// the matching records in any order, omitting IDs with no record:
+// one record per ID in any order, omitting IDs with no record:
 //
 //   users       customers   { id, name, city }     by customer ID
 //   goods       products    { id, title }          by product ID
@@ -19,14 +19,14 @@ import type { ServiceTools } from 'distributed-lab';
 // A call fails if the service returns an error or does not respond within 2 s, and you may stop
 // waiting after 1 s. In that case, still return the report, with only that service's fields set to
 // null. If the service responds but has no record for a product, `inStock` or `arriving` is 0.
-//zh-cn 订单报表列出每一条订单行，以及最新的客户和商品信息。现在这份代码是按共用一个 schema 写的。
+//zh-cn 订单报表列出每一条订单行（顺序不限），以及最新的客户和商品信息。现在这份代码是按共用一个 schema 写的。
 //zh-cn 请让它在每轮拆分之后都能工作：
 //zh-cn
 //zh-cn   roundOne  report  订单服务拥有 `orders`、`order_line`、`cart` 和 `price`。
 //zh-cn   roundTwo  report  `cart` 和 `price` 已经移到各自的服务中。
 //zh-cn
 //zh-cn 只能查询订单服务自己的表。没有故障时，一份报表最多调用其他服务 10 次。下面每个操作都通过 `call` 接受
-//zh-cn { ids: [1, 2, …] }，返回查到的记录，顺序不定；没有记录的 ID 会被略去：
+//zh-cn { ids: [1, 2, …] }，每个 ID 返回一条记录，顺序不定；没有记录的 ID 会被略去：
 //zh-cn
 //zh-cn   users       customers   { id, name, city }     按客户 ID
 //zh-cn   goods       products    { id, title }          按商品 ID

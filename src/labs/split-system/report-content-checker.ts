@@ -26,17 +26,24 @@ export function checkReportLines(run: RunModel, report: Report): CheckResult | u
   return cell && wrongCell(cell, proof);
 }
 
+/** Sets aside the lines that are right, and compares the first missing line with the most similar one that is left. */
 export function findWrongCell(report: Report): Cell | undefined {
-  const { truth, silent } = report;
-  for (const { reported, line } of paired(linesOf(report), truth)) {
-    for (const name of columns) {
-      const owner = columnOwners[name];
-      const [actual, expected] = [reported[name], line[name]];
-      if (actual === expected || (actual === null && silent.includes(owner))) continue;
-      return { line, name, owner, actual, isSilent: silent.includes(owner) };
-    }
-  }
-  return undefined;
+  const isSilent = (name: keyof Line): boolean => report.silent.includes(columnOwners[name]);
+  const wrongIn = (reported: Line, line: Line): (keyof Line)[] =>
+    columns.filter((name) => reported[name] !== line[name] && !(reported[name] === null && isSilent(name)));
+  const unknowns = (line: Line): number => columns.filter((name) => line[name] === null).length;
+  // The lines with the fewest null fields come first, because they are the least ambiguous.
+  const left = linesOf(report).sort((a, b) => unknowns(a) - unknowns(b));
+  const [line] = report.truth.filter((expected) => {
+    const i = left.findIndex((one) => wrongIn(one, expected).length === 0);
+    if (i >= 0) left.splice(i, 1);
+    return i < 0;
+  });
+  if (!line) return undefined;
+  const distance = (one: Line): number => wrongIn(one, line).reduce((sum, name) => sum + (weights[name] ?? 1), 0);
+  const [reported] = left.sort((a, b) => distance(a) - distance(b));
+  const name = reported && wrongIn(reported, line)[0];
+  return name && { line, name, owner: columnOwners[name], actual: reported[name], isSilent: isSilent(name) };
 }
 
 export interface Cell {
@@ -67,38 +74,7 @@ export function linesOf({ operation }: Report): Line[] {
   return Array.isArray(value) ? value.filter((line) => typeof line === 'object' && line !== null) : [];
 }
 
-const columns = Object.keys(columnOwners) as (keyof Line)[];
+export const columns = Object.keys(columnOwners) as (keyof Line)[];
 
 /** Column weights for matching reported lines to expected lines. Columns that identify a line have higher weights. */
 const weights: Partial<Record<keyof Line, number>> = { order: 100, title: 10 };
-
-interface Pair {
-  readonly reported: Line;
-  /** The expected line. */
-  readonly line: Line;
-}
-
-/**
- * Pairs each reported line with the most similar expected line. All columns are compared, because lines in the same
- * order are hard to tell apart when their product titles are missing.
- */
-function paired(lines: readonly Line[], truth: readonly Line[]): Pair[] {
-  const left = sorted(truth);
-  const unknowns = (line: Line): number => columns.filter((name) => line[name] === null).length;
-  const distance = (reported: Line, line: Line): number =>
-    columns.reduce((sum, name) => (reported[name] === line[name] ? sum : sum + (weights[name] ?? 1)), 0);
-  // Start with the lines that have the fewest null fields, because those lines are the least ambiguous.
-  const pairs = sorted(lines)
-    .sort((a, b) => unknowns(a) - unknowns(b))
-    .flatMap((reported) => {
-      const distances = left.map((line) => distance(reported, line));
-      const [line] = left.splice(distances.indexOf(Math.min(...distances)), 1);
-      return line ? [{ reported, line }] : [];
-    });
-  const order = sorted(truth);
-  return pairs.sort((a, b) => order.indexOf(a.line) - order.indexOf(b.line));
-}
-
-function sorted(lines: readonly Line[]): Line[] {
-  return lines.toSorted((a, b) => a.order - b.order || `${a.title}`.localeCompare(`${b.title}`));
-}

@@ -9,7 +9,7 @@ import type { Line } from './naive.ts';
 import type { Owner } from './tables.ts';
 
 export interface Report {
-  readonly operation: Operation;
+  readonly operation: RunOperation;
   /** The SQL statements and service calls that the report made. */
   readonly commands: readonly Operation[];
   readonly truth: readonly Line[];
@@ -73,9 +73,10 @@ function isAnswered({ invoke, completion }: Operation): boolean {
 
 /**
  * The shortest call timeout that a solution may use, in nanoseconds. A response that takes longer is treated as
- * missing, because the solution may already have returned the report.
+ * missing, because the solution may already have returned the report. It is less than the task's 1 s, because the
+ * solution's timer starts before the call is sent.
  */
-const timeout = 1e9;
+const timeout = 0.9e9;
 
 /** Returns whether a fault is a freeze that ended after more than {@link timeout}. */
 const isLongFreeze = ({ kind, from, end }: FaultInterval): boolean =>

@@ -4,17 +4,17 @@ import type { LockFactory, ZooKeeperTools } from 'distributed-lab';
 //
 //   acquire  Waits until you are first in the queue under the znode `key`. A dropped connection must
 //            not make it fail.
-//   release  Leaves the queue.
+//   release  Leaves the queue. It may wait while ZooKeeper is unreachable.
 //
 // Any waiter can crash. After a connection loss, a request may or may not have been applied. A node
-// that your client has abandoned must not block the queue for more than 500 ms.
+// that your client has abandoned in its current session must not block the queue for more than 500 ms.
 //zh-cn 在 ZooKeeper 上写一把公平锁。未受故障影响的等待者必须按到达顺序拿到锁。
 //zh-cn
 //zh-cn   acquire  在 znode `key` 下排队，一直等到排在第一位。连接断开不能导致它失败。
-//zh-cn   release  离开队列。
+//zh-cn   release  离开队列。连不上 ZooKeeper 时可以等待。
 //zh-cn
 //zh-cn 任何等待者都可能宕机。连接断开后，请求可能已经执行，也可能没有。
-//zh-cn 客户端遗留的节点阻塞队列的时间不能超过 500 ms。
+//zh-cn 客户端在当前会话中遗留的节点阻塞队列的时间不能超过 500 ms。
 //rules lock own-lock session general
 
 // `zookeeper` is a session with the methods create, delete, exists, get, set and children.

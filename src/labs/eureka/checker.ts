@@ -6,49 +6,38 @@
 import type { HistoryEvent, ServerState } from '../../common/protocol/history.ts';
 import { activeFaults, statesByService } from '../../common/run-model/history-indexes.ts';
 import { memoized } from '../../common/run-model/interval-index.ts';
-import type { Operation, RunOperation } from '../../common/run-model/model-types.ts';
-import { endOf, succeeded } from '../../common/run-model/operations.ts';
+import type { Operation } from '../../common/run-model/model-types.ts';
+import { succeeded } from '../../common/run-model/operations.ts';
 import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
 import { type Text, text } from '../../common/text/text.ts';
 import { blameOperation } from '../../engine/checkers/core/blame.ts';
 import { type CheckResult, inconclusive, passed, violated } from '../../engine/checkers/core/check-result.ts';
+import { findMismatch } from '../../engine/checkers/core/model/check-model.ts';
+import { paymentModel } from './model.ts';
 
 export const isCall = ({ invoke }: Operation): boolean => invoke.operation === 'call charge';
-
-/** Returns the attempts to make each payment. */
-function attemptsOf(run: RunModel): RunOperation[][] {
-  const all = run.requests.filter(({ name }) => name === 'pay');
-  return [...Map.groupBy(all, ({ args }) => JSON.stringify(args)).values()];
-}
 
 /** Returns the payments for which no instance has confirmed a charge. */
 export function unpaidIn(events: readonly HistoryEvent[]): unknown[] {
   const run = runModelOf(events);
   const isPaid = ({ invoke }: Operation): boolean => run.childrenOf(invoke.op).filter(isCall).some(succeeded);
-  return attemptsOf(run).flatMap((attempts) => (attempts.some(isPaid) ? [] : [attempts[0]?.args]));
+  const payments = Map.groupBy(run.named('pay'), ({ args }) => JSON.stringify(args));
+  return [...payments.values()].flatMap((attempts) => (attempts.some(isPaid) ? [] : [attempts[0]?.args]));
 }
 
-/**
- * Checks a workload that retries unpaid payments. An attempt other than the last may fail after a fault in the checkout
- * service or its links, or if an instance crashed during the attempt.
- */
+/** Checks a workload that retries unpaid payments. The model decides which attempts may fail. */
 export function checkRetriedPayments(events: readonly HistoryEvent[]): CheckResult {
-  const faults = events.filter((event) => event.type === 'fault').filter(({ fault }) => fault !== 'stop');
-  const isDisturbed = (attempt: RunOperation): boolean =>
-    faults.some(
-      ({ target, time }) => time <= endOf(attempt) && (target.startsWith('checkout') || time >= attempt.from),
-    );
   const run = runModelOf(events);
-  const excused = attemptsOf(run).flatMap((attempts) => attempts.slice(0, -1).filter(isDisturbed));
-  return checkAttempts(run, new Set(excused.map(({ op }) => op)));
+  const [mismatch] = paymentModel.read(run).map((subject) => findMismatch(paymentModel, subject));
+  return checkAttempts(run, typeof mismatch === 'object' ? (mismatch.call?.operation.op ?? null) : null);
 }
 
 export function checkPayments(events: readonly HistoryEvent[]): CheckResult {
-  return checkAttempts(runModelOf(events), new Set());
+  return checkAttempts(runModelOf(events));
 }
 
-/** @param excused The attempts that may end without a charge. */
-function checkAttempts(run: RunModel, excused: ReadonlySet<number>): CheckResult {
+/** @param refused The attempt that failed needlessly, or null if none did. Default: any attempt without a charge. */
+function checkAttempts(run: RunModel, refused?: number | null): CheckResult {
   const own = [...run.operations.values()].filter(({ process }) => process === 'checkout');
   const listedAt = firstListings(own);
   const wasListed = ({ invoke }: Operation): boolean =>
@@ -83,7 +72,7 @@ function checkAttempts(run: RunModel, excused: ReadonlySet<number>): CheckResult
     const failed = commands.find((command) => !succeeded(command));
     const cause = failed && explainFailure(failed).cause;
     if (!charged) {
-      if (excused.has(pay.op)) return [];
+      if (refused !== undefined && refused !== pay.op) return [];
       const sentence = text(
         `${id} was not paid, although a payments instance was available.`,
         `${id} 付款失败，可 payments 明明有可用的实例。`,
@@ -91,6 +80,13 @@ function checkAttempts(run: RunModel, excused: ReadonlySet<number>): CheckResult
       return [{ ...broken('needless-refusal', sentence, failed), ...(cause && { cause }) }];
     }
     const { service } = charged;
+    if (refused === pay.op) {
+      const sentence = text(
+        `The payment for ${id} failed, although ${service} charged it.`,
+        `${service} 已经为 ${id} 扣款，付款却报错了。`,
+      );
+      return [broken('needless-refusal', sentence, charged)];
+    }
     const sentence = cause
       ? text(
           `${cause.en} Even so, the payment for ${id} reached ${service}.`,

@@ -8,10 +8,13 @@ export const checkout = ({ eurekas, call }: EurekasTools) => {
     async pay(payment: { id: string }) {
       for (const eureka of [eurekas['eureka-2'], eurekas['eureka-1']]) {
         // Fall back to the cached list if the server is unreachable.
-        known = await eureka.instances('payments').catch(() => known);
-        for (const instance of known) {
+        const listed = await eureka.instances('payments').catch(() => known);
+        for (const instance of listed) {
           try {
-            return await call(instance, 'charge', payment);
+            const receipt = await call(instance, 'charge', payment);
+            // Cache a list only once it has worked, so that an empty or dead list cannot replace it.
+            known = listed;
+            return receipt;
           } catch {
             // Try the next instance. Reuse the payment ID in case this call was processed.
           }

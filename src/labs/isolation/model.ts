@@ -44,7 +44,7 @@ export const inputs = {
   open: input('a request to open account 3', '开设第三个账户的请求', () => open(3)),
   // An ID with two digits sorts differently as text.
   new: input('a new account', '开设新账户的请求', (balances) => open(newest(balances) + 8)),
-  lowest: input('a new account with the lowest ID', '开设 ID 最小的账户的请求', () => open(0, 20)),
+  lowest: input('a new account with the lowest ID', '开设 ID 最小的账户的请求', () => open(0)),
   all: input('a withdrawal of the whole total', '取出全部余额的请求', (balances) => withdraw(1, whole(balances))),
   newest: input('a withdrawal of the whole total from the newest account', '从最新账户取出全部余额的请求', (balances) =>
     withdraw(newest(balances), whole(balances)),

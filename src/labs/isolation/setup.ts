@@ -27,7 +27,7 @@ export const withdraw = (account: number, amount: number): Call => ({
   operation: 'withdraw',
   values: { account, amount },
 });
-export const open = (account: number, amount = 50): Call => ({ operation: 'open', values: { account, amount } });
+export const open = (account: number): Call => ({ operation: 'open', values: { account, amount: 50 } });
 
 /** The balances by account ID. */
 export type Balances = Readonly<Record<number, number>>;

@@ -4,6 +4,7 @@ import type { HistoryEvent, ServerState } from '../../common/protocol/history.ts
 import { type Operation, succeeded } from '../../common/run-model/operations.ts';
 import { lastStates } from '../../common/run-model/row-changes.ts';
 import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
+import { mentionsId } from '../../common/run-model/run-queries.ts';
 import { text } from '../../common/text/text.ts';
 import { committedOrders, type Order, withdrawalIn } from '../../course/workloads/messaging/stock-withdrawals.ts';
 import { rowOf } from '../../course/workloads/services/table-rows.ts';
@@ -13,13 +14,9 @@ import { checkKeyOrder } from '../../engine/checkers/messaging/per-key-order.ts'
 import { checkPoisonMessage } from '../../engine/checkers/messaging/poison-message.ts';
 import { checkDelivery } from './checker.ts';
 import { orderIdIn, parked, unhandledOrders } from './harness.ts';
+import { isPoison, maxFailures } from './model.ts';
 
 type OutboxRow = { readonly id: number; readonly key: string; readonly number: number; readonly payload: string };
-
-/** The number of failures before which a valid message must not be parked. */
-const maxFailures = 5;
-
-const isPoison = ({ item }: Order): boolean => item === 'map';
 
 export function checkConsumer(events: readonly HistoryEvent[]): CheckResult {
   const states = lastStates(events);
@@ -62,14 +59,19 @@ function findOvertaking(run: RunModel, states: readonly ServerState[]): CheckRes
 
 /** Finds a valid message that was parked although the whole run had too few failures to justify it. */
 function findEarlyParking(run: RunModel, states: readonly ServerState[]): CheckResult | undefined {
-  const faults = run.faults.map(({ kind }) => kind);
-  const errors = run.commands.filter(({ outcome }) => outcome === 'fail' || outcome === 'info');
-  // Attempts that cannot connect during an outage send no command, so they cannot be counted.
-  if (faults.includes('cut') || errors.length + faults.filter((kind) => kind !== 'stop').length >= maxFailures)
-    return undefined;
   const orders = states.flatMap((state) => rowOf<Order>('orders', state) ?? []);
-  const poisoned = new Set(orders.filter(isPoison).map(({ customer }) => customer));
-  const valid = new Set<unknown>(orders.flatMap(({ id, customer }) => (poisoned.has(customer) ? [] : id)));
+  const poisons = orders.filter(isPoison);
+  const errors = run.commands.filter(
+    (one) => (one.outcome === 'fail' || one.outcome === 'info') && !poisons.some(({ id }) => mentionsId(one, id)),
+  );
+  // A rejection is already among the errors.
+  const faults = run.faults.map(({ kind }) => kind).filter((kind) => kind !== 'stop' && kind !== 'reject');
+  // Attempts that cannot connect during an outage send no command, so they cannot be counted.
+  if (faults.includes('cut') || errors.length + faults.length >= maxFailures) return undefined;
+  const withdrawn = new Set(states.map((state) => withdrawalIn(state)?.id));
+  const isBlocked = ({ id, customer }: Order): boolean =>
+    !withdrawn.has(id) && poisons.some((poison) => poison.customer === customer);
+  const valid = new Set<unknown>(orders.flatMap((one) => (isBlocked(one) ? [] : one.id)));
   const row = states.find((state) => valid.has(parked(state)?.id));
   if (!row) return undefined;
   const id = parked(row)?.id ?? row.key;

@@ -1,10 +1,11 @@
 /** The fault search for the outbox producer and its consumer. */
 
-import { text } from '../../common/text/text.ts';
 import type { LabSearch } from '../../course/lab-search.ts';
 import { drain, draining } from '../../course/workloads/messaging/drain.ts';
+import { type Asked, messageModel, type State } from '../../course/workloads/messaging/model.ts';
 import { isOrderServed } from '../../course/workloads/messaging/order-contract.ts';
-import { type Order, order } from '../../course/workloads/messaging/stock-withdrawals.ts';
+import { withResults } from '../../course/workloads/messaging/saved-changes.ts';
+import type { Order } from '../../course/workloads/messaging/stock-withdrawals.ts';
 import { withFullStock } from '../../course/workloads/orders/order-inputs.ts';
 import type { FaultCase } from '../../engine/search/fault-case-plan.ts';
 import { withServiceFaults } from '../../engine/search/service-faults.ts';
@@ -14,6 +15,7 @@ import type { Workload } from '../../engine/search/workload/workload.ts';
 import type { Stage } from '../../engine/stage/stage.ts';
 import { checkConsumer } from './consumer-checker.ts';
 import { OutboxHarness } from './harness.ts';
+import { inputs, situations } from './model.ts';
 
 /**
  * Waits for the relay and the consumer. A duplicate has no effect to wait for, and a consumer does not have to acknowledge
@@ -23,15 +25,10 @@ export async function drainMessages(stage: Stage, harness: OutboxHarness, quiet?
   if (await drain(stage, () => harness.outstanding)) await finishes(stage, harness.waitUntilCaughtUp(), quiet);
 }
 
-const workload: Workload<Order> = {
-  inputs: {
-    ordinary: { description: text('an order', '一笔订单'), generate: (n) => order(n, n % 4 ? 'ann' : 'bob') },
-    poison: {
-      description: text("Eve's order for an unknown item", 'Eve 的一笔商品不存在的订单'),
-      generate: (n) => order(n, 'eve', 'map'),
-    },
-    sameKey: { description: text("Eve's order for a book", 'Eve 的一笔购书订单'), generate: (n) => order(n, 'eve') },
-  },
+const workload: Workload<Order, State, Asked> = {
+  model: messageModel,
+  inputs,
+  situations,
   steps: [['ordinary']],
   background: ['relay', 'stock-service'],
   ...draining,
@@ -63,6 +60,6 @@ export function messageTableSearch({ processes, watch }: Pick<LabSearch, 'proces
     watch,
     content: withFullStock,
     supervised: ['stock-service'],
-    check: checkConsumer,
+    check: withResults(messageModel, checkConsumer),
   };
 }

@@ -64,7 +64,8 @@ func handle(m Message) {
 		// A message must not overtake a parked message with the same key.
 		// zh-cn 同一个 key 已有死信时，后面的消息不能越过它。
 		var blocked bool
-		check(tx.QueryRow("SELECT EXISTS (SELECT FROM inbox_trouble WHERE key = $1 AND parked)", m.Key).Scan(&blocked))
+		blockers := "SELECT EXISTS (SELECT FROM inbox_trouble WHERE key = $1 AND number <= $2 AND parked)"
+		check(tx.QueryRow(blockers, m.Key, m.Number).Scan(&blocked))
 		if blocked {
 			park(tx, m, 0, "An earlier message is parked.")
 			return

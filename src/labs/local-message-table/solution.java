@@ -51,7 +51,8 @@ class Exercise {
     static void handle(Session session, Message message) throws SQLException {
         // A message must not overtake a parked message with the same key.
         // zh-cn 同一个 key 已有死信时，后面的消息不能越过它。
-        if (!session.query("SELECT 1 FROM inbox_trouble WHERE key = ? AND parked LIMIT 1", message.key()).isEmpty()) {
+        var blockers = "SELECT 1 FROM inbox_trouble WHERE key = ? AND number <= ? AND parked LIMIT 1";
+        if (!session.query(blockers, message.key(), message.number()).isEmpty()) {
             park(session, message, 0, "An earlier message is parked.");
             return;
         }

@@ -44,7 +44,8 @@ def handle(message: Message) -> None:
     with database.transaction() as session:
         # A message must not overtake a parked message with the same key.
         # zh-cn 同一个 key 已有死信时，后面的消息不能越过它。
-        if session.execute("SELECT 1 FROM inbox_trouble WHERE key = %s AND parked LIMIT 1", [message.key]).fetchone():
+        blockers = "SELECT 1 FROM inbox_trouble WHERE key = %s AND number <= %s AND parked LIMIT 1"
+        if session.execute(blockers, [message.key, message.number]).fetchone():
             park(session, message, 0, "An earlier message is parked.")
             return
         # hint 2

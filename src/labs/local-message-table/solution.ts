@@ -34,9 +34,10 @@ export const orderService = ({ database }: ServiceTools & BrokerTools) => ({
 });
 
 export const stockService = ({ database, broker, pause }: ServiceTools & BrokerTools) => {
-  /** Processes a message once. Parks the message if another with the same key is parked. */
+  /** Processes a message once. Parks the message if an earlier one with the same key is parked. */
   async function handle({ query }: Session, { key, number, payload }: Message): Promise<void> {
-    const { rowCount: parked } = await query('SELECT FROM inbox_trouble WHERE key = $1 AND parked LIMIT 1', [key]);
+    const blockers = 'SELECT FROM inbox_trouble WHERE key = $1 AND number <= $2 AND parked LIMIT 1';
+    const { rowCount: parked } = await query(blockers, [key, number]);
     if (parked > 0) return park(query, { key, number, payload }, 0, 'waits behind another');
     const { rowCount: inserted } = await query(
       'INSERT INTO inbox (key, number) VALUES ($1, $2) ON CONFLICT DO NOTHING',

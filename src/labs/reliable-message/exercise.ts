@@ -3,13 +3,14 @@ import type { ServiceTools } from 'distributed-lab';
 // Write a reliable message producer. A message must be delivered if and only if its order commits, no
 // matter which process crashes or when. Every half message must eventually be delivered or discarded.
 //
-//   order  Writes the order and notifies the stock service.
+//   order  Writes the order, whose ID is new, and notifies the stock service.
 //   check  Handles the broker's status check for an unresolved half message, which can arrive while
 //          `order` is still running. It receives { transaction } and returns one of:
 //            { state: 'committed' }    The broker delivers the message.
 //            { state: 'rolled-back' }  The broker discards the message.
 //            { state: 'unknown' }      The broker checks again, up to 15 times in total.
-//          An error, or no response within 400 ms, counts as 'unknown'.
+//          An error, or no response within 400 ms, counts as 'unknown'. If the broker gives up,
+//          an operator resumes the checks later.
 //
 // `call` sends these operations to 'message-broker':
 //
@@ -29,13 +30,13 @@ import type { ServiceTools } from 'distributed-lab';
 //zh-cn 写一个可靠消息的生产者。不管哪个进程在何时宕机，当且仅当订单提交时，才能投递它的消息。
 //zh-cn 每条半消息最终都必须被投递或丢弃。
 //zh-cn
-//zh-cn   order  写入订单，并通知库存服务。
+//zh-cn   order  写入订单（ID 总是新的），并通知库存服务。
 //zh-cn   check  处理 broker 对未决半消息的回查，回查可能在 `order` 仍在运行时到达。
 //zh-cn          参数是 { transaction }，返回以下之一：
 //zh-cn            { state: 'committed' }    broker 投递消息。
 //zh-cn            { state: 'rolled-back' }  broker 丢弃消息。
 //zh-cn            { state: 'unknown' }      broker 再次回查，总共最多 15 次。
-//zh-cn          报错或 400 ms 内没有响应，都算 'unknown'。
+//zh-cn          报错或 400 ms 内没有响应，都算 'unknown'。broker 放弃之后，运维人员会重新发起回查。
 //zh-cn
 //zh-cn 用 `call` 可以调用 'message-broker' 的这些操作：
 //zh-cn

@@ -5,9 +5,11 @@
 
 import type { LabSearch } from '../../course/lab-search.ts';
 import { drain, draining } from '../../course/workloads/messaging/drain.ts';
+import { type Asked, laterOrder, messageModel, ordinary, type State } from '../../course/workloads/messaging/model.ts';
 import { isOrderServed } from '../../course/workloads/messaging/order-contract.ts';
+import { withResults } from '../../course/workloads/messaging/saved-changes.ts';
 import type { Order } from '../../course/workloads/messaging/stock-withdrawals.ts';
-import { orderInputs, withFullStock } from '../../course/workloads/orders/order-inputs.ts';
+import { withFullStock } from '../../course/workloads/orders/order-inputs.ts';
 import { withServiceFaults } from '../../engine/search/service-faults.ts';
 import { finishes } from '../../engine/search/workload/blocking.ts';
 import type { Workload } from '../../engine/search/workload/workload.ts';
@@ -16,8 +18,10 @@ import { BrokerHarness, consumer, producer } from './harness.ts';
 /** The broker checks an unresolved half message within this many milliseconds. */
 const checked = 2000;
 
-const workload: Workload<Order> = {
-  inputs: { ordinary: orderInputs.ordinary },
+const workload: Workload<Order, State, Asked> = {
+  model: messageModel,
+  inputs: { ordinary },
+  situations: { 'later-order': laterOrder },
   background: [producer, consumer],
   ...draining,
   recoveryTimeout: checked,
@@ -37,5 +41,10 @@ const workload: Workload<Order> = {
 };
 
 export function brokerSearch({ processes, watch, check }: Pick<LabSearch, 'processes' | 'watch' | 'check'>): LabSearch {
-  return { ...withServiceFaults({ processes, workload, recovered: 'order' }), watch, content: withFullStock, check };
+  return {
+    ...withServiceFaults({ processes, workload, recovered: 'order' }),
+    watch,
+    content: withFullStock,
+    check: withResults(messageModel, check),
+  };
 }

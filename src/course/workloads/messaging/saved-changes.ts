@@ -1,0 +1,68 @@
+/** Tests requests that may report success only after their change has been saved. */
+import { effectOf } from '../../../common/run-model/command-classification.ts';
+import type { RunOperation } from '../../../common/run-model/model-types.ts';
+import { type RunModel, runModelOf } from '../../../common/run-model/run-model.ts';
+import { lastIndex } from '../../../common/run-model/sorted-lists.ts';
+import { sqlOf } from '../../../common/run-model/sql-commands.ts';
+import { text } from '../../../common/text/text.ts';
+import { blameOperation } from '../../../engine/checkers/core/blame.ts';
+import { violated } from '../../../engine/checkers/core/check-result.ts';
+import { findMismatch, violationOf } from '../../../engine/checkers/core/model/check-model.ts';
+import type { Model } from '../../../engine/checkers/core/model/model.ts';
+import type { Checker } from '../../../engine/plan.ts';
+import type { FaultCase } from '../../../engine/search/fault-case-plan.ts';
+import type { InjectionPoint } from '../../../engine/search/injection-points.ts';
+import type { Activity } from '../../../engine/search/workload/script.ts';
+
+export interface Saving {
+  /** Set if the request reported success although its change had not been saved. No state allows that. */
+  readonly isUnsaved?: boolean;
+}
+
+/**
+ * Returns a function that finds the earliest moment at which a change requested at `since` can have been saved: when
+ * the next of the selected writes was committed, whatever it wrote. The result is Infinity if there is none.
+ */
+export function earliestSave(run: RunModel, selects: (command: RunOperation) => boolean): (since: number) => number {
+  const hasRoutines = run.commands.some((one) => ['CREATE', 'DO'].includes(sqlOf(one)?.verb ?? ''));
+  const commits = run.commands.filter(selects).flatMap((command) => {
+    const [sql, words] = [sqlOf(command), String([command.args].flat()[0])];
+    // A routine or the missing part of a truncated statement can write anything.
+    const isUnknown = !sql || hasRoutines || words.includes('…');
+    const writes = isUnknown ? effectOf(command.name, words) === 'writes' : sql.writes.length > 0;
+    return writes ? ((sql ? run.commitOf(command) : command)?.from ?? []) : [];
+  });
+  commits.sort((a, b) => a - b);
+  return (since) => commits[lastIndex(commits, since - 1, (time) => time) + 1] ?? Infinity;
+}
+
+/** Adds the model's judgment to a checker that names causes, and explains a false success. */
+export function withResults<State, Request extends Saving>(model: Model<State, Request>, check: Checker): Checker {
+  return (events) => {
+    const result = check(events);
+    if (result.outcome === 'violated') return result;
+    const run = runModelOf(events);
+    for (const subject of model.read(run)) {
+      const mismatch = findMismatch(model, subject);
+      if (typeof mismatch !== 'object') continue;
+      if (!mismatch.call?.request.isUnsaved) return violationOf(run, mismatch);
+      const [{ process, name, op }, id = ''] = [mismatch.call.operation, subject.id];
+      const sentence = text(
+        `${process}'s ${name}() reported success for ${id}, although the change had not been saved.`,
+        `${process} 的 ${name}() 为 ${id} 返回了成功，但这次变更当时还没有保存。`,
+      );
+      return violated('false-success', sentence, { ...blameOperation(run, op), ids: [id] });
+    }
+    return result;
+  };
+}
+
+/** Selects the points at which an operation has begun but has not saved its change. */
+export const isUnsavedAt = ({ side, uncommitted, effect }: InjectionPoint): boolean =>
+  side === 'before' || (uncommitted === true && effect !== 'none');
+
+/** A pause with a single activity, because the usual ones save newer changes that hide a false success. */
+export const pauseFor = (one: Activity): FaultCase => ({ id: 'stop', meanwhile: [one], until: { most: 2000 } });
+
+export const isPaused = (run: RunModel, time: number): boolean =>
+  run.faultsOf('stop').some(({ from, to }) => from < time && time < to);

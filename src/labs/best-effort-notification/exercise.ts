@@ -5,6 +5,7 @@ import type { ServiceTools } from 'distributed-lab';
 //
 //   accountService  pay, refund  Update the payment and notify the order service. Return only after
 //                                the change is committed. Its notification must survive a crash.
+//                                An order is paid once, and refunded only after that.
 //                   run          Sends pending notifications until the process exits. If it fails
 //                                or its process crashes, the lab restarts it.
 //                   payment      Returns a payment's current state to the order service.
@@ -18,7 +19,8 @@ import type { ServiceTools } from 'distributed-lab';
 //
 // Try an unacknowledged notification 5 to 10 times at growing intervals, such as 50, 100, 200 and
 // 400 ms, and then give up and leave no row 'pending'. (A real payment platform retries for about a
-// day.) A notification can count as lost after 4 s without progress.
+// day.) An attempt may count even if a crash or a database error prevents it. A notification can count
+// as lost after 4 s without progress.
 //
 // `call` returns when the other service acknowledges the request. It fails on an error response or on
 // no response, but the request may still have been processed.
@@ -40,7 +42,7 @@ import type { ServiceTools } from 'distributed-lab';
 //zh-cn 未付款的订单，以及已记录为退款的订单，绝不能发货。
 //zh-cn
 //zh-cn   accountService  pay、refund  更新付款，并通知订单服务。改动提交之后才能返回，
-//zh-cn                                对应的通知不能因宕机而丢失。
+//zh-cn                                对应的通知不能因宕机而丢失。每笔订单只付款一次，付款之后才会退款。
 //zh-cn                   run          持续发送待发的通知，直到进程退出。它报错或进程崩溃时，实验会重启它。
 //zh-cn                   payment      向订单服务返回一笔付款的当前状态。
 //zh-cn   orderService    notify       处理一条通知。收到 'paid' 通知就发一本书。
@@ -51,7 +53,8 @@ import type { ServiceTools } from 'distributed-lab';
 //zh-cn 通知可能迟到、乱序或重复。
 //zh-cn
 //zh-cn 未确认的通知要尝试 5 到 10 次，间隔逐渐增大，例如 50、100、200 和 400 ms，然后放弃，
-//zh-cn 不要留下 'pending' 的行。（真实的支付平台会重试一天左右。）连续 4 s 没有进展，通知就可能被判为丢失。
+//zh-cn 不要留下 'pending' 的行。（真实的支付平台会重试一天左右。）因宕机或数据库错误而没有发出的尝试
+//zh-cn 也可以计入。连续 4 s 没有进展，通知就可能被判为丢失。
 //zh-cn
 //zh-cn `call` 在对方确认请求后返回。对方返回错误或没有响应时，调用失败，但请求仍可能已被处理。
 //zh-cn

@@ -82,10 +82,13 @@ function mayMiscount(run: RunModel): boolean {
   return run.faults.some(({ kind, target }) => kind !== 'stop' && target.startsWith(sender) && target !== link);
 }
 
-/** Checks that the most-retried notification has a bounded number of attempts, at increasing intervals. */
-export function checkRetries(events: readonly HistoryEvent[]): CheckResult {
+/**
+ * Checks that the most-retried notification has a bounded number of attempts, at increasing intervals.
+ * @param since Earlier attempts are ignored.
+ */
+export function checkRetries(events: readonly HistoryEvent[], since = 0): CheckResult {
   const run = runModelOf(events);
-  const tries = [...run.operations.values()].filter(({ invoke }) => isAttempt(invoke));
+  const tries = [...run.operations.values()].filter(({ invoke }) => isAttempt(invoke) && invoke.time >= since);
   const byNotice = Map.groupBy(tries, noticeOf);
   const [longest = []] = [...byNotice.values()].toSorted((a, b) => b.length - a.length);
   const times = longest.map(({ from }) => from);

@@ -1,23 +1,30 @@
 /** The fault search for the sender and receiver. */
 
+import { setTimeout as delay } from 'node:timers/promises';
+import { runModelOf } from '../../common/run-model/run-model.ts';
 import { text } from '../../common/text/text.ts';
 import type { LabSearch } from '../../course/lab-search.ts';
 import { drain, draining } from '../../course/workloads/messaging/drain.ts';
 import { part } from '../../engine/processes/process-spec.ts';
 import type { FaultCase } from '../../engine/search/fault-case-plan.ts';
 import type { Race } from '../../engine/search/interleavings.ts';
+import type { Scenario } from '../../engine/search/scenario.ts';
 import { withServiceFaults } from '../../engine/search/service-faults.ts';
 import { succeeds } from '../../engine/search/workload/process-tracker.ts';
 import type { Workload } from '../../engine/search/workload/workload.ts';
 import { checkUnderFaults } from './checker.ts';
 import { link, NotificationHarness, notifyCall, receiver, sender } from './harness.ts';
-import { abandonedOrders } from './retry-checker.ts';
+import { type Asked, paymentModel, type State, situations } from './model.ts';
+import { abandonedOrders, checkRetries, maxAttempts } from './retry-checker.ts';
+import { payment } from './tables.ts';
 
-type Request = { readonly action: 'place' | 'pay' | 'refund'; readonly order: string };
+type Request = { readonly action: 'place' | 'pay' | 'refund' | 'reconcile'; readonly order: string };
 
 const request = (action: Request['action'], n: number): Request => ({ action, order: `order-${n}` });
 
-const workload: Workload<Request> = {
+const workload: Workload<Request, State, Asked> = {
+  model: paymentModel,
+  situations,
   inputs: {
     refund: {
       description: text('a refund', '一笔退款'),
@@ -30,6 +37,9 @@ const workload: Workload<Request> = {
     },
     unpaid: { description: text('an unpaid order', '一笔未付款的订单'), generate: (n) => request('place', n) },
     ordinary: { description: text('a payment', '一笔付款'), generate: (n) => request('pay', n) },
+  },
+  boundaryInputs: {
+    reconcile: { description: text('a reconciliation', '一次对账'), generate: (n) => request('reconcile', n) },
   },
   // Faults hit the first payment. Refunding it would hide the damage.
   steps: [['ordinary'], ['ordinary'], ['refund']],
@@ -45,6 +55,7 @@ const workload: Workload<Request> = {
     const payments = new Map<string, Promise<unknown>>();
     let isReconciled = false;
     const perform = async ({ action, order }: Request): Promise<unknown> => {
+      if (action === 'reconcile') return stage.client(receiver).ask(action, {}).done;
       if (action === 'refund') return (await payments.get(order)) && stage.client(sender).ask(action, { order }).done;
       const payment = { order, customer: 'ann', amount: 10 };
       await stage.client('storefront').ask('place', payment).ok();
@@ -109,6 +120,27 @@ const race: Race = {
   },
 };
 
+/** Intervals that are counted from the original due time have all passed by the time the sender starts. */
+const lateSender: Scenario = {
+  id: 'late-sender',
+  description: text(
+    'The sender starts a second after a payment, while the receiver is down.',
+    '付款一秒之后发送方才启动，而接收方处于宕机状态。',
+  ),
+  async run(stage) {
+    const harness = new NotificationHarness(stage);
+    await stage.fault('kill', receiver);
+    await harness.pay(payment(1));
+    await delay(1000, undefined, { signal: stage.signal });
+    harness.startService(sender);
+    await Promise.race([harness.waitForAttempts(maxAttempts + 1), harness.settled()]);
+    await stage.heal('kill', receiver);
+    await harness.reconcile();
+    await harness.waitUntilIdle();
+  },
+  check: (events) => checkRetries(events, runModelOf(events).named('run')[0]?.from),
+};
+
 export function notificationSearch({ processes, watch }: Pick<LabSearch, 'processes' | 'watch'>): LabSearch {
   const file = 'best-effort-notification/storefront.ts';
   const storefront = part('storefront', { file, operations: ['place'], reaches: ['orders'] });
@@ -118,6 +150,7 @@ export function notificationSearch({ processes, watch }: Pick<LabSearch, 'proces
     supervised: [sender],
     bestEffort: [link],
     race,
+    scenarios: [lateSender],
     check: checkUnderFaults,
   };
 }

@@ -2,13 +2,15 @@
 
 import type { HistoryEvent } from '../../common/protocol/history.ts';
 import type { Operation, Operations } from '../../common/run-model/operations.ts';
-import { changesOf, lastStates, writtenAt } from '../../common/run-model/row-changes.ts';
+import { changesOf, writtenAt } from '../../common/run-model/row-changes.ts';
 import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
 import { formatDuration } from '../../common/text/duration.ts';
 import { type Text, text } from '../../common/text/text.ts';
 import { blame } from '../../engine/checkers/core/blame.ts';
 import { type CheckResult, inconclusive, passed, violated } from '../../engine/checkers/core/check-result.ts';
+import { linearize } from '../../engine/checkers/core/model/linearize.ts';
 import { changeIn, lineIn } from './cart.ts';
+import { cartModel } from './model.ts';
 import type { Change } from './naive.ts';
 
 /**
@@ -37,16 +39,15 @@ export function sentChanges(operations: Operations): Map<string, SentChange[]> {
 }
 
 export function checkCart(events: readonly HistoryEvent[]): CheckResult {
-  const last = new Map(lastStates(events).map((state) => [state.key, lineIn(state)?.quantity]));
   const run = runModelOf(events);
   const sent = [...sentChanges(run.operations)].filter(([, changes]) => changes.some(({ sending }) => sending));
   if (sent.length === 0) return inconclusive('nothing-sent', text('No changes were sent.', '一次变更也没有发出。'));
-  for (const [key, changes] of sent) {
-    const certain = changes.findLastIndex(({ sending }) => sending);
-    const actual = last.get(`entry/${key}`) ?? null;
-    // Changes after the last acknowledged one may or may not have been applied.
-    if (changes.slice(certain).some(({ change }) => change.quantity === actual)) continue;
-    return lostChangeResult(run, changes[certain] as Required<SentChange>, actual);
+  for (const { id = '', initial, calls, final } of cartModel.read(run)) {
+    // Only the final quantity matters here, not the moment at which each change was saved.
+    const untimed = calls.map((call) => ({ ...call, request: { ...call.request, isUnsaved: false } }));
+    const latest = new Map(sent).get(id)?.findLast(({ sending }) => sending);
+    if (latest && linearize(cartModel, { initial, calls: untimed, final }) === 'none')
+      return lostChangeResult(run, latest, final?.quantity);
   }
   return passed('last-change-kept', successSentence(sent.map(([, changes]) => changes)));
 }

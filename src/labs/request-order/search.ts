@@ -1,26 +1,21 @@
 /** The fault search for the cart service. The shop resends each change until it is acknowledged. */
 
-import { type Text, text } from '../../common/text/text.ts';
 import type { LabSearch } from '../../course/lab-search.ts';
+import { withResults } from '../../course/workloads/messaging/saved-changes.ts';
 import { maxAttempts } from '../../course/workloads/services/service-search.ts';
 import { withServiceFaults } from '../../engine/search/service-faults.ts';
 import { untilQuiet } from '../../engine/search/workload/blocking.ts';
-import { type Input, twelveHours, type Workload } from '../../engine/search/workload/workload.ts';
+import { twelveHours, type Workload } from '../../engine/search/workload/workload.ts';
 import { changeIn, instances } from './cart.ts';
 import { CartHarness } from './harness.ts';
+import { type Asked, boundaryInputs, cartModel, inputs, type State, situations } from './model.ts';
 import type { Change } from './naive.ts';
 
-const change = (description: Text, of: (n: number) => Omit<Change, 'version'>): Input<Change> => ({
-  description,
-  generate: (n, earlier) => ({ ...of(n), version: earlier.filter(({ key }) => key === of(n).key).length + 1 }),
-});
-
-const workload: Workload<Change> = {
-  inputs: {
-    update: change(text('a new quantity for the book', '修改书的数量'), (n) => ({ key: 'book', quantity: n })),
-    removal: change(text('the removal of the book', '删除这本书'), () => ({ key: 'book', quantity: null })),
-    ordinary: change(text('a new item', '添加新商品'), (n) => ({ key: `item-${n}`, quantity: 1 })),
-  },
+const workload: Workload<Change, State, Asked> = {
+  model: cartModel,
+  inputs,
+  boundaryInputs,
+  situations,
   steps: [['update'], 'settle', ['removal']],
   background: instances,
   repeatable: true,
@@ -41,7 +36,7 @@ export function cartSearch({ processes, watch, check }: Pick<LabSearch, 'process
   return {
     ...withServiceFaults({ processes, workload, silence: 700 }),
     watch,
-    check,
+    check: withResults(cartModel, check),
     race: {
       contenders: [
         { process: instances[0], service: 'carts' },

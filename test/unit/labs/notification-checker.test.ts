@@ -21,7 +21,7 @@ describe('checkNotifications', () => {
       (event) => !('op' in event) || !refund || !('op' in refund) || event.op !== refund.op,
     );
     const { outcome, name } = checkNotifications(withoutRefund);
-    assert.deepEqual([outcome, name], ['violated', 'false-success']);
+    assert.deepEqual([outcome, name], ['violated', 'wrong-final-state']);
   });
 });
 

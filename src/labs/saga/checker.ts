@@ -6,7 +6,8 @@ import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
 import { formatDuration } from '../../common/text/duration.ts';
 import { formatMoney } from '../../common/text/money.ts';
 import { text } from '../../common/text/text.ts';
-import { requireCompleted } from '../../course/workloads/orders/order-checker.ts';
+import type { OrderTask } from '../../course/workloads/orders/model.ts';
+import { findShopMismatch, requireCompleted } from '../../course/workloads/orders/order-checker.ts';
 import { rowOf } from '../../course/workloads/services/table-rows.ts';
 import { blame, blameCommands } from '../../engine/checkers/core/blame.ts';
 import { type CheckResult, type Proof, violated } from '../../engine/checkers/core/check-result.ts';
@@ -19,7 +20,6 @@ import {
 import { checkMoneyConserved } from '../../engine/checkers/transactions/money-conservation.ts';
 import { checkIsolation, type IsolationOptions } from '../../engine/checkers/transactions/saga-isolation.ts';
 import { checkUnfinished, type OpenItem } from '../../engine/checkers/transactions/unfinished-work.ts';
-import { findMiscount } from './amount-checker.ts';
 
 interface OrderRow {
   readonly id: string;
@@ -47,6 +47,25 @@ export const transactions: Transactions = {
     return state === 'approved' ? 'done' : state === 'rejected' ? 'refused' : undefined;
   },
 };
+
+export const sagaTask: OrderTask = {
+  transactions,
+  results: ({ id }) => ({
+    done: { order: id, state: 'approved' },
+    refused: { order: id, state: 'rejected' },
+    unknown: { state: 'pending' },
+  }),
+};
+
+/** Judges the results and totals. A step marked as done or compensated may have used the wrong quantity or price. */
+function findWrongOutcome(events: readonly HistoryEvent[]): CheckResult | undefined {
+  const cause = text(
+    'A step or its compensation was called with data that differs from the original order.',
+    '某个步骤或它的补偿，拿到的不是当初下的那笔订单。',
+  );
+  const nameFor = (key: string): string => (key.startsWith('stock/') ? 'stock-miscounted' : 'wrong-amount');
+  return findShopMismatch(events, sagaTask, (key) => ({ name: nameFor(key), cause }));
+}
 
 function pendingOrder(state: ServerState): OpenItem | undefined {
   const order = rowOf<OrderRow>('orders', state);
@@ -128,7 +147,7 @@ export function checkOrdersExcept(events: readonly HistoryEvent[], unfinished: R
     checkUnfinished(events, (state) => [pendingOrder(state)].find((order) => order && !unfinished.has(order.id))),
     checkMoneyConserved(events, { held: balanceIn }),
   );
-  return result.outcome === 'violated' ? blameCaller(run, result) : (findMiscount(events) ?? result);
+  return result.outcome === 'violated' ? blameCaller(run, result) : (findWrongOutcome(events) ?? result);
 }
 
 /** Also checks that order `id` was approved. A coordinator that rejects every order passes all other checks. */

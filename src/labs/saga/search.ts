@@ -1,19 +1,21 @@
 /** The fault search for saga coordinators. One coordinator places orders, and a standby runs recovery beside it. */
 
 import type { HistoryEvent, Unrecorded } from '../../common/protocol/history.ts';
-import { type Completed, type Operation, operationsOf } from '../../common/run-model/operations.ts';
+import { type Operation, operationsOf } from '../../common/run-model/operations.ts';
 import { lastStates } from '../../common/run-model/row-changes.ts';
 import { text } from '../../common/text/text.ts';
 import type { LabSearch } from '../../course/lab-search.ts';
-import { orderInputs, orderServed, type ShopOrder, withFullStock } from '../../course/workloads/orders/order-inputs.ts';
+import { type Asked, type Shop, shopModel } from '../../course/workloads/orders/model.ts';
+import { orderInputs, orderServed, type ShopOrder } from '../../course/workloads/orders/order-inputs.ts';
+import { boundaryInputs, withScarceData } from '../../course/workloads/orders/order-situations.ts';
 import { raceWithRecovery, stillInProgress } from '../../course/workloads/services/service-search.ts';
 import { rowOf } from '../../course/workloads/services/table-rows.ts';
 import { type CheckResult, passed } from '../../engine/checkers/core/check-result.ts';
-import { resultField } from '../../engine/checkers/core/contract.ts';
 import { withServiceFaults } from '../../engine/search/service-faults.ts';
 import { succeeds } from '../../engine/search/workload/process-tracker.ts';
 import { twelveHours, type Workload } from '../../engine/search/workload/workload.ts';
-import { checkOrders, checkOrdersExcept, findEarlyCharge } from './checker.ts';
+import { checkOrders, checkOrdersExcept, findEarlyCharge, sagaTask } from './checker.ts';
+import { situations } from './situations.ts';
 
 /** If this many calls in a row get no response, the coordinator may leave the order for recovery or an operator. */
 const maxAttempts = 10;
@@ -21,13 +23,6 @@ const maxAttempts = 10;
 const finalStates: readonly string[] = ['approved', 'rejected', 'done', 'compensated'];
 
 const coordinators: readonly string[] = ['coordinator', 'standby'];
-
-/** Requires the result to name its order, and to reject exactly the orders that the shop cannot fulfill. */
-function isAnswered(request: Completed, events: readonly HistoryEvent[]): boolean | undefined {
-  if (request.invoke.operation !== 'order') return undefined;
-  const isRight = orderServed('state', 'approved')(request, events) ?? resultField(request, 'state') === 'rejected';
-  return isRight && resultField(request, 'order') === (request.invoke.value as ShopOrder).id;
-}
 
 /** Returns a predicate for the events after which a coordinator may leave a saga to recovery. Pass it every event. */
 export function detectGivingUp(): (event: Unrecorded) => boolean {
@@ -40,13 +35,16 @@ export function detectGivingUp(): (event: Unrecorded) => boolean {
   };
 }
 
-const workload: Workload<ShopOrder> = {
+const workload: Workload<ShopOrder, Shop, Asked> = {
+  model: shopModel(sagaTask),
   inputs: orderInputs,
+  boundaryInputs,
+  situations,
   steps: [['ordinary'], ['unaffordable']],
   horizon: twelveHours,
   // Recovery may back off between a few attempts, or wait for a short lease, before it takes over.
   recoveryTimeout: 1000,
-  contract: { results: { order: { field: 'state', values: ['approved', 'rejected', 'pending'] } }, served: isAnswered },
+  contract: { served: orderServed('state', 'approved', 'rejected') },
   start({ stage, tracker }) {
     const coordinator = stage.client('coordinator');
     tracker.onRestart('coordinator', () => succeeds(coordinator.ask('recover', {})));
@@ -78,7 +76,7 @@ export function sagaSearch({ processes, watch }: Pick<LabSearch, 'processes' | '
     // The outage lasts long enough for several attempts to time out.
     ...withServiceFaults({ processes: [...processes, ...standby], workload, silence: 2600, standby: 'standby' }),
     watch,
-    content: withFullStock,
+    content: withScarceData,
     race: {
       contenders: [{ process: 'coordinator' }, { process: 'standby' }],
       commands: 3,

@@ -3,26 +3,31 @@
 import type { HistoryEvent, ServerState } from '../../common/protocol/history.ts';
 import { operationsOf, type Operation as RecordedOperation } from '../../common/run-model/operations.ts';
 import { lastStates } from '../../common/run-model/row-changes.ts';
+import { runModelOf } from '../../common/run-model/run-model.ts';
 import type { LabSearch } from '../../course/lab-search.ts';
-import { orderInputs, orderServed, type ShopOrder, withFullStock } from '../../course/workloads/orders/order-inputs.ts';
+import { orderInputs, orderServed, type ShopOrder } from '../../course/workloads/orders/order-inputs.ts';
+import { boundaryInputs, withScarceData } from '../../course/workloads/orders/order-situations.ts';
 import { openKeys, recoverUntilClosed, stillInProgress } from '../../course/workloads/services/service-search.ts';
 import { rowOf } from '../../course/workloads/services/table-rows.ts';
 import type { CheckResult } from '../../engine/checkers/core/check-result.ts';
+import { findMismatch, violationOf } from '../../engine/checkers/core/model/check-model.ts';
 import { withServiceFaults } from '../../engine/search/service-faults.ts';
 import { succeeds } from '../../engine/search/workload/process-tracker.ts';
 import { twelveHours, type Workload } from '../../engine/search/workload/workload.ts';
 import { checkOrders } from './checker.ts';
+import { type Asked, accountModel, type State, situations } from './model.ts';
 import { branchOf, checkReservations } from './reservation-checker.ts';
 
-const workload: Workload<ShopOrder> = {
+const workload: Workload<ShopOrder, State, Asked> = {
+  model: accountModel,
   inputs: orderInputs,
+  boundaryInputs,
+  situations,
   steps: [['ordinary'], ['soldOut']],
   redelivered: { 'account-service': ['try', 'confirm', 'cancel'] },
   horizon: twelveHours,
-  contract: {
-    results: { confirm: { field: 'state', values: ['confirmed'] }, cancel: { field: 'state', values: ['cancelled'] } },
-    served: orderServed('state', 'placed'),
-  },
+  capacity: 40,
+  contract: { served: orderServed('state', 'placed', 'cancelled') },
   start({ stage, tracker }) {
     const open = openKeys(stage, (state) => begunIn(state) !== undefined);
     const recover = (): Promise<boolean> => succeeds(stage.client('coordinator').ask('recover', {}));
@@ -38,7 +43,7 @@ export function tccSearch({ processes, watch }: Pick<LabSearch, 'processes' | 'w
   return {
     ...withServiceFaults({ processes, workload, silence: 700 }),
     watch,
-    content: withFullStock,
+    content: withScarceData,
     check,
     // The Try stays paused until the coordinator times out and sends Cancel.
     race: {
@@ -64,13 +69,22 @@ function begunIn(state: ServerState): string | undefined {
  */
 function check(events: readonly HistoryEvent[]): CheckResult {
   const result = checkOrders(events);
-  if (result.outcome !== 'violated') return result;
+  if (result.outcome !== 'violated') return findRefusedTry(events) ?? result;
   const open = lastStates(events).flatMap((state) => begunIn(state) ?? []);
   const endings = lastEndings(events);
   const unacknowledged = open.find((id) => endings.get(id)?.completion?.type !== 'fail');
   if (unacknowledged === undefined) return result;
   const reservations = checkReservations(events);
   return reservations.outcome === 'violated' ? reservations : stillInProgress(unacknowledged);
+}
+
+/** Finds a Try that the model required to succeed. */
+function findRefusedTry(events: readonly HistoryEvent[]): CheckResult | undefined {
+  const run = runModelOf(events);
+  const [mismatch] = accountModel.read(run).map((subject) => findMismatch(accountModel, subject));
+  if (typeof mismatch !== 'object' || mismatch.call?.request.name !== 'try') return undefined;
+  const isRefusal = Object(mismatch.call.response?.value).state !== 'tried';
+  return isRefusal ? violationOf(run, mismatch, 'needless-refusal') : undefined;
 }
 
 /** Returns the last Confirm or Cancel call to the account service for each order. */

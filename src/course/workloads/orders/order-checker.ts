@@ -2,9 +2,12 @@
 
 import type { HistoryEvent } from '../../../common/protocol/history.ts';
 import { runModelOf } from '../../../common/run-model/run-model.ts';
+import { formatMoney } from '../../../common/text/money.ts';
 import { type Text, text } from '../../../common/text/text.ts';
 import { type CheckResult, violated } from '../../../engine/checkers/core/check-result.ts';
 import { allOf } from '../../../engine/checkers/core/combine-checks.ts';
+import { findMismatch, violationOf } from '../../../engine/checkers/core/model/check-model.ts';
+import { matches } from '../../../engine/checkers/core/model/model.ts';
 import {
   checkAtomicity,
   type TransactionOutcome,
@@ -14,6 +17,7 @@ import {
 import { checkBlockedByPrepared } from '../../../engine/checkers/transactions/blocked-by-prepared.ts';
 import { checkMoneyConserved } from '../../../engine/checkers/transactions/money-conservation.ts';
 import { checkUnfinished } from '../../../engine/checkers/transactions/unfinished-work.ts';
+import { type OrderTask, shopModel } from './model.ts';
 
 /** For each database, the table whose rows show that an order committed there. */
 const evidence: Readonly<Record<string, string>> = { orders: 'orders', inventory: 'shipments', accounts: 'payments' };
@@ -77,34 +81,35 @@ export function requireCompleted(
   return violated('needless-refusal', sentence, { operations, ids: [id] });
 }
 
-/** The rows that each committed order reduces, and the field of the order that gives the amount. */
-const totals = [
-  { key: 'stock/book', column: 'quantity', field: 'quantity' },
-  { key: 'account/ann', column: 'balance', field: 'amount' },
-] as const;
-
-/** Finds a stock or balance that does not match the committed orders. Nothing but orders may change these rows. */
-export function findMissingUpdate(
+/**
+ * Judges a history against the shop's model.
+ * @param miscount Returns the lab's name for a wrong total in this row, and its cause if the lab knows it.
+ */
+export function findShopMismatch(
   events: readonly HistoryEvent[],
-  databases: readonly string[],
+  task: OrderTask,
+  miscount: (key: string) => { readonly name: string; readonly cause?: Text },
 ): CheckResult | undefined {
-  const committed = transactionOutcomes(events, orderTransactions(databases)).flatMap(({ done, asked: [first] }) =>
-    first && done.length > 0 ? [first.invoke] : [],
-  );
-  const run = runModelOf(events);
-  for (const { key, column, field } of totals) {
-    const [first, last] = [run.statesOf(key)[0], run.statesOf(key).at(-1)];
-    if (!first) continue;
-    const [initial, actual] = [first, last].map((state) => Number(JSON.parse(state?.value ?? '{}')[column] ?? 0));
-    const expected = committed.reduce((left, { value }) => left - Number(Object(value)[field]), initial ?? 0);
-    if (actual === expected) continue;
-    const sentence = text(
-      `The committed orders should have left ${key} with a ${column} of ${expected}, but it is ${actual}.`,
-      `按已提交的订单计算，${key} 的 ${column} 应为 ${expected}，实际却是 ${actual}。`,
-    );
-    return violated('missing-effect', sentence, { operations: committed.slice(-1).map(({ op }) => op), keys: [key] });
+  const [run, model] = [runModelOf(events), shopModel(task)];
+  const [mismatch] = model.read(run).map((subject) => findMismatch(model, subject));
+  if (typeof mismatch !== 'object') return undefined;
+  if (mismatch.call) {
+    const { refused, unknown = refused } = task.results(mismatch.call.request);
+    const isRefusal = [refused, unknown].some((result) => matches(result, mismatch.call.response?.value));
+    return violationOf(run, mismatch, isRefusal ? 'needless-refusal' : undefined);
   }
-  return undefined;
+  const [found, due] = [mismatch.final.totals ?? {}, mismatch.state.totals];
+  const key =
+    Object.keys(due)
+      .sort()
+      .findLast((one) => found[one] !== due[one]) ?? '';
+  const [actual, expected] = [found[key] ?? 0, due[key] ?? 0].map(key.startsWith('account/') ? formatMoney : String);
+  const sentence = text(
+    `The completed orders should have left ${key} at ${expected}, but it is ${actual}.`,
+    `按已完成的订单计算，${key} 应为 ${expected}，实际却是 ${actual}。`,
+  );
+  const { name, cause } = miscount(key);
+  return violated(name, sentence, { cause, operations: run.named('order').map(({ op }) => op), keys: [key] });
 }
 
 export interface OrderChecker {

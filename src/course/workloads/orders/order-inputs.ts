@@ -31,11 +31,13 @@ export const orderInputs = {
   soldOut: input(text('an order that exceeds the stock', '一笔库存不足的订单'), { quantity: 2 * books }),
 };
 
-/** Requires every order that the shop can fulfill to return `value` in `field`. */
-export function orderServed(field: string, value: string): NonNullable<Contract['served']> {
+/** Requires an ordinary order to return `done` in `field`, and any other to return an outcome, which the model judges. */
+export function orderServed(field: string, done: string, refused: string): NonNullable<Contract['served']> {
   return (request) => {
     if (request.invoke.operation !== 'order') return undefined;
-    const { quantity, amount } = request.invoke.value as ShopOrder;
-    return quantity > books || amount > shop.balances.ann ? undefined : resultField(request, field) === value;
+    const { customer, quantity, amount } = request.invoke.value as ShopOrder;
+    const isOrdinary = customer === 'ann' && quantity <= books && amount <= shop.balances.ann;
+    const result = resultField(request, field);
+    return result === refused && !isOrdinary ? undefined : result === done;
   };
 }

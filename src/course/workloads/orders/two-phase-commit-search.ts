@@ -13,8 +13,10 @@ import type { Stage } from '../../../engine/stage/stage.ts';
 import type { LabSearch } from '../../lab-search.ts';
 import { openKeys, raceWithRecovery, recoverUntilClosed } from '../services/service-search.ts';
 import { waitForEvent } from '../services/wait-for-events.ts';
-import { findMissingUpdate, type OrderChecker } from './order-checker.ts';
-import { orderInputs, orderServed, type ShopOrder, withFullStock } from './order-inputs.ts';
+import { type OrderTask, shopModel } from './model.ts';
+import { findShopMismatch, type OrderChecker, orderTransactions } from './order-checker.ts';
+import { orderInputs, orderServed, type ShopOrder } from './order-inputs.ts';
+import { boundaryInputs, limits, sellingOut, withScarceData } from './order-situations.ts';
 
 interface TwoPhaseSearchOptions extends Pick<LabSearch, 'processes' | 'watch'> {
   /** The databases in which an order has a branch. */
@@ -32,23 +34,28 @@ const hang: FaultCase = {
 };
 
 export function twoPhaseSearch({ processes, watch, databases, check }: TwoPhaseSearchOptions): LabSearch {
+  const task: OrderTask = {
+    transactions: orderTransactions(databases),
+    results: () => ({ done: { outcome: 'committed' }, refused: { outcome: 'aborted' } }),
+  };
+  const withoutStock = { ...boundaryInputs, last: boundaryInputs.whole, tooMany: boundaryInputs.excess };
   return {
     ...withServiceFaults({
       processes,
       cases: [hang],
       workload: {
+        model: shopModel(task),
         inputs: { ordinary: orderInputs.ordinary, unaffordable: orderInputs.unaffordable },
+        boundaryInputs: databases.includes('inventory') ? boundaryInputs : withoutStock,
+        situations: { limits, 'selling-out': { ...sellingOut, at: hasEffect } },
         steps: [['ordinary'], 'settle', ['unaffordable']],
         horizon: twelveHours,
-        contract: {
-          results: { order: { field: 'outcome', values: ['committed', 'aborted'] } },
-          served: orderServed('outcome', 'committed'),
-        },
+        contract: { served: orderServed('outcome', 'committed', 'aborted') },
         start: (context) => start(context, databases.length),
       },
     }),
     watch,
-    content: withFullStock,
+    content: withScarceData,
     race: {
       contenders: [{ process: 'coordinator' }, { process: 'standby' }],
       commands: 4,
@@ -58,7 +65,9 @@ export function twoPhaseSearch({ processes, watch, databases, check }: TwoPhaseS
     check(events) {
       const result = check.atomic(withoutLatePrepares(events));
       if (result.outcome === 'violated') return result;
-      return findMissingUpdate(events, databases) ?? findIncompleteRecovery(events) ?? result;
+      return (
+        findShopMismatch(events, task, () => ({ name: 'missing-effect' })) ?? findIncompleteRecovery(events) ?? result
+      );
     },
   };
 }

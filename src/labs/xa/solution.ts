@@ -88,9 +88,10 @@ export const coordinator = ({ databases, pause }: DatabasesTools<Name>) => {
           }
           const outcome = await decide(id, wanted);
           for (const name of names) {
-            // If a database is unreachable, recovery resolves its branch later.
-            await end(sessions[name], `'${id}','${name}'`, outcome).catch(() => {});
-            await sessions[name].query('DO RELEASE_ALL_LOCKS()').catch(() => {});
+            // If this fails, keep the named lock, so that recovery can find the connection and resolve the branch.
+            await end(sessions[name], `'${id}','${name}'`, outcome)
+              .then(() => sessions[name].query('DO RELEASE_ALL_LOCKS()'))
+              .catch(() => {});
           }
           return { outcome: outcome === 'commit' ? 'committed' : 'aborted' };
         }),

@@ -9,9 +9,10 @@ import java.util.Map;
 import org.json.JSONObject;
 
 class Exercise {
-    // The SQLSTATE that Postgres returns when a prepared transaction does not exist.
-    // zh-cn 已准备的事务不存在时，Postgres 返回的 SQLSTATE。
+    // The SQLSTATEs for a prepared transaction that does not exist, and for one that another session is resolving.
+    // zh-cn 已准备的事务不存在，或正由另一个会话了结时，Postgres 返回的 SQLSTATE。
     static final String UNDEFINED_OBJECT = "42704";
+    static final String BUSY = "55000";
     static final List<String> BRANCHES = List.of("orders", "inventory", "accounts");
 
     static final Map<String, Database> databases = Map.of(
@@ -69,6 +70,11 @@ class Exercise {
         try {
             databases.get(name).update("%s '%s:%s'".formatted(decision.command, id, name));
         } catch (SQLException error) {
+            if (BUSY.equals(error.getSQLState())) {
+                Thread.sleep(10);
+                resolve(id, name, decision);
+                return;
+            }
             // A transaction that does not exist was never prepared, or has already been resolved.
             // zh-cn 事务不存在，说明它从未准备成功，或者已经提交或回滚。
             if (!UNDEFINED_OBJECT.equals(error.getSQLState())) {

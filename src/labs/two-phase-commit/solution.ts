@@ -33,10 +33,10 @@ const branches = ({ id, customer, item, quantity, amount }: Order): [Name, State
 
 type Outcome = 'commit' | 'abort';
 
-/** The SQLSTATE that Postgres returns when a prepared transaction does not exist. */
-const undefinedObject = '42704';
+/** The SQLSTATEs for a prepared transaction that does not exist, and for one that another session is resolving. */
+const [undefinedObject, busy] = ['42704', '55000'];
 
-export const coordinator = ({ databases }: DatabasesTools<Name>) => {
+export const coordinator = ({ databases, pause }: DatabasesTools<Name>) => {
   const names = ['orders', 'inventory', 'accounts'] as const;
 
   async function prepare(id: string, name: Name, statements: Statement[]): Promise<void> {
@@ -64,8 +64,10 @@ export const coordinator = ({ databases }: DatabasesTools<Name>) => {
     try {
       await databases[name].query(`${verb} PREPARED '${id}:${name}'`);
     } catch (error) {
+      const { code } = error as { code?: string };
+      if (code === busy) return pause(10).then(() => resolveBranch(id, name, outcome));
       // If the transaction no longer exists, the logged decision has already been applied.
-      if ((error as { code?: string }).code !== undefinedObject) throw error;
+      if (code !== undefinedObject) throw error;
     }
   }
 

@@ -15,7 +15,7 @@ import type { ServiceTools, Session } from 'distributed-lab';
 // Each operation receives { branch, request }: the branch ID and the order { id, customer, amount }.
 // Any request can arrive twice, late, or at the same time as another. `cancel` can arrive before `try`,
 // without it, or after a refusal. If `confirm` or `cancel` fails, the coordinator retries it, and it
-// must eventually succeed.
+// must eventually succeed. The result of a `try` that arrives after `confirm` is ignored.
 //
 // Your database has these tables:
 //   account   (owner text PRIMARY KEY, balance bigint CHECK (balance >= 0), reserved bigint)
@@ -34,7 +34,7 @@ import type { ServiceTools, Session } from 'distributed-lab';
 //zh-cn
 //zh-cn 每个操作的参数都是 { branch, request }，即分支 ID 和订单 { id, customer, amount }。
 //zh-cn 任何请求都可能重复、迟到，或与其他请求同时到达。`cancel` 可能先于 `try` 到达、单独到达，或在拒绝之后到达。
-//zh-cn `confirm` 或 `cancel` 失败时协调者会重试，它们最终必须成功。
+//zh-cn `confirm` 或 `cancel` 失败时协调者会重试，它们最终必须成功。`confirm` 之后才到达的 `try`，其结果会被忽略。
 //zh-cn
 //zh-cn 你的数据库中有这些表：
 //zh-cn   account   (owner text PRIMARY KEY, balance bigint CHECK (balance >= 0), reserved bigint)

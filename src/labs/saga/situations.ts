@@ -5,12 +5,17 @@ import { limits, sellingOut } from '../../course/workloads/orders/order-situatio
 import { isCall } from '../../engine/search/injection-points.ts';
 import type { Situation } from '../../engine/search/workload/situations.ts';
 
+/** Long enough for a coordinator to give up, in milliseconds. */
+const tenTimeouts = 6500;
+
 /** Pauses a service inside a step's transaction, so that retries, compensations and a recovery all time out behind it. */
 const lateStep = (process: string, step: string): Situation<Shop, Asked> => ({
   description: text(`'${step}' takes effect after its call has timed out.`, `${step} 在调用超时之后才生效。`),
   during: [['ordinary']],
   process,
-  faults: [{ id: 'stop:long', meanwhile: ['recovery'], until: { patient: true, fastForward: true, most: 2000 } }],
+  faults: [
+    { id: 'stop:long', meanwhile: ['recovery'], until: { patient: true, fastForward: true, most: tenTimeouts } },
+  ],
   at: ({ during, command }) => during === step && command.startsWith('INSERT'),
   occurs: (_, run) =>
     run.named(step).some((one) => one.outcome === 'ok' && (run.parentOf(one)?.to ?? Infinity) < (one.to ?? 0)),

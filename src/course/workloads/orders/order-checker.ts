@@ -76,7 +76,8 @@ export function requireCompleted(
   sentence: Text,
 ): CheckResult {
   const order = outcomes.find(({ transaction }) => transaction === id);
-  if (result.outcome === 'violated' || !order || order.done.length > 0) return result;
+  const isWorse = result.outcome === 'violated' && result.name !== 'needless-refusal';
+  if (isWorse || !order || order.done.length > 0) return result;
   const operations = order.asked.map(({ invoke }) => invoke.op);
   return violated('needless-refusal', sentence, { operations, ids: [id] });
 }

@@ -57,7 +57,8 @@ export function shopModel(task: OrderTask): Model<Shop, Asked> {
         if (outcome !== 'ok' || (isDisturbed && unknown && matches(unknown, reply))) {
           const tookEffect = committed.has(order.id);
           const request = { ...order, mayCommit: tookEffect, mayRefuse: false };
-          return { ...callOf(operation, request), to: Infinity, response: undefined, tookEffect };
+          // Committed orders commute, so one that recovery finishes can count from the end of its request.
+          return { ...callOf(operation, request), to, response: undefined, tookEffect };
         }
         // A saga's service also refuses what another order has taken and later gives back.
         const mayRefuse = isDisturbed || refusals.some((call) => Object(call.args).id === order.id);

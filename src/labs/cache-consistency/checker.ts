@@ -6,7 +6,8 @@ import { blameCommands, blameOperation } from '../../engine/checkers/core/blame.
 import { type CheckResult, inconclusive, passed, violated } from '../../engine/checkers/core/check-result.ts';
 import { withTimeSkips } from '../../engine/time/checked-history.ts';
 import { explainStaleRead } from './causes.ts';
-import { endOf, findStaleRead, isolatedCalls, type Prices, pricesOf, type Read } from './price-history.ts';
+import { findWrongRead } from './model.ts';
+import { endOf, isolatedCalls, type Prices, pricesOf, type Read } from './price-history.ts';
 
 /** How long a price must stay cached, and how long the cache may take to recover, in nanoseconds. */
 const minute = 60e9;
@@ -15,12 +16,29 @@ const rebuildWait = 1e9;
 
 export function checkPrices(events: readonly HistoryEvent[]): CheckResult {
   const prices = pricesOf(withTimeSkips(events));
-  const violation = checkResults(prices) ?? checkFreshness(prices) ?? checkHits(prices);
+  const violation = checkUpdates(prices) ?? checkReads(prices) ?? checkHits(prices);
   if (violation) return violation;
   const last = prices.reads.at(-1);
   if (!last || prices.updates.some(({ settled }) => settled > last.call.from))
     return inconclusive('nobody-answered', text('The final price was never read.', '最终的价格没有被读取过。'));
   return passed('cache-fresh', text('No old price remained in the cache.', '缓存里没有残留旧价格。'));
+}
+
+/** Also checks that the first load of a run is not repeated by an instance that should have waited for it. */
+export function checkUnderFaults(events: readonly HistoryEvent[]): CheckResult {
+  const result = checkPrices(events);
+  const { model, reads, updates } = pricesOf(withTimeSkips(events));
+  const [first, second] = reads.filter(({ query, product }) => query && product === reads[0]?.product);
+  if (result.outcome === 'violated' || !first?.query || !second?.query) return result;
+  const [a, b] = [first.call, second.call];
+  const interruptions = [...model.faults.filter(({ kind }) => kind !== 'stop'), ...updates.map(({ call }) => call)];
+  const due = Math.min(a.from + rebuildWait, endOf(model, a), ...interruptions.map(({ from }) => from));
+  if (a.process === b.process || b.from < first.query.from || second.query.from >= due) return result;
+  const sentence = text(
+    `${b.process} queried Postgres after waiting less than 1 s for the price that ${a.process} was loading.`,
+    `${a.process} 正在加载价格，${b.process} 等了不到 1 s 就自己查询了 Postgres。`,
+  );
+  return violated('cache-stampede', sentence, blameCommands(model, first.query, second.query));
 }
 
 /** Checks a run that consists of concurrent reads of one missing entry. */
@@ -50,29 +68,27 @@ export function checkRebuild(events: readonly HistoryEvent[]): CheckResult {
   return violated('cache-stampede', sentence, { cause, ...blameCommands(model, loads[0]?.query, early.query) });
 }
 
-function checkResults({ model, reads, updates, committed }: Prices): CheckResult | undefined {
+function checkUpdates({ model, updates }: Prices): CheckResult | undefined {
   const lost = updates.find(({ call, row }) => call.outcome === 'ok' && !row);
-  if (lost) {
-    const sentence = text(
-      `${lost.call.process} confirmed the price ${lost.price}, but did not commit it.`,
-      `${lost.call.process} 确认了价格 ${lost.price}，却没有提交它。`,
-    );
-    return violated('false-success', sentence, blameOperation(model, lost.call.op));
-  }
-  const wrong = reads.find(({ product, price }) => !committed(product).includes(price));
-  if (!wrong) return undefined;
-  const result = JSON.stringify(wrong.call.reply ?? null);
+  if (!lost) return undefined;
   const sentence = text(
-    `${wrong.call.process} returned ${result}, but 'price' must be a number that was committed for the ${wrong.product}.`,
-    `${wrong.call.process} 返回了 ${result}，但 price 必须是 ${wrong.product} 提交过的价格，且类型为数字。`,
+    `${lost.call.process} confirmed the price ${lost.price}, but did not commit it.`,
+    `${lost.call.process} 确认了价格 ${lost.price}，却没有提交它。`,
   );
-  return violated('uncommitted-price', sentence, blameOperation(model, wrong.call.op));
+  return violated('false-success', sentence, blameOperation(model, lost.call.op));
 }
 
-function checkFreshness(prices: Prices): CheckResult | undefined {
-  const stale = findStaleRead(prices);
-  if (!stale) return undefined;
-  const { read, update } = stale;
+function checkReads(prices: Prices): CheckResult | undefined {
+  const { read, update } = findWrongRead(prices) ?? {};
+  if (!read) return undefined;
+  if (!update) {
+    const result = JSON.stringify(read.call.reply ?? null);
+    const sentence = text(
+      `${read.call.process} returned ${result}, but 'price' must be a number that had been committed for the ${read.product}.`,
+      `${read.call.process} 返回了 ${result}，但 price 必须是 ${read.product} 已经提交过的价格，且类型为数字。`,
+    );
+    return violated('uncommitted-price', sentence, blameOperation(prices.model, read.call.op));
+  }
   const sentence = text(
     `The price of the ${read.product} changed to ${update.price}, but a later read still returned ${read.price}.`,
     `${read.product} 的价格已改为 ${update.price}，之后的读取却仍然返回 ${read.price}。`,

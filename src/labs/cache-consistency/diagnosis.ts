@@ -7,7 +7,8 @@ export const rules: LabRules = { replacements: new Map([[expiryReaction, earlyEx
 /** A cache entry is meant to expire, so an expiration never explains a wrong price. */
 function earlyExpiryReaction(evidence: Evidence): Reaction | undefined {
   const { name } = evidence.verdict;
-  const found = name === 'stale-cache' || name === 'uncommitted-price' ? undefined : expiryReaction(evidence);
+  const isWrongPrice = name === 'stale-cache' || name === 'uncommitted-price' || name === 'false-success';
+  const found = isWrongPrice ? undefined : expiryReaction(evidence);
   if (!found || name !== 'not-cached') return found;
   return { ...found, advice: text('Give the entry a longer TTL.', '请给缓存项设置更长的 TTL。') };
 }

@@ -1,6 +1,7 @@
 import type { RedisTools, ServiceTools } from 'distributed-lab';
 
 // Cache prices from Postgres in Redis. Several instances run this code, and calls can overlap.
+// Every requested product exists.
 //
 //   get     Receives { product }. Returns { price }, which must be a committed price of that product.
 //   update  Receives { product, price }. If it returns, the new price must be committed.
@@ -11,7 +12,8 @@ import type { RedisTools, ServiceTools } from 'distributed-lab';
 //
 // After a `get` loads a price, all instances must serve it without a query for at least 60 s. This rule
 // is suspended until 60 s after a fault has ended or an update has settled. While one instance loads
-// a missing price, the others must wait at least 1 s for it before they query Postgres themselves.
+// a missing price, the others must wait at least 1 s for it before they query Postgres themselves,
+// unless a fault or an invalidation interrupts a load.
 //
 // The lab shows keys that start with `price:` or `rebuild:`. Your database has these tables:
 //
@@ -20,7 +22,7 @@ import type { RedisTools, ServiceTools } from 'distributed-lab';
 //   outbox (id serial PRIMARY KEY, product text)
 //     An importer without access to Redis also updates prices. In the same transaction, it
 //     increments `version` and inserts a row here.
-//zh-cn 把 Postgres 里的价格缓存到 Redis。多个实例运行这份代码，调用可能并发。
+//zh-cn 把 Postgres 里的价格缓存到 Redis。多个实例运行这份代码，调用可能并发。请求中的商品一定存在。
 //zh-cn
 //zh-cn   get     参数是 { product }。返回 { price }，它必须是该商品提交过的价格。
 //zh-cn   update  参数是 { product, price }。正常返回时，新价格必须已经提交。
@@ -30,7 +32,8 @@ import type { RedisTools, ServiceTools } from 'distributed-lab';
 //zh-cn 这次更新就算处理完毕。此后开始的 `get` 不能返回更旧的价格。
 //zh-cn
 //zh-cn `get` 加载价格后，所有实例至少在 60 s 内都不能为它再查数据库。故障结束或更新处理完毕 60 s 之后，
-//zh-cn 这条规则才重新适用。一个实例正在加载缺失的价格时，其他实例至少等待 1 s，才能自己查询 Postgres。
+//zh-cn 这条规则才重新适用。一个实例正在加载缺失的价格时，其他实例至少等待 1 s，才能自己查询 Postgres，
+//zh-cn 除非有加载被故障或缓存失效打断。
 //zh-cn
 //zh-cn 实验会显示以 `price:` 或 `rebuild:` 开头的 key。你的数据库中有这些表：
 //zh-cn

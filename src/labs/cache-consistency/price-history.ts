@@ -22,6 +22,8 @@ export interface Update extends Required<PriceRequest> {
   readonly call: RunOperation;
   /** The committed row, if any. */
   readonly row: ServerState | undefined;
+  /** The row's position among the product's committed prices, or -1. */
+  readonly position: number;
   /** When the update settled, as the exercise defines it, or Infinity. */
   readonly settled: number;
 }
@@ -58,17 +60,21 @@ export const isCacheWrite = ({ service, name }: RunOperation): boolean =>
 export function pricesOf(events: readonly HistoryEvent[]): Prices {
   const model = runModelOf(events);
   const rowsOf = memoized((product: string) =>
-    model.statesOf(`product/${product}`).filter(({ cause }, i) => i === 0 || cause !== 'seen'),
+    model
+      .statesOf(`product/${product}`)
+      .filter(({ cause }, i) => i === 0 || cause !== 'seen')
+      .filter((row, i, rows) => i === 0 || priceIn(row) !== priceIn(rows[i - 1] ?? row)),
   );
   const committed = memoized((product: string) => rowsOf(product).map(priceIn));
   // A relay call may skip the rows that an overlapping call has claimed.
   const relays = isolatedCalls(model, 'relay');
   const updates = model.named('update').map((call): Update => {
     const { product, price } = call.args as Required<PriceRequest>;
-    const row = rowsOf(product)[committed(product).indexOf(price)];
+    const position = committed(product).indexOf(price, 1);
+    const row = rowsOf(product)[position];
     // After an error or a crash, the commit can still be in flight.
     const ended = Math.max(endOf(model, call), call.outcome === 'ok' ? 0 : (row?.time ?? 0));
-    return { call, product, price, row, settled: relays.find(({ from }) => from > ended)?.to ?? Infinity };
+    return { call, product, price, row, position, settled: relays.find(({ from }) => from > ended)?.to ?? Infinity };
   });
   const reads = model
     .named('get')
@@ -78,17 +84,4 @@ export function pricesOf(events: readonly HistoryEvent[]): Prices {
       return { call, product, price: resultField(call, 'price'), query: queryOf(model, call) };
     });
   return { model, reads, updates, committed };
-}
-
-/** Finds the first read that returned a price that a settled update had replaced. */
-export function findStaleRead({ reads, updates, committed }: Prices): { read: Read; update: Update } | undefined {
-  for (const read of reads) {
-    const prices = committed(read.product);
-    const position = prices.lastIndexOf(read.price);
-    const update = updates.findLast(
-      ({ price, settled }) => settled < read.call.from && prices.indexOf(price) > position,
-    );
-    if (update && position >= 0) return { read, update };
-  }
-  return undefined;
 }

@@ -6,8 +6,11 @@ import type { LabSearch } from '../../course/lab-search.ts';
 import { probeDelays } from '../../engine/checkers/core/contract.ts';
 import { part } from '../../engine/processes/process-spec.ts';
 import { withServiceFaults } from '../../engine/search/service-faults.ts';
+import { finishes } from '../../engine/search/workload/blocking.ts';
 import { type Driver, type RunContext, twelveHours, type Workload } from '../../engine/search/workload/workload.ts';
-import { checkPrices } from './checker.ts';
+import type { Operation } from '../../engine/stage/stage.ts';
+import { checkUnderFaults } from './checker.ts';
+import { priceModel, type State, type Step, situations } from './model.ts';
 import { afterQuery } from './scene-steps.ts';
 import { book, instance, type PriceRequest, watch } from './shop.ts';
 
@@ -19,12 +22,15 @@ const importer = part('importer', {
   file: 'cache-consistency/importer.ts',
 });
 
-type Request = (PriceRequest & { readonly process: string }) | 'reread';
+type Single = PriceRequest & { readonly process: string; readonly times?: number; readonly slow?: true };
+type Request = Single | 'reread' | 'relay' | 'commit';
+
+const isUpdate = (request: Request): boolean => typeof request === 'object' && 'price' in request;
 
 /** Prices are unique, and both rise and fall, so that a price cannot serve as a version. */
 const change =
-  (process: string, product: string) =>
-  (n: number): Request => ({ process, product, price: 1000 + (n % 2 === 0 ? n : -n) });
+  (process: string, product: string, more?: Partial<Single>) =>
+  (n: number): Single => ({ process, product, price: 1000 + (n % 2 === 0 ? n : -n), ...more });
 
 function start({ stage, tracker, faults }: RunContext): Driver<Request> {
   const untilServed = async (process: string, operation: string, request: object): Promise<void> => {
@@ -36,18 +42,34 @@ function start({ stage, tracker, faults }: RunContext): Driver<Request> {
   const reread = async (): Promise<void> => {
     await untilServed(reader, 'get', book);
     await untilServed(writer, 'relay', {});
-    await stage.skipTime({ maxSkip: 50_000 });
+    await stage.skipTime({ maxSkip: 58_000 });
     await untilServed(writer, 'get', book);
   };
+  const ask = ({ process, slow: _, ...body }: Single): Operation =>
+    stage.client(process).ask('price' in body ? 'update' : 'get', body);
+  const recover = (): Operation => stage.client(writer).ask('relay', {});
+  /** Lets the slow import commit. */
+  let commit = async (): Promise<unknown> => undefined;
+  const beginSlowly = async (request: Single): Promise<void> => {
+    const point = await stage.crashPoint(request.process, { side: 'before', words: 'commit' });
+    const importing = ask(request);
+    commit = () => {
+      point.release();
+      return importing.done;
+    };
+    await point.reached(importing);
+  };
+  // The relay may wait for the slow import.
+  const relay = ({ done } = recover()): Promise<unknown> => Promise.all([done, finishes(stage, done).then(commit)]);
   return {
     send(request) {
-      if (request === 'reread') return reread();
-      const { process, ...body } = request;
-      return stage.client(process).ask('price' in body ? 'update' : 'get', body);
+      if (typeof request === 'string') return { reread, relay, commit }[request]();
+      return request.slow ? beginSlowly(request) : ask(request);
     },
-    recover: () => stage.client(writer).ask('relay', {}),
+    recover,
     async settle(sent) {
-      const hasUpdates = sent.some((request) => request !== 'reread' && 'price' in request);
+      const hasUpdates = sent.some(isUpdate);
+      await commit();
       await stage.refreshState();
       if (hasUpdates) await untilServed(writer, 'relay', {});
       await untilServed(reader, 'get', { product: 'poster' });
@@ -61,7 +83,9 @@ function start({ stage, tracker, faults }: RunContext): Driver<Request> {
   };
 }
 
-const workload: Workload<Request> = {
+const workload: Workload<Request, State, Step> = {
+  model: priceModel,
+  situations,
   // During a pause, the inputs arrive in this order, which leaves a cached price for the relay to invalidate.
   inputs: {
     update: { description: text('a price update', '一次价格更新'), generate: change(writer, 'book') },
@@ -75,6 +99,27 @@ const workload: Workload<Request> = {
   separateInputs: {
     reread: { description: text('two reads of an unchanged price', '两次读取未变化的价格'), generate: () => 'reread' },
   },
+  boundaryInputs: {
+    revert: {
+      description: text('an update back to the initial price', '恢复最初价格的更新'),
+      generate: (n, earlier, state) =>
+        change(writer, 'book', earlier.some(isUpdate) ? { price: Number(state('book').prices[0]) } : {})(n),
+    },
+    many: {
+      description: text('120 imported prices for another product', '另一件商品的 120 次价格导入'),
+      generate: change(importer.name, 'poster', { times: 120 }),
+    },
+    slowImport: {
+      description: text('an import that has not committed', '尚未提交的价格导入'),
+      generate: change(importer.name, 'book', { slow: true }),
+    },
+    commit: { description: text('the commit of that import', '该导入的提交'), generate: () => 'commit' },
+    elsewhere: {
+      description: text('a read on another instance', '另一个实例上的读取'),
+      generate: () => ({ ...book, process: writer }),
+    },
+    relay: { description: text('a relay call', '一次 relay 调用'), generate: () => 'relay' },
+  },
   // Each update is checked at once, because the next one would remove a stale entry.
   steps: [['ordinary'], 'settle', ['import'], 'settle', ['update']],
   horizon: twelveHours,
@@ -87,11 +132,22 @@ export const priceSearch: LabSearch = {
     processes: [instance(reader), instance(writer), importer],
     workload,
     // The standard pause and outage skip time, which would let a stale entry expire unnoticed.
-    cases: [{ id: 'stop:long', meanwhile: ['others'], until: { most: 2000 } }],
+    cases: [
+      { id: 'stop:long', meanwhile: ['others'], until: { most: 2000 } },
+      // Whatever the invalidations left in Redis expires before the refill.
+      {
+        id: 'stop',
+        meanwhile: ['others', 'recovery', 'time'],
+        until: { most: 2000 },
+        appliesAt: ({ during, service }) => during === 'get' && service === 'postgres',
+      },
+    ],
     overrides: { 'cut:refuse': { until: { tries: 40, most: 2500, fastForward: true } } },
   }),
   watch,
-  check: checkPrices,
+  // A price of 0 is easily mistaken for a missing entry.
+  content: (schema) => schema.replace("('poster', 8)", "('poster', 0)"),
+  check: checkUnderFaults,
   race: {
     contenders: [{ process: reader }, { process: writer, service: 'redis' }],
     start: afterQuery,

@@ -4,13 +4,14 @@ import { text } from '../../common/text/text.ts';
 import { type CheckedRun, checkerCause, type Explanation, type Summarizer } from '../../course/summarize-run.ts';
 import { compared } from '../../course/workloads/summaries/compared-values.ts';
 import { explainFreshRead, explainStaleRead } from './causes.ts';
-import { findStaleRead, isCacheWrite, type Prices, pricesOf } from './price-history.ts';
+import { findWrongRead } from './model.ts';
+import { isCacheWrite, type Prices, pricesOf } from './price-history.ts';
 
 export const summarize: Summarizer = (run) => {
   const prices = pricesOf(run.events);
   const { name, outcome } = run.verdict;
   if (name === 'rebuilt-once' || name === 'cache-stampede') return summarizeRebuild(run, prices);
-  const stale = name === 'stale-cache' ? findStaleRead(prices) : undefined;
+  const stale = name === 'stale-cache' ? findWrongRead(prices) : undefined;
   const update = outcome === 'holds' ? prices.updates.at(-1) : stale?.update;
   const read = stale?.read ?? prices.reads.findLast(({ product }) => product === update?.product);
   if (!update || !read) return undefined;
@@ -29,7 +30,7 @@ export const summarize: Summarizer = (run) => {
 };
 
 function summarizeRebuild(run: CheckedRun, { model, reads }: Prices): Explanation {
-  const queries = reads.flatMap(({ query }) => query ?? []);
+  const queries = reads.flatMap(({ query, product }) => (query && product === reads[0]?.product ? query : []));
   const values = [compared(text('Readers that queried Postgres', '查询 Postgres 的读请求数'), 0, queries.length, 1)];
   if (run.verdict.outcome === 'violated')
     return {

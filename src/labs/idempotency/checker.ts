@@ -1,12 +1,11 @@
 /** Checks that each payment was charged exactly once, and that every request with its key got the right response. */
 
+import { isDeepStrictEqual } from 'node:util';
 import type { HistoryEvent } from '../../common/protocol/history.ts';
-import { memoized } from '../../common/run-model/interval-index.ts';
 import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
 import { formatDuration } from '../../common/text/duration.ts';
 import { formatMoney } from '../../common/text/money.ts';
 import { type Text, text } from '../../common/text/text.ts';
-import { shop } from '../../course/workloads/orders/shop-databases.ts';
 import { blame, blameWrites } from '../../engine/checkers/core/blame.ts';
 import {
   type CheckResult,
@@ -17,8 +16,9 @@ import {
 } from '../../engine/checkers/core/check-result.ts';
 import { allOf } from '../../engine/checkers/core/combine-checks.ts';
 import { formatList } from '../../engine/checkers/core/message-formatting.ts';
-import { findWrongBalance } from '../../engine/checkers/transactions/final-balances.ts';
+import { findMismatch, tooManyOrders, violationOf } from '../../engine/checkers/core/model/check-model.ts';
 import { checkMoneyConserved } from '../../engine/checkers/transactions/money-conservation.ts';
+import { paymentModel, subjectOf } from './model.ts';
 import {
   type Charge,
   type CompletedRequest,
@@ -26,33 +26,44 @@ import {
   chargesOf,
   completedRequests,
   describeResponse,
+  isFinal,
   moneyIn,
 } from './payment-history.ts';
 import { explainAbandonedKey, explainDoubleCharge } from './violation-causes.ts';
 
 export function checkIdempotency(events: readonly HistoryEvent[]): CheckResult {
-  const result = allOf(checkPayments(runModelOf(events)), checkMoneyConserved(events, { held: moneyIn }));
-  const debits = chargesOf(events).map(({ amount }) => ({ from: 'ann', amount }));
-  return result.outcome === 'violated' ? result : (findWrongBalance(events, debits) ?? result);
-}
-
-type FirstCharge = (order: string) => Charge | undefined;
-
-function checkPayments(run: RunModel): CheckResult {
-  const [requests, charges] = [completedRequests(run.operations), chargesOf(run.received)];
+  const run = runModelOf(events);
+  const [requests, charges] = [completedRequests(run.operations), chargesOf(events)];
+  const money = checkMoneyConserved(events, { held: moneyIn });
   if (requests.length === 0)
-    return inconclusive('nobody-answered', text('No request received a response.', '没有任何请求得到响应。'));
+    return allOf(
+      inconclusive('nobody-answered', text('No request received a response.', '没有任何请求得到响应。')),
+      money,
+    );
   const byOrder = Map.groupBy(charges, ({ order }) => order);
   const firstCharge: FirstCharge = (order) => byOrder.get(order)?.[0];
   const twice = findDoubleCharge(run, charges, firstCharge);
   if (twice) return twice;
-  const byKey = Map.groupBy(requests, ({ payment }) => payment.key);
-  const owner = memoized((key: string) => ownerOf(byKey.get(key) ?? [], firstCharge, run));
-  for (const one of requests) {
-    const wrong = checkResponse(run, one, owner(one.payment.key), firstCharge(one.payment.order));
-    if (wrong) return wrong;
-  }
-  return holds(requests, charges);
+  const found = findMismatch(paymentModel, subjectOf(run));
+  const mismatch = found === 'too-many' ? undefined : found;
+  const wrong = requests.find(
+    (one) => one.op === mismatch?.call?.operation.op || !isFinal(one.answer) || isUnfounded(run, one, firstCharge),
+  );
+  if (wrong) return explainResponse(run, wrong, requests, firstCharge);
+  if (mismatch && money.outcome !== 'violated')
+    return violationOf(run, mismatch, mismatch.call ? undefined : 'wrong-balance');
+  return allOf(found ? tooManyOrders : holds(requests, charges), money);
+}
+
+type FirstCharge = (order: string) => Charge | undefined;
+
+/** Returns whether a response confirms a charge that had not been committed. */
+function isUnfounded(run: RunModel, { op, payment, answer }: CompletedRequest, firstCharge: FirstCharge): boolean {
+  const charge = firstCharge(payment.order);
+  if (answer.status !== 201 || charge?.amount !== payment.amount) return answer.status === 201;
+  const commit = run.reliableCauseOf(charge.state);
+  const answered = run.operations.get(op)?.to ?? Infinity;
+  return !!commit && commit.from > answered && isDeepStrictEqual(run.parentOf(commit)?.args, payment);
 }
 
 function findDoubleCharge(
@@ -79,13 +90,13 @@ function findDoubleCharge(
   return violated('duplicate-effect', sentence, proof);
 }
 
-/** Checks a request's final response. Returns undefined if the response is correct. */
-function checkResponse(
+/** Names what is wrong with a response. */
+function explainResponse(
   run: RunModel,
   one: CompletedRequest,
-  first: CompletedRequest,
-  charge: Charge | undefined,
-): CheckResult | undefined {
+  requests: readonly CompletedRequest[],
+  firstCharge: FirstCharge,
+): CheckResult {
   const { payment, answer } = one;
   const { order, key, amount } = payment;
   const [sum, response] = [formatMoney(amount), describeResponse(answer)];
@@ -93,9 +104,13 @@ function checkResponse(
   const wrong = (name: string, sentence: Text, cause?: Text): CheckResult =>
     violated(name, sentence, { cause, ...blameHandler(run, one), ids: [name === 'reused-key-accepted' ? key : order] });
 
+  const charge = firstCharge(order);
+  const related = requests.filter((other) => other.payment.key === key);
+  // A concurrent request can claim the key before the one that arrived first.
+  const isCharged = ({ payment }: CompletedRequest): boolean => firstCharge(payment.order)?.amount === payment.amount;
+  const first = related.find((other) => other.answer.status === 402) ?? related.find(isCharged) ?? related[0] ?? one;
   const changed = changeOf(first.payment, payment, charge);
-  if (changed) {
-    if (answer.status === 422) return undefined;
+  if (changed && answer.status !== 422) {
     return wrong(
       'reused-key-accepted',
       text(
@@ -108,13 +123,12 @@ function checkResponse(
       ),
     );
   }
-  if (!charge && amount > shop.balances.ann && answer.status !== 201) {
-    if (answer.status === 402) return undefined;
+  if (!changed && first.answer.status === 402 && answer.status !== 402) {
     return wrong(
       'answer-not-repeated',
       text(
-        `The balance is too low to pay for ${order}, but the response was ${response}.`,
-        `余额不够付 ${order}，得到的响应却是 ${response}。`,
+        `${order} was declined with 402, but ${by} returned ${response} for the same payment.`,
+        `${order} 被以 402 拒绝，${by} 对同一笔付款却返回了 ${response}。`,
       ),
       text(
         'Declined payments must be idempotent too, so every request with this key must get 402.',
@@ -164,7 +178,13 @@ function checkResponse(
         `${by} 没有返回第一次的响应。带着同一个 key 的请求，都该得到同一个响应：201，扣款编号 ${charge.id}。`,
       ),
     );
-  return undefined;
+  return wrong(
+    'false-success',
+    text(
+      `${by} returned 201 for ${order} before the charge was committed.`,
+      `扣款还没有提交，${by} 就对 ${order} 返回了 201。`,
+    ),
+  );
 }
 
 /** Describes how a payment differs from the first payment with the same key. Returns undefined if they match. */
@@ -192,24 +212,6 @@ function changeOf(
     how: text(`for ${order} instead of ${first.order}`, `订单从 ${first.order} 变成了 ${order}`),
     why: text('Compare every field of the request, not just the amount.', '要比较请求的全部内容，不能只看金额。'),
   };
-}
-
-/**
- * Returns the request that claimed an idempotency key. The first request normally claims the key, but a concurrent
- * request can win the race and be charged instead.
- */
-function ownerOf(others: readonly CompletedRequest[], firstCharge: FirstCharge, run: RunModel): CompletedRequest {
-  const first = others[0] as CompletedRequest;
-  const answered = run.operations.get(first.op)?.completion?.time ?? 0;
-  // An earlier attempt can claim the key even if its own response was an error.
-  const wasSent = ({ payment }: CompletedRequest): boolean =>
-    [...run.operations.values()].some(
-      (one) => one.from < answered && JSON.stringify(one.args) === JSON.stringify(payment),
-    );
-  const charged = others.find(
-    (one) => firstCharge(one.payment.order)?.amount === one.payment.amount && (one === first || wasSent(one)),
-  );
-  return charged ?? first;
 }
 
 function blameHandler(run: RunModel, { op, served }: CompletedRequest): Proof {

@@ -6,14 +6,15 @@ import type { RedisTools, ServiceTools, Session } from 'distributed-lab';
 //
 //   pay  Receives { key, order, customer, amount }. Returns { status, body }, where `status` is:
 //        201  The payment was charged. `body` contains the charge's ID as { charge }.
-//        402  The balance is too low.
+//        402  The balance is too low. It can be topped up between requests.
 //        409  The same payment is in progress.
 //        422  The key was already used with a different amount or order.
 //
 // Five instances run this code behind a load balancer. If an instance crashes, its response is lost or
 // it returns 409, the load balancer tries the next instance after 100 ms. It does not retry an error.
-// Every payment must get a final status within 15 attempts, even if an instance crashes. You do not
-// have to use Redis, which can lose its data.
+// Every payment must get a final status within 15 attempts, even if an instance crashes. If a server
+// fails, you may fail with an error, and the customer sends the payment again. You do not have to use
+// Redis, which can lose its data.
 //
 // Your database has these tables:
 //
@@ -26,13 +27,13 @@ import type { RedisTools, ServiceTools, Session } from 'distributed-lab';
 //zh-cn
 //zh-cn   pay  参数是 { key, order, customer, amount }。返回 { status, body }，其中 `status` 是：
 //zh-cn        201  扣款成功。`body` 以 { charge } 给出扣款的 ID。
-//zh-cn        402  余额不足。
+//zh-cn        402  余额不足。两次请求之间，账户可能被充值。
 //zh-cn        409  同一笔付款正在处理。
 //zh-cn        422  这个 key 已被金额或订单不同的请求用过。
 //zh-cn
 //zh-cn 五个实例在负载均衡后面运行这份代码。实例宕机、响应丢失或返回 409 时，负载均衡会在 100 ms 后尝试下一个实例，
 //zh-cn 但不会重试报错的请求。即使有实例宕机，每笔付款也必须在 15 次尝试之内得到最终的状态码。
-//zh-cn Redis 可以不用，它可能丢失数据。
+//zh-cn 服务器出故障时可以报错，顾客会重新发送这笔付款。Redis 可以不用，它可能丢失数据。
 //zh-cn
 //zh-cn 你的数据库中有这些表：
 //zh-cn

@@ -1,69 +1,62 @@
 /** The fault search for the payment service. */
 
 import type { HistoryEvent } from '../../common/protocol/history.ts';
-import { operationsOf } from '../../common/run-model/operations.ts';
-import { type Text, text } from '../../common/text/text.ts';
+import { runModelOf } from '../../common/run-model/run-model.ts';
 import type { LabSearch } from '../../course/lab-search.ts';
 import { shop } from '../../course/workloads/orders/shop-databases.ts';
 import { maxAttempts } from '../../course/workloads/services/service-search.ts';
 import type { CheckResult } from '../../engine/checkers/core/check-result.ts';
-import { resultField } from '../../engine/checkers/core/contract.ts';
+import { part } from '../../engine/processes/process-spec.ts';
+import type { FaultCase } from '../../engine/search/fault-case-plan.ts';
+import { hasEffect } from '../../engine/search/injection-points.ts';
 import { withServiceFaults } from '../../engine/search/service-faults.ts';
 import { same } from '../../engine/search/workload/script.ts';
-import { type Input, twelveHours, type Workload } from '../../engine/search/workload/workload.ts';
-import type { Answer, Payment } from './charge.ts';
+import { twelveHours, type Workload } from '../../engine/search/workload/workload.ts';
+import type { Answer } from './charge.ts';
 import { checkIdempotency } from './checker.ts';
 import { balancerName, instances } from './instances.ts';
-import { completedRequests } from './payment-history.ts';
+import { boundaryInputs, inputs, paymentModel, type Request, type State, situations } from './model.ts';
+import { type CompletedRequest, completedRequests, isFinal } from './payment-history.ts';
 
 const [faulted, other] = instances;
-const payment = (n: number): Payment => ({
-  key: `key-${n}`,
-  order: `order-${n}`,
-  customer: 'ann',
-  amount: 10 + (n % 50),
-});
+const bank = part('bank', { operations: ['topUp'], reaches: ['accounts'], file: 'idempotency/bank.ts' });
 
-/** Reuses the key of the latest affordable payment, because a declined payment does not have to keep its key. */
-const reused = (description: Text, field: 'amount' | 'order'): Input<Payment> => ({
-  description,
-  dependent: true,
-  generate(n, earlier) {
-    const original = earlier.findLast((one, i) => one.key === `key-${i + 1}` && one.amount < shop.balances.ann);
-    return { ...(original ?? payment(n)), [field]: payment(n)[field] };
-  },
-});
-
-const workload: Workload<Payment> = {
-  inputs: {
-    otherAmount: reused(text('the same key with another amount', '同一个键、不同金额的请求'), 'amount'),
-    otherOrder: reused(text('the same key for another order', '同一个键、不同订单的请求'), 'order'),
-    ordinary: { description: text('a payment', '一笔付款'), generate: payment },
-    declined: {
-      description: text('a payment that Ann cannot afford', '一笔余额不足的付款'),
-      generate: (n) => ({ ...payment(n), amount: 2 * shop.balances.ann }),
-    },
-  },
+const workload: Workload<Request, State, Request> = {
+  model: paymentModel,
+  inputs,
+  boundaryInputs,
+  situations,
   // The load balancer is round-robin, so every instance receives a duplicate.
   steps: [['ordinary'], ...instances.map(() => [same])],
   repeatable: true,
   horizon: twelveHours,
-  contract: { served: (one) => (one.invoke.process === faulted ? resultField(one, 'status') === 201 : undefined) },
+  contract: {
+    served: ({ invoke, completion }) =>
+      invoke.process === faulted ? completion.type === 'ok' && isFinal(completion.value as Answer) : undefined,
+  },
   start({ stage }) {
-    const unanswered = new Set<Payment>();
-    const send = async (one: Payment): Promise<void> => {
+    const unanswered: Request[] = [];
+    const send = async (one: Request): Promise<void> => {
       const { type, value } = await stage.client(balancerName).ask('pay', one).done;
-      if (type === 'ok' && isFinal(value as Answer)) unanswered.delete(one);
-      else unanswered.add(one);
+      if (type !== 'ok' || !isFinal(value as Answer)) unanswered.push(one);
     };
     return {
-      send,
+      send: (one) => ('key' in one ? send(one) : stage.client(bank.name).ask('topUp', one)),
       probe: (one) => stage.client(faulted).ask('pay', one),
       async settle() {
-        for (let i = 0; i < maxAttempts; i++) for (const one of [...unanswered]) await send(one);
+        for (let i = 0; i < maxAttempts; i++) for (const one of new Set(unanswered.splice(0))) await send(one);
       },
     };
   },
+};
+
+/** Keeps a request paused for all of a duplicate's attempts, so that any claim on the key runs out in real time. */
+const takeover: FaultCase = {
+  id: 'stop',
+  targets: [faulted],
+  meanwhile: ['duplicates'],
+  until: { patient: true, most: 1600 },
+  appliesAt: (point) => hasEffect(point) || (point.side === 'after' && point.effect === 'reads'),
 };
 
 /** Adds a customer who has money and pays for nothing, so that a debit of the wrong accounts becomes visible. */
@@ -71,7 +64,7 @@ const withBystander = (content: string): string => content.replace("('shop',", `
 
 export function paymentSearch({ processes, watch }: Pick<LabSearch, 'processes' | 'watch'>): LabSearch {
   return {
-    ...withServiceFaults({ processes, workload, faulted: [faulted] }),
+    ...withServiceFaults({ processes: [...processes, bank], workload, faulted: [faulted], cases: [takeover] }),
     watch,
     content: withBystander,
     check: checkUnderFaults,
@@ -84,13 +77,19 @@ export function paymentSearch({ processes, watch }: Pick<LabSearch, 'processes' 
   };
 }
 
-export const isFinal = ({ status }: Answer): boolean => status < 500 && status !== 409;
-
 /** Runs `checkIdempotency`, ignoring temporary errors for payments that were retried afterward. */
 export function checkUnderFaults(events: readonly HistoryEvent[]): CheckResult {
-  const all = completedRequests(operationsOf(events));
+  const run = runModelOf(events);
+  const all = completedRequests(run.operations);
+  // No fault explains a violation of the CHECK constraint on the balance.
+  const isTemporary = ({ answer, served }: CompletedRequest): boolean =>
+    !isFinal(answer) &&
+    !run
+      .childrenOf(served)
+      .findLast(({ error }) => error)
+      ?.error?.includes('account_balance_check');
   const latest = new Map(all.map((one) => [JSON.stringify(one.payment), one]));
-  const retriedErrors = all.filter((one) => !isFinal(one.answer) && latest.get(JSON.stringify(one.payment)) !== one);
+  const retriedErrors = all.filter((one) => isTemporary(one) && latest.get(JSON.stringify(one.payment)) !== one);
   const unanswered = new Set(retriedErrors.map(({ op }) => op));
   return checkIdempotency(
     events.map((one) => (one.type === 'ok' && unanswered.has(one.op) ? { ...one, type: 'info' } : one)),

@@ -5,9 +5,9 @@ import { runModelOf } from '../../common/run-model/run-model.ts';
 import { counted, type Text, text } from '../../common/text/text.ts';
 import { blameCommands } from '../../engine/checkers/core/blame.ts';
 import { type CheckResult, inconclusive, passed, violated } from '../../engine/checkers/core/check-result.ts';
-import { type Contract, checkContract } from '../../engine/checkers/core/contract.ts';
+import { checkModel, findMismatch } from '../../engine/checkers/core/model/check-model.ts';
+import { salesModel } from './model.ts';
 import { type Request, type Sales, salesOf } from './sales-history.ts';
-import { instances } from './shop.ts';
 import { type Cause, explainRefusal, explainStock, findLeakedKey, findLeakedLock } from './violation-causes.ts';
 
 export interface Violation {
@@ -18,8 +18,6 @@ export interface Violation {
   readonly request?: Request;
 }
 
-const contract: Contract = { results: { buy: { field: 'status', values: ['sold', 'sold-out'] } } };
-
 export function checkSales(events: readonly HistoryEvent[]): CheckResult {
   const sales = salesOf(events);
   const violation = findViolation(sales);
@@ -29,7 +27,7 @@ export function checkSales(events: readonly HistoryEvent[]): CheckResult {
     const cited = request && { operations: [request.invoke.op], ids: [request.purchase.order] };
     return violated(name, sentence, { cause: cause?.text, ...blamed, ...cited });
   }
-  const invalid = checkContract(events, contract, instances);
+  const invalid = checkModel(salesModel, events);
   if (invalid) return invalid;
   if (!sales.requests.some(({ status }) => status !== undefined))
     return inconclusive('nobody-answered', text('No request received a response.', '没有任何请求得到响应。'));
@@ -62,7 +60,11 @@ function checkStock(sales: Sales): Violation | undefined {
   return { name: 'stock-miscounted', sentence, cause };
 }
 
-function checkResponses({ requests, orders, products }: Sales): Violation | undefined {
+function checkResponses({ events, requests, orders }: Sales): Violation | undefined {
+  const mismatch = salesModel
+    .read(runModelOf(events))
+    .map((subject) => findMismatch(salesModel, subject))
+    .find((one) => typeof one === 'object');
   for (const request of requests) {
     const { order, customer, product, quantity } = request.purchase;
     const { process } = request.invoke;
@@ -75,12 +77,11 @@ function checkResponses({ requests, orders, products }: Sales): Violation | unde
       );
       return { name: 'false-success', sentence, cause: undefined, request };
     }
-    // Nothing is restocked, so the final stock was available throughout the run.
-    const stock = products.find(({ id }) => id === product)?.stock ?? 0;
-    if (request.status === 'sold-out' && (stored || stock >= quantity)) {
+    if (request.status === 'sold-out' && (stored || mismatch?.call?.request === request.purchase)) {
+      const stock = mismatch?.state.stock;
       const fact = stored
         ? text('the order was stored', '订单却已保存')
-        : text(`the stock is still ${stock}`, `库存却还有 ${stock} 件`);
+        : text(`the stock was still ${stock}`, `库存却还有 ${stock} 件`);
       const sentence = text(
         `${process} rejected ${order} as sold out, but ${fact.en}.`,
         `${process} 以售罄为由拒绝了 ${order}，${fact['zh-cn']}。`,

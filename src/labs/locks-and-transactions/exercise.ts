@@ -8,7 +8,7 @@ import type { RedisTools, ServiceTools } from 'distributed-lab';
 //        'sold'      The order is committed.
 //        'sold-out'  The stock is less than the quantity. A conflict does not mean sold out.
 //
-// After a conflict or a long wait for a lock, retry or fail with an error. If a statement fails,
+// After a conflict or a long wait for a lock, you may retry or fail with an error. If a statement fails,
 // release your locks within 1 s and let the error propagate. After an error, the customer retries only
 // if the order was not stored, so you do not have to detect duplicates.
 //

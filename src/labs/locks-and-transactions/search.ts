@@ -1,56 +1,47 @@
 /** The fault search for the shop. */
 
-import { text } from '../../common/text/text.ts';
 import type { LabSearch } from '../../course/lab-search.ts';
 import { resultField } from '../../engine/checkers/core/contract.ts';
+import { part } from '../../engine/processes/process-spec.ts';
 import type { FaultCase } from '../../engine/search/fault-case-plan.ts';
 import { withServiceFaults } from '../../engine/search/service-faults.ts';
 import { twelveHours, type Workload } from '../../engine/search/workload/workload.ts';
 import { checkSales } from './checker.ts';
+import { boundaryInputs, inputs, type State, salesModel, situations } from './model.ts';
 import type { Purchase } from './purchase.ts';
 import { instances, processes, shopSchema, watch } from './shop.ts';
 
 const [faulted, other] = instances;
-/** More books than any generated script buys. */
+const stocktaker = part('stocktaker', {
+  operations: ['count'],
+  reaches: ['postgres'],
+  file: 'locks-and-transactions/stocktaker.ts',
+});
+/** Enough for every ordinary purchase in a script. */
 const books = 1000;
 
-const purchase = (n: number): Purchase => ({
-  order: `order-${n}`,
-  customer: n % 2 === 1 ? 'ann' : 'bob',
-  product: 'book',
-  quantity: 1 + (n % 3),
-});
-
-const workload: Workload<Purchase> = {
-  inputs: {
-    ordinary: { description: text('a purchase', '一次购买'), generate: purchase },
-    scarce: {
-      description: text('a purchase of the last poster', '购买最后一张海报的请求'),
-      generate: (n) => ({ ...purchase(n), product: 'poster', quantity: 1 }),
-    },
-    excessive: {
-      description: text('a purchase that exceeds the stock', '数量超过库存的购买请求'),
-      generate: (n) => ({ ...purchase(n), quantity: books + 1 }),
-    },
-    invalid: {
-      description: text('a purchase without a customer', '缺少顾客的购买请求'),
-      generate: (n) => ({ ...purchase(n), customer: '' }),
-    },
-  },
+const workload: Workload<Purchase | 'count', State, Purchase> = {
+  model: salesModel,
+  inputs,
+  boundaryInputs,
+  situations,
   // Requests alternate between the instances, so every second request runs into whatever a fault has left behind.
   steps: [['ordinary'], ['ordinary'], ['excessive'], ['ordinary'], ['invalid'], ['ordinary']],
   horizon: twelveHours,
   contract: {
     served(request) {
-      // The checker verifies that the status is the right one.
+      // The model verifies that the status is the right one.
       const { customer } = request.invoke.value as Purchase;
-      return customer === '' ? undefined : resultField(request, 'status') !== undefined;
+      return customer ? resultField(request, 'status') !== undefined : undefined;
     },
   },
   start({ stage }) {
     let sent = 0;
     return {
-      send: (one) => stage.client(sent++ % 2 === 0 ? faulted : other).ask('buy', one),
+      send: (one) =>
+        one === 'count'
+          ? stage.client(stocktaker.name).ask('count', { product: 'book' })
+          : stage.client(sent++ % 2 === 0 ? faulted : other).ask('buy', one),
       probe: (one) => stage.client(faulted).ask('buy', one),
     };
   },
@@ -69,7 +60,7 @@ const contention: FaultCase = {
 };
 
 export const purchaseSearch: LabSearch = {
-  ...withServiceFaults({ processes, workload, faulted: [faulted], cases: [contention] }),
+  ...withServiceFaults({ processes: [...processes, stocktaker], workload, faulted: [faulted], cases: [contention] }),
   watch,
   content: () => shopSchema(books),
   check: checkSales,

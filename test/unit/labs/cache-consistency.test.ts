@@ -4,6 +4,7 @@ import { describeLab } from '../../../src/course/catalogue.ts';
 import { declaredClients } from '../../../src/course/lab.ts';
 import { runCheckers } from '../../../src/engine/plan.ts';
 import { checkPrices } from '../../../src/labs/cache-consistency/checker.ts';
+import { priceModel } from '../../../src/labs/cache-consistency/model.ts';
 import { isCacheWrite } from '../../../src/labs/cache-consistency/price-history.ts';
 import { labs } from '../../../src/labs/index.ts';
 import { recorded } from '../../support/histories/read-recording.ts';
@@ -40,6 +41,14 @@ describe('cache-consistency', () => {
         assert.ok(guide.includes(`| ${row.join(' | ')} |`), row.join(' | '));
     });
   }
+
+  it('allows every price from the newest settled one onward', () => {
+    const allowed = (settled) => priceModel.outcomes({ prices: [20, 25, 30], settled }, { name: 'get' });
+    assert.deepEqual(
+      [0, 2].map((settled) => allowed(settled).map(({ result }) => result)),
+      [[{ price: 20 }, { price: 25 }, { price: 30 }], [{ price: 30 }]],
+    );
+  });
 
   it('neither passes nor fails an old price until the relay has succeeded', () => {
     assert.equal(checkPrices(withResult('lease/writer-crash', 'relay', { type: 'info' })).outcome, 'unknown');

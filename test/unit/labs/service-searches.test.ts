@@ -289,10 +289,20 @@ describe('the idempotency search', () => {
     assert.deepEqual(verdicts, ['holds: idempotent', 'violated: reused-key-accepted']);
   });
 
+  it('requires a duplicate to be declined again after a top-up', () => {
+    const script = paid(201);
+    const declined = { ...payment, key: 'key-2', order: 'order-2', amount: 7501 };
+    script.state(5, 'accounts', 'account/bob', { balance: 1 });
+    script.operation([50, 60], 'balancer', 'pay', declined, { reply: { status: 402, body: {} } });
+    script.operation([61, 69], 'bank', 'topUp', { amount: 1 });
+    script.operation([70, 80], 'balancer', 'pay', declined, { reply: { status: 201, body: { charge: '2' } } });
+    assert.equal(verdictOf(search, script), 'violated: answer-not-repeated');
+  });
+
   it('requires status 402 if and only if the funds are insufficient', () => {
     const expensive = { key: 'key-2', order: 'order-2', amount: 20_000 };
     assert.equal(withOtherRequest(expensive, 402), 'holds: idempotent');
-    assert.equal(withOtherRequest(expensive, 504), 'violated: answer-not-repeated');
+    assert.equal(withOtherRequest(expensive, 504), 'violated: never-succeeded');
     assert.equal(withOtherRequest(expensive, 201), 'violated: false-success');
     assert.equal(withOtherRequest({ ...expensive, amount: 1 }, 402), 'violated: never-succeeded');
   });

@@ -1,0 +1,127 @@
+/** The task, which is weaker than linearizability: a read may return an old price until a newer one has settled. */
+import { text } from '../../common/text/text.ts';
+import { findMismatch } from '../../engine/checkers/core/model/check-model.ts';
+import { type Call, callOf, type Model, type Subject } from '../../engine/checkers/core/model/model.ts';
+import type { FaultCase } from '../../engine/search/fault-case-plan.ts';
+import type { Activity } from '../../engine/search/workload/script.ts';
+import type { Situation } from '../../engine/search/workload/situations.ts';
+import { type Prices, pricesOf, type Read, type Update } from './price-history.ts';
+
+export interface State {
+  /** A product's prices in commit order. */
+  readonly prices: readonly unknown[];
+  /** The position of the newest price that has settled. */
+  readonly settled: number;
+}
+
+export type Step =
+  | { readonly name: 'get' }
+  | { readonly name: 'commit'; readonly price: unknown; readonly position: number }
+  | { readonly name: 'settle'; readonly position: number };
+
+export const priceModel: Model<State, Step> = {
+  outcomes(state, step) {
+    const { prices, settled } = state;
+    if (step.name === 'get') return prices.slice(settled).map((price) => ({ result: { price }, state }));
+    if (step.name === 'settle') return [{ state: { prices, settled: Math.max(settled, step.position) } }];
+    return step.position === prices.length ? [{ state: { prices: [...prices, step.price], settled } }] : [];
+  },
+  read: (run) => subjectsOf(pricesOf(run.received)),
+};
+
+function subjectsOf({ model, reads, updates, committed }: Prices): Subject<State, Step>[] {
+  return ['book', 'poster'].map((id) => {
+    const own = updates.filter(({ product, row }) => product === id && row).sort((a, b) => a.position - b.position);
+    const gets = reads.filter(({ product }) => product === id).map(({ call }) => callOf<Step>(call, { name: 'get' }));
+    const commits = committed(id).flatMap((price, position): Call<Step> | [] => {
+      const { call = model.requests[0], row } = own.find((one) => one.price === price) ?? {};
+      if (!call || position === 0) return [];
+      const sent = row && model.reliableCauseOf(row);
+      const { from } = sent?.parent === call.op ? sent : call;
+      return {
+        ...callOf(call, { name: 'commit', price, position }),
+        from,
+        to: Infinity,
+        response: undefined,
+        tookEffect: true,
+      };
+    });
+    // Of the updates that settle together, only the newest matters.
+    const newest = new Map(own.filter(({ settled }) => settled < Infinity).map((one) => [one.settled, one]));
+    const settlements = Array.from(
+      newest,
+      ([time, { call, position }]): Call<Step> => ({
+        operation: call,
+        request: { name: 'settle', position },
+        from: time,
+        to: time,
+        response: { value: null },
+      }),
+    );
+    return {
+      id,
+      initial: { prices: committed(id).slice(0, 1), settled: 0 },
+      calls: [...gets, ...commits, ...settlements],
+    };
+  });
+}
+
+/** Finds a read that the model does not allow and, if the price was too old, the update that had replaced it. */
+export function findWrongRead(prices: Prices): { read: Read; update: Update | undefined } | undefined {
+  const mismatches = subjectsOf(prices).map((subject) => findMismatch(priceModel, subject));
+  const operation = mismatches.find((one) => typeof one === 'object')?.call?.operation;
+  const read = prices.reads.find(({ call }) => call === operation);
+  if (!read) return undefined;
+  const old = prices.committed(read.product).indexOf(read.price);
+  const update = prices.updates.findLast(
+    ({ product, position, settled }) => product === read.product && settled < read.call.from && position > old,
+  );
+  return { read, update: old < 0 ? undefined : update };
+}
+
+const pause = (...meanwhile: Activity[]): FaultCase => ({ id: 'stop', meanwhile, until: { most: 2000 } });
+
+export const situations: Record<string, Situation<State, Step>> = {
+  revert: {
+    description: text('A price returns to its initial value.', '价格恢复为最初的值。'),
+    during: [['ordinary'], ['import'], ['revert'], 'settle', ['many'], ['import']],
+    occurs: ({ request, state }) => request.name === 'commit' && request.price === state.prices[0],
+  },
+  'late-commit': {
+    description: text(
+      'An import commits after a later one, while the relay is running.',
+      '一次导入晚于后来的导入提交，此时 relay 已经开始。',
+    ),
+    before: [['ordinary'], ['slowImport'], ['other']],
+    during: [['relay']],
+    faults: [pause('others')],
+    at: ({ side }) => side === 'after',
+    others: ['commit'],
+    occurs: ({ operation: { process, from, to = Infinity } }, run) =>
+      process === 'importer' && run.named('relay').some((relay) => from < relay.from && relay.from < to),
+  },
+  'slow-load': {
+    description: text(
+      'A read arrives while another instance is paused in a read.',
+      '一个实例的读取停顿期间，另一个实例收到读请求。',
+    ),
+    during: [['ordinary']],
+    faults: [{ ...pause('others'), until: { patient: true, most: 1000 } }],
+    at: ({ side, service, effect }) => side === 'after' && service === 'postgres' && effect === 'reads',
+    others: ['elsewhere'],
+    occurs: ({ operation, faults, meanwhile }) =>
+      faults.length > 0 &&
+      meanwhile.some((one) => one.request.name === 'get' && one.operation.process !== operation.process),
+  },
+  'slow-refill': {
+    description: text('A read is paused between two updates.', '一次读取在两次更新之间停顿。'),
+    before: [['update'], ['relay']],
+    during: [['ordinary']],
+    // A counter that expires or is deleted can reach the same value again.
+    faults: [pause('time', 'others', 'recovery'), pause('others', 'recovery', 'another')],
+    at: ({ side, service }) => side === 'before' || service === 'postgres',
+    others: ['update'],
+    occurs: ({ request, state, faults, meanwhile }) =>
+      request.name === 'get' && state.settled > 0 && faults.length > 0 && meanwhile.length > 0,
+  },
+};

@@ -1,0 +1,130 @@
+/** The task: the first request with a key is charged or declined, and it decides the response to every later one. */
+import type { RunModel } from '../../common/run-model/run-model.ts';
+import { text } from '../../common/text/text.ts';
+import { type Call, callOf, type Model, matches, type Subject } from '../../engine/checkers/core/model/model.ts';
+import type { FaultCase } from '../../engine/search/fault-case-plan.ts';
+import { same } from '../../engine/search/workload/script.ts';
+import type { Situation } from '../../engine/search/workload/situations.ts';
+import type { Input } from '../../engine/search/workload/workload.ts';
+import type { Answer, Payment } from './charge.ts';
+import { chargeIdOf, chargesOf, isFinal } from './payment-history.ts';
+
+export interface State {
+  readonly ann: number;
+  readonly bob: number;
+  readonly shop: number;
+  readonly keys: Readonly<Record<string, { order: string; amount: number; result: object }>>;
+}
+
+/** A top-up, or a payment. In a history, `charge` is the ID that the database gave to the order's charge. */
+export type Request = { readonly amount: number } | (Payment & { readonly charge?: string | undefined });
+
+export const paymentModel: Model<State, Request> = {
+  outcomes(state, request) {
+    const { ann, bob, keys } = state;
+    if (!('key' in request)) return [{ state: { ...state, ann: ann + request.amount, bob: bob - request.amount } }];
+    const { key, order, amount, charge } = request;
+    const first = keys[key];
+    if (first)
+      return [{ result: first.order === order && first.amount === amount ? first.result : { status: 422 }, state }];
+    const [result, left] = ann < amount ? [{ status: 402 }, ann] : [{ status: 201, charge }, ann - amount];
+    return [{ result, state: { ...state, ann: left, keys: { ...keys, [key]: { order, amount, result } } } }];
+  },
+  read: (run) => [subjectOf(run)],
+};
+
+export function subjectOf(run: RunModel): Subject<State, Request> {
+  const ids = new Map(chargesOf(run.received).map(({ order, id }) => [order, id]));
+  const calls = run.requests.map((one): Call<Request> => {
+    const [request, answer] = [one.args as Payment, one.reply as Answer];
+    const charge = answer && chargeIdOf(answer);
+    const call = callOf(one, { ...request, charge: ids.get(request.order) ?? charge });
+    if (one.name !== 'pay') return call;
+    if (!isFinal(answer)) return { ...call, to: Infinity, response: undefined };
+    return { ...call, response: { value: { status: answer.status, charge } } };
+  });
+  const balancesAt = (i: number): Omit<State, 'keys'> => {
+    const of = (owner: string): number => JSON.parse(run.statesOf(`account/${owner}`).at(i)?.value ?? '{}').balance;
+    return { ann: of('ann'), bob: of('bob'), shop: of('shop') };
+  };
+  return { initial: { ...balancesAt(0), keys: {} }, calls, final: balancesAt(-1) };
+}
+
+const payment = (n: number): Payment => ({
+  key: `key-${n}`,
+  order: `order-${n}`,
+  customer: 'ann',
+  amount: 10 + (n % 50),
+});
+
+const paying = (en: string, zh: string, amountFor: (balance: number) => number): Input<Request, State> => ({
+  description: text(en, zh),
+  generate: (n, _, state) => ({ ...payment(n), amount: Math.max(1, amountFor(state().ann)) }),
+});
+
+/** Reuses the latest new key. */
+const reusing = (en: string, zh: string, change: (original: Payment, fresh: Payment) => object): Input<Request> => ({
+  description: text(en, zh),
+  dependent: true,
+  generate(n, earlier) {
+    const original = { ...payment(n), ...earlier.findLast((one, i) => 'key' in one && one.key === `key-${i + 1}`) };
+    return { ...original, ...change(original, payment(n)) };
+  },
+});
+
+export const inputs = {
+  otherAmount: reusing('the same key with another amount', '同一个键、不同金额的请求', (_, { amount }) => ({ amount })),
+  otherOrder: reusing('the same key for another order', '同一个键、不同订单的请求', (_, { order }) => ({ order })),
+  ordinary: { description: text('a payment', '一笔付款'), generate: payment },
+  declined: paying('a payment that Ann cannot afford', '一笔余额不足的付款', (balance) => balance + 1),
+};
+
+export const boundaryInputs = {
+  whole: paying('a payment of the whole balance', '用尽全部余额的付款', (balance) => balance),
+  retry: reusing('a duplicate of the payment', '这笔付款的重复请求', () => ({})),
+  shifted: reusing(
+    'the same key with a digit moved from the amount to the order',
+    '同一个键、金额的首位数字移到订单号末尾的请求',
+    ({ order, amount }) => ({
+      order: order + String(amount)[0],
+      amount: Number(String(amount).slice(1)) || 1,
+    }),
+  ),
+  topUp: { description: text('a top-up', '一次充值'), generate: () => ({ amount: 100 }) },
+  lock: {
+    description: text('a transaction that locks the account', '锁住账户的事务'),
+    generate: () => ({ amount: 0 }),
+  },
+};
+
+const pause: FaultCase = { id: 'stop', meanwhile: ['others'], until: { most: 2000 } };
+
+export const situations: Record<string, Situation<State, Request>> = {
+  'top-up': {
+    description: text('A declined payment is repeated after a top-up.', '充值之后，被拒绝的付款再次到达。'),
+    during: ['declined', 'topUp', 'retry', 'ordinary', 'shifted', 'whole', same, 'otherAmount', 'ordinary'].map(
+      (one) => [one],
+    ),
+    occurs: ({ request, state }) =>
+      'key' in request && request.amount <= state.ann && matches({ status: 402 }, state.keys[request.key]?.result),
+  },
+  'whole-balance': {
+    description: text('A fault occurs while the whole balance is being paid.', '正在支付全部余额时发生故障。'),
+    during: [['whole']],
+    faults: [
+      'hold:discard-once',
+      { ...pause, appliesAt: ({ side, effect }) => side === 'after' && effect === 'reads' },
+    ],
+    others: [same],
+    occurs: ({ request, state }, run) => request.amount === state.ann && run.faultsOf('hold').length > 0,
+  },
+  queue: {
+    description: text('Payments arrive while the account is locked.', '账户被锁住期间，有多笔付款到达。'),
+    during: [['lock']],
+    process: 'bank',
+    faults: [pause],
+    at: ({ uncommitted, effect }) => uncommitted === true && !effect,
+    others: ['whole', 'retry', 'ordinary'],
+    occurs: ({ request, faults, meanwhile }) => request.amount === 0 && faults.length > 0 && meanwhile.length > 1,
+  },
+};

@@ -107,9 +107,10 @@ export const situations: Record<string, Situation<State, Step>> = {
     ),
     during: [['ordinary']],
     faults: [{ ...pause('others'), until: { patient: true, most: 1000 } }],
-    at: ({ side, service, effect }) => side === 'after' && service === 'postgres' && effect === 'reads',
+    at: ({ side, service, effect }) => side === 'after' && service === 'postgres' && effect !== 'none',
     others: ['elsewhere'],
     occurs: ({ operation, faults, meanwhile }) =>
+      operation.name === 'get' &&
       faults.length > 0 &&
       meanwhile.some((one) => one.request.name === 'get' && one.operation.process !== operation.process),
   },

@@ -15,6 +15,7 @@ import { afterQuery } from './scene-steps.ts';
 import { book, instance, type PriceRequest, watch } from './shop.ts';
 
 const [reader, writer] = ['shop-1', 'shop-2'];
+const poster: PriceRequest = { product: 'poster' };
 /** Only the relay invalidates the importer's updates, so a single fault exposes a relay that loses work. */
 const importer = part('importer', {
   operations: ['update'],
@@ -40,10 +41,10 @@ function start({ stage, tracker, faults }: RunContext): Driver<Request> {
     }
   };
   const reread = async (): Promise<void> => {
-    await untilServed(reader, 'get', book);
+    await untilServed(reader, 'get', poster);
     await untilServed(writer, 'relay', {});
     await stage.skipTime({ maxSkip: 58_000 });
-    await untilServed(writer, 'get', book);
+    await untilServed(writer, 'get', poster);
   };
   const ask = ({ process, slow: _, ...body }: Single): Operation =>
     stage.client(process).ask('price' in body ? 'update' : 'get', body);
@@ -72,7 +73,7 @@ function start({ stage, tracker, faults }: RunContext): Driver<Request> {
       await commit();
       await stage.refreshState();
       if (hasUpdates) await untilServed(writer, 'relay', {});
-      await untilServed(reader, 'get', { product: 'poster' });
+      await untilServed(reader, 'get', poster);
       // The first update would remove whatever an interrupted read has left behind, so test the cache before it.
       if (!hasUpdates && faults.some(({ kind, target }) => kind === 'kill' && target === reader)) {
         await stage.skipTime({ maxSkip: 61_000 });

@@ -5,7 +5,8 @@ import type { Participant } from '../../engine/processes/process-spec.ts';
 import type { Stage } from '../../engine/stage/stage.ts';
 import type { Payment } from './charge.ts';
 import { balancerName, instances } from './instances.ts';
-import { chargesOf, completedRequests, isFinal } from './payment-history.ts';
+import { isFinal } from './model.ts';
+import { chargesOf, completedRequests } from './payment-history.ts';
 import { checkUnderFaults } from './search.ts';
 
 const [one, two] = instances;

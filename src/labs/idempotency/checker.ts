@@ -18,7 +18,7 @@ import { allOf } from '../../engine/checkers/core/combine-checks.ts';
 import { formatList } from '../../engine/checkers/core/message-formatting.ts';
 import { findMismatch, tooManyOrders, violationOf } from '../../engine/checkers/core/model/check-model.ts';
 import { checkMoneyConserved } from '../../engine/checkers/transactions/money-conservation.ts';
-import { paymentModel, subjectOf } from './model.ts';
+import { isFinal, paymentModel, subjectOf } from './model.ts';
 import {
   type Charge,
   type CompletedRequest,
@@ -26,7 +26,6 @@ import {
   chargesOf,
   completedRequests,
   describeResponse,
-  isFinal,
   moneyIn,
 } from './payment-history.ts';
 import { explainAbandonedKey, explainDoubleCharge } from './violation-causes.ts';
@@ -49,7 +48,8 @@ export function checkIdempotency(events: readonly HistoryEvent[]): CheckResult {
   const wrong = requests.find(
     (one) => one.op === mismatch?.call?.operation.op || !isFinal(one.answer) || isUnfounded(run, one, firstCharge),
   );
-  if (wrong) return explainResponse(run, wrong, requests, firstCharge);
+  const explained = wrong && explainResponse(run, wrong, requests, firstCharge);
+  if (explained) return explained;
   if (mismatch && money.outcome !== 'violated')
     return violationOf(run, mismatch, mismatch.call ? undefined : 'wrong-balance');
   return allOf(found ? tooManyOrders : holds(requests, charges), money);
@@ -90,13 +90,13 @@ function findDoubleCharge(
   return violated('duplicate-effect', sentence, proof);
 }
 
-/** Names what is wrong with a response. */
+/** Names what is wrong with a response. Returns undefined if the response matches its charge. */
 function explainResponse(
   run: RunModel,
   one: CompletedRequest,
   requests: readonly CompletedRequest[],
   firstCharge: FirstCharge,
-): CheckResult {
+): CheckResult | undefined {
   const { payment, answer } = one;
   const { order, key, amount } = payment;
   const [sum, response] = [formatMoney(amount), describeResponse(answer)];
@@ -178,6 +178,7 @@ function explainResponse(
         `${by} 没有返回第一次的响应。带着同一个 key 的请求，都该得到同一个响应：201，扣款编号 ${charge.id}。`,
       ),
     );
+  if (!isUnfounded(run, one, firstCharge)) return undefined;
   return wrong(
     'false-success',
     text(

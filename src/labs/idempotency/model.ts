@@ -7,7 +7,7 @@ import { same } from '../../engine/search/workload/script.ts';
 import type { Situation } from '../../engine/search/workload/situations.ts';
 import type { Input } from '../../engine/search/workload/workload.ts';
 import type { Answer, Payment } from './charge.ts';
-import { chargeIdOf, chargesOf, isFinal } from './payment-history.ts';
+import { chargeIdOf, chargesOf } from './payment-history.ts';
 
 export interface State {
   readonly ann: number;
@@ -32,6 +32,10 @@ export const paymentModel: Model<State, Request> = {
   },
   read: (run) => [subjectOf(run)],
 };
+
+/** An error or a 409 leaves the outcome unknown. */
+export const isFinal = (answer: Answer | undefined): boolean =>
+  !!answer && answer.status < 500 && answer.status !== 409;
 
 export function subjectOf(run: RunModel): Subject<State, Request> {
   const ids = new Map(chargesOf(run.received).map(({ order, id }) => [order, id]));

@@ -56,9 +56,6 @@ export function completedRequests(operations: Operations): CompletedRequest[] {
   });
 }
 
-export const isFinal = (answer: Answer | undefined): boolean =>
-  !!answer && answer.status < 500 && answer.status !== 409;
-
 /** Returns the ID of the charge that a response reports. */
 export function chargeIdOf({ status, body }: Answer): string | undefined {
   const { charge } = (body ?? {}) as { readonly charge?: unknown };

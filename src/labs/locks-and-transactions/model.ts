@@ -15,12 +15,14 @@ export const salesModel: Model<State, Purchase> = {
     return customer === '' ? [] : [{ result: { status: 'sold' }, state: { stock: stock - quantity } }];
   },
   read(run) {
-    const { products, orders } = salesOf(run.received);
-    // A purchase without a response took effect if and only if its order was stored.
-    const calls = run
-      .named('buy')
-      .map((one) => ({ ...callOf(one, one.args as Purchase), tookEffect: orders.has((one.args as Purchase).order) }))
-      .filter(({ response, tookEffect }) => response || tookEffect);
+    const { products, orders, requests } = salesOf(run.received);
+    // Only an order's last attempt can have stored it, because the customer does not retry a stored order.
+    const last = new Map(requests.map(({ purchase, invoke }) => [purchase.order, invoke.op]));
+    const calls = run.named('buy').flatMap((one) => {
+      const purchase = one.args as Purchase;
+      const tookEffect = orders.has(purchase.order) && last.get(purchase.order) === one.op;
+      return one.outcome === 'ok' || tookEffect ? { ...callOf(one, purchase), tookEffect } : [];
+    });
     return products.map(({ id, initial, stock }) => ({
       id,
       initial: { stock: initial },

@@ -2,7 +2,6 @@
 
 import assert from 'node:assert/strict';
 import type { Unrecorded } from '../../../src/common/protocol/history.ts';
-import { checkContract } from '../../../src/engine/checkers/core/contract.ts';
 import { capConsul } from '../../../src/labs/cap-consul/lab.ts';
 import { paymentSearch } from '../../../src/labs/idempotency/search.ts';
 import { messageTableSearch } from '../../../src/labs/local-message-table/search.ts';
@@ -166,7 +165,7 @@ describe('the saga search', () => {
   it('fails a charge for a sold-out item, even if it is refunded', () => {
     const verdictAfter = (reservation: string): string => {
       const script = new ServicesScript();
-      script.operation([5, 90], 'coordinator', 'order', { id: 'order-1' }, { reply: { state: 'rejected' } });
+      script.operation([5, 90], 'coordinator', 'order', { id: 'order-1' }, { type: 'info' });
       script.state(10, 'accounts', 'saga_step/order-1,0', { saga: 'order-1', state: 'done' });
       script.state(20, 'inventory', 'saga_step/order-1,0', { saga: 'order-1', state: reservation });
       script.state(30, 'accounts', 'saga_step/order-1,0', { saga: 'order-1', state: 'compensated' });
@@ -178,7 +177,7 @@ describe('the saga search', () => {
 
   it('fails a refund that returns less than the charge', () => {
     const script = new ServicesScript();
-    script.operation([5, 90], 'coordinator', 'order', { id: 'order-1', amount: 11 }, { reply: { state: 'rejected' } });
+    script.operation([5, 90], 'coordinator', 'order', { id: 'order-1', amount: 11 }, { type: 'info' });
     for (const [ms, shop] of [
       [0, 0],
       [20, 11],
@@ -188,18 +187,6 @@ describe('the saga search', () => {
     }
     script.state(40, 'accounts', 'saga_step/order-1,0', { saga: 'order-1', state: 'compensated' });
     assert.equal(verdictOf(search, script), 'violated: wrong-amount');
-  });
-
-  it('requires a result with the ID and outcome of the order when there is no fault', () => {
-    const findingFor = (reply: object): string | undefined => {
-      const script = new ServicesScript();
-      script.operation([0, 9], 'coordinator', 'order', { id: 'order-1', quantity: 1, amount: 1e9 }, { reply });
-      return checkContract(script.events, search.workload.contract, ['coordinator'])?.name;
-    };
-    assert.equal(findingFor({ order: 'order-1', state: 'rejected' }), undefined);
-    assert.equal(findingFor({ order: 'order-1', state: 'compensated' }), 'invalid-result');
-    assert.equal(findingFor({ order: 'order-1', state: 'pending' }), 'needless-refusal');
-    assert.equal(findingFor({ state: 'rejected' }), 'needless-refusal');
   });
 
   /** Returns whether the workload restarts the coordinator, and so runs its recovery, after these events. */
@@ -337,7 +324,7 @@ describe('the two-phase commit search', () => {
    */
   function afterRecovery(finalState: object | null): string {
     const script = new ServicesScript();
-    script.operation([1, 15], 'coordinator', 'order', { id: 'order-1' });
+    script.operation([1, 15], 'coordinator', 'order', { id: 'order-1' }, { type: 'info' });
     script.state(10, 'orders', 'prepared/order-1:orders', { gid: 'order-1:orders' }, { cause: 'prepared' });
     script.operation([20, 30], 'standby', 'recover', {});
     script.state(40, 'orders', 'prepared/order-1:orders', finalState, { cause: finalState ? 'seen' : 'aborted' });

@@ -29,9 +29,9 @@ export function compileLab(id: string, folder: string, lab: LabFile): Lab {
  * Enables the built-in fault search if the lab implements a lock on a single Redis server. The invariants for that kind
  * of lab are known in advance.
  */
-function searchOf({ role, services, key }: LabFile): Pick<Lab, 'search'> {
+function searchOf({ role, services, key, model }: LabFile): Pick<Lab, 'search'> {
   if (role !== 'lock' || services.join() !== 'redis') return {};
-  return { search: lockSearch({ key, services, survivesRestart: true, anyResults: true }) };
+  return { search: lockSearch({ key, services, survivesRestart: true, promises: [], ...model }) };
 }
 
 function compileScene(scene: SceneData, lab: LabFile): Scene {

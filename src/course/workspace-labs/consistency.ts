@@ -24,6 +24,10 @@ function* inLab(lab: LabFile): Generator<Inconsistency> {
   if (!lab.services.includes('redis')) {
     yield { path: ['services'], why: text('a lock lab requires the "redis" service', '锁需要 "redis"') };
   }
+  if (lab.model && lab.services.length > 1) {
+    const why = text('a model requires "redis" to be the only service', '使用模型时，服务只能有 "redis"');
+    yield { path: ['model'], why };
+  }
   yield* duplicates(lab.services, (i) => ['services', i]);
   const ids = lab.clients.map(({ id }) => id);
   yield* duplicates(ids, (i) => ['clients', i, 'id']);

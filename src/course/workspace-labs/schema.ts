@@ -6,6 +6,7 @@ import { track } from '../../common/protocol/catalogue.ts';
 import { faultKind } from '../../common/protocol/history.ts';
 import { about } from '../../common/protocol/text-schema.ts';
 import { commonKinds } from '../../common/servers/server-kinds.ts';
+import { lockPromises } from '../workloads/locks/lock-search.ts';
 
 const milliseconds = v.pipe(v.number(), v.integer(), v.minValue(1), about('Milliseconds.', '毫秒。'));
 const name = v.pipe(v.string(), v.nonEmpty());
@@ -157,6 +158,26 @@ export const scene = v.strictObject({
 });
 export type SceneData = v.InferOutput<typeof scene>;
 
+export const model = v.strictObject({
+  promises: v.pipe(
+    v.array(v.picklist(lockPromises)),
+    v.minLength(1),
+    about('What the task promises besides a safe lock.', '除了锁的安全性之外，题目还承诺了什么。'),
+  ),
+  leases: v.optional(
+    v.pipe(
+      // After a crash, a longer lease would outlast the search's limit for a blocked waiter.
+      v.array(v.pipe(v.number(), v.integer(), v.minValue(100), v.maxValue(2000))),
+      v.minLength(1),
+      v.maxLength(10),
+      about(
+        'Up to 10 leases that one client requests in turn, from 100 to 2000 ms each. Default: [1500].',
+        '同一个客户端依次请求的租约，最多 10 个，每个为 100 到 2000 ms。默认为 [1500]。',
+      ),
+    ),
+  ),
+});
+
 export const labFile = v.strictObject({
   $schema: v.optional(v.string()),
   track: v.pipe(track, about('The group that the lab appears under in the sidebar.', '实验在列表里归入哪一类。')),
@@ -197,5 +218,8 @@ export const labFile = v.strictObject({
     about("The exercise's starter file and its solution.", '练习的初始代码和参考答案。'),
   ),
   scenes: v.pipe(v.array(scene), v.minLength(1)),
+  model: v.optional(
+    v.pipe(model, about('Makes the fault search judge results with the lock model.', '让故障搜索用锁的模型判定结果。')),
+  ),
 });
 export type LabFile = v.InferOutput<typeof labFile>;

@@ -9,9 +9,9 @@ import type { WritingLockFactory } from 'distributed-lab';
 //   release  Releases the lock.
 //
 // The lab does its work between `acquire` and `release`, and the work can outlast `ttl`. Keep the lock
-// for as long as the work lasts. If a renewal fails, retry it or signal `lost`, which stops the work.
-// If the lease expires, you must signal `lost` within half a lease, even if Redis never responds. Do
-// not signal it while renewals succeed.
+// for as long as the work lasts. If a fault hinders a renewal, retry it or signal `lost`, which stops
+// the work. If the lease expires, you must signal `lost` within half a lease, even if Redis never
+// responds. Do not signal it while renewals succeed.
 //
 // Store schema: orders (id text PRIMARY KEY, status text, fence bigint). `fence` starts at 0.
 //zh-cn `release` 已经写对了。请让存储拒绝迟到的写入，并在业务完成之前一直持有锁。
@@ -21,7 +21,7 @@ import type { WritingLockFactory } from 'distributed-lab';
 //zh-cn   release  释放锁。
 //zh-cn
 //zh-cn 实验在 `acquire` 和 `release` 之间执行业务，业务耗时可能超过 `ttl`。业务执行期间必须一直持有锁。
-//zh-cn 续租失败时，要么重试，要么发出 `lost` 信号让业务停止。租约一旦过期，即使 Redis 一直没有响应，
+//zh-cn 故障妨碍续租时，要么重试，要么发出 `lost` 信号让业务停止。租约一旦过期，即使 Redis 一直没有响应，
 //zh-cn 也必须在半个租约之内发出 `lost` 信号。续租正常时不能发出该信号。
 //zh-cn
 //zh-cn 存储的表结构：orders (id text PRIMARY KEY, status text, fence bigint)。`fence` 初始为 0。

@@ -23,7 +23,7 @@ import type { WritingLockFactory } from 'distributed-lab';
 //zh-cn 所以主从切换后允许锁有两个持有者。但关于存储的规则仍然适用，客户端也必须还能拿到锁。
 //zh-cn
 //zh-cn 存储的表结构：orders (id text PRIMARY KEY, status text, fence bigint)。`fence` 初始为 0。
-//rules lock own-lock lease store general
+//rules lock lease store general
 
 // `redis` is an ioredis connection.
 // `postgres.query(statement, values)` resolves with { rows, rowCount }.

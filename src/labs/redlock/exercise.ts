@@ -10,7 +10,7 @@ import type { LockFactory, Redis, RedisMastersTools } from 'distributed-lab';
 //
 // A failed attempt or a release must leave none of your keys on any master that you can reach, even
 // one that did not respond. A command fails if its master is down. If the master or the network is
-// slow, the response arrives late or not at all.
+// slow, the response arrives late or not at all. Waiting for it counts toward no time limit.
 //zh-cn 在五台相互独立的 Redis 上写一把锁。客户端只有在持有多数节点未过期的投票时，才算持有锁。
 //zh-cn
 //zh-cn   acquire  其他客户端持有 `key` 上的锁时就等待。只有少数节点故障时必须成功。
@@ -18,7 +18,7 @@ import type { LockFactory, Redis, RedisMastersTools } from 'distributed-lab';
 //zh-cn   release  释放锁。
 //zh-cn
 //zh-cn 尝试失败或释放锁之后，不能在任何连得上的节点上留下自己的 key，没有响应过的节点也一样。
-//zh-cn 节点宕机时命令会失败。节点或网络很慢时，响应会迟到或永远不到。
+//zh-cn 节点宕机时命令会失败。节点或网络很慢时，响应会迟到或永远不到，等待它的时间不计入各项时限。
 //rules lock lease general
 
 // `masters` is an array of five ioredis connections. To refuse a request, throw refusal('reason').

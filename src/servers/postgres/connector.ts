@@ -14,13 +14,23 @@ import type { Tracer } from '../instrumentation/tracer.ts';
 import { withSkippedTime } from './clock.ts';
 
 /**
- * Connects to Postgres through the lab's link. The client does not reconnect, so once the connection breaks, all later
- * statements fail.
+ * Connects to Postgres through the lab's link. The client reconnects only after a statement has failed on a broken
+ * connection, so that a transaction never continues unnoticed on a new one.
  * @throws if the connection fails.
  */
 export async function connectPostgres(link: ClientLink, tracer: Tracer, service: string): Promise<Postgres> {
-  const client = await openPostgres(link, tracer);
-  return { query: (statement, values) => runStatement({ client, tracer, service }, statement, values) };
+  let client = await openPostgres(link, tracer);
+  return {
+    async query<Row>(statement: string, values?: readonly unknown[]): Promise<StatementResult<Row>> {
+      const used = client;
+      try {
+        return await runStatement<Row>({ client, tracer, service }, statement, values);
+      } catch (error) {
+        if (!isRefusal(error) && used === client) client = await openPostgres(link, tracer).catch(() => used);
+        throw error;
+      }
+    },
+  };
 }
 
 /**

@@ -99,9 +99,8 @@ const changes = ({ operation }: InjectionPoint): boolean => !/^zookeeper\.(child
 
 /** Returns the systematic faults for two clients. Client A acquires the lock immediately, and client B has to wait. */
 export function systematicFaults(
-  { service, lease, expiry, writes, follower }: LockSetup,
+  { service, services, lease, expiry, writes, follower }: LockSetup,
   workload: Workload,
-  services: readonly string[],
   store: string | undefined,
 ): Required<Pick<SearchSpace, 'faultCases' | 'partitions'>> {
   const linksTo = (servers: readonly string[]): string[] => linkTargets(servers).map(({ target }) => target);
@@ -195,7 +194,7 @@ export function systematicFaults(
       script: only('ordinary', 'ordinary'),
     },
     ...serverErrorCases(linksTo([...services.slice(0, 1), ...(store ? [store] : [])])).filter(
-      // A lock client's Postgres connection does not reconnect.
+      // This error ends the connection, which the situation 'unconfirmed-write' covers.
       ({ id }) => id !== 'reject:57P01',
     ),
     { id: 'cut:short', targets, until: { most: expiry / 2 } },

@@ -6,7 +6,7 @@ import { byLeader } from '../../../engine/checkers/core/leader-view.ts';
 import { checkWrites, type WritesOptions } from '../../../engine/checkers/locks/fencing/stale-writes.ts';
 import { checkRenewal } from '../../../engine/checkers/locks/leases/renewal.ts';
 import { checkLeaseLength } from '../../../engine/checkers/locks/leases/wrong-lease.ts';
-import { checkLockResults } from '../../../engine/checkers/locks/lock-results.ts';
+import { checkRefusals } from '../../../engine/checkers/locks/lock-refusals.ts';
 import { checkLockUnderFaults } from '../../../engine/checkers/locks/lock-under-faults.ts';
 import { withSettledFailover } from '../../../engine/checkers/locks/model/settled-failover.ts';
 import { checkQuorumUnderFaults } from '../../../engine/checkers/locks/quorum/majority-granted.ts';
@@ -17,9 +17,12 @@ import { clients } from '../../../engine/processes/process-spec.ts';
 import { isDisruptive } from '../../../engine/search/injection-points.ts';
 import type { Race } from '../../../engine/search/interleavings.ts';
 import type { LabSearch } from '../../lab-search.ts';
+import { readLock } from './lock-calls.ts';
 import { failovers, faultsOn, faultsOnStore, processes, systematicFaults } from './lock-faults.ts';
+import { lockSituations } from './lock-situations.ts';
 import { type LockSetup, LockTurns } from './lock-turns.ts';
 import { lockWorkload } from './lock-workload.ts';
+import { lockOutcomes } from './model.ts';
 import { sessionInDoubt } from './session-scenarios.ts';
 
 export interface LockSearch {
@@ -42,9 +45,13 @@ export interface LockSearch {
    * code can guarantee mutual exclusion in this setup, so a run with such faults checks only the writes and liveness.
    */
   readonly follower?: string;
-  /** Set if the task is unknown, so `acquire` may refuse a request and `release` may return any value. */
-  readonly anyResults?: boolean;
+  /** What the task promises besides a safe lock. Default: everything. An empty list searches without the model. */
+  readonly promises?: readonly (typeof lockPromises)[number][];
+  /** The leases that one client requests in turn, in milliseconds. Default: one that is not whole seconds. */
+  readonly leases?: readonly number[] | undefined;
 }
+
+export const lockPromises = ['release-result', 'no-refusal', 'lease-length'] as const;
 
 /** The store that a lock protects. Faults can affect its links, but the server itself stays up. */
 export interface ProtectedStore extends WritesOptions {
@@ -71,10 +78,12 @@ const wakeTimeoutMs = 800;
 /** Builds the fault search for a lock. */
 export function lockSearch(search: LockSearch): LabSearch {
   const { key, services, survivesRestart, sessionTimeout, protects, follower, wakes } = search;
+  const { promises = lockPromises, leases = [1500] } = search;
   const expiry = sessionTimeout ?? lease;
   const lock: LockSetup = {
     key,
     service: services[0] ?? '',
+    services,
     quiet: expiry + slack,
     lease: sessionTimeout ? 0 : lease,
     expiry,
@@ -83,7 +92,16 @@ export function lockSearch(search: LockSearch): LabSearch {
     renews: protects !== undefined && !sessionTimeout && !follower,
     follower,
   };
-  const workload = lockWorkload(lock);
+  const workload: ReturnType<typeof lockWorkload> = {
+    ...lockWorkload(lock, leases),
+    ...(promises.length > 0 && {
+      model: {
+        outcomes: lockOutcomes(promises.includes('release-result')),
+        read: (run) => [readLock(run, lock, protects?.store)],
+      },
+      situations: lockSituations(lock, leases),
+    }),
+  };
   return {
     processes: clients('lock', ...processes),
     watch: [key, ...(protects ? [protects.watch] : []), ...(follower ? ['replication'] : [])],
@@ -93,7 +111,7 @@ export function lockSearch(search: LockSearch): LabSearch {
       ...(protects ? faultsOnStore(protects.service, expiry) : []),
       ...(follower ? failovers(follower, expiry) : []),
     ],
-    ...systematicFaults(lock, workload, services, protects?.service),
+    ...systematicFaults(lock, workload, protects?.service),
     // A quorum lock would reach the race's command limit before either client acquired the lock.
     ...(services.length === 1 && { race: raceFor(wakes ? { ...lock, quiet: wakeTimeoutMs + 100 } : lock) }),
     scenarios: sessionTimeout ? [sessionInDoubt(lock)] : [],
@@ -118,9 +136,9 @@ function raceFor(lock: LockSetup): Race {
   };
 }
 
-/** Checks the lock, the writes that it protects and the result of each operation. */
+/** Checks the lock, the writes that it protects and each refusal. The model judges the other results. */
 function check(events: readonly HistoryEvent[], search: LockSearch, lock: LockSetup): CheckResult {
-  const { key, services, protects, follower, sessionTimeout, wakes, anyResults } = search;
+  const { key, services, protects, follower, sessionTimeout, wakes, promises = lockPromises } = search;
   const quiet = wakes && !events.some(isDisruptive) ? wakeTimeoutMs : lock.quiet - 100;
   const seen = follower ? byLeader(events, [...services, follower]) : events;
   const written = protects && checkWrites(follower ? withSettledFailover(seen, key, follower) : seen, key, protects);
@@ -142,11 +160,11 @@ function check(events: readonly HistoryEvent[], search: LockSearch, lock: LockSe
     protects && sessionTimeout ? checkStoppedWhenSuspended(events, key, sessionTimeout) : undefined,
     lock.renews ? checkRenewal(events, key) : undefined,
     protects && !follower ? checkStoppedAfterLoss(events, key, sessionTimeout) : undefined,
-    protects || anyResults ? undefined : checkLeaseLength(events, key),
+    !sessionTimeout && promises.includes('lease-length') ? checkLeaseLength(seen, key) : undefined,
   ];
   return (
     all.find((one) => one?.outcome === 'violated') ??
-    (anyResults ? undefined : checkLockResults(seen, key, services)) ??
+    (promises.includes('no-refusal') ? checkRefusals(seen, key, services) : undefined) ??
     (written?.outcome === 'holds' ? written : held)
   );
 }

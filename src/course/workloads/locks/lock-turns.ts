@@ -5,6 +5,8 @@ import type { Stage } from '../../../engine/stage/stage.ts';
 import { StallDetector, type StallOptions } from './stall-detection.ts';
 
 export interface LockSetup extends StallOptions {
+  /** The servers that store the lock. */
+  readonly services: readonly string[];
   /** The usual lease in milliseconds, or 0 for a session-based lock. */
   readonly lease: number;
   /** The time until the lock expires when its holder is unreachable, in milliseconds. */

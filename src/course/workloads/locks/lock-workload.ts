@@ -3,16 +3,22 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { sourceOf } from '../../../common/faults/faults.ts';
 import { text } from '../../../common/text/text.ts';
 import { probeDelays } from '../../../engine/checkers/core/contract.ts';
-import { turnServed } from '../../../engine/checkers/locks/lock-results.ts';
+import { turnServed } from '../../../engine/checkers/locks/lock-refusals.ts';
 import { type Driver, type RunContext, twelveHours, type Workload } from '../../../engine/search/workload/workload.ts';
 import type { Stage } from '../../../engine/stage/stage.ts';
 import { type LockSetup, LockTurns, longWork } from './lock-turns.ts';
+import type { Request, State } from './model.ts';
 import { trackMinimumWork } from './work-after-fault.ts';
 
 interface Turn {
   /** The minimum work duration in milliseconds. */
   readonly ms?: number;
+  /** The work lasts until this many milliseconds after the call to `acquire`. */
+  readonly until?: number;
   readonly lease?: number;
+  readonly client?: string;
+  /** Set if the client's clock is ahead. Only modules have a clock that can be set. */
+  readonly skewed?: true;
   /** Set if the client holds the lock for minutes while the others wait. */
   readonly longHold?: true;
   /** Set if the client arrives only after the previous client has finished. */
@@ -28,7 +34,7 @@ const minimumHold = 8000;
 /** A ZooKeeper driver can need several seconds to reconnect and then replace an expired session. */
 const recoveryDelays = [...probeDelays, 2500];
 
-export function lockWorkload(lock: LockSetup): Workload<Turn> {
+export function lockWorkload(lock: LockSetup, leases: readonly number[]): Workload<Turn, State, Request> {
   const { lease, expiry, follower } = lock;
   const input = (en: string, zh: string, turn: Turn) => ({ description: text(en, zh), generate: () => turn });
   return {
@@ -52,6 +58,20 @@ export function lockWorkload(lock: LockSetup): Workload<Turn> {
       ...(follower && {
         replicated: input('a task that reaches the replica', '一个已复制到副本的任务', { replicated: true }),
       }),
+    },
+    boundaryInputs: {
+      ...Object.fromEntries(
+        [...leases, lease].map((ms) => [
+          `lease-${ms}`,
+          input(`a task with a lease of ${ms} ms`, `一个租约为 ${ms} ms 的任务`, { lease: ms, client: 'A' }),
+        ]),
+      ),
+      expiring: input('a task that ends just after its lease', '一个在租约到期后随即结束的任务', {
+        until: 1.35 * lease,
+      }),
+      long: input('a task that lasts two leases', '一个耗时两个租约的任务', { ms: 2 * lease }),
+      renewed: input('a task that lasts five leases', '一个耗时五个租约的任务', { ms: 5 * lease }),
+      skewed: input('a task on a client whose clock is ahead', '一个在时钟偏快的客户端上执行的任务', { skewed: true }),
     },
     steps: [['ordinary', 'ordinary', 'ordinary']],
     horizon: twelveHours,
@@ -100,7 +120,8 @@ function driverFor(lock: LockSetup, { stage, random, faults }: RunContext): Driv
     return 1;
   }
 
-  function take(name: string, turn: Turn): Promise<boolean> {
+  async function take(name: string, turn: Turn): Promise<boolean> {
+    if (turn.skewed && stage.canSkipTimers) await stage.fault('clock-ahead', name);
     if (turn.longHold) {
       const covering = stage.canSkipTimers ? longHold.lease : minimumHold + 1500;
       return turns.take(name, () => turns.stall.except(holdLong()), renews || lease === 0 ? lease : covering);
@@ -110,7 +131,8 @@ function driverFor(lock: LockSetup, { stage, random, faults }: RunContext): Driv
     for (const first of [firstWork, firstLease]) first.delete(name);
     // Sampling the server lets the checker compare the remaining lease with `validUntil`.
     const sample = async (): Promise<unknown> => turn.lease && stage.refreshState();
-    return turns.take(name, () => sample().then(() => Math.max(ms, atLeast(name))), length);
+    const end = performance.now() + (turn.until ?? 0);
+    return turns.take(name, () => sample().then(() => Math.max(ms, atLeast(name), end - performance.now())), length);
   }
 
   /** Gives the turn to C, which has no injection points. A replica that is cut off is reconnected meanwhile. */
@@ -127,7 +149,9 @@ function driverFor(lock: LockSetup, { stage, random, faults }: RunContext): Driv
   function send(turn: Turn): Promise<unknown> {
     if (turn.replicated) return takeReplicated();
     const next = (): string | undefined =>
-      [...free].find((name) => !turns.crashed.has(name) && (name !== 'A' || busy.size === 0));
+      [...free].find(
+        (name) => (turn.client ?? name) === name && !turns.crashed.has(name) && (name !== 'A' || busy.size === 0),
+      );
     let done: Promise<unknown> | undefined;
     arrivals = arrivals.then(async () => {
       if (turn.afterLull) await previous;
@@ -173,7 +197,9 @@ function arrival(stage: Stage, name: string, queues: boolean): Promise<void> {
   const unlisten = stage.listen((event) => {
     // A command still reaches the server if only its response is held back, and the next client must not overtake it.
     const isStopped =
-      event.type === 'fault' && sourceOf(event.target) === name && !['stop', 'hold'].includes(event.fault);
+      event.type === 'fault' &&
+      sourceOf(event.target) === name &&
+      !['stop', 'hold', 'clock-ahead'].includes(event.fault);
     if (isStopped || (event.type === 'state' && event.owner === name)) resolve();
     if (event.type !== 'ok') return;
     const hasAsked = event.process === name && (!queues || /^(acquire|zookeeper\.(exists|get))$/.test(event.operation));

@@ -86,11 +86,16 @@ function checkFalseSuccess(run: RunModel, asked: readonly RequestedWrite[]): Che
   return violated('false-success', sentence, { operations: [op], ...explainResponse(run.operations, op), interval });
 }
 
-/** Detects a client that reported a rejected write, although the store accepted it and answered every command. */
+/**
+ * Detects a client that reported a rejected write, although the store accepted it. A lost response excuses this only
+ * once the lock is lost, because the store can then reject the retry.
+ */
 function checkFalseRejection(run: RunModel, asked: readonly RequestedWrite[]): CheckResult | undefined {
   const denied = asked.find(
-    ({ write: { invoke, completion }, taken }) =>
-      taken && completion?.value === false && run.childrenOf(invoke.op).every(succeeded),
+    ({ write: { invoke, completion }, turn, taken }) =>
+      taken &&
+      completion?.value === false &&
+      (run.childrenOf(invoke.op).every(succeeded) || completion.time < (turn?.to ?? 0)),
   );
   if (!denied) return undefined;
   const { op, process } = denied.write.invoke;

@@ -9,7 +9,7 @@ import { blameLastCommand } from '../../core/blame.ts';
 import { type CheckResult, violated } from '../../core/check-result.ts';
 import { explainMissedRenewal } from '../fencing/explain-missed-renewal.ts';
 import { askedAt, type Turn, turnsAtOneServer } from '../fencing/lock-turns.ts';
-import { isSlowOrLost } from '../lock-results.ts';
+import { isSlowOrLost } from '../lock-refusals.ts';
 
 /** A holder that works this long past its lease, in ns, has really outlasted it. */
 const expiryMargin = 100e6;

@@ -1,5 +1,4 @@
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
-import { successfulAcquires } from '../../../../common/run-model/operations.ts';
 import { runModelOf } from '../../../../common/run-model/run-model.ts';
 import { formatDuration } from '../../../../common/text/duration.ts';
 import { text } from '../../../../common/text/text.ts';
@@ -11,26 +10,33 @@ const tolerance = 0.25;
 const second = 1e9;
 
 /**
- * Checks that the first lease of a run is about as long as requested. It may be rounded up to whole seconds. Later
- * leases are not checked, because a holder can hand the lock over with a lease of its own choosing.
+ * Checks that leases are about as long as requested. They may be rounded up to whole seconds. After a fault, a late
+ * command can start a lease for an earlier call, so only the first lease of such a run is checked.
  */
 export function checkLeaseLength(events: readonly HistoryEvent[], key: string): CheckResult | undefined {
   const run = runModelOf(events);
-  const first = run.statesOf(key).find(({ value }) => value !== null);
-  const acquire = successfulAcquires(run.operations, key).find(({ process }) => process === first?.owner)?.invoke;
-  if (first?.left == null || first.cause !== 'set' || !acquire || first.time < acquire.time) return undefined;
-  const requested = Number(acquire.value) * 1e6;
-  // The lease began at some time between the call and the observation.
-  const [least, most] = [first.left, first.time + first.left - acquire.time];
-  const isShort = most < (1 - tolerance) * requested;
-  const isLong = least > Math.max((1 + tolerance) * requested, Math.ceil(requested / second) * second);
-  if (!isShort && !isLong) return undefined;
-  const { process, op } = acquire;
-  const [got, wanted] = [first.left, requested].map((ns) => formatDuration(ns));
-  const command = run.childrenOf(op).findLast(({ from }) => from <= first.time);
-  const sentence = text(
-    `${process} locked ${key} with a lease of about ${got}, although the requested lease was ${wanted}.`,
-    `要求的租约是 ${wanted}，${process} 给 ${key} 设置的租约却约为 ${got}。`,
-  );
-  return violated('wrong-lease', sentence, blameOperation(run, op, command?.op ?? op));
+  const states = run.statesOf(key).filter(({ value }) => value !== null);
+  const checked = new Set<number>();
+  for (const { owner, left, cause, time } of run.faults.length > 0 ? states.slice(0, 1) : states) {
+    const earlier = run.named('acquire', key).filter(({ from }) => from <= time);
+    const acquire = earlier.findLast(({ process }) => process === owner);
+    if (!acquire || left === null || cause === 'seen') continue;
+    const { process, op, args, from } = acquire;
+    // Another client can hand the lock over with a lease of its own choosing.
+    if (earlier.some((one) => one.process !== process && one.args !== args)) continue;
+    const requested = Number(args) * 1e6;
+    // The lease began at some time between the call and its first observation.
+    const isShort = !checked.has(op) && time + left - from < (1 - tolerance) * requested;
+    const isLong = left > Math.max((1 + tolerance) * requested, Math.ceil(requested / second) * second);
+    checked.add(op);
+    if (!isShort && !isLong) continue;
+    const [got, wanted] = [left, requested].map((ns) => formatDuration(ns));
+    const command = run.childrenOf(op).findLast((one) => one.from <= time);
+    const sentence = text(
+      `${process} locked ${key} with a lease of about ${got}, although the requested lease was ${wanted}.`,
+      `要求的租约是 ${wanted}，${process} 给 ${key} 设置的租约却约为 ${got}。`,
+    );
+    return violated('wrong-lease', sentence, blameOperation(run, op, command?.op ?? op));
+  }
+  return undefined;
 }

@@ -1,0 +1,87 @@
+/** The situations that a lock's search must reach. Each names its inputs in `lock-workload.ts`. */
+import type { FaultKind } from '../../../common/faults/faults.ts';
+import { text } from '../../../common/text/text.ts';
+import { hasEffect, type InjectionPoint } from '../../../engine/search/injection-points.ts';
+import type { Moment, Situation } from '../../../engine/search/workload/situations.ts';
+import type { LockSetup } from './lock-turns.ts';
+import type { Request, State } from './model.ts';
+
+type Occurs = Situation<State, Request>['occurs'];
+
+const meets =
+  (name: Request['name'], kind: FaultKind) =>
+  ({ request, faults }: Moment<State, Request>): boolean =>
+    request.name === name && faults.some((fault) => fault.kind === kind);
+const acquires = ({ process, during, background }: InjectionPoint): boolean =>
+  process === 'A' && during === 'acquire' && !background;
+const isCutOffAtWork: Occurs = (_, run) =>
+  run.named('work').some((work) => run.faultsDuring(work).some(({ kind, from }) => kind === 'cut' && from > work.from));
+
+/** @param leases The leases that one client requests in turn, in milliseconds. */
+export function lockSituations(lock: LockSetup, leases: readonly number[]): Record<string, Situation<State, Request>> {
+  const { services, lease, expiry, writes, renews } = lock;
+  const lostResponse = { id: 'hold:discard-once', until: { replies: 1, most: expiry } } as const;
+  const minority = services.slice(Math.floor(services.length / 2) + 1);
+  return {
+    ...(lease > 0 && {
+      leases: {
+        description: text('One client requests leases of different lengths.', '同一个客户端先后请求不同长度的租约。'),
+        during: [...leases, lease].map((ms) => [`lease-${ms}`]),
+        occurs: ({ operation }) => operation.args === leases.at(-1),
+      },
+    }),
+    ...(lease > 0 &&
+      !renews &&
+      minority.length === 0 && {
+        'late-release': {
+          description: text('A release after the end of the lease loses a response.', '租约结束后的释放丢失了响应。'),
+          during: [['slow']],
+          faults: [lostResponse, { id: 'cut:refuse', until: { tries: 40, most: expiry } }],
+          at: ({ during }) => during === 'release',
+          occurs: (_, run) =>
+            run.named('release').some((one) => run.faultsDuring(one).some(({ kind }) => kind === 'hold')),
+        },
+      }),
+    ...(minority.length > 0 && {
+      minority: {
+        description: text('A lock expires on a majority of the masters first.', '锁先在多数节点上过期。'),
+        during: [['expiring']],
+        faults: [{ id: 'cut:short', servers: () => minority, until: { most: 0.75 * lease } }],
+        at: (point) => acquires(point) && hasEffect(point) && point.service === minority.at(-1),
+        occurs: meets('acquire', 'cut'),
+      },
+    }),
+    ...(renews && {
+      recovered: {
+        description: text('The response that grants the lock for a long task is lost.', '长任务加锁成功的响应丢失。'),
+        during: [['long']],
+        faults: [lostResponse],
+        at: (point) => acquires(point) && hasEffect(point),
+        occurs: meets('acquire', 'hold'),
+      },
+      renewed: {
+        description: text('A holder is cut off after several renewals.', '持有者续租数次之后断网。'),
+        during: [['renewed']],
+        faults: [{ id: 'cut:long', nth: 6, until: { most: 2 * expiry } }],
+        at: ({ background }) => background === true,
+        occurs: isCutOffAtWork,
+      },
+    }),
+    ...(writes && {
+      skewed: {
+        description: text('A holder whose clock is ahead loses the lock.', '时钟偏快的持有者失去了锁。'),
+        during: [['skewed', 'ordinary']],
+        faults: ['freeze:long', 'freeze:failover'],
+        at: acquires,
+        occurs: meets('acquire', 'freeze'),
+      },
+      'unconfirmed-write': {
+        description: text('The store accepts a write, but its response is lost.', '存储接受了写入，但响应丢失。'),
+        during: [['ordinary']],
+        faults: [lostResponse],
+        at: (point) => hasEffect(point) && !services.includes(point.service),
+        occurs: meets('write', 'hold'),
+      },
+    }),
+  };
+}

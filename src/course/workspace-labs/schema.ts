@@ -158,7 +158,7 @@ export const scene = v.strictObject({
 });
 export type SceneData = v.InferOutput<typeof scene>;
 
-export const model = v.strictObject({
+const model = v.strictObject({
   promises: v.pipe(
     v.array(v.picklist(lockPromises)),
     v.minLength(1),
@@ -219,7 +219,13 @@ export const labFile = v.strictObject({
   ),
   scenes: v.pipe(v.array(scene), v.minLength(1)),
   model: v.optional(
-    v.pipe(model, about('Makes the fault search judge results with the lock model.', '让故障搜索用锁的模型判定结果。')),
+    v.pipe(
+      model,
+      about(
+        'Optional. Makes the fault search judge results with the lock model.',
+        '可选。让故障搜索用锁的模型判定结果。',
+      ),
+    ),
   ),
 });
 export type LabFile = v.InferOutput<typeof labFile>;

@@ -15,8 +15,10 @@ import { itInFullSuite } from '../../support/full-suite.ts';
 import { writeDocumentLab } from '../../support/labs/authoring-example-lab.ts';
 import { failedClaims } from '../../support/labs/failed-claims.ts';
 import { testLabSession } from '../../support/labs/lab-session.ts';
+import { withLab } from '../../support/labs/with-labs.ts';
 import { fixtureFile, fixtureWith, writeLab } from '../../support/labs/workspace-lab.ts';
 import { narrowSearch, onlyAt } from '../../support/search/narrow-search.ts';
+import { runSearch } from '../../support/search/search-runs.ts';
 
 const never = new AbortController().signal;
 
@@ -49,11 +51,34 @@ describe('lab verification', function () {
     (await readLab(id, await writeLab(workspace, id, data))).lab;
 
   it('passes the example lab in docs/authoring.md', async () => {
-    const { lab } = await readLab('sleepy-lock', await writeDocumentLab(workspace));
+    const folder = await writeDocumentLab(workspace);
+    // One second is too short to find this sample's bug, which the next test covers.
+    await rm(join(folder, 'answers/searched'), { recursive: true });
+    const { lab } = await readLab('sleepy-lock', folder);
     const claims = await verified(lab, { seconds: 1 });
     assert.deepEqual(failedClaims(claims), []);
     assert.equal(claims.find(({ claim }) => claim === 'answer')?.client, 'wrong/never-compares');
     assert.match(claims.find(({ claim }) => claim === 'places')?.sentence.en ?? '', /\d+ injection points/);
+  });
+
+  it('rejects a wrong result in the example lab only if the lab has a model', async () => {
+    const folder = await writeDocumentLab(workspace);
+    const sample = {
+      id: 'always-true',
+      kind: 'searched',
+      file: join(folder, 'answers/searched/always-true.diff'),
+    } as const;
+    const search = async (): Promise<string | undefined> => {
+      const { lab } = await readLab('sleepy-lock', folder);
+      const atRelease = onlyAt(narrowSearch(lab, 'stands-still'), { process: 'A', during: ['release'] });
+      const limits = { seconds: 200, seed: 1, extent: 'brief' } as const;
+      const { result } = await withLab(atRelease, (open) => runSearch(open, atRelease, sample, limits));
+      return result.found ? result.verdict.name : result.places?.[0]?.trials[0]?.outcome;
+    };
+    assert.equal(await search(), 'invalid-result');
+    const file = join(folder, 'lab.json');
+    await writeFile(file, JSON.stringify({ ...JSON.parse(await readFile(file, 'utf8')), model: undefined }));
+    assert.equal(await search(), 'holds');
   });
 
   itInFullSuite('detects a solution and a sample solution that pass the scene but fail the search', async () => {

@@ -67,10 +67,10 @@ function lossOf(
   const release = later.find(({ name }) => name === 'release');
   const released = release?.from ?? Infinity;
   const asked = run.childrenOf(op).findLast((one) => succeeded(one) && endOf(one) <= to)?.from ?? from;
-  const others = clientsOf(run).difference(new Set([process]));
+  const others = [...clientsOf(run)].filter((one) => one !== process);
   const troubles = [
     ...run.faults
-      .filter(({ begin, target }) => isDisruption(begin) && !others.has(sourceOf(target)))
+      .filter(({ begin, target }) => isDisruption(begin) && !others.includes(sourceOf(target)))
       .map((fault) => ({ ...fault, service: fault.target.split('>').at(-1) })),
     ...[...run.childrenOf(op), ...(release ? [release, ...run.childrenOf(release)] : [])].filter(
       (one) => !succeeded(one) || isSlowOrLost(one),
@@ -80,7 +80,7 @@ function lossOf(
   const confirming = services.filter(
     (server) =>
       !troubles.some(({ service }) => service === server) &&
-      run.statesOf(key).findLast(({ service, time }) => service === server && time < released)?.owner === process,
+      run.statesOf(key).findLast(({ service, time }) => service === server && time < released)?.value === own?.value,
   );
   const outvoted = confirming.length >= quorumOf(services.length) ? services : [];
   // Trouble that ended before the grant, or that a majority outvotes, can only make a client time its lease early.

@@ -53,6 +53,25 @@ describe('a lab file', () => {
     ['an unknown field', (lab) => Object.assign(lab, { tll: 7 }), /^7/, /"tll" is not a recognized field/],
     ['a lease of 0 ms', (lab) => Object.assign(lab, { ttl: 0 }), /^0/, /at least 1/],
     [
+      'an unknown promise',
+      (lab) => Object.assign(lab, { model: { promises: ['fair'] } }),
+      /^"fair"/,
+      /one of "release-result"/,
+    ],
+    ['a model without promises', (lab) => Object.assign(lab, { model: { promises: [] } }), /^\[\]/, /at least 1/],
+    [
+      'a lease that is too long for the search',
+      (lab) => Object.assign(lab, { model: { promises: ['lease-length'], leases: [5000] } }),
+      /^5000/,
+      /must be <=2000/,
+    ],
+    [
+      'a model in a lab without a search',
+      (lab) => Object.assign(lab, { services: ['redis', 'postgres'], model: { promises: ['no-refusal'] } }),
+      /^\{/,
+      /"redis" to be the only service/,
+    ],
+    [
       'a lock without Redis',
       (lab) => Object.assign(lab, { services: ['postgres'] }),
       /^\[/,

@@ -1,16 +1,19 @@
 import assert from 'node:assert/strict';
+import { lockSearch } from '../../../../../src/course/workloads/locks/lock-search.ts';
+import { protectedOrder } from '../../../../../src/course/workloads/locks/protected-store.ts';
+import { checkModel } from '../../../../../src/engine/checkers/core/model/check-model.ts';
 import { checkRenewal } from '../../../../../src/engine/checkers/locks/leases/renewal.ts';
 import { checkLeaseLength } from '../../../../../src/engine/checkers/locks/leases/wrong-lease.ts';
-import { checkLockResults } from '../../../../../src/engine/checkers/locks/lock-results.ts';
+import { checkRefusals } from '../../../../../src/engine/checkers/locks/lock-refusals.ts';
 import { checkLiveness } from '../../../../../src/engine/checkers/locks/waiting/liveness.ts';
 import { HistoryBuilder, lockKey } from '../../../../support/histories/history-builder.ts';
 
 const masters = ['m1', 'm2', 'm3', 'm4', 'm5'];
 const newHistory = (): HistoryBuilder => new HistoryBuilder('break', 'mine', ['A', 'B']);
 const resultOf = (builder: HistoryBuilder, servers = ['redis']): string | undefined =>
-  checkLockResults(builder.history().events, lockKey, servers)?.name;
+  checkRefusals(builder.history().events, lockKey, servers)?.name;
 
-describe('checkLockResults', () => {
+describe('checkRefusals', () => {
   it('allows a refusal only if a majority of the masters was unreachable', () => {
     const results = [0, 2, 3].map((count) => {
       const builder = newHistory();
@@ -26,32 +29,89 @@ describe('checkLockResults', () => {
     builder.operation('A', 'acquire', [100, 300], { type: 'fail', error: 'no majority' });
     assert.equal(resultOf(builder, masters), 'failed-after-slow-response');
   });
+});
 
-  for (const isLost of [true, false]) {
-    it(`requires release to return ${!isLost} for a lock that is ${isLost ? 'lost' : 'held'}`, () => {
-      const results = [!isLost, isLost].map((reply) => {
-        const builder = newHistory();
-        builder.operation('A', 'acquire', [100, 110], { args: 600 });
-        if (isLost) builder.operation('B', 'acquire', [120, 720], { args: 600 });
-        const at = isLost ? 800 : 200;
-        const parent = builder.operation('A', 'release', [at, at + 5], { reply });
-        builder.operation('A', 'redis.eval', [at + 1, at + 2], { parent });
-        return resultOf(builder);
-      });
-      assert.deepEqual(results, [undefined, 'invalid-result']);
-    });
+describe('the lock model', () => {
+  function judged(builder: HistoryBuilder, services = ['redis']): string | undefined {
+    const { model } = lockSearch({ key: lockKey, services, survivesRestart: true, protects: protectedOrder }).workload;
+    assert.ok(model);
+    return checkModel(model, builder.history().events)?.name;
   }
 
-  it('requires release to return false after an expiration that nobody took advantage of', () => {
-    const results = [false, true].map((reply) => {
+  /** Returns the verdicts for a release at `at` that returns true and one that returns false. */
+  const releases = (at: number, prepare: (builder: HistoryBuilder) => void, services?: string[]): unknown[] =>
+    [true, false].map((reply) => {
       const builder = newHistory();
-      builder.acquire('A', 100, 110, 'a', 600);
-      builder.state(null, null, undefined, 'expired', 711);
-      const parent = builder.operation('A', 'release', [800, 805], { reply });
-      builder.operation('A', 'redis.eval', [801, 802], { parent });
-      return resultOf(builder);
+      prepare(builder);
+      builder.operation('A', 'release', [at, at + 5], { reply });
+      return judged(builder, services);
     });
-    assert.deepEqual(results, [undefined, 'invalid-result']);
+  const acquires = (builder: HistoryBuilder): unknown => builder.acquire('A', 100, 110, 'a', 600);
+
+  it('requires release to return true early in the lease, even after a fault that ended before the grant', () => {
+    assert.deepEqual(releases(200, acquires), [undefined, 'invalid-result']);
+    const afterOutage = releases(200, (builder) => {
+      builder.fault('cut', 'A>redis', 90, 105);
+      acquires(builder);
+    });
+    assert.deepEqual(afterOutage, [undefined, 'invalid-result']);
+  });
+
+  it('allows either result once the lock is in doubt', () => {
+    assert.deepEqual(releases(500, acquires), [undefined, undefined]);
+    const duringOutage = releases(200, (builder) => {
+      acquires(builder);
+      builder.fault('cut', 'A>redis', 190, 300);
+    });
+    assert.deepEqual(duringOutage, [undefined, undefined]);
+  });
+
+  it('requires release to return false after an expiration or a later acquisition, even during a fault', () => {
+    const expired = releases(800, (builder) => {
+      acquires(builder);
+      builder.state(null, null, undefined, 'expired', 711);
+      builder.fault('cut', 'A>redis', 790, 900);
+    });
+    const overtaken = releases(800, (builder) => {
+      acquires(builder);
+      builder.acquire('B', 120, 720, 'b', 600);
+    });
+    for (const results of [expired, overtaken]) assert.deepEqual(results, ['invalid-result', undefined]);
+  });
+
+  it('follows the majority of the masters', () => {
+    const withVotes = (at: number, prepare: (builder: HistoryBuilder) => void): unknown[] =>
+      releases(
+        at,
+        (builder) => {
+          builder.operation('A', 'acquire', [100, 115], { args: 600 });
+          for (const master of masters) builder.state('a', 'A', 600, 'set', 110, master);
+          prepare(builder);
+        },
+        masters,
+      );
+    const down = (count: number): unknown[] =>
+      withVotes(200, (builder) => {
+        for (const master of masters.slice(0, count)) builder.fault('kill', master, 150);
+      });
+    assert.deepEqual(down(2), [undefined, 'invalid-result']);
+    assert.deepEqual(down(3), [undefined, undefined]);
+    const expired = withVotes(720, (builder) => {
+      for (const master of masters.slice(0, 3)) builder.state(null, null, undefined, 'expired', 711, master);
+    });
+    assert.deepEqual(expired, ['invalid-result', undefined]);
+  });
+
+  it('requires the store to keep the last accepted write', () => {
+    const results = ['packed', 'new'].map((status) => {
+      const builder = newHistory();
+      acquires(builder);
+      builder.operation('A', 'write', [120, 125], { args: 'packed', reply: true });
+      builder.row('packed', 1, 124);
+      builder.row(status, 0, 140);
+      return judged(builder);
+    });
+    assert.deepEqual(results, [undefined, 'wrong-final-state']);
   });
 });
 

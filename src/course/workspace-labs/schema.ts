@@ -158,23 +158,17 @@ export const scene = v.strictObject({
 });
 export type SceneData = v.InferOutput<typeof scene>;
 
+/** After a crash, a longer lease would outlast the search's limit for a blocked waiter. */
+const lease = v.pipe(v.number(), v.integer(), v.minValue(100), v.maxValue(2000));
 const model = v.strictObject({
   promises: v.pipe(
     v.array(v.picklist(lockPromises)),
     v.minLength(1),
     about('What the task promises besides a safe lock.', '除了锁的安全性之外，题目还承诺了什么。'),
   ),
-  leases: v.optional(
-    v.pipe(
-      // After a crash, a longer lease would outlast the search's limit for a blocked waiter.
-      v.array(v.pipe(v.number(), v.integer(), v.minValue(100), v.maxValue(2000))),
-      v.minLength(1),
-      v.maxLength(10),
-      about(
-        'Up to 10 leases that one client requests in turn, from 100 to 2000 ms each. Default: [1500].',
-        '同一个客户端依次请求的租约，最多 10 个，每个为 100 到 2000 ms。默认为 [1500]。',
-      ),
-    ),
+  leases: v.pipe(
+    v.optional(v.pipe(v.array(lease), v.minLength(1), v.maxLength(10))),
+    about('The leases that one client requests in turn, in milliseconds.', '同一个客户端依次请求的租约（毫秒）。'),
   ),
 });
 
@@ -218,14 +212,6 @@ export const labFile = v.strictObject({
     about("The exercise's starter file and its solution.", '练习的初始代码和参考答案。'),
   ),
   scenes: v.pipe(v.array(scene), v.minLength(1)),
-  model: v.optional(
-    v.pipe(
-      model,
-      about(
-        'Optional. Makes the fault search judge results with the lock model.',
-        '可选。让故障搜索用锁的模型判定结果。',
-      ),
-    ),
-  ),
+  model: v.pipe(v.optional(model), about('Selects the lock model for the fault search.', '让故障搜索使用锁的模型。')),
 });
 export type LabFile = v.InferOutput<typeof labFile>;

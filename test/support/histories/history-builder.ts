@@ -49,15 +49,21 @@ export class HistoryBuilder {
     process: string,
     operation: string,
     [from, to]: readonly [from: number, to: number | undefined],
-    more: { parent?: number; args?: unknown; reply?: unknown; line?: number; type?: Completion['type'] } & Partial<
-      Pick<Completion, 'token' | 'fence' | 'lease' | 'error'>
-    > = {},
+    more: {
+      parent?: number;
+      args?: unknown;
+      reply?: unknown;
+      line?: number;
+      service?: string;
+      type?: Completion['type'];
+    } & Partial<Pick<Completion, 'token' | 'fence' | 'lease' | 'error'>> = {},
   ): number {
     const op = more.parent === undefined ? this.#op++ : this.#command++;
     const line =
       more.line === undefined ? {} : { line: { file: `redis-lock/${this.header.client}.ts`, line: more.line } };
     const parent = more.parent === undefined ? {} : { parent: more.parent };
-    const fields = { process, operation, op, key: lockKey, ...parent, ...line };
+    const service = more.service === undefined ? {} : { service: more.service };
+    const fields = { process, operation, op, key: lockKey, ...parent, ...line, ...service };
     this.#put(from, { type: 'invoke', ...fields, ...(more.args === undefined ? {} : { value: more.args }) });
     if (to === undefined) return op;
     const { token, fence, lease, error } = more;

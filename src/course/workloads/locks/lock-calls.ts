@@ -7,7 +7,7 @@ import type { RunModel } from '../../../common/run-model/run-model.ts';
 import { clientsOf } from '../../../common/run-model/run-queries.ts';
 import { type Call, callOf, type Subject } from '../../../engine/checkers/core/model/model.ts';
 import type { Store } from '../../../engine/checkers/locks/fencing/store-writes.ts';
-import { isDisruption, isSlowOrLost } from '../../../engine/checkers/locks/lock-refusals.ts';
+import { isDisruption, isSlowOrLost, slowResponse } from '../../../engine/checkers/locks/lock-refusals.ts';
 import { withInferredOwners } from '../../../engine/checkers/locks/model/infer-owners.ts';
 import { maxGrantLag, nextAcquire } from '../../../engine/checkers/locks/model/server-grants.ts';
 import { asOneServer, quorumOf } from '../../../engine/checkers/locks/quorum/majority-view.ts';
@@ -80,13 +80,17 @@ function lossOf(
   const confirming = services.filter(
     (server) =>
       !troubles.some(({ service }) => service === server) &&
+      run.childrenOf(release ?? op).some((one) => one.service === server && endOf(one) - released < slowResponse) &&
       run.statesOf(key).findLast(({ service, time }) => service === server && time < released)?.value === own?.value,
   );
-  const outvoted = confirming.length >= quorumOf(services.length) ? services : [];
-  // Trouble that ended before the grant, or that a majority outvotes, can only make a client time its lease early.
-  const doubts = troubles.map((one) =>
-    (one.to ?? Infinity) < asked || outvoted.includes(one.service ?? '') ? from + lease / 2 : one.from,
-  );
+  // If a majority of the masters answer a release at once, trouble with the others is no reason for doubt.
+  const isConfirmed =
+    services.length > 1 && release?.outcome === 'ok' && confirming.length >= quorumOf(services.length);
+  const doubts = troubles.map((one) => {
+    const isOutvoted = isConfirmed && (one === release || services.includes(one.service ?? ''));
+    // After earlier trouble, a client may time its lease from its first attempt.
+    return isOutvoted || (one.to ?? Infinity) < asked ? from + lease / 2 : one.from;
+  });
   doubts.push(own ? (own.left === null ? to + lease : own.time + own.left) - lease / 2 : from);
   const hasExpired = end?.cause === 'expired' || end?.cause === 'closeSession';
   if (end && end.time < released + (hasExpired ? observerLag : 0)) doubts.push(end.time - maxGrantLag);

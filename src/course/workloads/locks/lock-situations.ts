@@ -31,7 +31,7 @@ export function lockSituations(lock: LockSetup, leases: readonly number[]): Reco
       },
     }),
     ...(lease > 0 &&
-      !renews &&
+      !writes &&
       minority.length === 0 && {
         'late-release': {
           description: text('A release after the end of the lease loses a response.', '租约结束后的释放丢失了响应。'),

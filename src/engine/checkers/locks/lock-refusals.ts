@@ -13,7 +13,7 @@ import { type CheckResult, inconclusive, violated } from '../core/check-result.t
 import { quorumOf } from './quorum/majority-view.ts';
 
 /** A slower response may exceed the client's own timeout, in ns. Quorum locks use very short timeouts. */
-const slowResponse = 20e6;
+export const slowResponse = 20e6;
 /** The number of commands per server in an attempt: a request, its cleanup and a retry after NOSCRIPT. */
 const lastAttempt = 3;
 

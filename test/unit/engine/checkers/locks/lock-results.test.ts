@@ -43,7 +43,8 @@ describe('the lock model', () => {
     [true, false].map((reply) => {
       const builder = newHistory();
       prepare(builder);
-      builder.operation('A', 'release', [at, at + 5], { reply });
+      const parent = builder.operation('A', 'release', [at, at + 5], { reply });
+      for (const service of services ?? []) builder.operation('A', 'redis.eval', [at + 1, at + 2], { parent, service });
       return judged(builder, services);
     });
   const acquires = (builder: HistoryBuilder): unknown => builder.acquire('A', 100, 110, 'a', 600);

@@ -15,7 +15,6 @@ import { itInFullSuite } from '../../support/full-suite.ts';
 import { writeDocumentLab } from '../../support/labs/authoring-example-lab.ts';
 import { failedClaims } from '../../support/labs/failed-claims.ts';
 import { testLabSession } from '../../support/labs/lab-session.ts';
-import { withLab } from '../../support/labs/with-labs.ts';
 import { fixtureFile, fixtureWith, writeLab } from '../../support/labs/workspace-lab.ts';
 import { narrowSearch, onlyAt } from '../../support/search/narrow-search.ts';
 import { runSearch } from '../../support/search/search-runs.ts';
@@ -72,8 +71,14 @@ describe('lab verification', function () {
       const { lab } = await readLab('sleepy-lock', folder);
       const atRelease = onlyAt(narrowSearch(lab, 'stands-still'), { process: 'A', during: ['release'] });
       const limits = { seconds: 200, seed: 1, extent: 'brief' } as const;
-      const { result } = await withLab(atRelease, (open) => runSearch(open, atRelease, sample, limits));
-      return result.found ? result.verdict.name : result.places?.[0]?.trials[0]?.outcome;
+      const session = await testLabSession([atRelease], { runtime: 'processes' });
+      try {
+        await session.open(lab.id, never, () => {});
+        const { result } = await runSearch({ session, signal: never }, atRelease, sample, limits);
+        return result.found ? result.verdict.name : result.places?.[0]?.trials[0]?.outcome;
+      } finally {
+        await session.close();
+      }
     };
     assert.equal(await search(), 'invalid-result');
     const file = join(folder, 'lab.json');

@@ -1,4 +1,5 @@
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
+import { operationsByProcess } from '../../../../common/run-model/history-indexes.ts';
 import { runModelOf } from '../../../../common/run-model/run-model.ts';
 import { formatDuration } from '../../../../common/text/duration.ts';
 import { text } from '../../../../common/text/text.ts';
@@ -16,14 +17,15 @@ const second = 1e9;
 export function checkLeaseLength(events: readonly HistoryEvent[], key: string): CheckResult | undefined {
   const run = runModelOf(events);
   const states = run.statesOf(key).filter(({ value }) => value !== null);
+  const acquiresBy = operationsByProcess(run.operations, 'acquire', key);
+  const kinds = [...Map.groupBy(run.named('acquire', key), ({ process, args }) => `${process} ${args}`).values()];
   const checked = new Set<number>();
   for (const { owner, left, cause, time } of run.faults.length > 0 ? states.slice(0, 1) : states) {
-    const earlier = run.named('acquire', key).filter(({ from }) => from <= time);
-    const acquire = earlier.findLast(({ process }) => process === owner);
+    const acquire = acquiresBy(owner ?? '').findLast({ to: time });
     if (!acquire || left === null || cause === 'seen') continue;
     const { process, op, args, from } = acquire;
     // Another client can hand the lock over with a lease of its own choosing.
-    if (earlier.some((one) => one.process !== process && one.args !== args)) continue;
+    if (kinds.some(([one]) => one && one.from <= time && one.process !== process && one.args !== args)) continue;
     const requested = Number(args) * 1e6;
     // The lease began at some time between the call and its first observation.
     const isShort = !checked.has(op) && time + left - from < (1 - tolerance) * requested;

@@ -1,6 +1,8 @@
 /** Reads the lock model's calls from a run. */
 import { sourceOf } from '../../../common/faults/faults.ts';
 import type { ServerState } from '../../../common/protocol/history.ts';
+import { statesByService } from '../../../common/run-model/history-indexes.ts';
+import { type GroupedIndex, indexByTime } from '../../../common/run-model/interval-index.ts';
 import type { RunOperation } from '../../../common/run-model/model-types.ts';
 import { endOf, observerLag, statesOf, succeeded } from '../../../common/run-model/operations.ts';
 import type { RunModel } from '../../../common/run-model/run-model.ts';
@@ -23,6 +25,7 @@ export function readLock(run: RunModel, lock: LockSetup, store?: Store): Subject
   const stored = run
     .statesOf(store?.row ?? '')
     .flatMap(({ value, cause }) => (store && value !== null && cause !== 'seen' ? store.read(value).value : []));
+  const [statesBy, statesAt] = [indexByTime(states, ({ owner }) => owner), statesByService(run.received, key)];
   const calls = run.named('acquire', key).flatMap((acquire) => {
     const { op: turn, process, from } = acquire;
     const next = nextAcquire(run, process, from)?.from ?? Infinity;
@@ -36,9 +39,9 @@ export function readLock(run: RunModel, lock: LockSetup, store?: Store): Subject
       // `checkWrites` decides whether a client could know that the store had accepted its write.
       return one.reply === false ? { ...call, response: undefined } : call;
     });
-    const own = states.findLast(({ owner, time }) => owner === process && time >= from && time < next);
+    const own = statesBy(process).findLast({ from, to: next });
     const end = own && states[states.indexOf(own) + 1];
-    const loss = succeeded(acquire) ? [lossOf(run, lock, { acquire, later, own, end })] : [];
+    const loss = succeeded(acquire) ? [lossOf(run, lock, { acquire, later, own, end }, statesAt)] : [];
     return [callOf<Request>(acquire, { name: 'acquire', turn }), ...made, ...loss];
   });
   const isWritten = calls.some(({ request }) => stored.some((value) => value === request.value));
@@ -59,8 +62,9 @@ interface Turn {
  */
 function lossOf(
   run: RunModel,
-  { key, services, expiry }: LockSetup,
+  { services, expiry }: LockSetup,
   { acquire, later, own, end }: Turn,
+  statesAt: GroupedIndex<string, ServerState>,
 ): Call<Request> {
   const { op, process, args, from, to = from } = acquire;
   const lease = (Number(args) || expiry) * 1e6;
@@ -81,7 +85,7 @@ function lossOf(
     (server) =>
       !troubles.some(({ service }) => service === server) &&
       run.childrenOf(release ?? op).some((one) => one.service === server && endOf(one) - released < slowResponse) &&
-      run.statesOf(key).findLast(({ service, time }) => service === server && time < released)?.value === own?.value,
+      statesAt(server).findLast({ to: released })?.value === own?.value,
   );
   // If a majority of the masters answer a release at once, trouble with the others is no reason for doubt.
   const isConfirmed =

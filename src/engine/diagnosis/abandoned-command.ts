@@ -60,6 +60,8 @@ function describeNextSteps({ evidence, last, count, next }: Abandoned): Text {
 
 function leftBackgroundWork({ evidence, last }: Abandoned): ErrorHandling | undefined {
   const { task, process } = last;
+  // A watchdog is meant to outlive every other operation.
+  if (task.name !== 'release') return undefined;
   const leftover = evidence.commands
     .filter((one) => one.process === process && one.task !== task && one.task.from <= task.from)
     .filter((one) => isBackground(one) && one.from > endOf(task) && one.outcome === 'ok');

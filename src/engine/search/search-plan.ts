@@ -60,7 +60,7 @@ export function applySchedule(
   const checkers: TestPlan['checkers'] = [
     ...own,
     (events) => workload.model && checkModel(workload.model, events),
-    (events) => checkContract(events, workload.contract, tested),
+    (events) => checkContract(events, workload.contract),
   ];
   if (scenario) {
     const check: Checker<CheckResult | undefined> = (events) => {

@@ -1,4 +1,4 @@
-/** Checks what an exercise promises about each result, in addition to the lab's invariants. */
+/** Checks that the code serves the requests that an exercise requires it to serve. */
 import type { HistoryEvent } from '../../../common/protocol/history.ts';
 import { type Completed, endOf, type Operation } from '../../../common/run-model/operations.ts';
 import { type RunModel, runModelOf } from '../../../common/run-model/run-model.ts';
@@ -8,8 +8,6 @@ import { blameOperation } from './blame.ts';
 import { type CheckResult, violated } from './check-result.ts';
 
 export interface Contract {
-  /** For each operation of the code under test, the values that one field of its result may have. */
-  readonly results?: Readonly<Record<string, { readonly field: string; readonly values: readonly unknown[] }>>;
   /**
    * Returns whether a request from the workload was served, or undefined if the code was allowed to refuse it or the
    * operation is not a request. This is called for every request, so use `cachedByHistory` instead of scanning `events`.
@@ -28,37 +26,8 @@ export function resultField({ completion }: Operation, field: string): unknown {
   return completion?.type === 'ok' ? (completion.value as Record<string, unknown> | null)?.[field] : undefined;
 }
 
-/** @param tested The processes that run the code under test. */
-export function checkContract(
-  events: readonly HistoryEvent[],
-  contract: Contract,
-  tested: readonly string[],
-): CheckResult | undefined {
-  const run = runModelOf(events);
-  return findInvalidResult(run, contract, tested) ?? findRefusal(run, contract);
-}
-
 export function isLatestServed(events: readonly HistoryEvent[], contract: Contract): boolean {
   return requestsOf(runModelOf(events), contract).at(-1)?.served ?? true;
-}
-
-function findInvalidResult(
-  run: RunModel,
-  { results = {} }: Contract,
-  tested: readonly string[],
-): CheckResult | undefined {
-  for (const one of run.operations.values()) {
-    const { process, operation } = one.invoke;
-    const rule = tested.includes(process) ? results[operation] : undefined;
-    if (!rule || one.completion?.type !== 'ok' || rule.values.includes(resultField(one, rule.field))) continue;
-    const [result, allowed] = [JSON.stringify(one.completion.value), rule.values.map((value) => JSON.stringify(value))];
-    const sentence = text(
-      `${process}'s ${operation}() returned ${result}, but '${rule.field}' must be ${allowed.join(' or ')}.`,
-      `${process} 的 ${operation}() 返回了 ${result}，但 ${rule.field} 只能是 ${allowed.join(' 或 ')}。`,
-    );
-    return violated('invalid-result', sentence, blameOperation(run, one.op));
-  }
-  return undefined;
 }
 
 type Request = Completed & { readonly served: boolean };
@@ -71,7 +40,8 @@ function requestsOf(run: RunModel, contract: Contract): Request[] {
 }
 
 /** Finds requests that a healthy system did not serve. A request that overlaps another may lose a conflict with it. */
-function findRefusal(run: RunModel, contract: Contract): CheckResult | undefined {
+export function checkContract(events: readonly HistoryEvent[], contract: Contract): CheckResult | undefined {
+  const run = runModelOf(events);
   const requests = requestsOf(run, contract);
   const calls = indexOperations(run.requests.filter(({ name }) => name !== 'run'));
   const isAlone = ({ invoke, completion }: Request): boolean =>

@@ -20,14 +20,14 @@ function failuresOf({ id, search }: Lab): string[] {
   const files = new Set([join(labsFolder, id, 'lab.ts')]);
   for (const file of files) {
     const imported = matchesIn(file, /^import (?!type )[^;']*from '(\.[^']+)'/gm).map((to) => join(dirname(file), to));
-    // The checkers in core/ serve every lab. Their one verdict that depends on the lab is added below.
+    // The checkers in core/ serve every lab. The verdicts of a model are added below.
     for (const next of imported) if (/src.(labs|workloads|checkers.(?!core))/.test(next)) files.add(next);
   }
   const named = [...files].flatMap((file) => matchesIn(file, /(?<!== |id: )'([a-z-]+)'/g));
   const possible = named.filter((name) =>
     limitedTo.every(([ids, ...verdicts]) => !verdicts.includes(name) || ids.test(id)),
   );
-  const contract = search?.workload?.contract.results ? ['invalid-result'] : [];
+  const contract = search?.workload.model ? ['invalid-result', 'wrong-final-state'] : [];
   const recorded = matchesIn(join(labFixturesFolder, id, 'recorded', 'verdicts.txt'), /· violated · (\S+)/g);
   return [...new Set([...possible, ...contract, ...recorded])].filter(
     (name) => failures.includes(name) && !outsideExercises.includes(name),

@@ -8,7 +8,6 @@ import {
 import { ServicesScript } from '../support/service-history-builder.ts';
 
 const contract: Contract = {
-  results: { order: { field: 'state', values: ['placed', 'refused'] } },
   served: (one) => (one.invoke.value === 'valid' ? resultField(one, 'state') === 'placed' : undefined),
 };
 
@@ -20,7 +19,7 @@ describe('the contract of a workload', () => {
 
   const order = (at: number, state: string, value = 'valid'): number =>
     script.operation([at, at + 10], 'A', 'order', value, { reply: { state } });
-  const violation = (tested = 'A'): string | undefined => checkContract(script.events, contract, [tested])?.name;
+  const violation = (): string | undefined => checkContract(script.events, contract)?.name;
 
   function refuseAfterFault(...times: number[]): void {
     script.fault(1, 'cut', 'A>orders');
@@ -28,17 +27,12 @@ describe('the contract of a workload', () => {
     for (const at of times) order(at, 'refused');
   }
 
-  it('rejects an unknown result, but only from the code under test', () => {
-    order(0, 'done', 'invalid');
-    assert.deepEqual([violation(), violation('B')], ['invalid-result', undefined]);
-  });
-
   it('rejects the refusal of a valid request before the first fault', () => {
     order(0, 'refused', 'invalid');
     assert.equal(violation(), undefined);
     const op = order(20, 'refused');
     script.fault(50, 'kill', 'A');
-    assert.partialDeepStrictEqual(checkContract(script.events, contract, ['A']), {
+    assert.partialDeepStrictEqual(checkContract(script.events, contract), {
       name: 'needless-refusal',
       operations: [op],
     });

@@ -6,7 +6,6 @@ import { changesOf, lastStates } from '../../common/run-model/row-changes.ts';
 import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
 import { formatDuration } from '../../common/text/duration.ts';
 import { joinTexts, type Text, text } from '../../common/text/text.ts';
-import { withResults } from '../../course/workloads/messaging/saved-changes.ts';
 import { blame, blameOperation, blameWrites } from '../../engine/checkers/core/blame.ts';
 import {
   type CheckResult,
@@ -17,18 +16,18 @@ import {
 } from '../../engine/checkers/core/check-result.ts';
 import { allOf } from '../../engine/checkers/core/combine-checks.ts';
 import { formatList } from '../../engine/checkers/core/message-formatting.ts';
-import type { Checker } from '../../engine/plan.ts';
+import { checkModel } from '../../engine/checkers/core/model/check-model.ts';
 import { receiver, sender } from './harness.ts';
 import { paymentModel } from './model.ts';
 import { attemptsOf, checkRetries, findEndlessRetries } from './retry-checker.ts';
 import { checkShipments } from './shipment-checker.ts';
 import { orderIn, paymentIn, statusLabel } from './tables.ts';
 
-export const checkNotifications: Checker = withResults(paymentModel, (events) => {
+export function checkNotifications(events: readonly HistoryEvent[]): CheckResult {
   const run = runModelOf(events);
   const result = allOf(checkAgreement(run), checkShipments(events));
-  return result.outcome === 'violated' ? result : (findUnpaidUpdate(run) ?? result);
-});
+  return result.outcome === 'violated' ? result : (findUnpaidUpdate(run) ?? checkModel(paymentModel, events) ?? result);
+}
 
 /** Runs `checkNotifications`, and also checks that retries are bounded and back off. */
 export function checkWithRetries(events: readonly HistoryEvent[]): CheckResult {

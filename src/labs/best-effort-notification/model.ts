@@ -5,6 +5,7 @@
 import { text } from '../../common/text/text.ts';
 import {
   earliestSave,
+  explainUnsaved,
   isPaused,
   isUnsavedAt,
   pauseFor,
@@ -30,6 +31,7 @@ export const paymentModel: Model<State, Asked> = {
     if (name === 'refund') return state.payment ? [{ state: { payment: 'refunded' } }] : [];
     return [{ result: name === 'payment' ? state.payment : undefined, state }];
   },
+  explain: explainUnsaved,
   read(run) {
     const paidAt = earliestSave(run, ({ service, args }) => service === 'accounts' && /payment/i.test(String(args)));
     const receivedAt = earliestSave(run, ({ service }) => service === 'orders');

@@ -4,7 +4,6 @@ import type { LabSearch } from '../../course/lab-search.ts';
 import { drain, draining } from '../../course/workloads/messaging/drain.ts';
 import { type Asked, messageModel, type State } from '../../course/workloads/messaging/model.ts';
 import { isOrderServed } from '../../course/workloads/messaging/order-contract.ts';
-import { withResults } from '../../course/workloads/messaging/saved-changes.ts';
 import type { Order } from '../../course/workloads/messaging/stock-withdrawals.ts';
 import { withFullStock } from '../../course/workloads/orders/order-inputs.ts';
 import type { FaultCase } from '../../engine/search/fault-case-plan.ts';
@@ -60,6 +59,6 @@ export function messageTableSearch({ processes, watch }: Pick<LabSearch, 'proces
     watch,
     content: withFullStock,
     supervised: ['stock-service'],
-    check: withResults(messageModel, checkConsumer),
+    check: checkConsumer,
   };
 }

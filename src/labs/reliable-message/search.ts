@@ -5,7 +5,6 @@ import type { LabSearch } from '../../course/lab-search.ts';
 import { drain, draining } from '../../course/workloads/messaging/drain.ts';
 import { type Asked, laterOrder, messageModel, ordinary, type State } from '../../course/workloads/messaging/model.ts';
 import { isOrderServed } from '../../course/workloads/messaging/order-contract.ts';
-import { withResults } from '../../course/workloads/messaging/saved-changes.ts';
 import type { Order } from '../../course/workloads/messaging/stock-withdrawals.ts';
 import { withFullStock } from '../../course/workloads/orders/order-inputs.ts';
 import { openKeys, raceWithRecovery } from '../../course/workloads/services/service-search.ts';
@@ -57,13 +56,13 @@ export function reliableMessageSearch({ processes, watch }: Pick<LabSearch, 'pro
     ...withServiceFaults({ processes, workload, silence: 700, recovered: 'order' }),
     watch,
     content: withFullStock,
-    check: withResults(messageModel, (events) => {
+    check(events) {
       const result = checkDelivery(events);
       // A status check that wins the race rolls back the only order.
       return result.name === 'nothing-due' && halfMessagesOf(events).length > 0
         ? { ...result, outcome: 'holds' }
         : result;
-    }),
+    },
     race: {
       contenders: [
         { process: 'order-service', during: 'order' },

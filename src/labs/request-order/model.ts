@@ -6,6 +6,7 @@ import type { RunOperation } from '../../common/run-model/model-types.ts';
 import { type Text, text } from '../../common/text/text.ts';
 import {
   earliestSave,
+  explainUnsaved,
   isPaused,
   isUnsavedAt,
   pauseFor,
@@ -30,6 +31,7 @@ const isForNewItem = (args: string): boolean => args.includes('item-') && !args.
 export const cartModel: Model<State, Asked> = {
   outcomes: (state, { version, quantity, isUnsaved }) =>
     isUnsaved ? [] : [{ state: version > state.version ? { version, quantity } : state }],
+  explain: explainUnsaved,
   read(run) {
     const anySavedAt = earliestSave(run, isStorage);
     const bookSavedAt = earliestSave(run, (one) => isStorage(one) && !isForNewItem(String(one.args)));

@@ -1,7 +1,6 @@
 /** The fault search for the cart service. The shop resends each change until it is acknowledged. */
 
 import type { LabSearch } from '../../course/lab-search.ts';
-import { withResults } from '../../course/workloads/messaging/saved-changes.ts';
 import { maxAttempts } from '../../course/workloads/services/service-search.ts';
 import { withServiceFaults } from '../../engine/search/service-faults.ts';
 import { untilQuiet } from '../../engine/search/workload/blocking.ts';
@@ -36,7 +35,7 @@ export function cartSearch({ processes, watch, check }: Pick<LabSearch, 'process
   return {
     ...withServiceFaults({ processes, workload, silence: 700 }),
     watch,
-    check: withResults(cartModel, check),
+    check,
     race: {
       contenders: [
         { process: instances[0], service: 'carts' },

@@ -7,7 +7,6 @@ import type { LabSearch } from '../../course/lab-search.ts';
 import { drain, draining } from '../../course/workloads/messaging/drain.ts';
 import { type Asked, laterOrder, messageModel, ordinary, type State } from '../../course/workloads/messaging/model.ts';
 import { isOrderServed } from '../../course/workloads/messaging/order-contract.ts';
-import { withResults } from '../../course/workloads/messaging/saved-changes.ts';
 import type { Order } from '../../course/workloads/messaging/stock-withdrawals.ts';
 import { withFullStock } from '../../course/workloads/orders/order-inputs.ts';
 import { withServiceFaults } from '../../engine/search/service-faults.ts';
@@ -45,6 +44,6 @@ export function brokerSearch({ processes, watch, check }: Pick<LabSearch, 'proce
     ...withServiceFaults({ processes, workload, recovered: 'order' }),
     watch,
     content: withFullStock,
-    check: withResults(messageModel, check),
+    check,
   };
 }

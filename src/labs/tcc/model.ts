@@ -51,6 +51,8 @@ export const accountModel: Model<State, Asked> = {
     const canRefuse = phase !== 'tried' && (mayRefuse || phase === 'refused' || accepted.length === 0);
     return [...accepted, ...(canRefuse ? become(refusal, 'refused') : []), ...(mayRefuse ? reserve(refusal) : [])];
   },
+  explain: ({ request, response }) =>
+    request.name === 'try' && Object(response?.value).state !== 'tried' ? { name: 'needless-refusal' } : undefined,
   read(run) {
     const faults = run.faults.filter(({ target }) => target !== 'coordinator');
     const disturbed = disturbedAt(run, faults);

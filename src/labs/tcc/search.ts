@@ -3,14 +3,12 @@
 import type { HistoryEvent, ServerState } from '../../common/protocol/history.ts';
 import { operationsOf, type Operation as RecordedOperation } from '../../common/run-model/operations.ts';
 import { lastStates } from '../../common/run-model/row-changes.ts';
-import { runModelOf } from '../../common/run-model/run-model.ts';
 import type { LabSearch } from '../../course/lab-search.ts';
 import { orderInputs, orderServed, type ShopOrder } from '../../course/workloads/orders/order-inputs.ts';
 import { boundaryInputs, withScarceData } from '../../course/workloads/orders/order-situations.ts';
 import { openKeys, recoverUntilClosed, stillInProgress } from '../../course/workloads/services/service-search.ts';
 import { rowOf } from '../../course/workloads/services/table-rows.ts';
 import type { CheckResult } from '../../engine/checkers/core/check-result.ts';
-import { findMismatch, violationOf } from '../../engine/checkers/core/model/check-model.ts';
 import { withServiceFaults } from '../../engine/search/service-faults.ts';
 import { succeeds } from '../../engine/search/workload/process-tracker.ts';
 import { twelveHours, type Workload } from '../../engine/search/workload/workload.ts';
@@ -69,22 +67,13 @@ function begunIn(state: ServerState): string | undefined {
  */
 function check(events: readonly HistoryEvent[]): CheckResult {
   const result = checkOrders(events);
-  if (result.outcome !== 'violated') return findRefusedTry(events) ?? result;
+  if (result.outcome !== 'violated') return result;
   const open = lastStates(events).flatMap((state) => begunIn(state) ?? []);
   const endings = lastEndings(events);
   const unacknowledged = open.find((id) => endings.get(id)?.completion?.type !== 'fail');
   if (unacknowledged === undefined) return result;
   const reservations = checkReservations(events);
   return reservations.outcome === 'violated' ? reservations : stillInProgress(unacknowledged);
-}
-
-/** Finds a Try that the model required to succeed. */
-function findRefusedTry(events: readonly HistoryEvent[]): CheckResult | undefined {
-  const run = runModelOf(events);
-  const [mismatch] = accountModel.read(run).map((subject) => findMismatch(accountModel, subject));
-  if (typeof mismatch !== 'object' || mismatch.call?.request.name !== 'try') return undefined;
-  const isRefusal = Object(mismatch.call.response?.value).state !== 'tried';
-  return isRefusal ? violationOf(run, mismatch, 'needless-refusal') : undefined;
 }
 
 /** Returns the last Confirm or Cancel call to the account service for each order. */

@@ -31,7 +31,7 @@ describe('the model of an order and its message', () => {
       script.operation([10, 19], 'order-service', 'order', order(2), { reply });
       return verdictOf(script);
     });
-    assert.deepEqual(verdicts, [undefined, 'invalid-result']);
+    assert.deepEqual(verdicts, [undefined, 'false-success']);
   });
 
   it("requires a status check to match the order's fate until the message is delivered", () => {
@@ -70,6 +70,6 @@ describe('the model of a cart', () => {
       script.state(500, 'carts', 'entry/book', { key: 'book', version: 1, value: 3 });
       return checkModel(cartModel, script.events)?.name;
     });
-    assert.deepEqual(verdicts, [undefined, 'invalid-result']);
+    assert.deepEqual(verdicts, [undefined, 'false-success']);
   });
 });

@@ -44,27 +44,27 @@ describe("the shop's model", () => {
 
 describe("the account service's model", () => {
   /** Judges requests in sequence, such as 'try a tried'. Each is for the whole balance. */
-  function fits(...requests: string[]): boolean {
+  function findingFor(...requests: string[]): string | undefined {
     const script = withBalance(10);
     for (const [i, request] of requests.entries()) {
       const [name = '', id, state] = request.split(' ');
       const message = { branch: id, request: { id, customer: 'ann', amount: 10 } };
       script.operation([2 * i + 1, 2 * i + 2], 'account-service', name, message, { reply: { state } });
     }
-    return checkModel(accountModel, script.events) === undefined;
+    return checkModel(accountModel, script.events)?.name;
   }
 
   it('lets a refusal stand or not once the money is available', () => {
     const freed = ['try a tried', 'try b refused', 'cancel a cancelled'];
     assert.deepEqual(
-      ['try b refused', 'try b tried', 'try c refused'].map((last) => fits(...freed, last)),
-      [true, true, false],
+      ['try b refused', 'try b tried', 'try c refused'].map((last) => findingFor(...freed, last)),
+      [undefined, undefined, 'needless-refusal'],
     );
   });
 
   it("lets a late Try return 'tried' only if the branch has had a reservation", () => {
-    assert.equal(fits('try a tried', 'cancel a cancelled', 'try a tried'), true);
-    assert.equal(fits('try a tried', 'confirm a confirmed', 'try a confirmed'), true);
-    assert.equal(fits('cancel a cancelled', 'try a tried'), false);
+    assert.equal(findingFor('try a tried', 'cancel a cancelled', 'try a tried'), undefined);
+    assert.equal(findingFor('try a tried', 'confirm a confirmed', 'try a confirmed'), undefined);
+    assert.equal(findingFor('cancel a cancelled', 'try a tried'), 'invalid-result');
   });
 });

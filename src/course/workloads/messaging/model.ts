@@ -9,7 +9,7 @@ import { type Call, callOf, type Model, type Subject } from '../../../engine/che
 import type { Situation } from '../../../engine/search/workload/situations.ts';
 import type { Input } from '../../../engine/search/workload/workload.ts';
 import { rowOf } from '../services/table-rows.ts';
-import type { Saving } from './saved-changes.ts';
+import { explainUnsaved, type Saving } from './saved-changes.ts';
 import { type Order, order } from './stock-withdrawals.ts';
 
 /** One order, with the values of its rows. */
@@ -43,6 +43,7 @@ export const messageModel: Model<State, Asked> = {
         return ['committed', 'rolled-back', 'unknown'].map((value) => answer(value));
     }
   },
+  explain: explainUnsaved,
   read(run) {
     const rows = run.states.flatMap((state) => rowOf<Order & { order_id: string }>('withdrawal', state) ?? []);
     const [withdrawals, checks] = [new Map(rows.map((row) => [row.order_id, row])), checksOf(run)];

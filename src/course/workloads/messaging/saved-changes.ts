@@ -1,15 +1,11 @@
 /** Tests requests that may report success only after their change has been saved. */
 import { effectOf } from '../../../common/run-model/command-classification.ts';
 import type { RunOperation } from '../../../common/run-model/model-types.ts';
-import { type RunModel, runModelOf } from '../../../common/run-model/run-model.ts';
+import type { RunModel } from '../../../common/run-model/run-model.ts';
 import { lastIndex } from '../../../common/run-model/sorted-lists.ts';
 import { sqlOf } from '../../../common/run-model/sql-commands.ts';
 import { text } from '../../../common/text/text.ts';
-import { blameOperation } from '../../../engine/checkers/core/blame.ts';
-import { violated } from '../../../engine/checkers/core/check-result.ts';
-import { findMismatch, violationOf } from '../../../engine/checkers/core/model/check-model.ts';
 import type { Model } from '../../../engine/checkers/core/model/model.ts';
-import type { Checker } from '../../../engine/plan.ts';
 import type { FaultCase } from '../../../engine/search/fault-case-plan.ts';
 import type { InjectionPoint } from '../../../engine/search/injection-points.ts';
 import type { Activity } from '../../../engine/search/workload/script.ts';
@@ -36,26 +32,15 @@ export function earliestSave(run: RunModel, selects: (command: RunOperation) => 
   return (since) => commits[lastIndex(commits, since - 1, (time) => time) + 1] ?? Infinity;
 }
 
-/** Adds the model's judgment to a checker that names causes, and explains a false success. */
-export function withResults<State, Request extends Saving>(model: Model<State, Request>, check: Checker): Checker {
-  return (events) => {
-    const result = check(events);
-    if (result.outcome === 'violated') return result;
-    const run = runModelOf(events);
-    for (const subject of model.read(run)) {
-      const mismatch = findMismatch(model, subject);
-      if (typeof mismatch !== 'object') continue;
-      if (!mismatch.call?.request.isUnsaved) return violationOf(run, mismatch);
-      const [{ process, name, op }, id = ''] = [mismatch.call.operation, subject.id];
-      const sentence = text(
-        `${process}'s ${name}() reported success for ${id}, although the change had not been saved.`,
-        `${process} 的 ${name}() 为 ${id} 返回了成功，但这次变更当时还没有保存。`,
-      );
-      return violated('false-success', sentence, { ...blameOperation(run, op), ids: [id] });
-    }
-    return result;
-  };
-}
+export const explainUnsaved: NonNullable<Model<unknown, Saving>['explain']> = ({ operation, request }, id = '') => {
+  if (!request.isUnsaved) return undefined;
+  const { process, name } = operation;
+  const sentence = text(
+    `${process}'s ${name}() reported success for ${id}, although the change had not been saved.`,
+    `${process} 的 ${name}() 为 ${id} 返回了成功，但这次变更当时还没有保存。`,
+  );
+  return { name: 'false-success', sentence, ids: [id] };
+};
 
 /** Selects the points at which an operation has begun but has not saved its change. */
 export const isUnsavedAt = ({ side, uncommitted, effect }: InjectionPoint): boolean =>

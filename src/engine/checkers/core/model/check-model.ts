@@ -41,10 +41,14 @@ export function checkModel<State, Request>(
   events: readonly HistoryEvent[],
 ): CheckResult | undefined {
   const run = runModelOf(events);
-  const found = model.read(run).map((subject) => findMismatch(model, subject));
-  const mismatch = found.find((one) => typeof one === 'object');
-  if (mismatch) return violationOf(run, mismatch);
-  return found.includes('too-many') ? tooManyOrders : undefined;
+  let result: CheckResult | undefined;
+  for (const subject of model.read(run)) {
+    const mismatch = findMismatch(model, subject);
+    if (mismatch === 'too-many') result = tooManyOrders;
+    else if (mismatch)
+      return { ...violationOf(run, mismatch), ...(mismatch.call && model.explain?.(mismatch.call, subject.id)) };
+  }
+  return result;
 }
 
 /** @param name A lab's own name for the violation. */

@@ -2,6 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { RunOperation } from '../../../../common/run-model/model-types.ts';
 import type { RunModel } from '../../../../common/run-model/run-model.ts';
+import type { CheckResult } from '../check-result.ts';
 
 /** States and results are JSON values. */
 export interface Model<State = unknown, Request = unknown> {
@@ -9,6 +10,8 @@ export interface Model<State = unknown, Request = unknown> {
   outcomes(state: State, request: Request): readonly Outcome<State>[];
   /** Returns the independent parts of a run, such as one for each database, including those without any calls. */
   read(run: RunModel): readonly Subject<State, Request>[];
+  /** Replaces parts of the verdict for a wrong response, if the task has its own terms for the mistake. */
+  explain?(call: Call<Request>, subject?: string): Partial<Pick<CheckResult, 'name' | 'sentence' | 'ids'>> | undefined;
 }
 
 export interface Outcome<State> {

@@ -1,6 +1,6 @@
 /** The task, which is weaker than linearizability: a read may return an old price until a newer one has settled. */
 import { text } from '../../common/text/text.ts';
-import { findMismatch } from '../../engine/checkers/core/model/check-model.ts';
+import { firstMismatch } from '../../engine/checkers/core/model/check-model.ts';
 import { type Call, callOf, type Model, type Subject } from '../../engine/checkers/core/model/model.ts';
 import type { FaultCase } from '../../engine/search/fault-case-plan.ts';
 import type { Activity } from '../../engine/search/workload/script.ts';
@@ -68,8 +68,7 @@ function subjectsOf({ model, reads, updates, committed }: Prices): Subject<State
 
 /** Finds a read that the model does not allow and, if the price was too old, the update that had replaced it. */
 export function findWrongRead(prices: Prices): { read: Read; update: Update | undefined } | undefined {
-  const mismatches = subjectsOf(prices).map((subject) => findMismatch(priceModel, subject));
-  const operation = mismatches.find((one) => typeof one === 'object')?.call?.operation;
+  const operation = firstMismatch(priceModel, prices.model)?.call?.operation;
   const read = prices.reads.find(({ call }) => call === operation);
   if (!read) return undefined;
   const old = prices.committed(read.product).indexOf(read.price);

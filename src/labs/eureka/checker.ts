@@ -12,7 +12,7 @@ import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
 import { type Text, text } from '../../common/text/text.ts';
 import { blameOperation } from '../../engine/checkers/core/blame.ts';
 import { type CheckResult, inconclusive, passed, violated } from '../../engine/checkers/core/check-result.ts';
-import { findMismatch } from '../../engine/checkers/core/model/check-model.ts';
+import { firstMismatch } from '../../engine/checkers/core/model/check-model.ts';
 import { paymentModel } from './model.ts';
 
 export const isCall = ({ invoke }: Operation): boolean => invoke.operation === 'call charge';
@@ -28,8 +28,7 @@ export function unpaidIn(events: readonly HistoryEvent[]): unknown[] {
 /** Checks a workload that retries unpaid payments. The model decides which attempts may fail. */
 export function checkRetriedPayments(events: readonly HistoryEvent[]): CheckResult {
   const run = runModelOf(events);
-  const [mismatch] = paymentModel.read(run).map((subject) => findMismatch(paymentModel, subject));
-  return checkAttempts(run, typeof mismatch === 'object' ? (mismatch.call?.operation.op ?? null) : null);
+  return checkAttempts(run, firstMismatch(paymentModel, run)?.call?.operation.op ?? null);
 }
 
 export function checkPayments(events: readonly HistoryEvent[]): CheckResult {

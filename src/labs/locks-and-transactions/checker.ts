@@ -5,7 +5,7 @@ import { runModelOf } from '../../common/run-model/run-model.ts';
 import { counted, type Text, text } from '../../common/text/text.ts';
 import { blameCommands } from '../../engine/checkers/core/blame.ts';
 import { type CheckResult, inconclusive, passed, violated } from '../../engine/checkers/core/check-result.ts';
-import { checkModel, findMismatch } from '../../engine/checkers/core/model/check-model.ts';
+import { checkModel, firstMismatch } from '../../engine/checkers/core/model/check-model.ts';
 import { salesModel } from './model.ts';
 import { type Request, type Sales, salesOf } from './sales-history.ts';
 import { type Cause, explainRefusal, explainStock, findLeakedKey, findLeakedLock } from './violation-causes.ts';
@@ -61,10 +61,7 @@ function checkStock(sales: Sales): Violation | undefined {
 }
 
 function checkResponses({ events, requests, orders }: Sales): Violation | undefined {
-  const mismatch = salesModel
-    .read(runModelOf(events))
-    .map((subject) => findMismatch(salesModel, subject))
-    .find((one) => typeof one === 'object');
+  const mismatch = firstMismatch(salesModel, runModelOf(events));
   for (const request of requests) {
     const { order, customer, product, quantity } = request.purchase;
     const { process } = request.invoke;

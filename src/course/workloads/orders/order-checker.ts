@@ -6,7 +6,7 @@ import { formatMoney } from '../../../common/text/money.ts';
 import { type Text, text } from '../../../common/text/text.ts';
 import { type CheckResult, violated } from '../../../engine/checkers/core/check-result.ts';
 import { allOf } from '../../../engine/checkers/core/combine-checks.ts';
-import { findMismatch, violationOf } from '../../../engine/checkers/core/model/check-model.ts';
+import { firstMismatch, violationOf } from '../../../engine/checkers/core/model/check-model.ts';
 import { matches } from '../../../engine/checkers/core/model/model.ts';
 import {
   checkAtomicity,
@@ -91,9 +91,9 @@ export function findShopMismatch(
   task: OrderTask,
   miscount: (key: string) => { readonly name: string; readonly cause?: Text },
 ): CheckResult | undefined {
-  const [run, model] = [runModelOf(events), shopModel(task)];
-  const [mismatch] = model.read(run).map((subject) => findMismatch(model, subject));
-  if (typeof mismatch !== 'object') return undefined;
+  const run = runModelOf(events);
+  const mismatch = firstMismatch(shopModel(task), run);
+  if (!mismatch) return undefined;
   if (mismatch.call) {
     const { refused, unknown = refused } = task.results(mismatch.call.request);
     const isRefusal = [refused, unknown].some((result) => matches(result, mismatch.call.response?.value));

@@ -58,6 +58,15 @@ export function violationOf<State>(run: RunModel, mismatch: Mismatch<State, unkn
   return violated(name ?? 'invalid-result', sentence, blameOperation(run, mismatch.call.operation.op));
 }
 
+/** Returns the first mismatch in any subject. It ignores those with too many orders, which `checkModel` reports. */
+export function firstMismatch<State, Request>(
+  model: Model<State, Request>,
+  run: RunModel,
+): Mismatch<State, Request> | undefined {
+  const found = model.read(run).map((subject) => findMismatch(model, subject));
+  return found.find((one) => typeof one === 'object');
+}
+
 export function findMismatch<State, Request>(
   model: Pick<Model<State, Request>, 'outcomes'>,
   subject: Subject<State, Request>,

@@ -6,13 +6,11 @@ import { text } from '../../common/text/text.ts';
 import {
   earliestSave,
   explainUnsaved,
-  isPaused,
   isUnsavedAt,
-  pauseFor,
   type Saving,
 } from '../../course/workloads/messaging/saved-changes.ts';
 import { type Call, callOf, type Model } from '../../engine/checkers/core/model/model.ts';
-import type { Situation } from '../../engine/search/workload/situations.ts';
+import { hasFaultAfter, isPaused, pauseFor, type Situation } from '../../engine/search/workload/situations.ts';
 import { receiver } from './harness.ts';
 import { paymentIn } from './tables.ts';
 
@@ -77,8 +75,7 @@ export const situations: Record<string, Situation<State, Asked>> = {
     during: [['refund'], 'settle'],
     faults: ['kill', 'hold:discard-once', 'reject:57P01'],
     at: ({ during }) => during !== 'refund',
-    occurs: ({ request, from }, run) =>
-      request.name === 'refund' && run.faults.some((one) => one.kind !== 'time-skip' && one.from > from),
+    occurs: ({ request, from }, run) => request.name === 'refund' && hasFaultAfter(run, from),
   },
   duplicate: {
     description: text(

@@ -2,9 +2,7 @@
 import { text } from '../../common/text/text.ts';
 import { firstMismatch } from '../../engine/checkers/core/model/check-model.ts';
 import { type Call, callOf, type Model, type Subject } from '../../engine/checkers/core/model/model.ts';
-import type { FaultCase } from '../../engine/search/fault-case-plan.ts';
-import type { Activity } from '../../engine/search/workload/script.ts';
-import type { Situation } from '../../engine/search/workload/situations.ts';
+import { pauseFor, type Situation } from '../../engine/search/workload/situations.ts';
 import { type Prices, pricesOf, type Read, type Update } from './price-history.ts';
 
 export interface State {
@@ -78,8 +76,6 @@ export function findWrongRead(prices: Prices): { read: Read; update: Update | un
   return { read, update: old < 0 ? undefined : update };
 }
 
-const pause = (...meanwhile: Activity[]): FaultCase => ({ id: 'stop', meanwhile, until: { most: 2000 } });
-
 export const situations: Record<string, Situation<State, Step>> = {
   revert: {
     description: text('A price returns to its initial value.', '价格恢复为最初的值。'),
@@ -93,7 +89,7 @@ export const situations: Record<string, Situation<State, Step>> = {
     ),
     before: [['ordinary'], ['slowImport'], ['other']],
     during: [['relay']],
-    faults: [pause('others')],
+    faults: [pauseFor('others')],
     at: ({ side }) => side === 'after',
     others: ['commit'],
     occurs: ({ operation: { process, from, to = Infinity } }, run) =>
@@ -105,7 +101,7 @@ export const situations: Record<string, Situation<State, Step>> = {
       '一个实例的读取停顿期间，另一个实例收到读请求。',
     ),
     during: [['ordinary']],
-    faults: [{ ...pause('others'), until: { patient: true, most: 1000 } }],
+    faults: [{ ...pauseFor('others'), until: { patient: true, most: 1000 } }],
     at: ({ side, service, effect }) => side === 'after' && service === 'postgres' && effect !== 'none',
     others: ['elsewhere'],
     occurs: ({ operation, faults, meanwhile }) =>
@@ -118,7 +114,7 @@ export const situations: Record<string, Situation<State, Step>> = {
     before: [['update'], ['relay']],
     during: [['ordinary']],
     // A counter that expires or is deleted can reach the same value again.
-    faults: [pause('time', 'others', 'recovery'), pause('others', 'recovery', 'another')],
+    faults: [pauseFor('time', 'others', 'recovery'), pauseFor('others', 'recovery', 'another')],
     at: ({ side, service }) => side === 'before' || service === 'postgres',
     others: ['update'],
     occurs: ({ request, state, faults, meanwhile }) =>

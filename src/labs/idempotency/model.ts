@@ -2,9 +2,8 @@
 import type { RunModel } from '../../common/run-model/run-model.ts';
 import { text } from '../../common/text/text.ts';
 import { type Call, callOf, type Model, matches, type Subject } from '../../engine/checkers/core/model/model.ts';
-import type { FaultCase } from '../../engine/search/fault-case-plan.ts';
 import { same } from '../../engine/search/workload/script.ts';
-import type { Situation } from '../../engine/search/workload/situations.ts';
+import { pauseFor, type Situation } from '../../engine/search/workload/situations.ts';
 import type { Input } from '../../engine/search/workload/workload.ts';
 import type { Answer, Payment } from './charge.ts';
 import { chargeIdOf, chargesOf } from './payment-history.ts';
@@ -101,8 +100,6 @@ export const boundaryInputs = {
   },
 };
 
-const pause: FaultCase = { id: 'stop', meanwhile: ['others'], until: { most: 2000 } };
-
 export const situations: Record<string, Situation<State, Request>> = {
   'top-up': {
     description: text('A declined payment is repeated after a top-up.', '充值之后，被拒绝的付款再次到达。'),
@@ -117,7 +114,7 @@ export const situations: Record<string, Situation<State, Request>> = {
     during: [['whole']],
     faults: [
       'hold:discard-once',
-      { ...pause, appliesAt: ({ side, effect }) => side === 'after' && effect === 'reads' },
+      { ...pauseFor('others'), appliesAt: ({ side, effect }) => side === 'after' && effect === 'reads' },
     ],
     others: [same],
     occurs: ({ request, state }, run) => request.amount === state.ann && run.faultsOf('hold').length > 0,
@@ -126,7 +123,7 @@ export const situations: Record<string, Situation<State, Request>> = {
     description: text('Payments arrive while the account is locked.', '账户被锁住期间，有多笔付款到达。'),
     during: [['lock']],
     process: 'bank',
-    faults: [pause],
+    faults: [pauseFor('others')],
     at: ({ uncommitted, effect }) => uncommitted === true && !effect,
     others: ['whole', 'retry', 'ordinary'],
     occurs: ({ request, faults, meanwhile }) => request.amount === 0 && faults.length > 0 && meanwhile.length > 1,

@@ -1,7 +1,7 @@
 /** The task: for each product, the purchases behave as if they had run one at a time. */
 import { text } from '../../common/text/text.ts';
 import { callOf, type Model } from '../../engine/checkers/core/model/model.ts';
-import type { Situation } from '../../engine/search/workload/situations.ts';
+import { isPaused, pauseFor, type Situation } from '../../engine/search/workload/situations.ts';
 import type { Purchase } from './purchase.ts';
 import { salesOf } from './sales-history.ts';
 
@@ -71,7 +71,7 @@ export const situations: Record<string, Situation<State, Purchase>> = {
     during: [['rest']],
     after: [['ordinary']],
     // Any lease expires before the next purchase arrives.
-    faults: ['kill', 'hold:discard-once', { id: 'stop', meanwhile: ['time', 'another'], until: { most: 2000 } }],
+    faults: ['kill', 'hold:discard-once', pauseFor('time', 'another')],
     at: ({ side, effect }) => side === 'after' && effect !== 'none',
     occurs: ({ request, state, faults }) => request.quantity === state.stock && faults.length > 0,
   },
@@ -79,10 +79,9 @@ export const situations: Record<string, Situation<State, Purchase>> = {
     description: text('Purchases arrive while the product is locked.', '商品被锁住期间，有多个购买请求到达。'),
     during: [['count']],
     process: 'stocktaker',
-    faults: [{ id: 'stop', meanwhile: ['others'], until: { most: 2000 } }],
+    faults: [pauseFor('others')],
     at: ({ command }) => command.startsWith('SELECT'),
     others: ['ordinary', 'ordinary', 'rest'],
-    occurs: ({ from }, run) =>
-      run.faults.some((one) => one.target === 'stocktaker' && one.from < from && from < one.to),
+    occurs: ({ from }, run) => isPaused(run, from, 'stocktaker'),
   },
 };

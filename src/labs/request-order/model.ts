@@ -7,13 +7,11 @@ import { type Text, text } from '../../common/text/text.ts';
 import {
   earliestSave,
   explainUnsaved,
-  isPaused,
   isUnsavedAt,
-  pauseFor,
   type Saving,
 } from '../../course/workloads/messaging/saved-changes.ts';
 import { callOf, type Model } from '../../engine/checkers/core/model/model.ts';
-import type { Situation } from '../../engine/search/workload/situations.ts';
+import { isPaused, pauseFor, type Situation } from '../../engine/search/workload/situations.ts';
 import type { Input, Inputs } from '../../engine/search/workload/workload.ts';
 import { addBook, changeIn, lineIn } from './cart.ts';
 import type { Change } from './naive.ts';

@@ -6,7 +6,7 @@ import type { RunOperation } from '../../../common/run-model/model-types.ts';
 import type { RunModel } from '../../../common/run-model/run-model.ts';
 import { text } from '../../../common/text/text.ts';
 import { type Call, callOf, type Model, type Subject } from '../../../engine/checkers/core/model/model.ts';
-import type { Situation } from '../../../engine/search/workload/situations.ts';
+import { hasFaultAfter, type Situation } from '../../../engine/search/workload/situations.ts';
 import type { Input } from '../../../engine/search/workload/workload.ts';
 import { rowOf } from '../services/table-rows.ts';
 import { explainUnsaved, type Saving } from './saved-changes.ts';
@@ -110,7 +110,7 @@ export const faultAfter =
   (customer: string, nth: number): Situation<State, Asked>['occurs'] =>
   ({ operation }, run) =>
     operation === run.named('order').filter(({ args }) => (args as Order).customer === customer)[nth - 1] &&
-    run.faults.some(({ kind, from }) => kind !== 'time-skip' && from > operation.from);
+    hasFaultAfter(run, operation.from);
 
 export const laterOrder: Situation<State, Asked> = {
   description: text(

@@ -6,9 +6,7 @@ import { lastIndex } from '../../../common/run-model/sorted-lists.ts';
 import { sqlOf } from '../../../common/run-model/sql-commands.ts';
 import { text } from '../../../common/text/text.ts';
 import type { Model } from '../../../engine/checkers/core/model/model.ts';
-import type { FaultCase } from '../../../engine/search/fault-case-plan.ts';
 import type { InjectionPoint } from '../../../engine/search/injection-points.ts';
-import type { Activity } from '../../../engine/search/workload/script.ts';
 
 export interface Saving {
   /** Set if the request reported success although its change had not been saved. No state allows that. */
@@ -42,12 +40,9 @@ export const explainUnsaved: NonNullable<Model<unknown, Saving>['explain']> = ({
   return { name: 'false-success', sentence, ids: [id] };
 };
 
-/** Selects the points at which an operation has begun but has not saved its change. */
+/**
+ * Selects the points at which an operation has begun but has not saved its change. A pause there needs a single
+ * activity, because the usual ones save newer changes that hide a false success.
+ */
 export const isUnsavedAt = ({ side, uncommitted, effect }: InjectionPoint): boolean =>
   side === 'before' || (uncommitted === true && effect !== 'none');
-
-/** A pause with a single activity, because the usual ones save newer changes that hide a false success. */
-export const pauseFor = (one: Activity): FaultCase => ({ id: 'stop', meanwhile: [one], until: { most: 2000 } });
-
-export const isPaused = (run: RunModel, time: number): boolean =>
-  run.faultsOf('stop').some(({ from, to }) => from < time && time < to);

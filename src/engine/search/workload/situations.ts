@@ -8,7 +8,7 @@ import { linearize, stateAt } from '../../checkers/core/model/linearize.ts';
 import type { Call, Model } from '../../checkers/core/model/model.ts';
 import type { FaultCase } from '../fault-case-plan.ts';
 import type { InjectionPoint } from '../injection-points.ts';
-import type { ScriptStep } from './script.ts';
+import type { Activity, ScriptStep } from './script.ts';
 
 export interface Situation<State = unknown, Request = unknown> {
   /** A sentence, such as 'A fault occurs while the last item is being sold.' */
@@ -42,6 +42,17 @@ export interface Moment<State, Request> extends Call<Request> {
   /** The requests that began before this one ended, in order. */
   readonly meanwhile: readonly Call<Request>[];
 }
+
+/** Returns a pause during which only these activities take place. */
+export const pauseFor = (...meanwhile: Activity[]): FaultCase => ({ id: 'stop', meanwhile, until: { most: 2000 } });
+
+/** @param process Default: any process. */
+export const isPaused = (run: RunModel, time: number, process?: string): boolean =>
+  run.faultsOf('stop').some(({ target, from, to }) => target === (process ?? target) && from < time && time < to);
+
+/** Time skips do not count, because runs without faults have them too. */
+export const hasFaultAfter = (run: RunModel, time: number): boolean =>
+  run.faults.some(({ kind, from }) => kind !== 'time-skip' && from > time);
 
 /** Returns the situations that occurred in a run. */
 export function reachedIn(

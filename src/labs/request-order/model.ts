@@ -11,7 +11,7 @@ import {
   type Saving,
 } from '../../course/workloads/messaging/saved-changes.ts';
 import { callOf, type Model } from '../../engine/checkers/core/model/model.ts';
-import { isPaused, pauseFor, type Situation } from '../../engine/search/workload/situations.ts';
+import { hasFaultAfter, isPaused, pauseFor, type Situation } from '../../engine/search/workload/situations.ts';
 import type { Input, Inputs } from '../../engine/search/workload/workload.ts';
 import { addBook, changeIn, lineIn } from './cart.ts';
 import type { Change } from './naive.ts';
@@ -106,6 +106,7 @@ export const situations: Record<string, Situation<State, Asked>> = {
     during: [['removal'], 'settle'],
     faults: ['kill', 'hold:discard-once', 'reject:57P01'],
     at: ({ process }) => process !== 'shop',
-    occurs: ({ state, request }, run) => state.quantity === 0 && request.quantity === null && run.faults.length > 0,
+    occurs: ({ state, request, from }, run) =>
+      state.quantity === 0 && request.quantity === null && hasFaultAfter(run, from),
   },
 };

@@ -4,12 +4,14 @@ import type { HistoryEvent, ServerState } from '../../common/protocol/history.ts
 import { lastStates } from '../../common/run-model/row-changes.ts';
 import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
 import { formatDuration } from '../../common/text/duration.ts';
+import { formatMoney } from '../../common/text/money.ts';
 import { type Text, text } from '../../common/text/text.ts';
+import { shopIn } from '../../course/workloads/orders/model.ts';
 import { requireCompleted } from '../../course/workloads/orders/order-checker.ts';
 import { shopServices } from '../../course/workloads/orders/shop-databases.ts';
 import { rowOf } from '../../course/workloads/services/table-rows.ts';
-import { blameOperation } from '../../engine/checkers/core/blame.ts';
-import type { CheckResult } from '../../engine/checkers/core/check-result.ts';
+import { blameOperation, blameWrites } from '../../engine/checkers/core/blame.ts';
+import { type CheckResult, violated } from '../../engine/checkers/core/check-result.ts';
 import { allOf } from '../../engine/checkers/core/combine-checks.ts';
 import { formatList, formatTimes } from '../../engine/checkers/core/message-formatting.ts';
 import { checkExactlyOnce } from '../../engine/checkers/messaging/exactly-once.ts';
@@ -19,7 +21,6 @@ import {
   type Transactions,
   transactionOutcomes,
 } from '../../engine/checkers/transactions/atomicity.ts';
-import { findWrongBalance } from '../../engine/checkers/transactions/final-balances.ts';
 import { checkMoneyConserved } from '../../engine/checkers/transactions/money-conservation.ts';
 import { branchOf, checkOpenReservations, checkReservations, moneyIn, servedBy } from './reservation-checker.ts';
 
@@ -106,6 +107,27 @@ function confirms(run: RunModel, { outcome, operations: proof }: CheckResult): T
   );
 }
 
+/** Finds money that went to the wrong account, which a conserved total does not show. */
+function findWrongBalance(run: RunModel): CheckResult | undefined {
+  const rows = lastStates(run.received);
+  const placed = rows.flatMap((row) => rowOf<OrderRow>('orders', row) ?? []).filter((one) => one.status === 'placed');
+  const [initial, final] = [shopIn(run.states).totals, shopIn(rows).totals];
+  for (const row of rows.filter(({ key }) => key.startsWith('account/'))) {
+    const [, owner] = row.key.split('/');
+    const gain = ({ customer, amount }: OrderRow): number =>
+      (owner === 'shop' ? amount : 0) - (owner === customer ? amount : 0);
+    const expected = placed.reduce((balance, order) => balance + gain(order), initial[row.key] ?? 0);
+    if (final[row.key] === expected) continue;
+    const [actual, due] = [final[row.key] ?? 0, expected].map(formatMoney);
+    const sentence = text(
+      `Account '${owner}' ended with ${actual}, but the completed payments should have left it with ${due}.`,
+      `账户 ${owner} 最后的余额是 ${actual}，但按已完成的付款计算应为 ${due}。`,
+    );
+    return violated('wrong-balance', sentence, blameWrites(run, row));
+  }
+  return undefined;
+}
+
 /**
  * Checks the following invariants:
  * - Each order is atomic, and each placed order is paid exactly once.
@@ -122,12 +144,7 @@ export function checkOrders(events: readonly HistoryEvent[]): CheckResult {
     checkOpenReservations(events),
     checkMoneyConserved(events, { held: moneyIn }),
   );
-  if (result.outcome === 'violated') return result;
-  const placed = lastStates(events).flatMap((state) => {
-    const order = rowOf<OrderRow>('orders', state);
-    return order?.status === 'placed' ? [{ from: order.customer, to: 'shop', amount: order.amount }] : [];
-  });
-  return findWrongBalance(events, placed) ?? result;
+  return result.outcome === 'violated' ? result : (findWrongBalance(run) ?? result);
 }
 
 /**

@@ -4,10 +4,11 @@ import type { HistoryEvent } from '../../common/protocol/history.ts';
 import { text } from '../../common/text/text.ts';
 import { blameCommands, blameOperation } from '../../engine/checkers/core/blame.ts';
 import { type CheckResult, inconclusive, passed, violated } from '../../engine/checkers/core/check-result.ts';
+import { firstMismatch } from '../../engine/checkers/core/model/check-model.ts';
 import { withTimeSkips } from '../../engine/time/checked-history.ts';
 import { explainStaleRead } from './causes.ts';
-import { findWrongRead } from './model.ts';
-import { endOf, isolatedCalls, type Prices, pricesOf, type Read } from './price-history.ts';
+import { priceModel } from './model.ts';
+import { endOf, isolatedCalls, type Prices, pricesOf, type Read, type Update } from './price-history.ts';
 
 /** How long a price must stay cached, and how long the cache may take to recover, in nanoseconds. */
 const minute = 60e9;
@@ -76,6 +77,18 @@ function checkUpdates({ model, updates }: Prices): CheckResult | undefined {
     `${lost.call.process} 确认了价格 ${lost.price}，却没有提交它。`,
   );
   return violated('false-success', sentence, blameOperation(model, lost.call.op));
+}
+
+/** Finds a read that the model does not allow and, if the price was too old, the update that had replaced it. */
+export function findWrongRead(prices: Prices): { read: Read; update: Update | undefined } | undefined {
+  const operation = firstMismatch(priceModel, prices.model)?.call?.operation;
+  const read = prices.reads.find(({ call }) => call === operation);
+  if (!read) return undefined;
+  const old = prices.committed(read.product).indexOf(read.price);
+  const update = prices.updates.findLast(
+    ({ product, position, settled }) => product === read.product && settled < read.call.from && position > old,
+  );
+  return { read, update: old < 0 ? undefined : update };
 }
 
 function checkReads(prices: Prices): CheckResult | undefined {

@@ -1,9 +1,8 @@
 /** The task, which is weaker than linearizability: a read may return an old price until a newer one has settled. */
 import { text } from '../../common/text/text.ts';
-import { firstMismatch } from '../../engine/checkers/core/model/check-model.ts';
-import { type Call, callOf, type Model, type Subject } from '../../engine/checkers/core/model/model.ts';
+import type { Model } from '../../engine/checkers/core/model/model.ts';
 import { pauseFor, type Situation } from '../../engine/search/workload/situations.ts';
-import { type Prices, pricesOf, type Read, type Update } from './price-history.ts';
+import { pricesOf, type Step, stepsOf } from './price-history.ts';
 
 export interface State {
   /** A product's prices in commit order. */
@@ -12,11 +11,6 @@ export interface State {
   readonly settled: number;
 }
 
-export type Step =
-  | { readonly name: 'get' }
-  | { readonly name: 'commit'; readonly price: unknown; readonly position: number }
-  | { readonly name: 'settle'; readonly position: number };
-
 export const priceModel: Model<State, Step> = {
   outcomes(state, step) {
     const { prices, settled } = state;
@@ -24,57 +18,15 @@ export const priceModel: Model<State, Step> = {
     if (step.name === 'settle') return [{ state: { prices, settled: Math.max(settled, step.position) } }];
     return step.position === prices.length ? [{ state: { prices: [...prices, step.price], settled } }] : [];
   },
-  read: (run) => subjectsOf(pricesOf(run.received)),
-};
-
-function subjectsOf({ model, reads, updates, committed }: Prices): Subject<State, Step>[] {
-  return ['book', 'poster'].map((id) => {
-    const own = updates.filter(({ product, row }) => product === id && row).sort((a, b) => a.position - b.position);
-    const gets = reads.filter(({ product }) => product === id).map(({ call }) => callOf<Step>(call, { name: 'get' }));
-    const commits = committed(id).flatMap((price, position): Call<Step> | [] => {
-      const { call = model.requests[0], row } = own.find((one) => one.price === price) ?? {};
-      if (!call || position === 0) return [];
-      const sent = row && model.reliableCauseOf(row);
-      const { from } = sent?.parent === call.op ? sent : call;
-      return {
-        ...callOf(call, { name: 'commit', price, position }),
-        from,
-        to: Infinity,
-        response: undefined,
-        tookEffect: true,
-      };
-    });
-    // Of the updates that settle together, only the newest matters.
-    const newest = new Map(own.filter(({ settled }) => settled < Infinity).map((one) => [one.settled, one]));
-    const settlements = Array.from(
-      newest,
-      ([time, { call, position }]): Call<Step> => ({
-        operation: call,
-        request: { name: 'settle', position },
-        from: time,
-        to: time,
-        response: { value: null },
-      }),
-    );
-    return {
+  read(run) {
+    const history = pricesOf(run.received);
+    return ['book', 'poster'].map((id) => ({
       id,
-      initial: { prices: committed(id).slice(0, 1), settled: 0 },
-      calls: [...gets, ...commits, ...settlements],
-    };
-  });
-}
-
-/** Finds a read that the model does not allow and, if the price was too old, the update that had replaced it. */
-export function findWrongRead(prices: Prices): { read: Read; update: Update | undefined } | undefined {
-  const operation = firstMismatch(priceModel, prices.model)?.call?.operation;
-  const read = prices.reads.find(({ call }) => call === operation);
-  if (!read) return undefined;
-  const old = prices.committed(read.product).indexOf(read.price);
-  const update = prices.updates.findLast(
-    ({ product, position, settled }) => product === read.product && settled < read.call.from && position > old,
-  );
-  return { read, update: old < 0 ? undefined : update };
-}
+      initial: { prices: history.committed(id).slice(0, 1), settled: 0 },
+      calls: stepsOf(history, id),
+    }));
+  },
+};
 
 export const situations: Record<string, Situation<State, Step>> = {
   revert: {

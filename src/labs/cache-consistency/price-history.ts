@@ -7,6 +7,7 @@ import type { RunOperation } from '../../common/run-model/model-types.ts';
 import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
 import { rowOf } from '../../course/workloads/services/table-rows.ts';
 import { resultField } from '../../engine/checkers/core/contract.ts';
+import { type Call, callOf } from '../../engine/checkers/core/model/model.ts';
 import type { PriceRequest } from './shop.ts';
 
 /** A `get` that returned. */
@@ -35,6 +36,11 @@ export interface Prices {
   /** Returns a product's prices in commit order. */
   committed(product: string): readonly unknown[];
 }
+
+export type Step =
+  | { readonly name: 'get' }
+  | { readonly name: 'commit'; readonly price: unknown; readonly position: number }
+  | { readonly name: 'settle'; readonly position: number };
 
 const priceIn = (row: ServerState): number | undefined => rowOf<PriceRequest>('product', row)?.price;
 
@@ -84,4 +90,36 @@ export function pricesOf(events: readonly HistoryEvent[]): Prices {
       return { call, product, price: resultField(call, 'price'), query: queryOf(model, call) };
     });
   return { model, reads, updates, committed };
+}
+
+/** Returns a product's reads, commits and settlements. */
+export function stepsOf({ model, reads, updates, committed }: Prices, id: string): Call<Step>[] {
+  const own = updates.filter(({ product, row }) => product === id && row).sort((a, b) => a.position - b.position);
+  const gets = reads.filter(({ product }) => product === id).map(({ call }) => callOf<Step>(call, { name: 'get' }));
+  const commits = committed(id).flatMap((price, position): Call<Step> | [] => {
+    const { call = model.requests[0], row } = own.find((one) => one.price === price) ?? {};
+    if (!call || position === 0) return [];
+    const sent = row && model.reliableCauseOf(row);
+    const { from } = sent?.parent === call.op ? sent : call;
+    return {
+      ...callOf(call, { name: 'commit', price, position }),
+      from,
+      to: Infinity,
+      response: undefined,
+      tookEffect: true,
+    };
+  });
+  // Of the updates that settle together, only the newest matters.
+  const newest = new Map(own.filter(({ settled }) => settled < Infinity).map((one) => [one.settled, one]));
+  const settlements = Array.from(
+    newest,
+    ([time, { call, position }]): Call<Step> => ({
+      operation: call,
+      request: { name: 'settle', position },
+      from: time,
+      to: time,
+      response: { value: null },
+    }),
+  );
+  return [...gets, ...commits, ...settlements];
 }

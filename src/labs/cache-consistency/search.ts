@@ -10,7 +10,8 @@ import { finishes } from '../../engine/search/workload/blocking.ts';
 import { type Driver, type RunContext, twelveHours, type Workload } from '../../engine/search/workload/workload.ts';
 import type { Operation } from '../../engine/stage/stage.ts';
 import { checkUnderFaults } from './checker.ts';
-import { priceModel, type State, type Step, situations } from './model.ts';
+import { priceModel, type State, situations } from './model.ts';
+import type { Step } from './price-history.ts';
 import { afterQuery } from './scene-steps.ts';
 import { book, instance, type PriceRequest, watch } from './shop.ts';
 

@@ -4,7 +4,7 @@ import { text } from '../../common/text/text.ts';
 import { type CheckedRun, checkerCause, type Explanation, type Summarizer } from '../../course/summarize-run.ts';
 import { compared } from '../../course/workloads/summaries/compared-values.ts';
 import { explainFreshRead, explainStaleRead } from './causes.ts';
-import { findWrongRead } from './model.ts';
+import { findWrongRead } from './checker.ts';
 import { isCacheWrite, type Prices, pricesOf } from './price-history.ts';
 
 export const summarize: Summarizer = (run) => {

@@ -5,7 +5,7 @@ import type { Participant } from '../../engine/processes/process-spec.ts';
 import type { Stage } from '../../engine/stage/stage.ts';
 import type { Payment } from './charge.ts';
 import { balancerName, instances } from './instances.ts';
-import { isFinal } from './model.ts';
+import { isFinal } from './payment-calls.ts';
 import { chargesOf, completedRequests } from './payment-history.ts';
 import { checkUnderFaults } from './search.ts';
 

@@ -18,7 +18,8 @@ import { allOf } from '../../engine/checkers/core/combine-checks.ts';
 import { formatList } from '../../engine/checkers/core/message-formatting.ts';
 import { findMismatch, tooManyOrders, violationOf } from '../../engine/checkers/core/model/check-model.ts';
 import { checkMoneyConserved } from '../../engine/checkers/transactions/money-conservation.ts';
-import { isFinal, paymentModel, subjectOf } from './model.ts';
+import { paymentModel, subjectOf } from './model.ts';
+import { isFinal } from './payment-calls.ts';
 import {
   type Charge,
   type CompletedRequest,

@@ -1,12 +1,12 @@
 /** The task: the first request with a key is charged or declined, and it decides the response to every later one. */
 import type { RunModel } from '../../common/run-model/run-model.ts';
 import { text } from '../../common/text/text.ts';
-import { type Call, callOf, type Model, matches, type Subject } from '../../engine/checkers/core/model/model.ts';
+import { type Model, matches, type Subject } from '../../engine/checkers/core/model/model.ts';
 import { same } from '../../engine/search/workload/script.ts';
 import { pauseFor, type Situation } from '../../engine/search/workload/situations.ts';
 import type { Input } from '../../engine/search/workload/workload.ts';
-import type { Answer, Payment } from './charge.ts';
-import { chargeIdOf, chargesOf } from './payment-history.ts';
+import type { Payment } from './charge.ts';
+import { callsIn, type Request } from './payment-calls.ts';
 
 export interface State {
   readonly ann: number;
@@ -14,9 +14,6 @@ export interface State {
   readonly shop: number;
   readonly keys: Readonly<Record<string, { order: string; amount: number; result: object }>>;
 }
-
-/** A top-up, or a payment. In a history, `charge` is the ID that the database gave to the order's charge. */
-export type Request = { readonly amount: number } | (Payment & { readonly charge?: string | undefined });
 
 export const paymentModel: Model<State, Request> = {
   outcomes(state, request) {
@@ -32,25 +29,12 @@ export const paymentModel: Model<State, Request> = {
   read: (run) => [subjectOf(run)],
 };
 
-/** An error or a 409 leaves the outcome unknown. */
-export const isFinal = (answer: Answer | undefined): boolean =>
-  !!answer && answer.status < 500 && answer.status !== 409;
-
 export function subjectOf(run: RunModel): Subject<State, Request> {
-  const ids = new Map(chargesOf(run.received).map(({ order, id }) => [order, id]));
-  const calls = run.requests.map((one): Call<Request> => {
-    const [request, answer] = [one.args as Payment, one.reply as Answer];
-    const charge = answer && chargeIdOf(answer);
-    const call = callOf(one, { ...request, charge: ids.get(request.order) ?? charge });
-    if (one.name !== 'pay') return call;
-    if (!isFinal(answer)) return { ...call, to: Infinity, response: undefined };
-    return { ...call, response: { value: { status: answer.status, charge } } };
-  });
   const balancesAt = (i: number): Omit<State, 'keys'> => {
     const of = (owner: string): number => JSON.parse(run.statesOf(`account/${owner}`).at(i)?.value ?? '{}').balance;
     return { ann: of('ann'), bob: of('bob'), shop: of('shop') };
   };
-  return { initial: { ...balancesAt(0), keys: {} }, calls, final: balancesAt(-1) };
+  return { initial: { ...balancesAt(0), keys: {} }, calls: callsIn(run), final: balancesAt(-1) };
 }
 
 const payment = (n: number): Payment => ({

@@ -15,7 +15,8 @@ import { twelveHours, type Workload } from '../../engine/search/workload/workloa
 import type { Answer } from './charge.ts';
 import { checkIdempotency } from './checker.ts';
 import { balancerName, instances } from './instances.ts';
-import { boundaryInputs, inputs, isFinal, paymentModel, type Request, type State, situations } from './model.ts';
+import { boundaryInputs, inputs, paymentModel, type State, situations } from './model.ts';
+import { isFinal, type Request } from './payment-calls.ts';
 import { type CompletedRequest, completedRequests } from './payment-history.ts';
 
 const [faulted, other] = instances;

@@ -7,17 +7,8 @@ import { withServiceFaults } from '../../engine/search/service-faults.ts';
 import { twelveHours, type Workload } from '../../engine/search/workload/workload.ts';
 import { checkRetriedPayments, unpaidIn } from './checker.ts';
 import { EurekaHarness, instances, servers } from './harness.ts';
-import {
-  type Attempt,
-  allInstances,
-  boundaryInputs,
-  inputs,
-  paymentModel,
-  type Request,
-  type State,
-  situations,
-  slow,
-} from './model.ts';
+import { boundaryInputs, inputs, paymentModel, type Request, type State, situations } from './model.ts';
+import { type Attempt, allInstances, slow } from './payment-attempts.ts';
 
 const workload: Workload<Request, State, Attempt> = {
   model: paymentModel,

@@ -1,6 +1,7 @@
 /** What the outbox adds to the shared model: keys, and messages that always fail. */
 import { text } from '../../common/text/text.ts';
-import { type Asked, faultAfter, orderOf, ordinary, type State } from '../../course/workloads/messaging/model.ts';
+import { faultAfter, orderOf, ordinary, type State } from '../../course/workloads/messaging/model.ts';
+import type { Asked } from '../../course/workloads/messaging/order-calls.ts';
 import type { Order } from '../../course/workloads/messaging/stock-withdrawals.ts';
 import type { Situation } from '../../engine/search/workload/situations.ts';
 import type { Workload } from '../../engine/search/workload/workload.ts';

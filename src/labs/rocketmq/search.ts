@@ -5,7 +5,8 @@
 
 import type { LabSearch } from '../../course/lab-search.ts';
 import { drain, draining } from '../../course/workloads/messaging/drain.ts';
-import { type Asked, laterOrder, messageModel, ordinary, type State } from '../../course/workloads/messaging/model.ts';
+import { laterOrder, messageModel, ordinary, type State } from '../../course/workloads/messaging/model.ts';
+import type { Asked } from '../../course/workloads/messaging/order-calls.ts';
 import { isOrderServed } from '../../course/workloads/messaging/order-contract.ts';
 import type { Order } from '../../course/workloads/messaging/stock-withdrawals.ts';
 import { withFullStock } from '../../course/workloads/orders/order-inputs.ts';

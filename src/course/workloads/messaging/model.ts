@@ -2,14 +2,12 @@
  * The task of the labs in which an order's message deducts stock. Only the order itself is atomic. Its withdrawal can
  * follow at any later time, and `checkWithdrawals` requires it once the system has settled.
  */
-import type { RunOperation } from '../../../common/run-model/model-types.ts';
-import type { RunModel } from '../../../common/run-model/run-model.ts';
 import { text } from '../../../common/text/text.ts';
-import { type Call, callOf, type Model, type Subject } from '../../../engine/checkers/core/model/model.ts';
+import type { Model } from '../../../engine/checkers/core/model/model.ts';
 import { hasFaultAfter, type Situation } from '../../../engine/search/workload/situations.ts';
 import type { Input } from '../../../engine/search/workload/workload.ts';
-import { rowOf } from '../services/table-rows.ts';
-import { explainUnsaved, type Saving } from './saved-changes.ts';
+import { type Asked, ordersIn } from './order-calls.ts';
+import { explainUnsaved } from './saved-changes.ts';
 import { type Order, order } from './stock-withdrawals.ts';
 
 /** One order, with the values of its rows. */
@@ -19,9 +17,6 @@ export interface State {
   /** Whether a status check has discarded the order's only message. */
   readonly isRolledBack: boolean;
 }
-
-/** A 'redundant-check' cannot affect the order, because its message is delivered or has a replacement. */
-export type Asked = Saving & ({ name: 'order' | 'withdraw'; order: Order } | { name: 'check' | 'redundant-check' });
 
 const valuesOf = ({ id, customer, item, quantity, amount }: Order): unknown[] => [id, customer, item, quantity, amount];
 const takenFor = ({ id, item, quantity }: Order): unknown[] => [id, item, quantity];
@@ -44,58 +39,14 @@ export const messageModel: Model<State, Asked> = {
     }
   },
   explain: explainUnsaved,
-  read(run) {
-    const rows = run.states.flatMap((state) => rowOf<Order & { order_id: string }>('withdrawal', state) ?? []);
-    const [withdrawals, checks] = [new Map(rows.map((row) => [row.order_id, row])), checksOf(run)];
-    // The task does not prescribe a response, so success is whatever an undisturbed order returns.
-    const usual = run
-      .named('order')
-      .findLast((one) => rowFor(run, one) && [one, ...run.childrenOf(one)].every(({ outcome }) => outcome === 'ok'));
-    return run.named('order').map((operation): Subject<State, Asked> => {
-      const [order, row] = [operation.args as Order, rowFor(run, operation)];
-      const withdrawal = withdrawals.get(order.id);
-      const isSuccess =
-        operation.outcome === 'ok' && usual !== undefined && responseOf(usual) === responseOf(operation);
-      const ordering = callOf<Asked>(operation, { name: 'order', order, isUnsaved: isSuccess && !row });
-      const later = { ...ordering, response: undefined, to: Infinity };
-      return {
-        id: order.id,
-        initial: { order: null, withdrawal: null, isRolledBack: false },
-        calls: [
-          isSuccess ? ordering : { ...later, tookEffect: row !== undefined },
-          ...(withdrawal ? [{ ...later, request: { name: 'withdraw', order } as const, tookEffect: true }] : []),
-          ...(checks.get(order.id) ?? []),
-        ],
-        final: {
-          order: row ? valuesOf(row) : null,
-          withdrawal: withdrawal ? takenFor({ ...withdrawal, id: order.id }) : null,
-        },
-      };
-    });
-  },
+  read: (run) =>
+    ordersIn(run).map(({ id, calls, row, withdrawal }) => ({
+      id,
+      initial: { order: null, withdrawal: null, isRolledBack: false },
+      calls,
+      final: { order: row ? valuesOf(row) : null, withdrawal: withdrawal ? takenFor({ ...withdrawal, id }) : null },
+    })),
 };
-
-const idOf = ({ args }: RunOperation): string => (args as Order).id;
-const responseOf = (one: RunOperation): string => JSON.stringify(one.reply ?? null).replaceAll(idOf(one), '');
-
-/** Returns the row that an order request committed. */
-function rowFor(run: RunModel, request: RunOperation): Order | undefined {
-  return run.statesOf(`orders/${idOf(request)}`).flatMap((state) => rowOf<Order>('orders', state) ?? [])[0];
-}
-
-/** Returns the answered status checks by order ID, except those that return 'unknown', which is always allowed. */
-function checksOf(run: RunModel): Map<unknown, Call<Asked>[]> {
-  const keyOf = ({ args }: RunOperation): unknown => Object(args).transaction ?? Object(args).key;
-  const messages = Map.groupBy([...run.named('prepare'), ...run.named('send')], keyOf);
-  const commits = Map.groupBy(run.named('commit'), ({ args }) => Object(args).half);
-  const checks = run.named('check').filter((one) => one.outcome === 'ok' && Object(one.reply).state !== 'unknown');
-  const calls = checks.map((check) => {
-    const [first, second] = messages.get(keyOf(check)) ?? [];
-    const isDelivered = commits.get(Object(first?.reply).half)?.some(({ from }) => from < (check.to ?? 0));
-    return callOf<Asked>(check, { name: second || isDelivered ? 'redundant-check' : 'check' });
-  });
-  return Map.groupBy(calls, ({ operation }) => keyOf(operation));
-}
 
 /** Quantities differ, so that a withdrawal with another order's values is visible. */
 export const orderOf = (n: number, customer?: string, item?: string): Order => ({

@@ -14,7 +14,8 @@ import { succeeds } from '../../engine/search/workload/process-tracker.ts';
 import type { Workload } from '../../engine/search/workload/workload.ts';
 import { checkUnderFaults } from './checker.ts';
 import { link, NotificationHarness, notifyCall, receiver, sender } from './harness.ts';
-import { type Asked, paymentModel, type State, situations } from './model.ts';
+import { paymentModel, type State, situations } from './model.ts';
+import type { Asked } from './payment-calls.ts';
 import { abandonedOrders, checkRetries, maxAttempts } from './retry-checker.ts';
 import { payment } from './tables.ts';
 

@@ -2,18 +2,13 @@
  * The task: each item ends up with the latest of its saved changes. A saved change can still be in a queue, so nothing
  * is promised about the cart until the queues are drained.
  */
-import type { RunOperation } from '../../common/run-model/model-types.ts';
 import { type Text, text } from '../../common/text/text.ts';
-import {
-  earliestSave,
-  explainUnsaved,
-  isUnsavedAt,
-  type Saving,
-} from '../../course/workloads/messaging/saved-changes.ts';
-import { callOf, type Model } from '../../engine/checkers/core/model/model.ts';
+import { explainUnsaved, isUnsavedAt } from '../../course/workloads/messaging/saved-changes.ts';
+import type { Model } from '../../engine/checkers/core/model/model.ts';
 import { hasFaultAfter, isPaused, pauseFor, type Situation } from '../../engine/search/workload/situations.ts';
 import type { Input, Inputs } from '../../engine/search/workload/workload.ts';
-import { addBook, changeIn, lineIn } from './cart.ts';
+import { addBook } from './cart.ts';
+import { type Asked, itemsIn } from './change-calls.ts';
 import type { Change } from './naive.ts';
 
 export interface State {
@@ -21,32 +16,17 @@ export interface State {
   readonly quantity: unknown;
 }
 
-export type Asked = Change & Saving;
-
-const isStorage = ({ service }: RunOperation): boolean => service === 'carts' || service === 'broker';
-const isForNewItem = (args: string): boolean => args.includes('item-') && !args.includes('book');
-
 export const cartModel: Model<State, Asked> = {
   outcomes: (state, { version, quantity, isUnsaved }) =>
     isUnsaved ? [] : [{ state: version > state.version ? { version, quantity } : state }],
   explain: explainUnsaved,
-  read(run) {
-    const anySavedAt = earliestSave(run, isStorage);
-    const bookSavedAt = earliestSave(run, (one) => isStorage(one) && !isForNewItem(String(one.args)));
-    const sends = run.requests.flatMap((one) => (changeIn(one.invoke) ? { one, change: one.args as Change } : []));
-    const byKey = new Map([['book', []], ...Map.groupBy(sends, ({ change }) => change.key)]);
-    return [...byKey].map(([id, own]) => {
-      const row = run.statesOf(`entry/${id}`).at(-1);
-      const savedAt = id === 'book' ? bookSavedAt : anySavedAt;
-      const calls = own.map(({ one, change }) => {
-        // Saving a newer change makes this one unnecessary.
-        const since = own.find((other) => other.change.version >= change.version)?.one.from ?? 0;
-        return callOf(one, { ...change, isUnsaved: one.outcome === 'ok' && savedAt(since) > (one.to ?? 0) });
-      });
-      const final = { quantity: (row && lineIn(row))?.quantity ?? null };
-      return { id, initial: { version: 0, quantity: null }, calls, final };
-    });
-  },
+  read: (run) =>
+    itemsIn(run).map(({ id, calls, quantity }) => ({
+      id,
+      initial: { version: 0, quantity: null },
+      calls,
+      final: { quantity },
+    })),
 };
 
 /** @param of Receives the request's number and the book's quantity. */

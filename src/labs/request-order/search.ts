@@ -6,8 +6,9 @@ import { withServiceFaults } from '../../engine/search/service-faults.ts';
 import { untilQuiet } from '../../engine/search/workload/blocking.ts';
 import { twelveHours, type Workload } from '../../engine/search/workload/workload.ts';
 import { changeIn, instances } from './cart.ts';
+import type { Asked } from './change-calls.ts';
 import { CartHarness } from './harness.ts';
-import { type Asked, boundaryInputs, cartModel, inputs, type State, situations } from './model.ts';
+import { boundaryInputs, cartModel, inputs, type State, situations } from './model.ts';
 import type { Change } from './naive.ts';
 
 const workload: Workload<Change, State, Asked> = {

@@ -25,6 +25,14 @@ describe('the model of an order and its message', () => {
     assert.deepEqual(verdicts, [undefined, 'wrong-final-state']);
   });
 
+  it('does not take an empty response for success', () => {
+    const script = new ServicesScript();
+    script.operation([1, 9], 'order-service', 'order', order(1), { reply: null });
+    script.state(5, 'orders', 'orders/order-1', order(1));
+    script.operation([10, 19], 'order-service', 'order', order(2), { reply: null });
+    assert.equal(verdictOf(script), undefined);
+  });
+
   it('lets an uncommitted order return anything but the response of a successful one', () => {
     const verdicts = [{ id: 'order-2', placed: false }, { id: 'order-2' }].map((reply) => {
       const script = placed();

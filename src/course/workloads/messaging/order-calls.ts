@@ -19,10 +19,13 @@ interface OrderCalls {
 export function ordersIn(run: RunModel): OrderCalls[] {
   const rows = run.states.flatMap((state) => rowOf<Order & { order_id: string }>('withdrawal', state) ?? []);
   const [withdrawals, checks] = [new Map(rows.map((row) => [row.order_id, row])), checksOf(run)];
-  // The task does not prescribe a response, so success is whatever an undisturbed order returns.
+  // The task does not prescribe a response, so success is whatever an undisturbed order returns, unless that is nothing.
   const usual = run
     .named('order')
-    .findLast((one) => rowFor(run, one) && [one, ...run.childrenOf(one)].every(({ outcome }) => outcome === 'ok'));
+    .findLast(
+      (one) =>
+        one.reply != null && rowFor(run, one) && [one, ...run.childrenOf(one)].every(({ outcome }) => outcome === 'ok'),
+    );
   return run.named('order').map((operation) => {
     const [order, row] = [operation.args as Order, rowFor(run, operation)];
     const withdrawal = withdrawals.get(order.id);

@@ -69,12 +69,13 @@ describe('lab verification', function () {
     } as const;
     const search = async (): Promise<string | undefined> => {
       const { lab } = await readLab('sleepy-lock', folder);
-      const atRelease = onlyAt(narrowSearch(lab, 'stands-still'), { process: 'A', during: ['release'] });
+      // A release that is called in time may return true, so the lease must expire before the call.
+      const atAcquire = onlyAt(narrowSearch(lab, 'stands-still'), { process: 'A', during: ['acquire'] });
       const limits = { seconds: 200, seed: 1, extent: 'brief' } as const;
-      const session = await testLabSession([atRelease], { runtime: 'processes' });
+      const session = await testLabSession([atAcquire], { runtime: 'processes' });
       try {
         await session.open(lab.id, never, () => {});
-        const { result } = await runSearch({ session, signal: never }, atRelease, sample, limits);
+        const { result } = await runSearch({ session, signal: never }, atAcquire, sample, limits);
         return result.found ? result.verdict.name : result.places?.[0]?.trials[0]?.outcome;
       } finally {
         await session.close();

@@ -33,6 +33,8 @@ export function checkLeaseValidity(events: readonly HistoryEvent[], key: string)
     const command = lastCommandOf(run.operations, invoke.op);
     const sent = run.operations.get(command)?.from;
     if (!lease || !grant || sent === undefined) continue;
+    // The recorder moves an earlier start up to the call, so the client may have stated an earlier end than this one.
+    if (lease.stated && lease.from === invoke.time) continue;
     const isDelayed = holdsOf(invoke.process).find({ from: invoke.time, to: completion.time }) !== undefined;
     const isAfterGrant =
       isDelayed &&

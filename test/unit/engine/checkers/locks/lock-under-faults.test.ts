@@ -120,6 +120,18 @@ describe('checkLockUnderFaults', () => {
     assert.ok(!right.includes('lease-overstated'), String(right));
   });
 
+  it('does not take a short lease that the client stated correctly for an overstated one', () => {
+    const builder = builderFor('A');
+    const lease = { from: 100e6, length: 1800e6, stated: true } as const;
+    const op = builder.operation('A', 'acquire', [100, 105], { args: 1800, lease });
+    builder.operation('A', 'redis.set', [101, 104], { parent: op, reply: 'OK' });
+    builder.state('a', 'A', 600, 'set', 102);
+    builder.operation('A', 'redis.get', [103, 104], { parent: op, type: 'info', error: 'reset' });
+    builder.state('a', 'A', 590, 'seen', 112);
+    builder.release('A', 200, 'redis.eval', 1, 'a');
+    assert.equal(check(builder).outcome, 'holds');
+  });
+
   describe('after a lost response', () => {
     it('fails when the client had time to recognize its own lock but kept waiting', () => {
       const result = check(lostReply());

@@ -5,6 +5,7 @@ import { Redis } from 'ioredis';
 import mysql from 'mysql2/promise';
 import pg from 'pg';
 import type { Database } from '../../src/common/learner-api/api.ts';
+import { retryUntilReady } from '../../src/common/platform/timeouts.ts';
 import type { ClientLink } from '../../src/common/protocol/client-messages.ts';
 import { redisErrors } from '../../src/common/servers/redis-error-rules.ts';
 import type { ServerErrorCode } from '../../src/common/servers/server-errors.ts';
@@ -242,6 +243,29 @@ describe('injected server errors', function () {
         assert.deepEqual((await database.query('SELECT n FROM t')).rows, []);
       });
       assert.match(lines.join('\n'), /^fail .*\(1317\)$[\s\S]*^info .*\(1927\)$/m);
+    });
+
+    it('leaves a branch prepared on its connection, as a real interruption of XA COMMIT does', async () => {
+      const { host, port, user, password } = address;
+      const open = () => mysql.createConnection({ host, port, user, password, multipleStatements: true });
+      const [client, backup] = await Promise.all([open(), open()]);
+      await client.query('CREATE DATABASE branches; CREATE TABLE branches.t (n int)');
+      await client.query("XA START 'y'; INSERT INTO branches.t VALUES (1); XA END 'y'; XA PREPARE 'y'");
+      await backup.query('FLUSH TABLES WITH READ LOCK');
+      const real = assert.rejects(client.query("XA COMMIT 'y'"), { errno: 1317 });
+      const waiting = "SELECT 1 FROM information_schema.processlist WHERE id = ? AND state LIKE 'Waiting for%'";
+      await retryUntilReady(AbortSignal.timeout(30_000), 20, async () =>
+        assert.notDeepEqual((await backup.query(waiting, [client.threadId]))[0], []),
+      );
+      await backup.query(`KILL QUERY ${client.threadId}`);
+      await real;
+      await backup.query('UNLOCK TABLES');
+      reject('1317', 'XA COMMIT');
+      await assert.rejects(client.query("XA COMMIT 'y'"), { errno: 1317 });
+      await assert.rejects(backup.query("XA COMMIT 'y'"), { code: 'ER_XAER_NOTA' });
+      await client.query("XA COMMIT 'y'");
+      assert.deepEqual((await backup.query('SELECT n FROM branches.t'))[0], [{ n: 1 }]);
+      await Promise.all([client.end(), backup.end()]);
     });
 
     it('interrupts a prepared statement, but not the statements with which a driver sets up', async () => {

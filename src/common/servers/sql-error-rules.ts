@@ -71,5 +71,7 @@ export function mariaDbErrors(sql: string, isMySql = false): ('1317' | '1927' | 
   const statement = analyze(sql, 'mariadb');
   if (!statement.shape) return [];
   const fatal = isMySql ? '1053' : '1927';
-  return accessesData(statement) ? ['1317', fatal] : [fatal];
+  // XA COMMIT can be interrupted while it waits for a backup's lock. A prepared branch then stays on its connection.
+  const commitsPrepared = statement.verb === 'XA COMMIT' && !statement.words.includes('PHASE');
+  return accessesData(statement) || commitsPrepared ? ['1317', fatal] : [fatal];
 }

@@ -54,6 +54,20 @@ export function crashesAfter(tested: readonly Tested[], usual: ReadonlySet<strin
 }
 
 /**
+ * Plans a long pause at the last write of an operation that moved on after the server rejected a write. The session is
+ * still open, so recovery must take over whatever the rejected command has left on it.
+ */
+export function pausesAfterErrors(tested: readonly Tested[], plan: FaultCasePlan): Injection[] {
+  const each = plan.each.filter(({ id, meanwhile }) => id === 'stop:long' && meanwhile?.includes('recovery'));
+  return tested.flatMap((run) => {
+    const { point, fault: behind, trace, script } = run;
+    if (!behind.error || serverErrors[behind.error].fatal || !hasEffect(point) || isRetried(run)) return [];
+    const last = trace.afterFault.filter(hasEffect).slice(-1);
+    return injectionsAt(last, { ...plan, each }).map((one) => ({ ...following(one), behind, script }));
+  });
+}
+
+/**
  * Plans the remaining server errors where the first one reached an error handler, because a handler can treat each code
  * differently. If the handler retried, the error is also repeated until the retries run out.
  */

@@ -13,6 +13,7 @@ import {
   outagesAfter,
   outagesAfterTakeover,
   outagesDuringRetries,
+  pausesAfterErrors,
   type Tested,
 } from './guided-faults.ts';
 import { type InjectionPoint, pointKey } from './injection-points.ts';
@@ -187,6 +188,7 @@ export class InjectionCoverage {
     return [
       ...guided,
       ...outagesDuringRetries(tested, this.#cases),
+      ...pausesAfterErrors(tested, this.#cases),
       ...new Map(errors.map((one) => [`${pointKey(one.point)} ${one.caseId}`, one])).values(),
       ...recovery,
     ];

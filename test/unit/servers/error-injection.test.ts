@@ -36,6 +36,11 @@ describe('possible server errors', () => {
     }
   });
 
+  it('include an interruption of XA COMMIT only for a prepared branch', () => {
+    assert.deepEqual(possibleErrors(invoke('mariadb.query', "XA COMMIT 'x'"), []), ['1317', '1927']);
+    assert.deepEqual(possibleErrors(invoke('mariadb.query', "XA COMMIT 'x' ONE PHASE"), []), ['1927']);
+  });
+
   it('ignore the content of string literals', () => {
     const unit = fc.constantFrom(' for update ', '(delete ', ';', "''", '"', '--', '/*', '$$', '\n');
     const property = fc.property(fc.string({ unit }), (content) => {

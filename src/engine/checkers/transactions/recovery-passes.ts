@@ -1,5 +1,6 @@
 /** Checks that one call of `recover` resolves every prepared transaction, whatever its coordinator is doing. */
 
+import { sourceOf } from '../../../common/faults/faults.ts';
 import type { HistoryEvent, Invoke, ServerState } from '../../../common/protocol/history.ts';
 import { IntervalIndex, indexByTime, indexIntervals, memoized } from '../../../common/run-model/interval-index.ts';
 import type { Operation, RunOperation } from '../../../common/run-model/model-types.ts';
@@ -75,7 +76,7 @@ function disturbancesOf(run: RunModel): (pass: Invoke, to: number) => boolean {
     run.received.find((event) => {
       if (event.type === 'info') return event.service !== undefined && event.process === process;
       if (event.type !== 'fault' || event.fault === 'time-skip') return false;
-      return event.target === process || !['stop', 'freeze', 'kill'].includes(event.fault);
+      return sourceOf(event.target) === process || !['stop', 'freeze', 'kill', 'reject'].includes(event.fault);
     }),
   );
   const commands = indexOperations(run.commands);

@@ -8,6 +8,7 @@ import {
   outagesAfter,
   outagesAfterTakeover,
   outagesDuringRetries,
+  pausesAfterErrors,
   type Tested,
 } from '../../../../src/engine/search/guided-faults.ts';
 import type { InjectionPoint } from '../../../../src/engine/search/injection-points.ts';
@@ -71,6 +72,17 @@ describe('guided faults', () => {
   it('crash after a pause in an operation whose outcome recovery must determine', () => {
     assert.deepEqual(crashes(tested('stop')), []);
     assert.deepEqual(crashes(tested('stop'), recovering), ['kill SELECT', 'kill UPDATE']);
+  });
+
+  it('pause an operation that moves on after a rejected write, if its session is still open', () => {
+    const hanging: FaultCasePlan = {
+      ...plan,
+      each: [{ id: 'stop:long', meanwhile: ['recovery'], until: { most: 1 } }],
+    };
+    const pauses = (run: Tested): string[] => labels(pausesAfterErrors([run], hanging));
+    assert.deepEqual(pauses(tested('reject:57014')), ['stop:long DELETE']);
+    assert.deepEqual(pauses(tested('reject:57014', { afterFault: [insert, update] })), []);
+    assert.deepEqual(pauses(tested('reject:57P01')), []);
   });
 
   it('cause an outage at the recovery commands that a crash led to', () => {

@@ -59,6 +59,7 @@ describe('a recovery pass', () => {
     assert.equal(verdictOf(runOf({ attempts: [[30, 'info']] })), undefined);
     for (const [fault, target] of [
       ['sever', 'standby>orders'],
+      ['reject', 'standby>orders'],
       ['kill', 'standby'],
       ['time-skip', 'clock'],
     ] as const) {
@@ -73,10 +74,15 @@ describe('a recovery pass', () => {
     }
   });
 
-  it('is not excused by a crash of the coordinator', () => {
-    const run = runOf();
-    run.script.fault(15, 'kill', 'coordinator');
-    assert.equal(verdictOf(run), 'left-by-recovery');
+  it('is not excused by a crash of the coordinator, or by an error that the coordinator got', () => {
+    for (const [fault, target] of [
+      ['kill', 'coordinator'],
+      ['reject', 'coordinator>accounts'],
+    ] as const) {
+      const run = runOf();
+      run.script.fault(15, fault, target);
+      assert.equal(verdictOf(run), 'left-by-recovery', fault);
+    }
   });
 
   it('must not poll until the coordinator resumes, but may wait for a row lock', () => {

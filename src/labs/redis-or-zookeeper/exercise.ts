@@ -6,7 +6,7 @@ import type { LockFactory } from 'distributed-lab';
 //
 //   acquire  Waits until you hold the lock on `key`. The key must contain the holder's token.
 //   release  Hands the lock to the first waiter, which must acquire it within 800 ms unless a fault
-//            affects it. A handover may use any client's `ttl`, and may go to a waiter that has crashed.
+//            affects it. The lease is the waiter's own `ttl`. A handover may go to a crashed waiter.
 //
 // Under contention, an acquisition may cost at most six commands on average. Any holder or waiter can
 // crash. When a crashed holder's lease expires, a waiter must acquire the lock within 1 s, but no
@@ -15,7 +15,7 @@ import type { LockFactory } from 'distributed-lab';
 //zh-cn
 //zh-cn   acquire  一直等到持有 `key` 上的锁。key 中必须存放持有者的 token。
 //zh-cn   release  把锁交给第一个等待者，未受故障影响时它必须在 800 ms 内拿到锁。
-//zh-cn            移交时可以使用任一客户端的 `ttl`，也可以把锁交给已经宕机的等待者。
+//zh-cn            租约是该等待者自己的 `ttl`。允许把锁交给已经宕机的等待者。
 //zh-cn
 //zh-cn 有竞争时，平均每次加锁最多只能用六条命令。任何持有者或等待者都可能宕机。宕机的持有者的租约过期后，
 //zh-cn 等待者必须在 1 s 内拿到锁，但不能在过期之前拿到。订阅了频道的连接不能发送其他命令。

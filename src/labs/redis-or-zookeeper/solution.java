@@ -16,31 +16,42 @@ import redis.clients.jedis.RedisClient;
 import redis.clients.jedis.exceptions.JedisException;
 
 class Exercise {
+    // A token has the form 'client:number:ttl', so a script can find a waiter's channel and lease.
+    // A waiter that is no longer subscribed is skipped. If it crashes later, its lease simply expires.
+    // zh-cn token 的格式是 'client:number:ttl'，脚本据此得知等待者的频道和租约。
+    // zh-cn 不再订阅的等待者会被跳过。如果它在此之后才宕机，等它的租约到期即可。
+    static final String HELPERS = """
+        local function wake(token)
+          return redis.call('publish', 'wake:' .. string.match(token, '^[^:]+'), '') > 0
+        end
+        local function grantToFirst()
+          local first = redis.call('lpop', KEYS[2])
+          if not first then return redis.call('del', KEYS[1]) end
+          if first ~= ARGV[1] and not wake(first) then return grantToFirst() end
+          redis.call('set', KEYS[1], first, 'PX', string.match(first, '%d+$'))
+        end
+        """;
     // Acquires the lock or joins the queue. A free lock is always granted to the first waiter.
     // Returns [held, remaining lease in ms]. `held` is 1 if the caller holds the lock, and 0 if not.
     // zh-cn 加锁或者排队。锁空闲时，总是交给第一个等待者。
     // zh-cn 返回 [held, 租约剩余的毫秒数]。调用方持有锁时 `held` 为 1，否则为 0。
-    static final String TRY_ACQUIRE = """
+    static final String TRY_ACQUIRE = HELPERS + """
         if redis.call('get', KEYS[1]) ~= ARGV[1] then
           if not redis.call('lpos', KEYS[2], ARGV[1]) then redis.call('rpush', KEYS[2], ARGV[1]) end
-          if redis.call('exists', KEYS[1]) == 0 then
-            local first = redis.call('lpop', KEYS[2])
-            redis.call('set', KEYS[1], first, 'PX', ARGV[2])
-            redis.call('publish', 'wake:' .. string.match(first, '^[^.]+'), 'yours')
-          end
+          if redis.call('exists', KEYS[1]) == 0 then grantToFirst() end
         end
         local mine = redis.call('get', KEYS[1]) == ARGV[1] and 1 or 0
         return {mine, redis.call('pttl', KEYS[1])}""";
-    // Hands the lock to the first waiter. If that waiter has crashed, its new lease simply expires.
-    // zh-cn 把锁移交给第一个等待者。如果它已经宕机，新的租约到期即可。
-    static final String HAND_OVER = """
+    // Hands the lock to the first waiter. The others sleep until the old lease ends, so they are
+    // woken too if the new lease ends sooner.
+    // zh-cn 把锁移交给第一个等待者。其他等待者会一直等到旧租约结束，
+    // zh-cn 所以如果新租约结束得更早，也要唤醒它们。
+    static final String HAND_OVER = HELPERS + """
         if redis.call('get', KEYS[1]) ~= ARGV[1] then return 0 end
-        local first = redis.call('lpop', KEYS[2])
-        if first then
-          redis.call('set', KEYS[1], first, 'PX', ARGV[2])
-          redis.call('publish', 'wake:' .. string.match(first, '^[^.]+'), 'yours')
-        else
-          redis.call('del', KEYS[1])
+        local left = redis.call('pttl', KEYS[1])
+        grantToFirst()
+        if redis.call('pttl', KEYS[1]) < left then
+          for _, waiter in ipairs(redis.call('lrange', KEYS[2], 0, -1)) do wake(waiter) end
         end
         return 1""";
     // Every token starts with this ID, so all of this client's notifications use one channel.
@@ -51,18 +62,16 @@ class Exercise {
     static final Semaphore wakeups = new Semaphore(0);
     static long acquisitions;
     static String token = "";
-    static String lease = "";
 
     static Map<String, ?> acquire(String key, long ttl) throws InterruptedException {
-        token = CLIENT_ID + "." + ++acquisitions;
-        lease = String.valueOf(ttl);
+        token = CLIENT_ID + ":" + ++acquisitions + ":" + ttl;
         while (true) {
             // Discard old notifications before the request, so that a new one cannot be discarded with them.
             // zh-cn 在发出请求之前清掉旧的通知，新的通知就不会被一起清掉。
             wakeups.drainPermits();
             long sent = System.nanoTime();
             try {
-                var reply = (List<?>) client.eval(TRY_ACQUIRE, 2, key, queueOf(key), token, lease);
+                var reply = (List<?>) client.eval(TRY_ACQUIRE, 2, key, queueOf(key), token);
                 long left = (Long) reply.get(1);
                 if (reply.get(0).equals(1L)) {
                     return Map.of("token", token, "valid", left - NANOSECONDS.toMillis(System.nanoTime() - sent));
@@ -79,7 +88,7 @@ class Exercise {
     }
 
     static boolean release(String key) {
-        return client.eval(HAND_OVER, 2, key, queueOf(key), token, lease).equals(1L);
+        return client.eval(HAND_OVER, 2, key, queueOf(key), token).equals(1L);
     }
 
     static String queueOf(String key) {

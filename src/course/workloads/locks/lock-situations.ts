@@ -29,6 +29,11 @@ export function lockSituations(lock: LockSetup, leases: readonly number[]): Reco
         during: [...leases, lease].map((ms) => [`lease-${ms}`]),
         occurs: ({ operation }) => operation.args === leases.at(-1),
       },
+      'mixed-leases': {
+        description: text('Clients that request different leases compete.', '请求不同租约的客户端争夺同一把锁。'),
+        during: [['usualLease', 'tripleLease', 'usualLease']],
+        occurs: ({ operation, meanwhile }) => operation.args === 3 * lease && meanwhile.length > 0,
+      },
     }),
     ...(lease > 0 &&
       !writes &&

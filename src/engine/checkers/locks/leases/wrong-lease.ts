@@ -1,6 +1,7 @@
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
 import { operationsByProcess } from '../../../../common/run-model/history-indexes.ts';
 import { runModelOf } from '../../../../common/run-model/run-model.ts';
+import { indexOperations } from '../../../../common/run-model/run-queries.ts';
 import { formatDuration } from '../../../../common/text/duration.ts';
 import { text } from '../../../../common/text/text.ts';
 import { blameOperation } from '../../core/blame.ts';
@@ -18,14 +19,15 @@ export function checkLeaseLength(events: readonly HistoryEvent[], key: string): 
   const run = runModelOf(events);
   const states = run.statesOf(key).filter(({ value }) => value !== null);
   const acquiresBy = operationsByProcess(run.operations, 'acquire', key);
-  const kinds = [...Map.groupBy(run.named('acquire', key), ({ process, args }) => `${process} ${args}`).values()];
+  const byHolders = indexOperations([...run.named('work'), ...run.named('release')]);
   const checked = new Set<number>();
   for (const { owner, left, cause, time } of run.faults.length > 0 ? states.slice(0, 1) : states) {
     const acquire = acquiresBy(owner ?? '').findLast({ to: time });
-    if (!acquire || left === null || cause === 'seen') continue;
-    const { process, op, args, from } = acquire;
-    // Another client can hand the lock over with a lease of its own choosing.
-    if (kinds.some(([one]) => one && one.from <= time && one.process !== process && one.args !== args)) continue;
+    if (!acquire || left === null) continue;
+    const { process, op, args, from, to = Infinity } = acquire;
+    // A waiter can be handed the lock with any lease and then set its own, so only a sample after `acquire` counts.
+    const hasWaited = byHolders.find({ from, to }, (one) => one.process !== process) !== undefined;
+    if (hasWaited ? cause !== 'seen' || time < to : cause === 'seen') continue;
     const requested = Number(args) * 1e6;
     // The lease began at some time between the call and its first observation.
     const isShort = !checked.has(op) && time + left - from < (1 - tolerance) * requested;

@@ -126,6 +126,19 @@ describe('checkLeaseLength', () => {
     });
     assert.deepEqual(results, ['wrong-lease', undefined, undefined, 'wrong-lease']);
   });
+
+  it("judges a waiter's lease when its acquire returns, whichever lease it was handed", () => {
+    const results = [580, 1780, 5000].map((left) => {
+      const builder = newHistory();
+      builder.acquire('A', 100, 110, 'a', 600);
+      builder.operation('B', 'acquire', [120, 210], { args: 1800 });
+      builder.operation('A', 'release', [200, 205]);
+      builder.state('b', 'B', 600, 'set', 204);
+      builder.state('b', 'B', left, 'seen', 220);
+      return checkLeaseLength(builder.history().events, lockKey)?.name;
+    });
+    assert.deepEqual(results, ['wrong-lease', undefined, 'wrong-lease']);
+  });
 });
 
 describe('checkRenewal', () => {

@@ -46,6 +46,18 @@ export const situations: Record<string, Situation<State, Asked>> = {
     faults: ['kill'],
     occurs: (one, run) => isPoison(one.operation.args as Order) && faultAfter('eve', 2)(one, run),
   },
+  'many-blocked': {
+    description: text(
+      'The consumer crashes while many messages of another key are blocked.',
+      '另一个 key 有许多消息被阻塞时，消费者宕机。',
+    ),
+    before: [['poison'], ...books(20), 'settle'],
+    during: [['ordinary'], 'settle'],
+    process: 'stock-service',
+    faults: [{ id: 'kill', until: { most: 400 } }],
+    at: ({ uncommitted, effect }) => uncommitted === true && !effect,
+    occurs: (one, run) => faultAfter('ann', 1)(one, run) && run.named('order').length > 20,
+  },
   'almost-parked': {
     description: text(
       'A valid message fails up to four times after another message was parked.',

@@ -1,5 +1,6 @@
 /** Generates scripts from a workload's inputs. */
 
+import { isDeepStrictEqual } from 'node:util';
 import { joinSentences, joinTexts, type Text, text } from '../../../common/text/text.ts';
 import { formatList } from '../../checkers/core/message-formatting.ts';
 import { pick, type Random } from '../random.ts';
@@ -140,5 +141,12 @@ function listSteps(workload: Workload, steps: readonly ScriptStep[]): Text {
     const [en, zh] = [formatList(all.map((one) => one.en)).en, all.map((one) => one['zh-cn']).join('和')];
     return all.length > 1 ? text(`${en} at the same time`, `${zh}同时到达`) : text(en, zh);
   });
-  return joinTexts(phrases, ', then ', '，然后是');
+  const isRepeat = (i: number): boolean => phrases[i] !== undefined && isDeepStrictEqual(phrases[i], phrases[i - 1]);
+  const counted = phrases.flatMap((one, i) => {
+    if (isRepeat(i)) return [];
+    let count = 1;
+    while (isRepeat(i + count)) count++;
+    return count > 1 ? text(`${one.en} (${count} times)`, `${one['zh-cn']}（${count} 次）`) : one;
+  });
+  return joinTexts(counted, ', then ', '，然后是');
 }

@@ -64,6 +64,12 @@ describe('the requests of a schedule', () => {
     assert.match(kept.description.en, /account 3 on MySQL, then an audit on MySQL\. During the pause: a report/);
   });
 
+  it('are counted if they repeat', () => {
+    const schedule = { seed: 1, faults: [], script: { steps: [['ordinary'], ['ordinary'], ['audit-mysql']] } };
+    const { description } = requestsOf(workload, schedule).keeping([0, 1, 2]).script;
+    assert.equal(description.en, 'Workload: a small withdrawal on MySQL (2 times), then an audit on MySQL.');
+  });
+
   it('cannot all be removed from the steps', () => {
     assert.equal(requests.keeping([2, 4]), undefined);
   });

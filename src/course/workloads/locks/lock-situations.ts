@@ -16,6 +16,15 @@ const acquires = ({ process, during, background }: InjectionPoint): boolean =>
   process === 'A' && during === 'acquire' && !background;
 const isCutOffAtWork: Occurs = (_, run) =>
   run.named('work').some((work) => run.faultsDuring(work).some(({ kind, from }) => kind === 'cut' && from > work.from));
+/** Some client had asked for the lock earlier, and had not begun to release it. */
+const crashesInQueue: Occurs = ({ request, from, faults }, run) => {
+  const count = (name: string, time: number): number => run.named(name).filter((one) => one.from < time).length;
+  const crash = faults.find(({ kind }) => kind === 'kill');
+  return request.name === 'acquire' && crash !== undefined && count('acquire', from) > count('release', crash.from);
+};
+const losesResponseAfterTurn: Occurs = (one, run) =>
+  meets('acquire', 'hold')(one) &&
+  run.named('release').some(({ process, from }) => process === one.operation.process && from < one.from);
 
 /** @param leases The leases that one client requests in turn, in milliseconds. */
 export function lockSituations(lock: LockSetup, leases: readonly number[]): Record<string, Situation<State, Request>> {
@@ -47,6 +56,26 @@ export function lockSituations(lock: LockSetup, leases: readonly number[]): Reco
             run.named('release').some((one) => run.faultsDuring(one).some(({ kind }) => kind === 'hold')),
         },
       }),
+    ...(lease === 0 && {
+      'waiter-crashes': {
+        description: text('A client crashes while it waits behind another.', '客户端排在别人后面等待时宕机。'),
+        during: [['ordinary', 'ordinary', 'ordinary']],
+        faults: [{ id: 'kill' }],
+        at: (point) => point.process === 'B' && hasEffect(point),
+        occurs: crashesInQueue,
+      },
+      'second-turn': {
+        description: text(
+          'A client that has held the lock before asks for it again, and loses a response.',
+          '持有过锁的客户端再次加锁时丢失了响应。',
+        ),
+        before: [['again']],
+        during: [['again', 'ordinary']],
+        faults: [lostResponse],
+        at: (point) => acquires(point) && hasEffect(point),
+        occurs: losesResponseAfterTurn,
+      },
+    }),
     ...(minority.length > 0 && {
       minority: {
         description: text('A lock expires on a majority of the masters first.', '锁先在多数节点上过期。'),

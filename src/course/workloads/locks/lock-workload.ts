@@ -66,6 +66,7 @@ export function lockWorkload(lock: LockSetup, leases: readonly number[]): Worklo
           input(`a task with a lease of ${ms} ms`, `一个租约为 ${ms} ms 的任务`, { lease: ms, client: 'A' }),
         ]),
       ),
+      again: input('a task on client A', '一个在客户端 A 上执行的任务', { client: 'A' }),
       usualLease: input('a task with the usual lease', '一个租约为常规长度的任务', { lease }),
       tripleLease: input('a task with three times the usual lease', '一个租约为常规三倍的任务', { lease: 3 * lease }),
       expiring: input('a task that ends just after its lease', '一个在租约到期后随即结束的任务', {

@@ -1,8 +1,10 @@
 /** What the outbox adds to the shared model: keys, and messages that always fail. */
+import { isStatement } from '../../common/sql/analyze.ts';
 import { text } from '../../common/text/text.ts';
 import { faultAfter, orderOf, ordinary, type State } from '../../course/workloads/messaging/model.ts';
 import type { Asked } from '../../course/workloads/messaging/order-calls.ts';
 import type { Order } from '../../course/workloads/messaging/stock-withdrawals.ts';
+import { hasEffect } from '../../engine/search/injection-points.ts';
 import type { Situation } from '../../engine/search/workload/situations.ts';
 import type { Workload } from '../../engine/search/workload/workload.ts';
 
@@ -55,7 +57,9 @@ export const situations: Record<string, Situation<State, Asked>> = {
     during: [['ordinary'], 'settle'],
     process: 'stock-service',
     faults: [{ id: 'kill', until: { most: 400 } }],
-    at: ({ uncommitted, effect }) => uncommitted === true && !effect,
+    // The message has been delivered, but nothing is saved yet.
+    at: (point) =>
+      point.side === 'after' && isStatement(point.operation) && point.effect !== 'none' && !hasEffect(point),
     occurs: (one, run) => faultAfter('ann', 1)(one, run) && run.named('order').length > 20,
   },
   'almost-parked': {

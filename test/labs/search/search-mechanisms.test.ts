@@ -171,6 +171,20 @@ describe('a narrowed search', function () {
     assert.equal(result.untriedSituations, undefined);
   });
 
+  itInFullSuite('zk-lock: lists a situation that no run reached, and calls the search incomplete', async () => {
+    // Only B crashes in the queue, so faults at A's commands cannot reach that situation.
+    const lab = onlyAt(narrowSearch(labOf('zk-lock'), 'situations'), { process: 'A' });
+    const summary = searchSummary(await search(lab, 'right/event-driven')).en;
+    assert.match(summary, /^Incomplete: .* Not tested: A client crashes while it waits behind another\.$/);
+  });
+
+  itInFullSuite('local-message-table: reaches a crash among blocked messages without a transaction', async () => {
+    const lab = narrowSearch(labOf('local-message-table'), 'situations');
+    const summary = searchSummary(await search(lab, 'right/one-statement-each')).en;
+    assert.match(summary, /no failure/);
+    assert.doesNotMatch(summary, /many messages of another key are blocked/);
+  });
+
   itInFullSuite('local-message-table: restarts a consumer that crashes on a broken connection', async () => {
     // This sample does not catch errors from XACK.
     const lab = onlyWhere(narrowSearch(labOf('local-message-table'), 'answer-lost'), { command: 'XACK' });

@@ -80,4 +80,17 @@ describe('the model of a cart', () => {
     });
     assert.deepEqual(verdicts, [undefined, 'false-success']);
   });
+
+  it('takes a function call for a save only if the code has defined a routine', () => {
+    const verdicts = ['CREATE TABLE note (id int)', 'CREATE FUNCTION f() RETURNS int RETURN 1'].map((definition) => {
+      const script = new ServicesScript();
+      const command = { process: 'shop', service: 'carts', operation: 'postgres.query' };
+      script.command([1, 2], script.operation([0, 3], 'shop', 'run', null), command, [definition]);
+      const send = script.operation([4, 9], 'shop', 'send', { key: 'book', version: 1, quantity: 3 });
+      script.command([5, 6], send, command, ['SELECT f()']);
+      script.state(500, 'carts', 'entry/book', { key: 'book', version: 1, value: 3 });
+      return checkModel(cartModel, script.events)?.name;
+    });
+    assert.deepEqual(verdicts, ['false-success', undefined]);
+  });
 });

@@ -18,7 +18,7 @@ export interface Saving {
  * the next of the selected writes was committed, whatever it wrote. The result is Infinity if there is none.
  */
 export function earliestSave(run: RunModel, selects: (command: RunOperation) => boolean): (since: number) => number {
-  const hasRoutines = run.commands.some((one) => ['CREATE', 'DO'].includes(sqlOf(one)?.verb ?? ''));
+  const hasRoutines = run.commands.some(definesRoutine);
   const commits = run.commands.filter(selects).flatMap((command) => {
     const [sql, words] = [sqlOf(command), String([command.args].flat()[0])];
     // A routine or the missing part of a truncated statement can write anything.
@@ -28,6 +28,11 @@ export function earliestSave(run: RunModel, selects: (command: RunOperation) => 
   });
   commits.sort((a, b) => a - b);
   return (since) => commits[lastIndex(commits, since - 1, (time) => time) + 1] ?? Infinity;
+}
+
+function definesRoutine(command: RunOperation): boolean {
+  const { verb, words = [] } = sqlOf(command) ?? {};
+  return verb === 'DO' || (verb === 'CREATE' && words.some((word) => /^(FUNCTION|PROCEDURE|RULE)$/.test(word)));
 }
 
 export const explainUnsaved: NonNullable<Model<unknown, Saving>['explain']> = ({ operation, request }, id = '') => {

@@ -19,11 +19,15 @@ describe('the blamed line of a transaction that stays prepared', () => {
 });
 
 describe('the line of a command in a single-file exercise', () => {
-  it('is the caller of a helper that the exercise supplied', () => {
-    const file = '/exercises/tcc.java';
-    const source = 'return statement.executeUpdate();\r\nsession.update("DELETE FROM payment");\r\n';
-    const stack = [1, 2].map((line) => ({ file, line }));
-    const [command] = withCallers([{ type: 'invoke', line: stack[0], stack }], file, source);
-    assert.deepEqual(command, { type: 'invoke', line: stack[1], stack: [stack[1]] });
-  });
+  const sources = {
+    java: 'return statement.executeUpdate();\r\nsession.update("DELETE FROM payment");\r\n',
+    py: '    return connection.execute(statement, values)\ndatabase.execute("DELETE FROM payment")\n',
+  };
+  for (const [language, source] of Object.entries(sources))
+    it(`is the caller of a helper that the ${language} exercise supplied`, () => {
+      const file = `/exercises/tcc.${language}`;
+      const stack = [1, 2].map((line) => ({ file, line }));
+      const [command] = withCallers([{ type: 'invoke', line: stack[0], stack }], file, source);
+      assert.deepEqual(command, { type: 'invoke', line: stack[1], stack: [stack[1]] });
+    });
 });

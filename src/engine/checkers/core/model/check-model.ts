@@ -81,7 +81,11 @@ export function findMismatch<State, Request>(
   const orderOf = (calls: readonly Call<Request>[]) => linearize(model, { initial, calls });
   const answered = subject.calls.filter(({ response }) => response).sort((a, b) => a.to - b.to || 0);
   const call = answered.find(({ to }) => orderOf(knownAt(to)) === 'none');
-  if (!call) return { final, state: stateAt(initial, orderOf(subject.calls)) };
+  if (!call) {
+    const order = orderOf(subject.calls);
+    // The final state is to blame only if the responses are known to fit.
+    return order === 'too-many' ? order : { final, state: stateAt(initial, order) };
+  }
   const others = knownAt(call.to).filter((one) => one !== call);
   const offered = new Map<string, unknown>();
   const recording: typeof model = {

@@ -88,7 +88,7 @@ describe('the model of the isolation lab', function () {
     const { result } = await withLab(isolation, (bench) => runSearch(bench, isolation, sample, limits));
     assert.ok(result.found);
     assert.match(result.verdict.sentence.en, /"amount":200}\) returned {"status":"refused"}.* only {"status":"paid"}/);
-    assert.match(result.shrunk[0].en, /^Workload: a withdrawal of the whole total[^,]*$/);
+    assert.match(result.shrunk[0].en, /^The workload is a withdrawal of the whole total[^,]*$/);
     assert.deepEqual(result.faults, []);
   });
 });

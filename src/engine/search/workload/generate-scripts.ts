@@ -126,7 +126,7 @@ export function randomScript(workload: Workload, random: Random, hasPause = fals
 function describeSteps(workload: Workload, steps: readonly ScriptStep[], others: readonly string[] = []): Text {
   const [all, during] = [steps, inSequence(others)].map((some) => listSteps(workload, some)) as [Text, Text];
   return joinSentences([
-    text(`Workload: ${all.en}.`, `工作负载：${all['zh-cn']}。`),
+    text(`The workload is ${all.en}.`, `工作负载是${all['zh-cn']}。`),
     others.length > 0 && text(`During the pause: ${during.en}.`, `停顿期间：${during['zh-cn']}。`),
   ]);
 }

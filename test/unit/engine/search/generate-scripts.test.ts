@@ -33,7 +33,10 @@ describe('generated scripts', () => {
     assert.partialDeepStrictEqual(scriptFor('lockstep-refund'), {
       steps: [['ordinary', 'refund']],
       lockstep: true,
-      description: text('Workload: a payment and a refund at the same time.', '工作负载：一笔付款和一笔退款同时到达。'),
+      description: text(
+        'The workload is a payment and a refund at the same time.',
+        '工作负载是一笔付款和一笔退款同时到达。',
+      ),
     });
   });
 

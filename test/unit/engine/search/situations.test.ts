@@ -67,7 +67,7 @@ describe('the requests of a schedule', () => {
   it('are counted if they repeat', () => {
     const schedule = { seed: 1, faults: [], script: { steps: [['ordinary'], ['ordinary'], ['audit-mysql']] } };
     const { description } = requestsOf(workload, schedule).keeping([0, 1, 2]).script;
-    assert.equal(description.en, 'Workload: a small withdrawal on MySQL (2 times), then an audit on MySQL.');
+    assert.equal(description.en, 'The workload is a small withdrawal on MySQL (2 times), then an audit on MySQL.');
   });
 
   it('cannot all be removed from the steps', () => {

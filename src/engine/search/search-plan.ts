@@ -17,7 +17,7 @@ import type { Workload } from './workload/workload.ts';
 import { type RunSetup, WorkloadRun } from './workload/workload-run.ts';
 
 export interface SearchSpace {
-  /** Scripted scenarios, for behavior of a particular server that no general mechanism produces. */
+  /** Scripted scenarios, for behavior that no general mechanism produces. */
   readonly scenarios?: readonly Scenario[];
   /** The fault cases to run at each injection point. */
   readonly faultCases?: FaultCasePlan;

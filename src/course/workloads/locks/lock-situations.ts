@@ -16,6 +16,11 @@ const acquires = ({ process, during, background }: InjectionPoint): boolean =>
   process === 'A' && during === 'acquire' && !background;
 const isCutOffAtWork: Occurs = (_, run) =>
   run.named('work').some((work) => run.faultsDuring(work).some(({ kind, from }) => kind === 'cut' && from > work.from));
+const losesLateResponse: Occurs = ({ request, operation: { process, args, to = Infinity } }, run) => {
+  const release = run.named('release').find((one) => one.process === process && one.from > to);
+  if (request.name !== 'acquire' || !release || release.from < to + Number(args) * 1e6) return false;
+  return run.faultsDuring(release).some(({ kind }) => kind === 'hold');
+};
 /** Some client had asked for the lock earlier, and had not begun to release it. */
 const crashesInQueue: Occurs = ({ request, from, faults }, run) => {
   const count = (name: string, time: number): number => run.named(name).filter((one) => one.from < time).length;
@@ -52,8 +57,7 @@ export function lockSituations(lock: LockSetup, leases: readonly number[]): Reco
           during: [['slow']],
           faults: [lostResponse, { id: 'cut:refuse', until: { tries: 40, most: expiry } }],
           at: ({ during }) => during === 'release',
-          occurs: (_, run) =>
-            run.named('release').some((one) => run.faultsDuring(one).some(({ kind }) => kind === 'hold')),
+          occurs: losesLateResponse,
         },
       }),
     ...(lease === 0 && {

@@ -165,6 +165,15 @@ describe('the exercise in the panel', () => {
     assert.deepEqual(await findingsOf(shown.page), []);
   });
 
+  it('lists the situations that were not tested beside Solved, without a click', async () => {
+    const shown = await open();
+    await shown.snapshot(passing);
+    const untested = text('Not tested: A client crashes.', '以下情形未能测试：客户端宕机。');
+    const check = { phase: 'search', ended: 'finished', revision, note: text('90 cases.', '90 个用例。'), untested };
+    await shown.send({ ...progress, revision, results: saved('passed', [...sceneIds, 'break']), check });
+    assert.match(await shown.page.locator('.exercise').innerText(), /^Solved.*Not tested: A client crashes\./s);
+  });
+
   it('marks results as stale after an edit, and leaves out the results of another file', async () => {
     const shown = await open();
     const counts = (): Promise<number[]> =>

@@ -101,6 +101,7 @@ function outcome(frame: Frame, lab: LabInfo, solved: boolean): TemplateResult {
   const longer = html`<p class="check-note dim"><button class="quiet" @click=${() => frame.act.post({ type: 'exercise', action: 'longer' })}>${localize(frame, searchLongerLabel)}</button>
     · ${localize(frame, longerSummary ?? strings.longer)}</p>`;
   return html`${solved ? noteLine(frame, strings.passed(scenes.length - untested, Boolean(lab.searched))) : nothing}
+    ${solved ? noteLine(frame, frame.exercise?.check?.untested) : nothing}
     ${untested > 0 ? noteLine(frame, strings.untested(untested)) : nothing}
     ${solved && lab.searched ? longer : nothing}
     ${solved && summary ? html`<details class="search-details"><summary>${localize(frame, strings.searchDetails)}</summary>${search}</details>` : search}`;

@@ -103,6 +103,8 @@ const exerciseCheck = v.object({
   note: v.optional(bilingual),
   /** What the search before a longer search covered. */
   tested: v.optional(bilingual),
+  /** The situations that the search did not reach. They do not keep the exercise from being solved. */
+  untested: v.optional(bilingual),
   problems: errorReport.entries.problems,
 });
 export type ExerciseCheck = v.InferOutput<typeof exerciseCheck>;

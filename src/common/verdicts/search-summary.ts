@@ -25,6 +25,12 @@ export function exerciseSearchSummary(result: SearchResult): Text {
   return summarize(result, solvesExercise(result));
 }
 
+export function untestedSituations(result: SearchResult): Text | undefined {
+  if (result.found || !result.untriedSituations) return undefined;
+  const left = joinSentences(result.untriedSituations);
+  return text(`Not tested: ${left.en}`, `以下情形未能测试：${left['zh-cn']}`);
+}
+
 function summarize(result: SearchResult, passed: boolean): Text {
   const { tries } = result;
   const seconds = Math.round(result.ms / 1000);
@@ -37,9 +43,7 @@ function summarize(result: SearchResult, passed: boolean): Text {
     const summary = result.places
       ? coverageSummary(result.places, result, seconds, passed)
       : randomSummary(tries, seconds);
-    if (!result.untriedSituations) return summary;
-    const left = joinSentences(result.untriedSituations);
-    return text(`${summary.en} Not tested: ${left.en}`, `${summary['zh-cn']}以下情形未能测试：${left['zh-cn']}`);
+    return joinSentences([summary, untestedSituations(result)]);
   }
   const { verdict, shrunk, requests, playbacks } = result;
   const headline = headlineOf(verdict);

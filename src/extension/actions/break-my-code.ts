@@ -17,7 +17,7 @@ import {
 } from '../../common/protocol/search-result.ts';
 import { faultCaseSceneId, searchSceneId } from '../../common/protocol/search-scenes.ts';
 import { text } from '../../common/text/text.ts';
-import { exerciseSearchSummary } from '../../common/verdicts/search-summary.ts';
+import { exerciseSearchSummary, untestedSituations } from '../../common/verdicts/search-summary.ts';
 import { section } from '../manifest-ids.ts';
 import type { LabRequestOptions } from '../processes/lab-process.ts';
 import { readSearchResult } from '../processes/message-validation.ts';
@@ -59,7 +59,7 @@ export async function searchLonger(host: Host, target: Target = {}): Promise<voi
   const before = host.session.progressOf(lab.id)?.check;
   const tested = before?.phase === 'search' ? before.note : before?.tested;
   await runCheck(host, lab, (check) => {
-    const show = (state: ExerciseCheck): void => check.show({ ...state, tested });
+    const show = (state: ExerciseCheck): void => check.show({ ...state, tested, untested: before?.untested });
     return searchForFaults(host, lab, { ...check, show }, { seconds: configuredSeconds(), extent: 'random' });
   });
 }
@@ -122,7 +122,8 @@ export async function searchForFaults(
   await keep(result, true);
   // The verdict reports a failure, and a pass does not clear an earlier failure of the same code.
   const hasFailed = result.found || isCurrentFailure(host.session.progressOf(lab.id)?.results?.[searchSceneId]);
-  show({ phase, note: hasFailed || phase === 'replay' ? undefined : exerciseSearchSummary(result) });
+  const note = hasFailed || phase === 'replay' ? undefined : exerciseSearchSummary(result);
+  show({ phase, note, untested: untestedSituations(result) });
   return result.found;
 }
 

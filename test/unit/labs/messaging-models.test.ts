@@ -42,6 +42,16 @@ describe('the model of an order and its message', () => {
     assert.deepEqual(verdicts, [undefined, 'false-success']);
   });
 
+  it('keeps long arguments out of the headline', () => {
+    const script = placed();
+    const request = { transaction: 'order-1', reason: 'no commit was received' };
+    script.operation([2, 3], 'message-broker', 'prepare', request, { reply: { half: '1-0' } });
+    script.operation([20, 21], 'order-service', 'check', request, { reply: { state: 'done' } });
+    const { sentence, cause } = checkModel(messageModel, script.events);
+    assert.match(sentence.en, /^order-service's check\(…\) returned {"state":"done"}, but/);
+    assert.equal(cause.en, `The request was ${JSON.stringify(request)}.`);
+  });
+
   it("requires a status check to match the order's fate until the message is delivered", () => {
     const verdictAfter = (state: string, isDelivered: boolean): string | undefined => {
       const script = placed();

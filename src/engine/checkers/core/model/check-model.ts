@@ -29,6 +29,8 @@ export interface WrongState<State> {
 
 /** The number of characters of a value that a sentence shows. */
 const maxShown = 160;
+/** Longer arguments would bury the result in a headline, so they follow it. */
+const maxInline = 40;
 
 export const tooManyOrders: CheckResult = inconclusive(
   'too-many-orders',
@@ -53,9 +55,12 @@ export function checkModel<State, Request>(
 
 /** @param name A lab's own name for the violation. */
 export function violationOf<State>(run: RunModel, mismatch: Mismatch<State, unknown>, name?: string): CheckResult {
-  const sentence = describeMismatch(mismatch);
-  if (!mismatch.call) return violated(name ?? 'wrong-final-state', sentence);
-  return violated(name ?? 'invalid-result', sentence, blameOperation(run, mismatch.call.operation.op));
+  if (!mismatch.call) return violated(name ?? 'wrong-final-state', describeMismatch(mismatch));
+  const { op, args } = mismatch.call.operation;
+  const shown = show(args);
+  const cause = shown.length > maxInline ? text(`The request was ${shown}.`, `请求是 ${shown}。`) : undefined;
+  const sentence = describeMismatch(mismatch, cause && '…');
+  return violated(name ?? 'invalid-result', sentence, { ...blameOperation(run, op), ...(cause && { cause }) });
 }
 
 /** Returns the first mismatch in any subject. It ignores those with too many orders, which `checkModel` reports. */
@@ -100,7 +105,8 @@ export function findMismatch<State, Request>(
   return { call, allowed: [...offered.values()].filter(fits), state: stateAt(initial, orderOf(others)) };
 }
 
-export function describeMismatch<State>(mismatch: Mismatch<State, unknown>): Text {
+/** @param args The text to show instead of the call's arguments. */
+export function describeMismatch<State>(mismatch: Mismatch<State, unknown>, args?: string): Text {
   if (!mismatch.call) {
     const wrong = differences(mismatch.final, mismatch.state);
     const [found, expected] = [0, 1].map((side) => show(Object.fromEntries(wrong.map(([at, all]) => [at, all[side]]))));
@@ -110,7 +116,7 @@ export function describeMismatch<State>(mismatch: Mismatch<State, unknown>): Tex
     );
   }
   const { operation, response } = mismatch.call;
-  const call = `${operation.name}(${operation.args == null ? '' : show(operation.args)})`;
+  const call = `${operation.name}(${args ?? (operation.args == null ? '' : show(operation.args))})`;
   const [who, returned, allowed] = [operation.process, show(response?.value), mismatch.allowed.slice(0, 3).map(show)];
   const instead =
     allowed.length > 0

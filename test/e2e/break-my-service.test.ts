@@ -248,7 +248,10 @@ describe('Break My Service in VS Code', function () {
 
     await window.line('Cannot find module').waitFor();
     await window.screenshot('service-failed-start');
-    await window.message('runs from api').getByRole('button', { name: 'Add and Run Again' }).click();
+    await window
+      .message(/exited with code 1.*runs from api/)
+      .getByRole('button', { name: 'Add and Run Again' })
+      .click();
     const question = window.page.locator('.monaco-dialog-box', { hasText: 'has not connected to Postgres' });
     await question.getByRole('button', { name: 'Continue' }).click();
     await window.frameWith('Found after');

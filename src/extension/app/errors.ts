@@ -5,11 +5,11 @@ import { editJsonFile } from '../../break-my-service/service-file/edit.ts';
 import { readApp, suggestRoot } from '../../break-my-service/service-file/read.ts';
 import { printableLines } from '../../common/redaction/control-characters.ts';
 import { type ErrorReport, errorOf } from '../../common/text/errors.ts';
-import { text } from '../../common/text/text.ts';
+import { joinSentences, text } from '../../common/text/text.ts';
 import type { Host } from '../actions/host.ts';
 import { saveIfDirty } from '../editor/save-documents.ts';
 import { appCommands } from '../manifest-ids.ts';
-import { localize, showError, showingErrors, withoutLinks } from '../ui/notifications.ts';
+import { localize, showError } from '../ui/notifications.ts';
 import type { ServiceFile } from './service-files.ts';
 
 const firstLine = (lines: string): string => lines.split('\n', 1)[0] ?? '';
@@ -27,20 +27,20 @@ export function fullMessage({ text, next }: ErrorReport): string {
 
 export async function showAppError({ viewer, log }: Host, service: ServiceFile, error: ErrorReport): Promise<void> {
   const { en, 'zh-cn': zhCn } = error.text;
-  showError(errorOf({ ...error, text: text(firstLine(en), firstLine(zhCn)) }), log);
-  void showingErrors(log, () => offerRoot(service, error));
+  const app = await readApp(service.root, service.file).catch(() => undefined);
+  const suggested = app && suggestRoot(app, error);
+  // The offer is part of the error, because VS Code hides a notification that closely follows several others.
+  const advice = suggested && { next: joinSentences([suggested.advice, error.next]) };
+  const label = localize(text('Add and Run Again', '添加并重新运行'));
+  const fix = suggested && { label, apply: () => addRoot(app.path, suggested.value) };
+  showError(errorOf({ ...error, ...advice, text: text(firstLine(en), firstLine(zhCn)) }), log, fix);
   const location = errorLocation(service, error);
   if (location) await viewer.showLine({ file: location.uri.fsPath, line: location.range.start.line + 1 }, null);
   if (en.includes('\n')) await viewer.showText('service-output.log', fullMessage(error));
 }
 
-async function offerRoot({ root, file }: ServiceFile, error: ErrorReport): Promise<void> {
-  const app = await readApp(root, file).catch(() => undefined);
-  const suggested = app && suggestRoot(app, error);
-  const button = localize(text('Add and Run Again', '添加并重新运行'));
-  if (!suggested || !(await vscode.window.showInformationMessage(withoutLinks(localize(suggested.advice)), button)))
-    return;
-  await saveIfDirty(vscode.Uri.file(app.path));
-  await editJsonFile(app.path, [{ path: ['root'], value: suggested.value, before: 'start' }]);
-  await vscode.commands.executeCommand(appCommands.breakMyService, { path: app.path });
+async function addRoot(path: string, value: string): Promise<void> {
+  await saveIfDirty(vscode.Uri.file(path));
+  await editJsonFile(path, [{ path: ['root'], value, before: 'start' }]);
+  await vscode.commands.executeCommand(appCommands.breakMyService, { path });
 }

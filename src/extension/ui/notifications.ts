@@ -49,15 +49,23 @@ const errorsWithoutDoctor = new Set([
 ]);
 
 /** Logs an error and shows it with its next step, without waiting for the user. Cancellations are only logged. */
-export function showError(error: unknown, log: vscode.LogOutputChannel): void {
+export function showError(error: unknown, log: vscode.LogOutputChannel, fix?: Fix): void {
   const report = reportOf(error);
   log.error(report.stack ?? `${report.code}: ${report.text.en} ${report.next?.en ?? ''}`);
   if (report.code === 'cancelled') return;
   const buttons = buttonsFor(report);
-  void vscode.window.showErrorMessage(errorSentences(report), ...buttons.keys()).then((chosen) => {
+  const labels = [...(fix ? [fix.label] : []), ...buttons.keys()];
+  void vscode.window.showErrorMessage(errorSentences(report), ...labels).then((chosen) => {
+    if (fix && chosen === fix.label) void showingErrors(log, fix.apply);
     const call = chosen && buttons.get(chosen);
     if (call) void vscode.commands.executeCommand(...call);
   });
+}
+
+/** A button that removes the cause of an error. */
+interface Fix {
+  readonly label: string;
+  readonly apply: () => Promise<void>;
 }
 
 /** Runs a user action. Any error is caught and shown to the user. */

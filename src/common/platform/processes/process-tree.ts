@@ -97,7 +97,8 @@ export async function killTree(pid: number): Promise<void> {
     );
     return;
   }
-  for (const id of await freezeTree(pid)) signal(id, 'SIGKILL');
+  // If this process dies midway, cleanup can find the remaining children only through their parent.
+  for (const id of (await freezeTree(pid)).toReversed()) signal(id, 'SIGKILL');
 }
 
 /**

@@ -136,8 +136,9 @@ export class ProgramLauncher {
     this.#events = undefined;
     clearTimeout(this.#stopping);
     idleHosts.delete(this);
-    this.#child.kill('SIGKILL');
+    // The group comes first. If this process is killed in between, nothing could find the children of a dead program.
     if (launchers.delete(this)) this.signal('SIGKILL');
+    this.#child.kill('SIGKILL');
     for (const stream of this.#child.stdio) stream?.destroy();
   }
 

@@ -43,6 +43,19 @@ describe('killing processes @posix', function () {
     assert.equal(await runOn('darwin', 'ps', 'exit 1', code), 'ended');
   });
 
+  it('kills a parent last, so that an interruption leaves no child that cleanup cannot find', async () => {
+    const code = `const { killTree } = ${load('common/platform/processes/process-tree.ts')};
+      const parent = (await import('node:child_process')).spawn('/bin/sh', ['-c', '/bin/sleep 20 & echo; wait']);
+      await new Promise((resolve) => parent.stdout.once('data', resolve));
+      const { kill } = process;
+      process.kill = (pid, name) => {
+        if (name === 'SIGKILL') console.log(pid === parent.pid ? 'parent' : 'child');
+        return kill(pid, name);
+      };
+      await killTree(parent.pid);`;
+    assert.equal(await runOn(process.platform, 'ps', 'exec /bin/ps "$@"', code), 'child\nparent');
+  });
+
   it('cancels a build whose tool has left a descendant behind', async () => {
     // The descendant writes until the pipe closes, and reports when the tool has been reaped.
     const tool = '(while kill -0 $$; do :; done 2>&-; while echo orphaned; do /bin/sleep 0.1; done) &';

@@ -61,7 +61,7 @@ async function withoutPanel(id: string, language?: 'java'): Promise<Case> {
   try {
     await child.request({ method: 'configure', settings: { runtime: 'processes' } });
     await child.request({ method: 'open', lab: id });
-    const program = language && String(await child.request({ method: 'build', solution: id, language }));
+    const program = language && String(await child.request({ method: 'build', lab: id, client, language }));
     const play = async (moves: string[], adapt = false): Promise<StepState> =>
       v.parse(
         stepState,

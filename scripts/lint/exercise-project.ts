@@ -16,7 +16,7 @@ export interface ProjectProblems {
 }
 
 /**
- * @param file the repository path of a solution, a lab's starter code or a frame
+ * @param file the repository path of a client, a lab's starter code or a frame
  * @param check receives the project's folder and the relative path of the file that contains the code of `file`
  * @throws Error if no exercise project contains the file.
  */
@@ -34,7 +34,7 @@ export async function checkInProject(
   const { exercise, support } = projectLayouts[project.language];
   const target = isFrame(file) ? support : exercise;
   const files = new Map(project.files);
-  if (parse(file).name === 'solution') files.set(exercise, source);
+  if (!isFrame(file) && parse(file).name !== 'exercise') files.set(exercise, source);
   const folder = mkdtempSync(join(scratch, 'project-'));
   for (const [path, content] of files) {
     mkdirSync(dirname(join(folder, path)), { recursive: true });

@@ -15,8 +15,7 @@ export async function sourceFiles(repository: string, pathspec: string): Promise
   return [...files].filter((file) => file !== '' && !exemptFiles.has(file) && existsSync(join(repository, file)));
 }
 
-/** Returns whether a file is a lab's starter code, a solution or a frame. These compile only in an exercise project. */
-export const isLabCode = (file: string): boolean =>
-  /^src\/labs\/(?:frames\/[^/]+|[^/]+\/(?:exercise|solution)\.\w+)$/.test(file);
+/** Returns whether a file is a lab's starter code, a client or a frame. These compile only in an exercise project. */
+export const isLabCode = (file: string): boolean => /^src\/labs\/[^/]+\/[^/]+$/.test(file);
 
 export const isFrame = (file: string): boolean => file.startsWith('src/labs/frames/');

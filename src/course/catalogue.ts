@@ -7,7 +7,7 @@ import { type Language, text } from '../common/text/text.ts';
 import { namesOf } from '../engine/processes/process-spec.ts';
 import { oldestVersions } from '../servers/core/versions.ts';
 import { describeChallenge } from './challenge.ts';
-import { describeLanguages } from './exercises/describe-languages.ts';
+import { describeLanguages, portsOf } from './exercises/describe-languages.ts';
 import { taskOf } from './exercises/task.ts';
 import { badGuide, type Card, type Guide, guideFile, readGuide } from './guides/parse-guide.ts';
 import type { Lab } from './lab.ts';
@@ -61,7 +61,7 @@ export async function describeLab(lab: Lab): Promise<LabInfo> {
       kind,
       ...(version !== undefined && { version }),
     })),
-    scenes: lab.scenes.map(({ id, processes, beyond }): SceneInfo => {
+    scenes: lab.scenes.map(({ id, processes, beyond, extra }): SceneInfo => {
       const [a, b] = [en.scenes.get(id), zh.scenes.get(id)];
       return {
         id,
@@ -70,6 +70,7 @@ export async function describeLab(lab: Lab): Promise<LabInfo> {
         processes: namesOf(processes),
         ...(a?.look ? { look: a.look } : {}),
         ...(beyond ? { beyond } : {}),
+        ...(extra ? { extra } : {}),
         ...(guided?.scenes.has(id) && { lesson: guided.scenes.get(id) }),
       };
     }),
@@ -85,7 +86,10 @@ export async function describeLab(lab: Lab): Promise<LabInfo> {
     ...describeCards(lab, en, zh, folder),
     ...(lab.meanings ? { meanings: lab.meanings } : {}),
     ...(lab.search ? { searched: true } : {}),
-    clients: lab.clients.map(({ id, title, file, shown }) => ({ id, title, file: shown ?? file })),
+    clients: lab.clients.map((client) => {
+      const { id, title, file, shown } = client;
+      return { id, title, file: shown ?? file, ports: portsOf(lab, client) };
+    }),
   };
 }
 

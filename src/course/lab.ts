@@ -28,6 +28,8 @@ export interface Scene extends Pick<TestPlan, 'watch' | 'sharing' | 'allowBlocki
   readonly faults?: false;
   /** Whether the scene shows a problem that client code cannot fix. Such scenes are not part of the exercise. */
   readonly beyond?: boolean;
+  /** Whether the scene shows something that the exercise does not ask for, so that the learner's code may fail it. */
+  readonly extra?: boolean;
   /** Whether some clients fail this scene even when no faults are injected. */
   readonly brokenAnyway?: boolean;
   readonly content?: LabSearch['content'];
@@ -55,6 +57,8 @@ export interface Lab {
     readonly file: string;
     readonly shown?: string;
   }[];
+  /** The client that the starter code in Java, Python and Go behaves like. That code runs in its place. */
+  readonly starter?: string;
   /** The starter code and the solution, relative to the labs folder. */
   readonly exercise: { readonly file: string; readonly solution: string };
   readonly scenes: readonly Scene[];
@@ -83,7 +87,7 @@ export function isExpected(
 ): boolean {
   if (faultless && !((scene.brokenAnyway || scene.faults === false) && outcome === 'violated'))
     return outcome !== 'violated';
-  if (outcome === 'violated' && client === scene.mayFail) return true;
+  if (outcome === 'violated' && (client === scene.mayFail || (scene.extra && !scene.expect[client]))) return true;
   return outcome === (scene.expect[client] ?? (scene.beyond ? 'violated' : 'holds'));
 }
 
@@ -96,8 +100,8 @@ export function hardestFirst({ scenes }: Lab): Scene[] {
   return scenes.filter(isInExercise).sort((a, b) => breaks(b) - breaks(a));
 }
 
-export function isInExercise({ beyond = false }: Pick<Scene, 'beyond'>): boolean {
-  return !beyond;
+export function isInExercise({ beyond, extra }: Pick<Scene, 'beyond' | 'extra'>): boolean {
+  return !beyond && !extra;
 }
 
 /** Returns the clients that a lab defines, from the least to the most robust, without the solution that `defineLab` adds. */

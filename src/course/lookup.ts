@@ -3,7 +3,7 @@
 import { isAbsolute, resolve } from 'node:path';
 import { libraryIn } from '../common/course/library-list.ts';
 import { labsFolder } from '../common/platform/package-paths.ts';
-import { mine, solutionClient } from '../common/protocol/client-ids.ts';
+import { mine } from '../common/protocol/client-ids.ts';
 import { HumanError } from '../common/text/errors.ts';
 import { text } from '../common/text/text.ts';
 import type { Lab, Scene } from './lab.ts';
@@ -32,12 +32,12 @@ export function findById<T extends { id: string }>(what: keyof typeof chinese, a
 
 /**
  * Returns the code that a client runs.
- * @param own the learner's file for the client 'mine', or the built program for a library client or the solution
+ * @param own the learner's file for the client 'mine', or the built program for a library client or a port
  * @throws HumanError 'unknown-client' or 'no-file'
  */
 export function codeOf(lab: Lab, client: string, own: string | undefined, source?: string): Code {
-  const isBuiltSolution = client === solutionClient && own !== source;
-  if (client !== mine && !isBuiltSolution && !libraryIn(lab.id, client))
+  const isPort = own !== source;
+  if (client !== mine && !isPort && !libraryIn(lab.id, client))
     return { id: client, file: resolve(labsFolder, findById('client', lab.clients, client).file) };
   if (own && isAbsolute(own)) return { id: client, file: own, source };
   throw new HumanError(

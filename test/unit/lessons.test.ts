@@ -1,12 +1,23 @@
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { answerOf } from '../../src/common/course/lesson-steps.ts';
+import { labsFolder } from '../../src/common/platform/package-paths.ts';
 import { solutionClient } from '../../src/common/protocol/client-ids.ts';
 import { describeLab } from '../../src/course/catalogue.ts';
+import { documentPath, readDocument } from '../../src/course/documents/read-document.ts';
 import { labs } from '../../src/labs/index.ts';
 import { codesOf, runsOf } from '../support/histories/recordings.ts';
 
 /** A longer diff does not fit in the panel. */
 const maxDiffLines = 18;
+/** Marks that are further apart do not fit in the editor at a window height of 720 pixels, once long lines wrap. */
+const maxMarkedSpan = 18;
+
+const languagesOf = ({ clients }, client) => [
+  'typescript',
+  ...Object.keys(clients.find(({ id }) => id === client).ports),
+];
 
 for (const lab of labs) {
   describe(`The lesson of ${lab.id}`, () => {
@@ -35,10 +46,52 @@ for (const lab of labs) {
       }
     });
 
-    it('shows each failure, with a short fix in every language that has a solution', async () => {
-      const { scenes, exercise } = await describeLab(lab);
-      const languages = ['typescript', ...exercise.languages.flatMap((one) => (one.solution ? one.language : []))];
-      for (const [i, { id, lesson, beyond }] of scenes.entries()) {
+    it('marks a few lines for each scene and challenge, in every language of its client', async () => {
+      const info = await describeLab(lab);
+      const steps = [
+        ...info.scenes.map(({ id, lesson }) => ({ id, ...lesson })),
+        ...(info.challenges ?? []).map(({ id, client }) => ({ id, client, marks: info.lesson.challenges[id] })),
+      ];
+      for (const { id, client, marks } of steps) {
+        assert.deepEqual(marks.map(({ language }) => language).sort(), languagesOf(info, client).sort(), id);
+        for (const { file, language, ranges } of marks) {
+          if (language !== 'typescript')
+            assert.equal(file, info.clients.find((one) => one.id === client).ports[language]);
+          const span = Math.max(...ranges.flat()) - Math.min(...ranges.flat()) + 1;
+          assert.ok(span > 0 && span <= maxMarkedSpan, `${id} spans ${span} lines of ${file}`);
+        }
+      }
+    });
+
+    it('shows its code with comments in one language, on the same lines', async () => {
+      const { clients, scenes } = await describeLab(lab);
+      const marked = scenes.flatMap(({ lesson }) => lesson.marks.map(({ file }) => file));
+      for (const file of new Set([...marked, ...clients.flatMap(({ ports }) => Object.values(ports))])) {
+        const read = async (language) =>
+          (await readDocument(dirname(labsFolder), documentPath(file), language)).split('\n');
+        const [en, zh] = [await read('en'), await read('zh-cn')];
+        const isComment = (line) => /^\s*(\/\/|\/?\*+|#) \S/.test(line);
+        const hasHan = (line) => /\p{Script=Han}/u.test(line);
+        assert.deepEqual(
+          zh.map((line) => isComment(line) || line),
+          en.map((line) => isComment(line) || line),
+          file,
+        );
+        assert.deepEqual([...en.filter(hasHan), ...zh.filter((line) => isComment(line) && !hasHan(line))], [], file);
+      }
+    });
+
+    it('shows each failure, with a short fix in every language of the failing client', async () => {
+      const info = await describeLab(lab);
+      const written = JSON.parse(readFileSync(join(labsFolder, lab.id, 'lesson.json'), 'utf8'));
+      for (const [i, { id, lesson, beyond, extra }] of info.scenes.entries()) {
+        if (extra && !lesson.fix) continue;
+        const languages = languagesOf(info, lesson.client);
+        assert.deepEqual(
+          Object.keys(written.scenes[id].fix?.changes ?? {}).filter((one) => !languages.includes(one)),
+          [],
+          id,
+        );
         const { expect } = lab.scenes[i];
         const fails = Object.values(expect).includes('violated');
         assert.equal(expect[lesson.client], fails ? 'violated' : 'holds', id);
@@ -56,7 +109,7 @@ for (const lab of labs) {
           );
           assert.ok(lines.length <= maxDiffLines, `${id} has ${lines.length} lines in ${language}`);
         }
-        if (lesson.fix) assert.equal(recorded(solutionClient, id)?.outcome, 'holds', id);
+        if (lesson.fix) assert.equal(recorded(lesson.fix.client ?? solutionClient, id)?.outcome, 'holds', id);
       }
     });
   });

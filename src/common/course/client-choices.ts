@@ -4,8 +4,8 @@
  */
 import type { LabInfo } from '../protocol/catalogue.ts';
 import { mine, solutionClient } from '../protocol/client-ids.ts';
-import type { ExerciseLanguage } from '../protocol/exercise-languages.ts';
-import type { HistoryEvent } from '../protocol/history.ts';
+import { type ExerciseLanguage, projectLanguages } from '../protocol/exercise-languages.ts';
+import type { History } from '../protocol/history.ts';
 import { type Text, text } from '../text/text.ts';
 import { librariesIn, sourceOf } from './library-list.ts';
 
@@ -37,15 +37,18 @@ export function offeredChoices(lab: Pick<LabInfo, 'id' | 'clients'>, selected?: 
   );
 }
 
-/** Returns the file to display for a client. Only the solution exists in several languages. */
-export function clientFile(lab: LabInfo, client: string, language: ExerciseLanguage): string | undefined {
-  const variant =
-    client === solutionClient ? lab.exercise.languages?.find((one) => one.language === language) : undefined;
-  return variant?.solution ?? codeChoices(lab).find(({ id }) => id === client)?.file;
+/** Returns a client's file in a language other than TypeScript, if it has one. */
+function portOf({ clients }: LabInfo, client: string, language: ExerciseLanguage): string | undefined {
+  return language === 'typescript' ? undefined : clients.find(({ id }) => id === client)?.ports?.[language];
 }
 
-/** Returns the language of the solution that a run cites. */
-export function languageOfRun({ exercise }: LabInfo, events: readonly HistoryEvent[]): ExerciseLanguage {
+/** Returns the file to display for a client. */
+export function clientFile(lab: LabInfo, client: string, language: ExerciseLanguage): string | undefined {
+  return portOf(lab, client, language) ?? codeChoices(lab).find(({ id }) => id === client)?.file;
+}
+
+/** Returns the language of the port that a run cites. */
+export function languageOfRun(lab: LabInfo, { header, events }: History): ExerciseLanguage {
   const cited = new Set(events.flatMap((event) => ('line' in event && event.line ? event.line.file : [])));
-  return exercise.languages?.find(({ solution = '' }) => cited.has(solution))?.language ?? 'typescript';
+  return projectLanguages.find((language) => cited.has(portOf(lab, header.client, language) ?? '')) ?? 'typescript';
 }

@@ -29,7 +29,7 @@ export function isCurrentFailure(saved: ExerciseResult | undefined): boolean {
 
 /** Returns the scenes that the learner's code must pass. */
 export function exerciseScenes({ scenes }: LabInfo): SceneInfo[] {
-  return scenes.filter(({ id, beyond }) => !beyond && !isSearchScene(id));
+  return scenes.filter(({ id, beyond, extra }) => !beyond && !extra && !isSearchScene(id));
 }
 
 /** Returns the outcome that the current code has earned in a scene or the fault search. */

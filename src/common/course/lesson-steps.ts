@@ -24,7 +24,7 @@ export function lessonSteps({ lesson, scenes, challenges = [] }: LabInfo): Lesso
   const last = scenes.findLast((scene) => scene.lesson)?.id;
   for (const { id: scene, lesson: part } of scenes) {
     if (part) steps.push({ id: `scene:${scene}`, kind: 'scene', scene, client: part.client });
-    if (part?.fix) steps.push({ id: `fix:${scene}`, kind: 'fix', scene, client: solutionClient });
+    if (part?.fix) steps.push({ id: `fix:${scene}`, kind: 'fix', scene, client: part.fix.client ?? solutionClient });
     for (const { id: challenge, client, follows = last } of challenges) {
       if (follows === scene) steps.push({ id: stepOfChallenge(challenge), kind: 'challenge', challenge, client });
     }

@@ -23,6 +23,8 @@ export const sceneInfo = v.object({
   look: v.optional(v.array(v.string())),
   /** Whether the scene shows a problem that client code cannot fix. Such scenes are excluded from the exercise. */
   beyond: v.optional(v.boolean()),
+  /** Whether the scene shows something that the exercise does not ask for. */
+  extra: v.optional(v.boolean()),
   lesson: v.optional(sceneLesson),
 });
 export type SceneInfo = v.InferOutput<typeof sceneInfo>;
@@ -36,6 +38,10 @@ const exerciseVariant = v.object({
   examples: v.optional(v.array(v.nullable(bilingual))),
 });
 export type ExerciseVariant = v.InferOutput<typeof exerciseVariant>;
+
+/** A client's files in languages other than TypeScript. */
+const ports = v.record(v.picklist(projectLanguages), v.string());
+export type Ports = v.InferOutput<typeof ports>;
 
 /** A lab's exercise. File paths are relative to the labs folder and use '/' as the separator. */
 export const exercise = v.object({
@@ -84,7 +90,7 @@ export const labInfo = v.object({
   services: v.array(v.object({ id: v.string(), kind: v.string(), version: v.optional(v.string()) })),
   scenes: v.array(sceneInfo),
   /** The available client implementations. `file` is relative to the labs folder and uses '/' as the separator. */
-  clients: v.array(v.object({ id: v.string(), title: bilingual, file: v.string() })),
+  clients: v.array(v.object({ id: v.string(), title: bilingual, file: v.string(), ports: v.optional(ports) })),
   exercise,
   lesson: v.optional(labLesson),
   challenges: v.optional(v.array(challengeInfo)),

@@ -18,6 +18,11 @@ export function isExerciseLanguage(value: unknown): value is ExerciseLanguage {
   return exerciseLanguageIds.some((id) => id === value);
 }
 
+/** Returns the name that a TypeScript file has in another language. */
+export function fileIn(language: ExerciseLanguage, file: string): string {
+  return file.replace(/\.ts$/, exerciseLanguages[language].extension);
+}
+
 /** Returns a file's language, or undefined if exercises are not offered in that language. */
 export function languageOfFile(file: string): ExerciseLanguage | undefined {
   return exerciseLanguageIds.find((id) => file.toLowerCase().endsWith(exerciseLanguages[id].extension));

@@ -10,12 +10,22 @@ const diagram = v.object({
 });
 export type LessonDiagram = v.InferOutput<typeof diagram>;
 
+/** The lines that a scene's point is about, in one language. Each range has the numbers of its first and last lines. */
+const marks = v.object({
+  language: v.picklist(exerciseLanguageIds),
+  file: v.string(),
+  ranges: v.array(v.tuple([v.number(), v.number()])),
+});
+export type Marks = v.InferOutput<typeof marks>;
+
 export const labLesson = v.object({
   /** The IDs of the labs to take first. */
   requires: v.optional(v.array(v.string()), []),
   /** Whether the lab is on the short path through the course. */
   core: v.optional(v.boolean()),
   idea: v.object({ problem: bilingual, pattern: bilingual, diagram }),
+  /** The marks for each challenge, by ID. */
+  challenges: v.optional(v.record(v.string(), v.array(marks))),
   recap: v.object({
     guarantees: bilingual,
     costs: bilingual,
@@ -42,6 +52,8 @@ export type FixDiff = v.InferOutput<typeof fixDiff>;
 export const sceneLesson = v.object({
   /** The client that shows the scene's point. */
   client: v.string(),
+  /** Replaces the scene's title until the prediction is made, if that title gives the answer away. */
+  title: v.optional(bilingual),
   /** What that client does and what happens to it, without the outcome. */
   setup: bilingual,
   question: bilingual,
@@ -49,6 +61,8 @@ export const sceneLesson = v.object({
   options: v.pipe(v.array(v.object({ text: bilingual, when: v.optional(v.array(v.string())) })), v.minLength(2)),
   /** The general reason for the expected outcome. */
   point: bilingual,
-  fix: v.optional(v.object({ text: bilingual, diffs: v.array(fixDiff) })),
+  marks: v.optional(v.array(marks)),
+  /** `client` is the client that has the fix. It defaults to the solution. */
+  fix: v.optional(v.object({ text: bilingual, client: v.optional(v.string()), diffs: v.array(fixDiff) })),
 });
 export type SceneLesson = v.InferOutput<typeof sceneLesson>;

@@ -19,7 +19,7 @@ const choice = {
   client: v.string(),
   /** The absolute path of the learner's file, which the 'mine' client runs. */
   mine: v.optional(v.string()),
-  /** The program returned by `compile` for the learner's file, or by `build` for a library or a solution. */
+  /** The program returned by `compile` for the learner's file, or by `build` for a library or a port. */
   program: v.optional(v.string()),
   revision: result.entries.revision,
 };
@@ -60,8 +60,15 @@ export const request = v.variant('method', [
   v.object({ id, method: v.literal('compile'), mine: v.string(), python }),
   /** Downloads a library and builds its client on first use. Returns the path of the program to run. */
   v.object({ id, method: v.literal('build'), library: v.string(), python }),
-  /** Builds a built-in lab's solution on first use. Returns the path of the program to run. */
-  v.object({ id, method: v.literal('build'), solution: v.string(), language: v.picklist(projectLanguages), python }),
+  /** Builds a port of a built-in lab's client on first use. Returns the path of the program to run. */
+  v.object({
+    id,
+    method: v.literal('build'),
+    lab: v.string(),
+    client: v.string(),
+    language: v.picklist(projectLanguages),
+    python,
+  }),
   /**
    * Runs a scene and returns its verdict event. If `debug` is set, the client with that name waits for a debugger to
    * attach. If `aside` is set, the scene runs in the background, in parallel with other background scenes.

@@ -5,6 +5,7 @@ import { join, posix } from 'node:path';
 import { HumanError } from '../../common/text/errors.ts';
 import { type Language, text } from '../../common/text/text.ts';
 import { solutionCode } from '../exercises/solution-code.ts';
+import { starterProject } from '../exercises/starter-code.ts';
 import { readTranslations, translateComments } from './translate-comments.ts';
 
 /**
@@ -41,7 +42,11 @@ export async function readDocument(dist: string, path: string, language: Languag
   try {
     const content = await readFile(join(dist, normal), 'utf8');
     if (normal.endsWith('.md')) return forReader(content);
-    if (/\/solution\.(go|java|py)$/.test(normal)) return solutionCode(content, language, normal);
+    if (/^\/labs\/.+\.(go|java|py)$/.test(normal))
+      return (
+        starterProject(join(dist, normal), join(dist, 'labs'), language)?.bare ??
+        solutionCode(content, language, normal)
+      );
     return language === 'en'
       ? content
       : translateComments(content, await readTranslations(join(dist, posix.dirname(normal))));

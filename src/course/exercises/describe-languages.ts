@@ -1,12 +1,13 @@
-/** Finds a lab's starter code and solutions in languages other than TypeScript. */
+/** Finds a lab's starter code, solutions and clients in languages other than TypeScript. */
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { readUserFile } from '../../common/platform/files/size-limits.ts';
 import { decodeSource } from '../../common/platform/files/text-encoding.ts';
 import { labsFolder } from '../../common/platform/package-paths.ts';
-import type { ExerciseVariant } from '../../common/protocol/catalogue.ts';
-import { exerciseLanguages, projectLanguages } from '../../common/protocol/exercise-languages.ts';
+import type { ExerciseVariant, Ports } from '../../common/protocol/catalogue.ts';
+import { fileIn, type ProjectLanguage, projectLanguages } from '../../common/protocol/exercise-languages.ts';
 import { type Text, text } from '../../common/text/text.ts';
+import type { Lab } from '../lab.ts';
 import { hintCode } from './solution-code.ts';
 
 /**
@@ -19,13 +20,27 @@ export async function describeLanguages(
 ): Promise<ExerciseVariant[]> {
   const variants: ExerciseVariant[] = [];
   for (const language of projectLanguages) {
-    const [starter, solution] = [exercise.file, exercise.solution]
-      .map((file) => (file.endsWith('.ts') ? file.replace(/\.ts$/, exerciseLanguages[language].extension) : undefined))
-      .map((file) => (file && existsSync(resolve(labsFolder, file)) ? file : undefined));
+    const [starter, solution] = [exercise.file, exercise.solution].map((file) => existingIn(language, file));
     if (starter)
       variants.push({ language, ...(solution && { solution, examples: await examplesIn(solution, hints) }) });
   }
   return variants;
+}
+
+/** Returns a built-in client's ports. A language without a solution has none, because no fix could follow a failure. */
+export function portsOf({ exercise, folder, starter }: Lab, { id, file }: Lab['clients'][number]): Ports {
+  const languages = projectLanguages.filter((one) => folder === undefined && existingIn(one, exercise.solution));
+  return Object.fromEntries(
+    languages.flatMap((language) => {
+      const port = existingIn(language, id === starter ? exercise.file : file);
+      return port ? [[language, port]] : [];
+    }),
+  );
+}
+
+function existingIn(language: ProjectLanguage, file: string): string | undefined {
+  const name = fileIn(language, file);
+  return name !== file && existsSync(resolve(labsFolder, name)) ? name : undefined;
 }
 
 async function examplesIn(solution: string, hints: number): Promise<(Text | null)[]> {

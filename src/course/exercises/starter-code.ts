@@ -16,6 +16,8 @@ export interface StarterProject {
   readonly language: ProjectLanguage;
   /** The contents of the project's files, by '/'-separated relative path. */
   readonly files: ReadonlyMap<string, string>;
+  /** The learner's file without the task, as a lesson shows and runs it. */
+  readonly bare: string;
 }
 
 const useLine = /\n* *(?:#|\/\/) ?use ([a-z ]+)$/m;
@@ -51,13 +53,14 @@ export function starterProject(file: string, labs: string, comments: Language): 
     '连接和协议代码，无需修改。要恢复此文件，删除它后重新打开练习即可。',
   );
   const header = asComment(`${task}\n\n${pointer[comments]}`, syntax.comment);
+  const bare = syntax.exercise(own, frames);
   const code = new Map([
-    [layout.exercise, `${header}\n\n${syntax.exercise(own, frames)}${syntax.gap}${asComment(rules, syntax.comment)}\n`],
+    [layout.exercise, `${header}\n\n${bare}${syntax.gap}${asComment(rules, syntax.comment)}\n`],
     [layout.support, `${asComment(notice[comments], syntax.comment)}\n\n${syntax.support(frames)}\n`],
   ]);
   const manifests = projectManifests(language, [...code.values()].join('\n'), file, labs);
   // The learner's file comes last, so that the project is complete as soon as that file exists.
-  return { language, files: new Map([...manifests, ...[...code].reverse()]) };
+  return { language, files: new Map([...manifests, ...[...code].reverse()]), bare: `${bare}\n` };
 }
 
 function fragmentOf(sources: readonly string[], gap: string): Fragment {

@@ -14,10 +14,11 @@ const comment = /^\s*(\/\/|\/\*|\* |\*\/|#)/;
 
 /**
  * Selects lines by parts of their text: `[line]`, `[first, last]` or `[context, first, last]`. The first part must occur
- * in exactly one line of code, and each later part is searched from there. A comment directly above is included.
+ * in exactly one line of code, and each later part is searched from there.
+ * @returns the numbers of the first and last lines
  * @throws HumanError 'bad-guide' if a part is missing or ambiguous.
  */
-export function excerptOf(source: string, parts: readonly string[], file: string): Excerpt {
+export function rangeOf(source: string, parts: readonly string[], file: string): [number, number] {
   const lines = source.split(/\r?\n/);
   const found: number[] = [];
   for (const part of parts) {
@@ -32,9 +33,15 @@ export function excerptOf(source: string, parts: readonly string[], file: string
     found.push(matches[0]);
   }
   const last = found.at(-1) ?? 0;
-  let first = found.at(-2) ?? last;
-  while (comment.test(lines[first - 1] ?? '')) first--;
-  return { line: first + 1, lines: dedented(lines.slice(first, last + 1)).split('\n') };
+  return [(found.at(-2) ?? last) + 1, last + 1];
+}
+
+/** Returns the lines that {@link rangeOf} selects, with any comment directly above them. */
+export function excerptOf(source: string, parts: readonly string[], file: string): Excerpt {
+  const lines = source.split(/\r?\n/);
+  let [line, last] = rangeOf(source, parts, file);
+  while (comment.test(lines[line - 2] ?? '')) line--;
+  return { line, lines: dedented(lines.slice(line - 1, last)).split('\n') };
 }
 
 /** Compares two excerpts, ignoring indentation and removed comments. */

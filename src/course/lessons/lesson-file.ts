@@ -6,15 +6,28 @@ import { bilingual } from '../../common/protocol/text-schema.ts';
 import { HumanError } from '../../common/text/errors.ts';
 import { text } from '../../common/text/text.ts';
 
-/** See `excerptOf`. */
+/** See `rangeOf`. */
 const excerpt = v.pipe(v.array(v.string()), v.minLength(1), v.maxLength(3));
 const change = v.strictObject({ before: v.optional(excerpt), after: excerpt });
-export type Change = v.InferOutput<typeof change>;
 
-const fix = v.strictObject({ text: bilingual, changes: v.record(v.picklist(exerciseLanguageIds), v.array(change)) });
+const fix = v.strictObject({
+  text: bilingual,
+  client: v.optional(v.string()),
+  changes: v.record(v.picklist(exerciseLanguageIds), v.array(change)),
+});
+export type WrittenFix = v.InferOutput<typeof fix>;
+
+/** Excerpts by file, relative to the lab's folder. Each language has one file. */
+const marks = v.record(v.string(), v.array(excerpt));
+export type WrittenMarks = v.InferOutput<typeof marks>;
+
 const lessonFile = v.strictObject({
   ...labLesson.entries,
-  scenes: v.record(v.string(), v.strictObject({ ...sceneLesson.entries, fix: v.optional(fix) })),
+  scenes: v.record(
+    v.string(),
+    v.strictObject({ ...sceneLesson.entries, marks: v.optional(marks, {}), fix: v.optional(fix) }),
+  ),
+  challenges: v.optional(v.record(v.string(), marks)),
 });
 
 /** @throws HumanError 'bad-guide' */

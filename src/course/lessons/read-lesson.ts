@@ -1,20 +1,22 @@
 /** Combines a built-in lab's `lesson.json` with the code that it quotes. */
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { dirname, join, posix } from 'node:path';
 import { labsFolder } from '../../common/platform/package-paths.ts';
+import { solutionClient } from '../../common/protocol/client-ids.ts';
 import {
   type ExerciseLanguage,
   exerciseLanguageIds,
-  exerciseLanguages,
+  languageOfFile,
 } from '../../common/protocol/exercise-languages.ts';
-import type { FixDiff, Hunk, LabLesson, SceneLesson } from '../../common/protocol/lab-lesson.ts';
+import type { FixDiff, Hunk, LabLesson, Marks, SceneLesson } from '../../common/protocol/lab-lesson.ts';
 import type { Language } from '../../common/text/text.ts';
 import { documentPath, readDocument } from '../documents/read-document.ts';
+import { portsOf } from '../exercises/describe-languages.ts';
 import type { Lab } from '../lab.ts';
 import { findById } from '../lookup.ts';
-import { excerptOf, hunkOf } from './fix-diff.ts';
-import { type Change, parseLesson } from './lesson-file.ts';
+import { excerptOf, hunkOf, rangeOf } from './fix-diff.ts';
+import { parseLesson, type WrittenFix, type WrittenMarks } from './lesson-file.ts';
 
 /**
  * Returns undefined if the lab has no lesson.
@@ -25,36 +27,60 @@ export async function readLesson(
 ): Promise<{ lesson: LabLesson; scenes: Map<string, SceneLesson> } | undefined> {
   const file = join(labsFolder, lab.id, 'lesson.json');
   if (lab.folder !== undefined || !existsSync(file)) return undefined;
-  const { scenes: written, ...lesson } = parseLesson(await readFile(file, 'utf8'), file);
+  const { scenes: written, challenges: own, ...lesson } = parseLesson(await readFile(file, 'utf8'), file);
   const scenes = new Map<string, SceneLesson>();
   for (const [id, { fix, ...scene }] of Object.entries(written)) {
     findById('scene', lab.scenes, id);
     const client = findById('client', lab.clients, scene.client);
-    const diffs = exerciseLanguageIds.flatMap((language) => {
-      const changes = fix?.changes[language];
-      return changes ? diffOf(lab, client.file, language, changes) : [];
-    });
-    scenes.set(id, { ...scene, ...(fix && { fix: { text: fix.text, diffs: await Promise.all(diffs) } }) });
+    const marks = await marksOf(lab, scene.marks);
+    scenes.set(id, { ...scene, marks, fix: fix && (await fixOf(lab, client, marks, fix)) });
   }
-  return { lesson, scenes };
+  const challenges: Record<string, Marks[]> = {};
+  for (const { id, client, follows = '' } of lab.challenges ?? []) {
+    const scene = scenes.get(follows);
+    const inherited = scene?.client === client ? scene.marks : undefined;
+    challenges[id] = own?.[id] ? await marksOf(lab, own[id]) : (inherited ?? []);
+  }
+  return { lesson: { ...lesson, challenges }, scenes };
 }
 
-/** The failing clients are in TypeScript, so other languages compare the solution with the starter code. */
-async function diffOf(
-  { exercise }: Lab,
-  client: string,
-  language: ExerciseLanguage,
-  changes: readonly Change[],
-): Promise<FixDiff> {
-  const inLanguage = (file: string): string => file.replace(/\.ts$/, exerciseLanguages[language].extension);
-  const before = language === 'typescript' ? client : inLanguage(exercise.file);
-  const after = inLanguage(exercise.solution);
-  const hunksIn = async (comments: Language): Promise<Hunk[]> => {
-    const read = (file: string): Promise<string> => readDocument(dirname(labsFolder), documentPath(file), comments);
-    const [failing, fixed] = await Promise.all([read(before), read(after)]);
-    return changes.map((change) =>
-      hunkOf(change.before && excerptOf(failing, change.before, before), excerptOf(fixed, change.after, after)),
-    );
-  };
-  return { language, before, after, hunks: { en: await hunksIn('en'), 'zh-cn': await hunksIn('zh-cn') } };
+const read = (file: string, comments?: Language): Promise<string> =>
+  readDocument(dirname(labsFolder), documentPath(file), comments);
+
+function marksOf(lab: Lab, written: WrittenMarks): Promise<Marks[]> {
+  return Promise.all(
+    Object.entries(written).map(async ([name, excerpts]) => {
+      const file = posix.join(lab.id, name);
+      const source = await read(file);
+      const ranges = excerpts.map((parts) => rangeOf(source, parts, file));
+      return { language: languageOfFile(file) ?? 'typescript', file, ranges };
+    }),
+  );
+}
+
+/** A diff starts from the marked file, which is the code that has just failed. */
+async function fixOf(
+  lab: Lab,
+  failing: Lab['clients'][number],
+  marks: readonly Marks[],
+  { changes, ...fix }: WrittenFix,
+): Promise<SceneLesson['fix']> {
+  const fixed = findById('client', lab.clients, fix.client ?? solutionClient);
+  const fileOf = (client: typeof fixed, language: ExerciseLanguage): string | undefined =>
+    language === 'typescript' ? client.file : portsOf(lab, client)[language];
+  const diffs: FixDiff[] = [];
+  for (const language of exerciseLanguageIds) {
+    const before = marks.find((one) => one.language === language)?.file ?? fileOf(failing, language);
+    const after = fileOf(fixed, language);
+    const list = changes[language];
+    if (!list || !before || !after) continue;
+    const hunksIn = async (comments: Language): Promise<Hunk[]> => {
+      const [from, to] = await Promise.all([read(before, comments), read(after, comments)]);
+      return list.map((change) =>
+        hunkOf(change.before && excerptOf(from, change.before, before), excerptOf(to, change.after, after)),
+      );
+    };
+    diffs.push({ language, before, after, hunks: { en: await hunksIn('en'), 'zh-cn': await hunksIn('zh-cn') } });
+  }
+  return { ...fix, diffs };
 }

@@ -25,7 +25,7 @@ import { releaseAll, sweep } from '../../servers/runtimes/cleanup/sweep.ts';
 import { diagnose } from '../../servers/runtimes/doctor.ts';
 import type { Progress } from '../../servers/runtimes/runtime.ts';
 import { maskableWords } from '../check-stored-run.ts';
-import { buildSolution } from '../exercises/build-solution.ts';
+import { buildPort } from '../exercises/build-port.ts';
 import type { Lab } from '../lab.ts';
 import { findById, idOf } from '../lookup.ts';
 import { LabSession } from '../session/lab-session.ts';
@@ -96,7 +96,7 @@ export async function serve(labs: readonly Lab[], catalogue: readonly LabInfo[])
       const python = withSetting(wanted.python);
       return 'library' in wanted
         ? buildLibraryClient(findById('client', libraries, wanted.library), report, signal, python)
-        : buildSolution(findById('lab', labs, wanted.solution), wanted.language, report, signal, python);
+        : buildPort(findById('lab', labs, wanted.lab), wanted.client, wanted.language, report, signal, python);
     },
     run: async ({ id, debug, aside, ...choice }, signal) => {
       await refresh(session.current);

@@ -49,8 +49,7 @@ async function withFiles(history: History, sharing: ShareOptions): Promise<Whole
   const { scene, client } = history.header;
   const { step } = sharing;
   const { folder, card, exercise, challenges, ...lab } = withSceneOf(sharing.lab, history.header);
-  const main =
-    client === mine ? sharing.mine : clientFile(sharing.lab, client, languageOfRun(sharing.lab, history.events));
+  const main = client === mine ? sharing.mine : clientFile(sharing.lab, client, languageOfRun(sharing.lab, history));
   const cited = filesNamed(history, step);
   // List the client's main source file first, in the history's spelling, which differs on Windows.
   const first = main === undefined ? [] : [cited.find((file) => relative(main, file) === '') ?? main];

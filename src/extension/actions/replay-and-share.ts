@@ -51,7 +51,7 @@ export async function replayHistory({ catalogue, panel, viewer }: Host): Promise
   // shared page.
   const lab = labOf(header, shared && !labs.some(({ id }) => id === shared.lab.id) ? [shared.lab] : labs);
   if (shared) viewer.addSharedFiles(shared.files);
-  await viewer.showClient(lab, client, languageOfRun(lab, events));
+  await viewer.showClient(lab, client, languageOfRun(lab, { header, events }));
   panel.replay(file, { ...emptyView, lab, scene, client, run: { header, events: [...events] } });
   panel.page.show();
 }

@@ -157,7 +157,7 @@ async function prepareSolution(host: Host, lab: LabInfo, options?: LabRequestOpt
       title,
       async () => {
         const python = language === 'python' ? await editorPython() : undefined;
-        return { method: 'build', solution: lab.id, language, python };
+        return { method: 'build', lab: lab.id, client: solutionClient, language, python };
       },
       options,
     );

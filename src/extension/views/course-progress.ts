@@ -44,7 +44,8 @@ export function courseLine(lab: LabInfo, results: readonly SceneResult[], progre
   );
   const seen = scenes.filter(({ id }) => learned.includes(id) || shown.some(({ scene }) => scene === id));
   const inLesson = progress.step !== undefined && learned.length < scenes.length && !progress.done?.includes('recap');
-  const complete = !inLesson && seen.length > 0 && scenes.every((scene) => scene.beyond || seen.includes(scene));
+  const complete =
+    !inLesson && seen.length > 0 && scenes.every((scene) => scene.beyond || scene.extra || seen.includes(scene));
   const count = `${seen.length}/${scenes.length}`;
   const done = complete && text('done', '已学完');
   const begun = seen.length > 0 || progress.step !== undefined;

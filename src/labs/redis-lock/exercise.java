@@ -1,5 +1,6 @@
 import java.util.Map;
 import redis.clients.jedis.RedisClient;
+import redis.clients.jedis.exceptions.JedisException;
 import redis.clients.jedis.params.SetParams;
 
 class Exercise {
@@ -7,8 +8,15 @@ class Exercise {
     static final String name = System.getenv("CLIENT_NAME");
 
     static Map<String, ?> acquire(String key, long ttl) throws Exception {
-        while (client.set(key, name, new SetParams().nx().px(ttl)) == null) Thread.sleep(50);
-        return Map.of();
+        while (true) {
+            try {
+                if (client.set(key, name, new SetParams().nx().px(ttl)) != null) return Map.of();
+            } catch (JedisException error) {
+                // Retry after a network error.
+                //zh-cn 网络出错，重试。
+            }
+            Thread.sleep(50);
+        }
     }
 
     static boolean release(String key) {

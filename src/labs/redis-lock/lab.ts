@@ -169,6 +169,7 @@ export const redisLock: Lab = defineLab({
   position: 10,
   services: [{ id: 'redis', kind: 'redis' }],
   clients: [naiveClient, { ...referenceClient, pattern: 'redis-lock.ts' }],
+  starter: 'naive',
   scenes: [oneAtATime, wrongRelease, crash, lostReply],
   challenges: challenges(key),
   // The lab's Redis persists each write before responding, so locks survive a restart.

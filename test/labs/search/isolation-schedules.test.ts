@@ -1,6 +1,6 @@
 /** Runs the isolation lab with requests that no scene covers. */
 import assert from 'node:assert/strict';
-import { buildSolution } from '../../../src/course/exercises/build-solution.ts';
+import { buildPort } from '../../../src/course/exercises/build-port.ts';
 import { answersOf, withAnswerFile } from '../../../src/course/verification/sample-answers.ts';
 import { waitUntilBlocked } from '../../../src/course/workloads/services/wait-for-events.ts';
 import { isolation } from '../../../src/labs/isolation/lab.ts';
@@ -67,7 +67,7 @@ describe('isolation with three or more requests', function () {
 
   itInFullSuite('the Java solution is serializable', () =>
     withLab(lab, async (bench) => {
-      const program = await buildSolution(isolation, 'java', () => {}, bench.signal);
+      const program = await buildPort(isolation, 'solution', 'java', () => {}, bench.signal);
       await assertSerializable(bench, { client: 'solution', program });
     }),
   );

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { setTimeout as think } from 'node:timers/promises';
 import { text } from '../../../src/common/text/text.ts';
-import { buildSolution } from '../../../src/course/exercises/build-solution.ts';
+import { buildPort } from '../../../src/course/exercises/build-port.ts';
 import { passed } from '../../../src/engine/checkers/core/check-result.ts';
 import { part } from '../../../src/engine/processes/process-spec.ts';
 import { labs } from '../../../src/labs/index.ts';
@@ -121,7 +121,7 @@ if (isFullSuite) {
       this.timeout(600_000);
       const checks = [];
       for (const { lab, language, step } of cases) {
-        const program = language && (await buildSolution(lab, language, () => {}, signal));
+        const program = language && (await buildPort(lab, 'solution', language, () => {}, signal));
         const choice = { challenge: lab.challenges[0].id, client: 'solution', program, moves: [] };
         let before = await step(choice);
         const next = () => before.actors[0].steps[0]?.moves[0];

@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path';
 type Read = (file: string) => string;
 
 interface Source {
-  /** The code without comments, formatting, display text, challenges or the lab's position in the course. */
+  /** The code without comments, formatting, display text, challenges, or the lab's position and starter. */
   readonly code: string;
   /** The digest of `code`, without the paths and order of its imports. */
   readonly digest: string;
@@ -16,7 +16,7 @@ const string = /'(?:\\.|[^'\\\n])*'|"(?:\\.|[^"\\\n])*"|`(?:\\.|[^`\\])*`/.sourc
 const comments = new RegExp(`(${string})|//.*|/\\*[\\s\\S]*?\\*/`, 'g');
 /** Matches bilingual display text. */
 const texts = new RegExp(`\\btext\\(\\s*(?:${string}),\\s*(?:${string}),?\\s*\\)`, 'g');
-const position = /^ {2}position: \d+,$/m;
+const metadata = /^ {2}(?:position: \d+|starter: '[\w-]+'),$/gm;
 const challenges = /^(?:import .* from '\.\/challenges\.ts';| {2}challenges\b.*,)$/gm;
 const relativeImports = /\b(import|export) (type )?([^;']*)from '(\.[^']+)'; ?/g;
 
@@ -50,7 +50,7 @@ function sourceOf(file: string, read: Read): Source {
   const code = read(file)
     .replace(comments, '$1')
     .replace(texts, 'text()')
-    .replace(position, '')
+    .replace(metadata, '')
     .replace(challenges, '')
     .replace(/\s+/g, ' ');
   // The formatter sorts imports by path, so a move also reorders them.

@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { join, sep } from 'node:path';
 import { cacheFolder } from '../../../common/platform/files/cache-folder.ts';
-import { solutionCopiedTo } from '../../../common/platform/files/solution-copies.ts';
+import { portCopiedTo } from '../../../common/platform/files/port-copies.ts';
 import { clientSourceFile } from '../../../common/platform/node/stack-trace.ts';
 import { framesOf } from '../../../common/verdicts/call-stack.ts';
 import { channelVariable } from '../../../servers/driver-hooks/channel.ts';
@@ -57,6 +57,6 @@ export class ProgramLines {
   #fileOf(reported: string): string | undefined {
     // A file in the cache is a copy that was made for a build, not a file that the user edits.
     const isCopy = reported.startsWith(this.#cache);
-    return solutionCopiedTo(reported) ?? (isCopy ? undefined : clientSourceFile(reported, this.#labs));
+    return portCopiedTo(reported) ?? (isCopy ? undefined : clientSourceFile(reported, this.#labs));
   }
 }

@@ -1,34 +1,38 @@
-/** Builds a built-in lab's Java, Python or Go solution as an exercise project in the cache. */
+/** Builds a built-in lab's client in Java, Python or Go as an exercise project in the cache. */
 import { dirname, join } from 'node:path';
 import { projectLayouts } from '../../common/platform/files/exercise-projects.ts';
-import { solutionBuildId } from '../../common/platform/files/solution-copies.ts';
+import { portBuildId } from '../../common/platform/files/port-copies.ts';
 import { labsFolder } from '../../common/platform/package-paths.ts';
-import { exerciseLanguages, type ProjectLanguage } from '../../common/protocol/exercise-languages.ts';
+import { fileIn, type ProjectLanguage } from '../../common/protocol/exercise-languages.ts';
 import type { Text } from '../../common/text/text.ts';
 import { buildCached } from '../../engine/toolchains/build.ts';
 import type { Build } from '../../engine/toolchains/builders.ts';
 import type { PythonChoice } from '../../engine/toolchains/find-python.ts';
 import { prepareProgram } from '../../engine/toolchains/user-program.ts';
-import { documentPath, readDocument } from '../documents/read-document.ts';
+import { documentPath, readDocument, unknownFile } from '../documents/read-document.ts';
 import type { Lab } from '../lab.ts';
+import { findById } from '../lookup.ts';
+import { portsOf } from './describe-languages.ts';
 import { starterProject } from './starter-code.ts';
 
 /**
- * Returns the program for the client 'solution'. It is built from the text that the learner reads, so that the line
- * numbers in its histories match.
- * @throws HumanError 'unknown-file' if the lab has no solution in the language, or the errors of {@link prepareProgram}.
+ * Returns the program for a client. It is built from the text that the learner reads, so that the line numbers in its
+ * histories match.
+ * @throws HumanError 'unknown-file' if the client has no port in the language, or the errors of {@link prepareProgram}.
  */
-export async function buildSolution(
+export async function buildPort(
   lab: Lab,
+  client: string,
   language: ProjectLanguage,
   report: (message: Text) => void,
   signal: AbortSignal,
   python: PythonChoice = {},
 ): Promise<string> {
-  const inLanguage = (file: string): string => file.replace(/\.ts$/, exerciseLanguages[language].extension);
-  const name = inLanguage(lab.exercise.solution);
+  const found = findById('client', lab.clients, client);
+  const name = portsOf(lab, found)[language];
+  if (name === undefined) throw unknownFile(fileIn(language, found.file));
   const code = await readDocument(dirname(labsFolder), documentPath(name));
-  const starter = starterProject(join(labsFolder, inLanguage(lab.exercise.file)), labsFolder, 'en');
+  const starter = starterProject(join(labsFolder, fileIn(language, lab.exercise.file)), labsFolder, 'en');
   const { exercise } = projectLayouts[language];
   const files = new Map(starter?.files).set(exercise, code);
   const build: Build = async ({ folder }) => {
@@ -36,6 +40,6 @@ export async function buildSolution(
     if (language === 'python') await prepareProgram(join(folder, exercise), report, signal, python);
     return exercise;
   };
-  const file = await buildCached({ id: solutionBuildId(lab.id), name, files, kept: 3, build }, () => {}, signal);
+  const file = await buildCached({ id: portBuildId(name), name, files, kept: 3, build }, () => {}, signal);
   return prepareProgram(file, report, signal, python);
 }

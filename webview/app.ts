@@ -4,6 +4,7 @@ import { isAppRun } from '../src/common/course/service-lab-info.ts';
 import type { SourceLine, Verdict } from '../src/common/protocol/history.ts';
 import type { FromPanel, ToPanel } from '../src/common/protocol/panel-messages.ts';
 import type { Position } from '../src/common/protocol/step/step-state.ts';
+import { shownMarks } from './lesson/shown-marks.ts';
 import type { RunModel } from './model/run-model.ts';
 import { keepFocus } from './parts/action-bar.ts';
 import { comparedRun } from './parts/run-comparison.ts';
@@ -230,6 +231,7 @@ export class App {
       this.#zoom = undefined;
       if (!model?.verdict) this.#source.select(undefined, 'run');
     }
+    this.#source.mark(shownMarks(store));
     this.#followMove(model);
     this.#park(model);
     this.#playback.advance(elapsed * 1e6, now);

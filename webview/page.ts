@@ -10,6 +10,7 @@ import { mine } from '../src/common/protocol/client-ids.ts';
 import { appPage } from './app-run/page.ts';
 import { fixPage } from './lesson/fix.ts';
 import { ideaPage, recapPage } from './lesson/idea-and-recap.ts';
+import { languageNote } from './lesson/language.ts';
 import { answerNote, questionCard } from './lesson/prediction.ts';
 import { actionBar } from './parts/action-bar.ts';
 import { inCard } from './parts/card.ts';
@@ -68,9 +69,9 @@ function labPage(frame: Frame): TemplateResult {
 /** Renders a page of the lesson, or the text above a run. */
 function introduction(frame: Frame, lab: LabInfo, scene: SceneInfo, hasRun: boolean): TemplateResult {
   const { page } = frame.view;
-  if (lab.lesson && page === 'idea') return ideaPage(frame, lab.lesson);
+  if (lab.lesson && page === 'idea') return html`${ideaPage(frame, lab.lesson)} ${languageNote(frame, lab)}`;
   if (lab.lesson && page === 'recap') return recapPage(frame, lab, lab.lesson);
-  return html`${backLink(frame, lab)} ${exerciseCard(frame, lab)} ${sceneCard(frame, lab, scene, hasRun)}
+  return html`${backLink(frame, lab)} ${exerciseCard(frame, lab)} ${sceneCard(frame, lab, scene, hasRun)} ${languageNote(frame, lab)}
     ${scene.lesson && page === 'question' ? questionCard(frame, scene.lesson) : nothing}
     ${scene.lesson?.fix && page === 'fix' ? fixPage(frame, lab, scene.lesson.fix) : nothing}`;
 }

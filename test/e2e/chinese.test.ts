@@ -1,16 +1,18 @@
 import assert from 'node:assert/strict';
+import { lessonSteps } from '../../src/common/course/lesson-steps.ts';
 import { catalogueOf } from '../../src/course/catalogue.ts';
 import { labs } from '../../src/labs/index.ts';
 import { open, theServer } from '../support/editor/editor.ts';
-import { guideAt } from '../support/editor/editor-position.ts';
+import { guideAt, noHighlight, someHighlight } from '../support/editor/editor-position.ts';
 import { PanelPage } from '../support/editor/panel-page.ts';
 import type { Window } from '../support/editor/vscode.ts';
-import { itInFullSuite } from '../support/full-suite.ts';
+import { isFullSuite, itInFullSuite } from '../support/full-suite.ts';
 
+const catalogue = await catalogueOf(labs);
 /** Names and identifiers that are allowed to appear untranslated in the Chinese UI. */
 const names = new Set([
   ...'Distributed Lab SET PX NX DEL processes lock order key naive ts TS us ms'.split(' '),
-  ...(await catalogueOf(labs)).flatMap(({ title, services }) => [
+  ...catalogue.flatMap(({ title, services }) => [
     ...(title['zh-cn'].match(/[A-Z][A-Za-z]+/g) ?? []),
     ...services.flatMap(({ id, kind }) => [kind, ...id.split('-')]),
   ]),
@@ -95,4 +97,79 @@ describe('the editor in Simplified Chinese', function () {
     await (await panel.button('参考答案')).click();
     await window.tab('你的代码 ↔ 参考答案').waitFor();
   });
+});
+
+describe('the core path in Java and Chinese', function () {
+  this.timeout(600_000);
+  let window: Window;
+
+  afterEach(async () => {
+    await window?.close();
+    await (await theServer()).setSettings({});
+  });
+
+  /** Asserts that nothing on screen mentions TypeScript, and that no text or comment is in English. */
+  async function assertOneLanguage(step: string): Promise<void> {
+    await window.screenshot(`java-chinese-${step.replace(':', '-')}`);
+    const frames = [window.page.mainFrame(), await window.panel()];
+    const seen = (await Promise.all(frames.map((frame) => frame.evaluate<string[]>(texts)))).flat();
+    const code = await window.page.locator('.editor-instance .view-lines').innerText();
+    const found = [
+      // One button on the first page offers TypeScript.
+      ...seen.filter((one) => /\.ts\b|.TypeScript|TypeScript./.test(one.trim())),
+      ...seen.filter((one) => /\b[a-z]+ [a-z]+ [a-z]+\b/.test(one)),
+      ...code.split('\n').filter((line) => /\/\/.*\b[a-z]+\s[a-z]+\s[a-z]+\b/.test(line)),
+    ];
+    assert.deepEqual(found, [], step);
+  }
+
+  for (const lab of catalogue.filter(({ lesson }) => lesson.core)) {
+    const title = `shows no TypeScript and no English in ${lab.id}, and keeps the solution closed`;
+    (lab.id === 'redis-lock' ? it : itInFullSuite)(title, async () => {
+      window = await inChinese((await theServer()).folder(`java-${lab.id}`));
+      await window.page.setViewportSize({ width: 1280, height: 720 });
+      const panel = new PanelPage(window, 'zh-cn');
+      await window.command('Distributed Lab: 开始实验…', lab.title['zh-cn']);
+      const frame = await window.panel();
+      await (await panel.button('Java')).click();
+      const next = frame.locator('.action-bar .next:not(.stop)');
+      const ended = frame.locator('.verdict h3');
+      for (const { id, kind, scene } of lessonSteps(lab)) {
+        if (kind === 'scene') {
+          const { lesson } = lab.scenes.find((one) => one.id === scene);
+          await frame.locator('.prediction').waitFor();
+          if (lesson.title)
+            assert.ok((await frame.locator('#scene-title').innerText()).endsWith(lesson.title['zh-cn']));
+          await noHighlight(window);
+          await assertOneLanguage(`${lab.id}-${id}-question`);
+          await frame.locator('.prediction button').first().click();
+          await frame.locator('.answer-note vscode-link', { hasText: '.java:' }).waitFor();
+          await someHighlight(window);
+        } else if (kind === 'fix') {
+          await frame.locator('.diff').waitFor();
+          await assertOneLanguage(`${lab.id}-${id}-diff`);
+          await next.click();
+          await ended.waitFor();
+          await window.tab('fix.java').waitFor();
+        } else if (kind === 'challenge') {
+          await panel.position(0);
+          if (isFullSuite) {
+            await frame.getByRole('button', { name: '提示' }).click();
+            await frame.locator('.step-hint vscode-link').click();
+            await ended.waitFor();
+            await someHighlight(window);
+            await assertOneLanguage(`${lab.id}-${id}-reached`);
+            await next.click();
+            await frame.locator('.verdict.holds').waitFor();
+          }
+        } else if (kind === 'exercise') await window.tab(/^Exercise\.java/).waitFor();
+        else if (kind === 'idea') await window.tab(/\.java/).waitFor();
+        else await frame.locator('.recap').waitFor();
+        await assertOneLanguage(`${lab.id}-${id}`);
+        assert.equal(await window.tab('solution.').count(), 0, id);
+        if (kind === 'exercise') await frame.getByRole('button', { name: '回顾' }).click();
+        else if (kind !== 'recap') await next.click();
+      }
+    });
+  }
 });

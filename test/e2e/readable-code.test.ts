@@ -33,7 +33,7 @@ describe('code beside the panel at 1280×720', function () {
     await window.page.locator('.part.sidebar').waitFor({ state: 'hidden' });
     const panel = new PanelPage(window);
     await panel.scene(2);
-    await window.tab('naive.ts').waitFor();
+    await window.tab(/naive\.ts|exercise\.(java|py)/).waitFor();
     await untilNothingIsCut(window);
     return panel;
   }
@@ -44,7 +44,7 @@ describe('code beside the panel at 1280×720', function () {
     await (await theServer()).setSettings({});
   });
 
-  it('wraps, and follows a run of the Java solution', async () => {
+  itInFullSuite('wraps, and follows a run of the Java solution', async () => {
     const folder = (await theServer()).folder('java-solution');
     const panel = await startLab({ [setting]: 'java' }, folder);
     await panel.choose('solution');
@@ -61,16 +61,13 @@ describe('code beside the panel at 1280×720', function () {
   itInFullSuite('continues in TypeScript without a folder if the toolchain is missing', async () => {
     const server = await theServer();
     const panel = await startLab({ [setting]: 'python', 'distributedLab.pythonPath': server.folder('no-python') });
-    await panel.choose('solution');
-    await window.tab('solution.py').waitFor();
+    await window.tab('exercise.py').waitFor();
     await panel.run();
-    const dialog = window.page.locator('.monaco-dialog-box', { hasText: 'no-python' });
-    await dialog.waitFor();
-    await window.screenshot('readable-no-toolchain');
-    await dialog.getByRole('button', { name: 'Continue in TypeScript' }).click();
-    await panel.verdict('Passed');
-    await window.tab('solution.ts').waitFor();
-    await server.untilSetting(setting, 'typescript');
+    await panel.verdict('Failed');
+    await (await window.panel()).locator('.language-note', { hasText: /cannot be built.*no-python/s }).waitFor();
+    await window.tab('naive.ts').waitFor();
+    await highlightAt(window, 'redis.del(');
+    await server.untilSetting(setting, 'python');
     await window.screenshot('readable-typescript');
   });
 
@@ -79,9 +76,9 @@ describe('code beside the panel at 1280×720', function () {
       const panel = await startLab({ [setting]: language }, (await theServer()).folder(`wrapped-${language}`));
       await panel.choose('mine');
       await panel.chosenClient('mine');
-      await panel.scene(4);
+      await panel.scene(2);
       await window.command('Distributed Lab: Run Scene on My Code');
-      await panel.verdict('Aborted');
+      await panel.verdict('Failed');
       await (await window.panel())
         .locator('.verdict vscode-link', { hasText: /\.(ts|java):\d+/ })
         .first()

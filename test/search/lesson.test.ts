@@ -4,7 +4,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { labsFolder } from '../../src/common/platform/package-paths.ts';
 import { open, theServer } from '../support/editor/editor.ts';
-import { highlightAt } from '../support/editor/editor-position.ts';
+import { highlightAt, markAt } from '../support/editor/editor-position.ts';
 import { PanelPage } from '../support/editor/panel-page.ts';
 import type { Window } from '../support/editor/vscode.ts';
 
@@ -35,13 +35,15 @@ describe('the redis-lock lesson in VS Code', function () {
     await frame.locator('.answer-note', { hasText: /Not what you predicted.*While B is still working/s }).waitFor();
     await highlightAt(window, '.del(');
     await frame.locator('.story button').first().click();
-    await highlightAt(window, '.set(');
+    await markAt(window, '.del(', '.set(');
     await panel.next('Show the fix');
     await frame.locator('.diff-line.removed', { hasText: 'redis.del(key)' }).waitFor();
-    await window.tab('solution.ts').waitFor();
     await panel.next('Run with the fix');
     await panel.verdict('Passed');
-    await highlightAt(window, '.eval(');
+    await window.tab('fix.ts').waitFor();
+    assert.equal(await window.tab('solution.ts').count(), 0);
+    await frame.locator('.story button').last().click();
+    await window.tab('solution.ts').dblclick();
 
     for (const action of [
       'Challenge',
@@ -55,6 +57,7 @@ describe('the redis-lock lesson in VS Code', function () {
       'Skip challenge',
     ])
       await panel.next(action);
+    await window.tab('solution.ts').waitFor({ state: 'detached' });
     await window.replaceText('redis-lock.ts', await readFile(join(labsFolder, 'redis-lock', 'solution.ts'), 'utf8'));
     await panel.next('Check My Code');
     await frame.locator('.check-status.checking', { hasText: /\d+ of \d\d/ }).waitFor({ timeout: 120_000 });

@@ -19,6 +19,15 @@ const languagesOf = ({ clients }, client) => [
   ...Object.keys(clients.find(({ id }) => id === client).ports),
 ];
 
+describe('The last lesson on transactions', () => {
+  it('asks for each of the six patterns once', async () => {
+    const last = labs.findLast(({ track }) => track === 'transactions');
+    const { patterns, situations } = (await describeLab(last)).lesson.recap.choice;
+    assert.equal(situations.length, 6);
+    assert.deepEqual(situations.map(({ answer }) => answer).sort(), Object.keys(patterns).sort());
+  });
+});
+
 for (const lab of labs) {
   describe(`The lesson of ${lab.id}`, () => {
     const recorded = (client, scene) => {

@@ -1,5 +1,6 @@
 /** The lines that fix a scene, as a diff. */
 import { html, nothing, type TemplateResult } from 'lit';
+import { fixAt } from '../../src/common/course/lesson-code.ts';
 import type { LabInfo } from '../../src/common/protocol/catalogue.ts';
 import type { Hunk, SceneLesson } from '../../src/common/protocol/lab-lesson.ts';
 import { fileName } from '../model/format.ts';
@@ -7,13 +8,13 @@ import { link, sourceLink } from '../parts/links.ts';
 import { inline } from '../parts/markdown.ts';
 import { type Frame, localize } from '../state/frame.ts';
 
-export function fixPage(frame: Frame, lab: LabInfo, { text, diffs }: NonNullable<SceneLesson['fix']>): TemplateResult {
+export function fixPage(frame: Frame, lab: LabInfo, { text }: NonNullable<SceneLesson['fix']>): TemplateResult {
   const { lesson: t } = frame.t;
-  const diff = diffs.find(({ language }) => language === frame.lesson?.language) ?? diffs[0];
+  const diff = fixAt(lab, frame.view, frame.lesson?.language ?? 'typescript');
   const hunks = diff?.hunks[frame.language].map(
     (
       hunk,
-    ) => html`<p class="diff-files dim">${diff.language === 'typescript' ? fileName(diff.before) : t.starter} → ${sourceLink(frame, { file: diff.after, line: hunk.line })}</p>
+    ) => html`<p class="diff-files dim">${fileName(diff.before)} → ${sourceLink(frame, { file: diff.after, line: hunk.line })}</p>
       ${diffLines(frame, hunk)}`,
   );
   return html`<section class="lesson fix">

@@ -9,6 +9,8 @@ import { link } from '../parts/links.ts';
 import { inline } from '../parts/markdown.ts';
 import { type Frame, localize } from '../state/frame.ts';
 import { productionLink } from './fix.ts';
+import { languageChoice } from './language.ts';
+import { patternChoice } from './pattern-choice.ts';
 
 export function ideaPage(frame: Frame, { idea }: LabLesson): TemplateResult {
   const { lesson: t } = frame.t;
@@ -16,7 +18,7 @@ export function ideaPage(frame: Frame, { idea }: LabLesson): TemplateResult {
     link(localize(frame, title), localize(frame, title), () => frame.act.post({ type: 'step', lab: id })),
   );
   return html`<section class="lesson idea">
-    ${topic(frame, t.problem, idea.problem)} ${topic(frame, t.pattern, idea.pattern)}
+    ${languageChoice(frame)} ${topic(frame, t.problem, idea.problem)} ${topic(frame, t.pattern, idea.pattern)}
     <h2>${t.normalRun}</h2>${normalRun(frame, idea.diagram)}
     <p class="lesson-links">${guideLink(frame)}${requires.length > 0 ? html`<span class="dim">${t.buildsOn}</span>${requires}` : nothing}</p>
   </section>`;
@@ -34,7 +36,7 @@ export function recapPage(frame: Frame, lab: LabInfo, { recap }: LabLesson): Tem
     <p class="lesson-score dim">${isSolved(lab, frame.exercise) ? t.solved : t.unsolved}
       ${answered.length > 0 ? t.score(answered.length - wrong, answered.length) : nothing} ${wrong > 0 ? t.comesBack : nothing}</p>
     <p class="lesson-links">${guideLink(frame)}${productionLink(frame, lab)}</p>
-    ${sampleOffer(frame, recap)}
+    ${sampleOffer(frame, recap)} ${recap.choice && patternChoice(frame, recap.choice)}
   </section>`;
 }
 

@@ -47,7 +47,11 @@ export function nextAction(state: State, lab: LabInfo, scene: SceneInfo, verdict
   // A built-in client with an unexpected result has not shown the scene's point.
   const isBuiltIn = lab.clients.some(({ id }) => id === view.client);
   if (!verdict || verdict.outcome === 'aborted' || (isBuiltIn && !verdict.expected)) return run(t.run);
-  if (verdict.outcome === 'violated' && scene.lesson?.fix && view.client !== solutionClient)
+  if (
+    verdict.outcome === 'violated' &&
+    scene.lesson?.fix &&
+    view.client !== (scene.lesson.fix.client ?? solutionClient)
+  )
     return toStep(t.lesson.showFix, `fix:${scene.id}`);
   const following = stepAfter(lab, { scene: scene.id });
   if (following?.kind === 'challenge') return toStep(t.stepMode.challenge, following.id);

@@ -3,7 +3,6 @@ import { html, nothing, type TemplateResult } from 'lit';
 import { live } from 'lit/directives/live.js';
 import { offeredChoices } from '../../src/common/course/client-choices.ts';
 import type { LabInfo, SceneInfo } from '../../src/common/protocol/catalogue.ts';
-import { exerciseLanguages, isExerciseLanguage } from '../../src/common/protocol/exercise-languages.ts';
 import type { Verdict } from '../../src/common/protocol/history.ts';
 import type { FromPanel } from '../../src/common/protocol/panel-messages.ts';
 import { isBusy, type NextAction, nextAction } from '../lesson/next-action.ts';
@@ -17,12 +16,9 @@ export function actionBar(frame: Frame, lab: LabInfo, scene: SceneInfo, verdict:
   const action = nextAction(frame, lab, scene, verdict);
   const rerun = html`<vscode-button appearance="secondary" class="run"
     @click=${() => act.post({ type: 'run' })}>${t.run}</vscode-button>`;
-  const choice =
-    view.page === 'idea' || view.page === 'fix'
-      ? languageChoice(frame, lab)
-      : clientChoice(frame, lab, view.client, (client) => ({ type: 'choose', client }));
+  const choice = clientChoice(frame, lab, view.client, (client) => ({ type: 'choose', client }));
   return html`<div class="action-bar">
-    ${nextButton(frame, action)} ${iconOf(action) || view.page ? nothing : rerun} ${view.page === 'recap' ? nothing : choice}
+    ${nextButton(frame, action)} ${iconOf(action) || view.page ? nothing : rerun} ${view.page && view.page !== 'question' ? nothing : choice}
   </div>`;
 }
 
@@ -58,18 +54,6 @@ export function clientChoice(
   return html`<label><span>${t.lesson.code}</span><select class="client-choice" aria-label=${t.code} ?disabled=${isBusy(frame)}
     @change=${choose}>
     ${options(false)}${choices.has(true) ? html`<optgroup label=${t.libraries}>${options(true)}</optgroup>` : nothing}
-  </select></label>`;
-}
-
-function languageChoice({ t, act, lesson }: Frame, { exercise }: LabInfo): TemplateResult | typeof nothing {
-  const others = exercise.languages?.flatMap(({ language, solution }) => (solution ? language : [])) ?? [];
-  if (others.length === 0) return nothing;
-  const choose = (e: Event): void => {
-    const { value: language } = e.target as HTMLSelectElement;
-    if (isExerciseLanguage(language)) act.post({ type: 'code-language', language });
-  };
-  return html`<label title=${t.lesson.languageHint}><span>${t.lesson.language}</span><select aria-label=${t.lesson.languageHint} @change=${choose}>
-    ${(['typescript', ...others] as const).map((id) => option(id, exerciseLanguages[id].name, lesson?.language))}
   </select></label>`;
 }
 

@@ -3,7 +3,7 @@
 import { html, nothing, type TemplateResult } from 'lit';
 import { codeChoices } from '../../src/common/course/client-choices.ts';
 import { isSolved, type ShownResult, shownResults, staleLabel } from '../../src/common/course/exercise-results.ts';
-import { learnedScenes, lessonSteps } from '../../src/common/course/lesson-steps.ts';
+import { learnedScenes, lessonSteps, sceneTitle } from '../../src/common/course/lesson-steps.ts';
 import { isAppRun } from '../../src/common/course/service-lab-info.ts';
 import { trackTitles } from '../../src/common/course/tracks.ts';
 import type { LabInfo, SceneInfo } from '../../src/common/protocol/catalogue.ts';
@@ -61,7 +61,7 @@ function dot(frame: Frame, lab: LabInfo, scene: SceneInfo, index: number): Templ
     const result = results.find(({ client }) => client === id);
     return result || id === view.client ? `${localize(frame, title)}: ${resultText(frame, result)}` : [];
   });
-  const label = `${index + 1} · ${localize(frame, scene.title)}\n${summaries.join('\n')}`;
+  const label = `${index + 1} · ${localize(frame, sceneTitle(scene, lesson?.progress))}\n${summaries.join('\n')}`;
   return html`<li>
     <button class="dot ${isDone ? 'done' : resultClass(shown)}" aria-current=${current ? 'step' : 'false'} title=${label}
       aria-label=${`${t.scenes} ${label.replaceAll('\n', '. ')}`} ?disabled=${isBusy(frame)}

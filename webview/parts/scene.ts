@@ -1,5 +1,6 @@
 /** The selected scene's title and description. */
 import { html, nothing, type TemplateResult } from 'lit';
+import { sceneTitle } from '../../src/common/course/lesson-steps.ts';
 import type { LabInfo, SceneInfo } from '../../src/common/protocol/catalogue.ts';
 import { questionIn } from '../descriptions/scene-question.ts';
 import { isBusy } from '../lesson/next-action.ts';
@@ -12,8 +13,10 @@ export function sceneCard(frame: Frame, lab: LabInfo, scene: SceneInfo, hasRun: 
   const { t, act } = frame;
   const number = lab.scenes.indexOf(scene) + 1;
   const busy = isBusy(frame);
+  // A question that is asked again gets its neutral title back.
+  const title = hasRun ? scene.title : sceneTitle(scene, frame.view.page === 'question' ? {} : frame.lesson?.progress);
   return html`<section class="scene" aria-labelledby="scene-title">
-    <div class="scene-line"><h2 id="scene-title"><span class="number">${number}</span>${localize(frame, scene.title)}</h2>
+    <div class="scene-line"><h2 id="scene-title"><span class="number">${number}</span>${localize(frame, title)}</h2>
       ${
         hasRun
           ? html`<vscode-button appearance="icon" title=${t.share} aria-label=${t.share} @click=${() => act.post({ type: 'share' })}>${icons.share}</vscode-button>`

@@ -1,9 +1,11 @@
 /** Tracks the source line of the selected event, and reports it to the editor. */
 import type { SourceLine } from '../../src/common/protocol/history.ts';
+import type { Marks } from '../../src/common/protocol/lab-lesson.ts';
 import type { FromPanel } from '../../src/common/protocol/panel-messages.ts';
 
 export class SourceSelection {
   line: SourceLine | undefined;
+  #marks: Marks | undefined;
   readonly #post: (message: FromPanel) => void;
 
   constructor(post: (message: FromPanel) => void) {
@@ -12,8 +14,19 @@ export class SourceSelection {
 
   /** Selects a line. An unchanged line is reported again, because the user may have scrolled away from it. */
   select(line: SourceLine | undefined, by: 'user' | 'run'): void {
-    if (line || this.line) this.#post({ type: 'follow', line: line ?? null, by });
+    if (line || this.line) this.#report(line, by);
     this.line = line;
+  }
+
+  /** Sets the lesson's marks, which stay while other lines are selected. */
+  mark(marks: Marks | undefined): void {
+    if (JSON.stringify(marks) === JSON.stringify(this.#marks)) return;
+    this.#marks = marks;
+    this.#report(this.line, 'run');
+  }
+
+  #report(line: SourceLine | undefined, by: 'user' | 'run'): void {
+    this.#post({ type: 'follow', line: line ?? null, by, ...(this.#marks && { marks: this.#marks }) });
   }
 
   /** Selects the line under a moving playhead. Only changes are reported. */

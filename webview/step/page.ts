@@ -3,6 +3,7 @@ import { html, nothing, type TemplateResult } from 'lit';
 import { keyed } from 'lit/directives/keyed.js';
 import type { LabInfo } from '../../src/common/protocol/catalogue.ts';
 import type { StepState } from '../../src/common/protocol/step/step-state.ts';
+import { languageNote } from '../lesson/language.ts';
 import { challengeAction } from '../lesson/next-action.ts';
 import type { RunModel } from '../model/run-model.ts';
 import { clientChoice, nextButton } from '../parts/action-bar.ts';
@@ -27,7 +28,7 @@ export function stepPage(frame: Frame, lab: LabInfo): TemplateResult {
   return html`<div class="step-mode" data-moves=${step?.played.length ?? nothing} aria-busy=${stepStatus.busy}>
     <div class="action-bar">${nextButton(frame, challengeAction(frame, lab, model?.verdict))}
       ${step && !step.end ? moveCount(frame, step) : nothing} ${challenge && codeChoice(frame, lab, challenge, step)}</div>
-    ${panelHeader(frame, lab)} ${challenge && goal(frame, challenge, step)} ${failureNote(frame)}
+    ${panelHeader(frame, lab)} ${challenge && goal(frame, challenge, step)} ${languageNote(frame, lab)} ${failureNote(frame)}
     ${stepStatus.error && html`<p class="failure-note" role="alert">${localize(frame, stepStatus.error)}</p>`}
     ${step && model ? board(frame, model, step) : html`<p class="step-instructions dim" role="status">${stepStatus.busy ? t.starting : t.notRunning}</p>`}
     <footer><div class="step-status" role="status">${step && status(frame)}</div>${statusLine(frame, lab, model)}</footer>

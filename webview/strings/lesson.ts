@@ -13,8 +13,18 @@ export const lessonStrings = {
   fullGuide: text('Full guide', '完整指南'),
   production: text('Production version', '生产级实现'),
   code: text('Code', '代码'),
-  language: text('Fixes in', '修复代码语言'),
-  languageHint: text('Fixes in this language, which new exercises also use', '修复代码语言，新练习也使用这种语言'),
+  language: text('Your language:', '你的编程语言：'),
+  noPort: (name: string) =>
+    text(
+      `This code is in TypeScript, because this step has no ${name} version.`,
+      `这一步没有 ${name} 版本，所以代码使用 TypeScript。`,
+    ),
+  cannotBuild: (name: string) =>
+    text(
+      `This code is in TypeScript, because the ${name} version cannot be built.`,
+      `无法构建 ${name} 版本，所以代码使用 TypeScript。`,
+    ),
+  retryLanguage: text('Try again', '重试'),
   begin: text('First scene', '第一个场景'),
   predict: text('Predict', '预测'),
   choose: text('Choose an answer to run the scene on real servers.', '选择一个答案，即可在真实的服务器上运行场景。'),
@@ -28,10 +38,9 @@ export const lessonStrings = {
   fix: text('The fix', '修复'),
   runFix: text('Run with the fix', '运行修复后的代码'),
   wholeSolution: text(
-    'These lines fix this scene. The run uses the whole solution, which is open in the editor.',
-    '这几行修复了本场景。运行时使用完整的参考答案，已在编辑器中打开。',
+    'These lines fix this scene. The run uses the complete file, which opens if you click its name.',
+    '这几行修复了本场景。运行时使用完整的文件，点击文件名即可打开。',
   ),
-  starter: text('The exercise’s starter code', '练习的初始代码'),
   added: text('added', '新增'),
   removed: text('removed', '删除'),
   check: text('Check My Code', '检查我的代码'),
@@ -39,6 +48,9 @@ export const lessonStrings = {
   guarantees: text('What it guarantees', '它保证什么'),
   costs: text('What it costs', '它的代价'),
   alternatives: text('When to choose something else', '何时选择其他方案'),
+  whichPattern: text('Which pattern fits?', '该选哪种方案？'),
+  fits: text('That fits:', '选得合适：'),
+  betterFit: text('A better fit:', '更合适的是：'),
   practice: text('Try it in a real service', '在真实的服务中试一试'),
   addSample: text('Add the sample to my workspace', '把示例添加到工作区'),
   score: (right: number, of: number) =>

@@ -38,7 +38,7 @@ export function offeredChoices(lab: Pick<LabInfo, 'id' | 'clients'>, selected?: 
 }
 
 /** Returns a client's file in a language other than TypeScript, if it has one. */
-function portOf({ clients }: LabInfo, client: string, language: ExerciseLanguage): string | undefined {
+export function portOf({ clients }: LabInfo, client: string, language: ExerciseLanguage): string | undefined {
   return language === 'typescript' ? undefined : clients.find(({ id }) => id === client)?.ports?.[language];
 }
 

@@ -1,9 +1,10 @@
 /** The order of a lesson: the idea, each scene followed by its fix and its challenges, the exercise and the recap. */
-import type { LabInfo } from '../protocol/catalogue.ts';
+import type { LabInfo, SceneInfo } from '../protocol/catalogue.ts';
 import { mine, solutionClient } from '../protocol/client-ids.ts';
 import type { Verdict } from '../protocol/history.ts';
 import type { SceneLesson } from '../protocol/lab-lesson.ts';
 import type { LessonProgress, Prediction } from '../protocol/lesson-progress.ts';
+import type { Text } from '../text/text.ts';
 
 export interface LessonStep {
   /** Stored in the learner's progress. */
@@ -57,6 +58,11 @@ export function answerOf(
   const result = outcome === 'violated' ? name : outcome === 'holds' && !incomplete ? outcome : undefined;
   const index = options.findIndex(({ when }) => result !== undefined && when?.includes(result));
   return index < 0 ? undefined : index;
+}
+
+/** Returns a scene's neutral title until the learner has made its prediction or seen the answer. */
+export function sceneTitle({ id, title, lesson }: SceneInfo, progress: LessonProgress | undefined): Text {
+  return (!progress?.predictions?.[id] && lesson?.title) || title;
 }
 
 export function isWrong({ chosen, answer }: Prediction): boolean {

@@ -11,12 +11,19 @@ const diagram = v.object({
 export type LessonDiagram = v.InferOutput<typeof diagram>;
 
 /** The lines that a scene's point is about, in one language. Each range has the numbers of its first and last lines. */
-const marks = v.object({
+export const marks = v.object({
   language: v.picklist(exerciseLanguageIds),
   file: v.string(),
   ranges: v.array(v.tuple([v.number(), v.number()])),
 });
 export type Marks = v.InferOutput<typeof marks>;
+
+/** Situations that each call for one of `patterns`. `answer` is that pattern's key. */
+const patternChoice = v.object({
+  patterns: v.record(v.string(), bilingual),
+  situations: v.array(v.object({ text: bilingual, answer: v.string(), reason: bilingual })),
+});
+export type PatternChoice = v.InferOutput<typeof patternChoice>;
 
 export const labLesson = v.object({
   /** The IDs of the labs to take first. */
@@ -30,6 +37,7 @@ export const labLesson = v.object({
     guarantees: bilingual,
     costs: bilingual,
     alternatives: bilingual,
+    choice: v.optional(patternChoice),
     /** A sample service in which to practice the pattern, and what to try in it. */
     sample: v.optional(v.object({ folder: v.string(), text: bilingual })),
   }),

@@ -7,6 +7,7 @@ import { coverageReport } from './code-coverage.ts';
 import { exerciseLanguageIds } from './exercise-languages.ts';
 import { sourceLine } from './history.ts';
 import { errorReport, progressCount } from './ipc-responses.ts';
+import { marks } from './lab-lesson.ts';
 import { faultRequest } from './lab-process-messages.ts';
 import { lesson } from './lesson.ts';
 import { lessonProgress } from './lesson-progress.ts';
@@ -45,7 +46,7 @@ export const fromPanel = v.variant('type', [
   v.object({ type: v.literal('step'), lab: name, step: v.optional(name) }),
   /** Answers the selected scene's question, and runs the scene. */
   v.object({ type: v.literal('predict'), option: v.pipe(v.number(), v.integer(), v.minValue(0)) }),
-  /** Sets the programming language of fixes and new exercises. */
+  /** Sets the programming language of lessons and new exercises. */
   v.object({ type: v.literal('code-language'), language: v.picklist(exerciseLanguageIds) }),
   v.object({ type: v.literal('run') }),
   v.object({ type: v.literal('abort') }),
@@ -74,9 +75,14 @@ export const fromPanel = v.variant('type', [
   v.object({ type: v.literal('goto'), line: sourceLine }),
   /**
    * Highlights the source line of the selected event without moving the focus. A null line removes the highlight. `by`
-   * is 'run' if the panel made the selection itself, when it opened a run.
+   * is 'run' if the panel made the selection itself, when it opened a run. `marks` are the lesson's lines to highlight.
    */
-  v.object({ type: v.literal('follow'), line: v.nullable(sourceLine), by: v.picklist(['user', 'run']) }),
+  v.object({
+    type: v.literal('follow'),
+    line: v.nullable(sourceLine),
+    by: v.picklist(['user', 'run']),
+    marks: v.optional(marks),
+  }),
 ]);
 export type FromPanel = v.InferOutput<typeof fromPanel>;
 
@@ -160,7 +166,11 @@ const labLink = v.object({ id: v.string(), title: bilingual });
 const lessonState = v.object({
   lab: v.string(),
   progress: lessonProgress,
-  /** The language in which the solution runs. */
+  /** The language that the learner chose. */
+  preferred: v.optional(v.picklist(exerciseLanguageIds)),
+  /** Why code in that language cannot be built. */
+  failure: v.optional(bilingual),
+  /** The language in which clients run if they have a port. */
   language: v.picklist(exerciseLanguageIds),
   requires: v.array(labLink),
   next: v.optional(labLink),

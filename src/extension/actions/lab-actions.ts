@@ -1,12 +1,11 @@
 /** Selects, starts, resets and stops labs. */
 import * as vscode from 'vscode';
 import type { LabInfo, SceneInfo } from '../../common/protocol/catalogue.ts';
-import { mine, solutionClient } from '../../common/protocol/client-ids.ts';
+import { mine } from '../../common/protocol/client-ids.ts';
 import type { Lesson } from '../../common/protocol/lesson.ts';
 import { HumanError } from '../../common/text/errors.ts';
 import { text } from '../../common/text/text.ts';
 import { makeRoomForLesson } from '../editor/make-room.ts';
-import { solutionLanguage } from '../editor/solution-language.ts';
 import { findLab, lastLabKey } from '../labs/catalogue.ts';
 import type { Choice } from '../labs/window-session.ts';
 import { localize } from '../ui/notifications.ts';
@@ -14,6 +13,7 @@ import { withProgress } from '../ui/progress-indicator.ts';
 import type { Host, Target } from './host.ts';
 import { enterStep, resumeLesson, stepOfScene } from './lesson-selection.ts';
 import { pickLab } from './quick-picks.ts';
+import { showCode } from './show-code.ts';
 
 /** Returns the specified or current lab, prompting for one if necessary. Returns undefined if the user cancels. */
 export async function resolveLab(
@@ -108,9 +108,11 @@ export async function selectAndShow(host: Host, wanted: Omit<Choice, 'mine'>): P
   const step = current && !wanted.client && wanted.scene ? stepOfScene(host, current, wanted.scene) : undefined;
   const choice = current && step ? await enterStep(host, current, step) : wanted;
   const own = current && choice.client === mine ? { mine: (await exercises.ensure(current)).fsPath } : {};
+  const entersExercise = choice.client === mine && session.state.client !== mine;
   setSelection(host, { ...choice, ...own });
   const { lab } = session.state;
-  if (lab && choice.client) await showCode(host, lab, choice.client);
+  if (lab && choice.client) await showCode(host, lab, session.chosen, !step && !wanted.scene && !wanted.page);
+  if (entersExercise) await host.viewer.closeAnswers();
   if (choice.client === mine) panel.page.show();
 }
 
@@ -145,17 +147,10 @@ export async function nextScene(host: Host): Promise<void> {
 export async function showLab(host: Host, lab: LabInfo, client = host.session.chosenIn(lab).client): Promise<void> {
   await leaveReplay(host);
   if (!host.session.open && host.session.state.lab?.id !== lab.id) host.session.choose({ lab });
-  await showCode(host, lab, client);
+  const at = { ...host.session.chosenIn(lab), client };
+  // Stepping through code from its start requires that code. Replaying moves on it does not.
+  await showCode(host, lab, at, at.page === 'challenge' && !host.session.position?.played.length);
   host.panel.page.show();
-}
-
-async function showCode({ viewer, exercises, session }: Host, lab: LabInfo, client: string): Promise<void> {
-  const { scene, page } = session.chosenIn(lab);
-  const fix = lab.scenes.find(({ id }) => id === scene)?.lesson?.fix;
-  const diff = fix?.diffs.find(({ language }) => language === solutionLanguage(lab));
-  if (client === mine) await viewer.showFile(await exercises.ensure(lab));
-  else if (client === solutionClient && diff && page !== 'challenge') await viewer.showFix(diff);
-  else await viewer.showClient(lab, client);
 }
 
 export async function openPanel(host: Host): Promise<void> {

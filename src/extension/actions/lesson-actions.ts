@@ -2,7 +2,7 @@
 
 import { lessonSteps } from '../../common/course/lesson-steps.ts';
 import type { ExerciseLanguage } from '../../common/protocol/exercise-languages.ts';
-import { preferLanguage } from '../editor/solution-language.ts';
+import { preferLanguage } from '../editor/code-language.ts';
 import { findLab } from '../labs/catalogue.ts';
 import { stepMode } from '../step/step-mode.ts';
 import type { Host } from './host.ts';
@@ -10,6 +10,7 @@ import { currentLab, leaveReplay, selectAndShow, setSelection, startLab } from '
 import { enterStep } from './lesson-selection.ts';
 import { pickClient } from './quick-picks.ts';
 import { runScene } from './run-scene.ts';
+import { showCode } from './show-code.ts';
 
 /** Opens a step of a lesson, or else the step at which the learner left it. */
 export async function openStep(host: Host, labId: string, stepId?: string): Promise<void> {
@@ -20,8 +21,10 @@ export async function openStep(host: Host, labId: string, stepId?: string): Prom
   if (step?.challenge) return stepMode(host).open(lab, { challenge: step.challenge });
   if (choice && host.session.state.lab?.id === labId) await selectAndShow(host, choice);
   else await startLab(host, labId, choice);
+  if (step?.kind !== 'exercise') return;
+  await host.viewer.closeAnswers();
   // The panel shows the task, which is also the file's header.
-  if (step?.kind === 'exercise') await host.viewer.showImplementation(await host.exercises.ensure(lab));
+  await host.viewer.showImplementation(await host.exercises.ensure(lab));
 }
 
 /** Saves the learner's prediction, and starts the run that answers it. */
@@ -49,6 +52,6 @@ export async function chooseClient(host: Host): Promise<void> {
 
 export async function setCodeLanguage(host: Host, language: ExerciseLanguage): Promise<void> {
   await preferLanguage(language);
-  const { client, page } = host.session.state;
-  if (page === 'fix') await selectAndShow(host, { client, page });
+  const { lab } = host.session.state;
+  if (lab) await showCode(host, lab, host.session.chosen);
 }

@@ -3,6 +3,7 @@ import { relative } from 'node:path';
 import * as vscode from 'vscode';
 import { codeChoices, offeredChoices } from '../../common/course/client-choices.ts';
 import { cardsOf } from '../../common/course/lab-cards.ts';
+import { sceneTitle } from '../../common/course/lesson-steps.ts';
 import { byTrack, trackTitles } from '../../common/course/tracks.ts';
 import { exerciseFile } from '../../common/platform/files/exercise-paths.ts';
 import type { LabInfo, SceneInfo } from '../../common/protocol/catalogue.ts';
@@ -10,11 +11,12 @@ import { mine } from '../../common/protocol/client-ids.ts';
 import type { Learning } from '../../common/protocol/lesson-progress.ts';
 import type { ChallengeInfo } from '../../common/protocol/step/step-state.ts';
 import { type Text, text } from '../../common/text/text.ts';
-import type { SceneResult, WindowSession } from '../labs/window-session.ts';
+import type { WindowSession } from '../labs/window-session.ts';
 import { localize } from '../ui/notifications.ts';
 import { challengeLine, courseLine, joined } from '../views/course-progress.ts';
 import { sceneLine } from '../views/labels-and-icons.ts';
 import { iconOf } from '../views/theme-icon.ts';
+import type { Host } from './host.ts';
 
 interface Item<T> extends vscode.QuickPickItem {
   readonly value?: T;
@@ -43,11 +45,16 @@ export async function pickLab(
 }
 
 /** Prompts the user to choose a scene. The list shows each scene's latest results. */
-export function pickScene(lab: LabInfo, results: readonly SceneResult[], chosen: string): Promise<string | undefined> {
+export async function pickScene(
+  { session, learning }: Host,
+  lab: LabInfo,
+  chosen: string,
+): Promise<string | undefined> {
+  const progress = (await learning.read()).labs[lab.id];
   const items = lab.scenes.map((scene, i) => {
-    const { icon, description } = sceneLine(lab, scene.id, results);
+    const { icon, description } = sceneLine(lab, scene.id, session.shownResultsOf(lab.id));
     return {
-      label: `${i + 1} ${localize(scene.title)}`,
+      label: `${i + 1} ${localize(sceneTitle(scene, progress))}`,
       description: localize(description),
       detail: plain(scene.lesson?.setup ?? scene.text),
       iconPath: new vscode.ThemeIcon(icon.id),

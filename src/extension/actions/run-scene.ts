@@ -1,25 +1,27 @@
 /** Builds the selected client's code and runs a scene with it. */
 import * as vscode from 'vscode';
+import { type LessonPlace, languageAt } from '../../common/course/lesson-code.ts';
 import { libraryIn } from '../../common/course/library-list.ts';
 import { extensionOf, isModule } from '../../common/platform/programming-languages.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
-import { mine, solutionClient } from '../../common/protocol/client-ids.ts';
+import { mine } from '../../common/protocol/client-ids.ts';
 import { exerciseLanguages } from '../../common/protocol/exercise-languages.ts';
-import { CompileError, cancelledError, reportOf } from '../../common/text/errors.ts';
-import { text } from '../../common/text/text.ts';
+import { CompileError, reportOf } from '../../common/text/errors.ts';
+import { joinSentences, text } from '../../common/text/text.ts';
 import { headlineOf } from '../../common/verdicts/headline.ts';
-import { preferLanguage, solutionLanguage } from '../editor/solution-language.ts';
+import { codeLanguage, setToolchainFailure } from '../editor/code-language.ts';
 import { lastLabKey } from '../labs/catalogue.ts';
 import { commands, contexts } from '../manifest-ids.ts';
 import type { LabRequest, LabRequestOptions } from '../processes/lab-process.ts';
 import type { RunResponse } from '../processes/message-validation.ts';
 import { editorPython } from '../settings/python-interpreter.ts';
-import { errorSentences, localize, offerCommand } from '../ui/notifications.ts';
+import { localize, offerCommand } from '../ui/notifications.ts';
 import { withProgress } from '../ui/progress-indicator.ts';
 import type { Host, Target } from './host.ts';
 import { leaveReplay, resolveLab, setSelection, showLab, startServers } from './lab-actions.ts';
 import { pickScene } from './quick-picks.ts';
 import type { Attempt } from './record-attempt.ts';
+import { showCode } from './show-code.ts';
 
 /** The errors of a missing, outdated or misconfigured toolchain, and of a failed download. */
 const toolchainErrors = new Set(['no-builder', 'bad-setting', 'not-built', 'not-fetched', 'does-not-compile']);
@@ -46,15 +48,16 @@ export async function runScene(host: Host, target: Target, options: SceneOptions
   const lab = await resolveLab(host, target.lab);
   if (!lab) return undefined;
   const chosen = session.chosenIn(lab);
-  const scene =
-    target.scene ?? (ask ? await pickScene(lab, session.shownResultsOf(lab.id), chosen.scene) : chosen.scene);
+  const scene = target.scene ?? (ask ? await pickScene(host, lab, chosen.scene) : chosen.scene);
   if (scene === undefined) return undefined;
   const client = target.client ?? chosen.client;
   using attempt = client === mine ? await (await import('./record-attempt.ts')).beginAttempt(host, lab) : undefined;
-  const code = await (attempt ? prepareExercise(host, attempt) : prepareClient(host, lab, client));
+  const code = await (attempt ? prepareExercise(host, attempt) : prepareClient(host, lab, { scene, client }));
   await leaveReplay(host);
   await host.workspaceState.update(lastLabKey, lab.id);
   if (!quiet && (!panel.page.visible || session.state.lab?.id !== lab.id)) await showLab(host, lab, client);
+  const isOtherCode = chosen.page === 'fix' || chosen.scene !== scene || chosen.client !== client;
+  if (!attempt && isOtherCode && host.viewer.showsLabCode) await showCode(host, lab, { scene, client });
   await startServers(host, lab);
   // Wait for the panel to load. A scene lasts only a few seconds, so the user could otherwise miss most of it.
   if (!aside) await panel.drawn();
@@ -120,16 +123,16 @@ export async function compileExercise(host: Host, file: string, options?: LabReq
   return program;
 }
 
-/** Builds the solution or a client that uses a third-party library. Does nothing for other clients. */
+/** Builds a client in the learner's language, or a client that uses a third-party library. Other clients need no build. */
 export async function prepareClient(
   host: Host,
   lab: LabInfo,
-  client: string,
+  at: LessonPlace,
   options?: LabRequestOptions,
 ): Promise<{ mine?: string; program?: string }> {
-  if (client === solutionClient) return prepareSolution(host, lab, options);
+  const { client } = at;
   const library = libraryIn(lab.id, client);
-  if (!library) return {};
+  if (!library) return preparePort(host, lab, at, options);
   const program = await build(
     host,
     vscode.l10n.t('Preparing the library'),
@@ -143,21 +146,26 @@ export async function prepareClient(
 }
 
 /**
- * Builds the solution in the learner's language. If that fails, offers the TypeScript solution, which needs no tools.
+ * If the tools for the learner's language fail, the lesson continues in TypeScript, and the panel says why.
  * @throws HumanError 'cancelled'
  */
-async function prepareSolution(host: Host, lab: LabInfo, options?: LabRequestOptions): Promise<{ program?: string }> {
-  const language = solutionLanguage(lab);
+async function preparePort(
+  host: Host,
+  lab: LabInfo,
+  at: LessonPlace,
+  options?: LabRequestOptions,
+): Promise<{ program?: string }> {
+  const language = languageAt(lab, at, codeLanguage());
   if (language === 'typescript') return {};
   const { name } = exerciseLanguages[language];
   try {
-    const title = localize(text(`Preparing the ${name} solution`, `正在准备 ${name} 参考答案`));
+    const title = localize(text(`Preparing the ${name} code`, `正在准备 ${name} 代码`));
     const program = await build(
       host,
       title,
       async () => {
         const python = language === 'python' ? await editorPython() : undefined;
-        return { method: 'build', lab: lab.id, client: solutionClient, language, python };
+        return { method: 'build', lab: lab.id, client: at.client, language, python };
       },
       options,
     );
@@ -166,14 +174,8 @@ async function prepareSolution(host: Host, lab: LabInfo, options?: LabRequestOpt
     const report = reportOf(error);
     if (!toolchainErrors.has(report.code)) throw error;
     host.log.error(`${report.code}: ${report.text.en}`);
-    const accepted = await vscode.window.showWarningMessage(
-      localize(text(`The ${name} solution cannot be built.`, `无法构建 ${name} 参考答案。`)),
-      { modal: true, detail: errorSentences(report) },
-      localize(text('Continue in TypeScript', '改用 TypeScript 继续')),
-    );
-    if (!accepted) throw cancelledError();
-    await preferLanguage('typescript');
-    await host.viewer.showClient(lab, solutionClient);
+    setToolchainFailure(joinSentences([report.text, report.next]));
+    await showCode(host, lab, at);
     return {};
   }
 }

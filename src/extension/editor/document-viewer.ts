@@ -6,6 +6,7 @@ import { clientFile } from '../../common/course/client-choices.ts';
 import { isReadable } from '../../common/platform/programming-languages.ts';
 import { serialQueue } from '../../common/platform/serial-queue.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
+import type { ExerciseLanguage } from '../../common/protocol/exercise-languages.ts';
 import type { SourceLine } from '../../common/protocol/history.ts';
 import type { FixDiff } from '../../common/protocol/lab-lesson.ts';
 import type { SharedFile } from '../../common/protocol/shared-run.ts';
@@ -13,26 +14,26 @@ import { documentPath, readDocument, unknownFile } from '../../course/documents/
 import { manualPath } from '../../course/documents/read-manual.ts';
 import { scheme } from '../manifest-ids.ts';
 import { displayLanguage } from '../ui/display-language.ts';
-import { FixMarks } from './fix-marks.ts';
+import { fixExcerpt } from './fix-excerpt.ts';
 import { headingFragment, withAnchors } from './guide-anchors.ts';
 import { implementationLine } from './implementation-line.ts';
 import { LineHighlight } from './line-highlight.ts';
 import { manualUri, registerManualFiles } from './manual-files.ts';
-import { solutionLanguage } from './solution-language.ts';
+import { RangeMarks } from './range-marks.ts';
 import { wrapExercise, wrapLabDocuments } from './word-wrap.ts';
 
 /** A client opens at the top if its implementation starts within this many lines. */
 const shortHeaderLines = 15;
-/** The number of lines that stay visible above a fix. */
-const contextLines = 4;
 
 export class DocumentViewer implements vscode.TextDocumentContentProvider, vscode.Disposable {
   readonly #dist: string;
   /** Generated documents, by path. */
   readonly #generated = new Map<string, string>();
   readonly #changed = new vscode.EventEmitter<vscode.Uri>();
-  readonly highlight = new LineHighlight();
-  readonly #marks = new FixMarks();
+  /** The lines that a lesson's point is about. */
+  readonly marks = new RangeMarks('editor.findMatchHighlightBackground', 'editorWarning.foreground');
+  readonly highlight = new LineHighlight(this.marks);
+  readonly #added = new RangeMarks('diffEditor.insertedLineBackground', 'editorGutter.addedBackground');
   /** Runs editor changes in order, so that a slow file cannot replace one that was requested later. */
   readonly enqueue = serialQueue();
   readonly #disposables: vscode.Disposable;
@@ -44,25 +45,24 @@ export class DocumentViewer implements vscode.TextDocumentContentProvider, vscod
     this.#disposables = vscode.Disposable.from(
       this.#changed,
       this.highlight,
-      this.#marks,
+      this.marks,
+      this.#added,
       wrapLabDocuments(),
       registerManualFiles(dist),
       vscode.workspace.registerTextDocumentContentProvider(scheme, this),
     );
   }
 
-  async provideTextDocumentContent({ path }: vscode.Uri): Promise<string> {
+  async provideTextDocumentContent({ path, query }: vscode.Uri): Promise<string> {
+    if (query && /\/fix\.(?:ts|java|py|go)$/.test(path)) return query;
     const content = this.#generated.get(path) ?? (await readDocument(this.#dist, path, displayLanguage()));
     return path.endsWith('.md') ? withAnchors(content) : content;
   }
 
   /** Shows a client's implementation without moving the focus. Does nothing if the lab has no such client. */
-  async showClient(lab: LabInfo, client: string, language = solutionLanguage(lab)): Promise<void> {
+  async showClient(lab: LabInfo, client: string, language: ExerciseLanguage): Promise<void> {
     const file = clientFile(lab, client, language);
-    if (!file) return;
-    const uri = documentUri(file);
-    if (!this.#marks.areIn(uri)) this.#marks.clear();
-    await this.showImplementation(uri);
+    if (file) await this.showImplementation(documentUri(file));
   }
 
   /** Shows a file below its header, unless the user or a run has already chosen a position in it. */
@@ -70,25 +70,41 @@ export class DocumentViewer implements vscode.TextDocumentContentProvider, vscod
     const editor = await this.#show(uri, { preserveFocus: true });
     const line = implementationLine(editor.document.getText());
     const isScrolled = (editor.visibleRanges[0]?.start.line ?? 0) > 0;
-    if (line < shortHeaderLines || isScrolled || this.#marks.areIn(uri) || this.highlight.rangeIn(editor.document))
-      return;
+    const isMarked = this.marks.rangesIn(editor.document).length > 0 || this.highlight.rangeIn(editor.document);
+    if (line < shortHeaderLines || isScrolled || isMarked) return;
     editor.revealRange(new vscode.Range(line, 0, line, 0), vscode.TextEditorRevealType.AtTop);
   }
 
-  /** Shows a fix in the solution without moving the focus. Its lines stay marked until another client is shown. */
+  /** Shows only the lines of a fix, without moving the focus. */
   async showFix(diff: FixDiff): Promise<void> {
-    const uri = documentUri(diff.after);
-    const hunks = diff.hunks[displayLanguage()];
-    this.highlight.set(undefined);
-    this.#marks.set(uri, hunks);
-    const editor = await this.#show(uri, { preserveFocus: true });
-    const line = Math.max(0, (hunks[0]?.line ?? 1) - 1 - contextLines);
-    editor.revealRange(new vscode.Range(line, 0, line, 0), vscode.TextEditorRevealType.AtTop);
+    const { code, added } = fixExcerpt(diff, displayLanguage());
+    // The code is part of the URI, so that VS Code can restore the tab.
+    const uri = documentUri(diff.after.replace(/[^/]+(?=\.\w+$)/, 'fix')).with({ query: code });
+    this.#added.set(added.map((line) => new vscode.Location(uri, new vscode.Position(line, 0))));
+    await this.#show(uri, { preserveFocus: true });
+  }
+
+  get showsLabCode(): boolean {
+    return vscode.window.visibleTextEditors.some(({ document }) => document.uri.scheme === scheme);
+  }
+
+  /** Closes the solutions, fixes and patterns, from which an exercise could be copied. */
+  closeAnswers(): Promise<unknown> {
+    const isAnswer = ({ input }: vscode.Tab): boolean =>
+      input instanceof vscode.TabInputText &&
+      input.uri.scheme === scheme &&
+      /^\/patterns\/|\/(?:solution|reference|fix)\.\w+$/.test(input.uri.path);
+    const { tabGroups } = vscode.window;
+    return this.enqueue(async () =>
+      tabGroups.close(
+        tabGroups.all.flatMap(({ tabs }) => tabs.filter(isAnswer)),
+        true,
+      ),
+    );
   }
 
   /** Opens the learner's file in a non-preview tab without moving the focus. */
   async showFile(uri: vscode.Uri): Promise<void> {
-    this.#marks.clear();
     const editor = await this.#show(uri, { preserveFocus: true, preview: false });
     await this.enqueue(() => wrapExercise(editor));
   }

@@ -1,5 +1,6 @@
 /** Highlights one source line at a time, in every editor that shows it, until its document is edited. */
 import * as vscode from 'vscode';
+import type { RangeMarks } from './range-marks.ts';
 
 export class LineHighlight implements vscode.Disposable {
   readonly #decoration = vscode.window.createTextEditorDecorationType({
@@ -12,8 +13,16 @@ export class LineHighlight implements vscode.Disposable {
     overviewRulerColor: new vscode.ThemeColor('editorOverviewRuler.findMatchForeground'),
     overviewRulerLane: vscode.OverviewRulerLane.Full,
   });
+  readonly #light = vscode.window.createTextEditorDecorationType({
+    isWholeLine: true,
+    backgroundColor: new vscode.ThemeColor('editor.rangeHighlightBackground'),
+    borderColor: new vscode.ThemeColor('editorLineNumber.foreground'),
+    borderStyle: 'dotted',
+    borderWidth: '1px 0',
+  });
   readonly #disposables = vscode.Disposable.from(
     this.#decoration,
+    this.#light,
     vscode.window.onDidChangeVisibleTextEditors(() => this.#paint()),
     vscode.workspace.onDidChangeTextDocument(({ document, contentChanges }) => {
       if (contentChanges.length > 0 && this.rangeIn(document)) this.set(undefined);
@@ -25,6 +34,12 @@ export class LineHighlight implements vscode.Disposable {
   );
   #location: vscode.Location | undefined;
   #untilCursorLeaves = false;
+  readonly #marks: RangeMarks;
+
+  /** @param marks In a document that has these marks, the highlight is lighter than they are. */
+  constructor(marks: RangeMarks) {
+    this.#marks = marks;
+  }
 
   set(location: vscode.Location | undefined, { untilCursorLeaves = false } = {}): void {
     this.#location = location;
@@ -44,7 +59,9 @@ export class LineHighlight implements vscode.Disposable {
   #paint(): void {
     for (const editor of vscode.window.visibleTextEditors) {
       const range = this.rangeIn(editor.document);
-      editor.setDecorations(this.#decoration, range ? [range] : []);
+      const isSecond = this.#marks.rangesIn(editor.document).length > 0;
+      editor.setDecorations(this.#decoration, range && !isSecond ? [range] : []);
+      editor.setDecorations(this.#light, range && isSecond ? [range] : []);
     }
   }
 }

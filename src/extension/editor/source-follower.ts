@@ -1,5 +1,8 @@
-/** Shows the source line of the event that is selected in the panel. It never moves the focus or the cursor. */
+/** Shows the source line of the panel's selected event, and the lesson's marks. It never moves the focus or the cursor. */
+import { posix } from 'node:path';
 import * as vscode from 'vscode';
+import { isSolutionFile } from '../../common/course/lesson-code.ts';
+import type { Marks } from '../../common/protocol/lab-lesson.ts';
 import type { FromPanel } from '../../common/protocol/panel-messages.ts';
 import { text } from '../../common/text/text.ts';
 import type { WindowSession } from '../labs/window-session.ts';
@@ -14,6 +17,9 @@ const outdated = text(
   'The code has changed since this run. Run the scene again to see its source lines.',
   '代码在本次运行后已修改。请重新运行场景以定位源码行。',
 );
+
+/** The number of lines that fit in the editor at a window height of 720 pixels, once long lines wrap. */
+const visibleLines = 20;
 
 export class SourceFollower {
   readonly #viewer: DocumentViewer;
@@ -37,8 +43,11 @@ export class SourceFollower {
       // A stored run can refer to files that were deleted or that exist only on another machine.
       const location = await this.#locate(request).catch(() => undefined);
       if (request !== this.#latest) return;
+      const marked = request.marks ? locationsOf(request.marks) : [];
+      this.#viewer.marks.set(marked);
       this.#viewer.highlight.set(location);
-      if (location) await this.#reveal(location, request.by);
+      const target = (request.by === 'run' && spanOf(marked, location)) || location;
+      if (target) await this.#reveal(target, request.by);
     });
   }
 
@@ -68,7 +77,7 @@ export class SourceFollower {
     // A run can end while the user is typing or reading, so it may scroll or replace only read-only lab code.
     if (by === 'run' && uri.scheme !== scheme) return;
     const column = columnBesidePanel();
-    const mayOpen = by === 'user' || uriIn(groupIn(column)?.activeTab)?.scheme === scheme;
+    const mayOpen = by === 'user' || mayReplace(uriIn(groupIn(column)?.activeTab), uri);
     const visible = vscode.window.visibleTextEditors.find(
       // The solution in a diff editor scrolls together with the learner's file.
       ({ document, viewColumn }) => isSame(document.uri, uri) && isSame(uriIn(groupIn(viewColumn)?.activeTab), uri),
@@ -89,6 +98,28 @@ export class SourceFollower {
     }
     return editor;
   }
+}
+
+function locationsOf({ file, ranges }: Marks): vscode.Location[] {
+  return ranges.map(([line, last]) => {
+    const { uri, range } = locationOf({ file, line }, null);
+    return new vscode.Location(uri, range.with({ end: new vscode.Position(last - 1, 0) }));
+  });
+}
+
+/** Returns the marked lines as one range, which includes the selected line if both fit in the editor. */
+function spanOf(marked: readonly vscode.Location[], selected?: vscode.Location): vscode.Location | undefined {
+  const [first] = marked;
+  if (!first) return undefined;
+  const own = marked.reduce((all, { range }) => all.union(range), first.range);
+  const both = selected && isSame(selected.uri, first.uri) ? own.union(selected.range) : own;
+  return new vscode.Location(first.uri, both.end.line - both.start.line < visibleLines ? both : own);
+}
+
+/** A run does not open the solution or code in another language, and does not replace the excerpt of a fix. */
+function mayReplace(shown: vscode.Uri | undefined, { path }: vscode.Uri): boolean {
+  if (shown?.scheme !== scheme || shown.query || isSolutionFile(path)) return false;
+  return posix.extname(shown.path) === posix.extname(path);
 }
 
 function columnBesidePanel(): vscode.ViewColumn {

@@ -4,17 +4,11 @@ import { relative } from 'node:path';
 import * as vscode from 'vscode';
 import { exerciseFile } from '../../common/platform/files/exercise-paths.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
-import {
-  type ExerciseLanguage,
-  exerciseLanguages,
-  isExerciseLanguage,
-} from '../../common/protocol/exercise-languages.ts';
+import { type ExerciseLanguage, exerciseLanguages } from '../../common/protocol/exercise-languages.ts';
 import { cancelledError } from '../../common/text/errors.ts';
-import { preferLanguage } from '../editor/solution-language.ts';
-import { commands, section } from '../manifest-ids.ts';
+import { preferLanguage, preferredLanguage } from '../editor/code-language.ts';
+import { commands } from '../manifest-ids.ts';
 import { localize, offerCommand } from '../ui/notifications.ts';
-
-const setting = 'exerciseLanguage';
 
 /** Returns the languages in which a lab has starter code. */
 export function languagesOf({ exercise }: LabInfo): ExerciseLanguage[] {
@@ -27,8 +21,8 @@ export function languagesOf({ exercise }: LabInfo): ExerciseLanguage[] {
  */
 export async function languageForNewExercise(lab: LabInfo, workspace: string): Promise<ExerciseLanguage> {
   const offered = languagesOf(lab);
-  const preferred = vscode.workspace.getConfiguration(section).get(setting);
-  if (!isExerciseLanguage(preferred)) return offered.length > 1 ? pickLanguage(lab, workspace) : 'typescript';
+  const preferred = preferredLanguage();
+  if (!preferred) return offered.length > 1 ? pickLanguage(lab, workspace) : 'typescript';
   if (offered.includes(preferred)) return preferred;
   const { name } = exerciseLanguages[preferred];
   const message = vscode.l10n.t('“{0}” has no {1} exercise, so it opens in TypeScript.', localize(lab.title), name);

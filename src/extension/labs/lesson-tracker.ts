@@ -4,8 +4,7 @@ import { answerOf, lessonSteps, nextLab } from '../../common/course/lesson-steps
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
 import type { Verdict } from '../../common/protocol/history.ts';
 import type { Host } from '../actions/host.ts';
-import { solutionLanguage } from '../editor/solution-language.ts';
-import { section } from '../manifest-ids.ts';
+import { codeLanguage, onCodeLanguageChange, preferredLanguage, toolchainFailure } from '../editor/code-language.ts';
 import { showingErrors } from '../ui/notifications.ts';
 
 export function trackLessons(host: Host): vscode.Disposable {
@@ -25,7 +24,7 @@ export function trackLessons(host: Host): vscode.Disposable {
     { dispose: session.onChange(onSessionChange) },
     { dispose: learning.onChange(publish) },
     panel.onMessage(({ type }) => type === 'ready' && publish()),
-    vscode.workspace.onDidChangeConfiguration((event) => event.affectsConfiguration(section) && publish()),
+    onCodeLanguageChange(publish),
   );
 }
 
@@ -54,7 +53,9 @@ async function publishLesson({ session, panel, learning, catalogue }: Host): Pro
     type: 'learning',
     lab: lab.id,
     progress: saved.labs[lab.id] ?? {},
-    language: solutionLanguage(lab),
+    preferred: preferredLanguage(),
+    failure: toolchainFailure(),
+    language: codeLanguage(),
     requires: labs.filter(({ id }) => lab.lesson?.requires.includes(id)).map(linkTo),
     next: next && linkTo(next),
   });

@@ -5,6 +5,7 @@ import { mine } from '../../common/protocol/client-ids.ts';
 import { readRevision } from '../../course/exercises/revision.ts';
 import type { Host } from '../actions/host.ts';
 import { prepareClient, prepareExercise } from '../actions/run-scene.ts';
+import { codeLanguage } from '../editor/code-language.ts';
 import { unsavedText } from '../exercises/source-changes.ts';
 
 type Code = { readonly mine?: string; readonly program?: string; readonly revision?: string };
@@ -26,15 +27,15 @@ export class StepCode {
   }
 
   /** @throws HumanError if the workspace is untrusted or the code does not compile. */
-  async prepare(lab: LabInfo, client: string, signal: AbortSignal): Promise<Code> {
-    const key = `${lab.id}/${client}`;
+  async prepare(lab: LabInfo, client: string, challenge: string, signal: AbortSignal): Promise<Code> {
+    const key = `${lab.id}/${challenge}/${client}/${codeLanguage()}`;
     const exercise = client === mine ? await this.#readExercise(lab) : undefined;
     const built = this.#built.get(key);
     if (built && built.revision === exercise?.revision) return built;
     this.#built.delete(key);
     const code = await (exercise
       ? prepareExercise(this.#host, exercise, { signal })
-      : prepareClient(this.#host, lab, client, { signal }));
+      : prepareClient(this.#host, lab, { scene: '', client, page: 'challenge', challenge }, { signal }));
     this.#built.set(key, code);
     return code;
   }

@@ -92,7 +92,7 @@ class StepMode {
     const host = this.#host;
     return this.#request(async (signal) => {
       if (client === mine) await this.#code.saveExercise(lab);
-      const code = await this.#code.prepare(lab, client, signal);
+      const code = await this.#code.prepare(lab, client, foundChallengeId, signal);
       await startServers(host, lab);
       const answer = await withProgress(
         localize(text('Converting the failure to moves', '正在把错误转换为单步调度')),
@@ -183,7 +183,7 @@ class StepMode {
     const { challenge, client, found } = wanted;
     const before = this.#play ?? wanted;
     const isCodeShown = host.session.position?.client === client;
-    const code = await this.#code.prepare(lab, client, signal);
+    const code = await this.#code.prepare(lab, client, challenge, signal);
     // The file may also have changed outside the editor. A move that was chosen on the old code is then dropped.
     const isEdited = client === before.client && before.revision !== undefined && before.revision !== code.revision;
     const moves = isEdited && wanted.moves.length > before.moves.length ? before.moves : wanted.moves;

@@ -3,6 +3,7 @@
 import { type CheckStatus, checkStatus } from '../../common/course/check-status.ts';
 import { isSolved } from '../../common/course/exercise-results.ts';
 import { cardKey, cardsOf } from '../../common/course/lab-cards.ts';
+import { sceneTitle } from '../../common/course/lesson-steps.ts';
 import { reviewList } from '../../common/course/review-list.ts';
 import { byTrack, trackTitles } from '../../common/course/tracks.ts';
 import type { InterviewCard, LabInfo } from '../../common/protocol/catalogue.ts';
@@ -141,11 +142,12 @@ function labRow(state: HomeState, group: string, lab: LabInfo, order: readonly L
   };
 }
 
-function sceneRows({ session }: HomeState, parent: string, lab: LabInfo): Row[] {
+function sceneRows({ session, learning }: HomeState, parent: string, lab: LabInfo): Row[] {
   const results = session.shownResultsOf(lab.id);
   return lab.scenes.map((scene, i) => {
     const line = sceneLine(lab, scene.id, results);
-    const label = text(`${i + 1} ${scene.title.en}`, `${i + 1} ${scene.title['zh-cn']}`);
+    const title = sceneTitle(scene, learning.labs[lab.id]);
+    const label = text(`${i + 1} ${title.en}`, `${i + 1} ${title['zh-cn']}`);
     return {
       ...line,
       id: `${parent}/${scene.id}`,

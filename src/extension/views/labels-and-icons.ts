@@ -117,6 +117,8 @@ export function statusLine(
   const settled = phase === 'ready' && result;
   const state = settled ? qualified(outcomes[shownOutcome(result)].label, result) : phaseLabels[phase];
   const icon = settled ? resultIcon(result).id : phase === 'ready' ? 'beaker' : 'sync~spin';
-  const words = [lab.title, scene?.title, state].filter((part) => part !== undefined).map((part) => part[language]);
+  // The title must not answer the scene's question.
+  const title = (labState.page && labState.page !== 'fix' && scene?.lesson?.title) || scene?.title;
+  const words = [lab.title, title, state].filter((part) => part !== undefined).map((part) => part[language]);
   return { icon, text: words.join(' · ') };
 }

@@ -1,16 +1,31 @@
 /** Waits for the editor beside the panel to show a source line or a section of a guide. */
 import type { Window } from './vscode.ts';
 
-/** A page expression for the text of the lines whose background has the highlight's color. */
-const highlightedLines = `[...document.querySelectorAll('.editor-instance .view-overlays .cdr')].flatMap((mark) => {
+/** Returns a page expression for the text of the lines whose background has a theme color. */
+const linesIn = (
+  color: string,
+): string => `[...document.querySelectorAll('.editor-instance .view-overlays .cdr')].flatMap((mark) => {
   const style = getComputedStyle(mark);
-  if (style.backgroundColor !== style.getPropertyValue('--vscode-editor-findMatchHighlightBackground')) return [];
+  if (style.backgroundColor !== style.getPropertyValue('--vscode-editor-${color}Background')) return [];
   const lines = [...mark.closest('.monaco-editor').querySelectorAll('.view-line')];
   return lines.filter((line) => line.style.top === mark.parentElement.style.top).map((line) => line.textContent);
 })`;
 
+const [strong, light] = [linesIn('findMatchHighlight'), linesIn('rangeHighlight')];
+const highlightedLines = `[...${strong}, ...${light}]`;
+
+/** Waits until a lesson marks a line, while the selected command has the lighter highlight. */
+export async function markAt(window: Window, marked: string, selected: string): Promise<void> {
+  const has = (lines: string, snippet: string): string => `${lines}.join('').includes(${JSON.stringify(snippet)})`;
+  await window.until(`${has(strong, marked)} && ${has(light, selected)} && !${has(strong, selected)}`);
+}
+
 export async function highlightAt(window: Window, snippet: string): Promise<void> {
   await window.until(`${highlightedLines}.map((row) => row.trimStart()).join('').includes(${JSON.stringify(snippet)})`);
+}
+
+export async function someHighlight(window: Window): Promise<void> {
+  await window.until(`${strong}.length > 0`);
 }
 
 export async function noHighlight(window: Window): Promise<void> {

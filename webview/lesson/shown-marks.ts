@@ -1,0 +1,22 @@
+/** Decides when the editor highlights the lines that a lesson's point is about. */
+import { marksAt } from '../../src/common/course/lesson-code.ts';
+import { answerOf } from '../../src/common/course/lesson-steps.ts';
+import type { Marks } from '../../src/common/protocol/lab-lesson.ts';
+import type { Frame } from '../state/frame.ts';
+
+type State = Pick<Frame, 'view' | 'model' | 'lesson'>;
+
+/** Marks would answer a question or solve a challenge, so they appear only once a run has made the point. */
+export function shownMarks(state: State): Marks | undefined {
+  const { view, lesson } = state;
+  if (!view.lab || !lesson || !(view.page === 'fix' || madePoint(state))) return undefined;
+  return marksAt(view.lab, view, lesson.language);
+}
+
+function madePoint({ view, model }: State): boolean {
+  if (model?.position) return view.step?.end?.reached === true;
+  const lesson = view.lab?.scenes.find(({ id }) => id === view.scene)?.lesson;
+  if (!lesson || !model?.verdict?.expected || model.header.lab !== view.lab?.id) return false;
+  const { scene, client } = model.header;
+  return scene === view.scene && client === view.client && answerOf(lesson, model.verdict) !== undefined;
+}

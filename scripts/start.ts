@@ -19,8 +19,8 @@ import { type InstalledRuntimes, installedRuntimes, packagesOf } from './setup/s
 import { provideExtension } from './setup/vsix.ts';
 
 const next = text(
-  'In VS Code, press F1, type "Distributed Lab: Start a Lab…" and choose a lab.',
-  '在 VS Code 中按 F1，输入“Distributed Lab: 开始实验…”（英文界面里是 Start a Lab…），选择一个实验。',
+  'In VS Code, click the Distributed Lab icon in the Activity Bar and choose "Start here".',
+  '在 VS Code 中点击活动栏的 Distributed Lab 图标，选择“从这里开始”（英文界面里是 Start here）。',
 );
 
 const noDesktop = text(

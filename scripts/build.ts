@@ -9,7 +9,7 @@ import { basename, join, sep } from 'node:path';
 import { promisify } from 'node:util';
 import type { BuildOptions, BuildResult, Plugin } from 'esbuild';
 import * as esbuild from 'esbuild';
-import { sampleProgram, sampleServices } from '../src/extension/app/samples.ts';
+import { isSampleSource, sampleProgram, sampleServices } from '../src/extension/app/samples.ts';
 import { preloadBundle } from '../src/servers/driver-hooks/node/bundle-options.ts';
 import {
   keepTestcontainersLazy,
@@ -148,11 +148,9 @@ async function copySources(): Promise<void> {
 }
 
 async function copySamples(): Promise<void> {
-  const filter = (file: string): boolean =>
-    !/^(node_modules|target|package-lock\.json|\.distributed-lab)$/.test(basename(file));
   await rm(join(dist, 'samples'), { recursive: true, force: true });
   for (const { folder } of [sampleProgram, ...sampleServices])
-    await cp(join(root, 'sample', folder), join(dist, 'samples', folder), { recursive: true, filter });
+    await cp(join(root, 'sample', folder), join(dist, 'samples', folder), { recursive: true, filter: isSampleSource });
 }
 
 /** Runs the generators in child processes, so that watch mode never uses a stale module. */

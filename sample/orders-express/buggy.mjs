@@ -1,11 +1,11 @@
 // An order service with three bugs, which fixed.mjs fixes. A fourth bug is in inventory/buggy.mjs.
-// 含有三个缺陷的订单服务，修复方法见 fixed.mjs。第四个缺陷在 inventory/buggy.mjs 中。
+// zh-cn 含有三个缺陷的订单服务，修复方法见 fixed.mjs。第四个缺陷在 inventory/buggy.mjs 中。
 import { Conflict, listen, logError, pool, post, routes } from './setup.mjs';
 
 const { INVENTORY_URL, PAYMENTS_URL } = process.env;
 
 // Bug: a timeout or a lost reply counts as a declined payment, although the customer may have been charged.
-// 缺陷：把超时或响应丢失当作支付被拒，但顾客可能已被扣款。
+// zh-cn 缺陷：把超时或响应丢失当作支付被拒，但顾客可能已被扣款。
 async function charge({ id }) {
   const key = { 'Idempotency-Key': `charge-${id}` };
   const reply = await fetch(`${PAYMENTS_URL}/charges`, post({ order: id }, key)).catch(logError);
@@ -13,7 +13,7 @@ async function charge({ id }) {
 }
 
 // Bug: the call has no idempotency key, so the provider treats a retry as another refund.
-// 缺陷：调用没有携带幂等键，支付方会把重试当作另一笔退款。
+// zh-cn 缺陷：调用没有携带幂等键，支付方会把重试当作另一笔退款。
 async function refund({ id }) {
   const reply = await fetch(`${PAYMENTS_URL}/refunds`, post({ order: id }));
   if (!reply.ok) throw new Error('The refund is pending.');
@@ -21,7 +21,7 @@ async function refund({ id }) {
 }
 
 // A call that fails may still reserve the stock, so every failure is compensated.
-// 失败的调用仍可能预留了库存，所以任何失败都要补偿。
+// zh-cn 失败的调用仍可能预留了库存，所以任何失败都要补偿。
 async function reserve({ id, product }) {
   const reply = await fetch(`${INVENTORY_URL}/reserve`, post({ order: id, product })).catch(logError);
   if (reply?.ok) return await move(id, ['reserving'], 'reserved');
@@ -35,7 +35,7 @@ async function release({ id }) {
 }
 
 // Changes an order's status in one atomic statement. Repeating a change is allowed, so that a request can be retried.
-// 用一条原子语句修改订单状态。允许重复同一次修改，以便请求重试。
+// zh-cn 用一条原子语句修改订单状态。允许重复同一次修改，以便请求重试。
 async function move(id, from, to) {
   const sql = 'UPDATE orders SET status = $1 WHERE id = $2 AND status = ANY($3) RETURNING *';
   const { rows } = await pool.query(sql, [to, id, [...from, to]]);
@@ -61,7 +61,7 @@ routes.post('/orders/:id/refund', async (request, response) => {
 });
 
 // Bug: a dual write. If the order is updated and the call is not made, nothing records that the stock is still held.
-// 缺陷：双写。如果订单已更新而调用没有完成，就没有任何记录表明库存尚未释放。
+// zh-cn 缺陷：双写。如果订单已更新而调用没有完成，就没有任何记录表明库存尚未释放。
 routes.post('/orders/:id/cancel', async (request, response) => {
   const order = await move(request.params.id, ['reserved', 'failed'], 'canceled');
   const reply = await fetch(`${INVENTORY_URL}/release`, post({ order: order.id }));
@@ -69,7 +69,7 @@ routes.post('/orders/:id/cancel', async (request, response) => {
 });
 
 // A scheduler calls this route to finish the orders that a failure left pending.
-// 由定时任务调用，用于完成因故障而停在中间状态的订单。
+// zh-cn 由定时任务调用，用于完成因故障而停在中间状态的订单。
 routes.post('/recover', async (_request, response) => {
   const steps = { reserving: reserve, paying: charge, refunding: refund, canceling: release };
   const { rows } = await pool.query('SELECT * FROM orders WHERE status = ANY($1)', [Object.keys(steps)]);

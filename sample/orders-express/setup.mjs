@@ -1,5 +1,5 @@
 // The helpers that both services use. Each service has its own process and database.
-// 两个服务共用的辅助函数。每个服务都有自己的进程和数据库。
+// zh-cn 两个服务共用的辅助函数。每个服务都有自己的进程和数据库。
 import express from 'express';
 import pg from 'pg';
 
@@ -10,7 +10,7 @@ export const logError = (error) => console.error(error.message);
 export const pool = new pg.Pool({ connectionString: DATABASE_URL });
 
 // Without these listeners, a broken connection terminates the process.
-// 如果没有这些监听器，连接中断会导致进程退出。
+// zh-cn 如果没有这些监听器，连接中断会导致进程退出。
 pool.on('error', logError);
 pool.on('connect', (db) => db.on('error', logError));
 
@@ -33,7 +33,7 @@ export async function transaction(work) {
 }
 
 // Returns the fetch options for a POST request with a JSON body and a timeout.
-// 返回 fetch 的选项：带 JSON 请求体和超时的 POST 请求。
+// zh-cn 返回 fetch 的选项：带 JSON 请求体和超时的 POST 请求。
 export function post(body, headers) {
   return {
     method: 'POST',

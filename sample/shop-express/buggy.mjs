@@ -1,9 +1,9 @@
 // A shop with three concurrency bugs. fixed.mjs fixes them.
-// 含有三个并发缺陷的商店服务，修复方法见 fixed.mjs。
+// zh-cn 含有三个并发缺陷的商店服务，修复方法见 fixed.mjs。
 import { acquire, Conflict, listen, release, routes, transaction } from './setup.mjs';
 
 // Bug: two transactions can read the same stock, and then one update overwrites the other.
-// 缺陷：两个事务可能读到相同的库存，随后一次更新会覆盖另一次。
+// zh-cn 缺陷：两个事务可能读到相同的库存，随后一次更新会覆盖另一次。
 routes.post('/orders', async (request, response) => {
   const { product, customer } = request.body;
   await transaction(async (db) => {
@@ -16,7 +16,7 @@ routes.post('/orders', async (request, response) => {
 });
 
 // Bug: the lock is released before COMMIT, so the next holder can read the old stock.
-// 缺陷：锁在 COMMIT 之前就已释放，下一个持有者可能读到旧库存。
+// zh-cn 缺陷：锁在 COMMIT 之前就已释放，下一个持有者可能读到旧库存。
 routes.post('/flash-sale/orders', async (request, response) => {
   const { product, customer } = request.body;
   await transaction(async (db) => {
@@ -34,7 +34,7 @@ routes.post('/flash-sale/orders', async (request, response) => {
 });
 
 // Bug: two transactions can both find no coupon, and then both insert one.
-// 缺陷：两个事务可能都查不到优惠券，于是各插入一张。
+// zh-cn 缺陷：两个事务可能都查不到优惠券，于是各插入一张。
 routes.post('/coupons', async (request, response) => {
   const { customer } = request.body;
   await transaction(async (db) => {

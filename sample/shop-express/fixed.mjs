@@ -1,9 +1,9 @@
 // The shop from buggy.mjs, with its three bugs fixed.
-// 修复了 buggy.mjs 中三个缺陷的商店服务。
+// zh-cn 修复了 buggy.mjs 中三个缺陷的商店服务。
 import { acquire, Conflict, listen, release, routes, transaction } from './setup.mjs';
 
 // FOR UPDATE locks the row until COMMIT. The update increments the version because the flash sale checks it.
-// FOR UPDATE 会锁住该行直到 COMMIT。秒杀接口依赖版本号，所以这里的更新也要递增版本号。
+// zh-cn FOR UPDATE 会锁住该行直到 COMMIT。秒杀接口依赖版本号，所以这里的更新也要递增版本号。
 routes.post('/orders', async (request, response) => {
   const { product, customer } = request.body;
   await transaction(async (db) => {
@@ -16,7 +16,7 @@ routes.post('/orders', async (request, response) => {
 });
 
 // The lock is released after COMMIT. If its lease expires first, the version check rejects a stale update.
-// 锁在 COMMIT 之后才释放。即使租约提前过期，版本号检查也会拒绝基于旧数据的更新。
+// zh-cn 锁在 COMMIT 之后才释放。即使租约提前过期，版本号检查也会拒绝基于旧数据的更新。
 routes.post('/flash-sale/orders', async (request, response) => {
   const { product, customer } = request.body;
   const lock = await acquire(`lock:product:${product}`);
@@ -38,7 +38,7 @@ routes.post('/flash-sale/orders', async (request, response) => {
 });
 
 // There is no row to lock yet, so an advisory lock serializes each customer's requests until COMMIT.
-// 此时还没有可以锁定的行，因此用咨询锁让同一顾客的请求串行执行，锁在 COMMIT 时释放。
+// zh-cn 此时还没有可以锁定的行，因此用咨询锁让同一顾客的请求串行执行，锁在 COMMIT 时释放。
 routes.post('/coupons', async (request, response) => {
   const { customer } = request.body;
   await transaction(async (db) => {

@@ -1,5 +1,5 @@
 // The connections and helpers that buggy.mjs and fixed.mjs share.
-// buggy.mjs 和 fixed.mjs 共用的连接和辅助函数。
+// zh-cn buggy.mjs 和 fixed.mjs 共用的连接和辅助函数。
 import { randomUUID } from 'node:crypto';
 import express from 'express';
 import Redis from 'ioredis';
@@ -16,7 +16,7 @@ const redis = new Redis(REDIS_URL).on('error', logError);
 const pool = new pg.Pool({ connectionString: DATABASE_URL });
 
 // Without these listeners, a broken connection terminates the process.
-// 如果没有这些监听器，连接中断会导致进程退出。
+// zh-cn 如果没有这些监听器，连接中断会导致进程退出。
 pool.on('error', logError);
 pool.on('connect', (db) => db.on('error', logError));
 

@@ -4,7 +4,7 @@
  * Pass `gallery`, `step`, `inspector`, `service` or `calls` to regenerate only those screenshots.
  */
 
-import { cp, mkdir, mkdtempDisposable, symlink, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtempDisposable, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -28,7 +28,7 @@ import { rechecked } from '../../test/support/histories/recheck-recording.ts';
 import { bundled, startBrowser } from '../../test/support/panel/panel-browser.ts';
 import { installChinese } from '../setup/chinese-language-pack.ts';
 import { root } from '../setup/project-paths.ts';
-import { sampleWorkspace } from '../setup/sample-workspace.ts';
+import { copySampleService, sampleWorkspace } from '../setup/sample-workspace.ts';
 
 const languages = ['en', 'zh-cn'] as const satisfies readonly Language[];
 const suffix = (language: Language): string => (language === 'en' ? '' : `.${language}`);
@@ -254,7 +254,7 @@ async function arrangeService(
   [sample, scenario]: readonly [string, string] = ['shop-express', 'two orders'],
 ): Promise<Window> {
   const folder = server.folder(join(language, sample));
-  await cp(join(root, 'sample', sample), folder, { recursive: true });
+  copySampleService(sample, folder, language);
   await symlink(join(root, 'node_modules'), join(folder, '..', 'node_modules'));
   const window = await Window.open(browser, server.urlOf(folder), { width: 1500, height: 960 });
   await window.ready();

@@ -10,11 +10,11 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { homedir } from 'node:os';
-import { basename, join } from 'node:path';
+import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { cacheFolder } from '../../src/common/platform/files/cache-folder.ts';
 import type { Language } from '../../src/common/text/text.ts';
-import { sampleServices } from '../../src/extension/app/samples.ts';
+import { copyInLanguage, sampleServices } from '../../src/extension/app/samples.ts';
 import { language } from './language.ts';
 import { root } from './project-paths.ts';
 
@@ -60,23 +60,17 @@ function addDrivers(modules: string): void {
   renameSync(partial, modules);
 }
 
-function addSampleProgram(folder: string): void {
+function addSampleProgram(folder: string, comments: Language): void {
   const shop = join(folder, 'shop');
   // If 'shop' exists but is not the sample program, it belongs to the user and must not be changed.
   if (existsSync(shop) && !existsSync(join(shop, 'shop.mjs'))) return;
-  for (const file of ['shop/shop.mjs', 'shop/package.json', '.vscode/launch.json']) {
-    cpSync(join(root, 'sample', file), join(folder, file), { force: false });
-  }
+  for (const name of ['shop', '.vscode/launch.json'])
+    copyInLanguage(join(root, 'sample', name), join(folder, name), comments);
   addDrivers(join(shop, 'node_modules'));
 }
 
-/** Copies a sample service without the files that installing, building or testing it creates. */
-export function copySampleService(name: string, target: string): void {
-  const generated = ['node_modules', 'package-lock.json', 'target', '.distributed-lab'];
-  cpSync(join(root, 'sample', name), target, {
-    recursive: true,
-    filter: (path) => !generated.includes(basename(path)),
-  });
+export function copySampleService(name: string, target: string, comments: Language = 'en'): void {
+  copyInLanguage(join(root, 'sample', name), target, comments);
 }
 
 /**
@@ -111,9 +105,9 @@ export function sampleWorkspace(
   const free = !existsSync(wanted) || readdirSync(wanted).length === 0 || isOwned(wanted);
   const folder = free ? wanted : join(cache, 'workspace');
   mkdirSync(folder, { recursive: true });
-  addSampleProgram(folder);
+  addSampleProgram(folder, first);
   for (const { folder: name } of sampleServices) {
-    if (!existsSync(join(folder, name))) copySampleService(name, join(folder, name));
+    if (!existsSync(join(folder, name))) copySampleService(name, join(folder, name), first);
   }
   addLauncher(folder);
   if (existsSync(join(folder, 'README.md'))) return folder;

@@ -1,9 +1,9 @@
 // An inventory service with one bug, which fixed.mjs fixes.
-// 含有一个缺陷的库存服务，修复方法见 fixed.mjs。
+// zh-cn 含有一个缺陷的库存服务，修复方法见 fixed.mjs。
 import { Conflict, listen, routes, transaction } from '../setup.mjs';
 
 // The order ID is the reservation's primary key, so a repeated call reserves nothing more.
-// 预留记录以订单 ID 为主键，所以重复调用不会多预留库存。
+// zh-cn 预留记录以订单 ID 为主键，所以重复调用不会多预留库存。
 routes.post('/reserve', async (request, response) => {
   const { order, product } = request.body;
   await transaction(async (db) => {
@@ -21,7 +21,7 @@ routes.post('/reserve', async (request, response) => {
 });
 
 // Bug: a release that arrives before its reservation leaves no record, so the late reservation holds stock forever.
-// 缺陷：先于预留到达的释放不会留下记录，迟到的预留会永远占用库存（悬挂）。
+// zh-cn 缺陷：先于预留到达的释放不会留下记录，迟到的预留会永远占用库存（悬挂）。
 routes.post('/release', async (request, response) => {
   const { order } = request.body;
   await transaction(async (db) => {

@@ -1,9 +1,9 @@
 // The inventory service from buggy.mjs, with its bug fixed.
-// 修复了 buggy.mjs 中缺陷的库存服务。
+// zh-cn 修复了 buggy.mjs 中缺陷的库存服务。
 import { Conflict, listen, routes, transaction } from '../setup.mjs';
 
 // The order ID is the reservation's primary key, so a repeated call reserves nothing more.
-// 预留记录以订单 ID 为主键，所以重复调用不会多预留库存。
+// zh-cn 预留记录以订单 ID 为主键，所以重复调用不会多预留库存。
 routes.post('/reserve', async (request, response) => {
   const { order, product } = request.body;
   await transaction(async (db) => {
@@ -21,7 +21,7 @@ routes.post('/reserve', async (request, response) => {
 });
 
 // A release that arrives first inserts the row itself. That row is a barrier, which rejects the late reservation.
-// 先到达的释放会自己插入记录（空补偿）。这条记录就是屏障，迟到的预留会因此被拒绝（防悬挂）。
+// zh-cn 先到达的释放会自己插入记录（空补偿）。这条记录就是屏障，迟到的预留会因此被拒绝（防悬挂）。
 routes.post('/release', async (request, response) => {
   const { order } = request.body;
   await transaction(async (db) => {

@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join, posix } from 'node:path';
 import type { Language } from '../../common/text/text.ts';
+import { commentsIn } from '../exercises/comment-language.ts';
 import { isDocument, readDocument, unknownFile } from './read-document.ts';
 
 /**
@@ -24,6 +25,8 @@ export function manualPath(dist: string, page: unknown, language: Language): str
 export async function readManualFile(dist: string, path: string, language: Language): Promise<Buffer> {
   const normal = posix.normalize(path);
   if (!/^\/(docs|samples|labs|patterns|libraries)\/[^\\]+$/.test(normal)) throw unknownFile(path);
+  if (normal.startsWith('/samples/'))
+    return Buffer.from(commentsIn(await readFile(join(dist, normal), 'utf8'), language, normal));
   if (!isDocument(normal)) return readFile(join(dist, normal));
   const content = await readDocument(dist, normal, language);
   return Buffer.from(normal.endsWith('.md') ? linkCitedPages(content, normal) : content);

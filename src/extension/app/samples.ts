@@ -1,8 +1,9 @@
 /** The sample program and services. The build copies them from sample/ to dist/samples/. */
-import { cp, mkdir } from 'node:fs/promises';
-import { join } from 'node:path';
+import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
 import { errorMessage, HumanError } from '../../common/text/errors.ts';
-import { text } from '../../common/text/text.ts';
+import { type Language, text } from '../../common/text/text.ts';
+import { commentsIn } from '../../course/exercises/comment-language.ts';
 
 const needsNode = text(
   'Requires Node.js. The first run installs its npm packages.',
@@ -40,15 +41,30 @@ export const sampleServices = [
   },
 ] as const;
 
+/** Returns false for the files that installing, building or testing a sample creates. */
+export const isSampleSource = (path: string): boolean =>
+  !['node_modules', 'package-lock.json', 'target', '.distributed-lab'].includes(basename(path));
+
+/** Copies a sample's file or folder, with its comments and output in one language. Existing files are kept. */
+export function copyInLanguage(source: string, target: string, language: Language): void {
+  if (statSync(source).isDirectory()) {
+    for (const name of readdirSync(source).filter(isSampleSource))
+      copyInLanguage(join(source, name), join(target, name), language);
+  } else if (!existsSync(target)) {
+    mkdirSync(dirname(target), { recursive: true });
+    writeFileSync(target, commentsIn(readFileSync(source, 'utf8'), language, source));
+  }
+}
+
 /**
  * Copies a sample to a new folder in `root`. Returns false, and changes nothing, if that name is taken.
  * @throws HumanError 'not-writable'
  */
-export async function copySample(dist: string, folder: string, root: string): Promise<boolean> {
+export function copySample(dist: string, folder: string, root: string, language: Language): boolean {
   const target = join(root, folder);
   try {
-    await mkdir(target);
-    await cp(join(dist, 'samples', folder), target, { recursive: true, force: false });
+    mkdirSync(target);
+    copyInLanguage(join(dist, 'samples', folder), target, language);
     return true;
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'EEXIST') return false;

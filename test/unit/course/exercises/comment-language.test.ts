@@ -35,6 +35,16 @@ describe('exercise comments', () => {
     assert.equal(commentsIn(commentsIn(both, 'zh-cn'), 'zh-cn'), chinese);
   });
 
+  it('are selected in the syntax of each file type, as are tagged strings', () => {
+    for (const [file, en, zh, source] of [
+      ['a.yml', '# Lock\n', '# 锁\n', '# Lock\n# zh-cn 锁\n'],
+      ['a.sql', '-- Lock\n', '-- 锁\n', '-- Lock\n-- zh-cn 锁\n'],
+      ['a.xml', '<!-- Lock -->\n', '<!-- 锁 -->\n', '<!-- Lock -->\n<!-- zh-cn 锁 -->\n'],
+      ['a.mjs', "x = f('a') + 'lock';", "x = f('a') + '锁';", "x = f('a') + 'lock'; // zh-cn '锁'"],
+    ] as const)
+      assert.deepEqual([commentsIn(source, 'en', file), commentsIn(source, 'zh-cn', file)], [en, zh]);
+  });
+
   for (const { id, exercise } of labs) {
     it(`exist in both languages for ${id}, with identical code`, () => {
       const source = readFileSync(join(labsFolder, exercise.file), 'utf8');

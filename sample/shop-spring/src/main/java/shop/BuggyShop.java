@@ -5,10 +5,8 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.stereotype.Service;
 import org.springframework.transaction.annotation.Transactional;
 
-/**
- * A shop with three concurrency bugs. {@link FixedShop} fixes them.
- * 含有三个并发缺陷的商店服务，修复方法见 {@link FixedShop}。
- */
+/** A shop with three concurrency bugs. {@link FixedShop} fixes them. */
+/** zh-cn 含有三个并发缺陷的商店服务，修复方法见 {@link FixedShop}。 */
 @Service
 @Profile("buggy")
 public class BuggyShop implements Shop {
@@ -21,7 +19,7 @@ public class BuggyShop implements Shop {
     }
 
     // Bug: two transactions can read the same stock, and then one update overwrites the other.
-    // 缺陷：两个事务可能读到相同的库存，随后一次更新会覆盖另一次。
+    // zh-cn 缺陷：两个事务可能读到相同的库存，随后一次更新会覆盖另一次。
     @Override
     @Transactional
     public void placeOrder(String product, String customer) {
@@ -34,7 +32,7 @@ public class BuggyShop implements Shop {
     }
 
     // Bug: Spring commits after this method returns, so the lock's next holder can read the old stock.
-    // 缺陷：Spring 在方法返回后才提交事务，锁的下一个持有者可能读到旧库存。
+    // zh-cn 缺陷：Spring 在方法返回后才提交事务，锁的下一个持有者可能读到旧库存。
     @Override
     @Transactional
     public void placeFlashSaleOrder(String product, String customer) {
@@ -52,7 +50,7 @@ public class BuggyShop implements Shop {
     }
 
     // Bug: two transactions can both find no coupon, and then both insert one.
-    // 缺陷：两个事务可能都查不到优惠券，于是各插入一张。
+    // zh-cn 缺陷：两个事务可能都查不到优惠券，于是各插入一张。
     @Override
     @Transactional
     public void issueCoupon(String customer) {

@@ -8,10 +8,8 @@ import org.springframework.stereotype.Service;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.support.TransactionTemplate;
 
-/**
- * The shop from {@link BuggyShop}, with its three bugs fixed.
- * 修复了 {@link BuggyShop} 中三个缺陷的商店服务。
- */
+/** The shop from {@link BuggyShop}, with its three bugs fixed. */
+/** zh-cn 修复了 {@link BuggyShop} 中三个缺陷的商店服务。 */
 @Service
 @Profile("fixed")
 public class FixedShop implements Shop {
@@ -30,7 +28,7 @@ public class FixedShop implements Shop {
     }
 
     // FOR UPDATE locks the row until COMMIT. The update increments the version because the flash sale checks it.
-    // FOR UPDATE 会锁住该行直到 COMMIT。秒杀接口依赖版本号，所以这里的更新也要递增版本号。
+    // zh-cn FOR UPDATE 会锁住该行直到 COMMIT。秒杀接口依赖版本号，所以这里的更新也要递增版本号。
     @Override
     @Transactional
     public void placeOrder(String product, String customer) {
@@ -43,7 +41,7 @@ public class FixedShop implements Shop {
     }
 
     // The lock is released after COMMIT. If its lease expires first, the version check rejects a stale update.
-    // 锁在 COMMIT 之后才释放。即使租约提前过期，版本号检查也会拒绝基于旧数据的更新。
+    // zh-cn 锁在 COMMIT 之后才释放。即使租约提前过期，版本号检查也会拒绝基于旧数据的更新。
     @Override
     public void placeFlashSaleOrder(String product, String customer) {
         var lock = locks.acquire("lock:product:" + product);
@@ -69,7 +67,7 @@ public class FixedShop implements Shop {
     }
 
     // There is no row to lock yet, so an advisory lock serializes each customer's requests until COMMIT.
-    // 此时还没有可以锁定的行，因此用咨询锁让同一顾客的请求串行执行，锁在 COMMIT 时释放。
+    // zh-cn 此时还没有可以锁定的行，因此用咨询锁让同一顾客的请求串行执行，锁在 COMMIT 时释放。
     @Override
     @Transactional
     public void issueCoupon(String customer) {

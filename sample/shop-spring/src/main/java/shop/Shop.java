@@ -1,9 +1,7 @@
 package shop;
 
-/**
- * The active Spring profile selects {@link BuggyShop} or {@link FixedShop}.
- * 由当前的 Spring profile 决定使用哪个实现。
- */
+/** The active Spring profile selects {@link BuggyShop} or {@link FixedShop}. */
+/** zh-cn 由当前的 Spring profile 决定使用哪个实现。 */
 public interface Shop {
     void placeOrder(String product, String customer);
 

@@ -1,6 +1,6 @@
 /** Derives a source line and its messages from a verdict. `line-problems.ts` displays them in VS Code. */
 import { isAbsolute } from 'node:path';
-import { wrap } from '../../common/platform/wrap-text.ts';
+import { widthOf, wrap } from '../../common/platform/wrap-text.ts';
 import type { CitedStatement } from '../../common/protocol/app/evidence.ts';
 import { mine } from '../../common/protocol/client-ids.ts';
 import type { RunHeader, SourceLine, Verdict } from '../../common/protocol/history.ts';
@@ -21,13 +21,18 @@ export interface BlamedLine {
 }
 
 /** In the font of code lenses, a row of this many characters fits in 45 columns of indented code. */
-const rowWidth = 42;
-const maxRows = 4;
+const rowWidth = 44;
 
-/** Breaks a short reason into rows. Rows after the first start with an ellipsis, because code appears between them. */
-export function reasonRows(reason: string): string[] {
-  const rows = wrap(reason.replace(/\s+/g, ' '), rowWidth).map((row, i) => (i > 0 ? '… ' : '') + row.trim());
-  return rows.slice(0, maxRows).map((row, i) => (i < rows.length - 1 ? `${row} …` : row));
+/**
+ * Fits a reason in one row, because code would appear between two rows. A longer reason ends after the last clause that
+ * fits, unless that leaves less than half of the row.
+ */
+export function reasonRow(reason: string): string {
+  const whole = reason.replace(/\s+/g, ' ');
+  if (widthOf(whole) <= rowWidth) return whole;
+  const [start = ''] = wrap(whole, rowWidth - 2);
+  const clauses = /^.*(?=,(?: |$)|，)/.exec(start)?.[0] ?? '';
+  return `${widthOf(clauses) >= rowWidth / 2 ? clauses : start.trim()} …`;
 }
 
 /**
@@ -35,7 +40,7 @@ export function reasonRows(reason: string): string[] {
  * is unknown.
  */
 export function blamedLineOf(header: Pick<RunHeader, 'client'>, verdict: Verdict): BlamedLine | undefined {
-  const { outcome, cause, places = [], guilty, diagnosis, finding } = verdict;
+  const { outcome, places = [], guilty, diagnosis, finding } = verdict;
   if (header.client !== mine || (outcome !== 'violated' && outcome !== 'aborted')) return undefined;
   const line = verdict.line ?? places.at(-1)?.line;
   // A relative path refers to built-in lab code, which the learner can import but cannot edit.
@@ -53,12 +58,23 @@ export function blamedLineOf(header: Pick<RunHeader, 'client'>, verdict: Verdict
   return {
     line,
     message: joinTexts(parts, '\n'),
-    short: outcome === 'violated' ? shortOf(cause ?? headline, /:,? |\. |[：（。]/) : shortOf(headline, undefined),
+    short: reasonOf(verdict),
     related: [
       ...places.filter(({ op, line: { file } }) => op !== blamed && isAbsolute(file)),
       ...statements.flatMap(relatedFrames),
     ],
   };
+}
+
+function reasonOf(verdict: Verdict): Text {
+  const { outcome, name, cause, finding } = verdict;
+  if (outcome !== 'violated') return shortOf(headlineOf(verdict), undefined);
+  if (cause || !finding || name !== 'invariant-violated')
+    return shortOf(cause ?? headlineOf(verdict), /:,? |\. |[：（。]/);
+  const { invariant, proposed } = finding;
+  return proposed
+    ? text(`To review: "${invariant}"`, `待确认：“${invariant}”`)
+    : text(`Violated: "${invariant}"`, `违反了“${invariant}”`);
 }
 
 function relatedFrames(statement: CitedStatement): BlamedLine['related'] {

@@ -1,7 +1,7 @@
 /** Lists problems in the Problems view, highlights the lines that caused failures, and follows edits to those lines. */
 import * as vscode from 'vscode';
 import { localize } from '../ui/notifications.ts';
-import { type BlamedLine, reasonRows } from './blamed-line.ts';
+import { type BlamedLine, reasonRow } from './blamed-line.ts';
 import { lineAfter } from './line-tracking.ts';
 
 /** A problem's line is highlighted only if it is an error with a `short` annotation. The default severity is Error. */
@@ -73,7 +73,7 @@ export class LineProblems implements vscode.Disposable {
       { scheme: 'file' },
       {
         onDidChangeCodeLenses: this.#changed.event,
-        provideCodeLenses: (document) => this.#blamedIn(document).flatMap((one) => reasonLenses(one, document)),
+        provideCodeLenses: (document) => this.#blamedIn(document).map(reasonLens),
       },
     );
   }
@@ -107,21 +107,14 @@ export class LineProblems implements vscode.Disposable {
   }
 }
 
-/** Decorations do not wrap, and each line has one row of lenses, so a reason starts above its line and continues below. */
-function reasonLenses(
-  { problem: { message, short = message, severity }, line }: Shown,
-  { lineCount }: vscode.TextDocument,
-): vscode.CodeLens[] {
-  const rows = reasonRows(localize(short));
-  const first = Math.max(0, Math.min(line.lineNumber, lineCount - rows.length));
-  return rows.map(
-    (row, i) =>
-      new vscode.CodeLens(new vscode.Range(first + i, 0, first + i, 0), {
-        title: i === 0 ? `$(${severity === vscode.DiagnosticSeverity.Warning ? 'warning' : 'error'})\u00a0${row}` : row,
-        tooltip: localize(message),
-        command: 'workbench.actions.view.problems',
-      }),
-  );
+/** A decoration at the end of a long line would be off screen, so the reason is a lens above the line. */
+function reasonLens({ problem: { message, short = message, severity }, line }: Shown): vscode.CodeLens {
+  const icon = severity === vscode.DiagnosticSeverity.Warning ? 'warning' : 'error';
+  return new vscode.CodeLens(line.range, {
+    title: `$(${icon})\u00a0${reasonRow(localize(short))}`,
+    tooltip: localize(message),
+    command: 'workbench.actions.view.problems',
+  });
 }
 
 /** Returns nothing if the file has been deleted since the run. */

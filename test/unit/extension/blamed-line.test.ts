@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { resolve } from 'node:path';
 import type { RunHeader, Verdict } from '../../../src/common/protocol/history.ts';
 import { text } from '../../../src/common/text/text.ts';
-import { blamedLineOf, reasonRows } from '../../../src/extension/editor/blamed-line.ts';
+import { blamedLineOf, reasonRow } from '../../../src/extension/editor/blamed-line.ts';
 import { afterEdit } from '../../../src/extension/editor/line-tracking.ts';
 import { outputOf, testOutcome } from '../../../src/extension/test-explorer/test-outcome.ts';
 
@@ -101,21 +101,34 @@ describe('the line that a verdict blames', () => {
     );
   });
 
-  it('has a label that fits in four short rows, however long the error is', () => {
+  it('has a label that fits in one row, however long the error is', () => {
     const long = text(`A's code threw an error: ${'x '.repeat(400)}`, 'A 的代码抛出了异常');
-    const rows = reasonRows(blamedLineOf(header, { ...threw, sentence: long }).short.en);
-    assert.deepEqual(
-      rows.map((row) => row.length <= 44),
-      [true, true, true, true],
-    );
+    const row = reasonRow(blamedLineOf(header, { ...threw, sentence: long }).short.en);
+    assert.equal(row, `A's code threw an error: ${'x '.repeat(9)}…`);
   });
 
-  it('has a label that wraps without losing text', () => {
-    assert.deepEqual(reasonRows("A's write carried no fencing token, so the store could not reject it"), [
-      "A's write carried no fencing token, so the …",
-      '… store could not reject it',
-    ]);
-    assert.deepEqual(reasonRows('锁'.repeat(22)), [`${'锁'.repeat(21)} …`, '… 锁']);
+  it('has a label that is whole, or ends after a clause if one is long enough', () => {
+    for (const [reason, row = reason] of [
+      ['锁'.repeat(22)],
+      ['锁'.repeat(23), `${'锁'.repeat(21)} …`],
+      ["A's write carried no fencing token, so the store could not reject it", "A's write carried no fencing token …"],
+      ['A 的写入没有携带防护令牌，所以存储无法拒绝这次过期的写入', 'A 的写入没有携带防护令牌 …'],
+      ["On Postgres, A's withdrawal was refused although it was covered", "On Postgres, A's withdrawal was refused …"],
+    ])
+      assert.equal(reasonRow(reason), row);
+  });
+
+  it("is labeled with the name of a service's invariant", () => {
+    const finding = { invariant: 'a charged order is paid' };
+    const label = (more) =>
+      blamedLineOf(header, {
+        ...violated,
+        name: 'invariant-violated',
+        cause: undefined,
+        finding: { ...finding, ...more },
+      }).short;
+    assert.deepEqual(label({}), text('Violated: "a charged order is paid"', '违反了“a charged order is paid”'));
+    assert.equal(label({ proposed: true }).en, 'To review: "a charged order is paid"');
   });
 });
 

@@ -175,10 +175,7 @@ export function describeReaction(calls: Calls): Text {
       if (trace.attempts.find((one) => one.request === request) !== attempt)
         return withWrites(`${process} received a retry of ${operation}`, `${process} 收到 ${operation} 的重试`);
       const call = failed.find((one) => one.parent === attempt.invoke.op);
-      if (call) {
-        const { en, 'zh-cn': zh } = describeFailedCall(calls, call);
-        return ending(en.includes(', ') ? `${en},` : en, zh);
-      }
+      if (call) return describeFailedCall(calls, call, result);
       if (own?.step.within) {
         const callee = own.step.within.invoke.process;
         const next = writesAfter(own, calls.stepsIn(own.step.within), suspects);
@@ -207,6 +204,13 @@ export function describeReaction(calls: Calls): Text {
       const sent = trace.steps.filter(
         (step) => step.attempt === attempt && step.after && calls.stepsIn(calls.deliveryOf(step)).length === 0,
       );
+      if (own && !sent[0]?.overtakes) {
+        // The description of the fault has already named the request and the command.
+        const later = labelsOf(steps.filter((step) => step.issuedAt > own.step.issuedAt && suspects.includes(step)));
+        return later
+          ? ending(`${process} then sent ${later.en}`, `${process} 随后发送了 ${later['zh-cn']}`)
+          : text(`${process} ${result.en}.`, `${process} ${result['zh-cn']}。`);
+      }
       if (!sent[0]?.overtakes) return withWrites(`${process} received ${operation}`, `${process} 收到 ${operation}`);
       const next = sent.find(({ overtakes }) => !overtakes)?.command.statement.label;
       if (!next)
@@ -224,9 +228,7 @@ export function describeReaction(calls: Calls): Text {
   if (first?.fault.error && last?.command.statement.role === 'commit' && last.reply?.tags?.includes('ROLLBACK'))
     endings.push(text('The server turned the COMMIT into a rollback.', '服务器把这次 COMMIT 变成了回滚。'));
   const inner = failed.filter(({ within, attempt }) => within ?? !attempt);
-  const reactions = inner
-    .map((call) => describeFailedCall(calls, call))
-    .map((one) => text(`${one.en}.`, `${one['zh-cn']}。`));
+  const reactions = inner.map((call) => describeFailedCall(calls, call));
   endings.splice(first?.step.attempt ? 0 : endings.length, 0, ...reactions);
   const early =
     first &&

@@ -5,6 +5,7 @@ import { explain } from '../../../src/break-my-service/report/explain.ts';
 import { remedies } from '../../../src/break-my-service/report/remedies.ts';
 import { CaseMap } from '../../../src/break-my-service/search/case-map.ts';
 import { withAppSession } from '../../../src/break-my-service/session.ts';
+import { text } from '../../../src/common/text/text.ts';
 import { releaseAll } from '../../../src/servers/runtimes/cleanup/sweep.ts';
 import { fixtureOptions, variable } from '../../support/app/fixture-service.ts';
 import { itInFullSuite } from '../../support/full-suite.ts';
@@ -151,6 +152,43 @@ describe('the cause of a failure that involves calls', function () {
       [post('topUp'), heldOnce, 'drop-reply', 'repeatedCallback'],
     ]),
   );
+
+  itInFullSuite('has a reaction that does not repeat the fault', () => {
+    const scenarios = {
+      'drop-reply': { together: [post('resend')], ...chargedOnce },
+      unavailable: { together: [post('careless')], ...agree },
+      'late-request': { together: [post('compensate', { path: '/release' })], ...agree },
+      crash: { together: [post('callFirst')], ...agree },
+    };
+    return withServices(scenarios, async (session) => {
+      const reactions = [];
+      for (const fault of Object.keys(scenarios)) {
+        const runner = await session.runnerFor(fault);
+        for (const planned of new CaseMap(runner).singles(fault)) {
+          const run = await runner.run(planned);
+          if (run.violation) reactions.push((await explain(runner, run, { of: 0, failed: 0 })).diagnosis.reaction);
+        }
+      }
+      assert.deepEqual(
+        [...new Map(reactions.map((one) => [one.en, one])).values()],
+        [
+          text('A then sent POST /charges again and returned 200.', 'A 随后发送了 POST /charges（重发），返回 200。'),
+          text('A then sent UPDATE orders and returned 200.', 'A 随后发送了 UPDATE orders，返回 200。'),
+          text(
+            'A timed out, then sent POST /release and returned 200. When the delayed POST /reserve arrived, it took effect.',
+            'A 等待超时，随后发送了 POST /release，返回 200。延迟的 POST /reserve 到达后生效了。',
+          ),
+          text('A did not respond.', 'A 没有响应。'),
+          text('A then sent ROLLBACK and returned 500.', 'A 随后发送了 ROLLBACK，返回 500。'),
+          // The callee crashed at one of its own commands, so the fault does not name the call.
+          text(
+            'A got no response on POST /reserve, then sent ROLLBACK and returned 500.',
+            'A 调用 POST /reserve 时没有收到响应，随后发送了 ROLLBACK，返回 500。',
+          ),
+        ],
+      );
+    });
+  });
 
   itInFullSuite('says how two keys differ if a credential in them is masked', () =>
     withServices({ token: { together: [retried('tokenKey')], ...chargedOnce } }, async (session) => {

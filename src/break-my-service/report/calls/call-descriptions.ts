@@ -5,15 +5,14 @@ import type { Execution } from '../../run/trace.ts';
 import { alike } from '../writes.ts';
 import { describeCallResult } from './call-citations.ts';
 import { changesBetween } from './call-keys.ts';
-import { type Calls, calleeOf } from './calls.ts';
+import { type Calls, statusOf } from './calls.ts';
 
 const maxListed = 4;
 
-/** Returns a sentence without its period. */
-export function describeFailedCall(calls: Calls, call: Execution): Text {
+/** @param ending how the caller's request ended, such as 'returned 500' */
+export function describeFailedCall(calls: Calls, call: Execution, ending?: Text): Text {
   const who = call.invoke?.process;
   const { label } = call.command.statement;
-  const result = describeCallResult(calls, call);
   const later = calls.run.stage.trace.steps.filter(
     (step) =>
       step.parent === call.parent &&
@@ -27,11 +26,20 @@ export function describeFailedCall(calls: Calls, call: Execution): Text {
   const labels = [...new Set(later.map(({ command }) => command.statement.label))].slice(0, maxListed);
   const list = (again: string): Text =>
     formatList(labels.map((one) => (isResent && one === label ? one + again : one)));
-  const next =
-    labels.length > 0
-      ? text(`, then sent ${list(' again').en}`, `，随后发送了 ${list('（重发）')['zh-cn'].replace('） ', '）')}`)
-      : text('', '');
-  return text(`${who} ${result.en} on ${label}${next.en}`, `${who} 调用 ${label} 时${result['zh-cn']}${next['zh-cn']}`);
+  const sent = text(`sent ${list(' again').en}`, `发送了 ${list('（重发）')['zh-cn'].replace('） ', '）')}`);
+  const actions = [labels.length > 0 ? sent : [], ending ?? []].flat();
+  const en = actions.map((action) => action.en).join(labels.length > 1 ? ', and ' : ' and ');
+  const zh = actions.map((action) => action['zh-cn']).join('，');
+  const result = describeCallResult(calls, call);
+  // The description of the fault comes first. It names the call, and says what the caller got unless that was a
+  // timeout or a gateway's status.
+  const [only, ...others] = calls.run.stage.injected;
+  const fault = only?.step === call && others.length === 0 ? only.fault.fault : undefined;
+  const isNamed = fault !== undefined && fault !== 'pause' && fault !== 'skip-time';
+  const isImplied = isNamed && (fault === 'unavailable' || !(statusOf(call) || calls.hasTimedOut(call)));
+  if (isImplied && actions.length > 0) return text(`${who} then ${en}.`, `${who} 随后${zh}。`);
+  const saw = isNamed ? result : text(`${result.en} on ${label}`, `调用 ${label} 时${result['zh-cn']}`);
+  return text(`${who} ${saw.en}${en && `, then ${en}`}.`, `${who} ${saw['zh-cn']}${zh && `，随后${zh}`}。`);
 }
 
 /** Describes the deliveries that the caller knows nothing about. */
@@ -40,12 +48,12 @@ export function describeArrivals(calls: Calls): Text[] {
   return injected.flatMap(({ fault: { fault }, step }) => {
     const delivery = trace.deliveries.findLast(({ call }) => call === step);
     if (!delivery || !(fault === 'duplicate' || (fault === 'late-request' && calls.hasTimedOut(step)))) return [];
-    const [callee, { label }] = [calleeOf(step), step.command.statement];
+    const { label } = step.command.statement;
     const { en, 'zh-cn': zh } = calls.effective.includes(delivery)
-      ? text('took effect', '并且生效了')
-      : text('changed nothing', '但没有生效');
+      ? text('took effect', '生效了')
+      : text('changed nothing', '没有生效');
     return fault === 'duplicate'
-      ? text(`The second copy of ${label} reached ${callee} and ${en}.`, `重复的 ${label} 到达 ${callee}，${zh}。`)
-      : text(`The delayed ${label} then reached ${callee} and ${en}.`, `之后，延迟的 ${label} 到达 ${callee}，${zh}。`);
+      ? text(`The second copy of ${label} ${en}.`, `重复的 ${label} ${zh}。`)
+      : text(`When the delayed ${label} arrived, it ${en}.`, `延迟的 ${label} 到达后${zh}。`);
   });
 }

@@ -23,15 +23,15 @@ export function describeFault({
   const request = (delivery ?? attempt ?? outlives)?.invoke.operation;
   const caller = delivery?.call.invoke?.process;
   const within = caller
-    ? text(`in ${request} (called by ${caller})`, `处理来自 ${caller} 的 ${request} 时`)
+    ? text(`while handling ${caller}'s ${request}`, `处理来自 ${caller} 的 ${request} 时`)
     : request
-      ? text(`in ${request}`, `处理 ${request} 时`)
+      ? text(`while handling ${request}`, `处理 ${request} 时`)
       : text('in background work', '执行后台任务时');
   if (callee) {
     const { server } = command.connection;
     return text(
-      `${server} runs ${who}'s ${name} ${within.en}, but crashes before it responds.`,
-      `${who} ${within['zh-cn']}发出的 ${name} 已被 ${server} 执行，但 ${server} 在响应之前宕机。`,
+      `${who} sends ${name} ${within.en}. The call reaches ${server}, which runs it but crashes before it responds.`,
+      `${who} ${within['zh-cn']}发出 ${name}。${server} 执行了它，但在响应之前宕机。`,
     );
   }
   const where = text(

@@ -40,8 +40,8 @@ export const callFaultTable = {
       name: 'late-request',
       describe: ({ who, command, within, callee }) =>
         text(
-          `${who}'s ${command} ${within.en} is delayed, and reaches ${callee} late.`,
-          `${who} ${within['zh-cn']}发出的 ${command} 被延迟，很晚才到达 ${callee}。`,
+          `${who} sends ${command} ${within.en}. The call reaches ${callee} late.`,
+          `${who} ${within['zh-cn']}发出 ${command}。调用很晚才到达 ${callee}。`,
         ),
     },
   },
@@ -62,8 +62,8 @@ export const callFaultTable = {
       optIn: true,
       describe: ({ who, command, within, callee }) =>
         text(
-          `${who}'s ${command} ${within.en} reaches ${callee} twice.`,
-          `${who} ${within['zh-cn']}发出的 ${command} 两次到达 ${callee}。`,
+          `${who} sends ${command} ${within.en}. The call reaches ${callee} twice.`,
+          `${who} ${within['zh-cn']}发出 ${command}。调用两次到达 ${callee}。`,
         ),
     },
   },

@@ -98,9 +98,9 @@ export interface ServiceNames extends Pick<TargetNames, 'who' | 'length' | 'erro
   readonly command: string;
   /** The called service, if the command is an HTTP call. */
   readonly callee?: string | undefined;
-  /** The command's request, such as 'in POST /orders'. */
+  /** The command's request, such as 'while handling POST /orders'. */
   readonly within: Text;
-  /** The injection point, such as 'before COMMIT in POST /orders'. */
+  /** The injection point, such as 'before COMMIT while handling POST /orders'. */
   readonly where: Text;
 }
 

@@ -163,7 +163,10 @@ export const faultTable = {
     service: {
       name: 'drop-request',
       describe: ({ who, command, within }) =>
-        text(`${who}'s ${command} ${within.en} is lost.`, `${who} ${within['zh-cn']}发出的 ${command} 在途中丢失。`),
+        text(
+          `${who} sends ${command} ${within.en}, but it never arrives.`,
+          `${who} ${within['zh-cn']}发出的 ${command} 在途中丢失。`,
+        ),
     },
     inspector: {
       name: 'cut',
@@ -192,8 +195,8 @@ export const faultTable = {
       name: 'drop-reply',
       describe: ({ who, command, within, callee }) =>
         text(
-          `${callee ?? 'The server'} runs ${who}'s ${command} ${within.en}, but the reply is lost.`,
-          `${who} ${within['zh-cn']}发出的 ${command} 已被${callee ? ` ${callee} ` : '服务器'}执行，但响应丢失。`,
+          `${who} sends ${command} ${within.en}. ${callee ? `The call reaches ${callee}` : 'The server runs the command'}, but the reply is lost.`,
+          `${who} ${within['zh-cn']}发出 ${command}。${callee ? `调用到达了 ${callee}` : '服务器执行了该命令'}，但响应丢失。`,
         ),
     },
   },
@@ -331,7 +334,7 @@ export const faultTable = {
       name: 'skip-time',
       describe: ({ who, where, length }) => {
         const { en, 'zh-cn': zh } = describeTimeSkip(length);
-        return text(`${who} pauses ${where.en} while ${en}.`, `${who} ${where['zh-cn']}暂停，其间${zh}。`);
+        return text(`${who} pauses ${where.en}. Meanwhile, ${en}.`, `${who} ${where['zh-cn']}暂停，其间${zh}。`);
       },
     },
   },

@@ -3,7 +3,7 @@ import { lessonSteps } from '../../src/common/course/lesson-steps.ts';
 import { catalogueOf } from '../../src/course/catalogue.ts';
 import { labs } from '../../src/labs/index.ts';
 import { open, theServer } from '../support/editor/editor.ts';
-import { guideAt, noHighlight, someHighlight } from '../support/editor/editor-position.ts';
+import { guideAt, untilMarked } from '../support/editor/editor-position.ts';
 import { PanelPage } from '../support/editor/panel-page.ts';
 import type { Window } from '../support/editor/vscode.ts';
 import { isFullSuite, itInFullSuite } from '../support/full-suite.ts';
@@ -140,11 +140,11 @@ describe('the core path in Java and Chinese', function () {
           await frame.locator('.prediction').waitFor();
           if (lesson.title)
             assert.ok((await frame.locator('#scene-title').innerText()).endsWith(lesson.title['zh-cn']));
-          await noHighlight(window);
+          await untilMarked(window, false);
           await assertOneLanguage(`${lab.id}-${id}-question`);
           await frame.locator('.prediction button').first().click();
           await frame.locator('.answer-note vscode-link', { hasText: '.java:' }).waitFor();
-          await someHighlight(window);
+          await untilMarked(window, true);
         } else if (kind === 'fix') {
           await frame.locator('.diff').waitFor();
           await assertOneLanguage(`${lab.id}-${id}-diff`);
@@ -157,7 +157,7 @@ describe('the core path in Java and Chinese', function () {
             await frame.getByRole('button', { name: '提示' }).click();
             await frame.locator('.step-hint vscode-link').click();
             await ended.waitFor();
-            await someHighlight(window);
+            await untilMarked(window, true);
             await assertOneLanguage(`${lab.id}-${id}-reached`);
             await next.click();
             await frame.locator('.verdict.holds').waitFor();

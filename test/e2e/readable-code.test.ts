@@ -10,12 +10,17 @@ import { itInFullSuite } from '../support/full-suite.ts';
 
 const setting = 'distributedLab.exerciseLanguage';
 
+const codeRows = '.view-line > span';
+
 /** Waits until no line of code or reason reaches the minimap or the scroll bar. */
-async function untilNothingIsCut(window: Window): Promise<void> {
+async function untilNothingIsCut(
+  window: Window,
+  rows = `${codeRows}, .codelens-decoration:has(.codicon-error)`,
+): Promise<void> {
   await window.until(`(() => {
     const editor = document.querySelector('.editor-instance .monaco-editor');
     const edge = editor.getBoundingClientRect().right - editor.querySelector('.minimap').offsetWidth;
-    const rows = editor.querySelectorAll('.view-line > span, .codelens-decoration:has(.codicon-error)');
+    const rows = editor.querySelectorAll('${rows}');
     return rows.length > 0 && [...rows].every((row) => row.getBoundingClientRect().right < edge);
   })()`);
 }
@@ -72,7 +77,7 @@ describe('code beside the panel at 1280×720', function () {
   });
 
   for (const language of ['typescript', 'java']) {
-    itInFullSuite(`shows a whole ${language} exercise and its reason, even with the side bar open`, async () => {
+    itInFullSuite(`shows a whole ${language} exercise and its reason, and wraps with the side bar open`, async () => {
       const panel = await startLab({ [setting]: language }, (await theServer()).folder(`wrapped-${language}`));
       await panel.choose('mine');
       await panel.chosenClient('mine');
@@ -88,7 +93,7 @@ describe('code beside the panel at 1280×720', function () {
       await window.screenshot(`readable-${language}-reason`);
       await window.openView();
       await window.screenshot(`readable-${language}-narrow`);
-      await untilNothingIsCut(window);
+      await untilNothingIsCut(window, codeRows);
     });
   }
 });

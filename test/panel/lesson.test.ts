@@ -7,7 +7,7 @@ import { assertFits, assertReadable, onePanel } from './panel-fixture.ts';
 
 describe('a lesson in the panel', () => {
   const open = onePanel();
-  const state = { type: 'learning', lab: 'tcc', language: 'java', requires: [], progress: {} };
+  const state = { type: 'learning', lab: 'tcc', preferred: 'java', language: 'java', requires: [], progress: {} };
 
   async function show(more, progress = {}) {
     const view = { ...(await recordedView('tcc/recorded/late-try')), ...more };
@@ -29,20 +29,60 @@ describe('a lesson in the panel', () => {
 
   it("shows the fix in the learner's language, one link away from the production pattern", async () => {
     const { panel } = await show({ page: 'fix' });
-    assert.match(await panel.page.locator('.diff').innerText(), /solution\.java:\d+.*INSERT INTO tcc_fence/s);
+    assert.match(
+      await panel.page.locator('.diff').innerText(),
+      /recorded\.java → solution\.java:\d+.*INSERT INTO tcc_fence/s,
+    );
     await panel.page.getByRole('link', { name: 'Production version' }).click();
     assert.equal((await panel.posted())[0].line.file, '../patterns/tcc-participant.ts');
   });
 
+  it('says why a step is in TypeScript, and shows its fix in TypeScript too', async () => {
+    const { panel } = await show({ page: 'fix' });
+    const note = panel.page.locator('.language-note');
+    assert.equal(await note.count(), 0);
+    await panel.send({ ...state, preferred: 'python', language: 'python' });
+    assert.match(await note.innerText(), /no Python version/);
+    assert.match(await panel.page.locator('.diff').innerText(), /recorded\.ts → solution\.ts/);
+    await panel.send({ ...state, language: 'typescript', failure: { en: 'No JDK.', 'zh-cn': '没有 JDK。' } });
+    assert.match(await note.innerText(), /Java version cannot be built\. No JDK\./);
+  });
+
+  it('keeps the title neutral and the faulty lines unmarked until the scene has run', async () => {
+    const { panel, view, lesson } = await show({ page: 'question' });
+    const title = async () => (await panel.page.locator('#scene-title').innerText()).replace(/^2\s*/, '');
+    const marked = async () => (await panel.posted()).findLast(({ type }) => type === 'follow')?.marks?.file;
+    assert.deepEqual([await title(), await marked()], [lesson.title.en, undefined]);
+    await panel.batch([{ type: 'standing', standing: { page: null } }]);
+    assert.deepEqual([await title(), await marked()], [view.lab.scenes[1].title.en, 'tcc/recorded.java']);
+  });
+
+  it('ends the transaction lessons with situations, and gives a reason after each choice', async () => {
+    const panel = await open({ width: 480 });
+    await panel.snapshot({ ...(await recordedView('best-effort-notification/naive/receiver-down')), page: 'recap' });
+    const situation = (n) => panel.page.locator('.situations > li').nth(n);
+    assert.equal(await panel.page.locator('.situations .answer-note').count(), 0);
+    await situation(0).getByRole('button', { name: 'TCC' }).press('Enter');
+    assert.match(await situation(0).locator('.answer-note').innerText(), /^A better fit: Saga\s+Each booking/);
+    await situation(2).getByRole('button', { name: 'XA' }).press('Enter');
+    assert.match(await situation(2).locator('.answer-note').innerText(), /^That fits: XA/);
+    assert.deepEqual(await findingsOf(panel.page), []);
+    await assertFits(panel, 'lesson-situations');
+  });
+
   it('moves the focus from an answer to the next action', async () => {
-    const { panel } = await show({ page: 'question' });
-    await panel.page.locator('.prediction button').nth(1).press('Enter');
+    const { panel, lesson } = await show({ page: 'question' });
+    const name = lesson.options[1].text.en.replaceAll('`', '');
+    await panel.page.getByRole('button', { name, exact: true }).press('Enter');
     await panel.batch([{ type: 'standing', standing: { page: null } }]);
     await panel.page.keyboard.press('Enter');
-    assert.deepEqual(await panel.posted(), [
-      { type: 'predict', option: 1 },
-      { type: 'step', lab: 'tcc', step: 'fix:late-try' },
-    ]);
+    assert.deepEqual(
+      (await panel.posted()).filter(({ type }) => type !== 'follow'),
+      [
+        { type: 'predict', option: 1 },
+        { type: 'step', lab: 'tcc', step: 'fix:late-try' },
+      ],
+    );
   });
 
   it('grades a prediction by the displayed run, and not at all if that run was aborted', async () => {

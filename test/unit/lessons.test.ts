@@ -62,6 +62,7 @@ for (const lab of labs) {
         ...(info.challenges ?? []).map(({ id, client }) => ({ id, client, marks: info.lesson.challenges[id] })),
       ];
       for (const { id, client, marks } of steps) {
+        if (info.lesson.core || lab.id === 'tcc') assert.ok(languagesOf(info, client).includes('java'), id);
         assert.deepEqual(marks.map(({ language }) => language).sort(), languagesOf(info, client).sort(), id);
         for (const { file, language, ranges } of marks) {
           if (language !== 'typescript')

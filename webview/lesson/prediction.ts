@@ -33,8 +33,8 @@ export function answerNote(frame: Frame, { id, lesson }: SceneInfo, verdict: Ver
   if (!option) return chosen === undefined ? nothing : html`<p class="answer-note dim">${t.unanswered}</p>`;
   const marks = shownMarks(frame);
   const line = marks?.ranges[0]?.[0];
-  const result = html`<p title=${localize(frame, lesson.question)}><b class=${chosen === answer ? 'right' : 'warn'}>${chosen === answer ? t.right : t.wrong}</b>
-    ${inline(localize(frame, option.text))}</p>`;
+  const result = html`<p><b class=${chosen === answer ? 'right' : 'warn'}>${chosen === answer ? t.right : t.wrong}</b>
+    ${inline(localize(frame, lesson.question))} <b>${inline(localize(frame, option.text))}</b></p>`;
   return html`<div class="answer-note">${chosen === undefined ? nothing : result}
     <p><b>${t.why}</b> ${inline(localize(frame, lesson.point))} ${marks && line && sourceLink(frame, { file: marks.file, line })}
       ${lesson.fix ? link(t.tryFirst, t.tryFirst, () => frame.act.post({ type: 'choose', client: mine })) : nothing}</p>

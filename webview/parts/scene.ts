@@ -2,6 +2,7 @@
 import { html, nothing, type TemplateResult } from 'lit';
 import { sceneTitle } from '../../src/common/course/lesson-steps.ts';
 import type { LabInfo, SceneInfo } from '../../src/common/protocol/catalogue.ts';
+import { mine } from '../../src/common/protocol/client-ids.ts';
 import { questionIn } from '../descriptions/scene-question.ts';
 import { isBusy } from '../lesson/next-action.ts';
 import { type Frame, localize } from '../state/frame.ts';
@@ -13,8 +14,9 @@ export function sceneCard(frame: Frame, lab: LabInfo, scene: SceneInfo, hasRun: 
   const { t, act } = frame;
   const number = lab.scenes.indexOf(scene) + 1;
   const busy = isBusy(frame);
-  // A question that is asked again gets its neutral title back.
-  const title = hasRun ? scene.title : sceneTitle(scene, frame.view.page === 'question' ? {} : frame.lesson?.progress);
+  // A question that is asked again gets its neutral title back. An exercise's task uses the real titles.
+  const progress = frame.view.page === 'question' ? {} : frame.lesson?.progress;
+  const title = hasRun || frame.view.client === mine ? scene.title : sceneTitle(scene, progress);
   return html`<section class="scene" aria-labelledby="scene-title">
     <div class="scene-line"><h2 id="scene-title"><span class="number">${number}</span>${localize(frame, title)}</h2>
       ${

@@ -112,7 +112,7 @@ export async function selectAndShow(host: Host, wanted: Omit<Choice, 'mine'>): P
   setSelection(host, { ...choice, ...own });
   const { lab } = session.state;
   if (lab && choice.client) await showCode(host, lab, session.chosen, !step && !wanted.scene && !wanted.page);
-  if (entersExercise) await host.viewer.closeAnswers();
+  if (entersExercise) await host.viewer.closeLabCode();
   if (choice.client === mine) panel.page.show();
 }
 

@@ -22,7 +22,7 @@ export async function openStep(host: Host, labId: string, stepId?: string): Prom
   if (choice && host.session.state.lab?.id === labId) await selectAndShow(host, choice);
   else await startLab(host, labId, choice);
   if (step?.kind !== 'exercise') return;
-  await host.viewer.closeAnswers();
+  await host.viewer.closeLabCode();
   // The panel shows the task, which is also the file's header.
   await host.viewer.showImplementation(await host.exercises.ensure(lab));
 }

@@ -20,8 +20,8 @@ export interface BlamedLine {
   readonly related: readonly { readonly process: string; readonly line: SourceLine; readonly label?: Text }[];
 }
 
-/** In the font of code lenses, a row of this many characters fits in 45 columns of indented code. */
-const rowWidth = 44;
+/** In the font of code lenses, a row of this many characters fits beside the panel in a window 1280 pixels wide. */
+const rowWidth = 68;
 
 /**
  * Fits a reason in one row, because code would appear between two rows. A longer reason ends after the last clause that

@@ -10,7 +10,7 @@ import type { ExerciseLanguage } from '../../common/protocol/exercise-languages.
 import type { SourceLine } from '../../common/protocol/history.ts';
 import type { FixDiff } from '../../common/protocol/lab-lesson.ts';
 import type { SharedFile } from '../../common/protocol/shared-run.ts';
-import { documentPath, readDocument, unknownFile } from '../../course/documents/read-document.ts';
+import { documentPath, isDocument, readDocument, unknownFile } from '../../course/documents/read-document.ts';
 import { manualPath } from '../../course/documents/read-manual.ts';
 import { scheme } from '../manifest-ids.ts';
 import { displayLanguage } from '../ui/display-language.ts';
@@ -31,7 +31,7 @@ export class DocumentViewer implements vscode.TextDocumentContentProvider, vscod
   readonly #generated = new Map<string, string>();
   readonly #changed = new vscode.EventEmitter<vscode.Uri>();
   /** The lines that a lesson's point is about. */
-  readonly marks = new RangeMarks('editor.findMatchHighlightBackground', 'editorWarning.foreground');
+  readonly marks = new RangeMarks('distributedLab.markBackground', 'editorWarning.foreground');
   readonly highlight = new LineHighlight(this.marks);
   readonly #added = new RangeMarks('diffEditor.insertedLineBackground', 'editorGutter.addedBackground');
   /** Runs editor changes in order, so that a slow file cannot replace one that was requested later. */
@@ -88,16 +88,14 @@ export class DocumentViewer implements vscode.TextDocumentContentProvider, vscod
     return vscode.window.visibleTextEditors.some(({ document }) => document.uri.scheme === scheme);
   }
 
-  /** Closes the solutions, fixes and patterns, from which an exercise could be copied. */
-  closeAnswers(): Promise<unknown> {
-    const isAnswer = ({ input }: vscode.Tab): boolean =>
-      input instanceof vscode.TabInputText &&
-      input.uri.scheme === scheme &&
-      /^\/patterns\/|\/(?:solution|reference|fix)\.\w+$/.test(input.uri.path);
+  /** Closes the labs' code, which includes the solutions, fixes and patterns that answer an exercise. */
+  closeLabCode(): Promise<unknown> {
+    const isCode = ({ input }: vscode.Tab): boolean =>
+      input instanceof vscode.TabInputText && input.uri.scheme === scheme && isDocument(input.uri.path);
     const { tabGroups } = vscode.window;
     return this.enqueue(async () =>
       tabGroups.close(
-        tabGroups.all.flatMap(({ tabs }) => tabs.filter(isAnswer)),
+        tabGroups.all.flatMap(({ tabs }) => tabs.filter(isCode)),
         true,
       ),
     );

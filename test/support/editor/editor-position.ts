@@ -6,13 +6,13 @@ const linesIn = (
   color: string,
 ): string => `[...document.querySelectorAll('.editor-instance .view-overlays .cdr')].flatMap((mark) => {
   const style = getComputedStyle(mark);
-  if (style.backgroundColor !== style.getPropertyValue('--vscode-editor-${color}Background')) return [];
+  if (style.backgroundColor !== style.getPropertyValue('--vscode-${color}Background')) return [];
   const lines = [...mark.closest('.monaco-editor').querySelectorAll('.view-line')];
   return lines.filter((line) => line.style.top === mark.parentElement.style.top).map((line) => line.textContent);
 })`;
 
-const [strong, light] = [linesIn('findMatchHighlight'), linesIn('rangeHighlight')];
-const highlightedLines = `[...${strong}, ...${light}]`;
+const [strong, light] = [linesIn('distributedLab-mark'), linesIn('editor-rangeHighlight')];
+const highlightedLines = `[...${linesIn('editor-findMatchHighlight')}, ...${light}]`;
 
 /** Waits until a lesson marks a line, while the selected command has the lighter highlight. */
 export async function markAt(window: Window, marked: string, selected: string): Promise<void> {
@@ -24,8 +24,8 @@ export async function highlightAt(window: Window, snippet: string): Promise<void
   await window.until(`${highlightedLines}.map((row) => row.trimStart()).join('').includes(${JSON.stringify(snippet)})`);
 }
 
-export async function someHighlight(window: Window): Promise<void> {
-  await window.until(`${strong}.length > 0`);
+export async function untilMarked(window: Window, isMarked: boolean): Promise<void> {
+  await window.until(`${strong}.length > 0 === ${isMarked}`);
 }
 
 export async function noHighlight(window: Window): Promise<void> {

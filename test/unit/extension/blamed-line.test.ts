@@ -104,16 +104,25 @@ describe('the line that a verdict blames', () => {
   it('has a label that fits in one row, however long the error is', () => {
     const long = text(`A's code threw an error: ${'x '.repeat(400)}`, 'A 的代码抛出了异常');
     const row = reasonRow(blamedLineOf(header, { ...threw, sentence: long }).short.en);
-    assert.equal(row, `A's code threw an error: ${'x '.repeat(9)}…`);
+    assert.equal(row, `A's code threw an error: ${'x '.repeat(21)}…`);
   });
 
   it('has a label that is whole, or ends after a clause if one is long enough', () => {
     for (const [reason, row = reason] of [
-      ['锁'.repeat(22)],
-      ['锁'.repeat(23), `${'锁'.repeat(21)} …`],
-      ["A's write carried no fencing token, so the store could not reject it", "A's write carried no fencing token …"],
-      ['A 的写入没有携带防护令牌，所以存储无法拒绝这次过期的写入', 'A 的写入没有携带防护令牌 …'],
-      ["On Postgres, A's withdrawal was refused although it was covered", "On Postgres, A's withdrawal was refused …"],
+      ['锁'.repeat(34)],
+      ['锁'.repeat(35), `${'锁'.repeat(33)} …`],
+      [
+        "A's write carried no fencing token, so the store could not reject the write",
+        "A's write carried no fencing token …",
+      ],
+      [
+        'A 在租约过期之后的写入没有携带防护令牌，所以存储无法拒绝这次过期的写入',
+        'A 在租约过期之后的写入没有携带防护令牌 …',
+      ],
+      [
+        "On Postgres, A's withdrawal was refused although the total balance covered it",
+        "On Postgres, A's withdrawal was refused although the total balance …",
+      ],
     ])
       assert.equal(reasonRow(reason), row);
   });

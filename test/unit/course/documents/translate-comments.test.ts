@@ -2,15 +2,16 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { labsFolder } from '../../../../src/common/platform/package-paths.ts';
+import { catalogueOf } from '../../../../src/course/catalogue.ts';
 import { readTranslations, translateComments } from '../../../../src/course/documents/translate-comments.ts';
 import { labs } from '../../../../src/labs/index.ts';
 
 /**
  * The client source files that the learner sees. Files in src/patterns are excluded because they are never translated.
  */
-const files = labs.flatMap(({ clients }) =>
-  clients.flatMap(({ file, shown }) => (shown || file.startsWith('..') ? [] : [file])),
-);
+const files = (await catalogueOf(labs))
+  .flatMap(({ clients, scenes }) => [...clients, ...scenes.flatMap(({ lesson }) => lesson.marks)])
+  .flatMap(({ file }) => (file.endsWith('.ts') && !file.startsWith('..') ? file : []));
 const comment = /^[ \t]*(?:\/\*\*|\/\/| \*) (.+?)(?: \*\/)?$/gm;
 const comments = (code: string): string[] => [...code.matchAll(comment)].map(([, content = '']) => content);
 

@@ -51,7 +51,7 @@ describe('a lesson in the panel', () => {
   it('keeps the title neutral and the faulty lines unmarked until the scene has run', async () => {
     const { panel, view, lesson } = await show({ page: 'question' });
     const title = async () => (await panel.page.locator('#scene-title').innerText()).replace(/^2\s*/, '');
-    const marked = async () => (await panel.posted()).findLast(({ type }) => type === 'follow')?.marks?.file;
+    const marked = async () => (await panel.allPosted()).findLast(({ type }) => type === 'follow')?.marks?.file;
     assert.deepEqual([await title(), await marked()], [lesson.title.en, undefined]);
     await panel.batch([{ type: 'standing', standing: { page: null } }]);
     assert.deepEqual([await title(), await marked()], [view.lab.scenes[1].title.en, 'tcc/recorded.java']);
@@ -76,13 +76,10 @@ describe('a lesson in the panel', () => {
     await panel.page.getByRole('button', { name, exact: true }).press('Enter');
     await panel.batch([{ type: 'standing', standing: { page: null } }]);
     await panel.page.keyboard.press('Enter');
-    assert.deepEqual(
-      (await panel.posted()).filter(({ type }) => type !== 'follow'),
-      [
-        { type: 'predict', option: 1 },
-        { type: 'step', lab: 'tcc', step: 'fix:late-try' },
-      ],
-    );
+    assert.deepEqual(await panel.posted(), [
+      { type: 'predict', option: 1 },
+      { type: 'step', lab: 'tcc', step: 'fix:late-try' },
+    ]);
   });
 
   it('grades a prediction by the displayed run, and not at all if that run was aborted', async () => {

@@ -22,8 +22,8 @@ export function violationText(model: RunModel, t: Strings): string {
   const { operations, verdict } = model;
   const { from, to } = verdict?.interval ?? { from: 0, to: 0 };
   const found = t.findings[verdict?.name ?? ''] ?? t.violation;
-  // Omit the duration if it is zero.
-  if (from === to) return found;
+  // Omit the duration if it is zero, or if the run was stepped.
+  if (from === to || verdict?.moves) return found;
   const length = formatDuration(to - from);
   const proof = (verdict?.operations ?? []).flatMap((op) => operations.get(op) ?? []);
   const all = (name: string): boolean => proof.every((operation) => operation.name === name);

@@ -2,7 +2,7 @@
 
 import { html, nothing, type TemplateResult } from 'lit';
 import { isAppRun } from '../../src/common/course/service-lab-info.ts';
-import { formatTime } from '../model/format.ts';
+import { timeLabel } from '../descriptions/time-label.ts';
 import type { RunModel } from '../model/run-model.ts';
 import type { Frame } from '../state/frame.ts';
 import { type StoryStep, stepAt, storyOf } from '../story/story.ts';
@@ -35,7 +35,7 @@ function item(frame: Frame, model: RunModel, step: StoryStep, index: number, now
   const place = isNow && line && !(known?.file === line.file && known.line === line.line) ? line : undefined;
   return html`<li class="${isNow ? 'now' : ''} ${isCause ? 'cause' : ''} ${place ? 'has-place' : ''}">
     <button aria-current=${isNow ? 'step' : 'false'} tabindex=${index === Math.max(now, 0) ? 0 : -1}
-      @click=${() => act.seek(seen, line ?? step.did)}><i aria-hidden="true">${index + 1}</i><span>${stepText(model, describe(t.story))}</span><time>${formatTime(time)}</time></button>
+      @click=${() => act.seek(seen, line ?? step.did)}><i aria-hidden="true">${index + 1}</i><span>${stepText(model, describe(t.story))}</span><time>${timeLabel(frame, time)}</time></button>
     ${place ? sourceLink(frame, place) : nothing}
   </li>`;
 }

@@ -1,6 +1,7 @@
 /** Renders one row of a sequence diagram: its labels, its arrow and its part of each lifeline. */
 import { html, nothing, svg, type TemplateResult } from 'lit';
-import { formatTime, sourceLineText } from '../model/format.ts';
+import { timeLabel } from '../descriptions/time-label.ts';
+import { sourceLineText } from '../model/format.ts';
 import { type Frame, localize } from '../state/frame.ts';
 import type { LabelBox } from './label-placement.ts';
 import { type DiagramLayout, heights, type Label, type RowLayout } from './layout.ts';
@@ -24,7 +25,7 @@ export interface RowState {
 export function drawRow(frame: Frame, { columns }: DiagramLayout, layout: RowLayout, state: RowState): TemplateResult {
   const { row, lines } = layout;
   const [first = [], ...others] = lines;
-  const title = [formatTime(row.time), row.line && sourceLineText(row.line)].filter(Boolean).join(' · ');
+  const title = [timeLabel(frame, row.time), row.line && sourceLineText(row.line)].filter(Boolean).join(' · ');
   return html`<li class=${state.followsGap ? 'after-gap' : nothing}>
     <button class="row is-${row.kind} is-${row.status} ${row.isHttp ? 'is-http' : ''} ${row.role ? `has-role is-${row.role}` : ''}" title=${title}
       aria-description=${descriptionOf(frame, row)} aria-current=${state.isSelected ? 'step' : 'false'}

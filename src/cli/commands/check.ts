@@ -8,6 +8,7 @@ import type { HistoryEvent, Verdict } from '../../common/protocol/history.ts';
 import { challengeOfScene } from '../../common/protocol/step/moves.ts';
 import { fallbackNotices } from '../../common/servers/server-kinds.ts';
 import { HumanError } from '../../common/text/errors.ts';
+import { citingMoves } from '../../common/text/run-times.ts';
 import { text } from '../../common/text/text.ts';
 import { headlineOf } from '../../common/verdicts/headline.ts';
 import { notReproduced } from '../../common/verdicts/scene-evidence.ts';
@@ -60,11 +61,11 @@ export async function checkFile(file: string): Promise<Result> {
   const isStepped = challengeOfScene(sceneId) !== undefined && !lab?.scenes.some((one) => one === scene);
   // A stepped run can end while a lock is held, and the verdict's own timestamp would lengthen that period.
   const events = isStepped ? history.events.filter((event) => event !== recorded) : history.events;
-  const checked =
-    isStepped && !recorded
-      ? unfinishedSchedule
-      : checkStored(file, () => checkScene(scene ?? { check: checkInvariants }, events, recorded));
-  const result = withCurrentSummary(lab, events, checked, recorded);
+  const result = citingMoves(recorded?.moves, () => {
+    if (isStepped && !recorded) return unfinishedSchedule;
+    const checked = checkStored(file, () => checkScene(scene ?? { check: checkInvariants }, events, recorded));
+    return withCurrentSummary(lab, events, checked, recorded);
+  });
   const expected = scene ? isExpected(scene, history.header, result.outcome) : result.outcome === 'holds';
   const same = result.outcome === recorded?.outcome ? recorded : undefined;
   const incomplete = same?.incomplete;

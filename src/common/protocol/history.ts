@@ -342,6 +342,8 @@ export const verdict = v.object({
    * `touchedAfter` and `touchedAgain` give the same count after the first and second splits of the monolith.
    */
   figures: v.optional(v.record(v.string(), v.number())),
+  /** In step mode, the time at which each move began. The verdict's text then cites moves instead of times. */
+  moves: v.optional(v.array(time)),
   /** The number of events that were checked but not stored, because the history reached a limit. */
   omittedEvents: v.optional(index),
 });

@@ -3,7 +3,7 @@
 import { endOf, succeeded } from '../../common/run-model/operations.ts';
 import type { RunModel } from '../../common/run-model/run-model.ts';
 import { endsTransaction } from '../../common/sql/predicates.ts';
-import { formatDuration } from '../../common/text/duration.ts';
+import { formatElapsed } from '../../common/text/run-times.ts';
 import { text } from '../../common/text/text.ts';
 import { type Evidence, isActor, isMentioned, linkFaults, mistakeAt, type Reaction } from './evidence.ts';
 import {
@@ -67,11 +67,11 @@ export function stuckReaction(evidence: Evidence): Reaction | undefined {
     };
   }
   const reaction = phrase(
-    'In {0}, {1}. The operation then sent nothing for {2}.',
-    '在 {0} 中，{1}。此后 {2} 内，该操作没有再发送任何命令。',
+    'In {0}, {1}. The operation then sent nothing {2}.',
+    '在 {0} 中，{1}。此后该操作没有再发送任何命令，{2}。',
     taskText(task),
     exchangeText(last),
-    formatDuration(silence),
+    formatElapsed('for …', last.from, verdict.time),
   );
   const open = last.completion
     ? undefined

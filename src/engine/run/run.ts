@@ -7,6 +7,7 @@ import { LagMonitor } from '../../common/platform/node/event-loop-lag.ts';
 import { unlessAborted } from '../../common/platform/timeouts.ts';
 import type { HistoryEvent, RunHeader, Unrecorded, Verdict } from '../../common/protocol/history.ts';
 import { HumanError, reportOf } from '../../common/text/errors.ts';
+import { citingMoves } from '../../common/text/run-times.ts';
 import { text } from '../../common/text/text.ts';
 import { kindOf } from '../../common/verdicts/failure-kinds.ts';
 import { isListening } from '../../servers/network/listen.ts';
@@ -66,6 +67,8 @@ export interface RunOptions extends RunRequest, Pick<ProcessOptions, 'kept' | 'l
   readonly measured?: RunCoverage | undefined;
   /** Whether this is the only run in progress. If so, a client's lag may be its own doing, and does not starve the run. */
   readonly alone?: boolean | undefined;
+  /** The moves of a stepped run, which its verdict cites instead of times. */
+  readonly played?: readonly { readonly time: number }[];
   /** Called with the history header. The run's clock starts after this callback completes. */
   onHeader(header: RunHeader): Promise<void> | void;
   onEvents(events: readonly HistoryEvent[]): void;
@@ -297,7 +300,8 @@ export class Run {
     const events = recorder.sorted();
     const missed = this.#observers?.missedEvents(events);
     const scene = this.#options.scripted ? { missedFault: this.#planned?.missed } : undefined;
-    const check = (): CheckResult => runCheckers(plan.checkers, events);
+    const moves = this.#options.played?.map(({ time }) => time);
+    const check = (): CheckResult => citingMoves(moves, () => runCheckers(plan.checkers, events));
     const expects = ({ outcome }: Outcome): boolean => isExpected?.(outcome) ?? outcome === 'holds';
     const time = recorder.now();
     const late = failure === undefined && this.#late > maxLag && this.#isUnsafe(check) ? 0 : this.#late;
@@ -308,7 +312,8 @@ export class Run {
     }
     const places = sourceLinesOf(events, result.operations);
     const verdict = { type: 'verdict', time, expected: expects(result), ...withKeys(result, events), places } as const;
-    recorder.record(this.#options.explain?.({ events, verdict }) ?? verdict);
+    const explained = citingMoves(moves, () => this.#options.explain?.({ events, verdict }) ?? verdict);
+    recorder.record({ ...explained, ...(moves && { moves }) });
     this.#verdict = recorder.sorted().findLast((event) => event.type === 'verdict');
     return this.#verdict as Verdict;
   }

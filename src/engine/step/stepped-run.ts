@@ -63,6 +63,7 @@ export class SteppedRun {
         watch: [...new Set([...plan.watch, 'waiting/'])],
         workload: (stage) => this.#workload(stage),
       },
+      played: this.played,
       onHeader: this.#header.resolve,
       onEvents: (events) => void this.#events.push(...events),
     });

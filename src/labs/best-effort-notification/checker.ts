@@ -4,7 +4,7 @@ import type { HistoryEvent, ServerState } from '../../common/protocol/history.ts
 import { lastCommandOf, type Operation, succeeded } from '../../common/run-model/operations.ts';
 import { changesOf, lastStates } from '../../common/run-model/row-changes.ts';
 import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
-import { formatDuration } from '../../common/text/duration.ts';
+import { formatInstant } from '../../common/text/run-times.ts';
 import { joinTexts, type Text, text } from '../../common/text/text.ts';
 import { blame, blameOperation, blameWrites } from '../../engine/checkers/core/blame.ts';
 import {
@@ -118,12 +118,12 @@ function explain(run: RunModel, { id, status }: Paid, orderState: ServerState): 
     ({ state }) => orderIn(state)?.id === id && orderIn(state)?.status === status,
   );
   if (correctChange) {
-    const [since, at] = [correctChange.state.time, orderState.time].map(formatDuration);
+    const [since, at] = [formatInstant(correctChange.state.time), formatInstant(orderState.time)];
     return {
       ...wrong,
       cause: text(
-        `${receiver} applied an outdated '${recorded.en}' notification at ${at}. It had already marked the order as ${actual.en} at ${since}.`,
-        `${receiver} 在 ${since} 已经知道它${actual['zh-cn']}，${at} 又照着更早的“${recorded['zh-cn']}”通知改了回去。`,
+        `${receiver} applied an outdated '${recorded.en}' notification at ${at.en}. It had already marked the order as ${actual.en} at ${since.en}.`,
+        `${receiver} 在${since['zh-cn']}已经知道它${actual['zh-cn']}，却在${at['zh-cn']}又照着更早的“${recorded['zh-cn']}”通知改了回去。`,
       ),
       ...blameWrites(run, orderState),
       interval: { from: correctChange.state.time, to: orderState.time },
@@ -169,10 +169,10 @@ function answeredBy(run: RunModel, call: Operation): number {
 }
 
 function describeEmptyAcknowledgment({ invoke, completion }: Operation): Text {
-  const at = formatDuration(completion?.time ?? invoke.time);
+  const at = formatInstant(completion?.time ?? invoke.time);
   return text(
-    `${receiver} acknowledged the notification at ${at} without processing it, so the sender never retried.`,
-    `${receiver} 在 ${at} 返回了成功，其实没有处理通知，发送方也就不再重试。`,
+    `${receiver} acknowledged the notification at ${at.en} without processing it, so the sender never retried.`,
+    `${receiver} 在${at['zh-cn']}返回了成功，其实没有处理通知，发送方也就不再重试。`,
   );
 }
 
@@ -180,13 +180,13 @@ function givenUp(run: RunModel, attempts: readonly Operation[]): Text {
   const last = attempts.at(-1);
   if (!last) return text(`${receiver} was never notified.`, `从未向 ${receiver} 发送过通知。`);
   const { time } = last.invoke;
-  const at = formatDuration(time);
+  const at = formatInstant(time);
   const frequency =
     attempts.length === 1
-      ? text(`once (at ${at})`, `只在 ${at} 通知过 ${receiver} 一次`)
+      ? text(`once (at ${at.en})`, `只在${at['zh-cn']}通知过 ${receiver} 一次`)
       : text(
-          `${attempts.length} times (the last attempt came ${at} into the run)`,
-          `一共通知了 ${receiver} ${attempts.length} 次，最后一次在 ${at}`,
+          `${attempts.length} times (the last attempt came at ${at.en})`,
+          `一共通知了 ${receiver} ${attempts.length} 次，最后一次在${at['zh-cn']}发出`,
         );
   const answer =
     last.completion?.type === 'fail'

@@ -5,7 +5,7 @@
 import type { HistoryEvent } from '../../common/protocol/history.ts';
 import { changesOf, lastStates, operationOf } from '../../common/run-model/row-changes.ts';
 import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
-import { formatDuration } from '../../common/text/duration.ts';
+import { formatInstant } from '../../common/text/run-times.ts';
 import { type Text, text } from '../../common/text/text.ts';
 import { type CheckResult, passed, violated } from '../../engine/checkers/core/check-result.ts';
 import { findMiscount } from '../../engine/checkers/messaging/exactly-once.ts';
@@ -25,10 +25,10 @@ export function checkShipments(events: readonly HistoryEvent[]): CheckResult {
   const late = shippedLate(events);
   const run = runModelOf(events);
   if (late) {
-    const [at, since] = [late.found.state.time, late.since].map(formatDuration);
+    const [at, since] = [formatInstant(late.found.state.time), formatInstant(late.since)];
     const sentence = text(
-      `A book was shipped for ${late.found.id} at ${at}, although ${receiver} had already recorded the refund at ${since}.`,
-      `${receiver} 在 ${since} 就知道 ${late.found.id} 已退款，${at} 却还是发了货。`,
+      `A book was shipped for ${late.found.id} at ${at.en}, although ${receiver} had already recorded the refund at ${since.en}.`,
+      `${receiver} 在${since['zh-cn']}就知道 ${late.found.id} 已退款，却还是在${at['zh-cn']}发了货。`,
     );
     return violated('shipped-after-refund', sentence, blameEffects(run, late.found));
   }
@@ -36,10 +36,10 @@ export function checkShipments(events: readonly HistoryEvent[]): CheckResult {
   switch (miscount?.kind) {
     case 'twice': {
       const { first, second } = miscount;
-      const [a, b] = [first.state.time, second.state.time].map(formatDuration);
+      const [a, b] = [formatInstant(first.state.time), formatInstant(second.state.time)];
       const sentence = text(
-        `Two books were shipped for ${first.id}: at ${a} and at ${b}.`,
-        `${first.id} 发了两次货：${a} 一次，${b} 又一次。`,
+        `Two books were shipped for ${first.id}: at ${a.en} and at ${b.en}.`,
+        `${first.id} 发了两次货：在${a['zh-cn']}发了一次，在${b['zh-cn']}又发了一次。`,
       );
       return {
         ...violated('duplicate-effect', sentence, blameEffects(run, first, second)),

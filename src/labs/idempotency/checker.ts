@@ -3,8 +3,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { HistoryEvent } from '../../common/protocol/history.ts';
 import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
-import { formatDuration } from '../../common/text/duration.ts';
 import { formatMoney } from '../../common/text/money.ts';
+import { formatInstant } from '../../common/text/run-times.ts';
 import { type Text, text } from '../../common/text/text.ts';
 import { blame, blameWrites } from '../../engine/checkers/core/blame.ts';
 import {
@@ -76,15 +76,15 @@ function findDoubleCharge(
   const first = second && firstCharge(second.order);
   if (!first || !second) return undefined;
   const cause = explainDoubleCharge(run, first, second);
-  const describeCharge = ({ amount, made, state }: Charge): { by: string; sum: string; at: string } => ({
+  const describeCharge = ({ amount, made, state }: Charge): { by: string; sum: string; at: Text } => ({
     by: state.by ?? '?',
     sum: formatMoney(amount),
-    at: formatDuration(made),
+    at: formatInstant(made),
   });
   const [a, b] = [describeCharge(first), describeCharge(second)];
   const sentence = text(
-    `Ann was charged twice for ${first.order}: ${a.sum} by ${a.by} at ${a.at}, and ${b.sum} by ${b.by} at ${b.at}.`,
-    `Ann 的 ${first.order} 被扣了两次款：${a.at} 由 ${a.by} 扣了 ${a.sum}，${b.at} 由 ${b.by} 又扣了 ${b.sum}。`,
+    `Ann was charged twice for ${first.order}: ${a.sum} by ${a.by} at ${a.at.en}, and ${b.sum} by ${b.by} at ${b.at.en}.`,
+    `Ann 的 ${first.order} 被扣了两次款：在${a.at['zh-cn']}由 ${a.by} 扣了 ${a.sum}，在${b.at['zh-cn']}由 ${b.by} 又扣了 ${b.sum}。`,
   );
   const interval = { from: first.made, to: Math.max(first.made, second.made) };
   const proof = { cause, ...blameWrites(run, first.state, second.state), ids: [first.order], interval };

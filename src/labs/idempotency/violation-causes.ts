@@ -4,7 +4,7 @@ import type { Fault, HistoryEvent, ServerState } from '../../common/protocol/his
 import { endOf, type Operation, type Operations, succeeded } from '../../common/run-model/operations.ts';
 import { operationOf, writtenAt } from '../../common/run-model/row-changes.ts';
 import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
-import { formatDuration } from '../../common/text/duration.ts';
+import { formatInstant } from '../../common/text/run-times.ts';
 import { type Text, text } from '../../common/text/text.ts';
 import type { Charge } from './payment-history.ts';
 
@@ -20,18 +20,18 @@ export function explainDoubleCharge(run: RunModel, first: Charge, second: Charge
     );
   const lost = faultsOf(run.received, 'restart-empty').find(({ time }) => time > first.made && time < second.made);
   if (lost && hadKey(run, lost)) {
-    const at = formatDuration(lost.time);
+    const at = formatInstant(lost.time);
     return text(
-      `Redis lost the key at ${at}, so ${b} had no way to detect the first charge.`,
-      `Redis 在 ${at} 丢了 key，${b} 也就无从知道已经扣过款。`,
+      `Redis lost the key at ${at.en}, so ${b} had no way to detect the first charge.`,
+      `Redis 在${at['zh-cn']}丢了 key，${b} 也就无从知道已经扣过款。`,
     );
   }
   const killed = faultsOf(run.received, 'kill').find((kill) => wasInterrupted(one, kill));
   if (killed && one.completion?.type !== 'ok') {
-    const at = formatDuration(killed.time);
+    const at = formatInstant(killed.time);
     return text(
-      `${a} was killed at ${at}, after charging but before responding. ${b} handled the retry and did not detect the first charge.`,
-      `${a} 在 ${at} 宕机：款已经扣了，还没有返回响应；${b} 接手时，看不出已经扣过款。`,
+      `${a} was killed at ${at.en}, after charging but before responding. ${b} handled the retry and did not detect the first charge.`,
+      `${a} 在${at['zh-cn']}宕机：款已经扣了，还没有返回响应；${b} 接手时，看不出已经扣过款。`,
     );
   }
   if (other.invoke.time < endOf(one)) {
@@ -47,7 +47,7 @@ export function explainDoubleCharge(run: RunModel, first: Charge, second: Charge
       `${a} 的响应丢了；重试落到 ${b}，被当成了一笔新的付款。`,
     );
   }
-  const at = formatDuration(other.invoke.time);
+  const at = formatInstant(other.invoke.time);
   const key = paymentKeyOf(other);
   if (key === undefined) return undefined;
   // The second request may store the key itself, so only removals count once it has started.
@@ -56,20 +56,20 @@ export function explainDoubleCharge(run: RunModel, first: Charge, second: Charge
   );
   if (!record) {
     return text(
-      `${a} had charged the payment, but the history shows no record of ${key} when ${b} received that key at ${at}.`,
-      `${a} 已经扣过款，但从历史记录看，${b} 在 ${at} 收到请求时，存储中并没有 ${key}。`,
+      `${a} had charged the payment, but the history shows no record of ${key} when ${b} received that key at ${at.en}.`,
+      `${a} 已经扣过款，但从历史记录看，${b} 在${at['zh-cn']}收到请求时，存储中并没有 ${key}。`,
     );
   }
   if (record.value === null) {
-    const removed = formatDuration(writtenAt(record));
+    const removed = formatInstant(writtenAt(record));
     return text(
-      `The record of ${key} was removed at ${removed}, before ${b} charged the payment again.`,
-      `${key} 的记录在 ${removed} 被清除，随后 ${b} 又扣了一次款。`,
+      `The record of ${key} was removed at ${removed.en}, before ${b} charged the payment again.`,
+      `${key} 的记录在${removed['zh-cn']}被清除，随后 ${b} 又扣了一次款。`,
     );
   }
   return text(
-    `${b} received a request at ${at} and charged it, although ${key} was already stored.`,
-    `${b} 在 ${at} 收到请求时，${key} 已有记录，它却仍然扣了款。`,
+    `${b} received a request at ${at.en} and charged it, although ${key} was already stored.`,
+    `${b} 在${at['zh-cn']}收到请求时，${key} 已有记录，它却仍然扣了款。`,
   );
 }
 
@@ -97,10 +97,10 @@ export function explainAbandonedKey(
 ): Text | undefined {
   const killed = findAbandonedKey(events, operations, key)?.killed;
   if (!killed) return undefined;
-  const at = formatDuration(killed.time);
+  const at = formatInstant(killed.time);
   return text(
-    `${killed.target} was killed at ${at}, before charging, and no other instance could take over the key that it had claimed.`,
-    `${killed.target} 在 ${at} 宕机，还没有扣款；其他实例无法接管它占用的 key。`,
+    `${killed.target} was killed at ${at.en}, before charging, and no other instance could take over the key that it had claimed.`,
+    `${killed.target} 在${at['zh-cn']}宕机，还没有扣款；其他实例无法接管它占用的 key。`,
   );
 }
 

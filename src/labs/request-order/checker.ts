@@ -4,7 +4,7 @@ import type { HistoryEvent } from '../../common/protocol/history.ts';
 import type { Operation, Operations } from '../../common/run-model/operations.ts';
 import { changesOf, writtenAt } from '../../common/run-model/row-changes.ts';
 import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
-import { formatDuration } from '../../common/text/duration.ts';
+import { formatElapsed } from '../../common/text/run-times.ts';
 import { type Text, text } from '../../common/text/text.ts';
 import { blame } from '../../engine/checkers/core/blame.ts';
 import { type CheckResult, inconclusive, passed, violated } from '../../engine/checkers/core/check-result.ts';
@@ -119,10 +119,10 @@ function lostChangeResult(
     );
     return violated('last-change-lost', sentence, { cause, ...proof, ...blame(run.operations, sending?.invoke.op) });
   }
-  const after = formatDuration(madeAt - done);
+  const after = formatElapsed('… after', done, madeAt);
   const cause = text(
-    `${late.by} overwrote change ${version} with change ${older.version}, ${after} after change ${version} completed. The last write wins, even if it carries an older change.`,
-    `第 ${version} 次变更完成 ${after} 之后，${late.by} 又写下了第 ${older.version} 次变更：谁来得晚，谁就被当成最新的。`,
+    `${late.by} overwrote change ${version} with change ${older.version}, ${after.en} change ${version} completed. The last write wins, even if it carries an older change.`,
+    `第 ${version} 次变更完成${after['zh-cn']}，${late.by} 又写下了第 ${older.version} 次变更：谁来得晚，谁就被当成最新的。`,
   );
   return violated('last-change-lost', sentence, { cause, ...proof, ...blame(run.operations, command?.op) });
 }

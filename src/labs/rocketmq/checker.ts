@@ -2,7 +2,7 @@
 
 import type { HistoryEvent, Invoke } from '../../common/protocol/history.ts';
 import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
-import { formatDuration } from '../../common/text/duration.ts';
+import { formatInstant } from '../../common/text/run-times.ts';
 import { joinSentences, type Text, text } from '../../common/text/text.ts';
 import { committedOrders } from '../../course/workloads/messaging/stock-withdrawals.ts';
 import { checkWithdrawals } from '../../course/workloads/messaging/withdrawal-checker.ts';
@@ -91,8 +91,8 @@ function describeDelivery(run: RunModel, id: string): { name: string; words: Tex
 function explain(run: RunModel, miscount: Miscount): Partial<Explanation> {
   const { id } =
     miscount.kind === 'twice' ? miscount.first : miscount.kind === 'never' ? miscount.wanted : miscount.found;
-  const because = (command: Invoke | undefined, words: (at: string) => Text): Partial<Explanation> | undefined =>
-    command && { cause: words(formatDuration(command.time)), ...blame(run.operations, command.op) };
+  const because = (command: Invoke | undefined, words: (at: Text) => Text): Partial<Explanation> | undefined =>
+    command && { cause: words(formatInstant(command.time)), ...blame(run.operations, command.op) };
   if (miscount.kind === 'twice') {
     const times = messagesOf(run, 'messages', id).length;
     const how =
@@ -112,21 +112,21 @@ function explain(run: RunModel, miscount: Miscount): Partial<Explanation> {
   if (miscount.kind === 'unwanted') {
     return (
       because(sentOf(run, 'commit', id), (at) =>
-        text(`The order's half message was committed at ${at}.`, `它的半消息却在 ${at} 被 commit 了。`),
+        text(`The order's half message was committed at ${at.en}.`, `它的半消息却在${at['zh-cn']}被 commit 了。`),
       ) ?? {}
     );
   }
   return (
     because(sentOf(run, 'ack', id), (at) =>
       text(
-        `The order's message was acknowledged at ${at}, although stock had not been deducted.`,
-        `消息在 ${at} 就确认了，却还没有出库。`,
+        `The order's message was acknowledged at ${at.en}, although stock had not been deducted.`,
+        `消息在${at['zh-cn']}就确认了，却还没有出库。`,
       ),
     ) ??
     because(sentOf(run, 'rollback', id), (at) =>
       text(
-        `The order's half message was rolled back at ${at}, so RocketMQ stopped checking its status.`,
-        `它的半消息在 ${at} 被回滚，RocketMQ 从此不再回查。`,
+        `The order's half message was rolled back at ${at.en}, so RocketMQ stopped checking its status.`,
+        `它的半消息在${at['zh-cn']}被回滚，RocketMQ 从此不再回查。`,
       ),
     ) ?? {
       cause:

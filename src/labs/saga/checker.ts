@@ -3,8 +3,8 @@
 import type { Completion, HistoryEvent, ServerState } from '../../common/protocol/history.ts';
 import { changesOf, operationOf } from '../../common/run-model/row-changes.ts';
 import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
-import { formatDuration } from '../../common/text/duration.ts';
 import { formatMoney } from '../../common/text/money.ts';
+import { formatInstant } from '../../common/text/run-times.ts';
 import { text } from '../../common/text/text.ts';
 import type { OrderTask } from '../../course/workloads/orders/model.ts';
 import { findShopMismatch, requireCompleted } from '../../course/workloads/orders/order-checker.ts';
@@ -96,10 +96,10 @@ function findReversedApproval(run: RunModel): CheckResult | undefined {
     const from = approvedAt.get(order.id);
     if (order.status === 'approved') approvedAt.set(order.id, from ?? state.time);
     else if (from !== undefined) {
-      const [approved, rejected] = [from, state.time].map(formatDuration);
+      const [approved, rejected] = [formatInstant(from), formatInstant(state.time)];
       const sentence = text(
-        `${order.id} was approved at ${approved}, but then rejected at ${rejected}. An approved order must stay approved.`,
-        `${order.id} 在 ${approved} 已经确认，却又在 ${rejected} 被拒绝。已确认的订单不能撤销。`,
+        `${order.id} was approved at ${approved.en}, but then rejected at ${rejected.en}. An approved order must stay approved.`,
+        `${order.id} 在${approved['zh-cn']}已经确认，却又在${rejected['zh-cn']}被拒绝。已确认的订单不能撤销。`,
       );
       const interval = { from, to: state.time };
       return violated('approval-reversed', sentence, { ...blameCallFor(run, state, order.id), interval });

@@ -3,9 +3,9 @@
 import type { HistoryEvent, ServerState } from '../../common/protocol/history.ts';
 import { lastStates } from '../../common/run-model/row-changes.ts';
 import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
-import { formatDuration } from '../../common/text/duration.ts';
 import { formatMoney } from '../../common/text/money.ts';
-import { type Text, text } from '../../common/text/text.ts';
+import { formatInstant } from '../../common/text/run-times.ts';
+import { joinTexts, type Text, text } from '../../common/text/text.ts';
 import { shopIn } from '../../course/workloads/orders/model.ts';
 import { requireCompleted } from '../../course/workloads/orders/order-checker.ts';
 import { shopServices } from '../../course/workloads/orders/shop-databases.ts';
@@ -100,10 +100,11 @@ function confirms(run: RunModel, { outcome, operations: proof }: CheckResult): T
   const { process } = paid;
   const requests = servedBy(process, run, branch).filter(({ invoke }) => invoke.operation === 'confirm');
   if (requests.length < 2) return undefined;
-  const times = requests.map(({ invoke }) => formatDuration(invoke.time));
+  const times = requests.map(({ invoke }) => formatInstant(invoke.time));
+  const [en, zh] = [formatList(times.map((time) => time.en)).en, joinTexts(times, '', '和')['zh-cn']];
   return text(
-    `${process} applied a duplicate 'confirm' request for ${branch}. The request arrived ${formatTimes(times.length)} (at ${formatList(times).en}), because a coordinator retries when it gets no response.`,
-    `${process} 重复执行了 confirm。它一共收到${times.length === 2 ? '两' : ` ${times.length} `}次对 ${branch} 的 confirm（${times.join('、')}）：协调者没收到响应就会重试。`,
+    `${process} applied a duplicate 'confirm' request for ${branch}. The request arrived ${formatTimes(times.length)} (at ${en}), because a coordinator retries when it gets no response.`,
+    `${process} 重复执行了 confirm。它一共收到${times.length === 2 ? '两' : ` ${times.length} `}次对 ${branch} 的 confirm（分别在${zh}到达）：协调者没收到响应就会重试。`,
   );
 }
 

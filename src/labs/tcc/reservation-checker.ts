@@ -4,8 +4,8 @@ import type { HistoryEvent, ServerState } from '../../common/protocol/history.ts
 import type { Operation, Operations } from '../../common/run-model/operations.ts';
 import { type Change, changesOf, operationOf } from '../../common/run-model/row-changes.ts';
 import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
-import { formatDuration } from '../../common/text/duration.ts';
 import { formatMoney } from '../../common/text/money.ts';
+import { formatInstant } from '../../common/text/run-times.ts';
 import { type Text, text } from '../../common/text/text.ts';
 import { rowOf } from '../../course/workloads/services/table-rows.ts';
 import { blameOperation, blameWrites } from '../../engine/checkers/core/blame.ts';
@@ -40,12 +40,12 @@ export function checkReservations(events: readonly HistoryEvent[]): CheckResult 
     );
   }
   const { owner, balance, reserved } = accountIn(short.state) as Account;
-  const [free, aside, at] = [formatMoney(balance), formatMoney(reserved), formatDuration(short.state.time)];
+  const [free, aside, at] = [formatMoney(balance), formatMoney(reserved), formatInstant(short.state.time)];
   const run = runModelOf(events);
   const overdraw = firstOverdraw(run.operations, changes);
   const sentence = text(
-    `At ${at}, account '${owner}' had ${aside} reserved and ${free} available. More money was paid or released than had been reserved.`,
-    `${at} 时，${owner} 的预留成了 ${aside}，可用余额 ${free}：扣减或释放的金额超过了预留的金额。`,
+    `At ${at.en}, account '${owner}' had ${aside} reserved and ${free} available. More money was paid or released than had been reserved.`,
+    `在${at['zh-cn']}时，${owner} 的预留成了 ${aside}，可用余额 ${free}：扣减或释放的金额超过了预留的金额。`,
   );
   return violated('reservation-overdrawn', sentence, {
     cause: overdraw && causeOf(overdraw),
@@ -136,12 +136,12 @@ function explainLeftover(run: RunModel, changes: readonly Change[]): Proof {
   const blamed = blameWrites(run, last);
   if (reservations.length === 1) return { ...blamed, ...cancelledBefore(run, by) };
   const { process, operation, time } = by.invoke;
-  const at = formatDuration(time);
+  const at = formatInstant(time);
   return {
     ...blamed,
     cause: text(
-      `${process}'s '${operation}' operation at ${at} reserved money for ${branch} again, although the order already had a reservation.`,
-      `${branch} 已经预留过了，${process} 在 ${at} 执行的 ${operation} 却再次为它预留了一笔钱。`,
+      `${process}'s '${operation}' operation at ${at.en} reserved money for ${branch} again, although the order already had a reservation.`,
+      `${branch} 已经预留过了，${process} 在${at['zh-cn']}执行的 ${operation} 却再次为它预留了一笔钱。`,
     ),
   };
 }
@@ -155,19 +155,19 @@ function cancelledBefore(run: RunModel, by: Operation): Proof {
     ({ invoke, completion }) => invoke.operation === 'cancel' && completion?.type === 'ok',
   );
   if (!cancelled?.completion) return {};
-  const at = formatDuration(cancelled.completion.time);
+  const at = formatInstant(cancelled.completion.time);
   if (by.completion && by.completion.time < cancelled.invoke.time) {
     return {
       cause: text(
-        `${process} acknowledged the cancellation of ${branch} at ${at}, but money that it had reserved earlier stayed reserved.`,
-        `${process} 在 ${at} 返回 ${branch} 取消成功，但此前预留的钱没有全部释放。`,
+        `${process} acknowledged the cancellation of ${branch} at ${at.en}, but money that it had reserved earlier stayed reserved.`,
+        `${process} 在${at['zh-cn']}返回 ${branch} 取消成功，但此前预留的钱没有全部释放。`,
       ),
     };
   }
   return {
     cause: text(
-      `${process}'s '${operation}' operation reserved money for a rolled-back order, ${branch}. The cancellation was acknowledged at ${at}, so the money will never be released.`,
-      `这是 ${branch} 的 ${operation} 预留的，可 ${process} 在 ${at} 就已返回 ${branch} 取消成功，这笔钱再也不会被释放。`,
+      `${process}'s '${operation}' operation reserved money for a rolled-back order, ${branch}. The cancellation was acknowledged at ${at.en}, so the money will never be released.`,
+      `这是 ${branch} 的 ${operation} 预留的，可 ${process} 在${at['zh-cn']}就已返回 ${branch} 取消成功，这笔钱再也不会被释放。`,
     ),
   };
 }

@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict';
+import { checkFile } from '../../../src/cli/commands/check.ts';
+import { verdictJson } from '../../../src/cli/output/verdict.ts';
 import { describeChallenge } from '../../../src/course/challenge.ts';
 import { pick, randomFrom } from '../../../src/engine/search/random.ts';
 import { labs } from '../../../src/labs/index.ts';
@@ -7,6 +9,18 @@ import { useStepMode } from '../../support/labs/step-session.ts';
 
 const repeat = (times: number, move: (i: number) => string) => Array.from({ length: times }, (_, i) => move(i));
 const prepares = ['orders', 'inventory', 'accounts'].map((name) => `run coordinator>${name}`);
+
+/** The English sentence and the Chinese cause after a challenge's solution. */
+const citations: Record<string, [string, string]> = {
+  'two-holders': [
+    'B and C both held lock:order-42 during move 6.',
+    'A 在第 5 步执行的 DEL 删掉了 B 的锁：A 自己的租约早在第 2 步就到期了。',
+  ],
+  'past-the-watchdog': [
+    "The store accepted A's stale write at move 6, after B's, even though the lock had passed from A to B. B's write was lost.",
+    'A 在第 6 步的写入没有带令牌，存储无从拒绝。A 的锁在第 2 步就没了。',
+  ],
+};
 
 /** Schedules that must miss the goal, by challenge. */
 const misses: Record<string, [title: string, client: string, outcome: string, moves: string[]][]> = {
@@ -48,6 +62,20 @@ const misses: Record<string, [title: string, client: string, outcome: string, mo
   ],
 };
 
+type Stepped = Awaited<ReturnType<ReturnType<typeof useStepMode>>>;
+
+/** Asserts that no text of a verdict has a time, and that its stored history is worded the same when checked again. */
+async function assertCitesMoves({ verdict, played, end }: Stepped): Promise<void> {
+  assert.ok(verdict && end);
+  assert.doesNotMatch(JSON.stringify(verdict), /\d (ns|µs|ms|s|min)\b|\d ?(毫秒|秒)/);
+  assert.deepEqual(
+    verdict.moves,
+    played.map(({ time }) => time),
+  );
+  const { json } = await checkFile(end.file);
+  assert.deepEqual(json, { ...json, ...verdictJson(verdict) });
+}
+
 for (const lab of labs.filter(({ challenges }) => challenges)) {
   describe(`challenges of ${lab.id}`, () => {
     const step = useStepMode(lab);
@@ -60,8 +88,13 @@ for (const lab of labs.filter(({ challenges }) => challenges)) {
           solution,
         );
         assert.equal(solved.end?.reached, true, solved.verdict?.sentence.en);
+        await assertCitesMoves(solved);
+        const cited = citations[challenge];
+        if (cited) assert.deepEqual([solved.verdict?.sentence.en, solved.verdict?.cause?.['zh-cn']], cited);
 
-        const { verdict } = await step({ challenge, client: fixed, moves: solution, adapt: true });
+        const retried = await step({ challenge, client: fixed, moves: solution, adapt: true });
+        await assertCitesMoves(retried);
+        const { verdict } = retried;
         assert.equal(verdict?.outcome, 'holds', verdict?.sentence.en);
         assert.notEqual(verdict.summary?.decisive, undefined, 'No step protects the fixed code.');
       });

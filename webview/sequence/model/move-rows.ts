@@ -1,6 +1,7 @@
 /** Gives each move of step mode a row of its own. */
 import type { PlayedMove } from '../../../src/common/protocol/step/step-state.ts';
 import type { RunOperation } from '../../../src/common/run-model/model-types.ts';
+import { moveAt } from '../../../src/common/text/run-times.ts';
 import { type Text, text } from '../../../src/common/text/text.ts';
 import { commandName } from '../../model/format.ts';
 import { kindOf, subjectOf } from '../../step/position.ts';
@@ -22,15 +23,16 @@ export function withMoves(
   drafts: readonly DraftRow[],
   played: readonly PlayedMove[],
 ): { rows: DraftRow[]; numbers: Map<string, number> } {
+  const moves = played.map(({ time }) => time);
   const during = Map.groupBy(
     drafts.filter((row) => !isImplied(run, row)),
-    ({ time }) => played.findLastIndex((move) => move.time <= time),
+    ({ time }) => moveAt(moves, time),
   );
-  const rows = mergeRepeats(run, during.get(-1) ?? []);
+  const rows = mergeRepeats(run, during.get(0) ?? []);
   const numbers = new Map<string, number>();
   for (const [i, move] of played.entries()) {
     const kind = kindOf(move.move);
-    const merged = mergeRepeats(run, during.get(i) ?? []);
+    const merged = mergeRepeats(run, during.get(i + 1) ?? []);
     const own = kind === 'expire-session' ? asOneExpiration(run, merged) : merged;
     const row = own.find((one) => showsMove(run, one, move, run.sent[i])) ?? noteFor(run, move, i);
     if (row.kind === 'fault' && (kind === 'drop' || kind === 'lose')) row.label = linkFaults[kind];

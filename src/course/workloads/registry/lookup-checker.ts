@@ -7,6 +7,7 @@ import type { HistoryEvent } from '../../../common/protocol/history.ts';
 import { endOf, lastCommandOf, succeeded } from '../../../common/run-model/operations.ts';
 import { type RunModel, runModelOf } from '../../../common/run-model/run-model.ts';
 import { formatDuration } from '../../../common/text/duration.ts';
+import { formatElapsed } from '../../../common/text/run-times.ts';
 import { type Text, text } from '../../../common/text/text.ts';
 import { blameOperation } from '../../../engine/checkers/core/blame.ts';
 import { type CheckResult, inconclusive, passed, violated } from '../../../engine/checkers/core/check-result.ts';
@@ -79,7 +80,7 @@ export function findImpatientLookup(events: readonly HistoryEvent[], limit: numb
 
 function staleReadResult(run: RunModel, lookup: Lookup): CheckResult {
   const { op, client, address = '', outdated = 0, to } = lookup;
-  const age = formatDuration(to - outdated);
+  const age = formatElapsed('… earlier', outdated, to);
   const sentence =
     outdated === 0
       ? text(
@@ -87,8 +88,8 @@ function staleReadResult(run: RunModel, lookup: Lookup): CheckResult {
           `${client} 返回了“${address}”，这个地址从未注册过。`,
         )
       : text(
-          `${client} returned ${address} for payments, but the service had moved ${age} earlier.`,
-          `${client} 返回的 payments 地址是 ${address}，可这个地址 ${age} 前就变了。`,
+          `${client} returned ${address} for payments, but the service had moved ${age.en}.`,
+          `${client} 返回的 payments 地址是 ${address}，可这个地址${age['zh-cn']}就变了。`,
         );
   const cause = outdated === 0 ? undefined : whyOutdated(run, lookup);
   const last = lastCommandOf(run.operations, op);

@@ -6,7 +6,7 @@ import { type Operation, succeeded, wasRefused } from '../../../common/run-model
 import { type RunModel, runModelOf } from '../../../common/run-model/run-model.ts';
 import { indexByProcess } from '../../../common/run-model/run-queries.ts';
 import { serverName } from '../../../common/servers/server-kinds.ts';
-import { formatDuration } from '../../../common/text/duration.ts';
+import { formatElapsed } from '../../../common/text/run-times.ts';
 import { text } from '../../../common/text/text.ts';
 import { blame, intervalOf } from '../core/blame.ts';
 import { type CheckResult, inconclusive, type LockChecker, violated } from '../core/check-result.ts';
@@ -128,7 +128,7 @@ function checkReleased(run: RunModel, key: string, acquisitions: readonly Acquis
     const over = until - release.completion.time;
     if (over < slack) continue;
     const { op, process } = release;
-    const [name, length] = [serverName(grant.state.service), formatDuration(over)];
+    const [name, length] = [serverName(grant.state.service), formatElapsed('for …', release.completion.time, until)];
     if (release.completion.value === false && !grant.gone && isTiedToSession(run, key, process)) {
       const sentence = text(
         `${process} reported that it no longer held ${key}, but ${process}'s session still owned the lock on ${name} when the run ended.`,
@@ -137,8 +137,8 @@ function checkReleased(run: RunModel, key: string, acquisitions: readonly Acquis
       return inconclusive('left-to-its-session', sentence, [op]);
     }
     const sentence = text(
-      `${process} released ${key}, but it stayed locked on ${name} for another ${length}.`,
-      `${process} 已经释放 ${key}，可它在 ${name} 上又锁了 ${length}。`,
+      `${process} released ${key}, but it stayed locked on ${name} ${length.en}.`,
+      `${process} 已经释放 ${key}，可它在 ${name} 上仍然锁着，${length['zh-cn']}。`,
     );
     return violated('not-released', sentence, {
       operations: [invoke.op, op],

@@ -6,7 +6,7 @@ import { indexByTime } from '../../../common/run-model/interval-index.ts';
 import type { Completed, Operation } from '../../../common/run-model/operations.ts';
 import { runModelOf } from '../../../common/run-model/run-model.ts';
 import { serverErrorIn } from '../../../common/servers/server-errors.ts';
-import { formatDuration } from '../../../common/text/duration.ts';
+import { formatElapsed } from '../../../common/text/run-times.ts';
 import { type Text, text } from '../../../common/text/text.ts';
 import { blameOperation } from '../core/blame.ts';
 import { type CheckResult, inconclusive, violated } from '../core/check-result.ts';
@@ -67,11 +67,11 @@ export function checkRefusals(
     };
     const used = new Set([...servers, ...commands.flatMap((one) => one.service ?? [])]);
     const impaired = [...used].filter(isImpaired).length;
-    const [after, { error }] = [formatDuration(completion.time - time), completion];
+    const [after, { error }] = [formatElapsed('after …', time, completion.time), completion];
     const failure = (en: string, zh: string): Text =>
       text(
-        `${process}'s ${operation}() failed after ${after} with '${error}', ${en}.`,
-        `${process} 的 ${operation}() 在 ${after} 后报错“${error}”，${zh}。`,
+        `${process}'s ${operation}() failed ${after.en} with '${error}', ${en}.`,
+        `${process} 的 ${operation}() ${after['zh-cn']}报错“${error}”，${zh}。`,
       );
     const needless =
       servers.length > 1

@@ -1,6 +1,6 @@
 import type { HistoryEvent } from '../../../common/protocol/history.ts';
 import { runModelOf } from '../../../common/run-model/run-model.ts';
-import { formatDuration } from '../../../common/text/duration.ts';
+import { formatInstant } from '../../../common/text/run-times.ts';
 import { type Text, text } from '../../../common/text/text.ts';
 import { blameOperation } from '../core/blame.ts';
 import { type CheckResult, inconclusive, passed, violated } from '../core/check-result.ts';
@@ -79,26 +79,26 @@ export function checkExactlyOnce(events: readonly HistoryEvent[], options: Exact
 }
 
 function twice({ id, state: first }: ObservedEffect, { state: second }: ObservedEffect): Text {
-  const [a, b] = [first.time, second.time].map(formatDuration);
+  const [a, b] = [formatInstant(first.time), formatInstant(second.time)];
   return text(
-    `${id} took effect twice: ${first.key} at ${a} and ${second.key} at ${b}.`,
-    `${id} 生效了两次：${a} 的 ${first.key} 和 ${b} 的 ${second.key}。`,
+    `${id} took effect twice: ${first.key} at ${a.en} and ${second.key} at ${b.en}.`,
+    `${id} 生效了两次：先在${a['zh-cn']}写入 ${first.key}，又在${b['zh-cn']}写入 ${second.key}。`,
   );
 }
 
 function unwanted({ id, state }: ObservedEffect): Text {
-  const at = formatDuration(state.time);
+  const at = formatInstant(state.time);
   return text(
-    `${id} took effect at ${at} (${state.key}), even though it was never confirmed.`,
-    `${id} 没有得到确认，却在 ${at} 生效了（${state.key}）。`,
+    `${id} took effect at ${at.en} (${state.key}), even though it was never confirmed.`,
+    `${id} 没有得到确认，却在${at['zh-cn']}生效了（${state.key}）。`,
   );
 }
 
 function never({ id, by, time }: ExpectedEffect): Text {
-  const at = formatDuration(time);
+  const at = formatInstant(time);
   return text(
-    `${by} confirmed ${id} at ${at}, but it never took effect.`,
-    `${by} 在 ${at} 就确认了 ${id}，它却一直没有生效。`,
+    `${by} confirmed ${id} at ${at.en}, but it never took effect.`,
+    `${by} 在${at['zh-cn']}就确认了 ${id}，它却一直没有生效。`,
   );
 }
 

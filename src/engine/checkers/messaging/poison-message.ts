@@ -1,7 +1,7 @@
 import type { HistoryEvent, ServerState } from '../../../common/protocol/history.ts';
 import { runModelOf } from '../../../common/run-model/run-model.ts';
 import { mentionsId } from '../../../common/run-model/run-queries.ts';
-import { formatDuration } from '../../../common/text/duration.ts';
+import { formatInstant } from '../../../common/text/run-times.ts';
 import { counted, text } from '../../../common/text/text.ts';
 import { blameCommands, blameWrites } from '../core/blame.ts';
 import { type CheckResult, inconclusive, passed, violated } from '../core/check-result.ts';
@@ -55,10 +55,10 @@ export function checkPoisonMessage(events: readonly HistoryEvent[], options: Poi
 
   const early = found.find(({ id }) => behind.includes(id));
   if (early) {
-    const at = formatDuration(early.state.time);
+    const at = formatInstant(early.state.time);
     const sentence = text(
-      `${early.id} took effect at ${at}, even though ${poison}, an earlier message with the same key, was never processed.`,
-      `${early.id} 在 ${at} 抢先生效了：同一个 key 里，排在它前面的 ${poison} 还没有处理。`,
+      `${early.id} took effect at ${at.en}, even though ${poison}, an earlier message with the same key, was never processed.`,
+      `${early.id} 在${at['zh-cn']}抢先生效了：同一个 key 里，排在它前面的 ${poison} 还没有处理。`,
     );
     const interval = { from, to: early.state.time };
     return violated('poison-overtaken', sentence, {

@@ -9,7 +9,7 @@ import { exitAfter, isCall, type Operation, operationsOf } from '../../../common
 import { lastStates } from '../../../common/run-model/row-changes.ts';
 import { type RunModel, runModelOf } from '../../../common/run-model/run-model.ts';
 import { sqlOf } from '../../../common/run-model/sql-commands.ts';
-import { formatDuration } from '../../../common/text/duration.ts';
+import { formatInstant } from '../../../common/text/run-times.ts';
 import { joinSentences, type Text, text } from '../../../common/text/text.ts';
 import { blame } from '../core/blame.ts';
 import { type CheckResult, inconclusive, passed, violated } from '../core/check-result.ts';
@@ -222,10 +222,10 @@ function causeOf(
 }
 
 function describeRecovery({ invoke, completion }: Operation): Text {
-  const [what, at] = [invoke.operation, formatDuration(completion?.time ?? 0)];
+  const [what, at] = [invoke.operation, formatInstant(completion?.time ?? 0)];
   return text(
-    `After the restart, its ${what} operation finished at ${at} without fixing the inconsistency.`,
-    `重启之后执行了 ${what}，到 ${at} 结束，仍未修复不一致。`,
+    `After the restart, its ${what} operation finished at ${at.en} without fixing the inconsistency.`,
+    `重启之后执行了 ${what}，到${at['zh-cn']}结束，仍未修复不一致。`,
   );
 }
 
@@ -234,11 +234,11 @@ function describeCrash(run: RunModel, asked: Operation): Text | undefined {
   const end = crashDuring(run.received, asked);
   if (!end) return undefined;
   const last = run.childrenOf(asked).at(-1);
-  const at = formatDuration(end.time);
+  const at = formatInstant(end.time);
   if (!last) {
     return text(
-      `${formatProcess(process, 'The')} crashed at ${at}, before it had sent anything.`,
-      `${process} 在 ${at} 宕机，什么都还没发出。`,
+      `${formatProcess(process, 'The')} crashed at ${at.en}, before it had sent anything.`,
+      `${process} 在${at['zh-cn']}宕机，什么都还没发出。`,
     );
   }
   const [phrase, to] = [commandPhrase(last.invoke), last.service ?? ''];
@@ -247,12 +247,12 @@ function describeCrash(run: RunModel, asked: Operation): Text | undefined {
   const request = isCall(last) ? `${phrase.slice('call '.length)} call to ${to}` : `${phrase} on ${formatStore(to)}`;
   return last.completion?.type === 'ok'
     ? text(
-        `${formatProcess(process, 'The')} crashed at ${at}, right after its ${request}.`,
-        `${process} 在 ${at} 宕机，当时刚对 ${to} 做完 ${phrase}。`,
+        `${formatProcess(process, 'The')} crashed at ${at.en}, right after its ${request}.`,
+        `${process} 在${at['zh-cn']}宕机，当时刚对 ${to} 做完 ${phrase}。`,
       )
     : text(
-        `${formatProcess(process, 'The')} crashed at ${at}, during its ${request}.`,
-        `${process} 在 ${at} 宕机，对 ${to} 的 ${phrase} 还没有结果。`,
+        `${formatProcess(process, 'The')} crashed at ${at.en}, during its ${request}.`,
+        `${process} 在${at['zh-cn']}宕机，对 ${to} 的 ${phrase} 还没有结果。`,
       );
 }
 

@@ -4,7 +4,7 @@ import { lastStates } from '../../../common/run-model/row-changes.ts';
 import { type RunModel, runModelOf } from '../../../common/run-model/run-model.ts';
 import { isResolution } from '../../../common/run-model/run-queries.ts';
 import { sqlOf } from '../../../common/run-model/sql-commands.ts';
-import { formatDuration } from '../../../common/text/duration.ts';
+import { formatElapsed, formatInstant } from '../../../common/text/run-times.ts';
 import { type Text, text } from '../../../common/text/text.ts';
 import { blameCommands, blameRecovery } from '../core/blame.ts';
 import { type CheckResult, passed, violated } from '../core/check-result.ts';
@@ -33,10 +33,10 @@ export function checkBlockedByPrepared(events: readonly HistoryEvent[]): CheckRe
   const cause = refused ? refusal(refused) : preparing && causeOf(events, preparing);
   const blamed = refused ? blameCommands(run, refused) : blameRecovery(run, preparing);
   const { process, target, gid, from, to } = still;
-  const length = formatDuration(to - from);
+  const length = formatElapsed('after …', from, to);
   const sentence = text(
-    `${formatProcess(process, 'The')} is still waiting for ${target} after ${length}, because the prepared transaction ${gid} holds the row lock.`,
-    `${process} 等 ${target} 等了 ${length}，还在等：这一行被已准备事务 ${gid} 锁着。`,
+    `${formatProcess(process, 'The')} is still waiting for ${target} ${length.en}, because the prepared transaction ${gid} holds the row lock.`,
+    `${process} ${length['zh-cn']}仍在等 ${target}：这一行被已准备事务 ${gid} 锁着。`,
   );
   return violated('blocked-by-prepared', sentence, {
     cause,
@@ -69,41 +69,41 @@ function waitedSentence(waits: readonly Blocked[]): Text {
   const longest = longestWait(waits);
   if (!longest) return text('No process was blocked by a prepared transaction.', '没有进程被已准备事务阻塞。');
   const { process, target, from, to } = longest;
-  const length = formatDuration(to - from);
+  const length = formatElapsed('…', from, to);
   return text(
-    `${formatProcess(process, 'The')} waited ${length} for ${target}, which was locked by a prepared transaction.`,
-    `${process} 等 ${target} 等了 ${length}：这一行被已准备事务锁着。`,
+    `${formatProcess(process, 'The')} waited ${length.en} for ${target}, which was locked by a prepared transaction.`,
+    `${process} 一直在等 ${target}，${length['zh-cn']}：这一行被已准备事务锁着。`,
   );
 }
 
 function refusal({ invoke, completion }: Operation): Text {
-  const [phrase, at] = [commandPhrase(invoke), formatDuration(invoke.time)];
+  const [phrase, at] = [commandPhrase(invoke), formatInstant(invoke.time)];
   const { error = '' } = completion ?? {};
   // The server returns this error if the prepared branch is still owned by a different connection.
   if (error.includes('Unknown XID')) {
     return text(
-      `${invoke.process}'s ${phrase} at ${at} failed with 'Unknown XID' because the connection that prepared the branch still owns it.`,
-      `${invoke.process} 在 ${at} 执行 ${phrase}，得到 Unknown XID：分支还被准备它的那个连接占着。`,
+      `${invoke.process}'s ${phrase} at ${at.en} failed with 'Unknown XID' because the connection that prepared the branch still owns it.`,
+      `${invoke.process} 在${at['zh-cn']}执行 ${phrase}，得到 Unknown XID：分支还被准备它的那个连接占着。`,
     );
   }
   return text(
-    `${invoke.process}'s ${phrase} at ${at} failed (${error}), and the transaction is still prepared.`,
-    `${invoke.process} 在 ${at} 执行的 ${phrase} 被拒绝了（${error}），事务仍处于已准备状态。`,
+    `${invoke.process}'s ${phrase} at ${at.en} failed (${error}), and the transaction is still prepared.`,
+    `${invoke.process} 在${at['zh-cn']}执行的 ${phrase} 被拒绝了（${error}），事务仍处于已准备状态。`,
   );
 }
 
 function causeOf(events: readonly HistoryEvent[], { invoke }: Operation): Text {
   const { process, time } = invoke;
   const end = exitAfter(events, invoke);
-  const at = formatDuration(time);
+  const at = formatInstant(time);
   if (!end)
     return text(
-      `${formatProcess(process, 'The')} prepared the transaction at ${at}.`,
-      `${process} 在 ${at} 完成了该事务的准备。`,
+      `${formatProcess(process, 'The')} prepared the transaction at ${at.en}.`,
+      `${process} 在${at['zh-cn']}完成了该事务的准备。`,
     );
-  const ended = formatDuration(end.time);
+  const ended = formatInstant(end.time);
   return text(
-    `${formatProcess(process, 'The')} prepared the transaction at ${at} and crashed at ${ended}. The transaction is still in doubt: it has been neither committed nor rolled back.`,
-    `${process} 在 ${at} 做完准备，${ended} 宕机；之后既没有人提交它，也没有人回滚它。`,
+    `${formatProcess(process, 'The')} prepared the transaction at ${at.en} and crashed at ${ended.en}. The transaction is still in doubt: it has been neither committed nor rolled back.`,
+    `${process} 在${at['zh-cn']}做完准备，在${ended['zh-cn']}宕机；之后既没有人提交它，也没有人回滚它。`,
   );
 }

@@ -4,8 +4,8 @@ import type { HistoryEvent, ServerState } from '../../../common/protocol/history
 import type { Operation } from '../../../common/run-model/operations.ts';
 import { type Change, changesOf, rowId } from '../../../common/run-model/row-changes.ts';
 import { runModelOf } from '../../../common/run-model/run-model.ts';
-import { formatDuration } from '../../../common/text/duration.ts';
 import { formatMoney } from '../../../common/text/money.ts';
+import { formatInstant } from '../../../common/text/run-times.ts';
 import { type Text, text } from '../../../common/text/text.ts';
 import { blameWrites } from '../core/blame.ts';
 import { type CheckResult, inconclusive, passed, violated } from '../core/check-result.ts';
@@ -129,8 +129,8 @@ function amount(state: ServerState, value: string | null, money: Money): number 
 /** @param at when the imbalance occurred, in ns, or undefined for the end of the run */
 function describeImbalance(start: number, total: number, at: number | undefined): Text {
   const [before, after, by] = [formatMoney(start), formatMoney(total), formatMoney(Math.abs(total - start))];
-  const [when, zh] =
-    at === undefined ? ['at the end', '结束时'] : [`at ${formatDuration(at)}`, `${formatDuration(at)} 时`];
+  const instant = at === undefined ? text('the end', '结束') : formatInstant(at);
+  const [when, zh] = [`at ${instant.en}`, `到${instant['zh-cn']}时`];
   return total < start
     ? text(
         `${by} is missing: the total balance was ${before} at the start and ${after} ${when}.`,
@@ -143,17 +143,17 @@ function describeImbalance(start: number, total: number, at: number | undefined)
 }
 
 function cause({ state, before }: Change, money: Money, command: Operation | undefined): Text {
-  const at = formatDuration(state.time);
+  const at = formatInstant(state.time);
   const [was, is] = [before, state.value].map((value) => formatMoney(amount(state, value, money)));
   if (!command || state.by === undefined) {
     return text(
-      `The discrepancy arose at ${at}, when ${state.key} changed from ${was} to ${is}.`,
-      `差额出现在 ${at}：${state.key} 从 ${was} 变成了 ${is}。`,
+      `The discrepancy arose at ${at.en}, when ${state.key} changed from ${was} to ${is}.`,
+      `差额在${at['zh-cn']}出现：${state.key} 从 ${was} 变成了 ${is}。`,
     );
   }
   const phrase = commandPhrase(command.invoke);
   return text(
-    `The discrepancy arose at ${at}, when ${state.by}'s ${phrase} changed ${state.key} from ${was} to ${is}.`,
-    `差额出现在 ${at}：${state.by} 的 ${phrase} 把 ${state.key} 从 ${was} 改成了 ${is}。`,
+    `The discrepancy arose at ${at.en}, when ${state.by}'s ${phrase} changed ${state.key} from ${was} to ${is}.`,
+    `差额在${at['zh-cn']}出现：${state.by} 的 ${phrase} 把 ${state.key} 从 ${was} 改成了 ${is}。`,
   );
 }

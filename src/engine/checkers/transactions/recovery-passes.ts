@@ -8,7 +8,7 @@ import { mentionsTransaction } from '../../../common/run-model/operations.ts';
 import { rowId } from '../../../common/run-model/row-changes.ts';
 import { type RunModel, runModelOf } from '../../../common/run-model/run-model.ts';
 import { indexOperations, isResolution } from '../../../common/run-model/run-queries.ts';
-import { formatDuration } from '../../../common/text/duration.ts';
+import { formatElapsed } from '../../../common/text/run-times.ts';
 import { type Text, text } from '../../../common/text/text.ts';
 import { blameCommands } from '../core/blame.ts';
 import { type CheckResult, violated } from '../core/check-result.ts';
@@ -46,9 +46,9 @@ export function findIncompleteRecovery(events: readonly HistoryEvent[]): CheckRe
       .find((state) => attemptsAt(state).every(({ completion }) => completion?.type === 'fail') && remains(state));
     if (!left) continue;
     const [id, rejected] = [left.key.slice(prefix.length), attemptsAt(left).at(-1)];
-    const limit = formatDuration(to - from);
+    const limit = formatElapsed('for …', from, to);
     const ending = isOverdue
-      ? text(`had been running for ${limit}`, `已经运行了 ${limit}`)
+      ? text(`had been running ${limit.en}`, `一直在运行，${limit['zh-cn']}`)
       : pass.completion?.type === 'ok'
         ? text('returned', '已经返回')
         : text('threw an error although no fault affected it', '没有遇到故障却抛出了异常');

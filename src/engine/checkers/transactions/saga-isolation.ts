@@ -14,7 +14,7 @@ import {
 import { type Operation, observerLag, operationsOf } from '../../../common/run-model/operations.ts';
 import { changesOf, operationOf, rowId } from '../../../common/run-model/row-changes.ts';
 import { type RunModel, runModelOf } from '../../../common/run-model/run-model.ts';
-import { formatDuration } from '../../../common/text/duration.ts';
+import { formatInstant } from '../../../common/text/run-times.ts';
 import { type Text, text } from '../../../common/text/text.ts';
 import { blame, blameWrites } from '../core/blame.ts';
 import { type CheckResult, inconclusive, passed, violated } from '../core/check-result.ts';
@@ -224,12 +224,12 @@ function lostUpdate(
   format: (value: number) => string,
 ): CheckResult {
   const { key, time } = written.state;
-  const [at, before] = [time, lost.state.time].map(formatDuration);
+  const [at, before] = [formatInstant(time), formatInstant(lost.state.time)];
   const [put, from, gone] = [written, base, lost].map(({ value }) => format(value));
   const who = stepName(written.step);
   const sentence = text(
-    `Lost update: at ${at}, ${who.en} set ${key} to ${put} based on the stale value ${from}, overwriting the value ${gone} written at ${before}.`,
-    `丢失更新：${at} 时${who['zh-cn']}把 ${key} 写成 ${put}，依据的却是旧值 ${from}；${before} 时它已变成 ${gone}，这次更新没了。`,
+    `Lost update: at ${at.en}, ${who.en} set ${key} to ${put} based on the stale value ${from}, overwriting the value ${gone} written at ${before.en}.`,
+    `丢失更新：在${at['zh-cn']}时${who['zh-cn']}把 ${key} 写成 ${put}，依据的却是旧值 ${from}；在${before['zh-cn']}时它已变成 ${gone}，这次更新没了。`,
   );
   const interval = { from: lost.state.time, to: time };
   const ids = written.step ? [written.step.saga] : [];
@@ -242,12 +242,12 @@ function dirtyRead(
   format: (value: number) => string,
 ): CheckResult {
   const { process, op } = read.invoke;
-  const [at, compensatedAt] = [time, compensation.state.time].map(formatDuration);
+  const [at, compensatedAt] = [formatInstant(time), formatInstant(compensation.state.time)];
   const [key, value, saga] = [seen.state.key, format(seen.value), dirty.step?.saga];
   const command = run.writeOf(dirty.state);
   const sentence = text(
-    `Dirty read: at ${at}, ${formatProcess(process)} read ${value} from ${key}. That value included ${saga}'s change, which was compensated at ${compensatedAt}.`,
-    `脏读：${process} 在 ${at} 读到 ${key} 是 ${value}，其中 ${saga} 的改动在 ${compensatedAt} 又被撤销了。`,
+    `Dirty read: at ${at.en}, ${formatProcess(process)} read ${value} from ${key}. That value included ${saga}'s change, which was compensated at ${compensatedAt.en}.`,
+    `脏读：${process} 在${at['zh-cn']}读到 ${key} 是 ${value}，其中 ${saga} 的改动在${compensatedAt['zh-cn']}又被撤销了。`,
   );
   return violated('dirty-read', sentence, {
     operations: [command?.parent, op].filter((one) => one !== undefined),

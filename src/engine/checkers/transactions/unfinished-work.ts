@@ -5,7 +5,7 @@ import { mentionsTransaction, type Operation } from '../../../common/run-model/o
 import { rowId, writtenAt } from '../../../common/run-model/row-changes.ts';
 import { type RunModel, runModelOf } from '../../../common/run-model/run-model.ts';
 import { serverName } from '../../../common/servers/server-kinds.ts';
-import { formatDuration } from '../../../common/text/duration.ts';
+import { formatElapsed } from '../../../common/text/run-times.ts';
 import { type Text, text } from '../../../common/text/text.ts';
 import { blameCommands, blameRecovery } from '../core/blame.ts';
 import { type CheckResult, passed, violated } from '../core/check-result.ts';
@@ -111,10 +111,10 @@ function explainBlocking(events: readonly HistoryEvent[], { id, service, since }
   const longest = longestWait(waits);
   if (!longest) return undefined;
   const { process, target } = longest;
-  const length = formatDuration(longest.to - longest.from);
+  const length = formatElapsed('for …', longest.from, longest.to);
   return text(
-    `The transaction holds the lock on ${target}, which blocked ${process} for ${length}.`,
-    `它一直锁着 ${target}：${process} 为此等了 ${length}。`,
+    `The transaction holds the lock on ${target}, which blocked ${process} ${length.en}.`,
+    `它一直锁着 ${target}，使 ${process} 无法继续，${length['zh-cn']}。`,
   );
 }
 

@@ -3,6 +3,7 @@
 import { indexStates } from '../../../../common/run-model/history-indexes.ts';
 import { isUnanswered, setsWatch, succeeded } from '../../../../common/run-model/operations.ts';
 import { formatDuration } from '../../../../common/text/duration.ts';
+import { formatElapsed } from '../../../../common/text/run-times.ts';
 import { text } from '../../../../common/text/text.ts';
 import { commandName, formatTimes } from '../../../../engine/checkers/core/message-formatting.ts';
 import { findRecovery } from '../../../../engine/checkers/locks/leases/crash-recovery.ts';
@@ -19,11 +20,12 @@ export function crashedHolder(run: LockRun): Explanation | undefined {
   const ending = dead.grant.gone?.cause;
   if (ending?.startsWith('del')) return undefined;
   if (run.verdict.name !== 'recovered' && ending !== 'expired' && ending !== 'closeSession') return undefined;
-  const [a, b, waited] = [dead.name, next.name, formatDuration(recovery.next.waited)];
+  const [a, b] = [dead.name, next.name];
+  const waited = formatElapsed('… later', recovery.killedAt, recovery.next.acquiredAt);
   return {
     consequence: text(
-      `${a} crashed while holding the lock, and ${b} acquired it ${waited} later.`,
-      `${a} 持锁时宕机，${b} 在 ${waited} 后拿到了锁。`,
+      `${a} crashed while holding the lock, and ${b} acquired it ${waited.en}.`,
+      `${a} 持锁时宕机，${b} ${waited['zh-cn']}拿到了锁。`,
     ),
     reason: dead.grant.state.session
       ? text(
@@ -100,11 +102,11 @@ export function renewedLease(run: LockRun): Explanation | undefined {
     );
     const last = renewals.at(-1);
     if (!last || last.time + (last.left ?? 0) < until) continue;
-    const held = formatDuration(until - completion.time);
+    const held = formatElapsed('for …', completion.time, until);
     return {
       consequence: text(
-        `${a} kept the lock for all ${held} of its slow work.`,
-        `${a} 的工作耗时 ${held}，其间一直持有锁。`,
+        `${a} kept the lock ${held.en}, throughout its slow work.`,
+        `${a} 在工作期间一直持有锁，${held['zh-cn']}。`,
       ),
       reason: text(
         `The work outlasted the original lease, but ${a}'s watchdog renewed the lease ${formatTimes(renewals.length)}, so no other client could acquire the lock.`,

@@ -7,7 +7,7 @@ import type { Operation, Operations, RunOperation } from '../../../../common/run
 import { childrenOf, keyOf, parentOf, wasFrozen, wasRefused } from '../../../../common/run-model/operations.ts';
 import { type RunModel, runModelOf } from '../../../../common/run-model/run-model.ts';
 import { mayTakeEffectIn } from '../../../../common/run-model/run-queries.ts';
-import { formatDuration } from '../../../../common/text/duration.ts';
+import { formatElapsed, formatInstant } from '../../../../common/text/run-times.ts';
 import { type Text, text } from '../../../../common/text/text.ts';
 import { blame, type Explanation } from '../../core/blame.ts';
 import { commandName } from '../../core/message-formatting.ts';
@@ -52,12 +52,12 @@ export function explainRemoval(
   const { process, operation, op, time } = removal.invoke;
   const command = commandName(operation);
   const whose = process === loser.process ? text('its own', '自己') : text(`${loser.process}'s`, ` ${loser.process} `);
-  const at = formatDuration(time);
+  const at = formatInstant(time);
   const why = explainOwnership(runModelOf(events), key, removal, window);
   return {
     cause: text(
-      `${process}'s ${command} at ${at} deleted ${whose.en} lock${why.en}.`,
-      `${process} 在 ${at} 执行的 ${command} 删掉了${whose['zh-cn']}的锁${why['zh-cn']}。`,
+      `${process}'s ${command} at ${at.en} deleted ${whose.en} lock${why.en}.`,
+      `${process} 在${at['zh-cn']}执行的 ${command} 删掉了${whose['zh-cn']}的锁${why['zh-cn']}。`,
     ),
     ...blame(operations, op),
   };
@@ -80,10 +80,10 @@ function explainOwnership(run: RunModel, key: string, removal: Operation, window
     ? text(`, while ${process} was frozen`, `（当时 ${process} 卡住了）`)
     : nothing;
   if (expiredAt <= time) {
-    const before = formatDuration(time - expiredAt);
+    const before = formatElapsed('… earlier', expiredAt, time);
     return text(
-      `. ${process}'s own lease had expired ${before} earlier${frozen.en}`,
-      `：${process} 自己的租约早在 ${before} 前就到期了${frozen['zh-cn']}`,
+      `. ${process}'s own lease had expired ${before.en}${frozen.en}`,
+      `：${process} 自己的租约早${before['zh-cn']}就到期了${frozen['zh-cn']}`,
     );
   }
   if (expiredAt > window.from) return nothing;

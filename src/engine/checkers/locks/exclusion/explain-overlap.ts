@@ -9,7 +9,7 @@ import { isWrite, keyOf, wasFrozen, wasRefused } from '../../../../common/run-mo
 import { type RunModel, runModelOf } from '../../../../common/run-model/run-model.ts';
 import { mayTakeEffectIn } from '../../../../common/run-model/run-queries.ts';
 import { serverName } from '../../../../common/servers/server-kinds.ts';
-import { formatDuration } from '../../../../common/text/duration.ts';
+import { formatInstant } from '../../../../common/text/run-times.ts';
 import { text } from '../../../../common/text/text.ts';
 import { blame, type Explanation } from '../../core/blame.ts';
 import { explainResponse } from '../../core/explain-response.ts';
@@ -46,11 +46,11 @@ export function explainExclusion(
   const { loser, granted, gone } = loss;
   if (gone.value === null && gone.cause === 'expired') return explainExpiry(run, loser, gone);
   if (wasRestarted(events, granted, gone)) {
-    const [name, at] = [serverName(gone.service), formatDuration(gone.time)];
+    const [name, at] = [serverName(gone.service), formatInstant(gone.time)];
     return {
       cause: text(
-        `${name} restarted and came back up at ${at} without ${loser.process}'s lock.`,
-        `${name} 重启过，${at} 恢复时，${loser.process} 的锁已经没了。`,
+        `${name} restarted and came back up at ${at.en} without ${loser.process}'s lock.`,
+        `${name} 重启过，在${at['zh-cn']}恢复时，${loser.process} 的锁已经没了。`,
       ),
     };
   }
@@ -62,11 +62,11 @@ export function explainExclusion(
   if (removal !== undefined) return explainRemoval(events, run.operations, key, removal, loser, window);
   // An ephemeral node is usually deleted by the client that owns it, so the deletion does not explain the overlap.
   if (granted.session !== undefined) return undefined;
-  const at = formatDuration(gone.time);
+  const at = formatInstant(gone.time);
   return {
     cause: text(
-      `The key was deleted at ${at}, while ${loser.process} held the lock.`,
-      `key 在 ${at} 被删掉了，而当时锁在 ${loser.process} 手里。`,
+      `The key was deleted at ${at.en}, while ${loser.process} held the lock.`,
+      `key 在${at['zh-cn']}被删掉了，而当时锁在 ${loser.process} 手里。`,
     ),
   };
 }
@@ -148,16 +148,16 @@ function grantedFrom(run: RunModel, hold: Hold): number {
 }
 
 function explainExpiry(run: RunModel, loser: Hold, gone: ServerState): Explanation {
-  const at = formatDuration(gone.time);
+  const at = formatInstant(gone.time);
   const process = loser.process;
   const cause = wasFrozen(run.received, process, gone.time)
     ? text(
-        `${process}'s lease expired at ${at}, while ${process} was frozen. It resumed as if it still held the lock.`,
-        `${process} 的租约在 ${at} 到期，当时 ${process} 卡住了，醒来还以为锁在自己手里。`,
+        `${process}'s lease expired at ${at.en}, while ${process} was frozen. It resumed as if it still held the lock.`,
+        `${process} 的租约在${at['zh-cn']}到期，当时 ${process} 卡住了，醒来还以为锁在自己手里。`,
       )
     : text(
-        `${process}'s lease expired at ${at}, but ${process} continued as if it still held the lock.`,
-        `${process} 的租约在 ${at} 到期，${process} 却不知道，还以为锁在自己手里。`,
+        `${process}'s lease expired at ${at.en}, but ${process} continued as if it still held the lock.`,
+        `${process} 的租约在${at['zh-cn']}到期，${process} 却不知道，还以为锁在自己手里。`,
       );
   return { cause, ...blame(run.operations, loser.op) };
 }
@@ -183,13 +183,13 @@ function explainOverwriting(
       one.from >= Math.min(granted.time, loser.from) &&
       run.parentOf(one)?.name === 'release',
   )?.invoke;
-  const changed = formatDuration(gone.time);
+  const changed = formatInstant(gone.time);
   if (handover && !writes.some((one) => one.name.includes('set') && one.outcome === 'ok')) {
-    const [command, sent] = [commandPhrase(handover), formatDuration(handover.time)];
+    const [command, sent] = [commandPhrase(handover), formatInstant(handover.time)];
     return {
       cause: text(
-        `${handover.process}'s release sent ${command} at ${sent}, while ${loser.process} held the lock. By ${changed}, the lock had passed to ${owner}.`,
-        `${handover.process} 的 release 在 ${sent} 发送了 ${command}，而当时锁在 ${loser.process} 手里。到 ${changed}，锁已被转给 ${owner}。`,
+        `${handover.process}'s release sent ${command} at ${sent.en}, while ${loser.process} held the lock. By ${changed.en}, the lock had passed to ${owner}.`,
+        `${handover.process} 的 release 在${sent['zh-cn']}发送了 ${command}，而当时锁在 ${loser.process} 手里。到${changed['zh-cn']}时，锁已被转给 ${owner}。`,
       ),
       actor: { process: handover.process, operation: 'release' },
       ...blame(run.operations, handover.op),
@@ -199,16 +199,16 @@ function explainOverwriting(
   if (!write) {
     return {
       cause: text(
-        `The lock passed to ${owner} at ${changed}, while ${loser.process} still held it.`,
-        `锁在 ${changed} 被转给了 ${owner}，而当时它还在 ${loser.process} 手里。`,
+        `The lock passed to ${owner} at ${changed.en}, while ${loser.process} still held it.`,
+        `锁在${changed['zh-cn']}被转给了 ${owner}，而当时它还在 ${loser.process} 手里。`,
       ),
     };
   }
-  const at = formatDuration(writes.length === 1 ? write.from : gone.time);
+  const at = formatInstant(writes.length === 1 ? write.from : gone.time);
   return {
     cause: text(
-      `${owner}'s SET at ${at} overwrote the lock while ${loser.process} still held it.`,
-      `${owner} 在 ${at} 的 SET 直接覆盖了 ${loser.process} 持有的锁。`,
+      `${owner}'s SET at ${at.en} overwrote the lock while ${loser.process} still held it.`,
+      `${owner} 在${at['zh-cn']}的 SET 直接覆盖了 ${loser.process} 持有的锁。`,
     ),
     ...(writes.length === 1 ? blame(run.operations, write.op) : {}),
   };

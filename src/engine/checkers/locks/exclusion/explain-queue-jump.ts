@@ -9,7 +9,7 @@ import {
   succeeded,
 } from '../../../../common/run-model/operations.ts';
 import { runModelOf } from '../../../../common/run-model/run-model.ts';
-import { formatDuration } from '../../../../common/text/duration.ts';
+import { formatInstant } from '../../../../common/text/run-times.ts';
 import { type Text, text } from '../../../../common/text/text.ts';
 import { blame, type Explanation } from '../../core/blame.ts';
 import type { Overlap } from '../model/hold-intervals.ts';
@@ -66,11 +66,11 @@ export function explainOldSession(
   const grant = acquisitionsOf(events, key).find(({ invoke }) => invoke.op === op)?.grant;
   const response = lastResponseOf(operations, op);
   if (!response || !grant?.gone || !isOfOldSession(grant, response)) return undefined;
-  const at = formatDuration(grant.gone.at);
+  const at = formatInstant(grant.gone.at);
   return {
     cause: text(
-      `${process} started a new session but kept relying on a node from its old session. That node was deleted when the old session ended at ${at}.`,
-      `${process} 已经换了新会话，却把旧会话的节点当成了自己的。旧会话在 ${at} 结束，这个节点也跟着没了。`,
+      `${process} started a new session but kept relying on a node from its old session. That node was deleted when the old session ended at ${at.en}.`,
+      `${process} 已经换了新会话，却把旧会话的节点当成了自己的。旧会话在${at['zh-cn']}结束，这个节点也跟着没了。`,
     ),
     ...blame(operations, response.op),
   };
@@ -91,14 +91,14 @@ function enteredOutOfTurn(process: string, ahead: QueueNode): Text {
 }
 
 function predecessorDisappeared(process: string, before: QueueNode, ahead: QueueNode): Text {
-  const gone = formatDuration(before.to);
+  const gone = formatInstant(before.to);
   const why =
     before.end === 'closeSession'
       ? text('was deleted when its session ended', '随会话消失')
       : text('was deleted', '被删除');
   return text(
-    `${process} assumed it held the lock once its predecessor was gone. That node, ${label(before)}, ${why.en} at ${gone}, but ${label(ahead)} was still first in the queue.`,
-    `${process} 前面的节点 ${label(before)} 在 ${gone} ${why['zh-cn']}，${process} 就当是轮到自己了，其实排在最前的仍是 ${label(ahead)}。`,
+    `${process} assumed it held the lock once its predecessor was gone. That node, ${label(before)}, ${why.en} at ${gone.en}, but ${label(ahead)} was still first in the queue.`,
+    `${process} 前面的节点 ${label(before)} 在${gone['zh-cn']}${why['zh-cn']}，${process} 就当是轮到自己了，其实排在最前的仍是 ${label(ahead)}。`,
   );
 }
 

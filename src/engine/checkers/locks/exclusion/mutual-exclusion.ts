@@ -1,5 +1,5 @@
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
-import { formatDuration } from '../../../../common/text/duration.ts';
+import { formatElapsed } from '../../../../common/text/run-times.ts';
 import { counted, type Text, text } from '../../../../common/text/text.ts';
 import { type CheckResult, inconclusive, passed, violated } from '../../core/check-result.ts';
 import { formatTimes } from '../../core/message-formatting.ts';
@@ -28,10 +28,10 @@ export function checkExclusion(events: readonly HistoryEvent[], key: string): Ch
 export function exclusionSentence({ key, violation, acquisitions, unknown }: Exclusion): Text {
   if (violation !== undefined) {
     const { first, second } = violation;
-    const length = formatDuration(violation.to - violation.from);
+    const length = formatElapsed('for …', violation.from, violation.to);
     return text(
-      `${first.process} and ${second.process} both held ${key} for ${length}.`,
-      `${first.process} 和 ${second.process} 同时持有 ${key}，长达 ${length}。`,
+      `${first.process} and ${second.process} both held ${key} ${length.en}.`,
+      `${first.process} 和 ${second.process} 同时持有 ${key}，${length['zh-cn']}。`,
     );
   }
   if (acquisitions === 0) return text(`No client ever acquired ${key}.`, `从头到尾没有人拿到过 ${key}。`);

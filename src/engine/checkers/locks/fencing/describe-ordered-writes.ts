@@ -3,7 +3,7 @@
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
 import { statesOf } from '../../../../common/run-model/operations.ts';
 import { type RunModel, runModelOf } from '../../../../common/run-model/run-model.ts';
-import { formatDuration } from '../../../../common/text/duration.ts';
+import { formatElapsed } from '../../../../common/text/run-times.ts';
 import { counted, text } from '../../../../common/text/text.ts';
 import type { CheckResult } from '../../core/check-result.ts';
 import { analyzeBelievedHolds } from '../model/hold-intervals.ts';
@@ -40,10 +40,10 @@ export function describeOrderedWrites(
     return { name: 'written-in-turn', sentence };
   }
   const { first, second, from, to } = overlap;
-  const both = formatDuration(to - from);
+  const both = formatElapsed('for …', from, to);
   const belief = text(
-    `${first.process} and ${second.process} both believed they held ${key} for ${both}`,
-    `${first.process} 和 ${second.process} 同时以为自己持有 ${key}，长达 ${both}`,
+    `${first.process} and ${second.process} both believed they held ${key} ${both.en}`,
+    `${first.process} 和 ${second.process} 同时以为自己持有 ${key}，${both['zh-cn']}`,
   );
   const prevented = asked.find(({ write: { invoke, completion }, taken: was }) => {
     const isOne = invoke.process === first.process || invoke.process === second.process;

@@ -2,7 +2,7 @@
 
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
 import { runModelOf } from '../../../../common/run-model/run-model.ts';
-import { formatDuration } from '../../../../common/text/duration.ts';
+import { formatInstant } from '../../../../common/text/run-times.ts';
 import { text } from '../../../../common/text/text.ts';
 import { blame, blameLastCommand, type Explanation } from '../../core/blame.ts';
 import type { RequestedWrite } from './store-writes.ts';
@@ -22,24 +22,24 @@ export function explainMissedRenewal(
   // Background renewals are recorded as children of the `acquire` call, even though they are sent after that call
   // returns.
   const last = run.childrenOf(op).findLast(({ from }) => from > acquiredAt && from < to);
-  const expiredAt = formatDuration(to);
+  const expiredAt = formatInstant(to);
   if (!last) {
     const cause = text(
-      `${process} never renewed its lease, which expired at ${expiredAt}.`,
-      `${process} 从未续租，租约在 ${expiredAt} 到期。`,
+      `${process} never renewed its lease, which expired at ${expiredAt.en}.`,
+      `${process} 从未续租，租约在${expiredAt['zh-cn']}到期。`,
     );
     return { cause, ...blameLastCommand(run, op) };
   }
-  const at = formatDuration(last.from);
+  const at = formatInstant(last.from);
   const failed = last.completion?.type !== 'ok' || last.completion.time > to;
   const cause = failed
     ? text(
-        `${process}'s renewal at ${at} failed and was not retried before the lease expired at ${expiredAt}.`,
-        `${process} 在 ${at} 的续租失败了，之后没有再试，租约在 ${expiredAt} 到期。`,
+        `${process}'s renewal at ${at.en} failed and was not retried before the lease expired at ${expiredAt.en}.`,
+        `${process} 在${at['zh-cn']}的续租失败了，之后没有再试，租约在${expiredAt['zh-cn']}到期。`,
       )
     : text(
-        `${process} last renewed its lease at ${at}, and the lease expired at ${expiredAt}.`,
-        `${process} 最后一次续租是在 ${at}，租约在 ${expiredAt} 到期。`,
+        `${process} last renewed its lease at ${at.en}, and the lease expired at ${expiredAt.en}.`,
+        `${process} 在${at['zh-cn']}最后一次续租，租约在${expiredAt['zh-cn']}到期。`,
       );
   return { cause, ...blame(run.operations, last.op) };
 }

@@ -4,7 +4,7 @@ import type { HistoryEvent } from '../../../../common/protocol/history.ts';
 import { type Operations, wasFrozen } from '../../../../common/run-model/operations.ts';
 import { type RunModel, runModelOf } from '../../../../common/run-model/run-model.ts';
 import { analyze } from '../../../../common/sql/analyze.ts';
-import { formatDuration } from '../../../../common/text/duration.ts';
+import { formatInstant } from '../../../../common/text/run-times.ts';
 import { type Text, text } from '../../../../common/text/text.ts';
 import { blame, type Explanation } from '../../core/blame.ts';
 import type { AcceptedWrite, StaleWrite } from './store-writes.ts';
@@ -73,18 +73,18 @@ function tokens(run: RunModel, newer: AcceptedWrite, late: AcceptedWrite): Text 
 
 function noToken(events: readonly HistoryEvent[], { write, turn, state }: AcceptedWrite): Text {
   const a = write.invoke.process;
-  const written = formatDuration(state.time);
+  const written = formatInstant(state.time);
   if (!turn || turn.to >= state.time) {
     return text(
-      `${a}'s write arrived at ${written}, and the store had no way to detect that it was stale.`,
-      `${a} 的写入在 ${written} 到达存储，而存储无从知道它来迟了。`,
+      `${a}'s write arrived at ${written.en}, and the store had no way to detect that it was stale.`,
+      `${a} 的写入在${written['zh-cn']}到达存储，而存储无从知道它来迟了。`,
     );
   }
-  const lostAt = formatDuration(Math.min(turn.told ?? turn.to, state.time));
+  const lostAt = formatInstant(Math.min(turn.told ?? turn.to, state.time));
   const frozen = wasFrozen(events, a, turn.to) ? text(' while frozen', `，当时 ${a} 卡住了`) : text('', '');
   return text(
-    `${a}'s write at ${written} carried no fencing token, so the store could not reject it. ${a} had lost the lock at ${lostAt}${frozen.en}.`,
-    `${a} 在 ${written} 的写入没有带令牌，存储无从拒绝。${a} 的锁在 ${lostAt} 就没了${frozen['zh-cn']}。`,
+    `${a}'s write at ${written.en} carried no fencing token, so the store could not reject it. ${a} had lost the lock at ${lostAt.en}${frozen.en}.`,
+    `${a} 在${written['zh-cn']}的写入没有带令牌，存储无从拒绝。${a} 的锁在${lostAt['zh-cn']}就没了${frozen['zh-cn']}。`,
   );
 }
 

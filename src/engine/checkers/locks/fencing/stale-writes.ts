@@ -3,7 +3,7 @@ import { faultsByProcess, operationsByProcess } from '../../../../common/run-mod
 import type { Operation } from '../../../../common/run-model/model-types.ts';
 import { succeeded } from '../../../../common/run-model/operations.ts';
 import { type RunModel, runModelOf } from '../../../../common/run-model/run-model.ts';
-import { formatDuration } from '../../../../common/text/duration.ts';
+import { formatElapsed } from '../../../../common/text/run-times.ts';
 import { text } from '../../../../common/text/text.ts';
 import { intervalOf } from '../../core/blame.ts';
 import { type CheckResult, violated } from '../../core/check-result.ts';
@@ -46,10 +46,10 @@ export function checkWrites(events: readonly HistoryEvent[], key: string, option
   if (stale) {
     const { newer, late } = stale;
     const [a, b] = [late.write.invoke.process, newer.write.invoke.process];
-    const after = formatDuration(late.state.time - newer.state.time);
+    const after = formatElapsed('… after', newer.state.time, late.state.time);
     const sentence = text(
-      `The store accepted ${a}'s stale write ${after} after ${b}'s, even though the lock had passed from ${a} to ${b}. ${b}'s write was lost.`,
-      `锁已经从 ${a} 转到了 ${b} 手里，${b} 写完 ${after} 之后，存储却又接受了 ${a} 的写入：${b} 的写入被覆盖。`,
+      `The store accepted ${a}'s stale write ${after.en} ${b}'s, even though the lock had passed from ${a} to ${b}. ${b}'s write was lost.`,
+      `锁已经从 ${a} 转到了 ${b} 手里，${b} 写完${after['zh-cn']}，存储却又接受了 ${a} 的写入：${b} 的写入被覆盖。`,
     );
     return violated('stale-write', sentence, {
       operations: [newer.write.invoke.op, late.write.invoke.op],

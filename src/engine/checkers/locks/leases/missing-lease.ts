@@ -2,7 +2,7 @@
 
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
 import { runModelOf } from '../../../../common/run-model/run-model.ts';
-import { formatDuration } from '../../../../common/text/duration.ts';
+import { formatElapsed } from '../../../../common/text/run-times.ts';
 import { text } from '../../../../common/text/text.ts';
 import { blameLastCommand } from '../../core/blame.ts';
 import { type CheckResult, violated } from '../../core/check-result.ts';
@@ -35,10 +35,10 @@ export function checkMissingLease(
       );
     if (!waiting) continue;
     const from = Math.max(waiting.from, grant.state.time);
-    const [length, holder, waiter] = [formatDuration(end - from), invoke.process, waiting.process];
+    const [length, holder, waiter] = [formatElapsed('…', from, end), invoke.process, waiting.process];
     const sentence = text(
-      `${holder} acquired ${key} without a lease. ${waiter} waited ${length} for the lock and would have waited forever.`,
-      `${holder} 加锁 ${key} 时没有设租约：${waiter} 等了 ${length}，而且会一直等下去。`,
+      `${holder} acquired ${key} without a lease. ${waiter} waited ${length.en} for the lock and would have waited forever.`,
+      `${holder} 加锁 ${key} 时没有设租约：${waiter} 一直在等，${length['zh-cn']}，而且会永远等下去。`,
     );
     return violated('lock-without-lease', sentence, {
       operations: [invoke.op, waiting.op],

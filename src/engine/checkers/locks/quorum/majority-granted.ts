@@ -9,6 +9,7 @@ import { endOf, succeeded } from '../../../../common/run-model/operations.ts';
 import { type RunModel, runModelOf } from '../../../../common/run-model/run-model.ts';
 import { pausedProcess } from '../../../../common/run-model/run-queries.ts';
 import { formatDuration } from '../../../../common/text/duration.ts';
+import { formatInstant } from '../../../../common/text/run-times.ts';
 import { text } from '../../../../common/text/text.ts';
 import { blameOperation } from '../../core/blame.ts';
 import { type CheckResult, type LockChecker, violated } from '../../core/check-result.ts';
@@ -161,11 +162,11 @@ function explainDataLoss(
   for (const { target, from: time } of run.faultsOf('restart-empty')) {
     if (!servers.includes(target) || time < (first?.to ?? 0) || time > (second?.to ?? 0)) continue;
     if (run.statesOf(key).findLast((one) => one.service === target && one.time < time)?.owner !== loser) continue;
-    const [at, other] = [formatDuration(time), second?.process ?? ''];
+    const [at, other] = [formatInstant(time), second?.process ?? ''];
     return {
       cause: text(
-        `${target} lost ${loser}'s key when it restarted at ${at}. That let ${other} reach a quorum too. Keep a restarted master from voting until all leases have expired.`,
-        `${target} 在 ${at} 重启，丢失了给 ${loser} 投票的记录：加上它这一票，${other} 也凑出了多数派。节点重启后，要等最长的租约过期才能再投票。`,
+        `${target} lost ${loser}'s key when it restarted at ${at.en}. That let ${other} reach a quorum too. Keep a restarted master from voting until all leases have expired.`,
+        `${target} 在${at['zh-cn']}重启，丢失了给 ${loser} 投票的记录：加上它这一票，${other} 也凑出了多数派。节点重启后，要等最长的租约过期才能再投票。`,
       ),
     };
   }

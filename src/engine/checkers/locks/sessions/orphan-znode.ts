@@ -8,7 +8,7 @@ import {
   succeeded,
 } from '../../../../common/run-model/operations.ts';
 import { type RunModel, runModelOf } from '../../../../common/run-model/run-model.ts';
-import { formatDuration } from '../../../../common/text/duration.ts';
+import { formatElapsed } from '../../../../common/text/run-times.ts';
 import { type Text, text } from '../../../../common/text/text.ts';
 import { blameOperation } from '../../core/blame.ts';
 import { type CheckResult, inconclusive, passed, violated } from '../../core/check-result.ts';
@@ -36,10 +36,10 @@ export function checkOrphanNode(events: readonly HistoryEvent[], key: string): C
     const overlap = second ? Math.min(first.to, second.to, end) - second.from : 0;
     if (second && overlap > cleanupTimeout) {
       const { process, op } = acquire;
-      const length = formatDuration(overlap);
+      const length = formatElapsed('for …', second.from, second.from + overlap);
       const sentence = text(
-        `Client ${process} queued behind its own orphaned node, ${shortNodeName(first)}, which blocked every client for ${length}.`,
-        `${process} 排在自己的节点后面却不知道：${shortNodeName(first)} 把所有人挡了 ${length}。`,
+        `Client ${process} queued behind its own orphaned node, ${shortNodeName(first)}, which blocked every client ${length.en}.`,
+        `${process} 排在自己的节点后面却不知道：${shortNodeName(first)} 挡住了所有人，${length['zh-cn']}。`,
       );
       return violated('orphan-node', sentence, {
         cause: explainOrphan(process, key, first, second),
@@ -117,10 +117,10 @@ function explainOrphan(process: string, key: string, first: QueueNode, second: Q
 }
 
 function found({ invoke, completion }: Operation, node: QueueNode): CheckResult {
-  const length = formatDuration((completion?.time ?? node.from) - node.from);
+  const length = formatElapsed('… after', node.from, completion?.time ?? node.from);
   const sentence = text(
-    `The response to ${invoke.process}'s CREATE was lost, but ${invoke.process} recognized ${shortNodeName(node)} as its own node and acquired the lock ${length} after creating it.`,
-    `${invoke.process} 的 CREATE 的响应丢了；它认出 ${shortNodeName(node)} 就是自己的，节点建好 ${length} 后拿到了锁。`,
+    `The response to ${invoke.process}'s CREATE was lost, but ${invoke.process} recognized ${shortNodeName(node)} as its own node and acquired the lock ${length.en} creating it.`,
+    `${invoke.process} 的 CREATE 的响应丢了；它认出 ${shortNodeName(node)} 就是自己的，节点建好${length['zh-cn']}拿到了锁。`,
   );
   return passed('lost-reply-survived', sentence, [invoke.op]);
 }

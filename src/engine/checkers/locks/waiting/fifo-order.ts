@@ -3,7 +3,7 @@ import { isPreparation } from '../../../../common/run-model/command-classificati
 import { IntervalIndex } from '../../../../common/run-model/interval-index.ts';
 import { type Completed, successfulAcquires } from '../../../../common/run-model/operations.ts';
 import { type RunModel, runModelOf } from '../../../../common/run-model/run-model.ts';
-import { formatDuration } from '../../../../common/text/duration.ts';
+import { formatElapsed } from '../../../../common/text/run-times.ts';
 import { text } from '../../../../common/text/text.ts';
 import { blame } from '../../core/blame.ts';
 import { type CheckResult, inconclusive, passed, violated } from '../../core/check-result.ts';
@@ -58,11 +58,11 @@ export function checkFifoOrder(events: readonly HistoryEvent[], key: string): Ch
 }
 
 function overtaking(run: RunModel, key: string, waiter: Invoke, late: Completed): CheckResult {
-  const earlier = formatDuration(late.invoke.time - waiter.time);
+  const earlier = formatElapsed('… earlier', waiter.time, late.invoke.time);
   const { process, op } = late.invoke;
   const sentence = text(
-    `${process} acquired ${key} ahead of ${waiter.process}, which had requested it ${earlier} earlier and was still waiting.`,
-    `${process} 抢在 ${waiter.process} 前面拿到了 ${key}，而 ${waiter.process} 早来了 ${earlier}，还在等。`,
+    `${process} acquired ${key} ahead of ${waiter.process}, which had requested it ${earlier.en} and was still waiting.`,
+    `${process} 抢在 ${waiter.process} 前面拿到了 ${key}，而 ${waiter.process} 早${earlier['zh-cn']}就来了，还在等。`,
   );
   const interval = { from: late.invoke.time, to: late.completion.time };
   return violated('overtaken', sentence, { operations: [waiter.op, op], ...blame(run.operations, op), interval });

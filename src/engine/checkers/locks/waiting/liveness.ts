@@ -2,6 +2,7 @@ import type { HistoryEvent, Invoke } from '../../../../common/protocol/history.t
 import { type RunModel, runModelOf } from '../../../../common/run-model/run-model.ts';
 import { serverName } from '../../../../common/servers/server-kinds.ts';
 import { formatDuration } from '../../../../common/text/duration.ts';
+import { formatElapsed } from '../../../../common/text/run-times.ts';
 import { type Text, text } from '../../../../common/text/text.ts';
 import { sourceLinesOf } from '../../core/blame.ts';
 import { type CheckResult, violated } from '../../core/check-result.ts';
@@ -26,7 +27,7 @@ export function checkLiveness(events: readonly HistoryEvent[], key: string, quie
   if (!pending) return undefined;
   const { op, operation } = pending.invoke;
   const name = operation === 'acquire' ? 'waited-in-vain' : `${operation}-without-end`;
-  return violated(name, describeStuck(pending.invoke, key, end - last), {
+  return violated(name, describeStuck(pending.invoke, key, last, end), {
     cause: operation === 'write' ? undefined : describeKey(run, key, pending.invoke),
     operations: [op],
     guilty: op,
@@ -44,17 +45,17 @@ function isProgress(event: HistoryEvent): boolean {
   return 'op' in event && event.parent === undefined;
 }
 
-function describeStuck({ process, operation }: Invoke, key: string, ns: number): Text {
-  const length = formatDuration(ns);
+function describeStuck({ process, operation }: Invoke, key: string, from: number, to: number): Text {
+  const length = formatElapsed(operation === 'acquire' ? '…' : 'after …', from, to);
   if (operation !== 'acquire') {
     return text(
-      `${process}'s ${operation} of ${key} had not finished after ${length}, even though no fault was active.`,
-      `没有任何故障，${process} ${operation === 'write' ? '写入' : '释放'} ${key} 却过了 ${length} 还没有结束。`,
+      `${process}'s ${operation} of ${key} had not finished ${length.en}, even though no fault was active.`,
+      `没有任何故障，${process} ${operation === 'write' ? '写入' : '释放'} ${key} 却${length['zh-cn']}还没有结束。`,
     );
   }
   return text(
-    `${process} waited ${length} without acquiring ${key}, even though no client was using it and no fault was active.`,
-    `${process} 白等了 ${key} ${length}：没有人在使用它，也没有任何故障。`,
+    `${process} waited ${length.en} without acquiring ${key}, even though no client was using it and no fault was active.`,
+    `${process} 一直在白等 ${key}，${length['zh-cn']}：没有人在使用它，也没有任何故障。`,
   );
 }
 

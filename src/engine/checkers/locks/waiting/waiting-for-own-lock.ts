@@ -20,7 +20,7 @@ import {
 } from '../../../../common/run-model/operations.ts';
 import { type RunModel, runModelOf } from '../../../../common/run-model/run-model.ts';
 import { indexByProcess } from '../../../../common/run-model/run-queries.ts';
-import { formatDuration } from '../../../../common/text/duration.ts';
+import { formatElapsed } from '../../../../common/text/run-times.ts';
 import { type Text, text } from '../../../../common/text/text.ts';
 import { blame } from '../../core/blame.ts';
 import { type CheckResult, inconclusive, passed, violated } from '../../core/check-result.ts';
@@ -225,10 +225,10 @@ function waited(grant: UnknownGrant): Text {
   // Measure the wait only until the lease expires. Any further waiting may have another cause, such as a response that
   // never arrives.
   const until = Math.min(waitEnd(grant), lost?.at ?? Number.POSITIVE_INFINITY);
-  const [time, command] = [formatDuration(until - grantedAt), commandName(unanswered.operation)];
+  const [time, command] = [formatElapsed('…', grantedAt, until), commandName(unanswered.operation)];
   return text(
-    `The response to ${process}'s ${command} was lost, so ${process} waited ${time} for a lock it already held.`,
-    `${process} 白等了 ${time}，等的是自己手里的锁：它那条 ${command} 的响应丢了。`,
+    `The response to ${process}'s ${command} was lost, so ${process} waited ${time.en} for a lock it already held.`,
+    `${process} 一直在等自己手里的锁，${time['zh-cn']}：它那条 ${command} 的响应丢了。`,
   );
 }
 
@@ -242,15 +242,16 @@ function refused({ process, unanswered }: UnknownGrant, key: string): Text {
 
 function describeRecovery(grant: UnknownGrant, key: string): Text {
   const { process, unanswered, lost } = grant;
-  const [time, command] = [formatDuration(waitEnd(grant) - grant.grantedAt), commandName(unanswered.operation)];
+  const time = formatElapsed('… later', grant.grantedAt, waitEnd(grant));
+  const command = commandName(unanswered.operation);
   if (lost !== undefined) {
     return text(
-      `The response to ${process}'s ${command} was lost, but ${time} later ${process} acquired ${key} without waiting for the lease to expire.`,
-      `${process} 的 ${command} 的响应丢了；${time} 后 ${process} 仍拿到了 ${key}，没有等待租约到期。`,
+      `The response to ${process}'s ${command} was lost, but ${time.en} ${process} acquired ${key} without waiting for the lease to expire.`,
+      `${process} 的 ${command} 的响应丢了；${process} ${time['zh-cn']}仍拿到了 ${key}，没有等待租约到期。`,
     );
   }
   return text(
-    `The response to ${process}'s ${command} was lost, but ${time} later ${process} detected that it already held ${key}.`,
-    `${process} 的 ${command} 的响应丢了；${time} 后 ${process} 发现 ${key} 已经是自己的。`,
+    `The response to ${process}'s ${command} was lost, but ${time.en} ${process} detected that it already held ${key}.`,
+    `${process} 的 ${command} 的响应丢了；${process} ${time['zh-cn']}发现 ${key} 已经是自己的。`,
   );
 }

@@ -1,5 +1,6 @@
 /** Builds the steps that describe how a lock changed hands: acquisitions, expirations and wake-ups. */
 
+import { expirationOf } from '../../src/common/run-model/lease-ends.ts';
 import type { RunOperation } from '../../src/common/run-model/model-types.ts';
 import { setsWatch } from '../../src/common/run-model/operations.ts';
 import { type Text, text } from '../../src/common/text/text.ts';
@@ -138,7 +139,10 @@ function endStep(model: RunModel, { owner, to, end }: Span): StoryEvent[] {
   );
   const after = Math.max(...next.map(({ from }) => from));
   const common = { time: to - after < mergeWindow ? after - 1 : to, seen: to, who: [owner], weight: weights.effect };
-  if (end.cause === 'expired') return [{ ...common, label: text(`${owner}’s lease expires`, `${owner} 的租约到期`) }];
+  if (end.cause === 'expired') {
+    const label = text(`${owner}’s lease expires`, `${owner} 的租约到期`);
+    return [{ ...common, time: expirationOf(model, end.state), label }];
+  }
   if (end.cause === 'closeSession') {
     const hold = model.client(owner)?.holds.findLast(({ from }) => from <= to);
     const isBusy = hold && (hold.release === undefined || hold.release.from > to);
@@ -149,7 +153,9 @@ function endStep(model: RunModel, { owner, to, end }: Span): StoryEvent[] {
   if (!by || by.process === owner || by.op !== model.verdict?.guilty) return [];
   const [who, command] = [by.process, commandName(by.name)];
   const label = text(`${who}’s ${command} deletes ${owner}’s lock`, `${who} 的 ${command} 删掉了 ${owner} 的锁`);
-  return [{ ...common, time: Math.max(common.time, by.from), ops: [by.op], label }];
+  // The verdict cites the time at which the command was sent. A command that was delayed is listed when it took effect.
+  const wasDelayed = model.client(owner)?.holds.some(({ from }) => by.from < from && from <= to);
+  return [{ ...common, time: wasDelayed ? Math.max(common.time, by.from) : by.from, ops: [by.op], label }];
 }
 
 /** Returns a step for each znode change that wakes up more than one waiting client. */

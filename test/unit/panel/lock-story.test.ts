@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { formatDuration } from '../../../src/common/text/duration.ts';
 import { labs } from '../../../src/labs/index.ts';
 import { differenceText } from '../../../webview/descriptions/difference-text.ts';
 import { firstDifference } from '../../../webview/model/run-difference.ts';
@@ -106,4 +107,18 @@ describe('the difference between a failing and a passing run', () => {
     assert.equal(new Set(difference('redlock', 'votes-left')).size, 2);
     assert.equal(new Set(difference('idempotency', 'lost-answer')).size, 2);
   });
+});
+
+describe("a lease's expiration", () => {
+  for (const name of ['redis-lock/naive/wrong-release', 'redis-lock/wrong/release-without-comparing/wrong-release']) {
+    it(`is as long before the deletion in the steps as in the verdict of ${name}`, () => {
+      const model = modelOf(name);
+      const timeOf = (label: RegExp): number =>
+        storyOf(model).find((step) => label.test(step.describe(t.story)))?.time ?? Number.NaN;
+      const [expired, deleted] = [timeOf(/A’s lease expires/), timeOf(/deletes B’s lock/)];
+      const { en = '' } = model.verdict?.cause ?? {};
+      assert.ok(en.includes(` at ${formatDuration(deleted)} deleted`), en);
+      assert.ok(en.includes(`expired ${formatDuration(deleted - expired)} earlier`), `${deleted - expired}: ${en}`);
+    });
+  }
 });

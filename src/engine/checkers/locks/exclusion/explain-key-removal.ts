@@ -3,8 +3,16 @@
 import { hasTrait, isWritingScript } from '../../../../common/commands/traits.ts';
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
 import type { Interval } from '../../../../common/run-model/fault-intervals.ts';
+import { expirationOf } from '../../../../common/run-model/lease-ends.ts';
 import type { Operation, Operations, RunOperation } from '../../../../common/run-model/model-types.ts';
-import { childrenOf, keyOf, parentOf, wasFrozen, wasRefused } from '../../../../common/run-model/operations.ts';
+import {
+  childrenOf,
+  keyOf,
+  observerLag,
+  parentOf,
+  wasFrozen,
+  wasRefused,
+} from '../../../../common/run-model/operations.ts';
 import { type RunModel, runModelOf } from '../../../../common/run-model/run-model.ts';
 import { mayTakeEffectIn } from '../../../../common/run-model/run-queries.ts';
 import { formatElapsed, formatInstant } from '../../../../common/text/run-times.ts';
@@ -74,7 +82,7 @@ function explainOwnership(run: RunModel, key: string, removal: Operation, window
     return text(`, even though ${process} had not acquired it`, `：${process} 自己根本没有拿到锁`);
   }
   if (last.completion?.type !== 'ok') return nothing;
-  const expiredAt = leaseEnd(run, key, last);
+  const expiredAt = leaseEnd(run, key, last, window.to + observerLag);
   if (expiredAt === undefined) return nothing;
   const frozen = wasFrozen(run.received, process, expiredAt)
     ? text(`, while ${process} was frozen`, `（当时 ${process} 卡住了）`)
@@ -93,17 +101,14 @@ function explainOwnership(run: RunModel, key: string, removal: Operation, window
   );
 }
 
-/**
- * Returns a lease's expiration time as calculated by the client, in ns. If the client reported no lease, returns the
- * expiration time observed on the server.
- */
-function leaseEnd(run: RunModel, key: string, acquire: RunOperation): number | undefined {
-  const lease = acquire.completion?.lease;
-  if (lease !== undefined) return lease.from + lease.length;
-  return run
+/** Returns when a lease expired on the server. If no expiration was reported by `until`, returns the lease's planned end. */
+function leaseEnd(run: RunModel, key: string, acquire: RunOperation, until: number): number | undefined {
+  const report = run
     .statesOf(key)
     .find(
       ({ time, cause }, i, states) =>
-        time >= acquire.from && cause === 'expired' && states[i - 1]?.owner === acquire.process,
-    )?.time;
+        time >= acquire.from && time <= until && cause === 'expired' && states[i - 1]?.owner === acquire.process,
+    );
+  const lease = acquire.completion?.lease;
+  return report ? expirationOf(run, report) : lease && lease.from + lease.length;
 }

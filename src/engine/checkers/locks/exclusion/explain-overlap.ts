@@ -5,6 +5,7 @@
 
 import type { HistoryEvent, ServerState } from '../../../../common/protocol/history.ts';
 import type { Interval } from '../../../../common/run-model/fault-intervals.ts';
+import { expirationOf } from '../../../../common/run-model/lease-ends.ts';
 import { isWrite, keyOf, wasFrozen, wasRefused } from '../../../../common/run-model/operations.ts';
 import { type RunModel, runModelOf } from '../../../../common/run-model/run-model.ts';
 import { mayTakeEffectIn } from '../../../../common/run-model/run-queries.ts';
@@ -148,7 +149,7 @@ function grantedFrom(run: RunModel, hold: Hold): number {
 }
 
 function explainExpiry(run: RunModel, loser: Hold, gone: ServerState): Explanation {
-  const at = formatInstant(gone.time);
+  const at = formatInstant(expirationOf(run, gone));
   const process = loser.process;
   const cause = wasFrozen(run.received, process, gone.time)
     ? text(

@@ -7,6 +7,7 @@ import { sourceOf } from '../../../../common/faults/faults.ts';
 import type { Completion, HistoryEvent, ServerState } from '../../../../common/protocol/history.ts';
 import { operationsByProcess } from '../../../../common/run-model/history-indexes.ts';
 import { type IntervalIndex, indexByGroup } from '../../../../common/run-model/interval-index.ts';
+import { leaseEndOf } from '../../../../common/run-model/lease-ends.ts';
 import type { Operations, RunOperation } from '../../../../common/run-model/model-types.ts';
 import {
   type Completed,
@@ -18,8 +19,6 @@ import { type RunModel, runModelOf } from '../../../../common/run-model/run-mode
 
 /** Maximum delay before a grant is observed on a busy machine, in ns. */
 export const maxGrantLag = 700e6;
-/** TTL uncertainty in ns. Redis reports whole milliseconds, so each end of the interval can be off by up to 1 ms. */
-const ttlResolution = 2e6;
 
 /** A period in which the server stored the key for one client. Times are in ns since the start of the run. */
 export interface Grant {
@@ -162,7 +161,7 @@ function grantsOf(states: readonly ServerState[]): Grant[] {
     }
     if (current) {
       // Extending or shortening an active lease only changes its expiration time. No new grant is created.
-      current.leaseEnd = state.left === null ? Number.POSITIVE_INFINITY : state.time + state.left - ttlResolution;
+      current.leaseEnd = leaseEndOf(state);
       current.seen = state.time;
     }
     value = state.value;

@@ -41,7 +41,8 @@ export function explainDoubleCharge(run: RunModel, first: Charge, second: Charge
       `${both['zh-cn']}同时在处理这笔付款，都没有发现请求重复。`,
     );
   }
-  if (succeeded(one) && run.parentOf(one)?.completion?.type !== 'ok') {
+  const call = run.parentOf(one);
+  if (succeeded(one) && call && call.completion?.type !== 'ok') {
     return text(
       `${b} treated the retry as a new payment after the response from ${a} was lost.`,
       `${a} 的响应丢了；重试落到 ${b}，被当成了一笔新的付款。`,

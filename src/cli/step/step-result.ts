@@ -35,7 +35,9 @@ export function formatStep(subject: StepSubject, state: StepState, verdict: Verd
   const marks = verdict && !problem ? sceneMarks(verdict) : undefined;
   const headline = verdict && headlineOf(verdict)[language];
   const width = Math.max(0, ...played.map(({ move }) => move.length));
-  const remark = marks?.status === 'failure' ? say('  (not the expected result)', '  （与预期不符）') : '';
+  // A failure that was the goal still fails the command, but it is no surprise.
+  const isSurprise = marks?.status === 'failure' && !end?.reached;
+  const remark = isSurprise ? say('  (not the expected result)', '  （与预期不符）') : '';
   return {
     suite: subject.lab,
     name,
@@ -62,10 +64,7 @@ export function formatStep(subject: StepSubject, state: StepState, verdict: Verd
         subject.adapted && skipped.length > 0 ? say('Skipped: ', '已跳过：') + skipped.join(', ') : undefined,
         problem,
         ...(end ? [] : [...actors.flatMap(actorLines), say('Possible moves: ', '可走的步骤：') + possible.join(', ')]),
-        end &&
-          (end.reached
-            ? say('The goal was reached.', '目标已达成。')
-            : say('The goal was not reached.', '目标未达成。')),
+        end && goalLine(challenge.found !== undefined, end.reached),
         headline,
         ...(verdict ? explanationLines(verdict) : []),
         marks?.note,
@@ -75,6 +74,12 @@ export function formatStep(subject: StepSubject, state: StepState, verdict: Verd
       ),
     ],
   };
+}
+
+function goalLine(isFound: boolean, isReached: boolean): string {
+  if (isFound && isReached) return say('The failure was reproduced.', '错误已重现。');
+  if (isFound) return say('The failure was not reproduced.', '错误未重现。');
+  return isReached ? say('The goal was reached.', '目标已达成。') : say('The goal was not reached.', '目标未达成。');
 }
 
 /** Returns why the schedule has no result. */

@@ -5,7 +5,8 @@ import type { HistoryEvent } from '../../common/protocol/history.ts';
 import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
 import { formatMoney } from '../../common/text/money.ts';
 import { formatInstant } from '../../common/text/run-times.ts';
-import { type Text, text } from '../../common/text/text.ts';
+import { joinSentences, type Text, text } from '../../common/text/text.ts';
+import { totalOf } from '../../course/workloads/summaries/customer-orders.ts';
 import { blame, blameWrites } from '../../engine/checkers/core/blame.ts';
 import {
   type CheckResult,
@@ -15,7 +16,7 @@ import {
   violated,
 } from '../../engine/checkers/core/check-result.ts';
 import { allOf } from '../../engine/checkers/core/combine-checks.ts';
-import { formatList } from '../../engine/checkers/core/message-formatting.ts';
+import { formatList, formatTimes } from '../../engine/checkers/core/message-formatting.ts';
 import { findMismatch, tooManyOrders, violationOf } from '../../engine/checkers/core/model/check-model.ts';
 import { checkMoneyConserved } from '../../engine/checkers/transactions/money-conservation.ts';
 import { paymentModel, subjectOf } from './model.ts';
@@ -75,20 +76,24 @@ function findDoubleCharge(
   const second = charges.find((charge) => firstCharge(charge.order) !== charge);
   const first = second && firstCharge(second.order);
   if (!first || !second) return undefined;
-  const cause = explainDoubleCharge(run, first, second);
-  const describeCharge = ({ amount, made, state }: Charge): { by: string; sum: string; at: Text } => ({
-    by: state.by ?? '?',
-    sum: formatMoney(amount),
-    at: formatInstant(made),
-  });
-  const [a, b] = [describeCharge(first), describeCharge(second)];
+  const { order, amount } = first;
+  const all = charges.filter((charge) => charge.order === order);
+  const [paid, due] = [totalOf(all), amount].map(formatMoney);
   const sentence = text(
-    `Ann was charged twice for ${first.order}: ${a.sum} by ${a.by} at ${a.at.en}, and ${b.sum} by ${b.by} at ${b.at.en}.`,
-    `Ann 的 ${first.order} 被扣了两次款：在${a.at['zh-cn']}由 ${a.by} 扣了 ${a.sum}，在${b.at['zh-cn']}由 ${b.by} 又扣了 ${b.sum}。`,
+    `Ann was charged ${formatTimes(all.length)} for ${order}: ${paid} instead of ${due}.`,
+    `Ann 的 ${order} 被扣了 ${all.length} 次款：应付 ${due}，实扣 ${paid}。`,
   );
+  const [a, b] = [describeCharge(first), describeCharge(second)];
+  const evidence = text(`${a.en}, and then ${b.en}.`, `${a['zh-cn']}，随后 ${b['zh-cn']}。`);
+  const cause = joinSentences([evidence, explainDoubleCharge(run, first, second)]);
   const interval = { from: first.made, to: Math.max(first.made, second.made) };
-  const proof = { cause, ...blameWrites(run, first.state, second.state), ids: [first.order], interval };
+  const proof = { cause, ...blameWrites(run, first.state, second.state), ids: [order], interval };
   return violated('duplicate-effect', sentence, proof);
+}
+
+function describeCharge({ amount, made, state: { by = '?' } }: Charge): Text {
+  const [sum, at] = [formatMoney(amount), formatInstant(made)];
+  return text(`${by} charged ${sum} at ${at.en}`, `${by} 在${at['zh-cn']}扣了 ${sum}`);
 }
 
 /** Names what is wrong with a response. Returns undefined if the response matches its charge. */

@@ -5,7 +5,6 @@ import { text } from '../../common/text/text.ts';
 import { type CheckedRun, checkerCause, claim, type Explanation, type Summarizer } from '../../course/summarize-run.ts';
 import { shop } from '../../course/workloads/orders/shop-databases.ts';
 import { totalOf } from '../../course/workloads/summaries/customer-orders.ts';
-import { formatTimes } from '../../engine/checkers/core/message-formatting.ts';
 import { answerOf, type ChargedKey, chargedKeys, finalDuplicate } from './charged-keys.ts';
 import { describeDuplicate, explainDeduplication, explainSecondCharge } from './duplicate-explanations.ts';
 import { type CompletedRequest, chargesOf, completedRequests } from './payment-history.ts';
@@ -56,18 +55,12 @@ function chargedOnce({ events }: CheckedRun, keys: readonly ChargedKey[]): Expla
 function chargedAgain(run: CheckedRun, keys: readonly ChargedKey[]): Explanation | undefined {
   const byOrder = Map.groupBy(keys, ({ charge }) => charge.order);
   const second = keys.find((one) => byOrder.get(one.charge.order)?.[0] !== one);
-  const all = (second && byOrder.get(second.charge.order)) ?? [];
-  const [first] = all;
+  const first = second && byOrder.get(second.charge.order)?.[0];
   if (!first || !second) return undefined;
   const { order, amount } = first.charge;
-  const [paid, due] = [totalOf(all.map(({ charge }) => charge)), amount].map(formatMoney);
   const trigger = describeDuplicate(first, second.original);
   const reason = explainSecondCharge(first, second);
   return {
-    consequence: text(
-      `Ann was charged ${formatTimes(all.length)} for ${order}: ${paid} instead of ${due}.`,
-      `Ann 的 ${order} 被扣了 ${all.length} 次款：应付 ${due}，实扣 ${paid}。`,
-    ),
     reason: reason ? [trigger, reason] : { ...trigger, ...checkerCause(run) },
     decisive: second.charge.state,
     values: moneyRows(run.events, order, amount),

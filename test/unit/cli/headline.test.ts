@@ -7,8 +7,13 @@ import { junitXml } from '../../../src/cli/output/junit-xml.ts';
 import { formatLines } from '../../../src/cli/output/output.ts';
 import { formatScene } from '../../../src/cli/output/scene-result.ts';
 import { formatSearch } from '../../../src/cli/output/search-result.ts';
+import { formatStep } from '../../../src/cli/step/step-result.ts';
 import type { History, Verdict } from '../../../src/common/protocol/history.ts';
+import { foundChallengeText } from '../../../src/common/protocol/step/found-failure.ts';
 import { text } from '../../../src/common/text/text.ts';
+import { detailLines, headlineOf } from '../../../src/common/verdicts/headline.ts';
+import { findScene } from '../../../src/course/lookup.ts';
+import { withSummary } from '../../../src/course/summarize-run.ts';
 import { verifySearch } from '../../../src/course/verification/verify-search.ts';
 import { blamedLineOf } from '../../../src/extension/editor/blamed-line.ts';
 import { testOutcome } from '../../../src/extension/test-explorer/test-outcome.ts';
@@ -94,6 +99,29 @@ describe("a run's headline", () => {
   it("leads the editor's messages", () => {
     for (const { message } of [testOutcome(verdict), blamedLineOf(subject, verdict)])
       assert.deepEqual(message[language].split('\n').slice(0, 2), [headline, verdict.sentence[language]]);
+  });
+
+  it('is not called unexpected if step mode reproduced the failure', () => {
+    const challenge = { ...foundChallengeText, id: 'found', found: {} };
+    const stepped = (reached: boolean): Result =>
+      formatStep(subject, { challenge, played: [], skipped: [], end: { reached, file: 'run' } }, verdict);
+    const remark = /not the expected result|与预期不符/;
+    assert.doesNotMatch(formatLines(stepped(true).lines), remark);
+    assert.match(formatLines(stepped(false).lines), remark);
+    assert.equal(stepped(true).status, 'failure');
+  });
+
+  it('states the number of charges once', () => {
+    const payments = labs.find(({ id }) => id === 'idempotency');
+    const { run, verdict: twice } = rechecked(payments, 'idempotency/naive/lost-answer');
+    const last = run.events.findLast(({ type, key }) => type === 'state' && key.startsWith('charge/'));
+    const third = { ...last, key: 'charge/3', value: JSON.stringify({ ...JSON.parse(last.value), id: 3 }) };
+    const events = run.events.slice(0, -1).flatMap((event) => (event === last ? [last, third] : event));
+    const result = findScene(payments, 'lost-answer').check(events);
+    const thrice = withSummary(payments.summarize, events, { ...twice, summary: undefined, ...result });
+    const countsIn = (shown: Verdict): string[] =>
+      [headlineOf(shown), ...detailLines(shown)].flatMap(({ en }) => en.match(/twice|\d+ times/g) ?? []);
+    assert.deepEqual([twice, thrice].map(countsIn), [['twice'], ['3 times']]);
   });
 
   it('is followed by the flaw if the run passed only by luck', () => {

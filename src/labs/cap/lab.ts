@@ -31,6 +31,7 @@ export const cap: Lab = defineLab({
   position: 180,
   services: registry.servers.map((id) => ({ id, kind: 'zookeeper', group: 'ensemble', sessionTimeout })),
   clients: [naiveClient, { id: 'sync', title: text('with sync', '加 sync') }, referenceClient],
+  starter: 'naive',
   scenes: [
     { ...cutFollower, failing: ['naive'] },
     { ...cutLeader, failing: ['naive'] },

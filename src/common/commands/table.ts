@@ -85,8 +85,8 @@ export type Trait = keyof typeof redisCommands;
 /** The commands of the other servers, by their operation names. */
 export const otherCommands: Partial<Record<Trait, string>> = {
   readonly: 'zookeeper.get zookeeper.exists zookeeper.children zookeeper.sync',
-  write: `zookeeper.create zookeeper.set zookeeper.delete consul.put eureka.register eureka.cancel rocketmq.prepare
-    rocketmq.commit rocketmq.rollback rocketmq.ack`,
+  write: `zookeeper.create zookeeper.set zookeeper.delete consul.put eureka.register eureka.cancel eureka.status
+    rocketmq.prepare rocketmq.commit rocketmq.rollback rocketmq.ack`,
   sets: 'zookeeper.set',
   deletes: 'zookeeper.delete',
   accumulates: 'zookeeper.create',

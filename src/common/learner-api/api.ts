@@ -368,10 +368,15 @@ export interface EurekasTools extends PartTools {
 
 /** A client for one Eureka server. Every method throws if no response arrives within 2 seconds. */
 export interface Eureka {
-  /** Returns the hosts registered for an application on this server, in alphabetical order. */
+  /** Returns the hosts that this server lists as UP for an application, in alphabetical order. */
   instances(app: string): Promise<string[]>;
-  /** Registers this process as an instance of `app`, with a one-second lease. */
-  register(app: string, host: string): Promise<void>;
+  /**
+   * Registers this process as an instance of `app`, with a one-second lease.
+   * @param id An instance ID to keep across restarts. By default, each process gets a new one.
+   */
+  register(app: string, host: string, id?: string): Promise<void>;
+  /** Takes an instance out of service, even across restarts, or returns it to service. */
+  setStatus(app: string, id: string, status: 'OUT_OF_SERVICE' | 'UP'): Promise<void>;
   /**
    * Sends a heartbeat to renew this instance's lease.
    * @returns false if the server has no record of the instance, which must then register again.

@@ -98,7 +98,8 @@ function mismatchOf(
   // Only Consul's catalog is observed, not its key-value store or its sessions.
   if (name.startsWith('consul.') && /^\/v1\/(kv|session)\//.test(String(args[0]))) return Infinity;
   if (!/^(redis|zookeeper)\./.test(name)) {
-    return (value ?? '').length < (before ?? '').length === name.endsWith('.cancel') ? 0 : Infinity;
+    const unlists = name.endsWith('.cancel') || args.includes('OUT_OF_SERVICE');
+    return (value ?? '').length < (before ?? '').length === unlists ? 0 : Infinity;
   }
   // The value of a lock queue is the path of its first znode.
   if (before?.startsWith(`${key}/`)) return name.endsWith('.delete') && command.key === before ? 0 : Infinity;

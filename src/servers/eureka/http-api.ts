@@ -10,6 +10,7 @@ export interface Instance {
   /** Application name, always in uppercase. */
   readonly app: string;
   readonly hostName: string;
+  readonly status: string;
   /** Time of the original registration in milliseconds, regardless of which server received it. */
   readonly lastDirtyTimestamp: string;
   readonly leaseInfo: { readonly durationInSecs: number; readonly lastRenewalTimestamp: number };
@@ -20,6 +21,8 @@ export interface EurekaTarget extends Pick<Endpoint, 'host' | 'port'> {
   readonly signal: AbortSignal;
   /** Marks requests as replication traffic, which the server does not forward to its peers. */
   readonly asPeer?: boolean;
+  /** The query string, including the question mark. */
+  readonly query?: string;
 }
 
 interface Reply<Body> {
@@ -36,12 +39,12 @@ interface Reply<Body> {
  * @throws Error if the server rejects the request or does not respond.
  */
 export function requestEureka<Body>(
-  { host, port, signal, asPeer = false }: EurekaTarget,
+  { host, port, signal, asPeer = false, query = '' }: EurekaTarget,
   method: string,
   names: readonly string[],
   sent?: object,
 ): Promise<Reply<Body>> {
-  const path = ['/eureka/apps', ...names.map(encodeURIComponent)].join('/');
+  const path = ['/eureka/apps', ...names.map(encodeURIComponent)].join('/') + query;
   const headers = {
     accept: 'application/json',
     'content-type': 'application/json',
@@ -92,12 +95,12 @@ export async function cancelAll(server: EurekaTarget): Promise<void> {
   await register(unreplicated, mark, mark, mark);
 }
 
-/** Returns the instances registered since the last reset, sorted by hostname. */
+/** Returns the instances registered since the last reset, sorted by hostname. Eureka's client also keeps only UP ones. */
 export async function instancesOf(server: EurekaTarget): Promise<Instance[]> {
   const all = await allOf(server);
   const since = Number(all.find(({ app }) => app === mark)?.lastDirtyTimestamp ?? 0);
   return all
-    .filter((one) => one.app !== mark && Number(one.lastDirtyTimestamp) >= since)
+    .filter((one) => one.app !== mark && one.status === 'UP' && Number(one.lastDirtyTimestamp) >= since)
     .sort((a, b) => a.hostName.localeCompare(b.hostName));
 }
 
@@ -109,4 +112,14 @@ export async function register(server: EurekaTarget, app: string, instanceId: st
     leaseInfo: { renewalIntervalInSecs: 1, durationInSecs: 1 },
   };
   await requestEureka(server, 'POST', [app], { instance });
+}
+
+/**
+ * Overrides an instance's status. UP removes the override instead, which would hide the status that the instance reports.
+ * @throws Error if the server has no such instance.
+ */
+export async function setStatus(server: EurekaTarget, app: string, instanceId: string, status: string): Promise<void> {
+  const method = status === 'UP' ? 'DELETE' : 'PUT';
+  const { found } = await requestEureka({ ...server, query: `?value=${status}` }, method, [app, instanceId, 'status']);
+  if (!found) throw new Error(`Eureka has no instance ${instanceId} of ${app}.`);
 }

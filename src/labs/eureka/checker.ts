@@ -6,8 +6,8 @@
 import type { HistoryEvent, ServerState } from '../../common/protocol/history.ts';
 import { activeFaults, statesByService } from '../../common/run-model/history-indexes.ts';
 import { memoized } from '../../common/run-model/interval-index.ts';
-import type { Operation } from '../../common/run-model/model-types.ts';
-import { succeeded } from '../../common/run-model/operations.ts';
+import type { FaultInterval, Operation, RunOperation } from '../../common/run-model/model-types.ts';
+import { endOf, succeeded } from '../../common/run-model/operations.ts';
 import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
 import { type Text, text } from '../../common/text/text.ts';
 import { blameOperation } from '../../engine/checkers/core/blame.ts';
@@ -126,9 +126,27 @@ function firstListings(commands: readonly Operation[]): ReadonlyMap<unknown, num
   return first;
 }
 
+/** An instance's crash, and its next registration under the ID that it kept. */
+export interface Restart {
+  readonly kill: FaultInterval;
+  readonly registration: RunOperation;
+}
+
+export function restartIn(run: RunModel): Restart | undefined {
+  const [kill] = run.faultsOf('kill');
+  const registration = run
+    .named('eureka.register')
+    .find(({ process, from, args }) => process === kill?.target && from > kill.from && Object(args)[2]);
+  return kill && registration && { kill, registration };
+}
+
+export function isDuring({ kill, registration }: Restart, operation: Operation): boolean {
+  return endOf(operation) >= kill.from && operation.invoke.time <= registration.from;
+}
+
 /** The reason that a command failed. */
 export interface Failure {
-  readonly kind: 'registry-unreachable' | 'stale-list' | 'expired-lease' | 'no-response';
+  readonly kind: 'registry-unreachable' | 'stale-list' | 'expired-lease' | 'restarting' | 'no-response';
   readonly cause: Text;
   /** The server state that shows the cause. */
   readonly state?: ServerState | undefined;
@@ -138,6 +156,7 @@ export interface Failure {
 export function failureExplainer(events: readonly HistoryEvent[]): (failed: Operation) => Failure {
   const states = memoized((key: string) => statesByService(events, key));
   const faultAt = activeFaults(events);
+  const restart = restartIn(runModelOf(events));
   return (failed) => {
     const { service = '', time } = failed.invoke;
     if (!isCall(failed))
@@ -155,6 +174,19 @@ export function failureExplainer(events: readonly HistoryEvent[]): (failed: Oper
         `${service} 已经下线，可 eureka-2 被断开了，列表里还有它。`,
       );
       return { kind: 'stale-list', cause, state: peerList };
+    }
+    if (restart?.kill.target === service && isDuring(restart, failed)) {
+      const state = stateOf('eureka-2', 'payments');
+      const cause = has(state)
+        ? text(
+            `${service} was restarting, but eureka-2 still listed it.`,
+            `${service} 正在重启，可 eureka-2 的列表里还有它。`,
+          )
+        : text(
+            `checkout called ${service} during its restart, although eureka-2 no longer listed it.`,
+            `${service} 正在重启，eureka-2 的列表里也没有它了，checkout 却仍然调用了它。`,
+          );
+      return { kind: 'restarting', cause, state };
     }
     if (!has(overdue))
       return { kind: 'no-response', cause: text(`${service} did not respond.`, `${service} 没有响应。`) };

@@ -1,8 +1,10 @@
+import { text } from '../../common/text/text.ts';
 import { defineLab, naiveClient, referenceClient, sceneFactory } from '../../course/built-in-lab.ts';
 import type { Lab } from '../../course/lab.ts';
 import { part } from '../../engine/processes/process-spec.ts';
 import { checkPayments } from './checker.ts';
 import { EurekaHarness, instances, servers } from './harness.ts';
+import { RestartHarness } from './restart-harness.ts';
 import { checkoutSearch } from './search.ts';
 
 const checkoutScene = sceneFactory({
@@ -18,7 +20,7 @@ const checkoutScene = sceneFactory({
     ),
   ],
   watch: ['payments', 'overdue/'],
-  failing: ['naive'],
+  failing: ['naive', 'cached'],
   check: checkPayments,
 });
 
@@ -55,6 +57,7 @@ const selfPreservation = checkoutScene({
 
 const noRegistry = checkoutScene({
   id: 'no-registry',
+  failing: ['naive'],
   async run(stage) {
     const harness = new EurekaHarness(stage);
     await harness.start('payments-1');
@@ -64,12 +67,45 @@ const noRegistry = checkoutScene({
   },
 });
 
+const restart = checkoutScene({
+  id: 'restart',
+  extra: true,
+  async run(stage) {
+    const harness = new RestartHarness(stage);
+    await harness.begin();
+    await harness.restartInstance();
+    await harness.end();
+  },
+});
+
+const outOfService = checkoutScene({
+  id: 'out-of-service',
+  extra: true,
+  failing: [],
+  processes: [
+    ...checkoutScene.defaults.processes,
+    part('operator', { file: 'eureka/operator.ts', operations: ['withdraw', 'restore'], reaches: ['eureka-1'] }),
+  ],
+  async run(stage) {
+    const harness = new RestartHarness(stage);
+    await harness.begin();
+    await harness.operate('withdraw');
+    await harness.restartInstance();
+    await harness.operate('restore');
+    await harness.end();
+  },
+});
+
 export const eureka: Lab = defineLab({
   id: 'eureka',
   track: 'services',
   position: 193,
   services: servers.map((id) => ({ id, kind: 'eureka', group: 'eureka' })),
-  clients: [naiveClient, { ...referenceClient, file: 'solution.ts' }],
-  scenes: [twoLists, selfPreservation, noRegistry],
+  clients: [
+    naiveClient,
+    { id: 'cached', title: text('with a cache', '加缓存') },
+    { ...referenceClient, file: 'solution.ts' },
+  ],
+  scenes: [twoLists, selfPreservation, noRegistry, restart, outOfService],
   search: checkoutSearch(checkoutScene.defaults),
 });

@@ -7,11 +7,11 @@ const interval = 1000;
 export const payments = ({ eurekas: { 'eureka-1': eureka }, name, pause }: EurekasTools) => {
   let isLeaving = false;
   let beating: Promise<unknown> = Promise.resolve();
-  const register = (): Promise<void> => eureka.register('payments', name);
-  const renew = async (): Promise<unknown> => (await eureka.renew('payments')) || register();
 
   return {
-    async run() {
+    async run({ id }: { id?: string }) {
+      const register = (): Promise<void> => eureka.register('payments', name, id);
+      const renew = async (): Promise<unknown> => (await eureka.renew('payments')) || register();
       for (let beat: () => Promise<unknown> = register; !isLeaving; beat = renew) {
         // Ignore failures, because the next heartbeat acts as a retry.
         beating = beat().catch(() => {});

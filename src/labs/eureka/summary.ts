@@ -4,6 +4,7 @@ import type { ComparedValue } from '../../common/protocol/run-summary.ts';
 import { activeFaults } from '../../common/run-model/history-indexes.ts';
 import type { RunOperation } from '../../common/run-model/model-types.ts';
 import { endOf, succeeded } from '../../common/run-model/operations.ts';
+import { formatDuration } from '../../common/text/duration.ts';
 import { type Text, text } from '../../common/text/text.ts';
 import {
   type CheckedRun,
@@ -16,7 +17,7 @@ import {
 import { ap } from '../../course/workloads/registry/lookup-context.ts';
 import { compared, none } from '../../course/workloads/summaries/compared-values.ts';
 import { formatList } from '../../engine/checkers/core/message-formatting.ts';
-import { type Failure, failureExplainer, isCall } from './checker.ts';
+import { type Failure, failureExplainer, isCall, isDuring, restartIn, unpaidIn } from './checker.ts';
 import { instances, servers } from './harness.ts';
 
 interface Payment {
@@ -39,6 +40,8 @@ export const summarize: Summarizer = (run) => {
     return [{ id, request, lists, calls: commands.filter(isCall), failed: commands.find((one) => !succeeded(one)) }];
   });
   if (verdict.outcome === 'holds') {
+    const planned = explainPlannedRestart(run, payments);
+    if (planned) return planned;
     const paid = payments.filter(({ calls }) => calls.some(succeeded));
     const payment = paid.findLast(({ failed }) => failed) ?? paid.at(-1);
     const charge = payment?.calls.find(succeeded);
@@ -67,6 +70,40 @@ export const summarize: Summarizer = (run) => {
   const values = valuesOf(run, payment, charges.length);
   return { reason: claim(sentence, charges[0]), decisive: charges[1]?.completion, values };
 };
+
+/** Explains a restart that followed a change to OUT_OF_SERVICE, if no command of any payment failed. */
+function explainPlannedRestart(run: CheckedRun, payments: readonly Payment[]): Explanation | undefined {
+  const restart = restartIn(run.model);
+  const [withdrawal, restoration] = run.model.named('eureka.status').filter(succeeded);
+  const payment = restart && payments.find(({ request }) => isDuring(restart, request));
+  const charge = payment?.calls.find(succeeded);
+  if (!restart || !withdrawal || !payment || !charge || payments.some(({ failed }) => failed)) return undefined;
+  const { target, from, begin } = restart.kill;
+  const calls = payments.flatMap((one) => one.calls).filter(({ service }) => service === target);
+  const late = calls.findLast((call) => call.from > withdrawal.from && call.from < from);
+  const back = restoration && calls.find((call) => call.from > restoration.from);
+  const since = (time: number): string => formatDuration(time - withdrawal.from);
+  const marked = text(
+    `The operator marked ${target} OUT_OF_SERVICE ${since(from)} before the restart.`,
+    `运维人员在重启前 ${since(from)} 把 ${target} 标记为 OUT_OF_SERVICE。`,
+  );
+  const stopped = late
+    ? text(
+        `checkout last called it ${since(late.from)} after that change, while it was still running.`,
+        `checkout 最后一次调用它是在标记之后 ${since(late.from)}，那时它还在运行。`,
+      )
+    : text('checkout stopped calling it.', 'checkout 不再调用它。');
+  const returned = text('Once it was marked UP, it took payments again.', '重新标记为 UP 之后，它又开始处理付款。');
+  return {
+    consequence: text(
+      `${payment.id} was paid through ${charge.service} while ${target} restarted, and no payment failed.`,
+      `${target} 重启期间，${payment.id} 通过 ${charge.service} 付款成功，没有一笔付款失败。`,
+    ),
+    reason: [claim(marked, withdrawal, begin), claim(stopped, late), back && claim(returned, restoration, back)],
+    decisive: charge.completion,
+    values: valuesOf(run, payment, 1),
+  };
+}
 
 const tradeOffs: Partial<Record<Failure['kind'], Text>> = {
   'stale-list': text(`Eureka is ${ap.en}, not CP.`, `Eureka 是 ${ap['zh-cn']}，不是 CP。`),
@@ -145,5 +182,7 @@ function valuesOf(run: CheckedRun, { id, request }: Payment, charges: number): C
     const [before, after] = [first, request].map(({ from }) => listAt(run, server, from));
     return compared(label, before || none, after || none, text('may be stale', '允许过时'), false);
   });
-  return [compared(text(`Confirmed charges for ${id}`, `${id} 已确认的扣款次数`), 0, charges, 1), ...lists];
+  const unpaid = compared(text('Failed payments', '失败的付款笔数'), 0, unpaidIn(run.events).length, 0);
+  const confirmed = compared(text(`Confirmed charges for ${id}`, `${id} 已确认的扣款次数`), 0, charges, 1);
+  return [confirmed, ...(restartIn(run.model) ? [unpaid] : []), ...lists];
 }

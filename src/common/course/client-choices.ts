@@ -38,8 +38,8 @@ export function offeredChoices(lab: Pick<LabInfo, 'id' | 'clients'>, selected?: 
 }
 
 /** Returns a client's file in a language other than TypeScript, if it has one. */
-export function portOf({ clients }: LabInfo, client: string, language: ExerciseLanguage): string | undefined {
-  return language === 'typescript' ? undefined : clients.find(({ id }) => id === client)?.ports?.[language];
+export function portOf({ clients }: LabInfo, client: string, target: ExerciseLanguage): string | undefined {
+  return target === 'typescript' ? undefined : clients.find(({ id }) => id === client)?.ports?.[target];
 }
 
 /** Returns the file to display for a client. */

@@ -12,7 +12,7 @@ import { prepareProgram } from '../../engine/toolchains/user-program.ts';
 import { documentPath, readDocument, unknownFile } from '../documents/read-document.ts';
 import type { Lab } from '../lab.ts';
 import { findById } from '../lookup.ts';
-import { portsOf } from './describe-languages.ts';
+import { findPort } from './describe-languages.ts';
 import { starterProject } from './starter-code.ts';
 
 /**
@@ -29,7 +29,7 @@ export async function buildPort(
   python: PythonChoice = {},
 ): Promise<string> {
   const found = findById('client', lab.clients, client);
-  const name = portsOf(lab, found)[language];
+  const name = findPort(lab, found, language);
   if (name === undefined) throw unknownFile(fileIn(language, found.file));
   const code = await readDocument(dirname(labsFolder), documentPath(name));
   const starter = starterProject(join(labsFolder, fileIn(language, lab.exercise.file)), labsFolder, 'en');

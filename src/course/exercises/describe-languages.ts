@@ -27,15 +27,19 @@ export async function describeLanguages(
   return variants;
 }
 
-/** Returns a built-in client's ports. A language without a solution has none, because no fix could follow a failure. */
-export function portsOf({ exercise, folder, starter }: Lab, { id, file }: Lab['clients'][number]): Ports {
-  const languages = projectLanguages.filter((one) => folder === undefined && existingIn(one, exercise.solution));
-  return Object.fromEntries(
-    languages.flatMap((language) => {
-      const port = existingIn(language, id === starter ? exercise.file : file);
-      return port ? [[language, port]] : [];
-    }),
-  );
+/** Returns a built-in client's port. A language without a solution has none, because no fix could follow a failure. */
+export function findPort(
+  lab: Lab,
+  { id, file }: Lab['clients'][number],
+  language: ProjectLanguage,
+): string | undefined {
+  if (lab.folder !== undefined || !existingIn(language, lab.exercise.solution)) return undefined;
+  return existingIn(language, id === lab.starter ? lab.exercise.file : file);
+}
+
+export function portsOf(lab: Lab, client: Lab['clients'][number]): Ports {
+  const ports = projectLanguages.map((language) => [language, findPort(lab, client, language)]);
+  return Object.fromEntries(ports.filter(([, file]) => file));
 }
 
 function existingIn(language: ProjectLanguage, file: string): string | undefined {

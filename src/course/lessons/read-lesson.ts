@@ -12,7 +12,7 @@ import {
 import type { FixDiff, Hunk, LabLesson, Marks, SceneLesson } from '../../common/protocol/lab-lesson.ts';
 import type { Language } from '../../common/text/text.ts';
 import { documentPath, readDocument } from '../documents/read-document.ts';
-import { portsOf } from '../exercises/describe-languages.ts';
+import { findPort } from '../exercises/describe-languages.ts';
 import type { Lab } from '../lab.ts';
 import { findById } from '../lookup.ts';
 import { excerptOf, hunkOf, rangeOf } from './fix-diff.ts';
@@ -67,7 +67,7 @@ async function fixOf(
 ): Promise<SceneLesson['fix']> {
   const fixed = findById('client', lab.clients, fix.client ?? solutionClient);
   const fileOf = (client: typeof fixed, language: ExerciseLanguage): string | undefined =>
-    language === 'typescript' ? client.file : portsOf(lab, client)[language];
+    language === 'typescript' ? client.file : findPort(lab, client, language);
   const diffs: FixDiff[] = [];
   for (const language of exerciseLanguageIds) {
     const before = marks.find((one) => one.language === language)?.file ?? fileOf(failing, language);

@@ -32,6 +32,7 @@ const exemptions: Record<string, readonly string[]> = {
     'webview/sequence/model/merge-rows.ts#mergeFanOut',
     'webview/sequence/model/priorities.ts#prioritiesOf',
   ],
+  'Lists texts alphabetically': ['webview/lesson/prediction.ts#questionCard'],
   'Links to the setting or the manual page that a message names': ['src/extension/ui/notifications.ts#buttonsFor'],
   "Numbers a new scenario's name if the service file already has it": [
     'src/break-my-service/service-file/requests/scenario.ts#addScenario',

@@ -122,6 +122,7 @@ export const twoPhaseCommit: Lab = defineLab({
     { id: 'logged', title: text('with a log', '加决定日志') },
     { ...referenceClient, pattern: 'two-phase-commit.ts' },
   ],
+  starter: 'naive',
   scenes: [allOrNone, halfPrepared, inDoubt, partlyCommitted, slowCoordinator],
   meanings: {
     money: ['amount', 'balance'],

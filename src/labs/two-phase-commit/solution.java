@@ -110,8 +110,8 @@ class Exercise {
             // end hint 2
             for (var row : prepared) {
                 var id = row.getString("gid").split(":")[0];
-                // Log the abort first. Otherwise a slow coordinator could still decide to commit.
-                // zh-cn 先把回滚的决定写入日志，否则卡顿的协调者仍可能决定提交。
+                // Log an abort unless a decision exists. The logged decision is final.
+                // zh-cn 还没有决定就记为中止。日志中的决定不再更改。
                 resolve(id, name, decide(id, Decision.ABORT));
             }
         }

@@ -92,7 +92,7 @@ export const coordinator = ({ databases, pause }: DatabasesTools<Name>) => {
         );
         for (const { gid } of rows) {
           const [id = ''] = gid.split(':');
-          // Log the abort first. Otherwise a slow coordinator could still decide to commit.
+          // Log an abort unless a decision exists. The logged decision is final.
           await resolveBranch(id, name, await decide(id, 'abort'));
         }
       }

@@ -14,6 +14,7 @@ const inAllLanguages = [
   'redis-lock',
   'lease-pause',
   'zk-sequential-lock',
+  'two-phase-commit',
   'saga',
   'local-message-table',
   'idempotency',

@@ -166,6 +166,7 @@ export const bestEffortNotification: Lab = defineLab({
     { id: 'endless', title: text('retry forever', '无限重试') },
     { ...referenceClient, pattern: 'best-effort-notification.ts' },
   ],
+  starter: 'naive',
   scenes: [receiverDown, senderDies, lostReply, lateNotice, downForLong],
   meanings,
   search: notificationSearch({ processes, watch }),

@@ -119,6 +119,7 @@ export const cacheConsistency: Lab = defineLab({
   position: 230,
   services: servers,
   clients,
+  starter: 'naive',
   scenes: [deleteFirst, staleRefill, writerCrash, slowReader, refillAfterRelay, stampede],
   challenges,
   search: priceSearch,

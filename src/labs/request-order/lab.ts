@@ -146,6 +146,7 @@ export const requestOrder: Lab = defineLab({
     { id: 'reference', title: text('reference: versions', '参考实现：版本号'), pattern: 'versioned-write.ts' },
     { id: 'queue', title: text('one queue per key', '每个 key 一个队列'), pattern: 'keyed-queue.ts' },
   ],
+  starter: 'naive',
   scenes: [onTheWay, stalled, frozen, sentAgain, cost],
   search: cartSearch(cartScene.defaults),
 });

@@ -172,6 +172,7 @@ export const splitSystem: Lab = defineLab({
     { id: 'chatty', title: text('one call per line', '一行一次调用') },
     { ...referenceClient, pattern: 'api-composition.ts' },
   ],
+  starter: 'naive',
   scenes: [oneSchema, split, change, splitAgain, ownerDown],
   search: reportSearch(reportScene.defaults),
 });

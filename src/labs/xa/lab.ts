@@ -120,6 +120,7 @@ export const xa: Lab = defineLab({
     { id: 'naive', title: text('Postgres-style', '照搬 Postgres') },
     { ...referenceClient, file: 'solution.ts' },
   ],
+  starter: 'naive',
   scenes: [allOrNone, coordinatorDies, databaseRestarts, coordinatorHangs],
   meanings: {
     money: ['amount', 'balance'],

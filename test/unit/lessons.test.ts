@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { answerOf } from '../../src/common/course/lesson-steps.ts';
+import { fixAt, isSolutionFile, marksAt } from '../../src/common/course/lesson-code.ts';
+import { answerOf, lessonSteps } from '../../src/common/course/lesson-steps.ts';
 import { labsFolder } from '../../src/common/platform/package-paths.ts';
 import { solutionClient } from '../../src/common/protocol/client-ids.ts';
+import { exerciseLanguageIds } from '../../src/common/protocol/exercise-languages.ts';
 import { describeLab } from '../../src/course/catalogue.ts';
 import { documentPath, readDocument } from '../../src/course/documents/read-document.ts';
 import { labs } from '../../src/labs/index.ts';
@@ -69,6 +71,17 @@ for (const lab of labs) {
             assert.equal(file, info.clients.find((one) => one.id === client).ports[language]);
           const span = Math.max(...ranges.flat()) - Math.min(...ranges.flat()) + 1;
           assert.ok(span > 0 && span <= maxMarkedSpan, `${id} spans ${span} lines of ${file}`);
+        }
+      }
+    });
+
+    it('has something other than the complete solution to show in every scene and fix', async () => {
+      const info = await describeLab(lab);
+      for (const { id, scene, client } of lessonSteps(info).filter(({ scene }) => scene)) {
+        for (const language of exerciseLanguageIds) {
+          const at = { scene, client };
+          const file = fixAt(info, at, language) ? '' : marksAt(info, at, language).file;
+          assert.ok(!isSolutionFile(file), `${id} in ${language}`);
         }
       }
     });

@@ -29,9 +29,14 @@ export function marksAt(lab: LabInfo, at: LessonPlace, wanted: ExerciseLanguage)
   return applies ? part?.marks?.find((marks) => marks.language === language) : undefined;
 }
 
-/** Returns the scene's change if the client that has the fix is selected. */
+/** Returns the scene's change if the client that has the fix is selected. A scene about the solution reuses the last one. */
 export function fixAt(lab: LabInfo, at: LessonPlace, wanted: ExerciseLanguage): FixDiff | undefined {
-  const fix = partAt(lab, at)?.fix;
+  const part = partAt(lab, at);
+  const earlier = lab.scenes.slice(
+    0,
+    lab.scenes.findIndex(({ id }) => id === at.scene),
+  );
+  const fix = part?.client === solutionClient ? earlier.findLast(({ lesson }) => lesson?.fix)?.lesson?.fix : part?.fix;
   const language = languageAt(lab, at, wanted);
   const applies = at.client === (fix?.client ?? solutionClient) || at.page === 'fix';
   return applies ? fix?.diffs.find((diff) => diff.language === language) : undefined;

@@ -3,8 +3,8 @@ import type { FixDiff } from '../../common/protocol/lab-lesson.ts';
 import { type Language, text } from '../../common/text/text.ts';
 
 const note = text(
-  'Only the lines that fix this scene. Click a command in the panel to open the complete code.',
-  '这里只有修复本场景的几行。点击面板中的命令可以打开完整代码。',
+  'Only the lines of the fix. Click a command in the panel to open the complete code.',
+  '这里只有修复涉及的几行。点击面板中的命令可以打开完整代码。',
 );
 
 /** `added` has the zero-based numbers of the lines that the fix adds. */

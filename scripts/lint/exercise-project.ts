@@ -27,14 +27,14 @@ export async function checkInProject(
 ): Promise<ProjectProblems> {
   const labs = join(repository, 'src', 'labs');
   const starter = starterFor(file, labs);
-  const project = starter === undefined ? undefined : starterProject(starter, labs, 'en');
+  const source = readFileSync(join(repository, file), 'utf8');
+  const port = isFrame(file) || parse(file).name === 'exercise' ? undefined : source;
+  const project = starter === undefined ? undefined : starterProject(starter, labs, 'en', port);
   if (!project) throw new Error(`No exercise project contains ${file}.`);
 
-  const source = readFileSync(join(repository, file), 'utf8');
   const { exercise, support } = projectLayouts[project.language];
   const target = isFrame(file) ? support : exercise;
-  const files = new Map(project.files);
-  if (!isFrame(file) && parse(file).name !== 'exercise') files.set(exercise, source);
+  const { files } = project;
   const folder = mkdtempSync(join(scratch, 'project-'));
   for (const [path, content] of files) {
     mkdirSync(dirname(join(folder, path)), { recursive: true });

@@ -32,9 +32,9 @@ export async function buildPort(
   const name = findPort(lab, found, language);
   if (name === undefined) throw unknownFile(fileIn(language, found.file));
   const code = await readDocument(dirname(labsFolder), documentPath(name));
-  const starter = starterProject(join(labsFolder, fileIn(language, lab.exercise.file)), labsFolder, 'en');
+  const starter = starterProject(join(labsFolder, fileIn(language, lab.exercise.file)), labsFolder, 'en', code);
   const { exercise } = projectLayouts[language];
-  const files = new Map(starter?.files).set(exercise, code);
+  const files = new Map(starter?.files ?? [[exercise, code]]);
   const build: Build = async ({ folder }) => {
     // Python installs its packages into the project, so it must do so before another window can see the folder.
     if (language === 'python') await prepareProgram(join(folder, exercise), report, signal, python);

@@ -28,8 +28,14 @@ const importLine = /^(?:import|from) .*\n/gm;
  * @param file the lab's exercise file, such as `exercise.go`
  * @param labs the folder that contains the built-in labs
  * @param comments the language of the comments
+ * @param port a complete file that replaces the learner's file. The project gets the libraries that it uses.
  */
-export function starterProject(file: string, labs: string, comments: Language): StarterProject | undefined {
+export function starterProject(
+  file: string,
+  labs: string,
+  comments: Language,
+  port?: string,
+): StarterProject | undefined {
   const language = languageOfFile(file);
   if (language === undefined || language === 'typescript') return undefined;
   const source = readSource(file);
@@ -55,7 +61,7 @@ export function starterProject(file: string, labs: string, comments: Language): 
   const header = asComment(`${task}\n\n${pointer[comments]}`, syntax.comment);
   const bare = syntax.exercise(own, frames);
   const code = new Map([
-    [layout.exercise, `${header}\n\n${bare}${syntax.gap}${asComment(rules, syntax.comment)}\n`],
+    [layout.exercise, port ?? `${header}\n\n${bare}${syntax.gap}${asComment(rules, syntax.comment)}\n`],
     [layout.support, `${asComment(notice[comments], syntax.comment)}\n\n${syntax.support(frames)}\n`],
   ]);
   const manifests = projectManifests(language, [...code.values()].join('\n'), file, labs);

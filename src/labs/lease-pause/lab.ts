@@ -110,6 +110,7 @@ export const leasePause: Lab = defineLab({
     { id: 'watchdog', title: text('with a watchdog', '加看门狗') },
     { ...referenceClient, pattern: 'redis-fenced-lock.ts' },
   ],
+  starter: 'naive',
   scenes: [frozenWriter, inFlight, slowWork, cutOff],
   challenges: challenges(key),
   search: lockSearch({ key, services: ['redis'], survivesRestart: true, protects: protectedOrder }),

@@ -169,6 +169,7 @@ export const idempotency: Lab = defineLab({
     { id: 'redis', title: text('key in Redis', 'key 放在 Redis'), pattern: 'idempotency-key-redis.ts' },
     { ...referenceClient, pattern: 'idempotency-key.ts' },
   ],
+  starter: 'naive',
   scenes: [doubleClick, lostAnswer, otherAmount, instanceDies, redisForgets],
   challenges: challenges(paymentScene.defaults, payment(1)),
   search: paymentSearch(paymentScene.defaults),

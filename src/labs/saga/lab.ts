@@ -199,6 +199,7 @@ export const saga: Lab = defineLab({
     { id: 'compensating', title: text('with compensation', '加补偿') },
     { ...referenceClient, pattern: 'saga.ts' },
   ],
+  starter: 'naive',
   scenes: [lateRefusal, deadCoordinator, failingCompensation, lateStep, takenBack],
   challenges: challenges(orderScene.defaults),
   search: sagaSearch(

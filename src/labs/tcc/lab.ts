@@ -184,6 +184,7 @@ export const tcc: Lab = defineLab({
     { id: 'recorded', title: text('with a branch log', '加操作记录') },
     { ...referenceClient, pattern: 'tcc-participant.ts' },
   ],
+  starter: 'naive',
   scenes: [refused, lateTry, cancelBesideTry, deadService, deadCoordinator],
   challenges: challenges(orderScene.defaults),
   search: tccSearch({

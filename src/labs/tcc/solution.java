@@ -87,11 +87,13 @@ class Exercise {
         });
     }
 
+    // Inserts first, because an UPDATE would miss a Try in progress.
+    // zh-cn 必须先插入，因为 UPDATE 看不见尚未提交的 Try。
     static Object cancel(JSONObject message) throws Exception {
         var branch = message.getString("branch");
         return database.transaction(session -> {
-            // The tombstone blocks a late Try. Insert it first, because an UPDATE would miss a Try in progress.
-            // zh-cn 墓碑会挡住迟到的 Try。必须先插入，因为 UPDATE 看不见尚未提交的 Try。
+            // The tombstone blocks a late Try.
+            // zh-cn 墓碑会挡住迟到的 Try。
             if (insertFence(session, branch, "cancelled")) {
                 return Map.of("state", "cancelled");
             }

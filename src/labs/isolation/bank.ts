@@ -6,12 +6,11 @@ type Query = Session['query'];
 type Row = { id: number; balance: number };
 type Report = { balances: number[]; total: number };
 type Request = { database: Server; account: number; amount: number };
-type Levels = Record<'report' | 'audit' | 'withdraw' | 'open', Level>;
 
-// The two drivers use different placeholders, so these statements embed integers. Never embed a string.
-export const bankAt = (levels: Levels) => (tools: DatabasesTools<Server>) => ({
+// `level` is the isolation level that the selected client is named after.
+export const bankAt = (level: Level) => (tools: DatabasesTools<Server>) => ({
   async report({ database }: Request): Promise<Report> {
-    return transaction(tools, database, levels.report, async (query) => {
+    return transaction(tools, database, level, async (query) => {
       const { rows } = await query<Row>('SELECT * FROM account ORDER BY id');
       const sum = await query<{ total: string }>('SELECT SUM(balance) AS total FROM account');
       return { balances: rows.map((row) => row.balance), total: Number(sum.rows[0]?.total) };
@@ -19,7 +18,7 @@ export const bankAt = (levels: Levels) => (tools: DatabasesTools<Server>) => ({
   },
 
   async audit({ database }: Request): Promise<Report> {
-    return transaction(tools, database, levels.audit, async (query) => {
+    return transaction(tools, database, level, async (query) => {
       const sum = await query<{ total: string }>('SELECT SUM(balance) AS total FROM account');
       const { rows } = await query<Row>('SELECT * FROM account ORDER BY id FOR UPDATE');
       return { balances: rows.map((row) => row.balance), total: Number(sum.rows[0]?.total) };
@@ -27,20 +26,20 @@ export const bankAt = (levels: Levels) => (tools: DatabasesTools<Server>) => ({
   },
 
   async withdraw({ database, account, amount }: Request): Promise<{ status: string }> {
-    return transaction(tools, database, levels.withdraw, async (query) => {
+    return transaction(tools, database, level, async (query) => {
       const { rows } = await query<Row>('SELECT * FROM account ORDER BY id');
       if (rows.reduce((total, row) => total + row.balance, 0) < amount) return { status: 'refused' };
       const balance = rows.find((row) => row.id === account)?.balance ?? 0;
-      await query(`UPDATE account SET balance = ${balance - amount} WHERE id = ${account}`);
+      await query(sql(database, 'UPDATE account SET balance = ? WHERE id = ?'), [balance - amount, account]);
       return { status: 'paid' };
     });
   },
 
   async open({ database, account, amount }: Request): Promise<{ status: string }> {
-    return transaction(tools, database, levels.open, async (query) => {
-      const { rows } = await query(`SELECT * FROM account WHERE id = ${account} FOR UPDATE`);
+    return transaction(tools, database, level, async (query) => {
+      const { rows } = await query(sql(database, 'SELECT * FROM account WHERE id = ? FOR UPDATE'), [account]);
       if (rows.length > 0) return { status: 'exists' };
-      await query(`INSERT INTO account VALUES (${account}, ${amount})`);
+      await query(sql(database, 'INSERT INTO account VALUES (?, ?)'), [account, amount]);
       return { status: 'opened' };
     });
   },
@@ -64,4 +63,10 @@ function transaction<T>(
       throw error;
     }
   });
+}
+
+// Writes the placeholders in the driver's form: $1, $2 and so on for Postgres, and ? for MySQL.
+function sql(server: Server, statement: string): string {
+  let count = 0;
+  return server === 'postgres' ? statement.replaceAll('?', () => `$${++count}`) : statement;
 }

@@ -50,18 +50,9 @@ type Row = { id: number; balance: number };
 type Report = { balances: number[]; total: number };
 type Request = { database: Server; account: number; amount: number };
 
-const levels = {
-  report: 'READ UNCOMMITTED',
-  audit: 'READ UNCOMMITTED',
-  withdraw: 'READ UNCOMMITTED',
-  open: 'READ UNCOMMITTED',
-} as const;
-
-// The two drivers use different placeholders, so these statements embed integers. Never embed a string.
-//zh-cn 两个驱动的占位符不同，所以这些语句直接拼入整数。切勿拼入字符串。
 export const bank = (tools: DatabasesTools<Server>) => ({
   async report({ database }: Request): Promise<Report> {
-    return transaction(tools, database, levels.report, async (query) => {
+    return transaction(tools, database, 'READ UNCOMMITTED', async (query) => {
       const { rows } = await query<Row>('SELECT * FROM account ORDER BY id');
       const sum = await query<{ total: string }>('SELECT SUM(balance) AS total FROM account');
       return { balances: rows.map((row) => row.balance), total: Number(sum.rows[0]?.total) };
@@ -69,7 +60,7 @@ export const bank = (tools: DatabasesTools<Server>) => ({
   },
 
   async audit({ database }: Request): Promise<Report> {
-    return transaction(tools, database, levels.audit, async (query) => {
+    return transaction(tools, database, 'READ UNCOMMITTED', async (query) => {
       const sum = await query<{ total: string }>('SELECT SUM(balance) AS total FROM account');
       const { rows } = await query<Row>('SELECT * FROM account ORDER BY id FOR UPDATE');
       return { balances: rows.map((row) => row.balance), total: Number(sum.rows[0]?.total) };
@@ -77,20 +68,20 @@ export const bank = (tools: DatabasesTools<Server>) => ({
   },
 
   async withdraw({ database, account, amount }: Request): Promise<{ status: string }> {
-    return transaction(tools, database, levels.withdraw, async (query) => {
+    return transaction(tools, database, 'READ UNCOMMITTED', async (query) => {
       const { rows } = await query<Row>('SELECT * FROM account ORDER BY id');
       if (rows.reduce((total, row) => total + row.balance, 0) < amount) return { status: 'refused' };
       const balance = rows.find((row) => row.id === account)?.balance ?? 0;
-      await query(`UPDATE account SET balance = ${balance - amount} WHERE id = ${account}`);
+      await query(sql(database, 'UPDATE account SET balance = ? WHERE id = ?'), [balance - amount, account]);
       return { status: 'paid' };
     });
   },
 
   async open({ database, account, amount }: Request): Promise<{ status: string }> {
-    return transaction(tools, database, levels.open, async (query) => {
-      const { rows } = await query(`SELECT * FROM account WHERE id = ${account} FOR UPDATE`);
+    return transaction(tools, database, 'READ UNCOMMITTED', async (query) => {
+      const { rows } = await query(sql(database, 'SELECT * FROM account WHERE id = ? FOR UPDATE'), [account]);
       if (rows.length > 0) return { status: 'exists' };
-      await query(`INSERT INTO account VALUES (${account}, ${amount})`);
+      await query(sql(database, 'INSERT INTO account VALUES (?, ?)'), [account, amount]);
       return { status: 'opened' };
     });
   },
@@ -114,4 +105,11 @@ function transaction<T>(
       throw error;
     }
   });
+}
+
+// Writes the placeholders in the driver's form: $1, $2 and so on for Postgres, and ? for MySQL.
+//zh-cn 把占位符写成驱动要求的形式：Postgres 用 $1、$2 等，MySQL 用 ?。
+function sql(server: Server, statement: string): string {
+  let count = 0;
+  return server === 'postgres' ? statement.replaceAll('?', () => `$${++count}`) : statement;
 }

@@ -31,6 +31,7 @@ export const isolation: Lab = defineLab({
   position: 220,
   services: servers,
   clients: [...levels, { ...referenceClient, file: 'solution.ts' }],
+  starter: 'read-uncommitted',
   scenes: [
     scene('dirty-read', below('read-committed'), {
       calls: [withdraw(1, 30), report],

@@ -7,21 +7,10 @@ type Row = { id: number; balance: number };
 type Report = { balances: number[]; total: number };
 type Request = { database: Server; account: number; amount: number };
 
-const levels = {
-  // Both reads use one snapshot of committed data.
-  report: 'REPEATABLE READ',
-  // On MySQL, a locking read bypasses the snapshot, so the first read must lock too.
-  audit: 'SERIALIZABLE',
-  // The write depends on every row that was read.
-  withdraw: 'SERIALIZABLE',
-  // Postgres detects a conflict with this insert only at this level.
-  open: 'SERIALIZABLE',
-} as const;
-
-// The two drivers use different placeholders, so these statements embed integers. Never embed a string.
 export const bank = (tools: DatabasesTools<Server>) => ({
   async report({ database }: Request): Promise<Report> {
-    return transaction(tools, database, levels.report, async (query) => {
+    // Both reads use one snapshot of committed data.
+    return transaction(tools, database, 'REPEATABLE READ', async (query) => {
       const { rows } = await query<Row>('SELECT * FROM account ORDER BY id');
       const sum = await query<{ total: string }>('SELECT SUM(balance) AS total FROM account');
       return { balances: rows.map((row) => row.balance), total: Number(sum.rows[0]?.total) };
@@ -29,7 +18,8 @@ export const bank = (tools: DatabasesTools<Server>) => ({
   },
 
   async audit({ database }: Request): Promise<Report> {
-    return transaction(tools, database, levels.audit, async (query) => {
+    // On MySQL, a locking read bypasses the snapshot, so the first read must lock too.
+    return transaction(tools, database, 'SERIALIZABLE', async (query) => {
       const sum = await query<{ total: string }>('SELECT SUM(balance) AS total FROM account');
       const { rows } = await query<Row>('SELECT * FROM account ORDER BY id FOR UPDATE');
       return { balances: rows.map((row) => row.balance), total: Number(sum.rows[0]?.total) };
@@ -37,11 +27,12 @@ export const bank = (tools: DatabasesTools<Server>) => ({
   },
 
   async withdraw({ database, account, amount }: Request): Promise<{ status: string }> {
-    return transaction(tools, database, levels.withdraw, async (query) => {
+    // The write depends on every row that was read.
+    return transaction(tools, database, 'SERIALIZABLE', async (query) => {
       const { rows } = await query<Row>('SELECT * FROM account ORDER BY id');
       if (rows.reduce((total, row) => total + row.balance, 0) < amount) return { status: 'refused' };
       const balance = rows.find((row) => row.id === account)?.balance ?? 0;
-      await query(`UPDATE account SET balance = ${balance - amount} WHERE id = ${account}`);
+      await query(sql(database, 'UPDATE account SET balance = ? WHERE id = ?'), [balance - amount, account]);
       return { status: 'paid' };
     });
   },
@@ -49,8 +40,9 @@ export const bank = (tools: DatabasesTools<Server>) => ({
   async open({ database, account, amount }: Request): Promise<{ status: string }> {
     // The primary key rejects a taken ID. Checking first would make unrelated requests conflict.
     try {
-      const insert = `INSERT INTO account VALUES (${account}, ${amount})`;
-      await transaction(tools, database, levels.open, (query) => query(insert));
+      const insert = sql(database, 'INSERT INTO account VALUES (?, ?)');
+      // Postgres detects a conflict with this insert only at this level.
+      await transaction(tools, database, 'SERIALIZABLE', (query) => query(insert, [account, amount]));
       return { status: 'opened' };
     } catch (error) {
       if (isDuplicateKey(error)) return { status: 'exists' };
@@ -103,4 +95,10 @@ function runOnce<T>(
       throw error;
     }
   });
+}
+
+// Writes the placeholders in the driver's form: $1, $2 and so on for Postgres, and ? for MySQL.
+function sql(server: Server, statement: string): string {
+  let count = 0;
+  return server === 'postgres' ? statement.replaceAll('?', () => `$${++count}`) : statement;
 }

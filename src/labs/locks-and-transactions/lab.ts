@@ -91,6 +91,7 @@ export const locksAndTransactions: Lab = defineLab({
   position: 210,
   services: servers,
   clients,
+  starter: 'naive',
   scenes: [lostUpdate, unlockBeforeCommit, lostLock, lastItem, leakedLock],
   challenges,
   search: purchaseSearch,

@@ -13,7 +13,7 @@ export const shop = ({ database }: ServiceTools) => ({
         throw error;
       });
       await session.query('COMMIT');
-      // An error skips this line, and the rollback does not release the lock.
+      // Unlock on the connection that took the lock.
       await session.query('SELECT pg_advisory_unlock(hashtext($1))', [purchase.product]);
       return receipt;
     });

@@ -146,6 +146,7 @@ export const redisFailover: Lab = defineLab({
     { id: 'wait', title: text('with WAIT', '加 WAIT') },
     { ...referenceClient, pattern: 'store-issued-fence.ts' },
   ],
+  starter: 'naive',
   scenes: [inStep, lostLock, acknowledged],
   search: lockSearch({
     key,

@@ -161,6 +161,7 @@ export const redisOrZookeeper: Lab = defineLab({
     { id: 'zookeeper', title: text('ZooKeeper queue', 'ZooKeeper 队列'), pattern: 'zookeeper-lock.ts' },
     { id: 'waking', title: text('Redis, pub/sub', 'Redis 唤醒'), pattern: 'redis-queue-lock.ts' },
   ],
+  starter: 'polling',
   scenes: [waiting, inLine, crash],
   // The lab's Redis persists each write before responding, so locks survive a restart.
   search: lockSearch({ key, services: ['redis'], survivesRestart: true, wakes: true }),

@@ -204,6 +204,7 @@ export const redlock: Lab = defineLab({
   position: 40,
   services: masters.map((id) => ({ id, kind: 'redis' })),
   clients: [naiveClient, { ...referenceClient, pattern: 'redlock.ts' }],
+  starter: 'naive',
   scenes: [minorityDown, noMajority, slowMasters, votesLeft, restartedEmpty, delayedRestart],
   // When the fault search restarts a master, the master keeps all acknowledged writes. Data loss is not a client bug,
   // so a separate scene covers it.

@@ -108,6 +108,7 @@ export const zkLock: Lab = defineLab({
   position: 50,
   services: [{ id: 'zookeeper', kind: 'zookeeper', sessionTimeout }],
   clients: [naiveClient, { ...referenceClient, pattern: 'zookeeper-lock.ts' }],
+  starter: 'naive',
   scenes: [herd, crash],
   search: lockSearch({ key, services: ['zookeeper'], survivesRestart: false, sessionTimeout }),
 });

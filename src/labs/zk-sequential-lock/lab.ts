@@ -112,6 +112,7 @@ export const zkSequentialLock: Lab = defineLab({
   position: 60,
   services: [{ id: 'zookeeper', kind: 'zookeeper', sessionTimeout }],
   clients: [naiveClient, { ...referenceClient, pattern: 'zookeeper-lock.ts' }],
+  starter: 'naive',
   scenes: [inLine, middleWaiter, lostReply],
   challenges: challenges(key),
   search: lockSearch({ key, services: ['zookeeper'], survivesRestart: false, sessionTimeout }),

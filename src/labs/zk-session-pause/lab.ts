@@ -127,6 +127,7 @@ export const zkSessionPause: Lab = defineLab({
     { id: 'watcher', title: text('with session checks', '检查会话') },
     { ...referenceClient, pattern: 'zookeeper-lock.ts' },
   ],
+  starter: 'naive',
   scenes: [frozenHolder, inFlight, cutOff, blink],
   challenges: challenges(key),
   search: lockSearch({

@@ -17,7 +17,7 @@ import type { Frame } from './state/frame.ts';
 import { defaultTab } from './state/tabs.ts';
 import { featuredLanesOf, moreLanes } from './timeline/hidden-lanes.ts';
 import { timeline } from './timeline/timeline.ts';
-import { sideBySide } from './views/side-by-side.ts';
+import { withSideBySide } from './views/side-by-side.ts';
 import { cardsOf } from './views/views.ts';
 
 /**
@@ -41,9 +41,10 @@ export function run(
   const hasSequence = defaultTab(frame.view.lab) === 'sequence';
   const aboveTimeline = frame.tab === 'timeline' && !hasSequence ? featured : undefined;
   const showsSequence = hasSequence && (frame.tab === 'sequence' || frame.tab === 'compare');
+  const views = (inner: Frame): TemplateResult =>
+    runTabs(inner, showsSequence ? allRowsToggle(inner, model) : nothing, tabContent(inner, model, aboveTimeline));
   return html`<div role="status" aria-live="polite">${verdictCard(frame, verdict)}${note}</div>
-    ${sideBySide(frame, model)}
-    ${runTabs(frame, showsSequence ? allRowsToggle(frame, model) : nothing, tabContent(frame, model, aboveTimeline))} ${between}
+    ${withSideBySide(frame, model, views)} ${between}
     ${cards.filter((card) => card !== aboveTimeline).map((card) => drawCard(frame, card, isLive || card === featured))}`;
 }
 

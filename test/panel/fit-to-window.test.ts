@@ -67,12 +67,10 @@ describe('a finished run', function () {
     it(`fits the panel in both languages: ${lab.id}`, async () => {
       const info = await describeLab(lab);
       const panel = await open({ ...size, reducedMotion: true });
-      const parts = [
-        '.verdict',
-        ...(lab.track === 'locks' ? ['.picture .lanes'] : ['.picture', '.row[aria-current=step]']),
-      ];
       const problems: string[] = [];
-      for (const { name, run } of runsOf(lab)) {
+      for (const { name, run, verdict } of runsOf(lab)) {
+        const selected = verdict.summary?.sideBySide ? [] : ['.row[aria-current=step]'];
+        const parts = ['.verdict', ...(lab.track === 'locks' ? ['.picture .lanes'] : ['.picture', ...selected])];
         for (const language of ['en', 'zh-cn'] as const) {
           await panel.send({ type: 'hello', language });
           await panel.snapshot(viewOf(run, { lab: info }));
@@ -89,11 +87,13 @@ describe('a finished run', function () {
       const problems: string[] = [];
       for (const small of smallSizes) {
         const panel = await open({ ...small, reducedMotion: true });
-        for (const { name, run } of runs) {
+        for (const { name, run, verdict } of runs) {
           await panel.snapshot(viewOf({ ...run, header: { ...run.header, client: 'mine' } }, { lab: info }));
           const { look } = info.scenes.find(({ id }) => id === run.header.scene);
           const diagram = lab.track !== 'locks' ? '.sequence' : look ? '.picture .lanes' : '#run-view > .card';
-          const found = await panel.page.evaluate(`[${offScreen(['.verdict', diagram])}, ${truncated}].flat()`);
+          // A table can be taller than a small window.
+          const main = verdict.summary?.sideBySide ? '.side-by-side tbody tr' : diagram;
+          const found = await panel.page.evaluate(`[${offScreen(['.verdict', main])}, ${truncated}].flat()`);
           problems.push(...found.map((problem) => `${name}, height ${small.height}: ${problem}`));
         }
       }

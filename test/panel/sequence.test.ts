@@ -48,6 +48,17 @@ describe('the sequence diagram', () => {
     );
   });
 
+  it('is collapsed below a side-by-side table, which shows the values of parameters', async () => {
+    const panel = await show('isolation/repeatable-read/lost-update');
+    const { page } = panel;
+    assert.match(await page.locator('.side-by-side').innerText(), /SET balance = 50 WHERE id = 1\s+serialization/);
+    assert.equal(await page.locator('.sequence').count(), 0);
+    await panel.screenshot('side-by-side');
+    await page.getByRole('button', { name: 'Diagrams and commands' }).click();
+    assert.match(await page.locator('.row.is-damage').innerText(), /UPDATE account/);
+    await assertFits(panel, 'side-by-side-expanded');
+  });
+
   it('marks the leader, and fits a cluster and its clients under one line of headings', async () => {
     const { page } = await show('cap/naive/cut-follower', { width: 420, height: 600 });
     assert.match(await page.locator('.sequence .row').first().innerText(), /is the leader/);

@@ -114,10 +114,11 @@ describe('the core path in Java and Chinese', function () {
     const frames = [window.page.mainFrame(), await window.panel()];
     const seen = (await Promise.all(frames.map((frame) => frame.evaluate<string[]>(texts)))).flat();
     const code = await window.page.locator('.editor-instance .view-lines').innerText();
+    const quoted = await (await window.panel()).locator('code:not(.diff-comment)').allTextContents();
     const found = [
       // One button on the first page offers TypeScript.
       ...seen.filter((one) => /\.ts\b|.TypeScript|TypeScript./.test(one.trim())),
-      ...seen.filter((one) => /\b[a-z]+ [a-z]+ [a-z]+\b/.test(one)),
+      ...seen.filter((one) => !quoted.includes(one) && /\b[a-z]+ [a-z]+ [a-z]+\b/.test(one)),
       ...code.split('\n').filter((line) => /\/\/.*\b[a-z]+\s[a-z]+\s[a-z]+\b/.test(line)),
     ];
     assert.deepEqual(found, [], step);

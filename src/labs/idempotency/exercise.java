@@ -12,7 +12,7 @@ class Exercise {
     static JSONObject charge(Session session, JSONObject payment) throws SQLException {
         Object customer = payment.get("customer"), amount = payment.get("amount");
         var take = "UPDATE account SET balance = balance - ? WHERE owner = ? AND balance >= ?";
-        if (session.update(take, amount, customer, amount) == 0) return answer(402, Map.of("error", "There is not enough money."));
+        if (session.update(take, amount, customer, amount) == 0) return answer(402, Map.of("error", "insufficient_funds"));
         var note = "INSERT INTO charge (order_id, customer, amount) VALUES (?, ?, ?) RETURNING id";
         var id = session.query(note, payment.get("order"), customer, amount).get(0).get("id");
         return answer(201, Map.of("charge", id.toString(), "amount", amount));

@@ -26,7 +26,7 @@ class Exercise {
     static JSONObject charge(Session session, Payment payment) throws SQLException {
         var take = "UPDATE account SET balance = balance - ? WHERE owner = ? AND balance >= ?";
         if (session.update(take, payment.amount(), payment.customer(), payment.amount()) == 0) {
-            return answer(402, Map.of("error", "There is not enough money."));
+            return answer(402, Map.of("error", "insufficient_funds"));
         }
         var note = "INSERT INTO charge (order_id, customer, amount) VALUES (?, ?, ?) RETURNING id";
         var rows = session.query(note, payment.order(), payment.customer(), payment.amount());

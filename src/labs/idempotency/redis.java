@@ -52,7 +52,7 @@ class Exercise {
     static JSONObject charge(Session session, Payment payment) throws SQLException {
         var take = "UPDATE account SET balance = balance - ? WHERE owner = ? AND balance >= ?";
         if (session.update(take, payment.amount(), payment.customer(), payment.amount()) == 0) {
-            return answer(402, Map.of("error", "There is not enough money."));
+            return answer(402, Map.of("error", "insufficient_funds"));
         }
         var note = "INSERT INTO charge (order_id, customer, amount) VALUES (?, ?, ?) RETURNING id";
         var rows = session.query(note, payment.order(), payment.customer(), payment.amount());
@@ -71,10 +71,10 @@ class Exercise {
     static JSONObject replay(String stored, Payment payment) {
         var first = stored == null ? new JSONObject() : new JSONObject(stored);
         if (stored != null && !first.getString("fingerprint").equals(payment.fingerprint())) {
-            return answer(422, Map.of("error", "The key was used for another request."));
+            return answer(422, Map.of("error", "key_reused"));
         }
         if (!first.has("answer")) {
-            return answer(409, Map.of("error", "A request with this key is in progress."));
+            return answer(409, Map.of("error", "in_progress"));
         }
         return first.getJSONObject("answer");
     }
@@ -86,7 +86,7 @@ class Exercise {
             try (var redis = new Jedis(REDIS)) {
                 redis.eval(COMPARE_AND_EXTEND, 1, key, claim, String.valueOf(LEASE_MS));
             } catch (JedisException error) {
-                System.err.println("Could not renew the claim: " + error);
+                System.err.println("renew: " + error);
             }
         };
         return timer.scheduleAtFixedRate(renew, LEASE_MS / 3, LEASE_MS / 3, MILLISECONDS);

@@ -32,7 +32,7 @@ class Exercise {
     static JSONObject charge(Session session, Payment payment) throws SQLException {
         var take = "UPDATE account SET balance = balance - ? WHERE owner = ? AND balance >= ?";
         if (session.update(take, payment.amount(), payment.customer(), payment.amount()) == 0) {
-            return answer(402, Map.of("error", "There is not enough money."));
+            return answer(402, Map.of("error", "insufficient_funds"));
         }
         var note = "INSERT INTO charge (order_id, customer, amount) VALUES (?, ?, ?) RETURNING id";
         var id = session.query(note, payment.order(), payment.customer(), payment.amount()).get(0).get("id");
@@ -45,7 +45,7 @@ class Exercise {
         var find = "SELECT fingerprint, answer::text FROM idempotency_key WHERE key = ?";
         var first = session.query(find, payment.key()).get(0);
         if (!first.getString("fingerprint").equals(payment.fingerprint())) {
-            return answer(422, Map.of("error", "The key was used for another request."));
+            return answer(422, Map.of("error", "key_reused"));
         }
         return new JSONObject(first.getString("answer"));
     }

@@ -113,7 +113,7 @@ class Exercise {
             } catch (JedisException error) {
                 // An uncaught exception would cancel all later renewals.
                 // zh-cn 异常如果不捕获，之后的续期都会被取消。
-                System.err.println("Could not renew the lease: " + error);
+                System.err.println("renew: " + error);
             }
         }
 

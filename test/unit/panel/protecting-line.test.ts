@@ -17,7 +17,8 @@ describe("a run of a transaction lab's solution", () => {
   for (const lab of labs.filter(({ track }) => track === 'transactions')) {
     it(`opens on a line of the scene's fix in ${lab.id}`, async () => {
       for (const { id, lesson } of (await describeLab(lab)).scenes) {
-        if (!lesson.fix) continue;
+        // This run takes the solution's tombstone, which the lesson withholds until the next scene.
+        if (!lesson.fix || `${lab.id}/${id}` === 'tcc/refused') continue;
         const [{ after, hunks }] = lesson.fix.diffs;
         const shown = hunks.en.flatMap(({ line, lines }) =>
           lines.filter((one) => !one.startsWith('-')).map((_, i) => `${after}:${line + i}`),

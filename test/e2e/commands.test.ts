@@ -15,7 +15,7 @@ describe('commands, trees and messages', function () {
     await window.lab.filter({ hasText: /Redis lock.* · ready$/ }).waitFor();
     await new PanelPage(window).scene(4);
     await window.showScenes();
-    await window.runFromTree('4 Lost response');
+    await window.runFromTree('4 A single client');
     await window.treeRow(/4 Lost response.*✗ naive/).waitFor();
     const service = window.treeRow(/^redis.*127\.0\.0\.1:\d+/);
     await service.hover();
@@ -33,7 +33,7 @@ describe('commands, trees and messages', function () {
     await panel.scene(1);
     await panel.choose('naive');
     await panel.chosenClient('naive');
-    await window.command('Distributed Lab: Run Scene…', '4 Lost response');
+    await window.command('Distributed Lab: Run Scene…', '4 A single client');
     const sentence = await panel.verdict('Failed');
     await window.command('Distributed Lab: Open History File');
     const page = 'redis-lock-lost-reply-naive.html';
@@ -62,7 +62,7 @@ describe('commands, trees and messages', function () {
     await window.tab('naive.ts').waitFor();
     await panel.scene(1);
     await window.command('Distributed Lab: Next Scene');
-    await window.status("Redis lock · Releasing another client's lock").waitFor();
+    await window.status('Redis lock · A long pause').waitFor();
     await window.command('Distributed Lab: Stop Servers');
     await window.lab.waitFor({ state: 'hidden' });
     await window.openView();

@@ -34,7 +34,7 @@ describe('the first minutes in a new workspace', function () {
     assert.equal(await row.getAttribute('aria-setsize'), String(labs.length), 'the list should include every lab');
     await window.pick('Redis lock');
     await panel.scene(2);
-    await window.status("Redis lock · Releasing another client's lock · ready").waitFor();
+    await window.status('Redis lock · A long pause · ready').waitFor();
     await window.tab('naive.ts').waitFor();
     const [code, beside] = await Promise.all([
       window.tab('naive.ts').boundingBox(),

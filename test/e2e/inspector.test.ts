@@ -157,7 +157,7 @@ describe('the Inspector', function () {
     await window.status('Sandbox').click();
     await redisCli(redisUrl, 'DEL', 'lock:order');
     await page.locator('[data-warning=released-by-non-owner] [data-action=learn]').click();
-    await window.status(/Redis lock · Releasing another client's lock · ready/).waitFor();
+    await window.status(/Redis lock · A long pause · ready/).waitFor();
     await window.command('Distributed Lab: Stop Servers');
     await editor.stopDialog.getByRole('button', { name: 'Cancel' }).click();
     await window.lab.waitFor({ state: 'hidden' });

@@ -20,7 +20,7 @@ describe('interview practice in VS Code', function () {
     await window.openView();
     await window.startFromTree(window.labRow('Redis lock'));
     await panel.scene(2);
-    await click('After B has released it');
+    await click("B's release");
     let frame = await window.panel();
     await frame.locator('.answer-note .warn').waitFor({ timeout: 120_000 });
     await ask();
@@ -40,7 +40,7 @@ describe('interview practice in VS Code', function () {
     await click('Predict again');
     await frame.locator('.prediction').waitFor();
     await window.screenshot('practice-retry');
-    await click('While B is still working');
+    await click("A's release");
     await frame.locator('.answer-note .right').waitFor({ timeout: 120_000 });
     await click('Next question');
     // Only the lab's two cards remain, so they alternate.

@@ -88,7 +88,7 @@ describe('step mode in VS Code', function () {
     window = await begin();
     await openChallenge('naive');
     await play('1', 1);
-    await window.command('Distributed Lab: Run Scene…', '4 Lost response');
+    await window.command('Distributed Lab: Run Scene…', '4 A single client');
     await window.status('Redis lock · Lost response · failed').waitFor();
     await panel.verdict('Failed');
   });

@@ -81,7 +81,7 @@ describe("the learner's file in the editor", function () {
       await rows.filter({ hasText: scene }).locator('.codicon-testing-skipped-icon').waitFor();
     }
     assert.deepEqual(server.clients(), []);
-    await window.command('Distributed Lab: Run Scene…', "2 Releasing another client's lock");
+    await window.command('Distributed Lab: Run Scene…', '2 A long pause');
     await window.status("Releasing another client's lock · running").waitFor();
     await window.command('Distributed Lab: Stop Scene');
     await new PanelPage(window).verdict('Aborted');

@@ -114,7 +114,7 @@ describe('the window lifecycle', function () {
     const first = new PanelPage(window);
     await window.command('Distributed Lab: Start Redis Lock');
     await first.scene(4);
-    await window.status('Redis lock · Lost response').waitFor();
+    await window.status('Redis lock · A single client').waitFor();
     const before = server.extensionHosts().map(({ pid }) => pid);
     const images = Object.entries(standInImages).map(([kind, image]) => [`distributedLab.images.${kind}`, image]);
     await server.setSettings({ 'distributedLab.runtime': 'containers', ...Object.fromEntries(images) });

@@ -30,9 +30,9 @@ describe('the redis-lock lesson in VS Code', function () {
     await panel.verdict('Passed');
 
     await panel.next('Next scene');
-    await frame.getByRole('button', { name: 'After B has released it' }).click();
+    await frame.getByRole('button', { name: "B's release" }).click();
     await panel.verdict('Failed');
-    await frame.locator('.answer-note', { hasText: /Not what you predicted.*While B is still working/s }).waitFor();
+    await frame.locator('.answer-note', { hasText: /Not what you predicted.*A's release/s }).waitFor();
     await highlightAt(window, '.del(');
     await frame.locator('.story button').first().click();
     await markAt(window, '.del(', '.set(');

@@ -61,7 +61,7 @@ function dot(frame: Frame, lab: LabInfo, scene: SceneInfo, index: number): Templ
     const result = results.find(({ client }) => client === id);
     return result || id === view.client ? `${localize(frame, title)}: ${resultText(frame, result)}` : [];
   });
-  const label = `${index + 1} · ${localize(frame, sceneTitle(scene, lesson?.progress))}\n${summaries.join('\n')}`;
+  const label = `${index + 1} · ${localize(frame, sceneTitle(scene, results, lesson?.progress))}\n${summaries.join('\n')}`;
   return html`<li>
     <button class="dot ${isDone ? 'done' : resultClass(shown)}" aria-current=${current ? 'step' : 'false'} title=${label}
       aria-label=${`${t.scenes} ${label.replaceAll('\n', '. ')}`} ?disabled=${isBusy(frame)}

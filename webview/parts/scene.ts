@@ -15,8 +15,9 @@ export function sceneCard(frame: Frame, lab: LabInfo, scene: SceneInfo, hasRun: 
   const number = lab.scenes.indexOf(scene) + 1;
   const busy = isBusy(frame);
   // A question that is asked again gets its neutral title back. An exercise's task uses the real titles.
-  const progress = frame.view.page === 'question' ? {} : frame.lesson?.progress;
-  const title = hasRun || frame.view.client === mine ? scene.title : sceneTitle(scene, progress);
+  const { page, client, results } = frame.view;
+  const inLesson = page === 'question' ? sceneTitle(scene, []) : sceneTitle(scene, results, frame.lesson?.progress);
+  const title = hasRun || client === mine ? scene.title : inLesson;
   return html`<section class="scene" aria-labelledby="scene-title">
     <div class="scene-line"><h2 id="scene-title"><span class="number">${number}</span>${localize(frame, title)}</h2>
       ${

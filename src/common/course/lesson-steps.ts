@@ -60,9 +60,14 @@ export function answerOf(
   return index < 0 ? undefined : index;
 }
 
-/** Returns a scene's neutral title until the learner has made its prediction or seen the answer. */
-export function sceneTitle({ id, title, lesson }: SceneInfo, progress: LessonProgress | undefined): Text {
-  return (!progress?.predictions?.[id] && lesson?.title) || title;
+/** Returns a scene's neutral title until the learner has made its prediction, or has run it with any code. */
+export function sceneTitle(
+  { id, title, lesson }: SceneInfo,
+  results: readonly { readonly scene: string }[],
+  progress?: LessonProgress,
+): Text {
+  const isKnown = progress?.predictions?.[id] !== undefined || results.some(({ scene }) => scene === id);
+  return (!isKnown && lesson?.title) || title;
 }
 
 export function isWrong({ chosen, answer }: Prediction): boolean {

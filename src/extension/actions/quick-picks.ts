@@ -50,11 +50,12 @@ export async function pickScene(
   lab: LabInfo,
   chosen: string,
 ): Promise<string | undefined> {
+  const results = session.shownResultsOf(lab.id);
   const progress = (await learning.read()).labs[lab.id];
   const items = lab.scenes.map((scene, i) => {
-    const { icon, description } = sceneLine(lab, scene.id, session.shownResultsOf(lab.id));
+    const { icon, description } = sceneLine(lab, scene.id, results);
     return {
-      label: `${i + 1} ${localize(sceneTitle(scene, progress))}`,
+      label: `${i + 1} ${localize(sceneTitle(scene, results, progress))}`,
       description: localize(description),
       detail: plain(scene.lesson?.setup ?? scene.text),
       iconPath: new vscode.ThemeIcon(icon.id),

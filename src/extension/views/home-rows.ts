@@ -146,7 +146,7 @@ function sceneRows({ session, learning }: HomeState, parent: string, lab: LabInf
   const results = session.shownResultsOf(lab.id);
   return lab.scenes.map((scene, i) => {
     const line = sceneLine(lab, scene.id, results);
-    const title = sceneTitle(scene, learning.labs[lab.id]);
+    const title = sceneTitle(scene, results, learning.labs[lab.id]);
     const label = text(`${i + 1} ${title.en}`, `${i + 1} ${title['zh-cn']}`);
     return {
       ...line,

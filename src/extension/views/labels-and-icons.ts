@@ -3,6 +3,7 @@
 import { checkStatus } from '../../common/course/check-status.ts';
 import { codeChoices } from '../../common/course/client-choices.ts';
 import { type ShownResult, staleLabel } from '../../common/course/exercise-results.ts';
+import { sceneTitle } from '../../common/course/lesson-steps.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
 import { mine } from '../../common/protocol/client-ids.ts';
 import type { ExerciseProgress } from '../../common/protocol/panel-messages.ts';
@@ -117,8 +118,9 @@ export function statusLine(
   const settled = phase === 'ready' && result;
   const state = settled ? qualified(outcomes[shownOutcome(result)].label, result) : phaseLabels[phase];
   const icon = settled ? resultIcon(result).id : phase === 'ready' ? 'beaker' : 'sync~spin';
-  // The title must not answer the scene's question.
-  const title = (labState.page && labState.page !== 'fix' && scene?.lesson?.title) || scene?.title;
+  const title =
+    scene &&
+    (labState.client === mine ? scene.title : sceneTitle(scene, labState.page === 'question' ? [] : labState.results));
   const words = [lab.title, title, state].filter((part) => part !== undefined).map((part) => part[language]);
   return { icon, text: words.join(' · ') };
 }

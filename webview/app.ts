@@ -223,6 +223,7 @@ export class App {
     const store = this.#store;
     const now = store.now(performance.now());
     const { live, model, view, language, exercise, coverage } = store;
+    this.#source.mark(shownMarks(store));
     if (store.generation !== this.#generation) {
       this.#generation = store.generation;
       this.#playback.follow();
@@ -231,9 +232,9 @@ export class App {
       this.#zoom = undefined;
       if (!model?.verdict) this.#source.select(undefined, 'run');
     }
-    this.#source.mark(shownMarks(store));
     this.#followMove(model);
     this.#park(model);
+    this.#source.flush();
     this.#playback.advance(elapsed * 1e6, now);
     if (model && this.#playback.playing) this.#source.track(lineAt(model, this.#playback.at(now)));
     const folds = { isOpen: (card: string) => this.#folds.isOpen(view.lab?.id ?? '', card) };

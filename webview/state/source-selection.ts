@@ -6,6 +6,7 @@ import type { FromPanel } from '../../src/common/protocol/panel-messages.ts';
 export class SourceSelection {
   line: SourceLine | undefined;
   #marks: Marks | undefined;
+  #hasNewMarks = false;
   readonly #post: (message: FromPanel) => void;
 
   constructor(post: (message: FromPanel) => void) {
@@ -18,14 +19,18 @@ export class SourceSelection {
     this.line = line;
   }
 
-  /** Sets the lesson's marks, which stay while other lines are selected. */
+  /** Sets the lesson's marks, which stay while other lines are selected. The next selection or flush reports them. */
   mark(marks: Marks | undefined): void {
-    if (JSON.stringify(marks) === JSON.stringify(this.#marks)) return;
+    this.#hasNewMarks ||= JSON.stringify(marks) !== JSON.stringify(this.#marks);
     this.#marks = marks;
-    this.#report(this.line, 'run');
+  }
+
+  flush(): void {
+    if (this.#hasNewMarks) this.#report(this.line, 'run');
   }
 
   #report(line: SourceLine | undefined, by: 'user' | 'run'): void {
+    this.#hasNewMarks = false;
     this.#post({ type: 'follow', line: line ?? null, by, ...(this.#marks && { marks: this.#marks }) });
   }
 

@@ -26,7 +26,8 @@ export async function partRole(
   const tools = await connectServers(context);
   const instance = factory({ ...tools, name, call, pause: createPause(context.tracer) });
   const role: Record<string, Role[string]> = {};
-  for (const operation of operations) {
+  const offered = Object.keys(instance ?? {}).filter((key) => typeof instance[key] === 'function');
+  for (const operation of new Set([...operations, ...offered])) {
     const act = instance?.[operation];
     if (typeof act !== 'function') throw new InvalidClientError(`The part '${part}' has no method ${operation}().`);
     role[operation] = async (_key, request) => ({

@@ -122,6 +122,6 @@ function firstAcknowledgements(run: RunModel): ReadonlyMap<unknown, Operation> {
 }
 
 /** Returns the commands that sent a message for an order. */
-function sendsOf(run: RunModel, id: string): Operation[] {
+export function sendsOf(run: RunModel, id: string): Operation[] {
   return run.named('redis.xadd').filter((one) => mentionsId(one, id));
 }

@@ -12,6 +12,8 @@ import { stream } from './tables.ts';
 
 /** How long a consumer gets to finish with a message after its effect is visible, in milliseconds. */
 const gracePeriod = 1500;
+/** How long a producer gets to resend a lost message once later messages are being processed, in milliseconds. */
+const resendTimeout = 3000;
 
 /** Finds the order ID in a message. The exercise does not prescribe the payload's format. */
 export function orderIdIn(payload: string): string {
@@ -118,6 +120,20 @@ export class OutboxHarness extends ServiceHarness {
     // Acknowledgments are optional, so they only shorten the wait for earlier messages.
     const timeout = this.#isAllHandled ? gracePeriod : this.stage.bounds.limit / 2;
     await Promise.race([this.waitUntil(() => this.isSettled(placed), what), this.sleep(timeout)]);
+  }
+
+  /** Waits until the broker has a message and the outbox has nothing left to send. */
+  async waitUntilAccepted(): Promise<void> {
+    await this.stage.refreshState();
+    await this.waitUntil(() => this.#added.size > 0 && this.isAllSent, 'the broker has accepted the message');
+    await this.stage.refreshState();
+  }
+
+  /** Gives a lost message time to take effect, and the producer time to clear its outbox. */
+  async waitForResend(lost: Order): Promise<void> {
+    const isOver = (): boolean => this.isWithdrawn(lost) && this.rows('outbox').length === 0;
+    await Promise.race([this.waitUntil(isOver, `${lost.id} is resent`), this.sleep(resendTimeout)]);
+    await this.stage.refreshState();
   }
 
   /** Returns whether the order has been committed to the database. */

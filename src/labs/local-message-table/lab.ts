@@ -13,6 +13,7 @@ import type { CrashPoint, CrashPointFilter } from '../../engine/stage/crash-poin
 import type { Stage } from '../../engine/stage/stage.ts';
 import { challenges } from './challenges.ts';
 import { checkDelivery } from './checker.ts';
+import { checkAfterDataLoss } from './data-loss-checker.ts';
 import { OutboxHarness, parked } from './harness.ts';
 import { messageTableSearch } from './search.ts';
 import { services, watch } from './tables.ts';
@@ -99,7 +100,7 @@ const [map, behind, others] = [order(1, 'ann', 'map'), order(2), [order(3, 'bob'
 
 const poison = shopScene({
   id: 'poison',
-  failing: ['naive', 'send-first', 'outbox'],
+  failing: ['naive', 'send-first', 'outbox', 'resending'],
   faults: false,
   async run(stage) {
     const harness = new OutboxHarness(stage).withServices('relay', 'stock-service');
@@ -129,6 +130,27 @@ const poison = shopScene({
     }),
 });
 
+const brokerLosesData = shopScene({
+  id: 'broker-loses-data',
+  extra: true,
+  failing: ['naive', 'send-first', 'outbox', 'reference', 'solution'],
+  watch: [...watch, 'confirmations'],
+  async run(stage) {
+    const harness = new OutboxHarness(stage).withServices('relay');
+    const first = order(1);
+    await stage.fault('kill', 'stock-service');
+    await harness.placeOrder(first).ok();
+    await harness.waitUntilAccepted();
+    const reconnected = ['order-service', 'relay'].map((name) => stage.client(name).connects('broker'));
+    await Promise.all([stage.fault('restart-empty', 'broker'), ...reconnected]);
+    await stage.heal('kill', 'stock-service');
+    // Ann's next message could wait behind the lost one, so Bob's order shows that the services work again.
+    await harness.withServices('stock-service').settle(order(2, 'bob'));
+    await harness.waitForResend(first);
+  },
+  check: checkAfterDataLoss,
+});
+
 export const localMessageTable: Lab = defineLab({
   id: 'local-message-table',
   track: 'transactions',
@@ -138,9 +160,11 @@ export const localMessageTable: Lab = defineLab({
     { id: 'naive', title: text('naive: commit, then send', '朴素写法：先提交，再发送') },
     { id: 'send-first', title: text('send, then commit', '先发送，再提交') },
     { id: 'outbox', title: text('outbox without inbox', '只有消息表') },
+    { id: 'resending', title: text('resend until confirmed', '重发直到收到回执') },
     { ...referenceClient, pattern: 'local-message-table.ts' },
   ],
-  scenes: [diesBeforeSending, diesBeforeCommitting, sentTwice, diesBeforeAcknowledging, poison],
+  starter: 'naive',
+  scenes: [diesBeforeSending, diesBeforeCommitting, sentTwice, diesBeforeAcknowledging, poison, brokerLosesData],
   challenges: challenges(shopScene.defaults),
   search: messageTableSearch({ watch, processes }),
   meanings: { money: ['amount', 'balance'], branches: orderBranches },

@@ -1,9 +1,9 @@
-/** Summarizes runs with a poison message, and leaves other runs to the shared rules. */
+/** Summarizes runs with a poison message or a message that the broker lost, and leaves other runs to the shared rules. */
 
 import type { ComparedValue } from '../../common/protocol/run-summary.ts';
 import { lastStates } from '../../common/run-model/row-changes.ts';
 import { type Text, text } from '../../common/text/text.ts';
-import type { Evidence, Explanation, Summarizer } from '../../course/summarize-run.ts';
+import { checkerCause, type Evidence, type Explanation, type Summarizer } from '../../course/summarize-run.ts';
 import { redisBroker } from '../../course/workloads/messaging/redis-broker.ts';
 import {
   consumer,
@@ -15,6 +15,7 @@ import { summarizeOrders } from '../../course/workloads/messaging/summaries/summ
 import { compared, none } from '../../course/workloads/summaries/compared-values.ts';
 import { orderName } from '../../course/workloads/summaries/customer-orders.ts';
 import { formatTimes } from '../../engine/checkers/core/message-formatting.ts';
+import { type Loss, lossIn } from './data-loss-checker.ts';
 import { parked } from './harness.ts';
 
 const [deducted, waiting, deadLettered] = [
@@ -26,6 +27,10 @@ const [deducted, waiting, deadLettered] = [
 export const summarize: Summarizer = (checked) => {
   const run = traceOrders(checked);
   const { name, outcome } = run.verdict;
+  const loss = lossIn(run.model);
+  const lost = run.orders.find(({ id }) => id === loss?.id);
+  if (loss && lost && (outcome === 'holds' || (lost.withdrawals.length === 0 && name === 'missing-effect')))
+    return summarizeLoss(run, lost, loss);
   const unprocessed = run.orders.filter(({ row, withdrawals }) => row && withdrawals.length === 0);
   const poison = unprocessed.find((order) => rejectionsOf(order).length > 0);
   if (name?.startsWith('poison-') || (outcome === 'holds' && unprocessed.length > 0))
@@ -34,6 +39,41 @@ export const summarize: Summarizer = (checked) => {
   if (name === 'missing-effect' && poison?.row?.time === run.verdict.interval?.from) return undefined;
   return summarizeOrders(run, redisBroker.id);
 };
+
+function summarizeLoss(run: TracedRun, order: OrderTrace, { restart, resent, waited }: Loss): Explanation {
+  const { id, row, outbox, sends, withdrawals } = order;
+  const { en, 'zh-cn': zh } = orderName(order);
+  const values = [compared(text(`Deductions for ${id}`, `${id} 扣库存次数`), 0, withdrawals.length, 1)];
+  const evidence = [row, sends[0], restart, resent, withdrawals[0]];
+  const lost = text(
+    'The broker accepted the message, then restarted without its data.',
+    'broker 接收了消息，随后重启，数据全部丢失。',
+  );
+  if (withdrawals.length > 0) {
+    const consequence = text(`Stock was deducted exactly once for ${en}.`, `${zh} 恰好扣了一次库存。`);
+    const again =
+      resent &&
+      text(
+        `${consumer} had not processed it yet, and ${resent.invoke.process} sent it again.`,
+        `${consumer} 还没有处理它，${resent.invoke.process} 又发送了一次。`,
+      );
+    return { consequence, reason: [lost, again], decisive: resent ?? withdrawals[0], evidence, values };
+  }
+  const consequence = text(
+    `${en} was placed, but its stock was still not deducted ${waited} after the broker restarted.`,
+    `${zh} 下单成功，但 broker 重启 ${waited} 后，库存仍然没扣。`,
+  );
+  if (resent) return { consequence, reason: [lost, checkerCause(run)], decisive: resent, evidence, values };
+  const unsent = outbox
+    ? text(
+        'The outbox row was already marked as sent, so the relay did not send it again.',
+        '消息表里的记录已经标记为已发送，所以 relay 没有重发。',
+      )
+    : text('The message was not stored with the order, and was not sent again.', '消息没有随订单保存，也没有重发。');
+  const label = text(`${id} message again`, `重发 ${id} 的消息`);
+  const missing = [{ from: sends[0]?.process ?? 'relay', to: redisBroker.id, label, after: restart.index }];
+  return { consequence, reason: [lost, unsent], decisive: restart, evidence, missing, values };
+}
 
 /** Returns the attempts that failed because the order's item is not in the inventory. */
 function rejectionsOf({ statements }: OrderTrace): Evidence[] {

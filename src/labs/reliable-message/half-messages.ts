@@ -46,7 +46,7 @@ export function isSent(events: readonly HistoryEvent[], order: string): boolean 
 }
 
 /** Returns the order ID in a payload, or undefined if the learner's code sent a payload that is not an order. */
-function orderIn(payload: string): string | undefined {
+export function orderIn(payload: string): string | undefined {
   try {
     const { id } = JSON.parse(payload) as { id?: unknown };
     return typeof id === 'string' ? id : undefined;

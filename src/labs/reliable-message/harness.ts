@@ -76,6 +76,15 @@ export class MessageHarness extends ServiceHarness {
     await this.waitUntilConsumed();
   }
 
+  /** Makes the consumer report its failures. It is killed after its first notice, so it sends that notice again. */
+  async reportTwice(): Promise<void> {
+    const report = (): Operation => this.stage.client('stock-service').ask('report', {});
+    const point = await this.stage.crashPoint('stock-service', { side: 'after', operation: 'call compensate' });
+    if (await point.reached(report())) await this.restart('stock-service');
+    await report().ok();
+    await this.stage.refreshState();
+  }
+
   /** Waits until all delivered messages have been consumed. */
   async waitUntilConsumed(): Promise<void> {
     await this.stage.refreshState();

@@ -8,6 +8,7 @@ import { part } from '../../engine/processes/process-spec.ts';
 import { inboxTables } from '../../patterns/message-inbox.ts';
 import { transactionTable } from '../../patterns/reliable-message.ts';
 import { checkDelivery, checkParkedDelivery } from './checker.ts';
+import { checkCompensation } from './compensation-checker.ts';
 import { meanings } from './display-hints.ts';
 import { MessageHarness } from './harness.ts';
 import { reliableMessageSearch } from './search.ts';
@@ -18,7 +19,7 @@ const file = 'reliable-message/services.ts';
  * Only the order service runs the selected client's code. Status checks have a short timeout so that the broker can
  * retry quickly if the producer does not respond.
  */
-const processes = [
+const producerAndBroker = [
   part('order-service', {
     part: 'orderService',
     operations: ['order', 'check'],
@@ -33,8 +34,16 @@ const processes = [
     calls: ['order-service'],
     callLimit: 400,
   }),
-  part('stock-service', { part: 'stockService', file, operations: ['run'], reaches: ['inventory', 'broker'] }),
 ];
+const consumer = { part: 'stockService', file, operations: ['run'], reaches: ['inventory', 'broker'] };
+const processes = [...producerAndBroker, part('stock-service', consumer)];
+
+/** Only Ann has a card that can be refunded. `refund` has no unique order ID, so that the checker can see duplicates. */
+const compensationTables = `
+CREATE TABLE card (customer text PRIMARY KEY);
+INSERT INTO card VALUES ('ann');
+CREATE TABLE refund (id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY, order_id text NOT NULL, amount bigint NOT NULL);
+CREATE TABLE alert (order_id text PRIMARY KEY, reason text NOT NULL);`;
 
 const messageScene = sceneFactory({
   processes,
@@ -103,13 +112,34 @@ const checksRunOut = messageScene({
   check: checkParkedDelivery,
 });
 
+const consumerFails = messageScene({
+  id: 'consumer-fails',
+  extra: true,
+  failing: ['naive', 'memory', 'table', 'reference', 'solution'],
+  brokenAnyway: true,
+  processes: [
+    ...producerAndBroker,
+    part('stock-service', { ...consumer, operations: ['run', 'report'], calls: ['order-service'] }),
+  ],
+  watch: [...messageScene.defaults.watch, 'inbox_trouble', 'refund', 'alert'],
+  async run(stage) {
+    const harness = new MessageHarness(stage).withServices('stock-service');
+    // The inventory has no maps.
+    for (const one of [order(1, 'ann', 'map'), order(2, 'bob', 'map')]) await harness.placeOrder(one).ok();
+    await harness.checkBack().ok();
+    await harness.waitUntilConsumed();
+    await harness.reportTwice();
+  },
+  check: checkCompensation,
+});
+
 export const reliableMessage: Lab = defineLab({
   id: 'reliable-message',
   track: 'transactions',
   position: 140,
   services: [
     ...shopDatabases(['orders', 'inventory'], {
-      orders: transactionTable,
+      orders: `${transactionTable}\n${compensationTables}`,
       inventory: `${withdrawalSchema}\n${inboxTables}`,
     }),
     redisBroker,
@@ -118,9 +148,11 @@ export const reliableMessage: Lab = defineLab({
     { id: 'naive', title: text('naive: commit, then send', '朴素写法：先提交，再发送') },
     { id: 'memory', title: text('status from memory', '回查看内存') },
     { id: 'table', title: text('status from orders table', '回查看订单表') },
+    { id: 'compensating', title: text('compensate or alert', '补偿或告警') },
     { ...referenceClient, pattern: 'reliable-message.ts' },
   ],
-  scenes: [diesHalfway, diesAfterCommitting, checkedWhileRunning, checksRunOut],
+  starter: 'naive',
+  scenes: [diesHalfway, diesAfterCommitting, checkedWhileRunning, checksRunOut, consumerFails],
   search: reliableMessageSearch({ processes, watch: messageScene.defaults.watch }),
   meanings,
 });

@@ -1,6 +1,6 @@
 /** The services that the lab provides for every client: the transactional message broker and the stock consumer. */
 import type { BrokerTools, ServiceTools } from 'distributed-lab';
-import { type Handle, Inbox } from '../../patterns/message-inbox.ts';
+import { type Handle, Inbox, skipParked } from '../../patterns/message-inbox.ts';
 import { type StatusCheck, TransactionBroker, type TransactionState } from '../../patterns/reliable-message.ts';
 import { StreamConsumer } from '../../patterns/stream-consumer.ts';
 
@@ -64,9 +64,22 @@ const withdraw: Handle = async (session, { payload }) => {
 };
 
 /** An idempotent consumer. Each message takes effect once, no matter how many times it is delivered. */
-export const stockService = ({ database, broker }: ServiceTools & BrokerTools) => ({
+export const stockService = ({ database, broker, call }: ServiceTools & BrokerTools) => ({
   async run() {
     const options = { stream: 'messages', group: 'stock', name: 'stock', retry: 20 };
     await new StreamConsumer(broker, new Inbox(database, withdraw).take, options).run(new AbortController().signal);
+  },
+
+  /** Sends the producer a failure notice for each parked message. The message stays parked until a notice is accepted. */
+  async report() {
+    const { rows } = await database.query<{ key: string; payload: string; error: string }>(
+      'SELECT key, payload, error FROM inbox_trouble WHERE parked ORDER BY key',
+    );
+    for (const { key, payload, error } of rows) {
+      await call('order-service', 'compensate', { id: JSON.parse(payload).id, reason: error }).then(
+        () => skipParked(database, key, 1),
+        () => {},
+      );
+    }
   },
 });

@@ -8,10 +8,12 @@ import { redisBroker } from '../../course/workloads/messaging/redis-broker.ts';
 import {
   consumer,
   type OrderTrace,
+  producer,
   type TracedRun,
   traceOrders,
 } from '../../course/workloads/messaging/summaries/order-traces.ts';
 import { summarizeOrders } from '../../course/workloads/messaging/summaries/summarize-orders.ts';
+import { rowOf } from '../../course/workloads/services/table-rows.ts';
 import { compared, none } from '../../course/workloads/summaries/compared-values.ts';
 import { orderName } from '../../course/workloads/summaries/customer-orders.ts';
 import { formatTimes } from '../../engine/checkers/core/message-formatting.ts';
@@ -51,13 +53,17 @@ function summarizeLoss(run: TracedRun, order: OrderTrace, { restart, resent, wai
   );
   if (withdrawals.length > 0) {
     const consequence = text(`Stock was deducted exactly once for ${en}.`, `${zh} 恰好扣了一次库存。`);
-    const again =
-      resent &&
-      text(
-        `${consumer} had not processed it yet, and ${resent.invoke.process} sent it again.`,
-        `${consumer} 还没有处理它，${resent.invoke.process} 又发送了一次。`,
-      );
-    return { consequence, reason: [lost, again], decisive: resent ?? withdrawals[0], evidence, values };
+    const reset = run.model
+      .statesOf(outbox?.key ?? '')
+      .findLast((state) => state.cause === 'update' && rowOf<{ sent_at: unknown }>('outbox', state)?.sent_at === null);
+    const again = reset
+      ? text(
+          `${producer} still had the outbox row, and marked it as unsent, so the relay sent it again.`,
+          `${producer} 还保留着消息表里的记录，把它改回了未发送，relay 于是重发了消息。`,
+        )
+      : resent && text('The message was sent again.', '消息随后被重发了。');
+    const decisive = (reset && run.model.writeOf(reset)) ?? resent;
+    return { consequence, reason: [lost, again], decisive, evidence, values };
   }
   const consequence = text(
     `${en} was placed, but its stock was still not deducted ${waited} after the broker restarted.`,

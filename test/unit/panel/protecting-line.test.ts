@@ -8,8 +8,8 @@ import { sequenceOf } from '../../../webview/sequence/model/sequence.ts';
 import { openingSelection } from '../../../webview/state/opening-selection.ts';
 import { rechecked } from '../../support/histories/recheck-recording.ts';
 
-function solutionRun(lab, scene: string): RunModel {
-  const { header, events } = rechecked(lab, `${lab.id}/${solutionClient}/${scene}`).run;
+function solutionRun(lab, scene: string, client = solutionClient): RunModel {
+  const { header, events } = rechecked(lab, `${lab.id}/${client}/${scene}`).run;
   return new RunModel(header, events, lab.meanings);
 }
 
@@ -23,7 +23,7 @@ describe("a run of a transaction lab's solution", () => {
         const shown = hunks.en.flatMap(({ line, lines }) =>
           lines.filter((one) => !one.startsWith('-')).map((_, i) => `${after}:${line + i}`),
         );
-        const { file, line } = openingSelection(solutionRun(lab, id), true).line;
+        const { file, line } = openingSelection(solutionRun(lab, id, lesson.fix.client), true).line;
         assert.ok(shown.includes(`${file}:${line}`), `${id} opens on ${file}:${line}`);
       }
     });

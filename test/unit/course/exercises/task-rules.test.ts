@@ -16,7 +16,7 @@ const matchesIn = (file: string, pattern: RegExp): string[] =>
   Array.from(readFileSync(file, 'utf8').matchAll(pattern), ([, match = '']) => match);
 
 /** Returns the failures in a lab's recordings, and those that the lab's own code or an imported checker names. */
-function failuresOf({ id, search }: Lab): string[] {
+function failuresOf({ id, search, scenes }: Lab): string[] {
   const files = new Set([join(labsFolder, id, 'lab.ts')]);
   for (const file of files) {
     const imported = matchesIn(file, /^import (?!type )[^;']*from '(\.[^']+)'/gm).map((to) => join(dirname(file), to));
@@ -28,7 +28,11 @@ function failuresOf({ id, search }: Lab): string[] {
     limitedTo.every(([ids, ...verdicts]) => !verdicts.includes(name) || ids.test(id)),
   );
   const contract = search?.workload.model ? ['invalid-result', 'wrong-final-state'] : [];
-  const recorded = matchesIn(join(labFixturesFolder, id, 'recorded', 'verdicts.txt'), /· violated · (\S+)/g);
+  const violation = new RegExp(
+    `^(?:${scenes.flatMap((one) => (one.extra ? [] : one.id)).join('|')}) .*· violated · (\\S+)`,
+    'gm',
+  );
+  const recorded = matchesIn(join(labFixturesFolder, id, 'recorded', 'verdicts.txt'), violation);
   return [...new Set([...possible, ...contract, ...recorded])].filter(
     (name) => failures.includes(name) && !outsideExercises.includes(name),
   );

@@ -71,7 +71,10 @@ export const commands = {
     options: {
       scene: {
         value: '<scene>',
-        help: text('ID of the scene to run (default: all scenes).', '要运行的场景 ID（默认运行全部场景）。'),
+        help: text(
+          'ID of the scene to run (default: all scenes, except the lesson’s extra scenes for your own code).',
+          '要运行的场景 ID（默认运行全部场景；运行你的代码时不含课程的附加场景）。',
+        ),
       },
       ...clientOptions,
       places: {

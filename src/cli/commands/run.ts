@@ -34,7 +34,9 @@ export function run({ values, positionals: [id = ''] }: Arguments<'run'>): Promi
     const label = clientLabel(values);
     const code = label ? await resolveClient(lab, values, settings) : undefined;
     const clients = code ? [code] : declaredClients(lab).map((client) => ({ client: client.id }));
-    const planned = (values.scene ? [values.scene] : scenes).flatMap((scene) =>
+    // The learner's code is not asked to pass the extra scenes.
+    const byDefault = lab.scenes.filter(({ extra }) => !extra || code?.client !== mine).map(idOf);
+    const planned = (values.scene ? [values.scene] : byDefault).flatMap((scene) =>
       clients.map((client) => ({ scene, ...client })),
     );
     const page = values.html && resolve(values.html);

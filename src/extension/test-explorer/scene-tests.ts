@@ -177,7 +177,8 @@ export class SceneTests {
     item.sortText = String(index).padStart(3, '0');
     // Show the run button in the gutter on the file's first line.
     if (uri) item.range = new vscode.Range(0, 0, 0, 0);
-    const scenes = lab.scenes.map((scene, i) => {
+    const scenes = lab.scenes.flatMap((scene, i) => {
+      if (scene.extra) return [];
       const child = this.#controller.createTestItem(`${lab.id}/${scene.id}`, `${i + 1} ${localize(scene.title)}`, uri);
       child.sortText = String(i).padStart(3, '0');
       return child;

@@ -4,7 +4,7 @@ import type { HistoryEvent } from '../../common/protocol/history.ts';
 import type { Operation } from '../../common/run-model/operations.ts';
 import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
 import { mentionsId } from '../../common/run-model/run-queries.ts';
-import { formatDuration } from '../../common/text/duration.ts';
+import { formatInstant } from '../../common/text/run-times.ts';
 import { text } from '../../common/text/text.ts';
 import { committedOrders } from '../../course/workloads/messaging/stock-withdrawals.ts';
 import { checkWithdrawals } from '../../course/workloads/messaging/withdrawal-checker.ts';
@@ -32,10 +32,10 @@ export function checkDelivery(
       const [sent] = sends;
       if (!sent)
         return { ...result, cause: text('No message was ever sent for this order.', '它的消息根本没有发出去。') };
-      const at = formatDuration(sent.invoke.time);
+      const at = formatInstant(sent.invoke.time);
       const cause = text(
-        `The order's message was sent at ${at} but never took effect.`,
-        `它的消息在 ${at} 就发出去了，却始终没有生效。`,
+        `The order's message was sent at ${at.en} but never took effect.`,
+        `它的消息在${at['zh-cn']}就发出去了，却始终没有生效。`,
       );
       return { ...result, cause, ...(tooSoon(run, sends) ?? leftPending(run, sends)) };
     }
@@ -44,10 +44,10 @@ export function checkDelivery(
       const [sent] = sendsOf(run, miscount.found.id);
       if (!sent) return result;
       const { process, time } = sent.invoke;
-      const at = formatDuration(time);
+      const at = formatInstant(time);
       const cause = text(
-        `${process} sent the message at ${at}, before committing the order, and the commit never happened.`,
-        `${process} 在 ${at} 就发了消息，订单却没有提交。`,
+        `${process} sent the message at ${at.en}, before committing the order, and the commit never happened.`,
+        `${process} 在${at['zh-cn']}就发了消息，订单却没有提交。`,
       );
       return { ...result, cause, ...blameCommands(run, sent) };
     }
@@ -78,20 +78,20 @@ function tooSoon(run: RunModel, sends: readonly Operation[]): Explanation | unde
     const note = noted && run.writeOf(noted);
     if (note) {
       const { process, time, op } = note.invoke;
-      const at = formatDuration(time);
+      const at = formatInstant(time);
       const cause = text(
-        `${process} marked the message as processed at ${at} and committed without deducting stock, so the redelivered message was skipped.`,
-        `${process} 在 ${at} 先把消息记成“已处理”并提交了，却还没有出库；消息重新投递时就被跳过了。`,
+        `${process} marked the message as processed at ${at.en} and committed without deducting stock, so the redelivered message was skipped.`,
+        `${process} 在${at['zh-cn']}先把消息记成“已处理”并提交了，却还没有出库；消息重新投递时就被跳过了。`,
       );
       return { cause, ...blame(run.operations, op) };
     }
     const acknowledged = acknowledgements.get(String(completion?.value));
     if (!acknowledged) continue;
     const { process, time, op } = acknowledged.invoke;
-    const at = formatDuration(time);
+    const at = formatInstant(time);
     const cause = text(
-      `${process} acknowledged the message at ${at}, before deducting stock, so the broker never redelivered it.`,
-      `${process} 在 ${at} 就确认了消息，却还没有出库：确认过的消息，broker 不会再投递。`,
+      `${process} acknowledged the message at ${at.en}, before deducting stock, so the broker never redelivered it.`,
+      `${process} 在${at['zh-cn']}就确认了消息，却还没有出库：确认过的消息，broker 不会再投递。`,
     );
     return { cause, ...blame(run.operations, op) };
   }

@@ -53,7 +53,7 @@ class Exercise {
         // zh-cn 同一个 key 已有死信时，后面的消息不能越过它。
         var blockers = "SELECT 1 FROM inbox_trouble WHERE key = ? AND number <= ? AND parked LIMIT 1";
         if (!session.query(blockers, message.key(), message.number()).isEmpty()) {
-            park(session, message, 0, "An earlier message is parked.");
+            park(session, message, 0, "earlier_message_parked");
             return;
         }
         // hint 2

@@ -8,7 +8,7 @@ import { asRow } from '../../common/run-model/json-rows.ts';
 import type { Operation } from '../../common/run-model/operations.ts';
 import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
 import { mentionsId } from '../../common/run-model/run-queries.ts';
-import { formatDuration } from '../../common/text/duration.ts';
+import { formatElapsed, formatInstant } from '../../common/text/run-times.ts';
 import { type Text, text } from '../../common/text/text.ts';
 import { checkWithdrawals } from '../../course/workloads/messaging/withdrawal-checker.ts';
 import { blame, type Explanation } from '../../engine/checkers/core/blame.ts';
@@ -67,14 +67,14 @@ export function checkParkedDelivery(events: readonly HistoryEvent[]): CheckResul
     .find(({ value }) => value !== null);
   const half = halfMessagesOf(events).find(({ id, gone }) => gone !== undefined && parked?.value?.includes(`"${id}"`));
   if (result.outcome !== 'holds' || !parked || half?.gone === undefined) return result;
-  const length = formatDuration(half.gone - parked.time);
+  const length = formatElapsed('for …', parked.time, half.gone);
   const { sentence } = result;
   return {
     ...result,
     name: 'parked-until-answered',
     sentence: text(
-      `The half message for ${half.order} was parked for ${length}, until the producer could report the transaction's status. ${sentence.en}`,
-      `${half.order} 的半消息挂起了 ${length}，等到生产者能响应回查了才投递。${sentence['zh-cn']}`,
+      `The half message for ${half.order} was parked ${length.en}, until the producer could report the transaction's status. ${sentence.en}`,
+      `${half.order} 的半消息一直挂起，${length['zh-cn']}，等到生产者能响应回查了才投递。${sentence['zh-cn']}`,
     ),
   };
 }
@@ -134,26 +134,29 @@ function because(run: RunModel, decision: Decision): Explanation {
 }
 
 function sentenceOf({ kind, command, time }: Decision): Text {
-  const at = formatDuration(time);
+  const at = formatInstant(time);
   const { process } = command.invoke;
   switch (kind) {
     case 'send':
-      return text(`${process} had already sent the message at ${at}.`, `${process} 在 ${at} 就把消息发出去了。`);
+      return text(
+        `${process} had already sent the message at ${at.en}.`,
+        `${process} 在${at['zh-cn']}就把消息发出去了。`,
+      );
     case 'commit':
       return text(
-        `${process} committed the half message at ${at}, so the broker delivered it.`,
-        `${process} 在 ${at} 就让 broker 投递了消息。`,
+        `${process} committed the half message at ${at.en}, so the broker delivered it.`,
+        `${process} 在${at['zh-cn']}就让 broker 投递了消息。`,
       );
     case 'rollback':
       return text(
-        `${process} rolled back the half message at ${at}, so the broker discarded it.`,
-        `${process} 在 ${at} 让 broker 丢弃了半消息。`,
+        `${process} rolled back the half message at ${at.en}, so the broker discarded it.`,
+        `${process} 在${at['zh-cn']}让 broker 丢弃了半消息。`,
       );
     default: {
       const outcome = kind === 'committed' ? text('delivered', '投递') : text('discarded', '丢弃');
       return text(
-        `A status check returned '${kind}' at ${at}, so the half message was ${outcome.en}.`,
-        `${at} 的回查返回了 ${kind}，半消息就被${outcome['zh-cn']}了。`,
+        `A status check returned '${kind}' at ${at.en}, so the half message was ${outcome.en}.`,
+        `回查在${at['zh-cn']}返回了 ${kind}，半消息就被${outcome['zh-cn']}了。`,
       );
     }
   }

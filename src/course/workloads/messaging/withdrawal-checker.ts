@@ -1,7 +1,7 @@
 /** Checks that stock was deducted exactly once for each committed order, and for no other order. */
 
 import type { HistoryEvent } from '../../../common/protocol/history.ts';
-import { formatDuration } from '../../../common/text/duration.ts';
+import { formatInstant } from '../../../common/text/run-times.ts';
 import { type Text, text } from '../../../common/text/text.ts';
 import type { CheckResult } from '../../../engine/checkers/core/check-result.ts';
 import { checkExactlyOnce, findMiscount, type Miscount } from '../../../engine/checkers/messaging/exactly-once.ts';
@@ -32,18 +32,18 @@ function describeMiscount(miscount: Miscount): Text {
   switch (miscount.kind) {
     case 'twice': {
       const { first, second } = miscount;
-      const [a, b] = [first, second].map(({ state }) => formatDuration(state.time));
+      const [a, b] = [formatInstant(first.state.time), formatInstant(second.state.time)];
       return text(
-        `Stock was deducted twice for ${first.id}: at ${a} and at ${b}.`,
-        `${first.id} 出库了两次：${a} 一次，${b} 又一次。`,
+        `Stock was deducted twice for ${first.id}: at ${a.en} and at ${b.en}.`,
+        `${first.id} 出库了两次：在${a['zh-cn']}出库一次，在${b['zh-cn']}又出库一次。`,
       );
     }
     case 'unwanted': {
       const { id, state } = miscount.found;
-      const at = formatDuration(state.time);
+      const at = formatInstant(state.time);
       return text(
-        `Stock was deducted for ${id} at ${at}, but that order was never committed.`,
-        `${id} 根本没有提交，库存却在 ${at} 为它出了库。`,
+        `Stock was deducted for ${id} at ${at.en}, but that order was never committed.`,
+        `${id} 根本没有提交，库存却在${at['zh-cn']}为它出了库。`,
       );
     }
     case 'never': {

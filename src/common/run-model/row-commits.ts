@@ -94,8 +94,8 @@ export class RowCommits {
       return commits.find((commit) => commit.outcome === 'ok' && !isTaken(commit)) ?? commits.at(-1);
     };
     // No statement names a table that a trigger writes to, but the change shares its transaction with one that does.
-    const writesTable = (statement: RunOperation): boolean =>
-      writesOf(statement).some((write) => group.some((state) => canCause(write, state)));
+    const isObserved = (write: TableWrite): boolean => group.some((state) => canCause(write, state));
+    const writesTable = (statement: RunOperation): boolean => writesOf(statement).some(isObserved);
     const ids = new Set(group.map((state) => rowIdOf(state.key).split(',')[0]));
     // An inserted row can have a generated ID, so it is also recognized by its other columns.
     const inserted = state.cause === 'insert' ? Object.values(parseRow(state.value ?? '') ?? {}) : [];
@@ -114,7 +114,8 @@ export class RowCommits {
         (writes && sqlOf(one)?.hasRowCount && (rowCountOf(one) ?? 0) > group.length ? costs.moreRows : 0) +
         (commit ? 0 : costs.noCommit) +
         ((writes ? wroteRows(one) : one.outcome === 'ok') ? 0 : costs.unconfirmed) +
-        (sqlOf(one)?.hasRowCount ? 0 : costs.noRowCount) +
+        // Without a row count, only the changes can show that each of a statement's writes took effect.
+        (sqlOf(one)?.hasRowCount || (writes && writesOf(one).every(isObserved)) ? 0 : costs.noRowCount) +
         (isTaken(commit ?? one) ? costs.taken : 0)
       );
     });

@@ -27,17 +27,21 @@ export interface FailedOrder {
 /** Returns the committed orders whose messages the consumer gave up on. */
 export function failedOrders(run: RunModel): FailedOrder[] {
   const inserted = changesOf(run.received).flatMap(({ state, before }) => (before === null ? state : []));
+  const byOrder = (table: string): Map<string | undefined, ServerState[]> =>
+    Map.groupBy(inserted, (state) => rowOf<{ order_id: string }>(table, state)?.order_id);
+  const [refunds, alerts] = [byOrder('refund'), byOrder('alert')];
+  const deadLetters = Map.groupBy(run.states, (state) => {
+    const row = rowOf<{ parked: boolean; payload: string }>('inbox_trouble', state);
+    return row?.parked ? orderIn(row.payload) : undefined;
+  });
+  const calls = run.named('call compensate');
   return committedOrders(run.received).flatMap(({ id }) => {
-    const rows = (table: string): ServerState[] =>
-      inserted.filter((state) => rowOf<{ order_id: string }>(table, state)?.order_id === id);
-    const deadLetter = run.states.find((state) => {
-      const row = rowOf<{ parked: boolean; payload: string }>('inbox_trouble', state);
-      return row?.parked && orderIn(row.payload) === id;
-    });
+    const deadLetter = deadLetters.get(id)?.[0];
+    if (!deadLetter) return [];
     const last = run.statesOf(`orders/${id}`).at(-1);
     const status = (last && rowOf<{ status: string }>('orders', last)?.status) ?? 'deleted';
-    const notices = run.named('call compensate').filter((call) => mentionsId(call, id));
-    return deadLetter ? { id, deadLetter, notices, status, refunds: rows('refund'), alert: rows('alert')[0] } : [];
+    const notices = calls.filter((call) => mentionsId(call, id));
+    return { id, deadLetter, notices, status, refunds: refunds.get(id) ?? [], alert: alerts.get(id)?.[0] };
   });
 }
 

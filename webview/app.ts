@@ -311,9 +311,9 @@ export class App {
     const { time, line } = openingSelection(model, !!model.position || defaultTab(this.#store.view.lab) === 'sequence');
     this.#playback.seek(time);
     // A run that is not displayed must not replace the code in the editor.
-    const { scene, client } = this.#store.view;
-    const isShown =
-      isAppRun(model) || model.position || (model.header.scene === scene && model.header.client === client);
+    const { scene, client, page } = this.#store.view;
+    const isSelected = page !== 'question' && model.header.scene === scene && model.header.client === client;
+    const isShown = isAppRun(model) || model.position || isSelected;
     this.#source.select(isShown ? (line ?? lineAt(model, time)) : undefined, 'run');
   }
 }

@@ -55,6 +55,9 @@ describe('a lesson in the panel', () => {
     assert.deepEqual([await title(), await marked()], [lesson.title.en, undefined]);
     await panel.batch([{ type: 'standing', standing: { page: null } }]);
     assert.deepEqual([await title(), await marked()], [view.lab.scenes[1].title.en, 'tcc/recorded.java']);
+    await panel.batch([{ type: 'standing', standing: { page: 'question' } }]);
+    const cleared = (await panel.allPosted()).findLast(({ type }) => type === 'follow');
+    assert.deepEqual(cleared, { type: 'follow', line: null, by: 'run' }, 'a repeated question shows no line');
   });
 
   it('ends the transaction lessons with situations, and gives a reason after each choice', async () => {

@@ -34,7 +34,7 @@ export function answerNote(frame: Frame, { id, lesson }: SceneInfo, verdict: Ver
   const marks = shownMarks(frame);
   const line = marks?.ranges[0]?.[0];
   const result = html`<p><b class=${chosen === answer ? 'right' : 'warn'}>${chosen === answer ? t.right : t.wrong}</b>
-    ${inline(localize(frame, lesson.question))} <b>${inline(localize(frame, option.text))}</b></p>`;
+    ${inline(localize(frame, lesson.question))} ${t.answer} <b>${inline(localize(frame, option.text))}</b></p>`;
   return html`<div class="answer-note">${chosen === undefined ? nothing : result}
     <p><b>${t.why}</b> ${inline(localize(frame, lesson.point))} ${marks && line && sourceLink(frame, { file: marks.file, line })}
       ${lesson.fix ? link(t.tryFirst, t.tryFirst, () => frame.act.post({ type: 'choose', client: mine })) : nothing}</p>

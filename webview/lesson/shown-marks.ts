@@ -14,6 +14,7 @@ export function shownMarks(state: State): Marks | undefined {
 }
 
 function madePoint({ view, model }: State): boolean {
+  if (view.page === 'question') return false;
   if (model?.position) return view.step?.end?.reached === true;
   const lesson = view.lab?.scenes.find(({ id }) => id === view.scene)?.lesson;
   if (!lesson || !model?.verdict?.expected || model.header.lab !== view.lab?.id) return false;

@@ -25,8 +25,11 @@ export class SourceSelection {
     this.#marks = marks;
   }
 
+  /** Marks disappear when the learner leaves their run, whose selected line must not reopen its file. */
   flush(): void {
-    if (this.#hasNewMarks) this.#report(this.line, 'run');
+    if (!this.#hasNewMarks) return;
+    if (!this.#marks) this.line = undefined;
+    this.#report(this.line, 'run');
   }
 
   #report(line: SourceLine | undefined, by: 'user' | 'run'): void {

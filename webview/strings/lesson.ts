@@ -31,6 +31,7 @@ export const lessonStrings = {
   skip: text('Skip and run', '跳过并运行'),
   right: text('You predicted it.', '预测正确。'),
   wrong: text('Not what you predicted.', '与你的预测不同。'),
+  answer: text('Answer:', '答案：'),
   unanswered: text('This run does not answer the question.', '本次运行无法回答这个问题。'),
   why: text('Why:', '原因：'),
   showFix: text('Show the fix', '查看修复'),

@@ -13,9 +13,9 @@ export class LineHighlight implements vscode.Disposable {
     overviewRulerColor: new vscode.ThemeColor('editorOverviewRuler.findMatchForeground'),
     overviewRulerLane: vscode.OverviewRulerLane.Full,
   });
+  /** Only an outline, because a background would darken a marked line and make it look like the most important one. */
   readonly #light = vscode.window.createTextEditorDecorationType({
     isWholeLine: true,
-    backgroundColor: new vscode.ThemeColor('editor.rangeHighlightBackground'),
     borderColor: new vscode.ThemeColor('editorLineNumber.foreground'),
     borderStyle: 'dotted',
     borderWidth: '1px 0',

@@ -1,17 +1,20 @@
 /** Waits for the editor beside the panel to show a source line or a section of a guide. */
 import type { Window } from './vscode.ts';
 
-/** Returns a page expression for the text of the lines whose background has a theme color. */
-const linesIn = (
-  color: string,
+/** Returns a page expression for the text of the lines whose decoration's `style` meets a condition. */
+const linesWhere = (
+  condition: string,
 ): string => `[...document.querySelectorAll('.editor-instance .view-overlays .cdr')].flatMap((mark) => {
   const style = getComputedStyle(mark);
-  if (style.backgroundColor !== style.getPropertyValue('--vscode-${color}Background')) return [];
+  if (!(${condition})) return [];
   const lines = [...mark.closest('.monaco-editor').querySelectorAll('.view-line')];
   return lines.filter((line) => line.style.top === mark.parentElement.style.top).map((line) => line.textContent);
 })`;
 
-const [strong, light] = [linesIn('distributedLab-mark'), linesIn('editor-rangeHighlight')];
+const linesIn = (color: string): string =>
+  linesWhere(`style.backgroundColor === style.getPropertyValue('--vscode-${color}Background')`);
+
+const [strong, light] = [linesIn('distributedLab-mark'), linesWhere(`style.borderTopStyle === 'dotted'`)];
 const highlightedLines = `[...${linesIn('editor-findMatchHighlight')}, ...${light}]`;
 
 /** Waits until a lesson marks a line, while the selected command has the lighter highlight. */

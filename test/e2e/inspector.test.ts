@@ -48,12 +48,13 @@ describe('the Inspector', function () {
     for (const server of ['redis', 'zookeeper', 'postgres']) {
       await page.locator(`[data-server=${server}][data-state=connected]`).waitFor();
     }
+    // VS Code redraws the tree once more just after its last change, and a click then loses its row.
+    const variables = await editor.variables();
     await window.clearClipboard();
     await window.press(window.treeRow(/^redis.*127\.0\.0\.1:\d+/), 'Copy URL');
     redisUrl = await window.clipboard('redis://');
     await window.screenshot('inspector-started');
     assert.equal(await redisCli(redisUrl, 'SET', 'kept', 'yes'), 'OK');
-    const variables = await editor.variables();
     assert.equal(variables['REDIS_URL'], redisUrl);
     postgresUrl = variables['DATABASE_URL'] ?? '';
   });

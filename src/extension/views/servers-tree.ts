@@ -31,6 +31,8 @@ const groupTitles = {
   lab: text('Lab', '实验'),
 } as const;
 
+const shownFields = 'mode busy children offerOf id state version address label runtime error text en'.split(' ');
+
 export class ServersTree implements vscode.TreeDataProvider<ServerNode> {
   readonly #session: WindowSession;
   readonly #inspector: LazyInspector;
@@ -40,15 +42,16 @@ export class ServersTree implements vscode.TreeDataProvider<ServerNode> {
   constructor(session: WindowSession, inspector: LazyInspector) {
     this.#session = session;
     this.#inspector = inspector;
-    const refresh = (): void => this.#changed.fire();
-    let shown = session.state.services;
-    session.onChange(() => {
-      // Refresh only when the servers change, because VS Code drops clicks on a row that is being redrawn.
-      if (JSON.stringify(session.state.services) !== JSON.stringify(shown)) refresh();
-      shown = session.state.services;
-    });
+    let shown = '[]';
+    // Refresh only when a row changes, because VS Code drops clicks on a row that is being redrawn.
+    const refresh = (): void => {
+      const rows = JSON.stringify(this.getChildren(), shownFields);
+      if (rows !== shown) this.#changed.fire();
+      shown = rows;
+    };
+    session.onChange(refresh);
     inspector.onDidChangeServers(refresh);
-    onLanguageChange(refresh);
+    onLanguageChange(() => this.#changed.fire());
   }
 
   getChildren(node?: ServerNode): ServerNode[] {

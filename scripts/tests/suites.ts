@@ -152,7 +152,8 @@ export const suites: readonly Suite[] = [
     needs: ['servers', 'addon', 'package'],
     processes: 'per-file',
     except: needIdleMachine,
-    exhaustive: 'test/labs/*/{starters,solution-client,concurrent-requests,late-fencing-token,call-findings}.test.ts',
+    exhaustive:
+      'test/labs/*/{starters,ports,solution-client,concurrent-requests,late-fencing-token,call-findings,*-extra-scenes}.test.ts',
     perTest: '**/course/{javascript-driver,locks,services,transactions}.test.ts',
     // services.test.ts is CPU-intensive. It runs up to eight servers (including five JVMs) and proxies all of their
     // traffic in the test process.

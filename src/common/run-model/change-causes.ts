@@ -133,12 +133,12 @@ export class ChangeCauses {
     const lastSeen = states[lastIndex(states, group.time - 1, timeOf)]?.time ?? Infinity;
     const cause = first && (this.#rows.find(first, known, group.states) ?? this.#keys.find(first, known, lastSeen));
     if (!cause) return;
-    // One COMMIT cannot commit two transactions, so the earlier write must have run on another connection. A guess,
-    // as for a service's unrecorded background work, does not show that.
+    // One COMMIT cannot commit two transactions, so the earlier write must have run on another connection.
     const earlier = this.#groupsByCommand.get(cause.command.op)?.findLast((one) => one.cause?.write);
     const outside = earlier?.cause?.write;
-    const isSingleCommit =
-      cause.isReliable && first.state.transaction && this.transactions.of(cause.command)?.begun === 1;
+    const isSingleCommit = cause.write && first.state.transaction && this.transactions.of(cause.command)?.begun === 1;
+    // A guess does not outweigh a reliable match. The change may come from background work, which is not recorded.
+    if (isSingleCommit && earlier?.cause?.isReliable && !cause.isReliable) return;
     if (
       earlier?.cause &&
       outside &&

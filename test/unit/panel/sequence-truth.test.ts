@@ -99,8 +99,13 @@ const checks: Readonly<Record<string, Check>> = {
       const commits = (command: Invoke): boolean =>
         /^(XA COMMIT|COMMIT PREPARED)/i.test(sqlText(command)) ||
         (command.process === write.by && /\b(COMMIT|INSERT|UPDATE|DELETE)\b|SELECT \w+\(/i.test(sqlText(command)));
+      // A service's background work is not recorded, so its change has a row without a command.
+      const isUnrecorded =
+        write.value === null &&
+        commands.length === 0 &&
+        ![...p.invocations.values()].some((one) => one.process === write.by && /\bDELETE\b/i.test(sqlText(one)));
       expect(
-        commands.some(commits) && !row?.label.en.includes('uncommitted'),
+        (isUnrecorded || commands.some(commits)) && !row?.label.en.includes('uncommitted'),
         `${write.key} #${write.index} is shown at '${row?.label.en}'`,
       );
       const transactions = new Set(

@@ -1,0 +1,27 @@
+INSERT INTO member (id, email, wristband, credits)
+SELECT n, 'member' || n || '@example.com', 'WB-' || lpad(n::text, 3, '0'), 100
+FROM generate_series(1, 40) n;
+
+INSERT INTO invoice (id, member_id, cents)
+SELECT n, n, 4900 FROM generate_series(1, 20) n;
+
+INSERT INTO branch (id, name)
+SELECT n, 'Branch ' || n FROM generate_series(1, 21) n;
+
+INSERT INTO staff (id, branch_id, name, role)
+SELECT n, n, 'Ann ' || n, 'manager' FROM generate_series(1, 20) n
+UNION ALL
+SELECT n + 20, n, 'Bob ' || n, 'manager' FROM generate_series(1, 20) n
+UNION ALL
+SELECT n, 21, 'Cleo ' || n, 'manager' FROM generate_series(41, 43) n
+UNION ALL
+SELECT n + 100, n, 'Dev ' || n, 'trainer' FROM generate_series(1, 21) n;
+
+INSERT INTO gym_class (id, branch_id, title, day, hour, room)
+SELECT n, n, 'Yoga', 'monday', 18, 1 FROM generate_series(1, 20) n;
+
+INSERT INTO booking (class_id, member_id)
+SELECT n, n + seat FROM generate_series(1, 20) n, generate_series(0, 2) seat;
+
+INSERT INTO locker (id, branch_id)
+SELECT n, n FROM generate_series(1, 20) n;

@@ -1,0 +1,3 @@
+package gym;
+
+public record Member(int id, String email, String wristband, int credits) {}

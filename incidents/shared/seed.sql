@@ -21,7 +21,8 @@ INSERT INTO gym_class (id, branch_id, title, day, hour, room)
 SELECT n, n, 'Yoga', 'monday', 18, 1 FROM generate_series(1, 20) n;
 
 INSERT INTO booking (class_id, member_id)
-SELECT n, n + seat FROM generate_series(1, 20) n, generate_series(0, 2) seat;
+SELECT n, n + seat FROM generate_series(1, 20) n, generate_series(0, 19) seat
+WHERE n > 1 OR seat < 2;
 
 INSERT INTO locker (id, branch_id)
 SELECT n, n FROM generate_series(1, 20) n;

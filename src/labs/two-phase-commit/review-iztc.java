@@ -1,0 +1,97 @@
+package exercise;
+
+import static exercise.Lab.serve;
+
+import exercise.Lab.Database;
+import exercise.Lab.Session;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Map;
+import org.json.JSONObject;
+
+class Exercise {
+    static final List<String> BRANCHES = List.of("orders", "inventory", "accounts");
+    static final String UNDEFINED_OBJECT = "42704";
+    static final String LOG =
+        "INSERT INTO decisions (id, outcome) VALUES (?, ?) ON CONFLICT DO NOTHING";
+    static final String COMMITTED = "SELECT 1 FROM decisions WHERE id = ? AND outcome = 'commit'";
+    static final String PREPARED = """
+        SELECT split_part(gid, ':', 1) AS id FROM pg_prepared_xacts
+        WHERE database = current_database()""";
+    static final Map<String, Database> databases = Map.of("orders", new Database("ORDERS"),
+        "inventory", new Database("INVENTORY"), "accounts", new Database("ACCOUNTS"));
+
+    static void stage(Session db, String name, JSONObject order) throws SQLException {
+        var id = order.getString("id");
+        var customer = order.getString("customer");
+        var item = order.getString("item");
+        int quantity = order.getInt("quantity");
+        int amount = order.getInt("amount");
+        if (name.equals("orders")) {
+            var insert = "INSERT INTO orders VALUES (?, ?, ?, ?, ?, 'placed')";
+            db.update(insert, id, customer, item, quantity, amount);
+        } else if (name.equals("inventory")) {
+            db.update("UPDATE stock SET quantity = quantity - ? WHERE item = ?", quantity, item);
+            db.update("INSERT INTO shipments VALUES (?, ?, ?)", id, item, quantity);
+        } else {
+            db.update("UPDATE account SET balance = balance - ? WHERE owner = ?", amount, customer);
+            db.update("UPDATE account SET balance = balance + ? WHERE owner = 'shop'", amount);
+            db.update("INSERT INTO payments VALUES (?, ?, ?)", id, customer, amount);
+        }
+    }
+
+    static String prepare(String id, JSONObject order) throws Exception {
+        try {
+            for (var name : BRANCHES) {
+                databases.get(name).session(session -> {
+                    session.update("BEGIN");
+                    stage(session, name, order);
+                    return session.update("PREPARE TRANSACTION '%s:%s'".formatted(id, name));
+                });
+            }
+            return "commit";
+        } catch (SQLException error) {
+            return "abort";
+        }
+    }
+
+    static void end(String name, String id, boolean commit) throws Exception {
+        try {
+            var verb = commit ? "COMMIT" : "ROLLBACK";
+            databases.get(name).update("%s PREPARED '%s:%s'".formatted(verb, id, name));
+        } catch (SQLException error) {
+            if (!UNDEFINED_OBJECT.equals(error.getSQLState())) {
+                throw error;
+            }
+        }
+    }
+
+    static Object order(JSONObject order) throws Exception {
+        var id = order.getString("id");
+        databases.get("orders").update(LOG, id, prepare(id, order));
+        boolean commit = !databases.get("orders").query(COMMITTED, id).isEmpty();
+        for (var name : BRANCHES) {
+            end(name, id, commit);
+        }
+        return Map.of("outcome", commit ? "committed" : "aborted");
+    }
+
+    static Object recover(JSONObject request) throws Exception {
+        for (var name : BRANCHES) {
+            for (var row : databases.get(name).query(PREPARED)) {
+                var id = row.getString("id");
+                boolean committed = !databases.get("orders").query(COMMITTED, id).isEmpty();
+                if (!committed) {
+                    databases.get("orders").update(LOG, id, "abort");
+                }
+                end(name, id, committed);
+            }
+        }
+        return null;
+    }
+
+    public static void main(String[] args) {
+        serve(Map.of(
+            "coordinator", Map.of("order", Exercise::order, "recover", Exercise::recover)));
+    }
+}

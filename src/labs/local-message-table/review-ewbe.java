@@ -7,7 +7,6 @@ import exercise.Lab.Database;
 import exercise.Lab.Session;
 import java.sql.SQLException;
 import java.util.Map;
-import java.util.UUID;
 import org.json.JSONObject;
 import redis.clients.jedis.RedisClient;
 import redis.clients.jedis.StreamEntryID;
@@ -15,6 +14,7 @@ import redis.clients.jedis.exceptions.JedisDataException;
 import redis.clients.jedis.params.XReadGroupParams;
 
 class Exercise {
+    static final String CONSUMER = "stock-service";
     static final String PARK = """
         INSERT INTO inbox_trouble (key, number, payload, tries, error, parked)
         VALUES (?, ?, ?, ?, ?, true) ON CONFLICT DO NOTHING""";
@@ -38,7 +38,7 @@ class Exercise {
             return session.update(PARK, key, number, payload, 0, "blocked");
         }
         var receive = "INSERT INTO inbox (key, number) VALUES (?, ?) ON CONFLICT DO NOTHING";
-        if (session.update(receive, key, number) == 0) {
+        if (session.update(receive, CONSUMER, number) == 0) {
             return 0;
         }
         var order = new JSONObject(payload);
@@ -71,10 +71,9 @@ class Exercise {
         } catch (JedisDataException error) {
             System.err.println(error);
         }
-        var worker = "stock-" + UUID.randomUUID();
         var options = new XReadGroupParams().count(10).block(1000);
         while (true) {
-            var batch = broker.xreadGroup("stock", worker, options, Map.of("messages", cursor));
+            var batch = broker.xreadGroup("stock", CONSUMER, options, Map.of("messages", cursor));
             if (batch == null || batch.get(0).getValue().isEmpty()) {
                 cursor = StreamEntryID.XREADGROUP_UNDELIVERED_ENTRY;
                 continue;

@@ -1,9 +1,9 @@
-import { randomUUID } from 'node:crypto';
 import type { BrokerTools, ServiceTools, Session } from 'distributed-lab';
 
 type Order = { id: string; customer: string; item: string; quantity: number; amount: number };
 type Batch = [stream: string, entries: [id: string, fields: string[]][]][] | null;
 
+const CONSUMER = 'stock-service';
 const PLACE = "INSERT INTO orders VALUES ($1, $2, $3, $4, $5, 'placed')";
 const ENQUEUE = 'INSERT INTO outbox (key, number, payload) VALUES ($1, outbox_number($1), $2)';
 const BLOCKED = 'SELECT 1 FROM inbox_trouble WHERE key = $1 AND number <= $2 AND parked';
@@ -25,7 +25,7 @@ export const orderService = ({ database }: ServiceTools) => ({
 async function apply({ query }: Session, key: string, number: string, payload: string) {
   if ((await query(BLOCKED, [key, number])).rowCount > 0) {
     await query(PARK, [key, number, payload, 0, 'blocked']);
-  } else if ((await query(RECEIVE, [key, number])).rowCount === 1) {
+  } else if ((await query(RECEIVE, [CONSUMER, number])).rowCount === 1) {
     const { id, item, quantity }: Order = JSON.parse(payload);
     await query(WITHDRAW, [id, item, quantity]);
   }
@@ -46,10 +46,9 @@ export const stockService = ({ database, broker, pause }: ServiceTools & BrokerT
   return {
     async run() {
       await broker.xgroup('CREATE', 'messages', 'stock', '0', 'MKSTREAM').catch(() => {});
-      const worker = `stock-${randomUUID()}`;
       for (let cursor = '0'; ; ) {
         const options = ['COUNT', 10, 'BLOCK', 1000, 'STREAMS', 'messages', cursor] as const;
-        const batch = (await broker.xreadgroup('GROUP', 'stock', worker, ...options)) as Batch;
+        const batch = (await broker.xreadgroup('GROUP', 'stock', CONSUMER, ...options)) as Batch;
         const entries = batch?.[0]?.[1] ?? [];
         if (entries.length === 0) cursor = '>';
         for (const [id, fields] of entries) {

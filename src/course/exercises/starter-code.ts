@@ -28,7 +28,7 @@ const importLine = /^(?:import|from) .*\n/gm;
  * @param file the lab's exercise file, such as `exercise.go`
  * @param labs the folder that contains the built-in labs
  * @param comments the language of the comments
- * @param port a complete file that replaces the learner's file. The project gets the libraries that it uses.
+ * @param port a complete file that replaces the learner's file. The project gets its libraries and the starter's.
  */
 export function starterProject(
   file: string,
@@ -64,7 +64,7 @@ export function starterProject(
     [layout.exercise, port ?? `${header}\n\n${bare}${syntax.gap}${asComment(rules, syntax.comment)}\n`],
     [layout.support, `${asComment(notice[comments], syntax.comment)}\n\n${syntax.support(frames)}\n`],
   ]);
-  const manifests = projectManifests(language, [...code.values()].join('\n'), file, labs);
+  const manifests = projectManifests(language, [bare, ...code.values()].join('\n'), file, labs);
   // The learner's file comes last, so that the project is complete as soon as that file exists.
   return { language, files: new Map([...manifests, ...[...code].reverse()]), bare: `${bare}\n` };
 }

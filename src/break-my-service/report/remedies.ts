@@ -19,7 +19,7 @@ export const adviceByWarning: Partial<Record<AppWarning['name'], Text>> = {
   ),
   'lock-overwritten': overwriteAdvice,
   'released-before-commit': text('Commit the transaction before releasing the lock.', '请先提交事务，再释放锁。'),
-  deadlock: text('Lock rows in the same order in every request.', '请让所有请求按相同的顺序给行加锁。'),
+  deadlock: text('Acquire locks in the same order in every request.', '请让所有请求按相同的顺序加锁。'),
 };
 
 const lostUpdate = { lab: 'locks-and-transactions', scene: 'lost-update' };

@@ -19,6 +19,13 @@ app.get('/health', async (_request, response) => {
 });
 
 app.use(express.json());
-app.use(guestPasses, invoices, jobs, lockers, members, staff, timetable, transfers);
+app.use(guestPasses);
+app.use(invoices);
+app.use(jobs);
+app.use(lockers);
+app.use(members);
+app.use(staff);
+app.use(timetable);
+app.use(transfers);
 app.use(sendError);
 app.listen(process.env.PORT ?? 3000, '127.0.0.1');

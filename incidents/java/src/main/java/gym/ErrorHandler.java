@@ -26,7 +26,7 @@ public class ErrorHandler {
     }
 
     @ExceptionHandler
-    ResponseEntity<?> providerFailed(RestClientException error) {
+    ResponseEntity<?> callFailed(RestClientException error) {
         return respond(502, error.getMessage());
     }
 

@@ -11,7 +11,9 @@ public class JobController {
     private final JdbcClient db;
     private final LockerService lockers;
 
-    JobController(JdbcClient db, LockerService lockers) {
+    JobController(
+            LockerService lockers,
+            JdbcClient db) {
         this.db = db;
         this.lockers = lockers;
     }

@@ -9,7 +9,8 @@ import { basename, join, sep } from 'node:path';
 import { promisify } from 'node:util';
 import type { BuildOptions, BuildResult, Plugin } from 'esbuild';
 import * as esbuild from 'esbuild';
-import { isSampleSource, sampleProgram, sampleServices } from '../src/extension/app/samples.ts';
+import { isSampleSource } from '../src/course/exercises/sample-files.ts';
+import { sampleProgram, sampleServices } from '../src/extension/app/samples.ts';
 import { preloadBundle } from '../src/servers/driver-hooks/node/bundle-options.ts';
 import {
   keepTestcontainersLazy,
@@ -151,6 +152,8 @@ async function copySamples(): Promise<void> {
   await rm(join(dist, 'samples'), { recursive: true, force: true });
   for (const { folder } of [sampleProgram, ...sampleServices])
     await cp(join(root, 'sample', folder), join(dist, 'samples', folder), { recursive: true, filter: isSampleSource });
+  await rm(join(dist, 'incidents'), { recursive: true, force: true });
+  await cp(join(root, 'incidents'), join(dist, 'incidents'), { recursive: true, filter: isSampleSource });
 }
 
 /** Runs the generators in child processes, so that watch mode never uses a stale module. */

@@ -6,7 +6,7 @@ import type { FromPanel, ToPanel } from '../src/common/protocol/panel-messages.t
 import type { Position } from '../src/common/protocol/step/step-state.ts';
 import { shownMarks } from './lesson/shown-marks.ts';
 import type { RunModel } from './model/run-model.ts';
-import { keepFocus } from './parts/action-bar.ts';
+import { focusNext, keepFocus } from './parts/action-bar.ts';
 import { comparedRun } from './parts/run-comparison.ts';
 import { lineAt } from './source/line-at-time.ts';
 import type { Folds } from './state/collapsed-cards.ts';
@@ -83,6 +83,7 @@ export class App {
     this.#root = root;
     this.#page = page;
     this.#folds = folds;
+    addEventListener('focus', () => this.#store.practice && focusNext(root));
     this.#source = new SourceSelection(post);
     this.#store = new Store(() => post({ type: 'ready' }));
     this.#keyboard = new StepKeyboard(root, () => this.schedule());
@@ -262,6 +263,7 @@ export class App {
       exercise,
       lesson: store.lesson,
       interview: store.interview,
+      practice: store.practice,
       coverage,
       stepStatus: store.stepStatus,
       typed: this.#keyboard.typed,
@@ -313,7 +315,7 @@ export class App {
     // A run that is not displayed must not replace the code in the editor.
     const { scene, client, page } = this.#store.view;
     const isSelected = page !== 'question' && model.header.scene === scene && model.header.client === client;
-    const isShown = isAppRun(model) || model.position || isSelected;
+    const isShown = model.position || (this.#store.practice?.showsRun ?? (isAppRun(model) || isSelected));
     this.#source.select(isShown ? (line ?? lineAt(model, time)) : undefined, 'run');
   }
 }

@@ -22,6 +22,7 @@ import { link } from './parts/links.ts';
 import { runPlaceholder } from './parts/run-placeholder.ts';
 import { sceneCard } from './parts/scene.ts';
 import { tooltip } from './parts/tooltip.ts';
+import { practicePage } from './practice/page.ts';
 import { run } from './run-view.ts';
 import type { Frame } from './state/frame.ts';
 import { stepPage } from './step/page.ts';
@@ -32,7 +33,8 @@ export function page(frame: Frame): TemplateResult {
 }
 
 function labPage(frame: Frame): TemplateResult {
-  const { view, model } = frame;
+  const { view, model, practice } = frame;
+  if (practice && !isStepMode(view)) return practicePage(frame, practice);
   if (model && isAppRun(model)) return appPage(frame, model);
   if (view.lab && isStepMode(view)) return stepPage(frame, view.lab);
   const scene = view.lab?.scenes.find((s) => s.id === view.scene);

@@ -17,6 +17,7 @@ const argumentHelp: Readonly<Record<ArgumentName, Text>> = {
     '实验 ID、保存的调度、分享的网页，或搜索找到的错误的历史。',
   ),
   lab: text('A lab ID, as shown by `dlab list`.', '实验 ID，可用 `dlab list` 查看。'),
+  id: text('An incident ID, as shown by `dlab incident`.', '事故 ID，可用 `dlab incident` 查看。'),
   file: text('Path to the history or HTML page.', '历史文件或 HTML 网页的路径。'),
   server: text('A server to start.', '要启动的服务器。'),
   url: text("A server's connection URL.", '服务器的连接 URL。'),

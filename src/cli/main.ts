@@ -22,6 +22,7 @@ const handlers: { [Name in CommandName]: () => Promise<(args: Arguments<Name>) =
   verify: async () => (await import('./commands/verify.ts')).verify,
   check: async () => (await import('./commands/check.ts')).check,
   exercise: async () => (await import('./commands/exercise.ts')).exercise,
+  incident: async () => (await import('./commands/incident.ts')).incident,
   questions: async () => (await import('./commands/questions.ts')).questions,
   up: async () => (await import('./commands/up.ts')).up,
   inspect: async () => (await import('./commands/inspect.ts')).inspect,

@@ -12,6 +12,7 @@ import { taskOf } from './exercises/task.ts';
 import { badGuide, type Card, type Guide, guideFile, readGuide } from './guides/parse-guide.ts';
 import type { Lab } from './lab.ts';
 import { readLesson } from './lessons/read-lesson.ts';
+import { readReviews } from './lessons/read-reviews.ts';
 
 /**
  * Combines the lab definitions with the text of their guides.
@@ -47,6 +48,7 @@ export async function describeLab(lab: Lab): Promise<LabInfo> {
     );
   }
   const guided = await readLesson(lab);
+  const reviews = await readReviews(lab);
   const task = (language: Language): string => taskOf(join(labsFolder, lab.exercise.file), labsFolder, language);
   return {
     id: lab.id,
@@ -83,6 +85,7 @@ export async function describeLab(lab: Lab): Promise<LabInfo> {
     },
     ...(guided && { lesson: guided.lesson }),
     ...(lab.challenges && { challenges: lab.challenges.map(describeChallenge) }),
+    ...(reviews && { reviews }),
     ...describeCards(lab, en, zh, folder),
     ...(lab.meanings ? { meanings: lab.meanings } : {}),
     ...(lab.search ? { searched: true } : {}),

@@ -1,9 +1,10 @@
 /** Looks up labs, scenes and clients by ID, and defines the errors for unknown IDs. */
 
+import { existsSync } from 'node:fs';
 import { isAbsolute, resolve } from 'node:path';
 import { libraryIn } from '../common/course/library-list.ts';
 import { labsFolder } from '../common/platform/package-paths.ts';
-import { mine } from '../common/protocol/client-ids.ts';
+import { mine, reviewPrefix } from '../common/protocol/client-ids.ts';
 import { HumanError } from '../common/text/errors.ts';
 import { text } from '../common/text/text.ts';
 import type { Lab, Scene } from './lab.ts';
@@ -23,6 +24,19 @@ export function findScene(lab: Lab, id: string): Scene {
   return findById('scene', lab.scenes, id);
 }
 
+/**
+ * Finds one of a lab's clients, or the code of one of its reviews.
+ * @throws HumanError 'unknown-client'
+ */
+export function findClient(lab: Lab, id: string): Pick<Lab['clients'][number], 'id' | 'file'> {
+  return isReview(lab, id) ? { id, file: `${lab.id}/${id}.ts` } : findById('client', lab.clients, id);
+}
+
+export function isReview(lab: Pick<Lab, 'id' | 'folder'>, client: string): boolean {
+  const isName = lab.folder === undefined && client.startsWith(reviewPrefix) && /^[\w-]+$/.test(client);
+  return isName && existsSync(resolve(labsFolder, lab.id, `${client}.ts`));
+}
+
 /** @throws HumanError 'unknown-lab', 'unknown-scene' or 'unknown-client' */
 export function findById<T extends { id: string }>(what: keyof typeof chinese, all: readonly T[], id: string): T {
   const found = all.find((known) => known.id === id);
@@ -38,7 +52,7 @@ export function findById<T extends { id: string }>(what: keyof typeof chinese, a
 export function codeOf(lab: Lab, client: string, own: string | undefined, source?: string): Code {
   const isPort = own !== source;
   if (client !== mine && !isPort && !libraryIn(lab.id, client))
-    return { id: client, file: resolve(labsFolder, findById('client', lab.clients, client).file) };
+    return { id: client, file: resolve(labsFolder, findClient(lab, client).file) };
   if (own && isAbsolute(own)) return { id: client, file: own, source };
   throw new HumanError(
     'no-file',

@@ -107,7 +107,7 @@ export function activate(context: vscode.ExtensionContext): void {
     dist,
     openLesson: async (lesson) => (await import('./actions/lab-actions.ts')).openLesson(host, lesson),
   });
-  appTesting = new LazyAppTesting(host, context);
+  appTesting = new LazyAppTesting(host, inspector, context);
   const home = new HomeTree(host, workspace);
   context.subscriptions.push(
     home,

@@ -47,6 +47,7 @@ export const commands = {
   resetExercise: 'distributedLab.resetExercise',
   questions: 'distributedLab.questions',
   askQuestion: 'distributedLab.askQuestion',
+  reviewCode: 'distributedLab.reviewCode',
 } as const;
 
 export const inspectorCommands = {
@@ -80,6 +81,7 @@ export const appCommands = {
   addSampleService: 'distributedLab.addSampleService',
   showServiceResult: 'distributedLab.showServiceResult',
   replayServiceCase: 'distributedLab.replayServiceCase',
+  startIncident: 'distributedLab.startIncident',
   openLesson: 'distributedLab.openLesson',
 } as const;
 export type AppCommand = keyof typeof appCommands;

@@ -94,7 +94,15 @@ const mayImport: Record<string, readonly string[]> = {
     serviceFile,
     'break-my-service',
   ],
-  extension: [...base, serviceFile, 'common/history', 'course/sharing', 'course/documents', 'course/exercises'],
+  extension: [
+    ...base,
+    serviceFile,
+    'common/history',
+    'course/sharing',
+    'course/documents',
+    'course/exercises',
+    'course/incidents',
+  ],
   webview: portable,
 };
 

@@ -37,6 +37,7 @@ export function nextAction(state: State, lab: LabInfo, scene: SceneInfo, verdict
     case 'fix':
       return run(t.lesson.runFix);
     case 'recap':
+      if (lesson?.endsPath) return { label: t.lesson.incident, message: { type: 'incident' } };
       if (!lesson?.next) return anotherLab(t.lesson.anotherLab);
       return { label: t.lesson.nextLab(lesson.next.title[language]), message: { type: 'step', lab: lesson.next.id } };
   }
@@ -74,6 +75,7 @@ export function challengeAction(frame: Frame, lab: LabInfo, verdict: Verdict | u
   const ending = endingOf(step, verdict);
   const move = suggestedMove(step);
   if (move) return ask(t.nextMove, { action: 'move', move });
+  if (frame.practice) return { ...ask(t.backToReview, { action: 'leave' }), skips: !ending };
   if (ending === 'reached' && isFound(step)) return ask(t.walkThrough, { action: 'restart' });
   if (ending === 'reached' && step.client !== fixed) return ask(t.tryFixed, { action: 'try', client: fixed });
   if (ending && ending !== 'reached' && ending !== 'protected') return ask(t.tryAgain, { action: 'restart' });

@@ -4,11 +4,12 @@ import { answerOf } from '../../src/common/course/lesson-steps.ts';
 import type { Marks } from '../../src/common/protocol/lab-lesson.ts';
 import type { Frame } from '../state/frame.ts';
 
-type State = Pick<Frame, 'view' | 'model' | 'lesson'>;
+type State = Pick<Frame, 'view' | 'model' | 'lesson' | 'practice'>;
 
 /** Marks would answer a question or solve a challenge, so they appear only once a run has made the point. */
 export function shownMarks(state: State): Marks | undefined {
-  const { view, lesson } = state;
+  const { view, lesson, practice } = state;
+  if (practice) return practice.marks;
   if (!view.lab || !lesson || !(view.page === 'fix' || madePoint(state))) return undefined;
   return marksAt(view.lab, view, lesson.language);
 }

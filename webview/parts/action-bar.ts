@@ -70,5 +70,12 @@ export function keepFocus(root: Element, render: () => void): void {
   const group = focused?.closest<HTMLElement>('[data-keeps-focus]');
   render();
   if (!focused || focused.isConnected || !document.hasFocus() || document.activeElement !== document.body) return;
-  (group?.isConnected ? group : root.querySelector<HTMLElement>('.action-bar .next'))?.focus({ preventScroll: true });
+  (group?.isConnected ? group : nextIn(root))?.focus({ preventScroll: true });
 }
+
+/** Gives the next action the focus if the page has received it without a focused control. */
+export function focusNext(root: Element): void {
+  if (document.activeElement === document.body) nextIn(root)?.focus({ preventScroll: true });
+}
+
+const nextIn = (root: Element): HTMLElement | null => root.querySelector('.action-bar .next');

@@ -47,10 +47,12 @@ function body(frame: Frame, { question, draft, revealed, mark }: Interview): Tem
   const next = question.hasNext
     ? html`<vscode-button appearance=${revealed && mark ? 'primary' : 'secondary'} @click=${() => post(frame, { action: 'next' })}>${localize(frame, strings.next)}</vscode-button>`
     : html`<span class="dim">${localize(frame, strings.noMore)}</span>`;
-  if ('scene' in question) {
-    return html`<p class="dim">${localize(frame, strings.missed)}</p>${richText(localize(frame, question.setup))}
-      <h2 aria-live="polite">${inline(localize(frame, question.prediction))}</h2>
-      <div class="actions"><vscode-button @click=${() => post(frame, { action: 'retry' })}>${localize(frame, strings.retry)}</vscode-button>${next}</div>`;
+  if (!('card' in question)) {
+    const [missed, retry] =
+      'scene' in question ? [strings.missed, strings.retry] : [strings.missedReview, strings.retryReview];
+    return html`<p class="dim">${localize(frame, missed)}</p>${richText(localize(frame, question.setup))}
+      ${'scene' in question ? html`<h2 aria-live="polite">${inline(localize(frame, question.prediction))}</h2>` : nothing}
+      <div class="actions"><vscode-button @click=${() => post(frame, { action: 'retry' })}>${localize(frame, retry)}</vscode-button>${next}</div>`;
   }
   const { lab, card } = question;
   // `defaultValue` restores the draft in a new page, but never overwrites what the user has typed since.

@@ -131,9 +131,9 @@ function links(frame: Frame, { line, stack, interval }: Verdict): unknown[] {
   return made;
 }
 
-function remarkOn({ t, model, view }: Frame, { outcome, expected, incomplete }: Verdict): string | undefined {
+function remarkOn({ t, model, view, practice }: Frame, { outcome, expected, incomplete }: Verdict): string | undefined {
   if (isUntested({ incomplete })) return t.sceneStates.untested;
-  if (isAppRun(model) || model?.position) return undefined;
+  if (isAppRun(model) || model?.position || practice) return undefined;
   // Labs define no expected outcome for third-party libraries.
   if (model && libraryIn(model.header.lab, model.header.client)) return undefined;
   const own = model?.header.client === mine;

@@ -11,6 +11,7 @@ import type {
   StepStatus,
 } from '../../src/common/protocol/panel-messages.ts';
 import type { View } from '../../src/common/protocol/panel-state.ts';
+import type { PracticePage } from '../../src/common/protocol/practice.ts';
 import type { Language, Text } from '../../src/common/text/text.ts';
 import { fileName } from '../model/format.ts';
 import type { RunModel } from '../model/run-model.ts';
@@ -98,6 +99,8 @@ export interface Frame {
   readonly width: number;
   readonly hover: Hover | undefined;
   readonly tab: Tab;
+  /** The code review or incident, if the panel shows one. */
+  readonly practice?: PracticePage | undefined;
   readonly lanes: Lanes;
   /** The height available to a sequence diagram, in pixels. */
   readonly diagramHeight: number;

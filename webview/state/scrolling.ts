@@ -7,22 +7,37 @@ import type { Frame } from './frame.ts';
 export class Scrolling {
   #shown: Pick<Frame, 'model' | 'tab'> | undefined;
   #step: string | undefined;
+  #parts = 0;
   /** The selected row of each sequence diagram, and that row's position. */
   readonly #rows = new WeakMap<Element, string>();
 
   /** @param needsScroll whether the view does not fit below the scene's description */
-  update(root: Element, { model, tab, live, view, exercise }: Frame, needsScroll: boolean): void {
-    const step = [view.lab?.id, view.scene, view.client, view.page, view.challenge, isChecking(exercise)].join();
-    if (step !== this.#step) {
+  update(root: Element, { model, tab, live, view, exercise, practice }: Frame, needsScroll: boolean): void {
+    const step = [
+      view.lab?.id,
+      view.scene,
+      view.client,
+      view.page,
+      view.challenge,
+      isChecking(exercise),
+      practice?.next.id,
+    ].join();
+    const isSameStep = step === this.#step;
+    if (!isSameStep) {
       if (this.#step !== undefined && root.querySelector('.action-bar')) scrollTo(0, 0);
       this.#step = step;
       this.#shown = undefined;
     }
+    const parts = practice?.parts.length ?? 0;
+    // A new hint is added below the earlier ones.
+    if (isSameStep && parts > this.#parts)
+      [...root.querySelectorAll('.practice .answer-note')].at(-1)?.scrollIntoView({ block: 'nearest' });
+    this.#parts = parts;
     if (live) return;
     for (const list of root.querySelectorAll('.sequence-rows')) this.#revealRow(list);
     if (model !== this.#shown?.model || tab !== this.#shown?.tab) this.#shown = undefined;
     // A check's status and hints are above the run, and must stay in view.
-    const showsCheck = view.client === mine && exercise?.check;
+    const showsCheck = practice || (view.client === mine && exercise?.check);
     if (this.#shown || !needsScroll || !root.querySelector('.verdict') || (showsCheck && tab !== 'compare')) return;
     this.#shown = { model, tab };
     for (const part of [

@@ -18,6 +18,7 @@ import {
   type View,
   type ViewMessage,
 } from '../../src/common/protocol/panel-state.ts';
+import type { PracticePage } from '../../src/common/protocol/practice.ts';
 import type { Language } from '../../src/common/text/text.ts';
 import { withMoney } from '../model/money.ts';
 import { RunModel } from '../model/run-model.ts';
@@ -32,6 +33,7 @@ export class Store {
   stepStatus: StepStatus = { busy: false };
   #exercise: ExerciseProgress | undefined;
   #lesson: LessonState | undefined;
+  #practice: PracticePage | undefined;
   #coverage: SearchCoverage | null = null;
   /** The displayed run: the latest run, or an earlier run of the selected scene and client. */
   model: RunModel | undefined;
@@ -67,6 +69,10 @@ export class Store {
     }
     if (message.type === 'interview') {
       this.interview = message.interview;
+      return;
+    }
+    if (message.type === 'practice') {
+      this.#practice = message.practice;
       return;
     }
     if (message.type === 'step-busy') {
@@ -105,6 +111,10 @@ export class Store {
 
   get lesson(): LessonState | undefined {
     return this.#lesson?.lab === this.view.lab?.id ? this.#lesson : undefined;
+  }
+
+  get practice(): PracticePage | undefined {
+    return this.#practice?.client === this.view.client ? this.#practice : undefined;
   }
 
   /** The code coverage of the last fault search, if that search tested the selected file. */

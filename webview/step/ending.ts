@@ -24,7 +24,7 @@ export function endingCard(frame: Frame, model: RunModel, step: StepState): Temp
   return html`<div class="step-end" data-ending=${ending}>
     <p><b class=${ending === 'reached' && !isFound(step) ? 'is-won' : nothing}>${title}</b> ${remark}</p>
     ${verdictCard(frame, model.verdict)} ${ending === 'protected' ? protection(frame, model, step) : nothing}
-    ${frame.isShared ? nothing : otherActions(frame, step, ending)}
+    ${frame.isShared || frame.practice ? nothing : otherActions(frame, step, ending)}
   </div>`;
 }
 

@@ -11,6 +11,7 @@ import { failureNote } from '../parts/empty-state.ts';
 import { panelHeader, statusLine } from '../parts/header.ts';
 import { link } from '../parts/links.ts';
 import { inline } from '../parts/markdown.ts';
+import { practiceHeader } from '../practice/page.ts';
 import { sequenceDiagram } from '../sequence/diagram.ts';
 import { sequenceOf } from '../sequence/model/sequence.ts';
 import { valuesTable } from '../sequence/values-table.ts';
@@ -22,13 +23,13 @@ import { toolKeys } from './keyboard.ts';
 import { challengeIn, type Goal, positionIn } from './position.ts';
 
 export function stepPage(frame: Frame, lab: LabInfo): TemplateResult {
-  const { view, model, stepStatus } = frame;
+  const { view, model, stepStatus, practice } = frame;
   const { stepMode: t } = frame.t;
   const [challenge, step] = [challengeIn(view), positionIn(view)];
   return html`<div class="step-mode" data-moves=${step?.played.length ?? nothing} aria-busy=${stepStatus.busy}>
     <div class="action-bar">${nextButton(frame, challengeAction(frame, lab, model?.verdict))}
-      ${step && !step.end ? moveCount(frame, step) : nothing} ${challenge && codeChoice(frame, lab, challenge, step)}</div>
-    ${panelHeader(frame, lab)} ${challenge && goal(frame, challenge, step)} ${languageNote(frame, lab)} ${failureNote(frame)}
+      ${step && !step.end ? moveCount(frame, step) : nothing} ${challenge && !practice ? codeChoice(frame, lab, challenge, step) : nothing}</div>
+    ${practice ? practiceHeader(frame, practice) : panelHeader(frame, lab)} ${challenge && goal(frame, challenge, step)} ${languageNote(frame, lab)} ${failureNote(frame)}
     ${stepStatus.error && html`<p class="failure-note" role="alert">${localize(frame, stepStatus.error)}</p>`}
     ${step && model ? board(frame, model, step) : html`<p class="step-instructions dim" role="status">${stepStatus.busy ? t.starting : t.notRunning}</p>`}
     <footer><div class="step-status" role="status">${step && status(frame)}</div>${statusLine(frame, lab, model)}</footer>
@@ -49,22 +50,24 @@ function codeChoice(frame: Frame, lab: LabInfo, { id }: Goal, step: StepState | 
 }
 
 function goal(frame: Frame, { id, title, setup, hint }: Goal, step: StepState | undefined): TemplateResult {
-  const { act, folds } = frame;
+  // A challenge's setup and hint describe its own code, not a review's.
+  const { act, folds, practice } = frame;
   const { stepMode: t } = frame.t;
   const hasMoves = !!step?.played.length;
   // A hint that was open during play must not take the verdict's space.
   const hintFold = `hint ${id}${step?.end ? ' end' : ''}`;
-  const showsHint = folds.isOpen(hintFold) === true;
+  const showsHint = folds.isOpen(hintFold) === true && !practice;
   // A button with the `disabled` attribute would lose the focus.
   const tool = (action: 'undo' | 'restart', isEnabled: boolean): TemplateResult =>
     html`<button class="move" data-keys=${toolKeys[action]} aria-disabled=${!isEnabled}
       @click=${() => isEnabled && act.post({ type: 'step-mode', request: { action } })}><kbd>${toolKeys[action]}</kbd> ${t[action]}</button>`;
+  const hintButton = html`<button class="move" data-keys=${toolKeys.hint} aria-expanded=${showsHint}
+    @click=${() => act.fold(hintFold, !folds.isOpen(hintFold))}><kbd>${toolKeys.hint}</kbd> ${t.hint}</button>`;
   const canRewind = hasMoves || !!frame.stepStatus.error;
   return html`<h2><span class="dim">${t.goal}</span> ${localize(frame, title)}</h2>
-    ${step?.end ? nothing : html`<p class="step-setup">${inline(localize(frame, setup))}</p>`}
+    ${step?.end || practice ? nothing : html`<p class="step-setup">${inline(localize(frame, setup))}</p>`}
     <div class="move-line step-tools">${tool('undo', canRewind)}${tool('restart', canRewind || !!step)}
-      <button class="move" data-keys=${toolKeys.hint} aria-expanded=${showsHint}
-        @click=${() => act.fold(hintFold, !folds.isOpen(hintFold))}><kbd>${toolKeys.hint}</kbd> ${t.hint}</button>
+      ${practice ? nothing : hintButton}
       <span>${hasMoves ? requestLink(frame, t.save, { action: 'save' }) : nothing}
         ${hasMoves ? requestLink(frame, t.share, { action: 'share' }) : nothing} ${requestLink(frame, t.leave, { action: 'leave' })}</span></div>
     <div aria-live="polite">${showsHint ? html`<p class="answer-note step-hint">${inline(localize(frame, hint))} ${requestLink(frame, t.showSolution, { action: 'solution' })}</p>` : nothing}</div>`;

@@ -58,6 +58,8 @@ export const interviewStrings = {
   markedForReview: text('You marked this question for review.', '你已把这道题标记为需要复习。'),
   missed: text('You missed this prediction earlier.', '这道预测题你之前答错过。'),
   retry: text('Predict again', '重新预测'),
+  missedReview: text('You missed a code review with this requirement.', '你之前答错过一道代码评审题，其需求如下。'),
+  retryReview: text('Review the code again', '重新评审代码'),
   followUps: text('Follow-up questions', '追问'),
   demonstrate: text('See It Happen', '观看演示'),
   next: text('Next question', '下一题'),

@@ -60,5 +60,6 @@ export const lessonStrings = {
   solved: text('Exercise: solved.', '练习：已完成。'),
   unsolved: text('Exercise: not solved yet.', '练习：尚未完成。'),
   nextLab: (title: string) => text(`Next lab: ${title}`, `下一个实验：${title}`),
+  incident: text('Next: solve an incident', '下一步：处理一起事故'),
   anotherLab: text('Choose another lab', '选择其他实验'),
 };

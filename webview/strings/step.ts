@@ -33,6 +33,7 @@ export const stepStrings = {
   showSolution: text('Show the solution', '查看解法'),
   save: text('Save schedule', '保存调度'),
   share: text('Share', '分享'),
+  backToReview: text('Back to the review', '返回评审'),
   leave: text('Leave', '退出'),
   processes: text('Processes and their next steps', '各进程及其下一步'),
   serverState: text('Current state of the servers', '服务器的当前状态'),

@@ -25,6 +25,9 @@ interface Routed {
   read(selector: string): unknown;
 }
 
+/** Receives a call's method and path after the call has taken effect. The response waits until it resolves. */
+type BeforeReply = (call: string, reply: HttpResponse) => Promise<void>;
+
 const maxUnrouted = 20;
 
 const asText = (value: unknown): string =>
@@ -39,6 +42,7 @@ export class TestDouble implements Callee {
   /** The calls that matched no route. They survive a reset, so that none goes unreported. */
   readonly unrouted: Pick<Call, 'method' | 'path'>[] = [];
   readonly #routes: readonly [string, DoubleRoute][];
+  readonly #beforeReply: BeforeReply | undefined;
   readonly #server = createServer({ maxHeaderSize, requireHostHeader: false }, (request, response) => {
     this.#serve(request, response).catch(() => response.destroy());
   }).unref();
@@ -48,12 +52,13 @@ export class TestDouble implements Callee {
   /** It is above the IDs in typical seed data. It is never reset, because a service may remember IDs between runs. */
   #lastId = 100_000;
 
-  private constructor(routes: Record<string, DoubleRoute>) {
+  private constructor(routes: Record<string, DoubleRoute>, beforeReply: BeforeReply | undefined) {
+    this.#beforeReply = beforeReply;
     this.#routes = Object.entries(routes).sort(([a], [b]) => bySpecificity(a, b));
   }
 
-  static async start(routes: Record<string, DoubleRoute>): Promise<TestDouble> {
-    const double = new TestDouble(routes);
+  static async start(routes: Record<string, DoubleRoute>, beforeReply?: BeforeReply): Promise<TestDouble> {
+    const double = new TestDouble(routes, beforeReply);
     double.#port = await listenOnLoopback(double.#server);
     return double;
   }
@@ -78,8 +83,9 @@ export class TestDouble implements Callee {
     const call = this.#route(request, textOf(request, await readBody(request)));
     if (!call && this.unrouted.length < maxUnrouted)
       this.unrouted.push({ method: request.method ?? '', path: request.url ?? '' });
-    const { status, headers, body } = call ? this.#replyTo(call) : failure(501, 'The test double has no such route.');
-    response.writeHead(status, headers).end(Buffer.from(body));
+    const reply = call ? this.#replyTo(call) : failure(501, 'The test double has no such route.');
+    await this.#beforeReply?.(`${request.method} ${request.url}`, reply);
+    response.writeHead(reply.status, reply.headers).end(Buffer.from(reply.body));
   }
 
   #route(request: IncomingMessage, body: string): Routed | undefined {

@@ -29,6 +29,6 @@ export class AppFileError extends HumanError {
     this.line = line;
     this.column = column;
     this.why = why;
-    this.facts = { position: { file, line, column } };
+    this.facts = { position: { file, line, column }, why };
   }
 }

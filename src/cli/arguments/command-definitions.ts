@@ -61,6 +61,40 @@ export const commands = {
     },
     examples: ['redis-lock', 'redis-lock --language java'],
   },
+  incident: {
+    summary: text('List the incidents, or create or check one.', '列出事故，或创建、检查一起事故。'),
+    details: text(
+      'An incident is a small service with a bug, and a ticket that describes only the symptoms. With an ID, writes the project to <id>-<language> in the current folder, unless it exists, and prints the ticket.',
+      '一起事故包含一个带缺陷的小型服务，以及一张只描述症状的工单。指定 ID 时，把项目写入当前文件夹下的 <id>-<language>（已存在则不改动），并输出工单。',
+    ),
+    argument: { name: 'id', optional: true },
+    options: {
+      language: {
+        value: '<language>',
+        choices: ['java', 'javascript'],
+        help: text(
+          'Spring Boot or Express (default: the language of the existing project).',
+          '使用 Spring Boot 还是 Express（默认沿用已有项目的语言）。',
+        ),
+      },
+      check: {
+        conflicts: 'traffic',
+        help: text(
+          'Search the project for failures. Exits with code 0 if the incident is solved, and 1 if it is not. A failure names the faulty lines.',
+          '搜索项目中的错误。事故已解决时退出码为 0，否则为 1。发现错误时会指出有问题的代码行。',
+        ),
+      },
+      traffic: {
+        help: text(
+          'Start two instances and send them requests. Run it in a sandbox terminal or through dlab up.',
+          '启动两个实例并向其发送请求。请在沙箱终端中或通过 dlab up 运行。',
+        ),
+      },
+      seed: { ...searchOptions.seed, requires: ['check'] },
+      ...serverOptions,
+    },
+    examples: ['', 'extra-guest-pass --language java', 'extra-guest-pass --language java --check'],
+  },
   run: {
     summary: text("Run a lab's scenes and check the results.", '运行实验的场景并检查结果。'),
     details: text(

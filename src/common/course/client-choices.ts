@@ -7,18 +7,23 @@ import { mine, solutionClient } from '../protocol/client-ids.ts';
 import { type ExerciseLanguage, projectLanguages } from '../protocol/exercise-languages.ts';
 import type { History } from '../protocol/history.ts';
 import { type Text, text } from '../text/text.ts';
+import { reviewIn } from './code-reviews.ts';
 import { librariesIn, sourceOf } from './library-list.ts';
 
 export interface CodeChoice {
   readonly id: string;
   readonly title: Text;
-  readonly whose: 'lab' | 'learner' | 'library';
+  readonly whose: 'lab' | 'learner' | 'library' | 'review';
   /** The source file to display, relative to the labs folder. Absent for the learner's code. */
   readonly file?: string;
 }
 
+type Offering = Pick<LabInfo, 'id' | 'clients' | 'reviews'>;
+
+const reviewTitle = text('code review', '代码评审');
+
 /** Returns a lab's choices in display order. */
-export function codeChoices(lab: Pick<LabInfo, 'id' | 'clients'>): readonly CodeChoice[] {
+export function codeChoices(lab: Offering): readonly CodeChoice[] {
   return [
     ...lab.clients.map((client): CodeChoice => ({ ...client, whose: 'lab' })),
     { id: mine, title: text('mine', '我的'), whose: 'learner' },
@@ -26,20 +31,26 @@ export function codeChoices(lab: Pick<LabInfo, 'id' | 'clients'>): readonly Code
       const [name = ''] = library.title.split(' ');
       return { id: library.id, title: text(name, name), whose: 'library', file: sourceOf(library) };
     }),
+    ...(lab.reviews ?? []).map(
+      ({ id }): CodeChoice => ({ id, title: reviewTitle, whose: 'review', file: `${lab.id}/${id}.ts` }),
+    ),
   ];
 }
 
-/** Returns the choices for a picker. A client that is another name for the solution is listed only while it is selected. */
-export function offeredChoices(lab: Pick<LabInfo, 'id' | 'clients'>, selected?: string): readonly CodeChoice[] {
+/** Returns the choices for a picker. A review, or another name for the solution, is listed only while it is selected. */
+export function offeredChoices(lab: Offering, selected?: string): readonly CodeChoice[] {
   const solution = lab.clients.find(({ id }) => id === solutionClient);
   return codeChoices(lab).filter(
-    ({ id, file }) => !solution || file !== solution.file || id === solution.id || id === selected,
+    ({ id, file, whose }) =>
+      id === selected || (whose !== 'review' && (!solution || file !== solution.file || id === solution.id)),
   );
 }
 
 /** Returns a client's file in a language other than TypeScript, if it has one. */
-export function portOf({ clients }: LabInfo, client: string, target: ExerciseLanguage): string | undefined {
-  return target === 'typescript' ? undefined : clients.find(({ id }) => id === client)?.ports?.[target];
+export function portOf(lab: LabInfo, client: string, target: ExerciseLanguage): string | undefined {
+  if (target === 'typescript') return undefined;
+  const reviewed = reviewIn(lab, client)?.marks.find(({ language }) => language === target);
+  return reviewed?.file ?? lab.clients.find(({ id }) => id === client)?.ports?.[target];
 }
 
 /** Returns the file to display for a client. */

@@ -82,20 +82,21 @@ export function nextQuestion(
     round[0];
   const empty: Interview = { question: null, draft: '', revealed: false, collapsed: false };
   if (!item) return empty;
-  const { lab, card, scene } = item;
+  const { lab, card, scene, review } = item;
   const common = { lab: lab.id, title: lab.title, hasNext: round.some((one) => keyOf(one) !== keyOf(item)) };
   const state = { ...empty, asked: [...(unasked ? asked : []), keyOf(item)] };
   if (scene?.lesson) {
     const { setup, question: prediction } = scene.lesson;
     return { ...state, question: { ...common, scene: scene.id, setup, prediction } };
   }
+  if (review) return { ...state, question: { ...common, review: review.id, setup: review.requirement } };
   if (!card) return state;
   const { card: mark, cardAnswer: draft = '' } = learning.labs[cardKey(lab.id, card)] ?? {};
   return { ...state, question: { ...common, card }, mark, draft };
 }
 
-function keyOf({ lab, card, scene }: PracticeItem): string {
-  return `${card ? cardKey(lab.id, card) : lab.id}/${scene?.id ?? ''}`;
+function keyOf({ lab, card, scene, review }: PracticeItem): string {
+  return `${card ? cardKey(lab.id, card) : lab.id}/${(scene ?? review)?.id ?? ''}`;
 }
 
 function fromRandomStart<T>(items: readonly T[]): T[] {

@@ -5,11 +5,13 @@ import type { ExerciseLanguage } from '../protocol/exercise-languages.ts';
 import type { FixDiff, Marks, SceneLesson } from '../protocol/lab-lesson.ts';
 import type { RunSelection } from '../protocol/panel-state.ts';
 import { portOf } from './client-choices.ts';
+import { reviewIn } from './code-reviews.ts';
 
 export type LessonPlace = Pick<RunSelection, 'scene' | 'client' | 'page' | 'challenge'>;
 
 /** Returns the part of the lesson that belongs to the selected scene or challenge. */
 function partAt(lab: LabInfo, at: LessonPlace): Pick<SceneLesson, 'client' | 'marks' | 'fix'> | undefined {
+  if (reviewIn(lab, at.client)) return undefined;
   if (at.page !== 'challenge') return lab.scenes.find(({ id }) => id === at.scene)?.lesson;
   const challenge = lab.challenges?.find(({ id }) => id === at.challenge);
   return challenge && { client: challenge.client, marks: lab.lesson?.challenges?.[challenge.id] };

@@ -18,6 +18,8 @@ export const labsFolder: string = /* @__PURE__ */ join(/* @__PURE__ */ outsideNo
 export const catalogueFile: string | undefined = bundled ? join(here, 'catalogue.json') : undefined;
 /** Sample solutions and recordings for the built-in labs, one subfolder per lab. They are not packaged. */
 export const labFixturesFolder: string = join(here, bundled ? '.' : '..', 'test', 'fixtures', 'labs');
+/** The incidents and their base projects. */
+export const incidentsFolder: string = join(here, bundled ? '.' : '..', 'incidents');
 /** The library clients, one subfolder per library. */
 export const librariesFolder: string = join(here, 'libraries');
 /** Generated type declarations, which are installed next to exercises as the `distributed-lab` package. */

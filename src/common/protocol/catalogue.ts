@@ -4,6 +4,7 @@ import * as v from 'valibot';
 import { projectLanguages } from './exercise-languages.ts';
 import { meanings } from './lab-data-annotations.ts';
 import { labLesson, sceneLesson } from './lab-lesson.ts';
+import { reviewInfo } from './practice.ts';
 import { challengeInfo } from './step/step-state.ts';
 import { bilingual } from './text-schema.ts';
 
@@ -94,6 +95,7 @@ export const labInfo = v.object({
   exercise,
   lesson: v.optional(labLesson),
   challenges: v.optional(v.array(challengeInfo)),
+  reviews: v.optional(v.array(reviewInfo)),
   /** The main interview card, if the lab has one. */
   card: v.optional(card),
   /** Cards on related topics, each with an ID. */

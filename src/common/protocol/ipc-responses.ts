@@ -17,7 +17,9 @@ export const errorReport = v.object({
   problems: v.optional(
     v.array(v.object({ file: v.string(), line: v.pipe(v.number(), v.integer(), v.minValue(1)), message: v.string() })),
   ),
-  facts: v.optional(v.object({ position: v.optional(position), isFileMissing: v.optional(v.boolean()) })),
+  facts: v.optional(
+    v.object({ position: v.optional(position), why: v.optional(bilingual), isFileMissing: v.optional(v.boolean()) }),
+  ),
 });
 
 export const progressCount = v.object({ done: v.number(), total: v.number() });

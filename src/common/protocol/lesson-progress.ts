@@ -22,6 +22,8 @@ export const lessonProgress = v.looseObject({
   /** The latest prediction for each scene. */
   predictions: v.optional(v.record(v.string(), prediction)),
   challenges: v.optional(v.record(v.string(), challengeProgress)),
+  /** The latest answer to each code review. */
+  reviews: v.optional(v.record(v.string(), v.picklist(['right', 'missed']))),
   /** The learner's mark on the lab's interview card. */
   card: v.optional(v.picklist(['known', 'review'])),
   /** The learner's last answer to the card's question. */
@@ -29,11 +31,27 @@ export const lessonProgress = v.looseObject({
 });
 export type LessonProgress = v.InferOutput<typeof lessonProgress>;
 
+export const incidentSteps = ['observe', 'rule', 'cause', 'fix', 'postmortem'] as const;
+export type IncidentStep = (typeof incidentSteps)[number];
+
+const incidentProgress = v.looseObject({
+  /** The furthest step that is open. */
+  step: v.optional(v.picklist(incidentSteps)),
+  /** Whether a fix has ever passed. It outlasts a restart. */
+  solved: v.optional(v.boolean()),
+  /** The number of hints revealed, by step. */
+  hints: v.optional(v.record(v.string(), v.number())),
+  /** The absolute path of a history in which the original code failed, and that code's language. */
+  failure: v.optional(v.object({ history: v.string(), language: v.string() })),
+});
+export type IncidentProgress = v.InferOutput<typeof incidentProgress>;
+
 export const learning = v.looseObject({
   /** The lab that Continue opens. */
   lastLab: v.optional(v.string()),
   /** Whether the learner follows the core path, which determines the next lab. */
   corePath: v.optional(v.boolean()),
+  incidents: v.optional(v.record(v.string(), v.fallback(incidentProgress, {}))),
   /** By lab ID. Each additional interview card has its own entry; see `cardKey`. */
   labs: v.optional(v.record(v.string(), v.fallback(lessonProgress, {})), {}),
 });

@@ -12,6 +12,7 @@ import { faultRequest } from './lab-process-messages.ts';
 import { lesson } from './lesson.ts';
 import { lessonProgress } from './lesson-progress.ts';
 import { chosen, run, viewMessage } from './panel-state.ts';
+import { practicePage } from './practice.ts';
 import { move } from './step/step-state.ts';
 import { bilingual } from './text-schema.ts';
 
@@ -64,6 +65,10 @@ export const fromPanel = v.variant('type', [
   /** Replays the run in which the learner's code failed a scene. */
   v.object({ type: v.literal('failure'), scene: name }),
   v.object({ type: v.literal('interview'), request: interviewRequest }),
+  /** Runs an action of the practice page. */
+  v.object({ type: v.literal('practice'), action: name }),
+  /** Opens the incident that ends the core path. */
+  v.object({ type: v.literal('incident') }),
   v.object({ type: v.literal('step-mode'), request: stepRequest }),
   /** Opens the lab that teaches the fix for a problem in the user's service. */
   v.object({ type: v.literal('lesson'), lesson }),
@@ -149,6 +154,7 @@ const interview = v.object({
     v.union([
       v.object({ ...practiceQuestion, card }),
       v.object({ ...practiceQuestion, scene: v.string(), setup: bilingual, prediction: bilingual }),
+      v.object({ ...practiceQuestion, review: v.string(), setup: bilingual }),
     ]),
   ),
   mark: lessonProgress.entries.card,
@@ -174,6 +180,8 @@ const lessonState = v.object({
   language: v.picklist(exerciseLanguageIds),
   requires: v.array(labLink),
   next: v.optional(labLink),
+  /** Whether an incident follows this lab, because it is the last one on the learner's core path. */
+  endsPath: v.optional(v.boolean()),
 });
 export type LessonState = v.InferOutput<typeof lessonState>;
 
@@ -197,6 +205,7 @@ export const toPanel = v.variant('type', [
   v.object({ type: v.literal('learning'), ...lessonState.entries }),
   v.object({ type: v.literal('exercise'), ...exerciseProgress.entries }),
   v.object({ type: v.literal('interview'), interview: v.nullable(interview) }),
+  v.object({ type: v.literal('practice'), practice: practicePage }),
   v.object({ type: v.literal('step-busy'), ...stepStatus.entries }),
   /** Scrolls the latest hint or the interview card into view. */
   v.object({ type: v.literal('scroll'), target: scrollTarget }),

@@ -21,6 +21,9 @@ export const searchSeconds = { max: 3600, usual: 60 } as const;
 export const searchExtents = ['whole', 'complete', 'systematic', 'brief', 'random', 'replay'] as const;
 export type SearchExtent = (typeof searchExtents)[number];
 
+/** The search that settles a code review. Its seed is fixed, so that learners get the search that was verified. */
+export const reviewSearch = { extent: 'systematic', seconds: searchSeconds.usual, seed: 1 } as const;
+
 /** Returns whether a search only supplements a systematic one. It reports no coverage, so it can fail but not pass. */
 export function isSupplement(extent: SearchExtent | undefined): boolean {
   return extent === 'random' || extent === 'replay';

@@ -4,6 +4,8 @@ import { type Text, text } from './text.ts';
 export interface ErrorFacts {
   /** The place that the message starts with. The line and column are counted from 1. */
   readonly position?: { readonly file: string; readonly line: number; readonly column: number } | undefined;
+  /** The message without that place. */
+  readonly why?: Text | undefined;
   /** Whether the cause is that a file does not exist. */
   readonly isFileMissing?: boolean | undefined;
 }

@@ -11,7 +11,7 @@ import type { PythonChoice } from '../../engine/toolchains/find-python.ts';
 import { prepareProgram } from '../../engine/toolchains/user-program.ts';
 import { documentPath, readDocument, unknownFile } from '../documents/read-document.ts';
 import type { Lab } from '../lab.ts';
-import { findById } from '../lookup.ts';
+import { findClient } from '../lookup.ts';
 import { findPort } from './describe-languages.ts';
 import { starterProject } from './starter-code.ts';
 
@@ -28,7 +28,7 @@ export async function buildPort(
   signal: AbortSignal,
   python: PythonChoice = {},
 ): Promise<string> {
-  const found = findById('client', lab.clients, client);
+  const found = findClient(lab, client);
   const name = findPort(lab, found, language);
   if (name === undefined) throw unknownFile(fileIn(language, found.file));
   const code = await readDocument(dirname(labsFolder), documentPath(name));

@@ -30,7 +30,7 @@ export async function describeLanguages(
 /** Returns a built-in client's port. A language without a solution has none, because no fix could follow a failure. */
 export function findPort(
   lab: Lab,
-  { id, file }: Lab['clients'][number],
+  { id, file }: Pick<Lab['clients'][number], 'id' | 'file'>,
   language: ProjectLanguage,
 ): string | undefined {
   if (lab.folder !== undefined || !existingIn(language, lab.exercise.solution)) return undefined;

@@ -7,7 +7,7 @@ import { HumanError } from '../../common/text/errors.ts';
 import { text } from '../../common/text/text.ts';
 
 /** See `rangeOf`. */
-const excerpt = v.pipe(v.array(v.string()), v.minLength(1), v.maxLength(3));
+export const excerpt = v.pipe(v.array(v.string()), v.minLength(1), v.maxLength(3));
 const change = v.strictObject({ before: v.optional(excerpt), after: excerpt });
 
 const fix = v.strictObject({
@@ -32,7 +32,12 @@ const lessonFile = v.strictObject({
 
 /** @throws HumanError 'bad-guide' */
 export function parseLesson(json: string, file: string): v.InferOutput<typeof lessonFile> {
-  const { success, output, issues } = v.safeParse(v.pipe(v.string(), v.parseJson(), lessonFile), json);
+  return parseLabFile(lessonFile, json, file);
+}
+
+/** @throws HumanError 'bad-guide' */
+export function parseLabFile<T>(schema: v.GenericSchema<unknown, T>, json: string, file: string): T {
+  const { success, output, issues } = v.safeParse(v.pipe(v.string(), v.parseJson(), schema), json);
   if (success) return output;
   const problem = `${file}: ${v.getDotPath(issues[0]) ?? 'JSON'}: ${issues[0].message}`;
   throw badLesson(problem, problem);
@@ -40,6 +45,6 @@ export function parseLesson(json: string, file: string): v.InferOutput<typeof le
 
 /** Pass both messages without a final period. */
 export function badLesson(en: string, zhCn: string): HumanError {
-  const next = text("Correct the lab's lesson.json.", '请修改实验的 lesson.json。');
+  const next = text("Correct the lab's lesson.json or reviews.json.", '请修改实验的 lesson.json 或 reviews.json。');
   return new HumanError('bad-guide', text(`${en}.`, `${zhCn}。`), next);
 }

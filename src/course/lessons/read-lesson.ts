@@ -47,7 +47,7 @@ export async function readLesson(
 const read = (file: string, comments?: Language): Promise<string> =>
   readDocument(dirname(labsFolder), documentPath(file), comments);
 
-function marksOf(lab: Lab, written: WrittenMarks): Promise<Marks[]> {
+export function marksOf(lab: Lab, written: WrittenMarks): Promise<Marks[]> {
   return Promise.all(
     Object.entries(written).map(async ([name, excerpts]) => {
       const file = posix.join(lab.id, name);

@@ -1,11 +1,13 @@
 /** Displays runs in the panel and saves their histories. Supports both live runs and completed background runs. */
 
 import { rm } from 'node:fs/promises';
+import { reviewIn } from '../../common/course/code-reviews.ts';
 import type { FaultKind } from '../../common/faults/faults.ts';
 import { newHistoryFile } from '../../common/history/history-folder.ts';
 import { HistoryWriter } from '../../common/history/write.ts';
 import type { HistoryEvent, LogLine, Verdict } from '../../common/protocol/history.ts';
 import type { View } from '../../common/protocol/panel-state.ts';
+import { isSearchScene } from '../../common/protocol/search-scenes.ts';
 import { isFailure, isUntested } from '../../common/verdicts/scene-evidence.ts';
 import type { RunResult } from '../../engine/run/plan-runner.ts';
 import { Run, type RunOptions, type RunRequest } from '../../engine/run/run.ts';
@@ -149,7 +151,9 @@ export class RunPresenter {
     file: string,
     revision: string | undefined,
   ): View['results'] {
-    const { results } = this.#publisher.view;
+    const { results, lab } = this.#publisher.view;
+    // A scene that illustrates a review is not progress in the lab.
+    if (reviewIn(lab, client) && !isSearchScene(scene)) return results;
     const last = results.find((known) => known.scene === scene && known.client === client);
     const before = last?.file === undefined ? {} : { before: last.file };
     const untested = isUntested({ incomplete }) ? { untested: true } : {};

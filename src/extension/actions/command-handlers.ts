@@ -7,7 +7,7 @@ import type { ShowOnTimeline } from '../panel/show-on-timeline.ts';
 import { startStepMode } from '../step/step-actions.ts';
 import { stepMode } from '../step/step-mode.ts';
 import { copySecret } from '../ui/clipboard.ts';
-import type { RowTarget } from '../views/home-rows.ts';
+import type { RowTarget } from '../views/row.ts';
 import type { DebugTarget } from './debug-scene.ts';
 import { markDone, openExercise, resetExercise, runExercise, showHint, showSolution } from './exercise-actions.ts';
 import { changeLanguage } from './exercise-language.ts';
@@ -77,6 +77,7 @@ export function commandHandlers(
     [commands.changeLanguage]: (node) => changeLanguage(host, target(node)),
     [commands.questions]: async () => (await import('./interview-questions.ts')).showQuestions(host),
     [commands.askQuestion]: async (node) => (await import('./interview-questions.ts')).askQuestion(host, target(node)),
+    [commands.reviewCode]: async (node) => (await import('../practice/code-review.ts')).reviewCode(host, target(node)),
   };
 }
 

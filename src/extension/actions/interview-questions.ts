@@ -4,6 +4,7 @@ import { nextQuestion, questionsPage } from '../../common/course/interview-quest
 import { cardKey } from '../../common/course/lab-cards.ts';
 import type { FromPanel } from '../../common/protocol/panel-messages.ts';
 import { findLab } from '../labs/catalogue.ts';
+import { reviewCode } from '../practice/code-review.ts';
 import { displayLanguage } from '../ui/display-language.ts';
 import type { Host, Target } from './host.ts';
 import { openPanel, showLab, startLab } from './lab-actions.ts';
@@ -61,9 +62,10 @@ export async function handleInterviewMessage(
       return panel.interview?.question === card && panel.setInterview({ ...panel.interview, mark });
     }
     case 'retry':
-      if (!question || !('scene' in question)) return;
+      if (!question || 'card' in question) return;
       panel.setInterview({ ...interview, collapsed: true });
-      return retryPrediction(host, question.lab, question.scene);
+      if ('scene' in question) return retryPrediction(host, question.lab, question.scene);
+      return reviewCode(host, { lab: question.lab, client: question.review });
     case 'draft':
       if (!card) return;
       if (!unsaved) setTimeout(() => void saveAnswer(host), saveDelayMs);

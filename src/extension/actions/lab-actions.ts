@@ -1,5 +1,6 @@
 /** Selects, starts, resets and stops labs. */
 import * as vscode from 'vscode';
+import { reviewIn } from '../../common/course/code-reviews.ts';
 import type { LabInfo, SceneInfo } from '../../common/protocol/catalogue.ts';
 import { mine } from '../../common/protocol/client-ids.ts';
 import type { Lesson } from '../../common/protocol/lesson.ts';
@@ -50,8 +51,10 @@ export async function startLab(host: Host, id?: string, at?: Choice): Promise<vo
   const labs = await host.catalogue();
   const lab = id === undefined ? await pickLab(labs, session, await host.learning.read()) : findLab(labs, id);
   if (!lab) return;
-  await host.workspaceState.update(lastLabKey, lab.id);
-  await host.learning.change((all) => ({ ...all, lastLab: lab.id }));
+  if (!reviewIn(lab, at?.client)) {
+    await host.workspaceState.update(lastLabKey, lab.id);
+    await host.learning.change((all) => ({ ...all, lastLab: lab.id }));
+  }
   const choice = at ?? (await resumeLesson(host, lab));
   if (session.state.lab?.id !== lab.id) session.preselect(lab.id, choice);
   else if (session.state.phase !== 'running') setSelection(host, choice);

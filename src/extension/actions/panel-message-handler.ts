@@ -2,6 +2,7 @@ import * as vscode from 'vscode';
 import type { FromPanel } from '../../common/protocol/panel-messages.ts';
 import { sceneOfChallenge } from '../../common/protocol/step/moves.ts';
 import { appCommands, contexts } from '../manifest-ids.ts';
+import { runPracticeAction } from '../practice/practice-page.ts';
 import { handleStepRequest, startStepMode } from '../step/step-actions.ts';
 import { isStepping, stepMode } from '../step/step-mode.ts';
 import { markDone, openExercise, showHint, showSolution, startNextLab } from './exercise-actions.ts';
@@ -52,6 +53,10 @@ export async function handlePanelMessage(host: Host, message: FromPanel): Promis
       return exerciseActions[message.action](host);
     case 'interview':
       return (await import('./interview-questions.ts')).handleInterviewMessage(host, message);
+    case 'practice':
+      return runPracticeAction(message.action);
+    case 'incident':
+      return vscode.commands.executeCommand(appCommands.startIncident, { isFirst: true });
     case 'failure':
       return (await import('./replay-and-share.ts')).replayFailure(host, message.scene);
     case 'fault':

@@ -2,6 +2,7 @@
 import * as vscode from 'vscode';
 import { folderName } from '../../common/platform/files/exercise-paths.ts';
 import type { Host } from '../actions/host.ts';
+import type { LazyInspector } from '../inspector/activation.ts';
 import { type AppCommand, appCommands } from '../manifest-ids.ts';
 import { showingErrors } from '../ui/notifications.ts';
 import type { AppController } from './controller.ts';
@@ -9,10 +10,12 @@ import { isServiceFile, skippedFolders, testsGlob } from './file-names.ts';
 
 export class LazyAppTesting {
   readonly #host: Host;
+  readonly #inspector: LazyInspector;
   #controller: AppController | undefined;
 
-  constructor(host: Host, { subscriptions }: vscode.ExtensionContext) {
+  constructor(host: Host, inspector: LazyInspector, { subscriptions }: vscode.ExtensionContext) {
     this.#host = host;
+    this.#inspector = inspector;
     const check = (document: vscode.TextDocument): void => {
       if (!this.#controller && isServiceFile(document.uri.path, () => document.getText())) void this.#use(() => {});
     };
@@ -49,7 +52,7 @@ export class LazyAppTesting {
   #use(action: (controller: AppController) => unknown): Promise<void> {
     return showingErrors(this.#host.log, async () => {
       const { AppController } = await import('./controller.ts');
-      this.#controller ??= new AppController(this.#host);
+      this.#controller ??= new AppController(this.#host, () => this.#inspector.sandboxEnvironment());
       await action(this.#controller);
     });
   }

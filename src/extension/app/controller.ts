@@ -8,10 +8,13 @@ import type { AppJob, JobResult } from '../../common/protocol/app/process-messag
 import { lesson } from '../../common/protocol/lesson.ts';
 import type { FromPanel } from '../../common/protocol/panel-messages.ts';
 import { type ErrorReport, reportOf } from '../../common/text/errors.ts';
+import { searchesOf } from '../../common/verdicts/service-searches.ts';
 import type { Host } from '../actions/host.ts';
 import { openLesson } from '../actions/lab-actions.ts';
 import { saveAllFiles } from '../editor/save-documents.ts';
 import type { AppCommand } from '../manifest-ids.ts';
+import type { IncidentContext } from '../practice/incident-page.ts';
+import { Incidents } from '../practice/incidents.ts';
 import { requireTrust } from '../settings/workspace-trust.ts';
 import { localize, showingErrors } from '../ui/notifications.ts';
 import { withProgress } from '../ui/progress-indicator.ts';
@@ -24,7 +27,6 @@ import { addSampleService, addServiceRequest, createServiceFile } from './new-fi
 import { RegressionTests } from './regression-tests.ts';
 import { AppResults } from './results.ts';
 import { AppRunner } from './runner.ts';
-import { searchesOf } from './search-report.ts';
 import { chooseScenarios, chooseServiceFile, type ServiceFile, targetOf } from './service-files.ts';
 
 const caseLink = v.object({ place: v.number(), index: v.number() });
@@ -33,13 +35,15 @@ export class AppController {
   readonly tests: RegressionTests;
   readonly #host: Host;
   readonly #runner: AppRunner;
+  readonly #incidents: Incidents;
   readonly #results: AppResults;
   readonly #disposables: vscode.Disposable;
   #isSearching = false;
 
-  constructor(host: Host) {
+  constructor(host: Host, sandbox: IncidentContext['sandbox']) {
     this.#host = host;
     this.#runner = new AppRunner(host);
+    this.#incidents = new Incidents({ host, runner: this.#runner, sandbox });
     this.#results = new AppResults(host);
     this.tests = new RegressionTests(this.#runner, this.#results, host.log);
     this.#disposables = vscode.Disposable.from(
@@ -72,6 +76,8 @@ export class AppController {
         return this.#results.showSearch();
       case 'replayServiceCase':
         return this.#replayCase(v.parse(caseLink, argument));
+      case 'startIncident':
+        return this.#incidents.start(argument);
       case 'openLesson':
         return openLesson(this.#host, v.parse(lesson, argument));
     }
@@ -79,7 +85,7 @@ export class AppController {
 
   async close(): Promise<void> {
     this.#disposables.dispose();
-    await this.#runner.close();
+    await Promise.all([this.#runner.close(), this.#incidents.close()]);
   }
 
   async #receive(message: FromPanel): Promise<void> {

@@ -92,11 +92,11 @@ async function addSample(dist: string, folder: string, root: string, main: strin
   return added ? text(`Added ${folder}.`, `已添加 ${folder}。`) : unchanged(folder);
 }
 
-function chooseSampleFolder(): Promise<string | undefined> {
+export function chooseSampleFolder(): Promise<string | undefined> {
   if (localFolders().length > 0) return chooseFolder();
   throw new HumanError(
     'no-folder',
-    text('No folder is open for the sample.', '尚未打开用于存放示例的文件夹。'),
+    text('No folder is open for the project.', '尚未打开用于存放项目的文件夹。'),
     text('Open a folder and try again. An empty one will do.', '请先打开一个文件夹（空文件夹即可），然后重试。'),
   );
 }

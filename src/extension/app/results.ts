@@ -13,6 +13,7 @@ import type { SourceLine, Verdict } from '../../common/protocol/history.ts';
 import { emptyView } from '../../common/protocol/panel-state.ts';
 import { text } from '../../common/text/text.ts';
 import { reviewNotice } from '../../common/verdicts/finding-text.ts';
+import { outcomeOf, summaryOf } from '../../common/verdicts/service-searches.ts';
 import type { Host } from '../actions/host.ts';
 import { setLatestHistory } from '../actions/run-scene.ts';
 import { blamedLineOf } from '../editor/blamed-line.ts';
@@ -22,7 +23,6 @@ import { appCommands, contexts } from '../manifest-ids.ts';
 import { SearchDecorations } from '../search/gutter-decorations.ts';
 import { localize, withoutLinks } from '../ui/notifications.ts';
 import type { EditTracker } from './edit-tracker.ts';
-import { outcomeOf, summaryOf } from './search-report.ts';
 import type { ServiceFile } from './service-files.ts';
 
 const worstFirst = ['violated', 'proposed', 'unknown'] as const;

@@ -1,9 +1,10 @@
 /** The sample program and services. The build copies them from sample/ to dist/samples/. */
 import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { errorMessage, HumanError } from '../../common/text/errors.ts';
 import { type Language, text } from '../../common/text/text.ts';
 import { commentsIn } from '../../course/exercises/comment-language.ts';
+import { isSampleSource } from '../../course/exercises/sample-files.ts';
 
 const needsNode = text(
   'Requires Node.js. The first run installs its npm packages.',
@@ -40,10 +41,6 @@ export const sampleServices = [
     setup: needsNode,
   },
 ] as const;
-
-/** Returns false for the files that installing, building or testing a sample creates. */
-export const isSampleSource = (path: string): boolean =>
-  !['node_modules', 'package-lock.json', 'target', '.distributed-lab'].includes(basename(path));
 
 /** Copies a sample's file or folder, with its comments and output in one language. Existing files are kept. */
 export function copyInLanguage(source: string, target: string, language: Language): void {

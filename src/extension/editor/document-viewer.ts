@@ -219,7 +219,7 @@ function uriOf(path: string): vscode.Uri {
   return vscode.Uri.from({ scheme, path });
 }
 
-async function showPage(uri: vscode.Uri): Promise<void> {
+export async function showPage(uri: vscode.Uri): Promise<void> {
   // The preview opens in the focused editor group, where it could cover the panel.
   await vscode.commands.executeCommand('workbench.action.focusFirstEditorGroup');
   await vscode.commands.executeCommand('markdown.showPreview', uri);

@@ -41,6 +41,11 @@ export class LazyInspector {
     return this.#controller?.sessions.filter(({ active }) => active) ?? [];
   }
 
+  /** Starts the sandbox if necessary, and returns the variables for a program. Returns undefined after an error. */
+  sandboxEnvironment(): Promise<Record<string, string> | undefined> {
+    return this.#use(({ sandbox }) => sandbox.environment({}));
+  }
+
   /** Asks whether to stop the sandbox, if it is running. */
   async offerToStopSandbox(): Promise<void> {
     await this.#controller?.sandbox.stop();

@@ -58,5 +58,6 @@ async function publishLesson({ session, panel, learning, catalogue }: Host): Pro
     language: codeLanguage(),
     requires: labs.filter(({ id }) => lab.lesson?.requires.includes(id)).map(linkTo),
     next: next && linkTo(next),
+    endsPath: saved.corePath === true && lab.id === labs.findLast(({ lesson }) => lesson?.core)?.id,
   });
 }

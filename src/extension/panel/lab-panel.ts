@@ -9,6 +9,7 @@ import type {
   ToPanel,
 } from '../../common/protocol/panel-messages.ts';
 import type { RunSelection, View, ViewMessage } from '../../common/protocol/panel-state.ts';
+import type { PracticePage } from '../../common/protocol/practice.ts';
 import { panelType } from '../manifest-ids.ts';
 import { displayLanguage } from '../ui/display-language.ts';
 import { WebviewPage } from './webview-page.ts';
@@ -28,6 +29,7 @@ export class LabPanel implements vscode.WebviewPanelSerializer {
   #replay: Replay | undefined;
   #progress: ExerciseProgress | undefined;
   #interview: Interview | null = null;
+  #practice: PracticePage | undefined;
   /** A scroll request that is waiting for the page to load. */
   #pendingScroll: ScrollTarget | undefined;
 
@@ -111,6 +113,12 @@ export class LabPanel implements vscode.WebviewPanelSerializer {
     if (this.page.listening) this.#post({ type: 'interview', interview });
   }
 
+  /** Sets the page of a code review or an incident, now and whenever the page loads again. */
+  setPractice(practice: PracticePage): void {
+    this.#practice = practice;
+    if (this.page.listening) this.#post({ type: 'practice', practice });
+  }
+
   /** Scrolls a part of the page into view, as soon as the page has loaded. */
   scrollTo(target: ScrollTarget): void {
     this.#pendingScroll = this.page.listening ? undefined : target;
@@ -136,6 +144,7 @@ export class LabPanel implements vscode.WebviewPanelSerializer {
       this.sendLanguage();
       if (this.#progress) this.setProgress(this.#progress);
       this.setInterview(this.#interview);
+      if (this.#practice) this.setPractice(this.#practice);
       if (this.#pendingScroll) this.scrollTo(this.#pendingScroll);
       if (this.#replay) return this.#postReplay(this.#replay.view);
     }

@@ -1,5 +1,6 @@
 /** The learner's moves in the open challenge. They outlast a window reload and a restart of the servers. */
 import * as vscode from 'vscode';
+import { reviewIn } from '../../common/course/code-reviews.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
 import { mine } from '../../common/protocol/client-ids.ts';
 import type { SavedSchedule } from '../../common/protocol/step/schedule.ts';
@@ -24,7 +25,8 @@ export function hasChallenge(lab: LabInfo, { challenge, found }: Pick<Play, 'cha
 
 export function savedPlay(storage: vscode.Memento, lab: LabInfo): Play | undefined {
   const play = storage.get<Play>(playKey);
-  const canRun = play?.client !== mine || vscode.workspace.isTrusted;
+  // A review does not outlast the window, and the lab's lesson must not continue with its code.
+  const canRun = play?.client === mine ? vscode.workspace.isTrusted : !reviewIn(lab, play?.client);
   return play?.lab === lab.id && hasChallenge(lab, play) && canRun ? play : undefined;
 }
 

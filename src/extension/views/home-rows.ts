@@ -10,47 +10,22 @@ import type { InterviewCard, LabInfo } from '../../common/protocol/catalogue.ts'
 import type { InvalidLab } from '../../common/protocol/lab-process-messages.ts';
 import type { Learning } from '../../common/protocol/lesson-progress.ts';
 import { type Text, text } from '../../common/text/text.ts';
+import type { Incident } from '../../course/incidents/incident.ts';
 import type { WindowSession } from '../labs/window-session.ts';
 import { appCommands, commands, inspectorCommands } from '../manifest-ids.ts';
 import { type CourseLine, challengeLine, courseLine, joined } from './course-progress.ts';
-import { type Icon, outcomeIcon, sceneLine } from './labels-and-icons.ts';
+import { outcomeIcon, sceneLine } from './labels-and-icons.ts';
+import { incidentRow, incidentsRow, reviewsRow } from './practice-rows.ts';
+import type { Row } from './row.ts';
 
 export interface HomeState {
   readonly labs: readonly LabInfo[];
   /** The labs whose exercise exists in the workspace. */
   readonly started: readonly LabInfo[];
   readonly broken: readonly InvalidLab[];
+  readonly incidents: readonly Incident[];
   readonly learning: Learning;
   readonly session: WindowSession;
-}
-
-/** The argument of a row's commands. */
-export interface RowTarget {
-  readonly lab?: string;
-  readonly scene?: string;
-  readonly card?: string;
-  readonly challenge?: string;
-  /** Whether starting the lab puts the learner on the core path or takes them off it. */
-  readonly corePath?: boolean;
-}
-
-export interface Row {
-  readonly id: string;
-  readonly label: Text;
-  readonly description?: Text | undefined;
-  /** What a screen reader says instead of the label and the description. */
-  readonly spoken?: Text;
-  readonly tooltip?: Text;
-  readonly icon?: Icon;
-  /** The `viewItem` in the menus of package.json. */
-  readonly menu?: 'lab' | 'scene' | 'exercise' | 'questions';
-  /** The command that a click or Enter runs. */
-  readonly command?: string;
-  readonly target?: RowTarget;
-  /** The position that a click or Enter opens. */
-  readonly location?: Pick<InvalidLab, 'file' | 'line' | 'column'>;
-  readonly children?: () => Row[];
-  readonly expanded?: boolean;
 }
 
 export function homeRows(state: HomeState): Row[] {
@@ -78,7 +53,16 @@ function learn(state: HomeState): Row {
   const course = state.labs.filter(({ folder }) => folder === undefined);
   const core = course.filter(({ lesson }) => lesson?.core);
   const group = (id: string, label: Text, labs: readonly LabInfo[], order = labs): Row => {
-    const count = `${labs.filter((lab) => lineOf(state, lab).complete).length}/${labs.length}`;
+    const last = id === 'core' ? state.incidents.slice(0, 1) : [];
+    const done = [
+      ...labs.map((lab) => lineOf(state, lab).complete),
+      ...last.map((incident) => state.learning.incidents?.[incident.id]?.solved),
+    ];
+    const count = `${done.filter(Boolean).length}/${done.length}`;
+    const lastRow = (incident: Incident): Row => ({
+      ...incidentRow(id, incident, state.learning),
+      label: numbered(done.length, text(`Incident: ${incident.title.en}`, `事故：${incident.title['zh-cn']}`)),
+    });
     const hours = Math.round(labs.reduce((sum, { minutes = 0 }) => sum + minutes, 0) / 30) / 2;
     return {
       id,
@@ -88,7 +72,7 @@ function learn(state: HomeState): Row {
         hours > 0 && text(`about ${hours} h`, `约 ${hours} 小时`),
       ]),
       expanded: true,
-      children: () => labs.map((lab) => labRow(state, id, lab, order)),
+      children: () => [...labs.map((lab) => labRow(state, id, lab, order)), ...last.map(lastRow)],
     };
   };
   return {
@@ -187,6 +171,8 @@ function practice(state: HomeState): Row {
         description: text(`${solved} solved`, `已完成 ${solved}`),
         children: () => labs.map((lab) => exerciseRow(state, lab)),
       },
+      reviewsRow(labs, learning),
+      incidentsRow(state.incidents, learning),
       {
         id: 'questions',
         label: text('Interview practice', '面试练习'),

@@ -1,6 +1,8 @@
 /** Shows the rows of `home-rows.ts` in the Home view, and keeps them current. */
+import { join } from 'node:path';
 import * as vscode from 'vscode';
 import { reportOf } from '../../common/text/errors.ts';
+import { type Incident, readIncidents } from '../../course/incidents/incident.ts';
 import type { Host } from '../actions/host.ts';
 import { lastLabKey } from '../labs/catalogue.ts';
 import { labsWithExercise } from '../labs/started-exercises.ts';
@@ -8,7 +10,8 @@ import type { WorkspaceLabs } from '../labs/workspace-labs.ts';
 import { commands } from '../manifest-ids.ts';
 import { displayLanguage, onLanguageChange } from '../ui/display-language.ts';
 import { joined } from './course-progress.ts';
-import { type HomeState, homeRows, type Row, type RowTarget } from './home-rows.ts';
+import { type HomeState, homeRows } from './home-rows.ts';
+import type { Row, RowTarget } from './row.ts';
 import { iconOf } from './theme-icon.ts';
 
 /** A row that VS Code has asked for. Menu commands receive it as their argument. */
@@ -24,6 +27,7 @@ export class HomeTree implements vscode.TreeDataProvider<Node>, vscode.Disposabl
   readonly onDidChangeTreeData = this.#changed.event;
   readonly #disposables: vscode.Disposable;
   #state: Promise<HomeState> | undefined;
+  #incidents: readonly Incident[] | undefined;
   #roots: Node[] | undefined;
 
   constructor(host: Host, workspace: WorkspaceLabs) {
@@ -96,6 +100,7 @@ export class HomeTree implements vscode.TreeDataProvider<Node>, vscode.Disposabl
   async #load(): Promise<HomeState> {
     const { catalogue, learning, session, progress, workspaceState, log } = this.#host;
     const [labs, { broken }, saved] = await Promise.all([catalogue(), this.#workspace.all(), learning.read()]);
+    this.#incidents ??= readIncidents(join(this.#host.dist, 'incidents'));
     const started = labsWithExercise(labs);
     for (const lab of started) {
       if (!session.progressOf(lab.id)?.revision)
@@ -105,7 +110,7 @@ export class HomeTree implements vscode.TreeDataProvider<Node>, vscode.Disposabl
     const lastLab = [saved.lastLab, workspaceState.get<string>(lastLabKey), session.visitedLabs.at(-1)].find((last) =>
       labs.some(({ id }) => id === last),
     );
-    return { labs, started, broken, session, learning: { ...saved, lastLab } };
+    return { labs, started, broken, incidents: this.#incidents, session, learning: { ...saved, lastLab } };
   }
 
   /** Redraws only the rows that changed, because VS Code drops a click on a row that is being redrawn. */

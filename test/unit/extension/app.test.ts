@@ -4,9 +4,9 @@ import { testsFolder } from '../../../src/break-my-service/service-file/saved-te
 import { defaultAppFile } from '../../../src/break-my-service/service-file/schema.ts';
 import type { AppSearchResult } from '../../../src/common/protocol/app/results.ts';
 import type { Verdict } from '../../../src/common/protocol/history.ts';
+import { outcomeOf, searchesOf, summaryOf } from '../../../src/common/verdicts/service-searches.ts';
 import { isServiceFile, testsFolderName } from '../../../src/extension/app/file-names.ts';
 import { copySample } from '../../../src/extension/app/samples.ts';
-import { outcomeOf, searchesOf, summaryOf } from '../../../src/extension/app/search-report.ts';
 import { editorPaths } from '../../../src/extension/editor/editor-paths.ts';
 import { regressionOutcome } from '../../../src/extension/test-explorer/test-outcome.ts';
 import { AppHistory } from '../../support/histories/app-history.ts';

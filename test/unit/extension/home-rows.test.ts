@@ -1,12 +1,15 @@
 import assert from 'node:assert/strict';
 import { lessonSteps } from '../../../src/common/course/lesson-steps.ts';
+import { incidentsFolder } from '../../../src/common/platform/package-paths.ts';
 import type { Learning } from '../../../src/common/protocol/lesson-progress.ts';
 import { catalogueOf } from '../../../src/course/catalogue.ts';
+import { readIncidents } from '../../../src/course/incidents/incident.ts';
 import { type SceneResult, WindowSession } from '../../../src/extension/labs/window-session.ts';
 import { homeRows, type Row } from '../../../src/extension/views/home-rows.ts';
 import { labs as definitions } from '../../../src/labs/index.ts';
 
 const labs = await catalogueOf(definitions);
+const incidents = readIncidents(incidentsFolder);
 const [redisLock] = labs;
 const scenes = redisLock.scenes.map(({ id }) => id);
 
@@ -14,7 +17,9 @@ function row(id: string, learning: Partial<Learning> = {}, run: readonly string[
   const results = run.map((scene): SceneResult => ({ scene, client, outcome: 'violated', expected: true }));
   const session = new WindowSession({ 'redis-lock': results });
   const flat = (rows: Row[]): Row[] => rows.flatMap((one) => [one, ...flat(one.children?.() ?? [])]);
-  const all = flat(homeRows({ labs, started: [], broken: [], session, learning: { labs: {}, ...learning } }));
+  const all = flat(
+    homeRows({ labs, started: [], broken: [], incidents, session, learning: { labs: {}, ...learning } }),
+  );
   assert.equal(new Set(all.map((one) => one.id)).size, all.length, 'row IDs must be unique');
   return all.find((one) => one.id === id) ?? assert.fail(`no row ${id}`);
 }
@@ -28,8 +33,24 @@ describe('the rows of the Home view', () => {
     assert.equal(row('transactions/saga').target?.corePath, false);
   });
 
+  it('end the core path with an incident, and count solved incidents and reviews', () => {
+    const [{ id }, other] = incidents;
+    const reviews = { [redisLock.reviews[0].id]: 'right', [redisLock.reviews[1].id]: 'missed' } as const;
+    const learning = {
+      labs: { 'redis-lock': { reviews } },
+      incidents: { [id]: { solved: true }, [other.id]: { step: 'rule' } },
+    };
+    assert.deepEqual(row('core').children().at(-1).target, { incident: id });
+    assert.deepEqual(
+      ['core', 'incidents', `incidents/${other.id}`, 'reviews', 'questions'].map(
+        (one) => row(one, learning).description.en,
+      ),
+      ['1/7 done · about 2.5 h', '1/6 solved', 'in progress', '1/24 right · 1 missed', '1 to review'],
+    );
+  });
+
   it("show the core path's duration, and a lab's order and prerequisites", () => {
-    assert.equal(row('core').description?.en, '0/6 done · about 2.5 h');
+    assert.equal(row('core').description?.en, '0/7 done · about 2.5 h');
     const { label, description, spoken } = row('core/lease-pause');
     assert.match(`${label.en} ${description?.en}`, /^2\. Fencing tokens \d+ min · after 1$/);
     assert.match(spoken?.en ?? '', /Take first: Redis lock$/);

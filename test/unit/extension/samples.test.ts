@@ -6,7 +6,8 @@ import { root } from '../../../scripts/setup/project-paths.ts';
 import { sampleWorkspace } from '../../../scripts/setup/sample-workspace.ts';
 import type { Language } from '../../../src/common/text/text.ts';
 import { readManualFile } from '../../../src/course/documents/read-manual.ts';
-import { copySample, isSampleSource, sampleProgram, sampleServices } from '../../../src/extension/app/samples.ts';
+import { isSampleSource } from '../../../src/course/exercises/sample-files.ts';
+import { copySample, sampleProgram, sampleServices } from '../../../src/extension/app/samples.ts';
 import { scratchFolder } from '../../support/scratch-folder.ts';
 
 const han = /\p{Script=Han}/u;

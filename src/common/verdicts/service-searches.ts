@@ -1,11 +1,11 @@
-/** Summarizes searches for the panel. */
-import type { AppReport } from '../../common/protocol/app/panel-report.ts';
-import type { JobResult } from '../../common/protocol/app/process-messages.ts';
-import { type AppSearchResult, untestedScenarios } from '../../common/protocol/app/results.ts';
-import { isComplete } from '../../common/protocol/search-result.ts';
-import { counted, joinSentences, type Text, text } from '../../common/text/text.ts';
-import { crashesUntested, partialSummary } from '../../common/verdicts/partial-search.ts';
-import { searchSummary } from '../../common/verdicts/search-summary.ts';
+/** Summarizes the searches of Break My Service. */
+import type { AppReport } from '../protocol/app/panel-report.ts';
+import type { JobResult } from '../protocol/app/process-messages.ts';
+import { type AppSearchResult, untestedScenarios } from '../protocol/app/results.ts';
+import { isComplete } from '../protocol/search-result.ts';
+import { counted, joinSentences, type Text, text } from '../text/text.ts';
+import { crashesUntested, partialSummary } from './partial-search.ts';
+import { searchSummary } from './search-summary.ts';
 
 /** Returns each scenario's latest result. After the session, they have a note about any scenarios that have none. */
 export function searchesOf(scenarios: readonly string[], jobs: readonly JobResult[], isOver = true): AppSearchResult[] {

@@ -1,0 +1,139 @@
+/** An incident's project: the correct base project with the incident's change. */
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import { mkdir, rename, writeFile } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
+import { applyPatch, diffArrays, parsePatch } from 'diff';
+import { createAtomically } from '../../common/platform/files/create-atomically.ts';
+import { exerciseFolder } from '../../common/platform/files/exercise-paths.ts';
+import { errorMessage, HumanError } from '../../common/text/errors.ts';
+import { type Language, text } from '../../common/text/text.ts';
+import { commentsIn } from '../exercises/comment-language.ts';
+import { isSampleSource } from '../exercises/sample-files.ts';
+import { checkInside } from '../exercises/workspace-boundary.ts';
+import { rangeOf } from '../lessons/fix-diff.ts';
+import { type Incident, type IncidentLanguage, incidentLanguages, readJson } from './incident.ts';
+
+/** Contents by '/'-separated path. */
+export type Files = ReadonlyMap<string, string>;
+
+export interface Project {
+  readonly incident: Incident;
+  readonly language: IncidentLanguage;
+  readonly folder: string;
+}
+
+export const ticketFile = 'TICKET.md';
+
+function* filesIn(folder: string, prefix = ''): Generator<[string, string]> {
+  for (const name of readdirSync(folder).filter(isSampleSource)) {
+    const path = join(folder, name);
+    if (statSync(path).isDirectory()) yield* filesIn(path, `${prefix}${name}/`);
+    else yield [prefix + name, readFileSync(path, 'utf8')];
+  }
+}
+
+/** Omits the files and lines of other incidents' features, because their correct code would give those fixes away. */
+export function correctFiles({ incident: { home, features }, language }: Omit<Project, 'folder'>): Files {
+  const patterns = Object.entries(readJson<Record<string, string>>(home, 'features.json'));
+  const others = patterns.flatMap(([name, pattern]) => (features.includes(name) ? [] : new RegExp(pattern)));
+  const isOwn = (line: string): boolean => !others.some((pattern) => pattern.test(line));
+  const ownLines = (source: string): string =>
+    source
+      .split('\n')
+      .filter(isOwn)
+      .join('\n')
+      .replace(/\n{3,}/g, '\n\n');
+  const files = [...filesIn(join(home, 'shared')), ...filesIn(join(home, language))].filter(([path]) => isOwn(path));
+  return new Map(files.map(([path, source]) => [path, path.endsWith('.sql') ? source : ownLines(source)]));
+}
+
+export function givenFiles(project: Omit<Project, 'folder'>): Files {
+  const { incident, language } = project;
+  return patched(correctFiles(project), join(incident.home, incident.id, `${language}.diff`));
+}
+
+/** Applies a patch in the format of `git diff`. */
+export function patched(files: Files, patchFile: string): Files {
+  const result = new Map(files);
+  for (const patch of parsePatch(readFileSync(patchFile, 'utf8'))) {
+    const path = patch.newFileName?.replace(/^b\//, '') ?? '';
+    const content = applyPatch(files.get(path) ?? '', patch);
+    if (content === false) throw new Error(`${patchFile} does not apply to ${path}.`);
+    result.set(path, content);
+  }
+  return result;
+}
+
+export async function writeFiles(folder: string, files: Files, comments: Language): Promise<void> {
+  for (const [path, content] of files) {
+    await mkdir(dirname(join(folder, path)), { recursive: true });
+    await writeFile(join(folder, path), commentsIn(content, comments, path));
+  }
+}
+
+/** Returns the project's place in a workspace, which may be the workspace itself. It need not exist. */
+export function projectIn(workspace: string, incident: Incident, language: IncidentLanguage): Project {
+  const name = `${incident.id}-${language}`;
+  return { incident, language, folder: basename(workspace) === name ? workspace : join(workspace, name) };
+}
+
+export function existingProjects(workspace: string, incident: Incident): Project[] {
+  return incidentLanguages.map((one) => projectIn(workspace, incident, one)).filter(({ folder }) => existsSync(folder));
+}
+
+/**
+ * Returns false, and changes nothing, if the folder exists.
+ * @throws HumanError 'not-writable'
+ */
+export async function createProject(project: Project, language: Language): Promise<boolean> {
+  const { incident, folder } = project;
+  if (existsSync(folder)) return false;
+  const ticket = [`# ${incident.title[language]}`, ...incident.ticket.map((paragraph) => paragraph[language])];
+  const files = new Map(givenFiles(project)).set(ticketFile, `${ticket.join('\n\n')}\n`);
+  await createAtomically(folder, (staging) => writeFiles(staging, files, language)).catch(notWritable(folder));
+  return true;
+}
+
+/**
+ * Moves a project into the workspace's exercise folder, and returns its new path.
+ * @throws HumanError 'not-writable' or 'outside-workspace'
+ */
+export async function setAside(workspace: string, { folder }: Project): Promise<string> {
+  const pathOf = (n: number): string => join(exerciseFolder(workspace), 'incidents', `${basename(folder)}-${n}`);
+  let n = 1;
+  while (existsSync(pathOf(n))) n++;
+  await checkInside(workspace, pathOf(n));
+  await mkdir(dirname(pathOf(n)), { recursive: true })
+    .then(() => rename(folder, pathOf(n)))
+    .catch(notWritable(folder));
+  return pathOf(n);
+}
+
+const notWritable = (folder: string) => (error: unknown) => {
+  throw new HumanError(
+    'not-writable',
+    text(`Cannot write ${folder}: ${errorMessage(error)}.`, `无法写入 ${folder}：${errorMessage(error)}。`),
+    text(
+      'Make the folder writable, close the programs that use it, and try again.',
+      '请确认该文件夹可写并关闭正在使用它的程序，然后重试。',
+    ),
+    { cause: error },
+  );
+};
+
+/** Returns the numbers of the faulty lines in a file that the learner may have edited since. */
+export function faultyLines(project: Omit<Project, 'folder'>, path: string, current: string): number[] {
+  const given = givenFiles(project).get(path) ?? '';
+  const ranges = (project.incident.cause[project.language][path] ?? []).map((parts) => rangeOf(given, parts, path));
+  const linesOf = (source: string): string[] => source.split('\n').map((line) => line.trim());
+  const found: number[] = [];
+  let [before, after] = [0, 0];
+  for (const { added, removed, value } of diffArrays(linesOf(given), linesOf(current))) {
+    for (const _ of value) {
+      if (!added) before++;
+      if (!removed) after++;
+      if (!added && !removed && ranges.some(([first, last]) => before >= first && before <= last)) found.push(after);
+    }
+  }
+  return found;
+}

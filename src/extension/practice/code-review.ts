@@ -1,0 +1,221 @@
+/** A round of code reviews. The learner answers first, and the lab's fault search then settles the question. */
+import * as vscode from 'vscode';
+import { isRightAnswer, type ReviewItem, reviewsOf, roundOf, studiedLabs } from '../../common/course/code-reviews.ts';
+import type { LabInfo } from '../../common/protocol/catalogue.ts';
+import type { Marks } from '../../common/protocol/lab-lesson.ts';
+import type { PracticePage } from '../../common/protocol/practice.ts';
+import { reviewSearch, type SearchResult, solvesExercise } from '../../common/protocol/search-result.ts';
+import { joinSentences, type Text, text } from '../../common/text/text.ts';
+import { exerciseSearchSummary, untestedSituations } from '../../common/verdicts/search-summary.ts';
+import type { Host, Target } from '../actions/host.ts';
+import { startLab, startServers } from '../actions/lab-actions.ts';
+import { pick } from '../actions/quick-picks.ts';
+import { prepareClient, runScene, setLatestHistory } from '../actions/run-scene.ts';
+import { codeLanguage, onCodeLanguageChange } from '../editor/code-language.ts';
+import { documentUri } from '../editor/document-viewer.ts';
+import type { LabRequestOptions } from '../processes/lab-process.ts';
+import { readSearchResult } from '../processes/message-validation.ts';
+import { stepMode } from '../step/step-mode.ts';
+import { localize } from '../ui/notifications.ts';
+import { pickLine } from './pick-line.ts';
+import { type Action, type Offer, type Part, Practice } from './practice-page.ts';
+
+/** Starts a round on the studied labs, on one lab, or on one review if the target names its client. */
+export async function reviewCode(host: Host, { lab: wanted, client }: Target = {}): Promise<void> {
+  const [labs, learning] = await Promise.all([host.catalogue(), host.learning.read()]);
+  const hasRun = ({ id, scenes }: LabInfo): boolean =>
+    learning.labs[id]?.done?.some((step) => step !== 'idea') ||
+    host.session.resultsOf(id).some(({ scene }) => scenes.some((one) => one.id === scene));
+  const own = labs.filter(({ id, reviews }) => id === wanted && reviews);
+  const named = reviewsOf(own).filter(({ review }) => review.id === client);
+  const items = named.length > 0 ? named : roundOf(own.length > 0 ? own : studiedLabs(labs, hasRun), learning);
+  await new Review(host, items, 0).open();
+}
+
+interface Answer {
+  /** Undefined if the learner approved the code. */
+  readonly line: number | undefined;
+  /** The code that the learner read. */
+  readonly marks: Marks;
+}
+
+class Review extends Practice {
+  readonly #round: readonly ReviewItem[];
+  readonly #index: number;
+  readonly #item: ReviewItem;
+  #settled: { readonly answer: Answer; readonly result: SearchResult } | undefined;
+  #hasRun = false;
+  #listener: vscode.Disposable | undefined;
+
+  constructor(host: Host, round: readonly ReviewItem[], index: number) {
+    super(host);
+    this.#round = round;
+    this.#index = index;
+    this.#item = round[index] as ReviewItem;
+  }
+
+  async open(): Promise<void> {
+    const { lab, review } = this.#item;
+    const { session, process, panel } = this.host;
+    // A run in progress would keep the selection.
+    if (session.live) await process.request({ method: 'abort' });
+    this.take();
+    this.#listener = onCodeLanguageChange(() => this.update());
+    await startLab(this.host, lab.id, { client: review.id });
+    if (this.isShown) panel.page.focus();
+  }
+
+  override close(): Promise<void> {
+    this.#listener?.dispose();
+    return super.close();
+  }
+
+  get #marks(): Marks {
+    const { marks } = this.#item.review;
+    return (marks.find(({ language }) => language === codeLanguage()) ?? marks[0]) as Marks;
+  }
+
+  protected describe(offer: Offer): PracticePage {
+    const { review } = this.#item;
+    const [number, total] = [this.#index + 1, this.#round.length];
+    const hasMore = number < total;
+    const proceed = (label: Text): Action =>
+      offer('next', label, () => (hasMore ? new Review(this.host, this.#round, number).open() : reviewCode(this.host)));
+    const page = {
+      client: review.id,
+      kind: text(`Code review ${number} of ${total}`, `代码评审 ${number}/${total}`),
+      title: text('Is this safe?', '这段代码安全吗？'),
+      steps: [],
+      showsRun: this.#hasRun,
+    };
+    if (this.#settled) {
+      const { answer, result } = this.#settled;
+      const next = proceed(hasMore ? text('Next review', '下一题') : text('Another round', '再来一轮'));
+      return { ...page, next, others: [], parts: [this.#verdict(offer, answer, result)], marks: this.#marks };
+    }
+    const options = [
+      offer('approve', text('Approve: it meets the requirement', '通过：代码满足需求'), () => this.#settle(undefined)),
+      offer('mark', text('Reject: mark the faulty line…', '不通过：标出有问题的代码行…'), () => this.#mark()),
+    ];
+    const instruction = text(
+      'Read the code in the editor, and then decide. A fault search on real servers checks your answer.',
+      '请先阅读编辑器中的代码，再做决定。随后会在真实服务器上运行故障搜索，检验你的答案。',
+    );
+    return {
+      ...page,
+      next: { ...offer('step', text('Try to break it first', '先试着攻破它'), () => this.#step()), skips: true },
+      others: [proceed(text('Skip', '跳过'))],
+      parts: [
+        { heading: text('Requirement', '需求'), text: review.requirement },
+        { heading: text('Your review', '你的评审'), text: instruction, options },
+      ],
+    };
+  }
+
+  async #step(): Promise<void> {
+    const { lab, review } = this.#item;
+    const items = (lab.challenges ?? []).map(({ id, title }) => ({ label: localize(title), value: id }));
+    const prompt = text(
+      'Choose a goal. This code may make it impossible.',
+      '选择一个目标。在这份代码上，它未必能达成。',
+    );
+    const challenge = items.length > 1 ? await pick(items, localize(prompt)) : items[0]?.value;
+    if (challenge) await stepMode(this.host).open(lab, { challenge, client: review.id });
+  }
+
+  async #mark(): Promise<void> {
+    const line = await pickLine(documentUri(this.#marks.file));
+    if (line && this.isShown) await this.#settle(line);
+  }
+
+  #settle(line: number | undefined): Promise<void> {
+    const { host } = this;
+    const { lab, review } = this.#item;
+    const answer = { line, marks: this.#marks };
+    return this.check(text('Searching for a failure', '正在搜索错误'), async (options) => {
+      const result = await this.#search(options);
+      this.#settled = { answer, result };
+      this.#hasRun = result.found;
+      if (result.found) await setLatestHistory(host, result.file);
+      if (!this.#agrees(result)) return;
+      const mark = isRightAnswer(review, answer.marks, line) ? 'right' : 'missed';
+      await host.learning.changeLab(lab.id, ({ reviews }) => ({ reviews: { ...reviews, [review.id]: mark } }));
+      // The learner may have gone on to something else during the search.
+      if (!review.scene || host.session.state.client !== review.id || host.panel.replayed) return;
+      options.progress?.(text('Running a scene that tests the protection', '正在运行检验这一保护的场景'), undefined);
+      await runScene(host, { lab: lab.id, scene: review.scene, client: review.id }, options);
+      this.#hasRun = true;
+    });
+  }
+
+  async #search(options: LabRequestOptions): Promise<SearchResult> {
+    const { lab, review } = this.#item;
+    const code = await prepareClient(this.host, lab, { scene: '', client: review.id }, options);
+    await startServers(this.host, lab);
+    const request = { method: 'search', client: review.id, ...code, ...reviewSearch } as const;
+    return readSearchResult(await this.host.process.request(request, options));
+  }
+
+  /** An answer counts only if the search confirmed the review's verdict. */
+  #agrees(result: SearchResult): boolean {
+    return this.#item.review.safe ? solvesExercise(result) : result.found;
+  }
+
+  #verdict(offer: Offer, answer: Answer, result: SearchResult): Part {
+    const { lab, review } = this.#item;
+    const { source } = review;
+    const links = [
+      offer('lab', text(`Lab: ${lab.title.en}`, `实验：${lab.title['zh-cn']}`), () => startLab(this.host, lab.id)),
+      ...(source ? [offer('source', reported, () => vscode.env.openExternal(vscode.Uri.parse(source)))] : []),
+    ];
+    if (!this.#agrees(result)) {
+      const again = offer('again', text('Search again', '重新搜索'), () => this.#settle(answer.line));
+      const expected = review.safe ? expectedSafe : expectedFailure;
+      const explanation = joinSentences([!result.found && exerciseSearchSummary(result), expected, review.explanation]);
+      return { tone: 'note', heading: notCounted, text: explanation, links: [again, ...links] };
+    }
+    const isRight = isRightAnswer(review, answer.marks, answer.line);
+    const limits = review.safe ? [noProof(result.tries), untestedSituations(result)] : [];
+    return {
+      tone: isRight ? 'right' : 'wrong',
+      heading: headline(review.safe, isRight, answer.line),
+      text: joinSentences([review.explanation, ...limits, !isRight && comesBack]),
+      links,
+    };
+  }
+}
+
+const reported = text('A public report of this mistake', '这一错误的公开报告');
+const notCounted = text(
+  'The search did not confirm this review, so your answer is not counted.',
+  '搜索未能证实本题的结论，因此你的答案不计入进度。',
+);
+const expectedSafe = text('A complete search is expected to find no failure:', '预期完整的搜索不会发现错误：');
+const expectedFailure = text('The search is expected to find this failure:', '预期搜索会发现这个错误：');
+const comesBack = text('This review will come back in practice.', '这道题会在练习中再次出现。');
+const noProof = (runs: number): Text =>
+  text(
+    `The search made ${runs} runs. That does not prove the code correct under other faults or workloads.`,
+    `搜索共运行 ${runs} 次。这不能证明代码在其他故障或负载下也正确。`,
+  );
+
+function headline(isSafe: boolean, isRight: boolean, line: number | undefined): Text {
+  if (isSafe)
+    return isRight
+      ? text('Right. The search found no failure.', '答对了。搜索没有发现错误。')
+      : text(
+          `You marked line ${line}, but the search found no failure.`,
+          `你标出了第 ${line} 行，但搜索没有发现错误。`,
+        );
+  if (isRight)
+    return text(`Right. The code fails, and line ${line} is at fault.`, `答对了。代码会出错，问题就在第 ${line} 行。`);
+  return line === undefined
+    ? text(
+        'You approved the code, but it fails. See the highlighted lines.',
+        '你通过了这段代码，但它会出错。请看高亮的代码行。',
+      )
+    : text(
+        `The code fails, but the fault is in the highlighted lines, not in line ${line}.`,
+        `代码确实会出错，但问题在高亮的代码行，而不是第 ${line} 行。`,
+      );
+}

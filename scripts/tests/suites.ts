@@ -64,7 +64,7 @@ const needIdleMachine: readonly string[] = isFullSuite ? ['test/labs/search/sear
 /** The editor tests that follow the main path of a feature. */
 const mainPaths: readonly string[] = [
   ...['labs', 'commands', 'step-mode', 'exercise', 'debug', 'test-explorer', 'break'],
-  ...['inspector', 'break-my-service', 'terminal', 'manual'],
+  ...['inspector', 'break-my-service', 'terminal', 'manual', 'unseen-code'],
 ];
 
 const oldestEditor: Suite = {
@@ -182,7 +182,7 @@ export const suites: readonly Suite[] = [
     name: 'search',
     files: [...needIdleMachine, 'test/search/**/*.test.ts'],
     needs: ['servers', 'addon', 'browser', 'vscode', 'package'],
-    perTest: '**/{busy-machine,sample-answers,solutions}.test.ts',
+    perTest: '**/{busy-machine,sample-answers,solutions,reviews,incidents}.test.ts',
     exclusive: true,
     byDefault: 'nothing',
   },

@@ -1,0 +1,222 @@
+/** The content of code reviews and incidents, and the choices that need no server. */
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { root } from '../../../scripts/setup/project-paths.ts';
+import { parseApp } from '../../../src/break-my-service/service-file/read.ts';
+import { offeredChoices } from '../../../src/common/course/client-choices.ts';
+import { isRightAnswer, reviewsOf, roundOf, studiedLabs } from '../../../src/common/course/code-reviews.ts';
+import { nextQuestion } from '../../../src/common/course/interview-questions.ts';
+import { languageAt } from '../../../src/common/course/lesson-code.ts';
+import { incidentsFolder, labsFolder } from '../../../src/common/platform/package-paths.ts';
+import { parseLearning } from '../../../src/common/protocol/lesson-progress.ts';
+import { catalogueOf } from '../../../src/course/catalogue.ts';
+import { starterProject } from '../../../src/course/exercises/starter-code.ts';
+import { checkFix, serviceFileOf } from '../../../src/course/incidents/checks.ts';
+import { incidentLanguages, modelQuery, readIncidents } from '../../../src/course/incidents/incident.ts';
+import { createProject, faultyLines, givenFiles, projectIn, setAside } from '../../../src/course/incidents/project.ts';
+import { labs } from '../../../src/labs/index.ts';
+import { filesOf, variantsOf } from '../../support/app/incident-variants.ts';
+import { scratchFolder } from '../../support/scratch-folder.ts';
+
+const catalogue = await catalogueOf(labs);
+const reviews = reviewsOf(catalogue);
+const incidents = readIncidents(incidentsFolder);
+
+describe('code reviews', () => {
+  const sourceOf = ({ file }) => readFileSync(join(labsFolder, file), 'utf8');
+
+  it('has 24, of which at least eight are safe, and each can be stepped through', () => {
+    assert.equal(reviews.length, 24);
+    assert.ok(reviews.filter(({ review }) => review.safe).length >= 8);
+    for (const { lab, review } of reviews) {
+      assert.ok(lab.challenges.length > 0, review.id);
+      assert.equal(review.scene !== undefined, review.safe, review.id);
+      assert.doesNotMatch(review.explanation.en, /\b(prove[nds]|guaranteed)/, review.id);
+    }
+  });
+
+  it('gives nothing away by a name, a comment or a length', () => {
+    for (const [i, language] of ['typescript', 'java'].entries()) {
+      const lengths = { true: [], false: [] };
+      for (const { review } of reviews) {
+        const source = sourceOf(review.marks[i]);
+        assert.equal(review.marks[i].language, language);
+        assert.match(review.id, /^review-\w{4}$/);
+        assert.doesNotMatch(source, /(^|\s)\/[/*]|safe|bug|wrong|naive|broken/im, review.id);
+        lengths[review.safe].push(source.split('\n').length);
+      }
+      const [safe, unsafe] = [lengths.true, lengths.false].map((all) => all.reduce((a, b) => a + b) / all.length);
+      assert.ok(Math.abs(safe / unsafe - 1) < 0.1, `${language}: ${safe} and ${unsafe} lines`);
+    }
+  });
+
+  it('accepts only a marked line of unsafe code, and only the approval of safe code', () => {
+    for (const { review } of reviews) {
+      for (const marks of review.marks) {
+        const lines = sourceOf(marks).split('\n');
+        const accepted = lines.filter((_, i) => isRightAnswer(review, marks, i + 1)).length;
+        assert.ok(review.safe ? accepted === 0 : accepted > 0 && accepted <= lines.length / 3, marks.file);
+        assert.equal(isRightAnswer(review, marks, undefined), review.safe);
+      }
+    }
+  });
+
+  it('stays out of the lessons, and is shown in Java or else in TypeScript', () => {
+    for (const { lab, review } of reviews) {
+      assert.ok(!offeredChoices(lab).some(({ id }) => id === review.id));
+      const shown = ['java', 'go'].map((wanted) =>
+        languageAt(lab, { scene: lab.scenes[0].id, client: review.id }, wanted),
+      );
+      assert.deepEqual(shown, ['java', 'typescript']);
+    }
+  });
+
+  it("gets the drivers of its lab's Java starter, which only a comment may name", () => {
+    const port = sourceOf(reviews.find(({ lab }) => lab.id === 'isolation').review.marks[1]);
+    const { files } = starterProject(join(labsFolder, 'isolation/exercise.java'), labsFolder, 'en', port);
+    assert.match(files.get('pom.xml'), /mysql-connector-j/);
+  });
+
+  it('mixes the studied labs in a round, or else those of the core path', () => {
+    const labsOfRound = (hasRun) => roundOf(studiedLabs(catalogue, hasRun), { labs: {} }).map(({ lab }) => lab);
+    const first = labsOfRound(() => false);
+    assert.deepEqual([new Set(first).size, first.every(({ lesson }) => lesson.core)], [5, true]);
+    const studied = labsOfRound(({ id }) => id === 'redis-lock' || id === 'saga').map(({ id }) => id);
+    assert.deepEqual(studied.slice(0, 2).sort(), ['redis-lock', 'saga']);
+    assert.deepEqual([...new Set(studied)].sort(), ['redis-lock', 'saga']);
+  });
+
+  it('starts a round and the practice queue with a missed review, and takes a known one last', () => {
+    const [{ lab, review: missed }, { review: known }] = reviews;
+    const stored = { labs: { [lab.id]: { reviews: { [missed.id]: 'missed', [known.id]: 'right' } } } };
+    const learning = parseLearning(JSON.stringify(stored));
+    const round = roundOf([lab], learning).map(({ review }) => review);
+    assert.deepEqual([round[0], round.at(-1)], [missed, known]);
+    assert.equal(nextQuestion(catalogue, [], learning, {}).question.review, missed.id);
+  });
+});
+
+describe('incidents', () => {
+  const scratch = scratchFolder();
+  const projects = incidents.flatMap((incident) => incidentLanguages.map((one) => projectIn(root, incident, one)));
+
+  it('has six, with a related lab, a rule and all text in both languages', () => {
+    assert.equal(incidents.length, 6);
+    for (const incident of incidents) {
+      const { id, title, ticket, rule, hints, postmortem, lab } = incident;
+      const options = rule.options?.map(({ text }) => text) ?? [];
+      const { cause, fix, alternatives } = postmortem;
+      for (const text of [
+        title,
+        ...ticket,
+        rule.situation,
+        ...rule.hints,
+        ...options,
+        ...hints,
+        incident.fixHint,
+        cause,
+        fix,
+        alternatives,
+      ])
+        assert.ok(text.en && /[\u4e00-\u9fff]/.test(text['zh-cn']), `${id}: ${text.en}`);
+      assert.ok(labs.some((one) => one.id === lab) && (rule.options ?? modelQuery(incident)), id);
+      const symptoms = [id, title.en, ...ticket.map(({ en }) => en)].join(' ');
+      assert.doesNotMatch(symptoms, /\b(locks?|deadlock|cache|transaction|race|commit|outbox|idempoten\w+|timeout)\b/i);
+    }
+  });
+
+  it('names every scenario, step and invariant in Chinese', () => {
+    for (const { service } of readIncidents(incidentsFolder, 'zh-cn')) {
+      for (const [name, { noRows, responses = {}, after = [] }] of Object.entries(service.scenarios)) {
+        const names = [name, ...Object.keys({ ...noRows, ...responses }), ...after.flatMap((step) => step.name ?? [])];
+        for (const one of names) assert.match(one, /[\u4e00-\u9fff]/);
+      }
+    }
+  });
+
+  it('has a valid service file, faulty lines, two fixes and a cheat for each project', () => {
+    for (const project of projects) {
+      const { incident, language, folder } = project;
+      parseApp(root, { file: folder, json: JSON.stringify(serviceFileOf(project)) });
+      const paths = Object.keys(incident.cause[language]);
+      assert.ok(
+        paths.length > 0 && paths.every((path) => faultyLines(project, path, givenFiles(project).get(path)).length),
+      );
+      const variants = variantsOf(project).map((variant) => JSON.stringify([...filesOf(project, variant)]));
+      assert.equal(new Set(variants).size, variants.length, folder);
+    }
+    assert.ok(projects.filter((project) => variantsOf(project).includes('first-fix')).length >= 4);
+  });
+
+  it('shows no project the code at fault in another incident', () => {
+    for (const project of projects) {
+      const others = incidents.filter((one) => one !== project.incident);
+      const theirs = others.flatMap(({ cause }) => Object.keys(cause[project.language]));
+      // Helpers for locks belong to every project.
+      const shown = theirs.filter((path) => givenFiles(project).has(path) && !/Locks|redis/.test(path));
+      assert.deepEqual(shown, [], project.folder);
+    }
+  });
+
+  it('finds the faulty line after edits above it, and with Windows line endings', () => {
+    const [project] = projects;
+    const [path] = Object.keys(project.incident.cause[project.language]);
+    const source = givenFiles(project).get(path);
+    const moved = faultyLines(project, path, `// A note\n\n${source}`.replaceAll('\n', '\r\n'));
+    assert.deepEqual(
+      moved,
+      faultyLines(project, path, source).map((line) => line + 2),
+    );
+  });
+
+  it('is not solved while a scenario has no result', async () => {
+    assert.equal((await checkFix(projects[0], async () => [])).outcome, 'incomplete');
+  });
+
+  it('never overwrites a project, and keeps every version that a restart sets aside', async () => {
+    const project = projectIn(scratch.path('.'), incidents[0], 'java');
+    const schema = (folder) => join(folder, 'schema.sql');
+    const kept = [];
+    for (const edit of ['first', 'second']) {
+      assert.equal(await createProject(project, 'zh-cn'), true);
+      assert.ok(readFileSync(join(project.folder, 'TICKET.md'), 'utf8').includes(incidents[0].ticket[0]['zh-cn']));
+      writeFileSync(schema(project.folder), edit);
+      assert.equal(await createProject(project, 'en'), false);
+      kept.push(await setAside(scratch.path('.'), project));
+    }
+    assert.deepEqual(
+      kept.map((folder) => readFileSync(schema(folder), 'utf8')),
+      ['first', 'second'],
+    );
+  });
+
+  it('is listed and created by dlab, which sends no traffic outside a sandbox', function () {
+    this.timeout(60_000);
+    const dlab = (...args) => {
+      const options = { cwd: scratch.path('.'), encoding: 'utf8' } as const;
+      const { status, stdout, stderr } = spawnSync(
+        process.execPath,
+        [join(root, 'src/cli/main.ts'), 'incident', '--json', ...args],
+        options,
+      );
+      return {
+        status,
+        lines: (stdout || stderr)
+          .trim()
+          .split('\n')
+          .map((line) => JSON.parse(line)),
+      };
+    };
+    const ids = incidents.map(({ id }) => id);
+    assert.deepEqual(
+      dlab().lines.map(({ incident }) => incident),
+      ids,
+    );
+    assert.equal(dlab(ids[0]).status, 2);
+    const { status, lines } = dlab(ids[0], '--language', 'javascript');
+    assert.deepEqual([status, lines[0].created, lines[0].folder], [0, true, scratch.path(`${ids[0]}-javascript`)]);
+    assert.equal(dlab(ids[0], '--traffic').lines[0].code, 'no-sandbox');
+  });
+});

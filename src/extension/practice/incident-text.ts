@@ -47,7 +47,7 @@ export const instructions = {
   ),
   fix: text(
     'Change the code or `schema.sql` in any way. The check runs two instances of your project and tries to break the rule. Ordinary requests must still succeed.',
-    '你可以任意修改代码或 `schema.sql`。检查会运行你的项目的两个实例，并尝试打破规则。普通请求必须仍能成功。',
+    '你可以任意修改代码或 `schema.sql`。检查会运行你的项目的两个实例，并寻找违反规则的运行。普通请求必须仍能成功。',
   ),
 };
 

@@ -37,9 +37,11 @@ describe('the VSIX and the tarball', function () {
     const options = { cwd: root, packageManager: PackageManager.None, readmePath: 'out/listing/readme.md' };
     const files = new Set(await listFiles(options));
     const served = (file: string) => readManualFile(join(root, 'dist'), file.slice('dist'.length), 'en');
+    // An incident's files are copied into the workspace, and are not part of the manual.
+    const isManual = (file: string) => file.startsWith('dist/') && !file.startsWith('dist/incidents/');
     const pages = new Map<string, MarkdownPage>();
     for (const file of [...files].filter((name) => name.endsWith('.md')))
-      pages.set(file, parseMarkdown(file.startsWith('dist/') ? String(await served(file)) : read(file)));
+      pages.set(file, parseMarkdown(isManual(file) ? String(await served(file)) : read(file)));
     assert.ok(pages.has('dist/docs/README.zh-cn.md') && files.has('dist/samples/shop/package.json'));
     const broken: string[] = [];
     for (const [page, { links }] of pages) {
@@ -49,7 +51,7 @@ describe('the VSIX and the tarball', function () {
         const lacksHeading = anchor && pages.get(target)?.anchors.has(anchor) === false;
         // The preview refuses images outside the page's folder.
         if (!files.has(target) || lacksHeading || /^\.\..*\.(webp|png)$/.test(path)) broken.push(`${page}: ${link}`);
-        else if (page.startsWith('dist/')) await served(target);
+        else if (isManual(page)) await served(target);
       }
     }
     assert.deepEqual(broken, []);

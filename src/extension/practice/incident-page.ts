@@ -23,7 +23,7 @@ import { localize } from '../ui/notifications.ts';
 import { isOpen, layOutIncident } from './incident-layout.ts';
 import { runOfFix, runOfOriginal, type ShownRun, searchWith } from './incident-runs.ts';
 import { problemFeedback, ruleFeedback, ruleFile, ruleHeader } from './incident-text.ts';
-import { nameOf, pickFile, pickLine } from './pick-line.ts';
+import { nameOf, pickFileAndLine } from './pick-line.ts';
 import { type Offer, type Part, Practice } from './practice-page.ts';
 import { TrafficTerminal } from './traffic-terminal.ts';
 
@@ -205,10 +205,10 @@ export class IncidentPage extends Practice {
     const paths = [...givenFiles(this.project).keys()].filter(
       (path) => /\.(java|mjs)$/.test(path) && existsSync(this.#uri(path).fsPath),
     );
-    const file = await pickFile(paths.map((path) => this.#uri(path)));
-    if (file) await this.host.viewer.showFile(file);
-    const line = file && (await pickLine(file));
-    if (!line) return;
+    const files = paths.map((path) => this.#uri(path));
+    const picked = await pickFileAndLine(files, (one) => this.host.viewer.showFile(one));
+    if (!picked) return;
+    const { file, line } = picked;
     const document = await vscode.workspace.openTextDocument(file);
     const path = paths.find((one) => this.#uri(one).fsPath === document.uri.fsPath) ?? '';
     const place = `\`${nameOf(document.uri)}:${line}\``;

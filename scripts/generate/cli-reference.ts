@@ -103,12 +103,11 @@ function describeOption({ help, choices, range, repeatable, requires }: Option, 
   return withCodeSpans(help[language]) + notes.map((note) => note?.[language]).join('');
 }
 
-/** Formats the flags, URL schemes, environment variables and client names in plain help text as code. */
+const codeWords = `[A-Z]+_[A-Z]+|LANG|dlab(?: (?:${commandNames.join('|')}))?|naive|reference|mine`;
+
+/** Formats the commands, flags, URL schemes, environment variables and client names in plain help text as code. */
 function withCodeSpans(help: string): string {
-  return help.replace(
-    /--[a-z-]*|\w+:\/\/|\.distributed-lab\/|\b(?:[A-Z]+_[A-Z]+|LANG|dlab|naive|reference|mine)\b/g,
-    code,
-  );
+  return help.replace(new RegExp(String.raw`--[a-z-]*|\w+://|\.distributed-lab/|\b(?:${codeWords})\b`, 'g'), code);
 }
 
 function exitCodeTable(language: Language): string {

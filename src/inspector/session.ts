@@ -1,6 +1,6 @@
 /** The interface to a running inspection, used by the CLI and the editor. */
 import type { SandboxFault } from '../common/protocol/inspector/controls.ts';
-import type { InspectedKind } from '../common/protocol/inspector/records.ts';
+import type { SandboxKind } from '../common/protocol/inspector/records.ts';
 import type { Inspector } from './inspector.ts';
 
 export interface Session {
@@ -15,7 +15,7 @@ export interface Sandbox extends Session {
   /** The URLs contain passwords. */
   readonly connections: readonly {
     readonly server: string;
-    readonly kind: InspectedKind;
+    readonly kind: SandboxKind;
     readonly url: string;
     readonly jdbcUrl?: string;
   }[];

@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { until } from '../../common/platform/timeouts.ts';
-import { type InspectedKind, inspectedKinds } from '../../common/protocol/inspector/records.ts';
+import { type SandboxKind, sandboxKinds } from '../../common/protocol/inspector/records.ts';
 import { text } from '../../common/text/text.ts';
 import { type StartedSandbox, startSandbox } from '../../inspector/sandbox/sandbox.ts';
 import { mentionsJava } from '../../servers/driver-hooks/java-launchers.ts';
@@ -16,7 +16,7 @@ import { displayFor, type SharedValues, savePage, settingsFor } from '../inspect
 import { Reporter } from '../inspector/reporter.ts';
 import { formatLines, formatMessage, progress } from '../output/output.ts';
 
-const mainVariables = ['REDIS_URL', 'DATABASE_URL', 'ZOOKEEPER_HOSTS', 'MYSQL_URL', 'MARIADB_URL'];
+const mainVariables = ['REDIS_URL', 'DATABASE_URL', 'ZOOKEEPER_HOSTS', 'MYSQL_URL', 'MARIADB_URL', 'RABBITMQ_URL'];
 /**
  * Maximum time to wait for connections to close before printing the final report. A limit is needed because other
  * clients may stay connected.
@@ -46,10 +46,10 @@ export async function up({ values, positionals, program: command }: Arguments<'u
   });
 }
 
-function kindNamed(name: string): InspectedKind {
-  const kind = inspectedKinds.find((known) => known === name.toLowerCase());
+function kindNamed(name: string): SandboxKind {
+  const kind = sandboxKinds.find((known) => known === name.toLowerCase());
   if (kind) return kind;
-  const known = inspectedKinds.join(', ');
+  const known = sandboxKinds.join(', ');
   const separator = mayLoseSeparator() ? '"--"' : '--';
   const choices = text(
     `Choose from ${known}. To run a command, put it after ${separator}. To inspect a server by URL, use dlab inspect.`,
@@ -57,7 +57,7 @@ function kindNamed(name: string): InspectedKind {
   );
   throw usageError(
     text(`Unknown server '${name}'.`, `未知的服务器 '${name}'。`),
-    suggestion(name, inspectedKinds, choices),
+    suggestion(name, sandboxKinds, choices),
   );
 }
 

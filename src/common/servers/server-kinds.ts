@@ -27,9 +27,12 @@ const servers = {
   mariadb: { name: 'MariaDB', image: 'mariadb:11.8', database: true },
   rocketmq: { name: 'RocketMQ', image: 'eclipse-temurin:21' },
   eureka: { name: 'Eureka', image: 'eclipse-temurin:21' },
+  rabbitmq: { name: 'RabbitMQ', image: 'rabbitmq:4.2' },
 } as const satisfies Readonly<Record<string, Facts>>;
 
 export type ServerKind = keyof typeof servers;
+/** The server kinds that a lab can use. RabbitMQ runs only in a sandbox. */
+export type LabKind = Exclude<ServerKind, 'rabbitmq'>;
 /** The server kinds that are used by several course tracks. Only these kinds can be configured as external servers. */
 export type CommonKind = {
   [Kind in ServerKind]: (typeof servers)[Kind] extends { common: true } ? Kind : never;

@@ -76,7 +76,7 @@ export class LabServers {
   }
 
   url(id: string): string {
-    const node = this.#servers.pick([{ id }]).get(id)?.node;
+    const node = this.#servers.node(id);
     if (!node || !this.#servers.has([node])) throw notReady();
     return connectionUrl(node.kind, node.endpoint);
   }

@@ -130,7 +130,7 @@ export class LabSession {
       await this.#servers.start(lab, signal, progress);
       const { servers } = this.#servers.runner;
       requireServerVersions(info.services, servers);
-      const nodes = Array.from(servers.pick(info.services).values(), ({ node }) => node);
+      const nodes = info.services.flatMap(({ id }) => servers.node(id) ?? []);
       for (const notice of fallbackNotices(nodes)) this.#options.notify?.(notice);
       this.#publisher.update({ phase: 'ready' });
     } catch (error) {

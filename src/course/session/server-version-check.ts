@@ -29,8 +29,9 @@ const newer: Record<RuntimeKind, (kind: ServerKind) => Text> = {
 
 /** @throws HumanError 'server-too-old' if a server is older than the lab requires. */
 export function requireServerVersions(wanted: LabInfo['services'], services: ServerSet): void {
-  for (const { id, node, version: needed = '' } of services.pick(wanted).values()) {
-    if (!services.runtime || !isOlder(node.version, needed)) continue;
+  for (const { id, version: needed = '' } of wanted) {
+    const node = services.node(id);
+    if (!node || !services.runtime || !isOlder(node.version, needed)) continue;
     throw new HumanError(
       'server-too-old',
       text(

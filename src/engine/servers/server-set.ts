@@ -1,6 +1,6 @@
 /** A set of servers on one runtime. They start in parallel and keep running until the set is closed. */
 
-import type { ServerKind } from '../../common/servers/server-kinds.ts';
+import type { LabKind, ServerKind } from '../../common/servers/server-kinds.ts';
 import type { ServerAdmin } from '../../servers/core/admin.ts';
 import { adminOf } from '../../servers/registry.ts';
 import type { Progress, Runtime, ServerNode } from '../../servers/runtimes/runtime.ts';
@@ -14,7 +14,7 @@ interface Status extends Pick<ServerNode, 'id' | 'kind' | 'version'> {
 
 export interface ServerSetOptions {
   /** Replaces the built-in server definitions. */
-  serviceOf?(kind: ServerKind): ServerAdmin;
+  serviceOf?(kind: LabKind): ServerAdmin;
   /** Called with the status of all servers whenever one changes. */
   changed?(status: Status[]): void;
   log(line: string): void;
@@ -22,7 +22,7 @@ export interface ServerSetOptions {
 
 export class ServerSet {
   readonly #options: ServerSetOptions;
-  readonly #running = new Map<string, RunningServer>();
+  readonly #running = new Map<string, ServerNode>();
   readonly #status = new Map<string, Status>();
   #runtime: Runtime | undefined;
 
@@ -38,11 +38,11 @@ export class ServerSet {
    * Returns whether all the requested servers are ready. Both the ID and the kind must match, because different plans
    * may use the same ID for different kinds of server.
    */
-  has(wanted: readonly ServerSpec[]): boolean {
+  has(wanted: readonly ServerSpec<ServerKind>[]): boolean {
     return wanted.every((service) => this.#isReady(service));
   }
 
-  #isReady({ id, kind }: ServerSpec): boolean {
+  #isReady({ id, kind }: ServerSpec<ServerKind>): boolean {
     const status = this.#status.get(id);
     return status?.state === 'ready' && status.kind === kind;
   }
@@ -51,13 +51,18 @@ export class ServerSet {
    * Returns the requested servers by ID, in the requested order. Each entry combines the spec with the running server.
    * Servers that are not running are omitted.
    */
-  pick<Spec extends { readonly id: string }>(wanted: readonly Spec[]): Map<string, Spec & RunningServer> {
+  pick<Spec extends Pick<ServerSpec, 'id' | 'kind'>>(wanted: readonly Spec[]): Map<string, Spec & RunningServer> {
+    const { serviceOf = adminOf } = this.#options;
     return new Map(
       wanted.flatMap((spec) => {
-        const running = this.#running.get(spec.id);
-        return running ? [[spec.id, { ...spec, ...running }]] : [];
+        const node = this.node(spec.id);
+        return node ? [[spec.id, { ...spec, node, service: serviceOf(spec.kind) }]] : [];
       }),
     );
+  }
+
+  node(id: string): ServerNode | undefined {
+    return this.#running.get(id);
   }
 
   /**
@@ -68,7 +73,7 @@ export class ServerSet {
    */
   async start(
     runtime: Runtime,
-    wanted: readonly ServerSpec[],
+    wanted: readonly ServerSpec<ServerKind>[],
     signal: AbortSignal,
     progress: (progress: Progress) => void,
   ): Promise<void> {
@@ -77,7 +82,7 @@ export class ServerSet {
     const failed = new AbortController();
     const either = AbortSignal.any([signal, failed.signal]);
     const starts = missing.map(async ({ id, kind, group: name, logins = [], purpose = 'lab', password }) => {
-      await this.#running.get(id)?.node.stop();
+      await this.#running.get(id)?.stop();
       this.#set({ id, kind, state: 'starting', version: '', runtime: runtime.kind, address: '' });
       try {
         const { log } = this.#options;
@@ -131,21 +136,21 @@ export class ServerSet {
   }
 
   #started(id: string, node: ServerNode): void {
-    this.#running.set(id, { node, service: (this.#options.serviceOf ?? adminOf)(node.kind) });
+    this.#running.set(id, node);
     this.#set(describe(id, node, this.#runtime));
     node.onDown((reason) => {
-      if (this.#running.get(id)?.node !== node) return;
+      if (this.#running.get(id) !== node) return;
       this.#options.log(`${id} exited: ${reason}`);
       this.#set({ ...describe(id, node, this.#runtime), state: 'failed' });
     });
   }
 
   async #stop(id: string): Promise<void> {
-    const running = this.#running.get(id);
+    const node = this.#running.get(id);
     this.#running.delete(id);
-    if (!running) return;
-    await running.node.stop();
-    this.#set({ ...describe(id, running.node, this.#runtime), state: 'stopped', address: '' });
+    if (!node) return;
+    await node.stop();
+    this.#set({ ...describe(id, node, this.#runtime), state: 'stopped', address: '' });
   }
 
   #set(status: Status): void {

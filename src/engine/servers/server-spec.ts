@@ -1,11 +1,11 @@
 /** Types for declaring the servers that a test plan or the Inspector's sandbox needs. */
-import type { ServerKind } from '../../common/servers/server-kinds.ts';
+import type { LabKind, ServerKind } from '../../common/servers/server-kinds.ts';
 import type { ServerAdmin } from '../../servers/core/admin.ts';
 import type { ServerNode, StartOptions } from '../../servers/runtimes/runtime.ts';
 
-export interface ServerSpec extends Pick<StartOptions, 'purpose' | 'password'> {
+export interface ServerSpec<Kind extends ServerKind = LabKind> extends Pick<StartOptions, 'purpose' | 'password'> {
   readonly id: string;
-  readonly kind: ServerKind;
+  readonly kind: Kind;
   /**
    * The minimum server version. Set it only if the oldest supported version is not sufficient. The caller is
    * responsible for checking the version.

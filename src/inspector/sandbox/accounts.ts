@@ -2,7 +2,7 @@
  * Creates the accounts that applications log in with. The built-in SQL accounts vary by runtime, but these accounts are
  * the same everywhere.
  */
-import type { InspectedKind } from '../../common/protocol/inspector/records.ts';
+import type { SandboxKind } from '../../common/protocol/inspector/records.ts';
 import { registerPassword } from '../../common/redaction/process-secrets.ts';
 import type { Endpoint } from '../../servers/core/admin.ts';
 import { rowsOf, withMariaDb } from '../../servers/mariadb/connection.ts';
@@ -14,11 +14,12 @@ const user = 'sandbox';
  * Returns the endpoint and credentials that applications should use. For SQL servers, creates a dedicated account
  * first.
  */
-export async function applicationAccount(kind: InspectedKind, server: Endpoint, password: string): Promise<Endpoint> {
+export async function applicationAccount(kind: SandboxKind, server: Endpoint, password: string): Promise<Endpoint> {
   registerPassword(password);
   switch (kind) {
     case 'redis':
     case 'zookeeper':
+    case 'rabbitmq':
       return server;
     case 'postgres':
       await withPostgres(server, (client) =>
@@ -40,6 +41,6 @@ export async function applicationAccount(kind: InspectedKind, server: Endpoint, 
  * Puts the account's password in MySQL's cache, which a restart or FLUSH PRIVILEGES empties. An uncached login needs TLS
  * or an RSA exchange, which Connector/J and mysql2 refuse by default, and for which PyMySQL needs another package.
  */
-export async function cachePassword(kind: InspectedKind, { host, port }: Endpoint, password: string): Promise<void> {
+export async function cachePassword(kind: SandboxKind, { host, port }: Endpoint, password: string): Promise<void> {
   if (kind === 'mysql') await withMariaDb({ host, port, user, password }, () => Promise.resolve());
 }

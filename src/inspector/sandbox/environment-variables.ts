@@ -1,5 +1,5 @@
 /** The environment variables that point a program at the sandbox. */
-import { type InspectedKind, inspectedKinds } from '../../common/protocol/inspector/records.ts';
+import { type SandboxKind, sandboxKinds } from '../../common/protocol/inspector/records.ts';
 import { isDatabase } from '../../common/servers/server-kinds.ts';
 import type { Endpoint } from '../../servers/core/admin.ts';
 import { connectionUrl, jdbcUrl } from '../../servers/core/connection-url.ts';
@@ -7,12 +7,12 @@ import { connectionUrl, jdbcUrl } from '../../servers/core/connection-url.ts';
 type Variables = Record<string, string>;
 
 /** Returns the database that `DATABASE_URL` and unqualified SQL refer to. */
-export function mainDatabase(servers: ReadonlyMap<InspectedKind, unknown>): InspectedKind | undefined {
-  return inspectedKinds.find((kind) => isDatabase(kind) && servers.has(kind));
+export function mainDatabase(servers: ReadonlyMap<SandboxKind, unknown>): SandboxKind | undefined {
+  return sandboxKinds.find((kind) => isDatabase(kind) && servers.has(kind));
 }
 
 export function connectionVariables(
-  endpoints: ReadonlyMap<InspectedKind, Endpoint>,
+  endpoints: ReadonlyMap<SandboxKind, Endpoint>,
   main = mainDatabase(endpoints),
 ): Variables {
   const variables: Variables = {};
@@ -24,7 +24,7 @@ export function connectionVariables(
   return variables;
 }
 
-function dataSourceVariables(kind: InspectedKind, endpoint: Endpoint): Variables {
+function dataSourceVariables(kind: SandboxKind, endpoint: Endpoint): Variables {
   const source = {
     URL: jdbcUrl(kind, endpoint) ?? '',
     USERNAME: endpoint.user ?? '',
@@ -33,7 +33,7 @@ function dataSourceVariables(kind: InspectedKind, endpoint: Endpoint): Variables
   return { DATABASE_URL: connectionUrl(kind, endpoint), ...prefixed(['JDBC_DATABASE_', 'SPRING_DATASOURCE_'], source) };
 }
 
-function serverVariables(kind: InspectedKind, endpoint: Endpoint): Variables {
+function serverVariables(kind: SandboxKind, endpoint: Endpoint): Variables {
   const { host: HOST, user: USER = '', password: PASSWORD = '', database: DATABASE = '' } = endpoint;
   const PORT = String(endpoint.port);
   const URL = connectionUrl(kind, endpoint);
@@ -56,6 +56,14 @@ function serverVariables(kind: InspectedKind, endpoint: Endpoint): Variables {
       };
     case 'mariadb':
       return prefixed(['MARIADB_'], { URL, JDBC_URL });
+    case 'rabbitmq':
+      return {
+        AMQP_URL: URL,
+        ...prefixed(['RABBITMQ_'], { URL, HOST, PORT, USER, PASSWORD }),
+        // Spring Boot prefers `addresses` to `host` and `port`.
+        ...prefixed(['SPRING_RABBITMQ_'], { HOST, PORT, ADDRESSES: `${HOST}:${PORT}`, USERNAME: USER, PASSWORD }),
+        SPRING_RABBITMQ_VIRTUALHOST: '/',
+      };
   }
 }
 

@@ -1,11 +1,12 @@
 /** A sandbox: disposable servers behind proxies that report every client's traffic to an Inspector. */
 
-import type { InspectedKind } from '../../common/protocol/inspector/records.ts';
+import type { SandboxKind } from '../../common/protocol/inspector/records.ts';
 import { fallbackNotices } from '../../common/servers/server-kinds.ts';
 import { type Text, text } from '../../common/text/text.ts';
 import { ServerSet } from '../../engine/servers/server-set.ts';
 import type { Endpoint } from '../../servers/core/admin.ts';
 import { connectionUrl, jdbcUrl } from '../../servers/core/connection-url.ts';
+import { Link } from '../../servers/network/link.ts';
 import { Inspector } from '../inspector.ts';
 import { ClientIdentifier } from '../origins/client-identifier.ts';
 import { SourceLines } from '../origins/source-lines.ts';
@@ -21,7 +22,7 @@ import { type ServerOptions, startServers } from './servers.ts';
 const host = '127.0.0.1';
 
 export interface SandboxOptions extends ServerOptions {
-  readonly kinds: readonly InspectedKind[];
+  readonly kinds: readonly SandboxKind[];
   /**
    * The absolute path of the workspace folder. If undefined, the sandbox gets new ports and passwords each time it
    * starts.
@@ -102,11 +103,23 @@ async function assemble(options: SandboxOptions, resources: Resource[]): Promise
       return isFree;
     },
   });
-  const endpoints = new Map<InspectedKind, Endpoint>();
+  const endpoints = new Map<SandboxKind, Endpoint>();
   const monitors: { refresh(): Promise<void> }[] = [];
   for (const { kind, node, port: savedPort, password } of servers) {
     signal.throwIfAborted();
     const account = await applicationAccount(kind, node.endpoint, password);
+    const listen = async <T extends Resource & { port: number }>(open: (port: number) => Promise<T>): Promise<T> => {
+      const opened = own(
+        await open(savedPort).catch((error) => (isUnavailable(error) ? open(0) : Promise.reject(error))),
+      );
+      if (opened.port !== savedPort && workspace !== undefined) notify(portTaken(kind, savedPort, opened.port));
+      endpoints.set(kind, { ...account, host, port: opened.port });
+      return opened;
+    };
+    if (kind === 'rabbitmq') {
+      await listen((port) => new Link(kind, () => node.endpoint).listen(port));
+      continue;
+    }
     let caching: Promise<void> | undefined;
     const open = (port: number): Promise<SandboxProxy> =>
       SandboxProxy.open({
@@ -130,11 +143,9 @@ async function assemble(options: SandboxOptions, resources: Resource[]): Promise
         backlog: inspector.backlog,
         onError: (error) => log(`${kind} proxy: ${error instanceof Error ? error.stack : error}`),
       });
-    const proxy = own(await open(savedPort).catch((error) => (isUnavailable(error) ? open(0) : Promise.reject(error))));
+    const proxy = await listen(open);
     proxies.set(kind, proxy);
     const { port } = proxy;
-    if (port !== savedPort && workspace !== undefined) notify(portTaken(kind, savedPort, port));
-    endpoints.set(kind, { ...account, host, port });
     inspector.addServer({ id: kind, kind, address: `${host}:${port}` });
     await sourceLines.listen(kind, port);
     monitors.push(own(await monitorServer(inspector, { id: kind, kind, endpoint: () => node.endpoint }, signal)));
@@ -186,7 +197,7 @@ function isUnavailable({ code }: NodeJS.ErrnoException): boolean {
   return code === 'EADDRINUSE' || code === 'EACCES';
 }
 
-function portTaken(kind: InspectedKind, saved: number, actual: number): Text {
+function portTaken(kind: SandboxKind, saved: number, actual: number): Text {
   return text(
     `Port ${saved} is in use, perhaps by another sandbox for this workspace, so ${kind} uses port ${actual} this time.`,
     `端口 ${saved} 已被占用（可能是此工作区的另一个沙箱），${kind} 本次改用端口 ${actual}。`,

@@ -8,7 +8,7 @@ import { dirname, join } from 'node:path';
 import * as v from 'valibot';
 import { cacheFolder } from '../../common/platform/files/cache-folder.ts';
 import { freePort } from '../../common/platform/free-port.ts';
-import type { InspectedKind } from '../../common/protocol/inspector/records.ts';
+import type { SandboxKind } from '../../common/protocol/inspector/records.ts';
 import { type Text, text } from '../../common/text/text.ts';
 
 const accessSchema = v.object({
@@ -18,7 +18,7 @@ const accessSchema = v.object({
 });
 export type Access = v.InferOutput<typeof accessSchema>;
 
-export async function accessFile(workspace: string, kind: InspectedKind): Promise<string> {
+export async function accessFile(workspace: string, kind: SandboxKind): Promise<string> {
   const path = await realpath(workspace).catch(() => workspace);
   const digest = createHash('sha256').update(path).digest('hex').slice(0, 24);
   return join(cacheFolder(), 'sandboxes', `${digest}-${kind}.json`);
@@ -30,7 +30,7 @@ export async function accessFile(workspace: string, kind: InspectedKind): Promis
  */
 export async function accessFor(
   workspace: string | undefined,
-  kind: InspectedKind,
+  kind: SandboxKind,
   notify: (notice: Text) => void,
 ): Promise<Access> {
   if (workspace === undefined) return newAccess();

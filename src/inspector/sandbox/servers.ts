@@ -2,7 +2,7 @@
 
 import type { Owner } from '../../common/platform/processes/process-identity.ts';
 import { unlessAborted } from '../../common/platform/timeouts.ts';
-import type { InspectedKind } from '../../common/protocol/inspector/records.ts';
+import type { SandboxKind } from '../../common/protocol/inspector/records.ts';
 import type { Settings } from '../../common/protocol/settings.ts';
 import { text } from '../../common/text/text.ts';
 import type { ServerSet } from '../../engine/servers/server-set.ts';
@@ -23,7 +23,7 @@ export interface ServerOptions {
 
 /** A sandbox has at most one server of each kind, so the kind is also the server's ID. */
 export interface WantedServer extends Access {
-  readonly kind: InspectedKind;
+  readonly kind: SandboxKind;
 }
 
 export interface SandboxServer extends WantedServer {
@@ -45,7 +45,7 @@ export async function startServers(
   const applied: Settings = { ...settings, runtime: choice, historyFolder: '' };
   const runtime = await unlessAborted(signal, chooseRuntime(applied, owner, kinds));
   const purpose = lowerCaseTableNames ? 'lower-case-sandbox' : 'sandbox';
-  const specs = wanted.map((server) => ({ ...server, id: server.kind, purpose }) satisfies ServerSpec);
+  const specs = wanted.map((server) => ({ ...server, id: server.kind, purpose }) satisfies ServerSpec<SandboxKind>);
   await services.start(runtime, specs, signal, progress);
-  return [...services.pick(specs).values()];
+  return specs.map((spec) => ({ ...spec, node: services.node(spec.id) as ServerNode }));
 }

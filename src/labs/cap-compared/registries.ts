@@ -2,10 +2,10 @@
  * The three registries under comparison. In each registry, the service registers with the first server and the client
  * queries the last server, which the scene isolates.
  */
-import { type ServerKind, serverKindInfo } from '../../common/servers/server-kinds.ts';
+import { type LabKind, serverKindInfo } from '../../common/servers/server-kinds.ts';
 
 export interface System {
-  readonly kind: ServerKind;
+  readonly kind: LabKind;
   readonly name: string;
   readonly servers: readonly string[];
   readonly last: string;
@@ -14,7 +14,7 @@ export interface System {
   readonly registered: string;
 }
 
-function system(kind: ServerKind, length: number, registered: string): System {
+function system(kind: LabKind, length: number, registered: string): System {
   const servers = Array.from({ length }, (_, i) => `${kind}-${i + 1}`);
   return {
     kind,

@@ -98,13 +98,18 @@ export interface Login {
   readonly password: string;
 }
 
-export interface ServerAdmin {
+/** What a runtime needs to know about a server type. */
+export interface ServerProbe {
   readonly kind: ServerKind;
   /**
    * Retries until the server responds to a real request. Rejects when `signal` aborts.
    * @throws HumanError 'access-denied', without retrying, if the server rejects the credentials.
    */
   ready(endpoint: Endpoint, signal: AbortSignal): Promise<{ readonly version: string }>;
+}
+
+/** The operations on a server that labs use. */
+export interface ServerAdmin extends ServerProbe {
   /**
    * Deletes all data from a server that Distributed Lab started. To reset an external server, use its {@link Claim}
    * instead.

@@ -25,6 +25,8 @@ export function connectionUrl(kind: ServerKind, endpoint: Endpoint): string {
     case 'mysql':
     case 'mariadb':
       return `mysql://${credentials(user, password)}${address}${path}`;
+    case 'rabbitmq':
+      return `amqp://${credentials(user, password)}${address}`;
     case 'consul':
       return `http://${address}`;
     case 'eureka':

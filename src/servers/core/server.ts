@@ -1,13 +1,13 @@
 import type { ServerKind } from '../../common/servers/server-kinds.ts';
 import type { Text } from '../../common/text/text.ts';
 import type { Interceptor } from '../network/link.ts';
-import type { ServerAdmin } from './admin.ts';
+import type { ServerAdmin, ServerProbe } from './admin.ts';
 import type { ContainerFactory } from './container.ts';
 import type { ServerExecutable } from './executable.ts';
 import type { TimeSkipSupport } from './time-skip.ts';
 
 /** Defines a server type. The `server.ts` file in each server's folder exports its definition as `server`. */
-export interface ServerDefinition<Admin extends ServerAdmin = ServerAdmin> {
+export interface ServerDefinition<Admin extends ServerProbe = ServerAdmin> {
   /** Checks, resets and observes a running server. */
   readonly admin: Admin;
   /** Runs the server as a local process. */

@@ -56,10 +56,14 @@ export class Link {
    * @param target called for each new connection, so a service can restart on a different port
    * @param admits called for each new connection; returning false resets it, as if the service were down
    */
-  static async open(name: string, target: () => Address, admits?: () => boolean): Promise<Link> {
-    const link = new Link(name, target, admits);
-    await listenOnLoopback(link.#listener);
-    return link;
+  static open(name: string, target: () => Address, admits?: () => boolean): Promise<Link> {
+    return new Link(name, target, admits).listen();
+  }
+
+  /** Accepts connections on 127.0.0.1, by default on a random port. */
+  async listen(port = 0): Promise<this> {
+    await listenOnLoopback(this.#listener, port);
+    return this;
   }
 
   get port(): number {

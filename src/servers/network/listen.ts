@@ -1,8 +1,8 @@
 import { type AddressInfo, connect, type Server } from 'node:net';
 
-/** Starts listening on a random port on 127.0.0.1 and returns the port. */
-export async function listenOnLoopback(server: Server): Promise<number> {
-  await new Promise<void>((resolve, reject) => server.once('error', reject).listen(0, '127.0.0.1', resolve));
+/** Starts listening on 127.0.0.1, by default on a random port, and returns the port. */
+export async function listenOnLoopback(server: Server, port = 0): Promise<number> {
+  await new Promise<void>((resolve, reject) => server.once('error', reject).listen(port, '127.0.0.1', resolve));
   return (server.address() as AddressInfo).port;
 }
 

@@ -9,7 +9,7 @@ import { registerPassword } from '../../common/redaction/process-secrets.ts';
 import type { ServerKind } from '../../common/servers/server-kinds.ts';
 import { HumanError } from '../../common/text/errors.ts';
 import { text } from '../../common/text/text.ts';
-import type { Endpoint, ServerAdmin } from '../core/admin.ts';
+import type { Endpoint, ServerProbe } from '../core/admin.ts';
 import type { PeerNetwork, ServerNode, StartOptions } from './runtime.ts';
 
 /**
@@ -60,7 +60,7 @@ export class ManagedNode implements ServerNode {
   readonly id: string;
   readonly kind: ServerKind;
   version = '';
-  readonly #service: ServerAdmin;
+  readonly #service: ServerProbe;
   readonly #instance: ServerInstance;
   /** Aborted when the node is stopped. */
   readonly #life = new AbortController();
@@ -70,7 +70,7 @@ export class ManagedNode implements ServerNode {
   readonly #queue = serialQueue();
   #stopped: Promise<void> | undefined;
 
-  private constructor(id: string, service: ServerAdmin, instance: ServerInstance) {
+  private constructor(id: string, service: ServerProbe, instance: ServerInstance) {
     this.id = id;
     this.kind = service.kind;
     this.#service = service;
@@ -80,7 +80,7 @@ export class ManagedNode implements ServerNode {
   /** Boots the instance and waits until it responds. If startup fails or is aborted, the instance is removed. */
   static async start(
     id: string,
-    service: ServerAdmin,
+    service: ServerProbe,
     instance: ServerInstance,
     options: StartOptions,
   ): Promise<ManagedNode> {

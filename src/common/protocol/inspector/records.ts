@@ -10,6 +10,9 @@ const callSite = { line: v.optional(sourceLine), stack: v.optional(callStack) };
 
 export const inspectedKinds = ['redis', 'zookeeper', 'postgres', 'mysql', 'mariadb'] as const;
 export type InspectedKind = (typeof inspectedKinds)[number];
+/** The servers that a sandbox can start. The Inspector does not show RabbitMQ. */
+export const sandboxKinds = [...inspectedKinds, 'rabbitmq'] as const;
+export type SandboxKind = (typeof sandboxKinds)[number];
 /** The values of `protocolOf` for the inspected kinds. */
 export type InspectedProtocol = Exclude<InspectedKind, 'mysql'>;
 

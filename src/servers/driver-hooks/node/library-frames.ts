@@ -6,6 +6,7 @@ import type { Position } from './source-position.ts';
 const plumbing = new Set(
   [
     'pg pg-pool pg-protocol pg-cursor pg-query-stream pg-promise mysql2 node-zookeeper-client',
+    'amqplib amqp-connection-manager',
     'ioredis @ioredis redis @redis redis-parser standard-as-callback',
     'typeorm sequelize @sequelize sequelize-typescript knex objection bookshelf kysely drizzle-orm @mikro-orm @prisma .prisma',
     'tarn generic-pool sequelize-pool retry-as-promised async bluebird lodash rxjs tslib @babel @opentelemetry @sentry dd-trace',

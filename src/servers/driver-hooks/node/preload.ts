@@ -6,6 +6,7 @@
 import { Module } from 'node:module';
 import { channelVariable } from '../channel.ts';
 import { blockedVariable, logVariable } from '../connection-log.ts';
+import { amqplibHooks } from './amqplib.ts';
 import { hookConnections } from './connections.ts';
 import { hookCalls } from './http-calls.ts';
 import { ioredisHooks } from './ioredis.ts';
@@ -31,14 +32,14 @@ const hooks = [
 ];
 /** Nested sandboxes with different cache folders each add their own copy of the preload. */
 const installed = Symbol.for('distributed-lab.source-lines');
-/** Set only by Break My Service, which is also the only reader of the origins of HTTP calls. */
+/** Set only by Break My Service, which is also the only reader of the origins of HTTP calls and messages. */
 const connectionLog = process.env[logVariable];
 
 function hookModules(channel: string): void {
   let hasDriver = false;
   if (connectionLog) {
     hookRequests();
-    hooks.push(...(safely(() => hookCalls(channel)) ?? []));
+    hooks.push(...amqplibHooks, ...(safely(() => hookCalls(channel)) ?? []));
   }
   beforeMethod(Module.prototype, '_compile', (_module, [code, file]) => noteCompiled(String(file), String(code)));
   afterMethod<Module, void>(Module.prototype, 'load', (loaded) => {

@@ -1,9 +1,9 @@
 /**
- * Tracks which incoming HTTP request the program is handling. Each request is represented by a task.
+ * Tracks which incoming HTTP request or message the program is handling. Each is represented by a task.
  *
  * AsyncLocalStorage is unsuitable because it attributes all callbacks on a pooled connection to the request that opened
  * the connection. Shared timers have the same problem. This module propagates a task only through promises and the
- * request's own events. The task ends when the response ends.
+ * request's own events. A request's task ends when the response ends.
  */
 import type { ServerResponse } from 'node:http';
 import { type Method, safely, wrapMethod } from './patch.ts';
@@ -11,7 +11,8 @@ import { budget } from './token-bucket.ts';
 
 interface Task {
   readonly id: string;
-  readonly response: ServerResponse;
+  /** Undefined for a message, whose handler can go on after its acknowledgment. */
+  readonly response?: ServerResponse;
 }
 
 const mayTrack = budget(200, 1000);
@@ -19,10 +20,13 @@ const promiseTasks = new WeakMap<Promise<unknown>, Task>();
 const openTasks = new Set<Task>();
 let current: Task | undefined;
 let requests = 0;
+let hasMessages = false;
 let stopPromiseHooks: (() => void) | undefined;
 
 export function currentTask(): string | undefined {
-  return current && openTasks.has(current) && !current.response.writableEnded ? current.id : undefined;
+  return current && (!current.response || (openTasks.has(current) && !current.response.writableEnded))
+    ? current.id
+    : undefined;
 }
 
 function runIn(task: Task | undefined, method: Method, self: unknown, args: unknown[]): unknown {
@@ -78,9 +82,16 @@ function startTask(request: object, response: ServerResponse): Task | undefined 
   return task;
 }
 
+/** Runs a message's handler in a new task. */
+export function runHandler(id: string, method: Method, self: unknown, args: unknown[]): unknown {
+  hasMessages = true;
+  stopPromiseHooks ??= followPromises();
+  return runIn({ id }, method, self, args);
+}
+
 function endTask(task: Task): void {
   openTasks.delete(task);
-  if (openTasks.size > 0) return;
+  if (openTasks.size > 0 || hasMessages) return;
   stopPromiseHooks?.();
   stopPromiseHooks = undefined;
 }

@@ -34,6 +34,9 @@ const recordings = new WeakMap<Socket, Recording | null>();
 export const recordedFolders: Set<string> = new Set();
 let describeWrite: DescribeWrite | undefined;
 
+/** The origins of the chunks that a driver has queued, and will write after its caller has returned. */
+export const queuedChunks: WeakMap<object, Origin> = new WeakMap();
+
 /** Runs `action` and calls `describe` for each synchronous socket write. */
 export function describingWrites<T>(describe: DescribeWrite, action: () => T): T {
   const outer = describeWrite;
@@ -85,7 +88,8 @@ export function hookSockets(channel: string): void {
   const net = require('node:net') as typeof import('node:net');
   beforeMethod<Socket>(net.Socket.prototype, 'write', (socket, args) => {
     const chunk = args[0] as Chunk;
-    const spans = describeWrite?.(socket, chunk);
+    const queued = typeof chunk === 'string' ? undefined : queuedChunks.get(chunk);
+    const spans = queued ? [{ bytes: chunk.length, origin: queued }] : describeWrite?.(socket, chunk);
     if (spans && !recordings.has(socket)) startRecording(channel, socket);
     const recording = recordings.get(socket);
     if (!recording) return;

@@ -15,6 +15,7 @@ final class CallStack {
         "org.springframework.", "org.aspectj.", "io.micrometer.", "io.opentelemetry.", "org.apache.catalina.",
         "org.apache.coyote.", "org.apache.tomcat.", "org.eclipse.jetty.", "io.undertow.", "org.jboss.", "org.xnio.",
         "org.apache.http.", "org.apache.hc.", "okhttp3.", "okio.", "retrofit2.", "feign.", "cn.hutool.http.",
+        "com.rabbitmq.",
     };
     /** The parts of Spring that send commands for their own purposes. */
     private static final String[] FEATURES =

@@ -1,0 +1,97 @@
+import { realpath, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import {
+  expandGlob,
+  firstExecutable,
+  inHomebrew,
+  notInstalled,
+  onPath,
+} from '../../common/platform/executables/find-executable.ts';
+import type { InstallSource } from '../../common/platform/executables/install-hints.ts';
+import type { ServerExecutable } from '../core/executable.ts';
+
+export const rabbitMqUser = 'sandbox';
+
+/**
+ * Returns the configuration files of a server that runs as a local process or in a container, by name. The second file
+ * can name settings that older versions do not know. Newer versions reject common declarations without them.
+ */
+export function rabbitMqFiles(listener: string, password: string): Record<string, string> {
+  const settings = {
+    'listeners.tcp.default': listener,
+    default_user: rabbitMqUser,
+    default_pass: password,
+    'log.console': true,
+    'log.console.level': 'warning',
+    'log.console.use_colors': 'off',
+    'log.file': false,
+  };
+  return {
+    'rabbitmq.conf': Object.entries(settings)
+      .map(([name, value]) => `${name} = ${value}\n`)
+      .join(''),
+    'advanced.config':
+      '[{rabbit, [{permit_deprecated_features, #{transient_nonexcl_queues => true, global_qos => true}}]}].\n',
+  };
+}
+
+const origin: InstallSource = {
+  packages: { apt: 'rabbitmq-server', dnf: 'rabbitmq-server', pacman: 'rabbitmq', brew: 'rabbitmq' },
+  home: 'https://www.rabbitmq.com/docs/download',
+};
+
+/** The script that Linux packages put on the PATH only starts the system's own node. */
+const systemWrapper = /^\/(usr\/)?s?bin\//;
+
+async function executable(): Promise<string> {
+  const found = await firstExecutable([
+    ...onPath('rabbitmq-server').filter((path) => !systemWrapper.test(path)),
+    '/usr/lib/rabbitmq/bin/rabbitmq-server',
+    ...inHomebrew('opt/rabbitmq/sbin/rabbitmq-server'),
+  ]);
+  if (!found) throw notInstalled('RabbitMQ', origin);
+  return found;
+}
+
+const node = 'sandbox@localhost';
+/**
+ * A node that already has a name starts no port mapper (epmd), which would outlive it. Without a distribution port, the
+ * AMQP port is its only listener. RabbitMQ still asks for that port, so it gets a number that nothing listens on.
+ */
+const erlangArguments = `-sname ${node} -dist_listen false -start_epmd false -erl_epmd_port 25672 +S 2:2`;
+
+export const rabbitMqExecutable: ServerExecutable = {
+  origin,
+
+  async find() {
+    const path = await executable();
+    const version = async (): Promise<string> => {
+      const [application = ''] = await expandGlob(join(await realpath(path), '../../plugins/rabbit-*'));
+      return /rabbit-([\d.]+\d)[^/]*$/.exec(application)?.[1] ?? '';
+    };
+    return { path, version };
+  },
+
+  async prepare(folder, port, password) {
+    const files = { ...rabbitMqFiles(`127.0.0.1:${port}`, password), enabled_plugins: '[].\n' };
+    for (const [name, content] of Object.entries(files)) await writeFile(join(folder, name), content, { mode: 0o600 });
+    // Inherited variables and the system's files could point the node at the data of the user's own server.
+    const inherited = Object.keys(process.env).filter((name) => name.startsWith('RABBITMQ_'));
+    const environment = {
+      ...Object.fromEntries(inherited.map((name) => [name, ''])),
+      HOME: folder,
+      RABBITMQ_NODENAME: node,
+      RABBITMQ_CONF_ENV_FILE: join(folder, 'rabbitmq-env.conf'),
+      RABBITMQ_CONFIG_FILE: join(folder, 'rabbitmq.conf'),
+      RABBITMQ_CONFIG_FILES: join(folder, 'conf.d'),
+      RABBITMQ_ADVANCED_CONFIG_FILE: join(folder, 'advanced.config'),
+      RABBITMQ_ENABLED_PLUGINS_FILE: join(folder, 'enabled_plugins'),
+      RABBITMQ_MNESIA_BASE: join(folder, 'data'),
+      RABBITMQ_LOG_BASE: join(folder, 'log'),
+      RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS: erlangArguments,
+      ERL_CRASH_DUMP_SECONDS: '0',
+    };
+    const endpoint = { host: '127.0.0.1', port, user: rabbitMqUser, password };
+    return { command: await executable(), args: [], environment, endpoint };
+  },
+};

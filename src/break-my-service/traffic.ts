@@ -11,7 +11,7 @@ import { decodeSource } from '../common/platform/files/text-encoding.ts';
 import { freePort } from '../common/platform/free-port.ts';
 import { ownerEnvironment } from '../common/platform/processes/owned-resources.ts';
 import { unlessAborted, until } from '../common/platform/timeouts.ts';
-import type { InspectedKind } from '../common/protocol/inspector/records.ts';
+import type { SandboxKind } from '../common/protocol/inspector/records.ts';
 import { errorMessage, HumanError } from '../common/text/errors.ts';
 import { type Text, text } from '../common/text/text.ts';
 import type { Endpoint } from '../servers/core/admin.ts';
@@ -90,7 +90,7 @@ export async function sendTraffic(options: TrafficOptions): Promise<void> {
 }
 
 /** Only the sandbox sets the hooks' variable together with its own account. */
-function sandboxEndpoints(env: NodeJS.ProcessEnv): { postgres: Endpoint; endpoints: Map<InspectedKind, Endpoint> } {
+function sandboxEndpoints(env: NodeJS.ProcessEnv): { postgres: Endpoint; endpoints: Map<SandboxKind, Endpoint> } {
   const { PGHOST, PGPORT, PGUSER, PGPASSWORD = '', PGDATABASE = '', REDIS_HOST, REDIS_PORT, REDIS_PASSWORD = '' } = env;
   const host = '127.0.0.1';
   if (!env[channelVariable] || PGUSER !== 'sandbox' || PGHOST !== host || REDIS_HOST !== host) {
@@ -105,7 +105,7 @@ function sandboxEndpoints(env: NodeJS.ProcessEnv): { postgres: Endpoint; endpoin
   }
   const postgres = { host, port: Number(PGPORT), user: PGUSER, password: PGPASSWORD, database: PGDATABASE };
   const redis = { host, port: Number(REDIS_PORT), password: REDIS_PASSWORD };
-  return { postgres, endpoints: new Map<InspectedKind, Endpoint>().set('postgres', postgres).set('redis', redis) };
+  return { postgres, endpoints: new Map<SandboxKind, Endpoint>().set('postgres', postgres).set('redis', redis) };
 }
 
 async function startDoubles({

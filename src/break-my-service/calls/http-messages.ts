@@ -47,7 +47,7 @@ export function textOf({ headers }: IncomingMessage, bytes: Buffer): string {
 
 /** Returns a JSON or form body as a value, and any other body as text. */
 export function contentOf({ headers }: IncomingMessage, body: string): unknown {
-  const parsed = parsedBody({ status: undefined, headers, body });
+  const parsed = parsedBody({ body });
   const isForm = parsed === body && headers['content-type']?.includes('x-www-form-urlencoded');
   return isForm ? Object.fromEntries(new URLSearchParams(body)) : parsed;
 }

@@ -20,7 +20,7 @@ import {
 } from '../service-file/project/settings.ts';
 import { springSettingsOf, variableFor } from '../service-file/project/spring-settings.ts';
 import type { App } from '../service-file/read.ts';
-import { isAllowed } from '../service-file/server-addresses.ts';
+import { isForbidden } from '../service-file/server-addresses.ts';
 import { ownLaunchOf } from '../system/environment.ts';
 import { describeServer, describeSetting, howToAllow, howToRedirect, type OutsideServer } from './bypass.ts';
 
@@ -149,9 +149,9 @@ function checkEnvFile({ app, service, root, projects, files, env }: Check, file:
 }
 
 /** Returns the servers that a setting names, except the sandbox's and those that the service file allows. */
-const outside = ({ config }: App, setting: string, lookup: Lookup, place?: string): OutsideServer[] =>
+const outside = ({ config, servers }: App, setting: string, lookup: Lookup, place?: string): OutsideServer[] =>
   serversNamedBy(setting, lookup)
-    .filter((server) => server.port !== sandboxPort && !isAllowed(config.outside, server))
+    .filter((server) => server.port !== sandboxPort && isForbidden(server, config.outside, servers))
     .map((server) => ({ ...server, setting, place }));
 
 function serversOf(app: App, settings: readonly Setting[]): OutsideServer[] {

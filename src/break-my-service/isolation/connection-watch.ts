@@ -3,9 +3,10 @@
  * sandbox. It samples the system's tables, and reads the logs of the Node and Python hooks.
  */
 import { join } from 'node:path';
-import { defaultPorts, type Host, hostAndPort } from '../../common/inspector/server-url.ts';
+import { type Host, hostAndPort } from '../../common/inspector/server-url.ts';
 import { readSystemFile } from '../../common/platform/processes/procfs.ts';
 import { type SocketSource, socketSource, type TcpSocket } from '../../common/platform/processes/tcp-sockets.ts';
+import { sandboxKinds } from '../../common/protocol/inspector/records.ts';
 import { HumanError } from '../../common/text/errors.ts';
 import { joinSentences, type Text, text } from '../../common/text/text.ts';
 import { formatList } from '../../engine/checkers/core/message-formatting.ts';
@@ -13,7 +14,9 @@ import { blockedVariable, logVariable } from '../../servers/driver-hooks/connect
 import type { App } from '../service-file/read.ts';
 import {
   allowedServers,
+  defaultPorts,
   isAllowed,
+  isForbidden,
   isLoopback,
   isSameServer,
   kindAtPort,
@@ -162,7 +165,9 @@ export class ConnectionWatch {
   #blocked(endpoints: readonly Host[]): string {
     const keyOf = ({ host, port }: Host): string => `${isLoopback(host) ? 'local' : 'remote'}:${port}`;
     const allowed = [...endpoints, ...allowedServers(this.#app.config.outside)].map(keyOf);
-    const usual = Object.values(defaultPorts).flatMap((port) => [`local:${port}`, `remote:${port}`]);
+    const usual = sandboxKinds
+      .filter((kind) => isForbidden({ kind, host: '', port: 0 }, [], this.#app.servers))
+      .flatMap((kind) => [`local:${defaultPorts[kind]}`, `remote:${defaultPorts[kind]}`]);
     return [...new Set([...usual, ...this.#configured.map(keyOf)])].filter((key) => !allowed.includes(key)).join(' ');
   }
 
@@ -226,7 +231,7 @@ export class ConnectionWatch {
     if (named) return named;
     const program = isLoopback(remote.host) ? await this.#source?.listenerOn(remote.port).catch(() => {}) : undefined;
     const kind = program && serverProgram.test(program) ? kindNamed(program) : kindAtPort(remote.port);
-    return kind && { kind, ...remote };
+    return kind && isForbidden({ kind, ...remote }, [], this.#app.servers) ? { kind, ...remote } : undefined;
   }
 
   #refuseConnection(name: Text | undefined, server: OutsideServer, wasBlocked: boolean): void {

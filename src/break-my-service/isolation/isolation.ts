@@ -2,7 +2,7 @@
 
 import { createServer, type Server } from 'node:net';
 import { removeFolder, temporaryFolder } from '../../common/platform/processes/owned-resources.ts';
-import type { InspectedKind } from '../../common/protocol/inspector/records.ts';
+import type { SandboxKind } from '../../common/protocol/inspector/records.ts';
 import { serverName } from '../../common/servers/server-kinds.ts';
 import { type Text, text } from '../../common/text/text.ts';
 import { formatList } from '../../engine/checkers/core/message-formatting.ts';
@@ -19,7 +19,7 @@ export class Isolation {
   /** Names the inherited variables that were removed, if any. */
   readonly withheld: Text | undefined;
   /** The `lazy` servers that no serial run has used. It is undefined before the first run. */
-  unused: readonly InspectedKind[] | undefined;
+  unused: readonly SandboxKind[] | undefined;
   /** The services that have connected to no server in any serial run. Undefined stands for the main service. */
   unconnected: readonly (string | undefined)[] = [];
   /** Explains a login that a server has refused, which a service may tolerate by skipping its locks or its cache. */

@@ -5,27 +5,33 @@ import type { AppWarning } from '../../common/protocol/app/results.ts';
 import { isDisjoint, sqlValues } from '../../common/sql/values.ts';
 import { backgroundRace } from '../run/background-race.ts';
 import type { CaseRun } from '../run/run-case.ts';
-import { type Execution, isCallback } from '../run/trace.ts';
+import { activityOf, type Execution, isCallback } from '../run/trace.ts';
 import { withCalls } from './calls/call-cause.ts';
 import { citeCall } from './calls/call-citations.ts';
 import { fieldsOf } from './calls/call-keys.ts';
 import type { Calls } from './calls/calls.ts';
+import { lostCompensation } from './calls/lost-compensation.ts';
 import { type Cause, type Citation, cite, mayCheckOutside } from './citations.ts';
 import { interruptionCause, withSkippedRetry } from './interruptions.ts';
+import { messageCause } from './messages/message-cause.ts';
 import { raceRemedy } from './race-remedy.ts';
 import { affects, findRace, type Race, type RaceWindow } from './races.ts';
 import { adviceByWarning } from './remedies.ts';
-import { isBookkeeping, isSql, sentAt, sharesStore } from './writes.ts';
+import { decisiveFault, isBookkeeping, isSql, sentAt, sharesStore } from './writes.ts';
 
 export function causeOf(calls: Calls, window: RaceWindow | undefined): Cause {
   const race = window && findRace(window, calls.run.stage.trace.steps, calls.writes);
-  return withSkippedRetry(calls, withCalls(calls, commandCause(calls, race), window?.read));
+  const local = commandCause(calls, race);
+  const fault = decisiveFault(calls.run);
+  const isRace = fault?.fault.fault === 'pause' || fault?.fault.fault === 'skip-time';
+  const specific = fault && !isRace && !local.warning && (lostCompensation(calls) ?? messageCause(calls, fault));
+  return specific || withSkippedRetry(calls, withCalls(calls, local, window?.read));
 }
 
 function commandCause(calls: Calls, race: Race | undefined): Cause {
   const { run, writes } = calls;
   const { violation, warnings, stage } = run;
-  const [first] = stage.injected;
+  const first = decisiveFault(run);
   const kind = first?.fault.fault;
   const isInterleaving = kind === 'pause' || kind === 'skip-time';
   const forbidden =
@@ -70,7 +76,7 @@ function interleavingCause(calls: Calls, located: Race | undefined): Cause | und
     const isSameWork = missed && dependent?.command.statement.shape === missed.command.statement.shape;
     const isUnclaimed =
       isSameWork &&
-      (mayCheckOutside(run) || (!check.attempt && !check.within && !missed.attempt && remedy !== 'lostUpdate'));
+      (mayCheckOutside(run) || (!activityOf(check) && !check.within && !missed.attempt && remedy !== 'lostUpdate'));
     return { cited: raceCitations(race), remedy: isUnclaimed ? 'unclaimedWork' : remedy };
   }
   const [conflict, check] = overlap;

@@ -40,6 +40,9 @@ const captions = {
   overtaking: text('then made a call that overtook the first', '随后发出的调用先于前一次调用执行'),
   early: text('ran this before the first call took effect', '在前一次调用生效之前执行'),
   late: text('then applied the delayed call', '之后才执行迟到的调用'),
+  redelivered: text('received the message again', '再次收到这条消息'),
+  republished: text('published the message again', '再次发布了这条消息'),
+  settled: text('told the broker to forget the message', '让消息代理删除了这条消息'),
   fault: text('hit the injected fault at', '在这里被注入故障'),
 } as const satisfies Record<string, Text>;
 type Role = keyof typeof captions;
@@ -76,7 +79,7 @@ export function citedStatements({ stage }: CaseRun, cited: readonly Citation[]):
   const changed = cited.flatMap(({ step }) => changedColumns(step, stage.trace.steps));
   return cited.map(({ role, step, caption: own }) => {
     // A missing write comes from another run, in which another process may have sent it.
-    const { invoke, attempt, outlives, within, command } =
+    const { invoke, attempt, outlives, within, handling, command } =
       role === 'missing' ? (cited.find((one) => one.role !== 'missing')?.step ?? step) : step;
     const process = (invoke ?? attempt?.invoke)?.process ?? command.connection.client.id;
     const request = (within ?? attempt ?? outlives)?.invoke.operation;
@@ -85,9 +88,11 @@ export function citedStatements({ stage }: CaseRun, cited: readonly Citation[]):
       ? text(`${request} from ${caller}`, `来自 ${caller} 的 ${request}`)
       : request
         ? namesRequests && text(request, request)
-        : isCallback(step)
-          ? text('callback', '回调')
-          : !process.startsWith('worker') && text('background', '后台');
+        : handling
+          ? text(`consumer of ${handling.queue}`, `${handling.queue} 的消费者`)
+          : isCallback(step)
+            ? text('callback', '回调')
+            : !process.startsWith('worker') && text('background', '后台');
     const who = task
       ? text(`${process} (${task.en}) `, `${process}（${task['zh-cn']}）`)
       : text(`${process} `, `${process} `);

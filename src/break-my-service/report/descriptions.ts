@@ -12,11 +12,12 @@ import type { Attempt, Execution } from '../run/trace.ts';
 import type { HttpResponse } from '../system/http.ts';
 import { describeArrivals, describeFailedCall } from './calls/call-descriptions.ts';
 import { type Calls, withCallers } from './calls/calls.ts';
+import { describeHandlings } from './messages/message-descriptions.ts';
 import { sqlOf } from './writes.ts';
 
 export function describeFault({
   fault: { fault, side, occurrence, error, ms = 0, callee },
-  step: { command, attempt, outlives, invoke, within: delivery },
+  step: { command, attempt, outlives, handling, invoke, within: delivery },
 }: Injected): Text {
   const who = invoke?.process ?? command.connection.client.id;
   const name = command.statement.label + (occurrence > 1 ? ` #${occurrence}` : '');
@@ -26,7 +27,9 @@ export function describeFault({
     ? text(`while handling ${caller}'s ${request}`, `处理来自 ${caller} 的 ${request} 时`)
     : request
       ? text(`while handling ${request}`, `处理 ${request} 时`)
-      : text('in background work', '执行后台任务时');
+      : handling
+        ? text(`while handling a message from ${handling.queue}`, `处理来自 ${handling.queue} 的消息时`)
+        : text('in background work', '执行后台任务时');
   if (callee) {
     const { server } = command.connection;
     return text(
@@ -45,6 +48,7 @@ export function describeFault({
     where,
     error,
     callee: command.call && command.connection.server,
+    queue: command.arrival ? handling?.queue : command.amqp && command.key,
     length: ms * 1e6,
   });
 }
@@ -143,7 +147,7 @@ export function describeReaction(calls: Calls): Text {
   const { run, writes: all } = calls;
   const { trace, injected } = run.stage;
   const stepsOf = (attempt?: Attempt): Execution[] =>
-    trace.steps.filter((step) => step.attempt === attempt && !step.within);
+    trace.steps.filter((step) => step.attempt === attempt && !step.within && !step.handling);
   const { operations } = runModelOf(trace.events);
   const endOf = ({ invoke }: Attempt): number => (operations.get(invoke.op)?.completion ?? invoke).index;
   const suspects = [
@@ -242,7 +246,7 @@ export function describeReaction(calls: Calls): Text {
       `During the pause, background work sent ${early.en}.`,
       `暂停期间，后台任务发送了 ${early['zh-cn']}。`,
     );
-    return joinSentences([overtook, ...blocked, ...endings]);
+    return joinSentences([overtook, ...blocked, ...endings, ...describeHandlings(calls)]);
   }
   const untold = stepsOf().filter(({ parent }) => !inner.some((call) => call.parent === parent));
   const writes = first && writesAfter(first, untold, suspects);
@@ -250,7 +254,8 @@ export function describeReaction(calls: Calls): Text {
     ? text(`After the fault, background work sent ${writes.en}.`, `故障之后，后台任务发送了 ${writes['zh-cn']}。`)
     : first &&
       inner.length === 0 &&
-      !(first.step.attempt ?? first.step.outlives) &&
+      !(first.step.attempt ?? first.step.outlives ?? first.step.handling) &&
       text('After the fault, background work wrote nothing.', '故障之后，后台任务没有写入任何数据。');
-  return joinSentences([...blocked, ...endings, ...(background ? [background] : []), ...describeArrivals(calls)]);
+  const rest = [...(background ? [background] : []), ...describeArrivals(calls), ...describeHandlings(calls)];
+  return joinSentences([...blocked, ...endings, ...rest]);
 }

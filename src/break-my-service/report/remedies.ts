@@ -6,6 +6,7 @@ import type { Lesson } from '../../common/protocol/lesson.ts';
 import { type Text, text } from '../../common/text/text.ts';
 import { overwriteAdvice } from '../../inspector/locks/warning-messages.ts';
 import { callRemedies } from './calls/call-remedies.ts';
+import { messageRemedies } from './messages/message-remedies.ts';
 
 export interface Remedy {
   readonly lesson?: Lesson | undefined;
@@ -38,6 +39,7 @@ const lockParent = text(
 
 export const remedies = {
   ...callRemedies,
+  ...messageRemedies,
   lostUpdate: {
     lesson: lostUpdate,
     advice: text(

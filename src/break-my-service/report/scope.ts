@@ -4,6 +4,7 @@ import { errorsOf, serverErrorName } from '../../common/servers/server-errors.ts
 import { serverName } from '../../common/servers/server-kinds.ts';
 import { joinTexts, type Text, text } from '../../common/text/text.ts';
 import { formatList } from '../../engine/checkers/core/message-formatting.ts';
+import { messageLimits } from '../messages/message-limits.ts';
 import type { CaseMap } from '../search/case-map.ts';
 import type { ScenarioRunner } from '../search/scenario-runner.ts';
 import { serialResponses } from '../search/serial-responses.ts';
@@ -68,6 +69,8 @@ export function scopeOf(runner: ScenarioRunner, map: CaseMap): Text[] {
   return [
     ...lines,
     ...map.calls.limits(config, tested),
+    ...map.followers.limits,
+    ...messageLimits(baseline.runs),
     ...equivalenceScope(map),
     ...serverErrorScope(deployment.sandbox, map),
   ];

@@ -1,10 +1,12 @@
 /** Determines which of a run's writes took effect, and which of them can have broken the invariant. */
 
 import { hasTrait } from '../../common/commands/traits.ts';
+import { isInterleaving } from '../../common/protocol/app/cases.ts';
 import { type Analysis, analyze, analyzeCommand, dialectOf, isStatement } from '../../common/sql/analyze.ts';
 import { mentionsTable } from '../../common/sql/predicates.ts';
 import { sqlValues } from '../../common/sql/values.ts';
 import type { CaseRun } from '../run/run-case.ts';
+import type { Injected } from '../run/stage.ts';
 import type { Execution } from '../run/trace.ts';
 import { isEmptyReply } from '../system/statements.ts';
 import { commitsIn } from './commits.ts';
@@ -31,6 +33,10 @@ export const hasSameArguments = (one: Execution, other: Execution): boolean =>
 
 export const hasSameResult = (one: Execution, other: Execution): boolean =>
   JSON.stringify(one.reply?.value) === JSON.stringify(other.reply?.value);
+
+/** Returns the fault that decided a run: the last one that made something fail, or else the first. */
+export const decisiveFault = ({ stage: { injected } }: CaseRun): Injected | undefined =>
+  injected.findLast(({ fault }) => !isInterleaving(fault.fault)) ?? injected[0];
 
 /** Returns the run without faults that starts with the same request. */
 export const modelOf = (run: CaseRun, serial: readonly CaseRun[]): CaseRun | undefined =>
@@ -107,6 +113,7 @@ export class Writes {
     this.all = trace.steps.filter(
       (step) =>
         !step.command.call &&
+        !step.command.amqp?.delivery &&
         step.command.statement.role === 'write' &&
         (step.before || step.after || step.reply?.value === 'QUEUED') &&
         (isSql(step)

@@ -3,7 +3,9 @@ import type { Execution, Trace } from './trace.ts';
 
 /** Returns two background reads in different processes that got the same data before either process wrote. */
 export function backgroundRace({ steps }: Trace): [Execution, Execution] | undefined {
-  const background = steps.filter(({ attempt, outlives, after, within }) => after && !within && !attempt && !outlives);
+  const background = steps.filter(
+    ({ attempt, handling, outlives, after, within }) => after && !(within ?? attempt ?? handling ?? outlives),
+  );
   const reads = background.flatMap((step, i) => {
     const { statement } = step.command;
     const writes = background.filter(

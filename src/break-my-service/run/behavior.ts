@@ -18,6 +18,14 @@ export class Behavior {
   readonly repetitions = new Map<string, number>();
   /** The families of the keys that serve as leases. */
   readonly leaseKeys = new Set<string>();
+  /** For each queue, how long a handler may be silent and still go on after its acknowledgment, in milliseconds. */
+  readonly lingering = new Map<string, number>();
+  /** The queues whose consumers never acknowledge a message. */
+  readonly unacknowledged = new Set<string>();
+  /** The queues in which messages wait for a TTL even without a fault. */
+  readonly delayQueues = new Set<string>();
+  /** Whether the requests lead to deliveries. */
+  hasMessages = false;
   /** The longest that a request has taken to complete its next command, in milliseconds. */
   longestStep = 0;
   /** How long background work takes to react to a request, in milliseconds. It is 0 if there is no background work. */

@@ -1,10 +1,15 @@
 /** The fault injectors of a service's test plan. */
 
+import { setTimeout as delay } from 'node:timers/promises';
 import type { AppFault, AppFaultKind } from '../../common/protocol/app/cases.ts';
 import type { FaultInjector } from '../../engine/plan.ts';
+import { loseCommand, messageEffects } from '../messages/message-faults.ts';
 import { callEffects, linkName } from './call-faults.ts';
 import type { AppStage, Injected, PointListener } from './stage.ts';
 import { pointKey } from './trace.ts';
+
+/** In milliseconds. */
+const bufferTime = 20;
 
 /** A listener that holds a reply must record the command's outcome, because only it knows whether the reply is lost. */
 function listening(listener: (stage: AppStage) => PointListener): FaultInjector<AppStage> {
@@ -43,6 +48,9 @@ type Effect = (stage: AppStage, injected: Injected) => Promise<void> | undefined
 
 const effects: Readonly<Record<AppFaultKind, Effect>> = {
   ...callEffects,
+  ...messageEffects,
+  'drop-request': (stage, injected) =>
+    injected.step.command.amqp ? loseCommand(stage, injected.step) : callEffects['drop-request'](stage, injected),
   async pause(stage, { fault, step }) {
     // A caller can time out while it waits for the response.
     if (!step.command.call) stage.trace.completed(step, step.reply);
@@ -60,6 +68,8 @@ const effects: Readonly<Record<AppFaultKind, Effect>> = {
       });
     }
     stage.trace.completed(step, step.reply);
+    // A message that the process has already published may still be in its driver's buffer.
+    if (connection.gateway.channels.length > 0) await stage.apply(() => delay(bufferTime));
     const victim = stage.deployment.running.find(({ gateway }) => gateway === connection.gateway);
     if (victim) await stage.apply(() => stage.crash(victim));
   },

@@ -1,4 +1,4 @@
-/** Sends the requests of `together`, retries them as their callers would, and detects when they are blocked. */
+/** Sends the requests of `together`, retries them as their callers would, and detects when they or the consumers are blocked. */
 
 import { text } from '../../common/text/text.ts';
 import { abbreviateText } from '../../inspector/abbreviate.ts';
@@ -10,7 +10,7 @@ import { withOutcome } from '../system/outcome.ts';
 import type { ServiceProcess } from '../system/service-process.ts';
 import type { RunVariables } from './setup.ts';
 import type { AppStage } from './stage.ts';
-import type { Attempt } from './trace.ts';
+import { type Activity, type Attempt, activityOf } from './trace.ts';
 
 const maxAttempts = 3;
 /** The most times that a run skips time to free a blocked request. */
@@ -66,21 +66,24 @@ export class Requests {
     });
   }
 
-  /** Waits until every request has ended or, during a pause, can make no further progress. */
+  /** Waits until every request has ended and the queues have drained or, during a pause, until nothing can proceed. */
   async advance(): Promise<void> {
     const stage = this.#stage;
     for (;;) {
       for (const [attempt, { instance }] of this.#open)
         if (attempt.response) await this.#ended(attempt, attempt.response, instance);
       const running = [...this.#open.keys()].filter(({ resumed }) => !resumed);
+      const working = (): Activity[] => [...running, ...(stage.dispatcher?.running() ?? [])];
       const isPaused = stage.pauses.length > 0;
-      const isDelayed = stage.awaitsTimeout && stage.delayed?.attempt !== undefined;
+      const isDelayed = stage.awaitsTimeout && stage.delayed !== undefined && activityOf(stage.delayed) !== undefined;
       if (isDelayed) stage.heldAt = stage.trace.now();
       const isBlocked =
         !isDelayed &&
-        (isPaused || stage.isDamaged) &&
-        (await Promise.all(running.map((one) => this.#isBlocked(one)))).every(Boolean);
-      if (running.length === 0 || (isPaused && isBlocked)) return stage.supervise();
+        (isPaused || stage.isDamaged || stage.dispatcher?.hasWaiting) &&
+        (await Promise.all(working().map((one) => this.#isBlocked(one)))).every(Boolean);
+      const isIdle = working().length === 0;
+      if ((isIdle || isBlocked) && (await stage.dispatcher?.next())) continue;
+      if (isIdle ? working().length === 0 : isPaused && isBlocked) return stage.supervise();
       if (isBlocked) await this.#rescue();
       this.#enforceTimeout(running);
       if (!running.some(({ response, resumed }) => response || resumed)) await stage.wait(timing.poll);
@@ -138,7 +141,8 @@ export class Requests {
     }
   }
 
-  async #isBlocked({ step, progressAt, isSpinning, response }: Attempt): Promise<boolean> {
+  async #isBlocked(activity: Activity & Pick<Attempt, 'response'>): Promise<boolean> {
+    const { step, progressAt, isSpinning, response } = activity;
     const { trace, behavior, deployment } = this.#stage;
     const silence = (trace.now() - progressAt) / 1e6;
     if (response || silence < timing.poll) return false;
@@ -146,14 +150,16 @@ export class Requests {
     const connection = step?.command.connection;
     const server = connection && isToServer(connection) ? deployment.sandbox.data.get(connection.kind) : undefined;
     if (connection?.session && !step?.reply && (await server?.isWaiting?.(connection.session))) return true;
-    return silence > 3 * behavior.longestStep + (server?.expiring ? timing.silentAfterKey : timing.silent);
+    // A handler that has sent nothing is probably queued behind the paused one.
+    const isQueued = !step && 'delivery' in activity && this.#stage.pauses.length > 0;
+    return silence > 3 * behavior.longestStep + (server?.expiring || isQueued ? timing.silentAfterKey : timing.silent);
   }
 
   /** Lets time pass for a request that waits for a lock whose holder crashed or never learned that it has the lock. */
   async #rescue(): Promise<void> {
     const stage = this.#stage;
     if (this.#rescues++ >= maxRescues) return;
-    const isSpinning = [...this.#open.keys()].some((attempt) => attempt.isSpinning);
+    const isSpinning = [...this.#open.keys(), ...(stage.dispatcher?.running() ?? [])].some((one) => one.isSpinning);
     const { skipTime: skips } = stage.deployment.config;
     if (!(await stage.expireLeases()) && isSpinning && skips.length > 0) await stage.skipTime(Math.min(...skips));
     stage.resetProgress();

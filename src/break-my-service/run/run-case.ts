@@ -59,13 +59,16 @@ export function runCase(
   const run = deployment.withCleanState(async () => {
     const release = behavior.holdsPolls ? holdPolls(deployment, behavior) : undefined;
     const variables = planned.order.length > 0 ? await runSetup(deployment, planned.scenario) : { A: {}, B: {} };
+    if (scenario.before.length > 0 && deployment.sandbox.broker) await delay(10).then(() => deployment.untilDrained());
     // A setup request may still release a lock after it has responded.
-    if (scenario.before.length > 0 && (purpose || behavior.reaction > 0)) await delay(20);
+    if (scenario.before.length > 0 && (purpose || behavior.reaction > 0 || behavior.lingering.size > 0))
+      await delay(20);
     await behavior.beforeRequests?.();
     const changes =
       purpose === 'observe' && planned.order.length > 0 ? await watchTables(deployment.sandbox) : undefined;
     const startedAt = new Date();
     const stage = new AppStage(deployment, behavior, mayUseSpare);
+    if (stage.dispatcher) stage.dispatcher.isLearning = purpose !== undefined;
     const workload = new Workload(stage, scenario, variables);
     const plan: PlanSteps<AppStage> = {
       workload: () => workload.run(planned, purpose === 'observe', lingers),

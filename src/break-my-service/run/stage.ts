@@ -1,18 +1,19 @@
 /** Controls the service during one run: observes its commands, pauses and kills its processes, and skips time. */
 
-import type { AppFault, AppPoint } from '../../common/protocol/app/cases.ts';
+import { type AppFault, type AppPoint, isInterleaving } from '../../common/protocol/app/cases.ts';
 import { wholeSystem } from '../../common/protocol/time-skips.ts';
 import { isDatabase } from '../../common/servers/server-kinds.ts';
 import { text } from '../../common/text/text.ts';
 import { commandText } from '../../servers/instrumentation/crash-points.ts';
 import type { DecodedReply } from '../../servers/instrumentation/wire/decoder.ts';
 import type { Call } from '../calls/call.ts';
+import { Dispatcher } from '../messages/dispatcher.ts';
 import type { Deployment } from '../system/deployment.ts';
 import { type AppCommand, type AppConnection, type Interceptor, isToServer } from '../system/gateway.ts';
 import type { ServiceProcess } from '../system/service-process.ts';
 import { keyFamily } from '../system/statements.ts';
 import type { Behavior } from './behavior.ts';
-import { type Attempt, type Delivery, type Execution, Trace } from './trace.ts';
+import { type Attempt, activityOf, type Delivery, type Execution, Trace } from './trace.ts';
 import { RunWarnings } from './warnings.ts';
 
 export interface Injected {
@@ -22,7 +23,9 @@ export interface Injected {
 
 /** Returns whether a fault makes the driver report an error for a command or a call. */
 export const failsCommand = ({ fault, callee, service }: AppFault): boolean =>
-  fault === 'crash' ? Boolean(callee ?? service) : fault !== 'pause' && fault !== 'skip-time' && fault !== 'duplicate';
+  fault === 'crash'
+    ? Boolean(callee ?? service)
+    : !isInterleaving(fault) && fault !== 'duplicate' && fault !== 'redeliver';
 
 /** Called at each injection point. The command or its reply waits for the returned promise. */
 export type PointListener = (point: AppPoint, step: Execution) => Promise<void> | undefined;
@@ -38,6 +41,8 @@ export class AppStage implements Interceptor {
   readonly behavior: Behavior;
   readonly trace: Trace;
   readonly warnings: RunWarnings;
+  /** Undefined if the sandbox has no broker. */
+  readonly dispatcher: Dispatcher | undefined;
   readonly injected: Injected[] = [];
   /** The functions that end the current pauses, oldest first. */
   readonly pauses: (() => void)[] = [];
@@ -64,12 +69,15 @@ export class AppStage implements Interceptor {
     this.behavior = behavior;
     this.trace = new Trace(behavior, deployment.config.ignore);
     this.warnings = new RunWarnings(deployment, () => this.trace.now());
+    this.dispatcher = deployment.sandbox.broker && new Dispatcher(this, deployment.sandbox.broker);
     this.#mayUseSpare = mayUseSpare;
   }
 
-  /** Whether a fault other than a pause was injected. A pause only selects an interleaving, unless a call times out. */
+  /** Whether a fault did more than select an interleaving. A pause or a late message does so only if a call times out. */
   get isDisrupted(): boolean {
-    return this.injected.some(({ fault }) => fault.fault !== 'pause' || this.#hasTimedOut);
+    return this.injected.some(
+      ({ fault }) => (fault.fault !== 'pause' && fault.fault !== 'late-message') || this.#hasTimedOut,
+    );
   }
 
   /** Whether a caller is still waiting for a delayed call. It may also give up without closing the connection. */
@@ -89,17 +97,21 @@ export class AppStage implements Interceptor {
 
   async before(command: AppCommand): Promise<void> {
     const step = this.trace.stepOf(command, true);
+    step.isStartup = !this.deployment.running.some(({ gateway }) => gateway === command.connection.gateway);
     if (command.call) this.#follow(step, command.call);
-    // A paused request sends nothing, even on its other connections.
-    if (step.attempt?.resumed) await step.attempt.resumed;
+    if (command.arrival && step.handling) await this.dispatcher?.turn(step.handling);
+    // A paused request sends nothing, even on its other connections. A driver may have buffered a message earlier.
+    if (activityOf(step)?.resumed && !command.amqp) await activityOf(step)?.resumed;
     if (step.before) await this.onPoint?.(step.before, step);
-    if (command.connection.socket.destroyed) return;
+    if (command.connection.socket.destroyed || command.arrival?.state === 'lost') return;
     this.trace.sent(step);
     this.warnings.sent(command);
   }
 
   after(command: AppCommand, reply: DecodedReply | undefined): Promise<void> | undefined {
     const step = this.trace.stepOf(command, false);
+    if (command.amqp) this.wake();
+    if (command.arrival && !step.invoke) return undefined;
     if (reply) {
       this.trace.replied(step, reply);
       this.warnings.replied(command, reply);
@@ -145,17 +157,21 @@ export class AppStage implements Interceptor {
   /** Resolves when the workload ends the pause. */
   pause(step: Execution, side: AppPoint['side']): Promise<void> {
     const {
-      attempt,
       parent,
       command: { connection, operation, args },
     } = step;
     const at = { side, operation, service: connection.server, words: commandText(args).slice(0, 200), parent };
-    const end = this.trace.fault('stop', connection.client.id, { at });
+    return this.hold(step, this.trace.fault('stop', connection.client.id, { at }));
+  }
+
+  /** Holds a step's request or handler until the workload resumes it, and then calls `end`. */
+  hold(step: Execution, end: () => void): Promise<void> {
+    const activity = activityOf(step);
     const { promise, resolve } = Promise.withResolvers<void>();
-    if (attempt) attempt.resumed = promise;
+    if (activity) activity.resumed = promise;
     this.pauses.push(() => {
       end();
-      if (attempt) attempt.resumed = undefined;
+      if (activity) activity.resumed = undefined;
       this.resetProgress();
       resolve();
     });
@@ -165,14 +181,14 @@ export class AppStage implements Interceptor {
 
   /** Gives blocked requests time to notice that they can continue. */
   resetProgress(): void {
-    for (const attempt of this.trace.attempts)
-      Object.assign(attempt, { progressAt: this.trace.now(), isSpinning: false });
+    for (const activity of this.trace.activities)
+      Object.assign(activity, { progressAt: this.trace.now(), isSpinning: false });
   }
 
   /** Kills a process, lets its leases expire and replaces it. */
   async crash(victim: ServiceProcess): Promise<void> {
     const end = this.trace.fault('kill', victim.name);
-    await this.#replace(victim, 'SIGKILL');
+    await this.replace(victim, 'SIGKILL');
     end();
   }
 
@@ -192,7 +208,7 @@ export class AppStage implements Interceptor {
         `${one.name} ${when['zh-cn']}${ending['zh-cn']}。${detail}`,
       );
       this.warnings.add({ name: 'process-exited', message });
-      await this.#replace(one, ending.en);
+      await this.replace(one, ending.en);
     }
   }
 
@@ -240,7 +256,8 @@ export class AppStage implements Interceptor {
     };
   }
 
-  async #replace(old: ServiceProcess, reason: string): Promise<void> {
+  /** Stops a process, lets its leases expire and starts another in its place. */
+  async replace(old: ServiceProcess, reason: string): Promise<void> {
     const { trace, deployment } = this;
     this.isDamaged = true;
     trace.record({ type: 'life', time: trace.now(), of: old.name, phase: 'exit', reason });

@@ -8,28 +8,35 @@ import { callSiteOf } from '../../common/verdicts/call-stack.ts';
 import { toHistoryValue } from '../../servers/instrumentation/recorded-values.ts';
 import type { DecodedReply } from '../../servers/instrumentation/wire/decoder.ts';
 import { type Callee, type CallResponse, replayHeader } from '../calls/call.ts';
+import { deliveriesOf, type Handling, MessageLog, requestOf } from '../messages/message-log.ts';
 import type { HttpRequest } from '../service-file/config.ts';
 import { type AppCommand, type Gateway, replyOf } from '../system/gateway.ts';
 import { type HttpResponse, parsedBody } from '../system/http.ts';
 import { isEmptyReply } from '../system/statements.ts';
 import { type Behavior, isBackground, isRequestTask } from './behavior.ts';
 
-/** One attempt to send a request of `together`. */
-export interface Attempt {
-  /** The request's position in `together`, counted from 1. */
-  readonly request: number;
+/** A request or the handling of a message, which a run starts and waits for. */
+export interface Activity {
   readonly gateway: Gateway;
-  readonly invoke: Invoke;
-  /** The thread or task that the driver hooks report for the request. */
+  /** The thread or task that the driver hooks report for it. */
   task?: string | undefined;
-  response?: HttpResponse;
-  /** Set while a fault pauses the request. */
+  /** Set while a fault pauses it. */
   resumed?: Promise<void> | undefined;
   /** The latest command. */
   step?: Execution;
-  /** When the request last completed a command that was not a retry, in nanoseconds. */
+  /** When it last completed a command that was not a retry, in nanoseconds. */
   progressAt: number;
   isSpinning: boolean;
+}
+
+/** One attempt to send a request of `together`. */
+export interface Attempt extends Activity {
+  /** The request's position in `together`, counted from 1. */
+  readonly request: number;
+  readonly invoke: Invoke;
+  response?: HttpResponse;
+  /** When the response arrived, in nanoseconds. */
+  endedAt?: number;
 }
 
 /** A callee's handling of a call. */
@@ -41,6 +48,7 @@ export interface Delivery {
   task?: string | undefined;
   /** Null if the connection to the callee failed. */
   response?: CallResponse | null;
+  endedAt?: number;
   /** Whether the callee made a durable write or, if its data is not visible, accepted a call that is not a read or a replay. */
   tookEffect: boolean;
 }
@@ -52,7 +60,9 @@ export interface Execution {
   readonly within?: Delivery | undefined;
   /** The request that caused the command, directly or through calls. Undefined for background work. */
   readonly attempt: Attempt | undefined;
-  /** The `op` of the request, the delivery or the background operation. */
+  /** The delivery that the step stands for, or whose handler caused the command, directly or through calls. */
+  handling?: Handling | undefined;
+  /** The `op` of the request, the delivery or the background operation. For a message's arrival, that of its publish. */
   readonly parent: number;
   /** For background work, the request that began the command's transaction and has already responded. */
   outlives?: Attempt | undefined;
@@ -66,6 +76,10 @@ export interface Execution {
   isComplete?: boolean;
   /** Whether the sender was left without a reply. */
   isUnanswered?: boolean;
+  /** Whether the sender was still starting. */
+  isStartup?: boolean;
+  /** Whether a fault kept the command from reaching the broker. */
+  isLost?: boolean;
   /** When the program issued the command, in nanoseconds. */
   readonly issuedAt: number;
   /** When the reply arrived or, until then, when the command was issued. In nanoseconds. */
@@ -85,11 +99,17 @@ export interface Execution {
 export const isCallback = ({ attempt, outlives, within, command }: Execution): boolean =>
   !attempt && !outlives && !within && isRequestTask(command.origin?.task);
 
+export const activityOf = ({ attempt, handling }: Execution): Activity | undefined => attempt ?? handling;
+
+/** A driver can write a request's message this long after the response. In nanoseconds. */
+const lateWrite = 20e6;
+
 export class Trace {
   readonly events: HistoryEvent[] = [];
   readonly attempts: Attempt[] = [];
   readonly steps: Execution[] = [];
   readonly deliveries: Delivery[] = [];
+  readonly messages: MessageLog;
   /** When background work last did more than poll, in nanoseconds. */
   backgroundAt = 0;
   readonly #epoch = performance.now();
@@ -106,6 +126,11 @@ export class Trace {
   constructor(behavior: Behavior, ignored: readonly string[] = []) {
     this.#behavior = behavior;
     this.#ignored = ignored;
+    this.messages = new MessageLog(this.steps, behavior);
+  }
+
+  get activities(): Activity[] {
+    return [...this.attempts, ...this.messages.handlings];
   }
 
   /** Returns the time since the run began, in nanoseconds. */
@@ -141,6 +166,7 @@ export class Trace {
   endAttempt(attempt: Attempt, response: HttpResponse): void {
     const { status, failure, body } = response;
     attempt.response = response;
+    attempt.endedAt = this.now();
     if (status === undefined) this.#complete(attempt.invoke, 'info', undefined, body);
     else
       this.#complete(attempt.invoke, 'ok', {
@@ -165,6 +191,7 @@ export class Trace {
     const isAccepted = response !== undefined && response.status < 400 && call.command.statement.role === 'write';
     const own = this.steps.filter(({ within }) => within === delivery);
     delivery.response = response ?? null;
+    delivery.endedAt = this.now();
     delivery.tookEffect = gateway && own.length > 0 ? own.some(({ isDurable }) => isDurable) : isAccepted && !isReplay;
     call.isDurable ||= delivery.tookEffect;
     if (response)
@@ -176,26 +203,40 @@ export class Trace {
   stepOf(command: AppCommand, isNew: boolean): Execution {
     const known = this.#byCommand.get(command);
     if (known) return known;
+    if (command.arrival) return this.#arrived(command, command.arrival);
     const { service } = command.connection.gateway;
-    const within = isNew && service ? this.#deliveryOf(command) : undefined;
-    const attempt = isNew && !service ? this.#senderOf(command) : within?.call.attempt;
-    const step: Execution = {
-      command,
-      within,
-      attempt,
-      parent: (within ?? attempt)?.invoke.op ?? this.#backgroundOf(command.connection.gateway),
-      issuedAt: this.now(),
-    };
-    step.time = step.issuedAt;
-    if (!attempt) step.outlives = this.#openers.get(command.transaction)?.attempt;
-    this.steps.push(step);
-    this.#byCommand.set(command, step);
-    if (isNew && (attempt || !this.#isPoll(command) || this.#productive.has(command.transaction)))
+    const handled = isNew ? this.#handlingOf(command) : undefined;
+    const within = isNew && !handled && service ? this.#deliveryOf(command) : undefined;
+    const attempt = isNew && !handled && !service ? this.#senderOf(command) : within?.call.attempt;
+    const step = this.#add(command, (within ?? attempt ?? handled?.arrival)?.invoke, { within, attempt });
+    step.handling = handled ?? within?.call.handling;
+    const activity = activityOf(step);
+    if (!activity) step.outlives = this.#openers.get(command.transaction)?.attempt;
+    if (isNew && (activity || !this.#isPoll(command) || this.#productive.has(command.transaction)))
       step.before = this.#point(step, 'before');
-    if (attempt) attempt.step = step;
-    const handler = within ?? attempt;
+    if (activity) activity.step = step;
+    const handler = within ?? activity;
     if (handler && step.before) handler.task ??= command.origin?.task;
     return step;
+  }
+
+  #add(command: AppCommand, parent: Invoke | undefined, owners: Pick<Execution, 'within' | 'attempt'>): Execution {
+    const issuedAt = this.now();
+    const op = parent?.op ?? this.#backgroundOf(command.connection.gateway);
+    const step = { command, ...owners, parent: op, issuedAt, time: issuedAt };
+    this.steps.push(step);
+    this.#byCommand.set(command, step);
+    return step;
+  }
+
+  #arrived(command: AppCommand, delivery: NonNullable<AppCommand['arrival']>): Execution {
+    const handling = this.messages.arrived(delivery, (publish) =>
+      this.#add(command, publish?.invoke, { attempt: undefined }),
+    );
+    const { arrival, isReply } = handling;
+    arrival.handling = handling;
+    arrival.before = isReply ? undefined : this.#point(arrival, 'before');
+    return arrival;
   }
 
   sent(step: Execution): Invoke {
@@ -207,7 +248,8 @@ export class Trace {
 
   /** Notes that the server has replied. The program has not received the reply yet. */
   replied(step: Execution, reply: DecodedReply): void {
-    const { command, attempt } = step;
+    const { command, attempt, handling } = step;
+    const activity = activityOf(step);
     const { statement, connection, transaction } = command;
     const { role, shape } = statement;
     this.sent(step);
@@ -215,6 +257,7 @@ export class Trace {
     step.transaction = transaction ?? connection.transaction;
     step.endsTransaction = transaction !== undefined && !connection.transaction;
     step.time = this.now();
+    if (handling && handling.delivery.state === 'settled') handling.settledAt ??= step.time;
     if (reply.error?.code === 'NOSCRIPT' || reply.value === 'QUEUED') {
       // The command did not run.
       if (step.before) this.#count(step, 'before', -1);
@@ -226,19 +269,20 @@ export class Trace {
     if (connection.transaction && !this.#openers.has(connection.transaction))
       this.#openers.set(connection.transaction, step);
     if (connection.transaction && isProductive) this.#productive.add(connection.transaction);
-    if (command.call && attempt && !step.isComplete) attempt.step = step;
+    if (command.call && activity && !step.isComplete) activity.step = step;
     if (!command.call)
       step.isDurable =
         !reply.error &&
         !connection.transaction &&
         (role === 'write' || (role === 'commit' && transaction?.has('write')));
-    step.overtakes = this.attempts.some((other) => other !== attempt && other.resumed);
-    if (step.isDuringCheck || (!attempt && !isProductive && this.#isPoll(command))) return;
+    step.overtakes = this.activities.some((other) => other !== activity && other.resumed);
+    if (step.isDuringCheck || (!activity && !isProductive && this.#isPoll(command))) return;
     step.after = this.#point(step, 'after');
-    if (attempt) {
-      attempt.isSpinning = (step.after?.occurrence ?? 0) > (this.#behavior.repetitions.get(shape) ?? 1) + 1;
-      if (!attempt.isSpinning) attempt.progressAt = step.time;
-    } else this.backgroundAt = step.time;
+    if (!attempt) this.backgroundAt = step.time;
+    if (!activity) return;
+    const usual = (this.#behavior.repetitions.get(shape) ?? 1) * (handling ? deliveriesOf(handling) : 1);
+    activity.isSpinning = (step.after?.occurrence ?? 0) > usual + 1;
+    if (!activity.isSpinning) activity.progressAt = step.time;
   }
 
   /** Records a command's outcome. Without a reply, the outcome is unknown to the program. */
@@ -251,12 +295,35 @@ export class Trace {
     else this.#complete(step.invoke, 'ok', reply.value ?? null);
   }
 
+  #handlingOf(command: AppCommand): Handling | undefined {
+    const opener = this.#openers.get(command.transaction);
+    if (opener?.handling) return opener.within ? undefined : opener.handling;
+    if (opener && opener.attempt?.response === undefined) return undefined;
+    const rivals = [...this.attempts, ...this.deliveries].filter(
+      ({ gateway, response }) => gateway === command.connection.gateway && response === undefined,
+    );
+    return this.messages.handlingOf(command, rivals);
+  }
+
+  /** A message that needs no confirmation can arrive after the response of the request that published it. */
+  #latePublisher<T extends Attempt | Delivery>(command: AppCommand, all: readonly T[]): T | undefined {
+    const task = command.origin?.task;
+    if (!command.amqp || isBackground(this.#behavior, command)) return undefined;
+    const own = all.filter(({ gateway }) => gateway === command.connection.gateway);
+    const isRecent = ({ endedAt = 0, task: known }: T): boolean =>
+      endedAt > 0 && this.now() - endedAt < lateWrite && (known ? !task : isRequestTask(task) || !task);
+    return (
+      own.findLast((one) => task && one.task === task) ??
+      (own.every(({ endedAt }) => endedAt) ? own.findLast(isRecent) : undefined)
+    );
+  }
+
   #senderOf(command: AppCommand): Attempt | undefined {
     const open = this.attempts.filter(({ gateway, response }) => gateway === command.connection.gateway && !response);
     const opener = this.#openers.get(command.transaction);
     // Some programs leave a read-only transaction open from one request to the next.
     if (opener && !opener.attempt?.response) return opener.attempt;
-    return this.#choose(command, open, ({ resumed }) => !resumed);
+    return this.#latePublisher(command, this.attempts) ?? this.#choose(command, open, ({ resumed }) => !resumed);
   }
 
   #deliveryOf(command: AppCommand): Delivery | undefined {
@@ -265,10 +332,12 @@ export class Trace {
     );
     const opener = this.#openers.get(command.transaction);
     if (opener && opener.within?.response === undefined) return opener.within;
+    const late = this.#latePublisher(command, this.deliveries);
+    if (late) return late;
     const task = command.origin?.task;
     // A task that no call has shown yet belongs to a call that has sent nothing.
     const fresh = open.some((one) => one.task === task) ? [] : open.filter((one) => !one.task).slice(0, 1);
-    return this.#choose(command, task && fresh.length > 0 ? fresh : open, ({ call }) => !call.attempt?.resumed);
+    return this.#choose(command, task && fresh.length > 0 ? fresh : open, ({ call }) => !activityOf(call)?.resumed);
   }
 
   #choose<T extends Attempt | Delivery>(
@@ -294,6 +363,7 @@ export class Trace {
       connection: { server, gateway },
       key,
       call,
+      arrival,
     } = step.command;
     const isIgnored = (subject: string): boolean =>
       this.#ignored.some((name) =>
@@ -301,13 +371,20 @@ export class Trace {
           ? subject.toLowerCase() === name.toLowerCase().split('.').at(-1)
           : subject.startsWith(name),
       );
-    if (role === 'setup' || role === 'begin' || (subjects.length > 0 && subjects.every(isIgnored))) return undefined;
-    const sender = { request: step.attempt?.request, ...(gateway.service && { service: gateway.service }) };
+    if ((role === 'setup' && !arrival) || role === 'begin' || (subjects.length > 0 && subjects.every(isIgnored)))
+      return undefined;
+    const sender = {
+      request: requestOf(step),
+      ...(gateway.service && { service: gateway.service }),
+      ...(step.handling && { queue: step.handling.queue, message: step.handling.ordinal }),
+    };
     return { ...sender, side, server, statement: shape, occurrence: this.#count(step, side, 1) };
   }
 
-  #count({ attempt, command }: Execution, side: AppPoint['side'], change: number): number {
-    const key = `${attempt?.request} ${command.connection.gateway.service} ${side} ${command.connection.server} ${command.statement.shape}`;
+  #count(step: Execution, side: AppPoint['side'], change: number): number {
+    const { connection, statement } = step.command;
+    const sender = [requestOf(step), connection.gateway.service, step.handling?.queue, step.handling?.ordinal];
+    const key = [...sender, side, connection.server, statement.shape].join(' ');
     const count = (this.#occurrences.get(key) ?? 0) + change;
     this.#occurrences.set(key, count);
     return count;
@@ -337,6 +414,6 @@ export class Trace {
 }
 
 /** Returns a key that is equal for the same command boundary in different runs. */
-export function pointKey({ request, service, side, server, statement, occurrence }: AppPoint): string {
-  return `${request} ${service} ${side} ${occurrence} ${server} ${statement}`;
+export function pointKey({ request, service, queue, message, side, server, statement, occurrence }: AppPoint): string {
+  return `${request} ${service} ${queue} ${message} ${side} ${occurrence} ${server} ${statement}`;
 }

@@ -45,7 +45,8 @@ export class RunWarnings {
         (cause === 'self-wait' ? this.#selfWaits : this.#found).push(warning);
       },
     });
-    for (const kind of app.servers) this.#inspector.addServer({ id: kind, kind, address: '' });
+    for (const kind of app.servers.filter((one) => one !== 'rabbitmq'))
+      this.#inspector.addServer({ id: kind, kind, address: '' });
     this.#unloadedScripts = scripts;
   }
 

@@ -7,13 +7,16 @@ import { isFinal, type Violation } from './checker.ts';
 import { evaluateInvariants } from './invariants.ts';
 import { Requests } from './requests.ts';
 import type { RunVariables } from './setup.ts';
-import { type AppStage, failsCommand } from './stage.ts';
+import { type AppStage, failsCommand, type Injected } from './stage.ts';
 import type { Trace } from './trace.ts';
 
 /** The time between the requests of an observed run, in which a request's last commands arrive. In milliseconds. */
 const observedGap = 50;
 /** The further time that a violation gets to disappear if the run has already waited for `settle`. In milliseconds. */
 const secondChance = 1000;
+
+/** How long a publisher may take to reconnect and resend before its message counts as lost. In milliseconds. */
+const reconnection = 6000;
 
 export class Workload {
   readonly requests: Requests;
@@ -49,7 +52,7 @@ export class Workload {
     do {
       while (stage.pauses.length > 0) {
         const isLate = stage.injected.some(({ fault }) => fault.fault === 'late-request');
-        while (stage.awaitsTimeout) await stage.wait(50);
+        while (stage.awaitsTimeout) await this.#wait(50);
         // Background work gets a chance to overtake the paused request or the delayed call.
         await this.#settle(isLate && this.#mayRecover() ? longest : 0);
         requests.resume();
@@ -59,12 +62,12 @@ export class Workload {
       if (this.#hasFailedCall()) await stage.deployment.untilIdle();
       await this.#settle(observes ? longest : 0);
       if (stage.pauses.length === 0 && this.#mayRecover()) await this.#settle(longest);
-    } while (stage.pauses.length > 0);
+    } while (stage.pauses.length > 0 || (await this.#hasMoreMessages()));
     stage.onPoint = undefined;
     if (order.length === 0) return;
-    while (lingers?.(stage.trace)) await stage.wait(50);
+    while (lingers?.(stage.trace)) await this.#wait(50);
     const evaluate = async (): Promise<void> => {
-      await stage.supervise();
+      await this.#wait(0);
       await stage.deployment.untilIdle();
       // A check command may call the service, and those commands are not part of the run.
       stage.deployment.observer = checkObserver(stage);
@@ -74,7 +77,7 @@ export class Workload {
     await evaluate();
     const hasBackground =
       stage.behavior.reaction > 0 || this.#config.written.has('settle') || this.#config.written.has('workers');
-    if (!hasBackground && !this.#hasFailedCall()) return;
+    if (!hasBackground && !stage.behavior.hasMessages && !this.#hasFailedCall()) return;
     const hasWaited = !stage.isDisrupted && stage.behavior.reaction >= longest;
     const further = hasWaited ? Math.min(longest, secondChance) : longest;
     // Background work may still repair the data, perhaps only after a timeout.
@@ -82,9 +85,38 @@ export class Workload {
       if (!this.violation || isFinal(this.violation)) return;
       if (ms > 0) await stage.skipTime(ms);
       else if (stage.isDamaged) await stage.expireLeases();
+      await this.#awaitResend(reconnection);
       await this.#settle(further, further);
+      while (await this.#hasMoreMessages()) await this.#settle(0);
       await evaluate();
     }
+  }
+
+  /** Lets the messages that are still to come arrive. Returns whether the run must go on. */
+  async #hasMoreMessages(): Promise<boolean> {
+    const { dispatcher } = this.#stage;
+    if (!dispatcher) return false;
+    await this.requests.advance();
+    if (this.#stage.pauses.length > 0) return true;
+    return (
+      (await dispatcher.resubscribe()) || (await this.#awaitResend(this.#config.settle)) || dispatcher.skipDelays()
+    );
+  }
+
+  /** Returns whether a message was published again within `ms` milliseconds. */
+  async #awaitResend(ms: number): Promise<boolean> {
+    const { dispatcher } = this.#stage;
+    const deadline = performance.now() + ms;
+    if (!dispatcher?.awaitsResend) return false;
+    while (dispatcher.awaitsResend && performance.now() < deadline) await this.#wait(10);
+    return !dispatcher.awaitsResend;
+  }
+
+  /** Waits for at most `ms` milliseconds, and then for the consumers of any messages that have arrived. */
+  async #wait(ms: number): Promise<void> {
+    const stage = this.#stage;
+    if (ms > 0) await stage.wait(ms);
+    await (stage.dispatcher ? this.requests.advance() : stage.supervise());
   }
 
   #hasFailedCall(): boolean {
@@ -98,6 +130,10 @@ export class Workload {
   /** Returns whether a fault may have started background work that fault-free runs do not show, such as a retry. */
   #mayRecover(): boolean {
     const { behavior, injected, isDisrupted } = this.#stage;
+    // The broker recovers from these faults, and a run waits for a resend anyway.
+    const isAtBroker = ({ fault, step }: Injected): boolean =>
+      fault.fault === 'redeliver' || (fault.fault !== 'crash' && step.command.amqp !== undefined && !step.attempt);
+    if (injected.length > 0 && injected.every(isAtBroker)) return false;
     if (behavior.polls.size > 0 || this.#config.written.has('workers')) return isDisrupted;
     const hasTimers = behavior.reaction > 0 || this.#config.written.has('settle');
     if (this.#hasFailedCall()) return hasTimers;
@@ -108,12 +144,15 @@ export class Workload {
   async #settle(least: number, most = this.#config.settle): Promise<void> {
     const stage = this.#stage;
     const { trace, behavior } = stage;
-    const began = trace.now();
+    let began = trace.now();
     const needed = (): number => Math.min(Math.max(0, trace.backgroundAt - began) / 1e6 + behavior.reaction, most);
     const left = (): number => Math.max(least, needed()) - (trace.now() - began) / 1e6;
     while (left() > 0) {
       await stage.wait(Math.min(left(), 50));
-      await stage.supervise();
+      const waitedUntil = trace.now();
+      await this.#wait(0);
+      // The time that consumers take does not count.
+      if (stage.dispatcher) began += trace.now() - waitedUntil;
     }
   }
 }

@@ -71,6 +71,7 @@ export async function runBaseline(
   for (const order of serialOrders(app, scenario)) {
     const run = await runner.serial(order, 'observe');
     learnBackground(behavior, run.stage.trace);
+    for (const queue of run.stage.dispatcher?.left.keys() ?? []) behavior.delayQueues.add(queue);
     observed.push(run);
   }
   requireSuccess(app, scenario, observed);

@@ -1,14 +1,13 @@
-/** Tracks which of a scenario's calls and retries a search has tested, and states what it left out. */
+/** Tracks which of a scenario's calls a search has tested, and states what it left out. */
 import { type Text, text } from '../../common/text/text.ts';
 import { formatList } from '../../engine/checkers/core/message-formatting.ts';
 import { maxCallerTimeout } from '../run/call-faults.ts';
 import type { CaseRun } from '../run/run-case.ts';
-import { type Execution, pointKey } from '../run/trace.ts';
+import type { Execution } from '../run/trace.ts';
 import type { AppConfig } from '../service-file/config.ts';
-import { firstEqual } from './baseline.ts';
 
 /** Returns a name that is equal for the same call from different instances. */
-function callName({ command: { connection, statement } }: Execution): string {
+export function callName({ command: { connection, statement } }: Execution): string {
   return `${statement.label} (${[connection.gateway.service ?? [], connection.server].flat().join(' → ')})`;
 }
 
@@ -25,14 +24,7 @@ const duplicatesOff = text(
   '没有重复送达任何调用。如需测试，请在 "faults" 中列出 "duplicate"。',
 );
 
-/** The most commands that one sentence names. Calls are always named. */
-const maxNamed = 8;
-
 export class CallCoverage {
-  /** The injection points of the serial runs. No other point receives a failure. */
-  readonly #serial = new Set<string>();
-  /** The names of what followed only from a fault, and whether each is a call or a request rather than a command. */
-  readonly #followers = { retries: new Map<string, boolean>(), others: new Map<string, boolean>() };
   #hasSerialCall = false;
   readonly #callees = new Set<string>();
   readonly #undecoded = new Set<string>();
@@ -44,10 +36,10 @@ export class CallCoverage {
     for (const run of serial) this.record(run);
   }
 
-  record(run: CaseRun): void {
-    const { trace, injected, deployment, callerKeptWaiting } = run.stage;
+  record({ stage }: CaseRun): void {
+    const { trace, injected, deployment, callerKeptWaiting } = stage;
     for (const { command } of trace.steps) if (command.call) this.#callees.add(command.connection.server);
-    this.#recordPoints(run);
+    this.#hasSerialCall ||= injected.length === 0 && trace.steps.some(({ command, before }) => command.call && before);
     for (const name of deployment.running.flatMap(({ gateway }) => gateway.undecoded)) this.#undecoded.add(name);
     const [first] = injected;
     if (first && callerKeptWaiting) this.#awaited.set(callName(first.step), first.step);
@@ -82,47 +74,8 @@ export class CallCoverage {
           `发往 ${zh} 的流量中，明文 HTTP/1 以外的部分没有被注入故障。HTTPS、gRPC 和流式传输不会被解析。`,
         ),
       ),
-      ...about(namesOf(this.#followers.retries), (en, zh) =>
-        text(
-          `The retry or repetition of ${en} received no fault, because it followed only from another fault. A failure of both attempts was not tested.`,
-          `${zh} 的重试或重复执行仅在另一个故障之后才发生，因此没有被注入故障。两次尝试都失败的情况未经测试。`,
-        ),
-      ),
-      ...about(namesOf(this.#followers.others), (en, zh) =>
-        text(
-          `Calls and commands that followed only from a fault received none themselves: ${en}. To test them, add a scenario that makes them without a fault.`,
-          `仅在故障之后才发出的调用和命令本身没有被注入故障：${zh}。如需测试，请添加一个不注入故障也会发出它们的场景。`,
-        ),
-      ),
       ...(this.#awaited.size > 0 ? [lateDeliveryNotTested([...this.#awaited.values()])] : []),
       ...(this.#hasSerialCall && !this.#hasDuplicated ? [duplicatesOff] : []),
     ];
   }
-
-  #recordPoints({ planned, stage: { trace, injected, deployment } }: CaseRun): void {
-    const together = deployment.scenario(planned.scenario).together;
-    const untested = new Set<Execution | undefined>();
-    for (const step of trace.steps) {
-      const { before, attempt, within, command } = step;
-      // Transaction control and health checks name no data.
-      if (!before || (!command.call && command.statement.subjects.length === 0)) continue;
-      const point = { ...before, request: before.request && firstEqual(together, before.request) };
-      if (injected.length === 0) this.#serial.add(pointKey(point));
-      this.#hasSerialCall ||= injected.length === 0 && command.call !== undefined;
-      if (this.#serial.has(pointKey(point))) continue;
-      untested.add(step);
-      // The name of a call stands for the callee's commands, and that of a request for the commands that it repeats.
-      if (untested.has(within?.call) && !command.call) continue;
-      const isRetry = this.#serial.has(pointKey({ ...point, occurrence: 1 }));
-      const isResent = isRetry && attempt !== trace.attempts.find(({ request }) => request === attempt?.request);
-      const name = command.call ? callName(step) : isResent ? attempt?.invoke.operation : undefined;
-      this.#followers[isRetry ? 'retries' : 'others'].set(name ?? command.statement.label, name !== undefined);
-    }
-  }
-}
-
-function namesOf(followers: ReadonlyMap<string, boolean>): string[] {
-  const calls = [...followers.keys()].filter((name) => followers.get(name));
-  const commands = [...followers.keys()].filter((name) => !followers.get(name));
-  return [...calls, ...commands.slice(0, maxNamed), ...(commands.length > maxNamed ? ['…'] : [])];
 }

@@ -5,17 +5,20 @@ import type { PublishedCaseName } from '../../common/faults/published-faults.ts'
 import type { AppCase, AppFault, AppFaultKind, AppPoint } from '../../common/protocol/app/cases.ts';
 import { backgroundOperation } from '../../common/protocol/app/evidence.ts';
 import type { PointResult } from '../../common/protocol/injection-results.ts';
-import { callEffects } from '../run/call-faults.ts';
+import { hasOtherConsumer } from '../messages/message-limits.ts';
+import { requestOf } from '../messages/message-log.ts';
+import { describeFault } from '../report/descriptions.ts';
 import { type CaseRun, isReached } from '../run/run-case.ts';
 import type { Injected } from '../run/stage.ts';
-import { type Execution, pointKey } from '../run/trace.ts';
-import { firstEqual } from './baseline.ts';
+import { activityOf, type Execution } from '../run/trace.ts';
 import { CallCoverage } from './call-coverage.ts';
 import { EquivalentCrashes } from './equivalent-crashes.ts';
 import { EquivalentPauses, snapshotReads } from './equivalent-pauses.ts';
 import { faultRanks } from './fault-ranks.ts';
+import { isSecondFault, variantsAt } from './fault-variants.ts';
 import { conflicts, type Footprint, footprintOf } from './footprint.ts';
 import type { ScenarioRunner } from './scenario-runner.ts';
+import { type Follower, SecondFaults } from './second-faults.ts';
 
 /** Returns the name that labs use for the same fault case. */
 function caseName({ fault, error, callee }: AppFault): PublishedCaseName {
@@ -24,18 +27,16 @@ function caseName({ fault, error, callee }: AppFault): PublishedCaseName {
   return faultCases[error ? (`reject:${error}` as const) : (first as FaultCaseId)].name;
 }
 
-const callFaults = Object.keys(callEffects).map((fault) => ({ fault }) as Variant);
-
 /** Background work repeats the same commands, so only their first executions are tested. */
 const maxBackgroundOccurrence = 2;
 /** Up to this many pauses take so little time that all of them run. */
 const fewPauses = 30;
 
-type Variant = Omit<AppFault, keyof AppPoint>;
-
 interface Entry extends Injected {
   readonly rank: number;
   readonly planned: AppCase;
+  /** The first fault, without which the service does not reach this one. */
+  readonly behind: Injected | undefined;
   result: Omit<PointResult['trials'][number], 'name'>;
 }
 
@@ -49,19 +50,29 @@ export class CaseMap {
   /** The tables and keys that the serial runs use. */
   readonly #used: Footprint;
   readonly #hasScripts: boolean;
+  /** The faults that a named service may select. */
+  readonly #selectable: readonly AppFaultKind[];
+  readonly #hasSecondFaults: boolean;
   readonly kinds: readonly AppFaultKind[];
   readonly isSmall: boolean;
   readonly calls: CallCoverage;
+  readonly followers: SecondFaults;
 
-  /** @param kinds overrides the service file's `faults` */
-  constructor(runner: ScenarioRunner, kinds?: readonly AppFaultKind[]) {
-    const { config } = runner.deployment;
-    const { runs, leases } = runner.baseline;
+  /** The optional parameters override the service file's `faults` and `secondFaults`. */
+  constructor(
+    runner: ScenarioRunner,
+    kinds?: readonly AppFaultKind[],
+    secondFaults = runner.deployment.config.secondFaults,
+  ) {
+    const { runs } = runner.baseline;
     const scenario = runner.deployment.scenario(runner.scenario);
-    const hasBackground = runner.behavior.reaction > 0;
+    const hasBackground = runner.behavior.reaction > 0 || runner.behavior.hasMessages;
     this.#runner = runner;
     this.calls = new CallCoverage(runs);
+    this.followers = new SecondFaults(scenario.together, runs);
     this.kinds = kinds ?? scenario.faults;
+    this.#selectable = kinds ?? scenario.allowedFaults;
+    this.#hasSecondFaults = secondFaults;
     this.#equivalent = {
       pause: new EquivalentPauses(runs, runner.catalogs),
       // Background work can act between any two commands of a request.
@@ -70,49 +81,19 @@ export class CaseMap {
     this.#hasScripts = Object.keys(scenario.commands).length > 0 || scenario.after.some((one) => 'run' in one);
     const steps = runs.flatMap((run) => {
       const rankOf = faultRanks(run, runs, scenario, runner.catalogs);
-      return run.stage.trace.steps.map((step) => ({ planned: run.planned, step, rankOf }));
+      return run.stage.trace.steps.map((step) => ({ run, step, rankOf }));
     });
     this.#used = footprintOf(
       steps.map(({ step }) => step),
       runner.catalogs,
     );
     // Each point is tested in the order in which its request starts earliest, so that the most requests can overtake it.
-    const position = ({ planned, step }: (typeof steps)[number]): number =>
-      step.attempt ? planned.order.indexOf(step.attempt.request) : planned.order.length;
-    for (const { planned, step, rankOf } of steps.toSorted((a, b) => position(a) - position(b))) {
-      const {
-        before,
-        after,
-        isDurable,
-        command: { possibleErrors, call, connection },
-      } = step;
-      if (!after || (!after.request && after.occurrence > maxBackgroundOccurrence)) continue;
-      const request = after.request && firstEqual(scenario.together, after.request);
-      const own = config.services[call ? connection.server : (after.service ?? '')]?.faults;
-      const allowed = own?.filter((kind) => (kinds ?? scenario.allowedFaults).includes(kind)) ?? this.kinds;
-      const add = (point: AppPoint, faults: readonly Variant[]): void =>
-        this.#add(
-          pointKey({ ...point, request }),
-          planned,
-          step,
-          faults.filter(({ fault }) => allowed.includes(fault)).map((fault) => ({ ...fault, ...point })),
-          rankOf,
-        );
-      const canBeOvertaken = hasBackground || after.request !== planned.order.at(-1);
-      const pause = canBeOvertaken ? [{ fault: 'pause' } as const] : [];
-      const skips = config.written.has('skipTime') ? config.skipTime : [leases.get(step) ?? []].flat();
-      // Between two durable writes, every crash leaves the same data. The first and last moments differ only in what
-      // the service has told its callers and outside services, so both are tested.
-      const crash = isDurable || (call && !this.#isVisible(step)) ? [{ fault: 'crash' } as const] : [];
-      const errors = possibleErrors?.().map((error) => ({ fault: 'server-error', error }) as const) ?? [];
-      if (before) add(before, [...pause, ...crash, ...errors, ...(call ? callFaults : [])]);
-      add(after, [
-        ...pause,
-        { fault: 'drop-reply' },
-        ...crash,
-        ...(call && isDurable && this.#isVisible(step) ? [{ fault: 'crash', callee: true } as const] : []),
-        ...skips.map((ms) => ({ fault: 'skip-time', ms }) as const),
-      ]);
+    const position = ({ run: { planned }, step }: (typeof steps)[number]): number =>
+      [...planned.order, undefined].indexOf(requestOf(step));
+    for (const { run, step, rankOf } of steps.toSorted((a, b) => position(a) - position(b))) {
+      const { request, occurrence = 0, message = 0 } = step.after ?? step.before ?? {};
+      if (!request && Math.max(occurrence, message) > maxBackgroundOccurrence) continue;
+      for (const faults of this.#faultsAt(run, step)) this.#add('', run.planned, step, faults, rankOf);
     }
     this.isSmall = this.singles('pause').length <= fewPauses;
   }
@@ -126,6 +107,7 @@ export class CaseMap {
   /** Returns whether a case need not run, because it is equivalent to one that passed, or its caller never gives up. */
   isSkipped(planned: AppCase): boolean {
     const entry = this.#entries.get(planned);
+    if (entry?.behind) return false;
     if (entry?.fault.fault === 'late-request')
       return entry.result.outcome === 'untried' && this.calls.isAwaited(entry.step);
     if (entry?.result.outcome !== 'untried' || this.hasOutsideState || this.#runner.deployment.config.allPauses)
@@ -145,10 +127,26 @@ export class CaseMap {
 
   /** Returns the cases with one fault of the given kinds, the likeliest first. */
   singles(...kinds: AppFaultKind[]): AppCase[] {
+    return this.#ranked(({ fault, behind }) => !behind && kinds.includes(fault.fault));
+  }
+
+  /** Returns the cases with a second fault that have not run. They grow as runs are recorded. */
+  seconds(withCrash: boolean): AppCase[] {
+    const hasCrash = ({ faults }: AppCase): boolean => faults.some(({ fault }) => fault === 'crash');
+    return this.#ranked(
+      ({ behind, planned, result }) => !!behind && result.outcome === 'untried' && hasCrash(planned) === withCrash,
+    );
+  }
+
+  #ranked(isWanted: (entry: Entry) => boolean): AppCase[] {
     return [...this.#entries.values()]
-      .filter(({ fault }) => kinds.includes(fault.fault))
+      .filter(isWanted)
       .sort((a, b) => a.rank - b.rank)
       .map(({ planned }) => planned);
+  }
+
+  isPair(planned: AppCase): boolean {
+    return this.#pairs.has(planned);
   }
 
   withOutcome(outcome: Entry['result']['outcome']): AppCase[] {
@@ -165,18 +163,20 @@ export class CaseMap {
   /** Returns a planned case's faults, with the command at each point. The list is empty for any other case. */
   faultsOf(planned: AppCase): readonly Injected[] {
     const entry = this.#entries.get(planned);
-    return entry ? [entry] : (this.#pairs.get(planned) ?? []);
+    return entry ? [entry.behind ?? [], entry].flat() : (this.#pairs.get(planned) ?? []);
   }
 
   record(run: CaseRun): void {
     const { planned, violation, verdict, stage } = run;
     const entry = this.#entries.get(planned);
     this.calls.record(run);
+    const followers = this.followers.record(run);
     if (!entry || (stage.callerKeptWaiting && !violation)) return;
     entry.result = violation
       ? { outcome: 'broke', sentence: verdict.sentence }
       : { outcome: isReached(run) ? 'holds' : 'unreached' };
-    if (entry.result.outcome !== 'holds') return;
+    if (entry.result.outcome !== 'holds' || entry.behind) return;
+    if (this.#hasSecondFaults) this.#addSecondFaults(run, entry, followers);
     if (entry.fault.fault === 'crash') this.#equivalent.crash.record(run);
     if (!this.kinds.includes('pause')) return;
     if (entry.fault.fault === 'pause' && !this.isSmall) this.#equivalent.pause.record(run);
@@ -186,8 +186,8 @@ export class CaseMap {
     // The pause after the previous command leads to the same pairs.
     if (entry.fault.fault === 'pause' && entry.fault.side === 'before') return;
     for (const step of stage.trace.steps) {
-      const { after, attempt, overtakes } = step;
-      if (!after || !attempt || !overtakes || attempt.step === step || !matters(step)) continue;
+      const { after, overtakes, command } = step;
+      if (!after || !overtakes || command.amqp || (activityOf(step)?.step ?? step) === step || !matters(step)) continue;
       if (after.occurrence > (stage.behavior.repetitions.get(after.statement) ?? 1)) continue;
       const fault: AppFault = { fault: 'pause', ...after };
       this.#pairs.set({ ...planned, faults: [entry.fault, fault] }, [entry, { fault, step }]);
@@ -199,19 +199,23 @@ export class CaseMap {
       const [
         {
           fault: { side, request, occurrence },
-          step: { command, attempt, invoke },
+          step: { command, attempt, handling, invoke },
           planned,
+          behind,
         },
       ] = entries;
-      const number = planned.order.length > 1 ? ` (${request})` : '';
+      const number = request && planned.order.length > 1 ? ` (${request})` : '';
+      const task = attempt?.invoke.operation ?? handling?.arrival.command.statement.label;
       return {
         process: invoke?.process ?? '',
-        during: attempt ? attempt.invoke.operation + number : backgroundOperation,
+        during: task ? task + number : backgroundOperation,
         side,
         command: command.statement.label + (occurrence > 1 ? ` #${occurrence}` : ''),
         line: invoke?.line,
-        // Background commands depend on timing that the search cannot repeat.
-        ...(!attempt && entries.every(({ result }) => result.outcome === 'unreached') && { incidental: true }),
+        ...(behind && { behind: describeFault(behind) }),
+        // Background commands, and the reactions to a fault, can depend on timing that the search cannot repeat.
+        ...((!request || behind) &&
+          entries.every(({ result }) => result.outcome === 'unreached') && { incidental: true }),
         trials: entries.map(({ fault, result }) => ({ name: caseName(fault), ...result })),
       };
     });
@@ -229,20 +233,57 @@ export class CaseMap {
     });
   }
 
+  /** Returns the allowed faults before a step, and those after it. */
+  #faultsAt(run: CaseRun, step: Execution): AppFault[][] {
+    const { deployment, behavior, baseline } = this.#runner;
+    const { config } = deployment;
+    const { command, handling, after, time = 0 } = step;
+    if (!after && !command.arrival) return [];
+    const own = config.services[command.call ? command.connection.server : (after?.service ?? '')]?.faults;
+    const allowed = own?.filter((kind) => this.#selectable.includes(kind)) ?? this.kinds;
+    const isOpen = handling !== undefined && time < (handling.settledAt ?? Number.POSITIVE_INFINITY);
+    const variants = variantsAt(step, {
+      canBeOvertaken: behavior.reaction > 0 || behavior.hasMessages || after?.request !== run.planned.order.at(-1),
+      skips: config.written.has('skipTime') ? config.skipTime : [baseline.leases.get(step) ?? []].flat(),
+      isVisible: this.#isVisible(step),
+      canBeRedelivered: isOpen && !step.within && hasOtherConsumer(run, handling),
+      isLast: activityOf(step)?.step === step,
+    });
+    return [step.before, after].map((point) =>
+      point ? variants[point.side].flatMap((one) => (allowed.includes(one.fault) ? { ...one, ...point } : [])) : [],
+    );
+  }
+
+  /** Plans faults for what followed from a fault that the service survived. */
+  #addSecondFaults(run: CaseRun, first: Entry, followers: readonly Follower[]): void {
+    for (const follower of followers) {
+      const { step, state, isRepeat } = follower;
+      const rankOf = (): number => Number(isRepeat) + (step.command.statement.role === 'read' ? 2 : 0);
+      for (const faults of this.#faultsAt(run, step)) {
+        const chosen = faults.filter((fault) => isSecondFault(fault, follower));
+        this.#add(`after ${state}`, first.planned, step, chosen, rankOf, first);
+      }
+    }
+  }
+
+  /** @param situation distinguishes the cases at the same point */
   #add(
-    key: string,
-    serial: AppCase,
+    situation: string,
+    base: AppCase,
     step: Execution,
     faults: readonly AppFault[],
     rankOf: (one: Injected) => number,
+    behind?: Injected,
   ): void {
+    const key = `${situation} ${faults[0] && this.followers.keyOf(faults[0])}`;
     if (this.#points.has(key)) return;
     const [first, ...others] = faults.map(
       (fault): Entry => ({
         fault,
         step,
         rank: rankOf({ fault, step }),
-        planned: { ...serial, faults: [fault] },
+        planned: { ...base, faults: [...base.faults, fault] },
+        behind,
         result: { outcome: 'untried' },
       }),
     );

@@ -1,6 +1,7 @@
 /** Tracks what a scenario's runs changed, so that a pass cannot rest on invariants that no run could have violated. */
 
 import { hasTrait } from '../../common/commands/traits.ts';
+import { isDatabase } from '../../common/servers/server-kinds.ts';
 import { analyzeCommand } from '../../common/sql/analyze.ts';
 import { type Text, text } from '../../common/text/text.ts';
 import { formatList } from '../../engine/checkers/core/message-formatting.ts';
@@ -39,7 +40,7 @@ export class Effects {
   readonly #matchedCalls = new Set<string>();
   /** The named services that have received a call. */
   readonly #called = new Set<string>();
-  /** Whether a run changed a key, a znode or state that only a callee can see. */
+  /** Whether a run changed a key, a znode, a queue or state that only a callee can see. */
   #wroteElsewhere = false;
   readonly #nearMisses: NearMisses;
 
@@ -76,8 +77,7 @@ export class Effects {
       const { command, reply } = step;
       const { statement, connection, operation, args } = command;
       if (command.call || statement.role !== 'write' || !reply || reply.error) continue;
-      if (connection.kind === 'redis' || connection.kind === 'zookeeper')
-        this.#wroteElsewhere ||= !statement.blocks && !hasTrait(operation, 'expires');
+      if (!isDatabase(connection.kind)) this.#wroteElsewhere ||= !statement.blocks && !hasTrait(operation, 'expires');
       else if (!isEmptyReply(reply) && commitOf(step))
         for (const { table } of analyzeCommand({ operation, value: args }).statements.flatMap(({ writes }) => writes))
           this.#written.add(tableName(this.#app, connection.database, table));

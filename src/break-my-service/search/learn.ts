@@ -1,7 +1,7 @@
 /** Derives a scenario's {@link Behavior} from its fault-free runs. */
 import { type Behavior, originOf } from '../run/behavior.ts';
 import { longestLease, pastLease } from '../run/stage.ts';
-import type { Execution, Trace } from '../run/trace.ts';
+import { activityOf, type Execution, type Trace } from '../run/trace.ts';
 import { keyFamily } from '../system/statements.ts';
 
 export const backgroundSteps = ({ steps }: Trace): Execution[] =>
@@ -13,9 +13,10 @@ export const backgroundSteps = ({ steps }: Trace): Execution[] =>
 const reactionMargin = 30;
 
 function learnOrigins(behavior: Behavior, trace: Trace): void {
-  for (const { command, within } of backgroundSteps(trace)) {
+  for (const { command, within, handling } of backgroundSteps(trace)) {
     // Without a source line, a worker's statement could be mistaken for a request's.
-    if (!within && !command.connection.client.id.startsWith('worker')) behavior.background.add(originOf(command));
+    if (!within && !handling && !command.connection.client.id.startsWith('worker'))
+      behavior.background.add(originOf(command));
   }
 }
 
@@ -36,25 +37,34 @@ export function learnPolls(behavior: Behavior, trace: Trace, duration: number): 
 /** Learns from a serial run that waited for background work. */
 export function learnBackground(behavior: Behavior, trace: Trace): void {
   learnOrigins(behavior, trace);
+  behavior.hasMessages ||= trace.messages.handlings.length > 0;
   // A worker can receive a job before the request receives its own reply, so requests count from when they send.
-  const activity = trace.steps.flatMap(({ after, attempt, invoke, time }) =>
-    after ? { attempt, time: (attempt ? invoke?.time : time) ?? 0 } : [],
+  const activity = trace.steps.flatMap(({ after, attempt, handling, invoke, time, command }) =>
+    after || command.arrival ? { isAwaited: attempt ?? handling, time: (attempt ? invoke?.time : time) ?? 0 } : [],
   );
   let previous = 0;
-  for (const { time, attempt } of activity.sort((a, b) => a.time - b.time)) {
-    if (!attempt) behavior.reaction = Math.max(behavior.reaction, (2 * (time - previous)) / 1e6 + reactionMargin);
+  for (const { time, isAwaited } of activity.sort((a, b) => a.time - b.time)) {
+    if (!isAwaited) behavior.reaction = Math.max(behavior.reaction, (2 * (time - previous)) / 1e6 + reactionMargin);
     previous = time;
   }
 }
 
 /** Learns how requests normally progress from a serial run on warm instances. */
 export function learnPace(behavior: Behavior, trace: Trace): void {
-  for (const attempt of trace.attempts) {
-    let previous = attempt.invoke.time;
+  for (const activity of [...trace.attempts, ...trace.messages.handlings]) {
+    let previous = ('arrival' in activity ? activity.arrival : activity).invoke?.time ?? 0;
     // A call ends after the commands that it causes.
-    const steps = trace.steps.filter((step) => step.attempt === attempt).sort((a, b) => (a.time ?? 0) - (b.time ?? 0));
-    for (const { after, time = previous } of steps) {
-      behavior.longestStep = Math.max(behavior.longestStep, (time - previous) / 1e6);
+    const steps = trace.steps
+      .filter((step) => activityOf(step) === activity)
+      .sort((a, b) => (a.time ?? 0) - (b.time ?? 0));
+    for (const { after, handling, time = previous } of steps) {
+      const ms = (time - previous) / 1e6;
+      behavior.longestStep = Math.max(behavior.longestStep, ms);
+      if (handling && (time > (handling.settledAt ?? time) || behavior.unacknowledged.has(handling.queue)))
+        behavior.lingering.set(
+          handling.queue,
+          Math.max(behavior.lingering.get(handling.queue) ?? 0, 2 * ms + reactionMargin),
+        );
       previous = time;
       if (after)
         behavior.repetitions.set(

@@ -8,7 +8,7 @@ import { text } from '../../common/text/text.ts';
 import { faultTime } from '../report/descriptions.ts';
 import { isRead, type RaceWindow } from '../report/races.ts';
 import type { CaseRun } from '../run/run-case.ts';
-import { type Execution, pointKey } from '../run/trace.ts';
+import { activityOf, type Execution, pointKey } from '../run/trace.ts';
 import { snapshotReads } from './equivalent-pauses.ts';
 import { conflicts, footprintOf } from './footprint.ts';
 import type { ScenarioRunner } from './scenario-runner.ts';
@@ -35,7 +35,7 @@ export async function locateRace(runner: ScenarioRunner, run: CaseRun): Promise<
   });
   // A request that overtook the pause may have read data that the paused request had only begun to change.
   if (injected.length === 1)
-    moves.push({ index: 1, steps: trace.steps.filter(({ attempt, overtakes }) => attempt && overtakes) });
+    moves.push({ index: 1, steps: trace.steps.filter((step) => activityOf(step) && step.overtakes) });
   const { scenario } = runner;
   progress(text(`${scenario}: moving the pause to locate the race`, `${scenario}：正在移动暂停点以定位竞争`), 1);
   try {

@@ -1,6 +1,6 @@
 /** Replays a saved case. */
 
-import type { AppCase, TestedCase } from '../../common/protocol/app/cases.ts';
+import { type AppCase, isInterleaving, type TestedCase } from '../../common/protocol/app/cases.ts';
 import type { Verdict } from '../../common/protocol/history.ts';
 import { isFullyTested } from '../../common/protocol/injection-results.ts';
 import { type Text, text } from '../../common/text/text.ts';
@@ -29,7 +29,11 @@ const timedRepeats = 3;
 export async function replayCase(runner: ScenarioRunner, planned: AppCase): Promise<Replay> {
   const isFailure = ({ violation, verdict }: CaseRun): boolean => violation !== undefined && !verdict.busy;
   const runs = [await runner.run(planned)];
-  while ((runner.behavior.reaction > 0 || runs[0]?.violation) && runs.length < timedRepeats && !runs.some(isFailure))
+  while (
+    (runner.behavior.reaction > 0 || runner.behavior.hasMessages || runs[0]?.violation) &&
+    runs.length < timedRepeats &&
+    !runs.some(isFailure)
+  )
     runs.push(await runner.run(planned));
   const failed = runs.filter(({ violation }) => violation);
   const { violated } = runner.baseline;
@@ -96,11 +100,12 @@ async function replayFaults(runner: ScenarioRunner, planned: AppCase): Promise<R
   if (replay.verdict.name !== notInjected && !wasChance) return replay;
   const saved = planned.faults.map(({ fault }) => fault);
   const kinds = wasChance || saved.includes('skip-time') ? [...saved, 'pause' as const] : saved;
+  const secondFaults = saved.length > 1 && !isInterleaving(saved[0] ?? 'pause');
   const {
     failure,
     map,
     unconfirmed: [doubt] = [],
-  } = await searchScenario(runner, { seconds: 1, extent: 'whole', seed: 1, kinds });
+  } = await searchScenario(runner, { seconds: 1, extent: 'whole', seed: 1, kinds, secondFaults });
   runner.deployment.sandbox.signal.throwIfAborted();
   if (failure) return { run: failure.run, verdict: await explain(runner, failure.run, failure.replays) };
   if (doubt) return inconclusive(replay.run, notReproduced, unconfirmedFailure({ sentence: doubt }));

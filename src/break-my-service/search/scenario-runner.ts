@@ -3,6 +3,7 @@ import type { AppCase } from '../../common/protocol/app/cases.ts';
 import type { AppWarning } from '../../common/protocol/app/results.ts';
 import { fallbackNotices } from '../../common/servers/server-kinds.ts';
 import type { Text } from '../../common/text/text.ts';
+import { unhandledMessages } from '../messages/message-limits.ts';
 import type { Behavior } from '../run/behavior.ts';
 import { isFinal } from '../run/checker.ts';
 import { type CaseRun, isReached, type RunMode, runCase } from '../run/run-case.ts';
@@ -80,6 +81,7 @@ export class ScenarioRunner implements SerialRunner {
     return [
       ...fallbackNotices(this.deployment.sandbox.services),
       ...baselineNotes(this.deployment.sandbox.app, this.baseline),
+      ...unhandledMessages(this.baseline.runs),
       ...this.#memory.notes,
     ];
   }
@@ -238,11 +240,14 @@ export class ScenarioRunner implements SerialRunner {
       run = await this.#runCase(planned, mode);
     }
     this.effects.record(run);
-    const [first] = run.stage.injected;
+    const [first, second] = run.stage.injected;
     const { fault, service, server, request } = first?.fault ?? {};
     const isDropped = fault === 'drop-reply' || (fault !== 'crash' && first?.step.command.call);
     // A ZooKeeper client that reconnects can still own a znode that it does not know about.
-    this.#dropped = isDropped && request && server !== 'zookeeper' ? `${service}>${server}` : undefined;
+    this.#dropped =
+      isDropped && request && !(second && failsCommand(second.fault)) && server !== 'zookeeper'
+        ? `${service}>${server}`
+        : undefined;
     if (run.stage.isDamaged)
       this.#condition.health = this.#reconnecting.has(this.#dropped) || wasReplaced(run) ? 'cold' : 'suspect';
     return run;

@@ -23,6 +23,8 @@ export interface SearchLimits {
   readonly seed: number;
   /** Overrides the service file's `faults`. */
   readonly kinds?: AppFaultKind[];
+  /** Overrides the service file's `secondFaults`. */
+  readonly secondFaults?: boolean;
 }
 
 export interface Failure {
@@ -60,12 +62,12 @@ const needsSpare = ({ faults }: AppCase): boolean => faults.some((one) => one.fa
  */
 export async function searchScenario(
   runner: ScenarioRunner,
-  { seconds, extent, seed, kinds }: SearchLimits,
+  { seconds, extent, seed, kinds, secondFaults }: SearchLimits,
   beforeCrashes?: (partial: ScenarioSearch) => Promise<void>,
 ): Promise<ScenarioSearch> {
   const { deployment, behavior, baseline, scenario } = runner;
   const { app, signal, progress } = deployment.sandbox;
-  const map = new CaseMap(runner, kinds);
+  const map = new CaseMap(runner, kinds, secondFaults);
   const failures = new Map<Verdict, CaseRun>();
   const gaps = new Gaps(app, scenario, baseline);
   let began = performance.now();
@@ -121,19 +123,24 @@ export async function searchScenario(
         () => map.pauses('after'),
         // These differ only if the service acts between two commands, for example by calling another service.
         () => map.pauses('before'),
+        () => map.singles('late-message'),
         () => map.singles('skip-time'),
         () => map.singles('drop-reply'),
         () => map.singles('unavailable', 'drop-request', 'duplicate'),
+        () => map.singles('redeliver'),
         () => map.singles('server-error'),
         // Each crash costs a start of the service.
         () => map.singles('crash'),
         // Each of these waits for a timeout.
         () => map.singles('late-request'),
+        () => map.seconds(false),
+        () => map.seconds(true),
         missed,
         missed,
         firstPairs,
       ],
       isSkipped: (planned) => map.isSkipped(planned),
+      isMinimal: (planned) => !map.isPair(planned),
       status,
       extras: () => pairs,
       // The remaining pauses show how wide a race window is. They run only while they are cheap.
@@ -165,15 +172,14 @@ export async function searchScenario(
         hasCrashed ||= isCrash;
         const started = performance.now();
         // Most findings need only a pause, and starting spares would slow those runs down.
-        const [only, second] = map.faultsOf(planned);
-        const isDamaging = only && !second && only.fault.fault !== 'pause';
+        const isDamaging = !map.isPair(planned) && map.faultsOf(planned).some(({ fault }) => fault.fault !== 'pause');
         runner.crashesLeft = isDamaging ? map.withOutcome('untried').filter(needsSpare).length : 0;
         // A spare's background work would add a third instance to the failure.
         if (runner.crashesLeft === 0 && failures.size > 0 && behavior.reaction > 0) await deployment.discardSpares();
         const run = await runner.run(planned);
         meter.record(planned, performance.now() - started);
         tries++;
-        if (planned.faults.length > 1) pairsRun++;
+        if (planned.faults.length > 1 && map.isPair(planned)) pairsRun++;
         map.record(run);
         gaps.record(run);
         if (run.violation) failures.set(run.verdict, run);

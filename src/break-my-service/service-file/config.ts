@@ -1,6 +1,6 @@
 /** A service file with every default applied and every shorthand expanded. All durations are in milliseconds. */
 import type { AppFaultKind } from '../../common/protocol/app/cases.ts';
-import type { InspectedKind } from '../../common/protocol/inspector/records.ts';
+import type { SandboxKind } from '../../common/protocol/inspector/records.ts';
 import type { Route } from './route-schema.ts';
 import type { AppFile, AppRequest, OutcomeRule, SqlStep } from './schema.ts';
 
@@ -16,7 +16,7 @@ export type DoubleRoute = Route & Required<Pick<Route, 'status' | 'headers' | 'w
 
 /** Chooses a database. An undefined service is the main one, and an undefined server is the service's `sqlServer`. */
 export interface SqlTarget {
-  readonly server?: InspectedKind | undefined;
+  readonly server?: SandboxKind | undefined;
   readonly service?: string | undefined;
 }
 export type SqlFile = SqlTarget & Pick<SqlStep, 'sql'>;
@@ -63,9 +63,9 @@ export interface Service {
   /** The name of its own database. */
   readonly database: string | undefined;
   /** The server that its `DATABASE_URL` and its SQL refer to. */
-  readonly sqlServer: InspectedKind | undefined;
+  readonly sqlServer: SandboxKind | undefined;
   /** The servers that its own `start`, `env` and `database` give it. */
-  readonly servers: readonly InspectedKind[];
+  readonly servers: readonly SandboxKind[];
 }
 
 export interface NamedService extends Service {
@@ -98,7 +98,7 @@ export interface AppConfig extends Service {
   readonly scenarios: Named<Scenario>;
   readonly redisPassword: boolean;
   readonly lowerCaseTableNames: boolean;
-  lazy: readonly InspectedKind[];
+  lazy: readonly SandboxKind[];
   readonly outside: readonly string[];
   outcome: OutcomeRule | undefined;
   readonly ignore: readonly string[];
@@ -106,6 +106,7 @@ export interface AppConfig extends Service {
   readonly skipTime: readonly number[];
   /** The names of the warnings that fail a run. */
   readonly failOn: readonly string[];
+  readonly secondFaults: boolean;
   readonly allPauses: boolean;
   readonly spare: boolean;
   readonly startTimeout: number;

@@ -1,6 +1,6 @@
 /** Finds the mistakes in a service file that its schema cannot express. */
 import type { JsonPath } from '../../common/history/json-position.ts';
-import { type InspectedKind, inspectedKinds } from '../../common/protocol/inspector/records.ts';
+import { type SandboxKind, sandboxKinds } from '../../common/protocol/inspector/records.ts';
 import { text } from '../../common/text/text.ts';
 import type { JsonSource } from './app-file-error.ts';
 import { callProblems, headerProblems } from './call-consistency.ts';
@@ -16,7 +16,7 @@ import {
   type OutcomeRule,
   type ScenarioStep,
 } from './schema.ts';
-import { isAllowed, serversIn } from './server-addresses.ts';
+import { isForbidden, serversIn } from './server-addresses.ts';
 import { serviceProblems, urlProblems } from './service-consistency.ts';
 import type { ServiceConfig } from './service-schema.ts';
 import { addressVariables, resetRequest, servicesOf } from './services.ts';
@@ -34,7 +34,8 @@ import {
 
 const processVariables = [
   'port',
-  ...inspectedKinds.flatMap((kind) => serverProperties.map((name) => `${kind}.${name}`)),
+  ...sandboxKinds.flatMap((kind) => serverProperties.map((name) => `${kind}.${name}`)),
+  'rabbitmq.vhost',
 ];
 const sandboxAddress = /\.(?:url|jdbcUrl|port|hosts)$/;
 const reference = (name: string): string => `\${${name}}`;
@@ -43,7 +44,7 @@ const reference = (name: string): string => `\${${name}}`;
 export const writtenFile = ({ json }: JsonSource): AppFile => parseExact(json) as AppFile;
 
 /** Returns the servers that the file lists or refers to. SQL without a database implies Postgres. */
-export function serversOf(config: AppFile): InspectedKind[] {
+export function serversOf(config: AppFile): SandboxKind[] {
   const referenced = [...stringsIn(config, [])].flatMap(([value]) =>
     variablesIn(value).map((name) => /^(\w+)\./.exec(name)?.[1]),
   );
@@ -62,7 +63,9 @@ export function serversOf(config: AppFile): InspectedKind[] {
   const hasSql = sql.length > 0 || services.some(({ database }) => database);
   if (hasSql && !named.has('mysql') && !named.has('mariadb')) named.add('postgres');
   if (steps.some((step) => 'redis' in step)) named.add('redis');
-  return inspectedKinds.filter((kind) => named.has(kind));
+  // The variables then refer to the user's own entry.
+  if (config.services?.['rabbitmq']) named.delete('rabbitmq');
+  return sandboxKinds.filter((kind) => named.has(kind));
 }
 
 export function* problemsIn(config: AppFile): Generator<Problem, undefined> {
@@ -287,7 +290,7 @@ function* outsideAddresses(config: AppFile, resolve: (word: string) => string = 
       (at.at(-2) === 'env' ? [value] : value.split(/\s+/)).some(
         (word) =>
           !variablesIn(word).some((name) => sandboxAddress.test(name)) &&
-          serversIn(resolve(word)).some((server) => !isAllowed(outside, server)),
+          serversIn(resolve(word)).some((server) => isForbidden(server, outside, serversOf(config))),
       ),
     ) ?? [];
   if (!path) return;

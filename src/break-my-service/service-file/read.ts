@@ -4,7 +4,7 @@ import { stat } from 'node:fs/promises';
 import { basename, dirname, relative, resolve } from 'node:path';
 import { repeatedKeys } from '../../common/history/json-position.ts';
 import { folderName } from '../../common/platform/files/exercise-paths.ts';
-import type { InspectedKind } from '../../common/protocol/inspector/records.ts';
+import type { SandboxKind } from '../../common/protocol/inspector/records.ts';
 import type { ErrorReport } from '../../common/text/errors.ts';
 import { type Text, text } from '../../common/text/text.ts';
 import { AppFileError, type JsonSource } from './app-file-error.ts';
@@ -22,7 +22,7 @@ export interface App extends JsonSource {
   /** The absolute path of the folder whose `.distributed-lab` holds the regression tests. */
   readonly home: string;
   readonly config: AppConfig;
-  readonly servers: readonly InspectedKind[];
+  readonly servers: readonly SandboxKind[];
 }
 
 /** Returns the folder that contains a service file, or that contains its `.distributed-lab` folder. */

@@ -2,7 +2,7 @@
 import { resolve } from 'node:path';
 import { appFaultKinds, defaultAppFaults } from '../../common/protocol/app/cases.ts';
 import { appWarningNames } from '../../common/protocol/app/results.ts';
-import type { InspectedKind } from '../../common/protocol/inspector/records.ts';
+import type { SandboxKind } from '../../common/protocol/inspector/records.ts';
 import { isDatabase } from '../../common/servers/server-kinds.ts';
 import type { AppConfig, Invariants, NamedService, RedisCommand, Scenario, Service, Step } from './config.ts';
 import type { AppFile, AppScenario, Proposals, RedisStep, ScenarioStep } from './schema.ts';
@@ -18,7 +18,7 @@ function mapValues<From, To>(
 }
 
 /** @param root the absolute path of the main service's folder */
-export function resolveFile(file: AppFile, root: string, servers: readonly InspectedKind[]): AppConfig {
+export function resolveFile(file: AppFile, root: string, servers: readonly SandboxKind[]): AppConfig {
   const { failOn = [], requestTimeout = '15s' } = file;
   const services = mapValues(file.services, (entry, name) => namedService(file, name, entry, root, servers));
   return {
@@ -39,6 +39,7 @@ export function resolveFile(file: AppFile, root: string, servers: readonly Inspe
     settle: parseDuration(file.settle ?? '1s'),
     skipTime: (file.skipTime ?? []).map(parseDuration),
     failOn: failOn.includes('warnings') ? appWarningNames : failOn,
+    secondFaults: file.secondFaults ?? true,
     allPauses: file.allPauses ?? false,
     spare: file.spare ?? true,
     startTimeout: parseDuration(file.startTimeout ?? '2m'),
@@ -47,7 +48,7 @@ export function resolveFile(file: AppFile, root: string, servers: readonly Inspe
   };
 }
 
-function service(file: AppFile, name: string | undefined, root: string, servers: readonly InspectedKind[]): Service {
+function service(file: AppFile, name: string | undefined, root: string, servers: readonly SandboxKind[]): Service {
   const { start, env, ready = [], prepare = [], database }: ServiceConfig = file.services?.[name ?? ''] ?? file;
   const sqlServer = sqlServerOf(file, servers.filter(isDatabase), name);
   return {
@@ -72,7 +73,7 @@ function namedService(
   name: string,
   entry: ServiceConfig,
   root: string,
-  servers: readonly InspectedKind[],
+  servers: readonly SandboxKind[],
 ): NamedService {
   const { url, routes, reset, helper = false, faults, gatewayTimeout } = entry;
   const send = resetRequest(entry);

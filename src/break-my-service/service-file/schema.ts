@@ -1,7 +1,7 @@
 /** The schema of a service file, such as `.distributed-lab/app.json`. See docs/reference/service-file.md. */
 import * as v from 'valibot';
 import { appWarningNames } from '../../common/protocol/app/results.ts';
-import { inspectedKinds } from '../../common/protocol/inspector/records.ts';
+import { sandboxKinds } from '../../common/protocol/inspector/records.ts';
 import { about } from '../../common/protocol/text-schema.ts';
 import {
   command,
@@ -28,7 +28,7 @@ export const defaultAppFile = '.distributed-lab/app.json';
 /** The maximum number of requests in `together`. */
 export const maxTogether = 6;
 
-const servers = v.array(v.picklist(inspectedKinds));
+const servers = v.array(v.picklist(sandboxKinds));
 const bodyValue = v.nullable(v.union([v.string(), v.number(), v.boolean()]));
 const bodyFields = v.record(v.string(), v.union([bodyValue, v.pipe(v.array(bodyValue), v.minLength(1))]));
 
@@ -220,8 +220,8 @@ export const appFile = v.strictObject({
   ),
   outside: optional(
     v.array(matching(patterns.address)),
-    'Database, Redis and ZooKeeper servers outside the sandbox that the service may use, as "host:port". They get no faults, and their data is not reset.',
-    '允许服务使用的、位于沙箱之外的数据库、Redis 和 ZooKeeper 服务器，写作 "host:port"。这些服务器不会被注入故障，其中的数据也不会重置。',
+    'Database, Redis, ZooKeeper and RabbitMQ servers outside the sandbox that the service may use, as "host:port". They get no faults, and their data is not reset.',
+    '允许服务使用的、位于沙箱之外的数据库、Redis、ZooKeeper 和 RabbitMQ 服务器，写作 "host:port"。这些服务器不会被注入故障，其中的数据也不会重置。',
   ),
   prepare: optional(prepareSteps, 'Steps that run once, before the service starts.', '服务启动之前执行一次的步骤。'),
   scenarios: v.pipe(
@@ -245,13 +245,18 @@ export const appFile = v.strictObject({
   ),
   skipTime: optional(
     v.array(duration),
-    'The durations to skip while a request is paused. Default: the length of the lease that the request holds.',
-    '请求暂停期间要跳过的时长。默认为该请求所持租约的时长。',
+    'The durations to skip while a request is paused. The longest also releases the messages that wait for a TTL. Default: the length of the lease that the request holds.',
+    '请求暂停期间要跳过的时长。其中最长的一项还会释放正在等待 TTL 的消息。默认为该请求所持租约的时长。',
   ),
   faults: optional(
     faults,
-    'The faults to inject, from "pause", "crash", "drop-reply", "skip-time", "server-error" and, at calls, "drop-request", "unavailable", "late-request" and "duplicate". Default: all except "server-error" and "duplicate".',
-    '要注入的故障，可选 "pause"、"crash"、"drop-reply"、"skip-time"、"server-error"，以及用于调用的 "drop-request"、"unavailable"、"late-request" 和 "duplicate"。默认为除 "server-error" 和 "duplicate" 之外的全部故障。',
+    'The faults to inject, from "pause", "crash", "drop-reply", "skip-time", "server-error" and "drop-request", at calls "unavailable", "late-request" and "duplicate", and at messages "late-message" and "redeliver". Default: all except "server-error" and "duplicate".',
+    '要注入的故障，可选 "pause"、"crash"、"drop-reply"、"skip-time"、"server-error" 和 "drop-request"，用于调用的 "unavailable"、"late-request" 和 "duplicate"，以及用于消息的 "late-message" 和 "redeliver"。默认为除 "server-error" 和 "duplicate" 之外的全部故障。',
+  ),
+  secondFaults: optional(
+    v.boolean(),
+    'Whether a retry, a compensation or a redelivery that follows a fault gets faults too. Default: true.',
+    '故障之后出现的重试、补偿或重新投递是否也被注入故障。默认为 true。',
   ),
   failOn: optional(
     v.array(v.picklist(['warnings', ...appWarningNames])),

@@ -1,27 +1,30 @@
 /** Recognizes the addresses of the kinds of server that the sandbox replaces. Nothing here resolves a name or connects. */
 import { isIP } from 'node:net';
-import { defaultPorts, type Host } from '../../common/inspector/server-url.ts';
-import { type InspectedKind, inspectedKinds } from '../../common/protocol/inspector/records.ts';
+import { type Host, defaultPorts as inspectedPorts } from '../../common/inspector/server-url.ts';
+import { type SandboxKind, sandboxKinds } from '../../common/protocol/inspector/records.ts';
 
 export interface ServerAddress extends Host {
   /** Undefined for a database whose kind the setting does not reveal. */
-  readonly kind: InspectedKind | undefined;
+  readonly kind: SandboxKind | undefined;
 }
 
-const kindNames: Readonly<Record<InspectedKind, RegExp>> = {
+export const defaultPorts: Readonly<Record<SandboxKind, number>> = { ...inspectedPorts, rabbitmq: 5672 };
+
+const kindNames: Readonly<Record<SandboxKind, RegExp>> = {
   postgres: /postg|^pg(?:host|bouncer|_|$)|[_.]pg[_.]/i,
   mysql: /mysql/i,
   mariadb: /mariadb/i,
   redis: /redis|valkey/i,
   zookeeper: /zookeeper|curator|(?:^|[_.])zk(?:[_.]|$)/i,
+  rabbitmq: /rabbit|amqp/i,
 };
 
 /** Returns the kind of server that a scheme, a setting or a program is named after. */
-export const kindNamed = (name: string): InspectedKind | undefined =>
-  inspectedKinds.find((kind) => kindNames[kind].test(name));
+export const kindNamed = (name: string): SandboxKind | undefined =>
+  sandboxKinds.find((kind) => kindNames[kind].test(name));
 
-export const kindAtPort = (port: number): InspectedKind | undefined =>
-  inspectedKinds.find((kind) => defaultPorts[kind] === port);
+export const kindAtPort = (port: number): SandboxKind | undefined =>
+  sandboxKinds.find((kind) => defaultPorts[kind] === port);
 
 /** Parses `host`, `host:port` or `[::1]:port`. A missing host is the local one. */
 export function parseHost(written: string, defaultPort: number): Host | undefined {
@@ -31,12 +34,12 @@ export function parseHost(written: string, defaultPort: number): Host | undefine
 
 /** Testcontainers' `jdbc:tc:` URLs start a server of their own. */
 const url =
-  /(?<![\w-]|jdbc:tc:)(postg(?:res|resql|is)|mysql2?|mariadb|rediss?|valkeys?|zookeeper|zk)(?:[+:-]\w+)?:\/\/(?:[^\s?]*@)?([^\s/?;#"']*)/gi;
+  /(?<![\w-]|jdbc:tc:)(postg(?:res|resql|is)|mysql2?|mariadb|rediss?|valkeys?|zookeeper|zk|amqps?)(?:[+:-]\w+)?:\/\/(?:[^\s?]*@)?([^\s/?;#"']*)/gi;
 const goDsn = /(?:^|[@=])tcp\(([^()]*)\)\//;
 
 /** Returns the servers in a value that contains URLs, a Go MySQL DSN or a keyword connection string. */
 export function serversIn(value: string): ServerAddress[] {
-  const servers = (kind: InspectedKind | undefined, hosts: string): ServerAddress[] => {
+  const servers = (kind: SandboxKind | undefined, hosts: string): ServerAddress[] => {
     const port = defaultPorts[kind ?? 'postgres'];
     const parsed = hosts.split(',').flatMap((host) => parseHost(host, port) ?? []);
     return (parsed.length > 0 ? parsed : [{ host: 'localhost', port }]).map((host) => ({ kind, ...host }));
@@ -66,6 +69,15 @@ export const allowedServers = (outside: readonly string[] = []): Host[] =>
 /** Returns whether a service file's `outside` list includes a server. */
 export function isAllowed(outside: readonly string[] | undefined, server: Host): boolean {
   return allowedServers(outside).some((named) => isSameServer(named, server));
+}
+
+/** Returns whether the test must not reach a server. A service may use a broker of its own unless the sandbox has one. */
+export function isForbidden(
+  server: ServerAddress,
+  outside: readonly string[] | undefined,
+  sandboxed: readonly SandboxKind[],
+): boolean {
+  return !isAllowed(outside, server) && (server.kind !== 'rabbitmq' || sandboxed.includes('rabbitmq'));
 }
 
 export interface ServiceUrl {

@@ -4,7 +4,7 @@ import { inspectedKinds } from '../../common/protocol/inspector/records.ts';
 import { text } from '../../common/text/text.ts';
 import type { Problem } from './problem.ts';
 import type { AppFile } from './schema.ts';
-import { isAllowed, isLoopback, kindAtPort, parseServiceUrl } from './server-addresses.ts';
+import { isForbidden, isLoopback, kindAtPort, parseServiceUrl } from './server-addresses.ts';
 import type { ServiceConfig } from './service-schema.ts';
 import { dependenciesOf, hasAddress, resetRequest, servicesOf } from './services.ts';
 import { parseDuration } from './syntax.ts';
@@ -27,7 +27,7 @@ export function* serviceProblems(config: AppFile): Generator<Problem> {
           '名称应以字母开头，由字母、数字、连字符和下划线组成，最多 40 个字符。',
         ),
       ];
-    if (reserved.test(name))
+    if (reserved.test(name) || [config.servers, config.lazy].flat().some((kind) => kind === name))
       yield [
         path,
         text(
@@ -141,7 +141,8 @@ export function* urlProblems(config: AppFile, name: string, written: string): Ge
         '测试会多次重复每个调用。请在 localhost 上运行测试替身，或用 "routes" 定义一个。',
       ),
     ];
-  if (kindAtPort(url.port) && !isAllowed(config.outside, url))
+  const kind = kindAtPort(url.port);
+  if (kind && isForbidden({ ...url, kind }, config.outside, []))
     yield [
       path,
       text(

@@ -1,5 +1,5 @@
 /** What the entries of `services` refer to, and the order in which they start. */
-import type { InspectedKind } from '../../common/protocol/inspector/records.ts';
+import type { SandboxKind } from '../../common/protocol/inspector/records.ts';
 import type { AppFile } from './schema.ts';
 import type { ServiceConfig } from './service-schema.ts';
 import { patterns } from './syntax.ts';
@@ -57,8 +57,8 @@ export function listens(config: AppFile, name: string): boolean {
 }
 
 /** Returns the one of `kinds` that a named service, or else the main service, uses by default. */
-export function sqlServerOf(file: AppFile, kinds: readonly InspectedKind[], name?: string): InspectedKind | undefined {
-  const namedIn = (part: unknown): InspectedKind[] =>
+export function sqlServerOf(file: AppFile, kinds: readonly SandboxKind[], name?: string): SandboxKind | undefined {
+  const namedIn = (part: unknown): SandboxKind[] =>
     kinds.filter((kind) => new RegExp(`\\$\\{${kind}\\.|"server":"${kind}"`).test(JSON.stringify(part ?? '')));
   const { services, start, workers, env } = file;
   const [ofMain, ofOthers] = [namedIn([start, workers, env]), namedIn(services)];

@@ -1,7 +1,7 @@
 /** Verifies that the service uses the sandbox, because a test could otherwise change real data. */
 
 import { until } from '../../common/platform/timeouts.ts';
-import type { InspectedKind } from '../../common/protocol/inspector/records.ts';
+import type { SandboxKind } from '../../common/protocol/inspector/records.ts';
 import { isDatabase, serverName } from '../../common/servers/server-kinds.ts';
 import { errorMessage, HumanError } from '../../common/text/errors.ts';
 import { joinSentences, type Text, text } from '../../common/text/text.ts';
@@ -26,9 +26,9 @@ const unwatched = text(
   '此系统无法显示全部连接。如果服务没有使用沙箱地址，测试可能会改动真实数据。',
 );
 
-const namesOf = (servers: readonly InspectedKind[]): Text => formatList(servers.map(serverName));
+const namesOf = (servers: readonly SandboxKind[]): Text => formatList(servers.map(serverName));
 
-function unreached(servers: readonly InspectedKind[], processes: readonly ServiceProcess[]): InspectedKind[] {
+function unreached(servers: readonly SandboxKind[], processes: readonly ServiceProcess[]): SandboxKind[] {
   return servers.filter((kind) => !processes.some(({ gateway }) => gateway.reached.has(kind)));
 }
 
@@ -36,7 +36,7 @@ interface Unconnected {
   /** Undefined for the main service. */
   readonly name: string | undefined;
   /** The servers that the file gives the service. Without any, it may simply have no database. */
-  readonly expected: readonly InspectedKind[];
+  readonly expected: readonly SandboxKind[];
 }
 
 /** Returns the services that have connected to no server. A worker's connections say nothing about an instance. */
@@ -63,7 +63,7 @@ export async function requireConnections(sandbox: AppSandbox, processes: readonl
     unconnected(sandbox, processes).find(
       ({ expected }) => expected.length > 0 && expected.every((kind) => required.includes(kind)),
     );
-  const missing = (): readonly InspectedKind[] => silent()?.expected ?? unreached(required, processes);
+  const missing = (): readonly SandboxKind[] => silent()?.expected ?? unreached(required, processes);
   await until(() => missing().length === 0, { pause: 20, limit: graceMs, signal });
   const servers = missing();
   if (servers.length === 0) return;
@@ -86,7 +86,7 @@ export async function requireConnections(sandbox: AppSandbox, processes: readonl
   );
 }
 
-async function confirmLazy(sandbox: AppSandbox, servers: readonly InspectedKind[], who: Text): Promise<boolean> {
+async function confirmLazy(sandbox: AppSandbox, servers: readonly SandboxKind[], who: Text): Promise<boolean> {
   const { app, isolation, log } = sandbox;
   const names = namesOf(servers);
   const question = text(

@@ -1,5 +1,5 @@
 /** Finds the database that a service, a query or a SQL step uses. */
-import type { InspectedKind } from '../../common/protocol/inspector/records.ts';
+import type { SandboxKind } from '../../common/protocol/inspector/records.ts';
 import { isDatabase } from '../../common/servers/server-kinds.ts';
 import type { SqlDialect } from '../../common/sql/tokens.ts';
 import type { AppData, SqlData } from '../../servers/core/app-data.ts';
@@ -18,7 +18,7 @@ export function endpointsOf(endpoints: Endpoints, database: string | undefined):
 }
 
 export interface SqlDatabase {
-  readonly kind: InspectedKind;
+  readonly kind: SandboxKind;
   readonly dialect: SqlDialect;
   readonly name: string;
   readonly service: string | undefined;
@@ -28,7 +28,7 @@ export interface SqlDatabase {
 interface Servers {
   readonly app: App;
   readonly endpoints: Endpoints;
-  readonly data: ReadonlyMap<InspectedKind, AppData>;
+  readonly data: ReadonlyMap<SandboxKind, AppData>;
 }
 
 export function databaseOf(sandbox: Servers, { server, service }: SqlTarget = {}): SqlDatabase | undefined {

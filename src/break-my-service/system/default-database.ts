@@ -1,5 +1,5 @@
 /** Points the service, later steps and the invariants at the database that the SQL files have created. */
-import type { InspectedKind } from '../../common/protocol/inspector/records.ts';
+import type { SandboxKind } from '../../common/protocol/inspector/records.ts';
 import { text } from '../../common/text/text.ts';
 import { listedName } from './databases.ts';
 import type { AppSandbox } from './sandbox.ts';
@@ -7,7 +7,7 @@ import type { AppSandbox } from './sandbox.ts';
 export class DefaultDatabases {
   readonly #sandbox: AppSandbox;
   readonly #initial: AppSandbox['endpoints'];
-  readonly #settled = new Set<InspectedKind>();
+  readonly #settled = new Set<SandboxKind>();
 
   constructor(sandbox: AppSandbox) {
     this.#sandbox = sandbox;
@@ -24,7 +24,7 @@ export class DefaultDatabases {
    * Called after each file.
    * @param used the database that the file switched to last
    */
-  async update(kind: InspectedKind, used: string | undefined): Promise<void> {
+  async update(kind: SandboxKind, used: string | undefined): Promise<void> {
     const { app, data, endpoints, progress, log } = this.#sandbox;
     const [server, endpoint] = [data.get(kind), endpoints.get(kind)];
     if (!server?.databases || !endpoint?.database || this.#settled.has(kind)) return;
@@ -39,14 +39,14 @@ export class DefaultDatabases {
     const database = used === initial && kind !== 'postgres' ? initial : this.#choose(kind, tables, initial, used);
     if (database === undefined || database === endpoint.database) return;
     await server.use?.(database);
-    (endpoints as Map<InspectedKind, typeof endpoint>).set(kind, { ...endpoint, database });
+    (endpoints as Map<SandboxKind, typeof endpoint>).set(kind, { ...endpoint, database });
     const message = text(`Using the database "${database}"`, `使用数据库“${database}”`);
     progress(message);
     log(message.en);
   }
 
   #choose(
-    kind: InspectedKind,
+    kind: SandboxKind,
     tables: ReadonlyMap<string, number>,
     initial: string,
     used: string | undefined,

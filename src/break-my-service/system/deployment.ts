@@ -3,6 +3,7 @@
 import { until } from '../../common/platform/timeouts.ts';
 import { errorMessage, HumanError } from '../../common/text/errors.ts';
 import { type Text, text } from '../../common/text/text.ts';
+import { Subscriptions } from '../messages/subscriptions.ts';
 import type { AppConfig, Command, Scenario } from '../service-file/config.ts';
 import { requireConnections } from './connection-check.ts';
 import type { AppCommand, Interceptor } from './gateway.ts';
@@ -31,6 +32,7 @@ export class Deployment {
   readonly scripts = new Set<string>();
   /** The commands that found no data while a process started, by shape. A scheduled job often runs at startup. */
   readonly emptyAtStartup = new Map<string, AppCommand>();
+  readonly subscriptions = new Subscriptions();
   /** How long instance A took to start, in milliseconds. */
   startupTime = 0;
   #gate = new StartupGate();
@@ -128,6 +130,7 @@ export class Deployment {
     this.sandbox.signal.throwIfAborted();
     if (second) this.#active.set('B', second);
     else await this.#activate('B');
+    await second?.gateway.subscribe();
   }
 
   async #activate(name: string, worker?: Command): Promise<void> {
@@ -146,6 +149,7 @@ export class Deployment {
   async save(polls: ReadonlySet<string>): Promise<void> {
     await this.untilIdle();
     await Promise.all([...this.sandbox.data.values()].map((server) => server.save()));
+    this.subscriptions.learn(this.processes);
     this.#polls = polls;
     this.#isSaved = true;
   }
@@ -182,6 +186,7 @@ export class Deployment {
     const isUsable = spare !== undefined && !spare.program.ending;
     if (isUsable) spare.gateway.client.id = name;
     this.#active.set(name, isUsable ? spare : await this.#launch(name, worker));
+    if (isUsable) await spare.gateway.subscribe();
     // A worker can connect long before it takes jobs, so its replacement is ready only when it polls too.
     if (worker) await this.named(name).untilPolling([...old.gateway.shapes].filter((one) => this.#polls.has(one)));
     return isUsable;
@@ -212,10 +217,23 @@ export class Deployment {
     return (await until(isIdle, { pause: 1, limit: busyLimit })) ? [] : stuck;
   }
 
+  /** Waits until the messages that were published outside a run have been handled. */
+  async untilDrained(): Promise<void> {
+    const { broker } = this.sandbox;
+    const isDrained = async (): Promise<boolean> => {
+      await this.untilIdle();
+      await broker?.backlog();
+      return !broker?.queues.channels.some(({ unsettled }) => unsettled.size > 0);
+    };
+    await until(isDrained, { pause: 2, limit: busyLimit });
+  }
+
   /** Resets the state of the servers and named services, and calls `run` while no spare can change it. */
   async withCleanState<T>(run: () => Promise<T>): Promise<T> {
     if (!this.#isSaved) return run();
     await this.#services.startAll();
+    // A consumer must not start on a leftover message while the data is restored.
+    await this.sandbox.broker?.restore().catch(() => {});
     const dead = this.processes.filter(({ program }) => program.ending);
     for (const one of new Set([...dead, ...(await this.untilIdle())])) await this.replace(one);
     await this.#untilSparesHaveWritten();
@@ -289,6 +307,7 @@ export class Deployment {
       before: (command) => {
         const held = gate?.hold(command);
         if (held) return held.then(() => interceptor.before(command));
+        if (command.arrival) return isUnobserved() ? undefined : this.observer?.before(command);
         this.#note(command);
         const { call, connection, statement } = command;
         // A process that is starting must not wait for a service whose turn comes later.
@@ -303,11 +322,13 @@ export class Deployment {
       },
       after: (command, reply) => {
         const isStarting = !launched?.isReady || !this.#isSaved;
-        if (isStarting && reply && isEmptyReply(reply) && !command.statement.isStructural)
+        if (isStarting && reply && isEmptyReply(reply) && !command.statement.isStructural && !command.arrival)
           this.emptyAtStartup.set(command.statement.shape, command);
         return isStartingSpare() || isUnobserved() ? undefined : this.observer?.after(command, reply);
       },
       closed: (connection) => this.observer?.closed(connection),
+      isStandby: () =>
+        (name === spareName || gate !== undefined) && ![...this.#active.values()].some((one) => one === launched),
     };
     const start = ServiceProcess.launch(this.sandbox, name, interceptor, worker).then(async (one) => {
       launched = one;
@@ -317,6 +338,7 @@ export class Deployment {
         await gate?.opened;
         if (gate?.hasTimedOut || one.isStopped) await one.stop();
         await one.untilReady(waiting);
+        await this.subscriptions.untilStarted(one);
         return one;
       } catch (error) {
         await this.#stop(one);

@@ -24,7 +24,10 @@ function serverVariables(endpoints: Endpoints): Variables {
       jdbcUrl: jdbcUrl(kind, endpoint),
       hosts: `${host}:${port}`,
     };
-    return Object.entries(values).map(([name, value]) => [`${kind}.${name}`, value]);
+    return Object.entries({ ...values, ...(kind === 'rabbitmq' && { vhost: '/' }) }).map(([name, value]) => [
+      `${kind}.${name}`,
+      value,
+    ]);
   });
   return Object.fromEntries(entries);
 }

@@ -1,9 +1,11 @@
 /** One process's ports to the servers and named services. Each process has its own, so no hook must identify a sender. */
 
 import { createServer, type Server, type Socket } from 'node:net';
+import type { Duplex } from 'node:stream';
 import type { RunHeader } from '../../common/protocol/history.ts';
-import type { InspectedKind, InspectedProtocol } from '../../common/protocol/inspector/records.ts';
+import type { InspectedKind, InspectedProtocol, SandboxKind } from '../../common/protocol/inspector/records.ts';
 import { withoutCredentials } from '../../common/redaction/http-credentials.ts';
+import { memoized } from '../../common/run-model/interval-index.ts';
 import { protocolOf } from '../../common/servers/server-kinds.ts';
 import type { SourceLines } from '../../inspector/origins/source-lines.ts';
 import { decoders } from '../../inspector/proxy/traffic-reporter.ts';
@@ -20,12 +22,16 @@ import { Link } from '../../servers/network/link.ts';
 import { listenOnLoopback } from '../../servers/network/listen.ts';
 import { streamPair } from '../../servers/network/pipe.ts';
 import * as postgres from '../../servers/postgres/connector/wire.ts';
+import type { RabbitMqData } from '../../servers/rabbitmq/app-data.ts';
+import type { AmqpDelivery, RelayedChannel } from '../../servers/rabbitmq/channel.ts';
+import { AmqpRelay, type AmqpRequest } from '../../servers/rabbitmq/relay.ts';
 import * as redis from '../../servers/redis/connector/wire.ts';
 import * as zookeeper from '../../servers/zookeeper/connector/wire.ts';
 import { endSession } from '../../servers/zookeeper/end-session.ts';
 import type { Call, Callee, CallResponse, Deliver } from '../calls/call.ts';
 import { CallRelay } from '../calls/call-relay.ts';
 import type { Credentials } from '../isolation/credentials.ts';
+import { deliveryCommand, requestCommand } from '../messages/broker-commands.ts';
 import { parsedBody } from './http.ts';
 import { diagnoseMissingTable, ServerErrors } from './server-errors.ts';
 import { callStatement, type Statement, statementOf } from './statements.ts';
@@ -34,11 +40,11 @@ const wires: Readonly<Record<InspectedProtocol, WireProtocol>> = { postgres, mar
 
 const maxShapes = 1000;
 
-export type Endpoints = ReadonlyMap<InspectedKind, Endpoint>;
+export type Endpoints = ReadonlyMap<SandboxKind, Endpoint>;
 
 export interface AppConnection extends Omit<Connection, 'kind'> {
   /** For 'http', `server` is the name of the called service. */
-  readonly kind: InspectedKind | 'http';
+  readonly kind: SandboxKind | 'http';
   readonly gateway: Gateway;
   readonly socket: Socket;
   /** Carries only this connection, so that a fault at one command spares the process's other requests. */
@@ -52,6 +58,9 @@ export interface AppConnection extends Omit<Connection, 'kind'> {
 
 export interface AppCommand extends Omit<Command, 'time' | 'connection'> {
   readonly call?: Call;
+  readonly amqp?: AmqpRequest;
+  /** Set if the command stands for a delivery from the broker to the process. */
+  readonly arrival?: AmqpDelivery;
   readonly connection: AppConnection;
   readonly statement: Statement;
   /** The transaction that was open when the command was sent. */
@@ -60,8 +69,9 @@ export interface AppCommand extends Omit<Command, 'time' | 'connection'> {
   possibleErrors?: PossibleErrors | undefined;
 }
 
+/** Returns whether a connection leads to a server that the Inspector knows. */
 export const isToServer = (connection: AppConnection): connection is AppConnection & Connection =>
-  connection.kind !== 'http';
+  connection.kind !== 'http' && connection.kind !== 'rabbitmq';
 
 export const replyOf = (response: CallResponse): DecodedReply => ({
   value: { status: response.status, body: withoutCredentials(parsedBody(response)) },
@@ -73,6 +83,8 @@ export interface Interceptor {
   /** @param reply undefined if the connection closed first */
   after(command: AppCommand, reply: DecodedReply | undefined): Promise<void> | void;
   closed(connection: AppConnection): void;
+  /** Whether the process takes no part in runs yet, so that its consumers must wait for {@link Gateway.subscribe}. */
+  isStandby?(): boolean;
 }
 
 export interface GatewayOptions extends Pick<RunHeader, 'services'> {
@@ -80,12 +92,13 @@ export interface GatewayOptions extends Pick<RunHeader, 'services'> {
   readonly sourceLines: SourceLines;
   readonly credentials: Credentials;
   readonly callees: ReadonlyMap<string, Callee>;
+  readonly broker?: RabbitMqData | undefined;
 }
 
 export class Gateway {
   /** The process's name, which changes when a spare takes over. */
   readonly client: { id: string };
-  readonly endpoints = new Map<InspectedKind, Endpoint>();
+  readonly endpoints = new Map<SandboxKind, Endpoint>();
   /** The process's entry in `services`. Undefined for an instance or a worker. */
   readonly service: string | undefined;
   /** The loopback port of the link to each named service. */
@@ -94,18 +107,19 @@ export class Gateway {
   /** The number of calls that a callee is handling. A call can outlive its connection. */
   #deliveries = 0;
   /** The servers that the process has connected to. */
-  readonly reached = new Set<InspectedKind>();
+  readonly reached = new Set<SandboxKind>();
   /** The shapes of the first commands that the process has sent. */
   readonly shapes = new Set<string>();
   readonly errors = new ServerErrors();
   /** A server whose traffic could not be decoded. */
-  unreadable: InspectedKind | undefined;
+  unreadable: SandboxKind | undefined;
   /** The `performance.now()` of the latest reply. */
   activeAt = 0;
   readonly #options: GatewayOptions;
   readonly #interceptor: Interceptor | undefined;
   readonly #listeners: Server[] = [];
   readonly #connections = new Set<AppConnection>();
+  readonly #brokerRelays = new Set<AmqpRelay>();
   readonly #sessionPasswords = new Map<string, Uint8Array>();
 
   private constructor(name: string, options: GatewayOptions, interceptor: Interceptor | undefined) {
@@ -118,7 +132,9 @@ export class Gateway {
   static async open(name: string, options: GatewayOptions, interceptor?: Interceptor): Promise<Gateway> {
     const gateway = new Gateway(name, options, interceptor);
     for (const [kind, server] of options.endpoints) {
-      const port = await gateway.#listen((socket) => gateway.#accept(kind, server, socket));
+      const port = await gateway.#listen((socket) =>
+        kind === 'rabbitmq' ? gateway.#acceptMessages(server, socket) : gateway.#accept(kind, server, socket),
+      );
       gateway.endpoints.set(kind, { ...server, host: '127.0.0.1', port });
     }
     for (const [service, callee] of options.callees) {
@@ -141,6 +157,17 @@ export class Gateway {
       ({ pending, transaction }) =>
         (pending && !pending.statement.blocks) || transaction?.has('write') || transaction?.has('lock'),
     );
+  }
+
+  /** The process's open AMQP channels. */
+  get channels(): RelayedChannel[] {
+    return this.#options.broker?.queues.channels.filter(({ relay }) => this.#brokerRelays.has(relay)) ?? [];
+  }
+
+  /** Starts the consumers that the process has registered on standby. */
+  async subscribe(): Promise<void> {
+    for (const channel of this.channels) channel.subscribe();
+    await Promise.all(this.channels.map((channel) => channel.flush()));
   }
 
   /** Ends the process's ZooKeeper sessions, as their timeouts would. Returns whether it had any. */
@@ -215,7 +242,8 @@ export class Gateway {
     });
   }
 
-  #accept(kind: InspectedKind, server: Endpoint, socket: Socket): void {
+  /** Returns a new connection to a server, and the relay's end of its link. */
+  #connect(kind: SandboxKind, server: Endpoint, socket: Socket): [AppConnection, Duplex] {
     const clientPort = socket.remotePort ?? 0;
     const link = new Link(kind, () => server);
     const version = this.#options.services.find(({ id }) => id === kind)?.version ?? '';
@@ -223,10 +251,50 @@ export class Gateway {
     const [relayEnd, linkEnd] = streamPair();
     link.interceptor = errorInjector;
     link.accept(linkEnd);
-    const identity: Connection = { server: kind, kind, client: this.client, clientPort };
-    const connection: AppConnection = { ...identity, gateway: this, socket, link, errorInjector };
-    const origins = this.#track(connection);
     this.reached.add(kind);
+    return [
+      { server: kind, kind, client: this.client, clientPort, gateway: this, socket, link, errorInjector },
+      relayEnd,
+    ];
+  }
+
+  #acceptMessages(server: Endpoint, socket: Socket): void {
+    const [connection, relayEnd] = this.#connect('rabbitmq', server, socket);
+    const origins = this.#track(connection);
+    // Each channel can have a command in progress.
+    const channelConnection = memoized((_channel: number): AppConnection => {
+      const own = { ...connection };
+      this.#connections.add(own);
+      socket.once('close', () => this.#connections.delete(own));
+      return own;
+    });
+    const relay = new AmqpRelay(socket, {
+      server: relayEnd,
+      queues: (this.#options.broker as RabbitMqData).queues,
+      request: (request) => {
+        const sender = { connection: channelConnection(request.channel), origin: origins?.originAt(request.offset) };
+        return (send) => this.#pass({ ...requestCommand(request), ...sender, transaction: undefined }, send);
+      },
+      deliver: (delivery) => {
+        const command = { ...deliveryCommand(delivery), connection: { ...connection }, transaction: undefined };
+        void this.#pass(command, async () => void delivery.channel.release(delivery));
+      },
+      isStandby: () => this.#interceptor?.isStandby?.() ?? false,
+      refused: (error, isLogin) => {
+        if (isLogin) this.errors.login = { connection, error };
+        else this.errors.note(connection, { error });
+      },
+      unreadable: () => {
+        this.unreadable = 'rabbitmq';
+      },
+    });
+    this.#brokerRelays.add(relay);
+    socket.setMaxListeners(0).once('close', () => this.#brokerRelays.delete(relay));
+  }
+
+  #accept(kind: InspectedKind, server: Endpoint, socket: Socket): void {
+    const [connection, relayEnd] = this.#connect(kind, server, socket);
+    const origins = this.#track(connection);
     new RelayConnection(socket, {
       server: relayEnd,
       wire: { ...wires[protocolOf(kind)], decoder: (listener) => new decoders[protocolOf(kind)](listener) },

@@ -110,7 +110,7 @@ export async function readinessObstacle(
 }
 
 /** Returns a JSON body as a value, and any other body as text. */
-export function parsedBody({ body }: HttpResponse): unknown {
+export function parsedBody({ body }: Pick<HttpResponse, 'body'>): unknown {
   try {
     return parseExact(body);
   } catch {

@@ -1,7 +1,7 @@
 /** Starts the servers for a service. They are never shared with the Inspector's sandbox, because every run resets them. */
 
 import type { RunHeader } from '../../common/protocol/history.ts';
-import type { InspectedKind } from '../../common/protocol/inspector/records.ts';
+import type { SandboxKind } from '../../common/protocol/inspector/records.ts';
 import { fallbackNotices } from '../../common/servers/server-kinds.ts';
 import type { Text } from '../../common/text/text.ts';
 import { ServerSet } from '../../engine/servers/server-set.ts';
@@ -14,6 +14,7 @@ import type { AppData } from '../../servers/core/app-data.ts';
 import { MariaDbData } from '../../servers/mariadb/app-data.ts';
 import type { Link } from '../../servers/network/link.ts';
 import { PostgresData } from '../../servers/postgres/app-data.ts';
+import { RabbitMqData } from '../../servers/rabbitmq/app-data.ts';
 import { RedisData } from '../../servers/redis/app-data.ts';
 import { openLoginLink } from '../../servers/redis/login-link.ts';
 import { ZooKeeperData } from '../../servers/zookeeper/app-data.ts';
@@ -26,12 +27,13 @@ import { loadSecrets } from '../service-file/secrets-file.ts';
 import type { GatewayOptions } from './gateway.ts';
 import { ServiceDirectory } from './service-directory.ts';
 
-const dataTypes: Readonly<Record<InspectedKind, new (endpoint: Endpoint) => AppData>> = {
+const dataTypes: Readonly<Record<SandboxKind, new (endpoint: Endpoint) => AppData>> = {
   postgres: PostgresData,
   mysql: MariaDbData,
   mariadb: MariaDbData,
   redis: RedisData,
   zookeeper: ZooKeeperData,
+  rabbitmq: RabbitMqData,
 };
 
 export interface AppOptions extends Omit<ServerOptions, 'progress'> {
@@ -44,7 +46,7 @@ export interface AppOptions extends Omit<ServerOptions, 'progress'> {
 }
 
 export interface AppSandbox extends AppOptions, GatewayOptions, Pick<RunHeader, 'runtime'> {
-  readonly data: ReadonlyMap<InspectedKind, AppData>;
+  readonly data: ReadonlyMap<SandboxKind, AppData>;
   readonly isolation: Isolation;
   readonly directory: ServiceDirectory;
 }
@@ -62,7 +64,7 @@ export async function withSandbox<T>(options: AppOptions, use: (sandbox: AppSand
   const isolation = await Isolation.open(options.app);
   const sourceLines = await SourceLines.open();
   const set = new ServerSet({ log: options.log });
-  const data = new Map<InspectedKind, AppData>();
+  const data = new Map<SandboxKind, AppData>();
   const links: Link[] = [];
   try {
     await directory.open(options.app);
@@ -71,7 +73,7 @@ export async function withSandbox<T>(options: AppOptions, use: (sandbox: AppSand
     );
     const serverOptions: ServerOptions = { ...options, progress: ({ text }) => options.progress(text) };
     const servers = await startServers(set, wanted, serverOptions, options.app.config);
-    const endpoints = new Map<InspectedKind, Endpoint>();
+    const endpoints = new Map<SandboxKind, Endpoint>();
     for (const { kind, node, password } of servers) {
       const account = await applicationAccount(kind, node.endpoint, password);
       if (kind === 'redis' && !options.app.config.redisPassword) links.push(await openLoginLink(account));
@@ -91,6 +93,7 @@ export async function withSandbox<T>(options: AppOptions, use: (sandbox: AppSand
       sourceLines,
       endpoints,
       data,
+      broker: [...data.values()].find((one) => one instanceof RabbitMqData),
       services,
       runtime,
       isolation,

@@ -1,5 +1,5 @@
 /** Explains a failed setup with the error that a server returned, which a service often hides or shortens. */
-import type { InspectedKind } from '../../common/protocol/inspector/records.ts';
+import type { SandboxKind } from '../../common/protocol/inspector/records.ts';
 import { protocolOf, serverName } from '../../common/servers/server-kinds.ts';
 import { type Text, text } from '../../common/text/text.ts';
 import type { Endpoint } from '../../servers/core/admin.ts';
@@ -9,12 +9,12 @@ import { tableInOtherCase } from '../../servers/mariadb/table-case.ts';
 import { problemOf as postgresProblem } from '../../servers/postgres/script-session.ts';
 
 export interface Rejection {
-  readonly connection: { readonly kind: InspectedKind | 'http'; readonly database?: string | undefined };
+  readonly connection: { readonly kind: SandboxKind | 'http'; readonly database?: string | undefined };
   readonly error: NonNullable<DecodedReply['error']>;
 }
 
 /** Drivers handle these errors themselves, or they only follow from an earlier error. */
-const secondary = /^(?:25P02|skipped|EXECABORT|NOSCRIPT|BUSYGROUP)$/;
+const secondary = /^(?:312|25P02|skipped|EXECABORT|NOSCRIPT|BUSYGROUP)$/;
 
 /** ZooKeeper's errors are ordinary replies, and a call's response is shown elsewhere. */
 export function rejectionOf(connection: Rejection['connection'], reply: DecodedReply | undefined): Rejection[] {
@@ -39,17 +39,22 @@ export async function diagnoseMissingTable(server: Endpoint | undefined, error: 
   diagnoses.set(error, await tableCaseAdvice(server, error.message));
 }
 
-function adviceFor(kind: InspectedKind, code: string): Text {
+function adviceFor(kind: SandboxKind, code: string): Text {
   const own = (part: string): string => `\${${kind}.${part}}`;
   if (code === 'NOAUTH')
     return text(
       `Pass ${own('password')} or ${own('url')} in "env". If the service cannot be given a password, add "redisPassword": false to the service file.`,
       `请在 "env" 中传入 ${own('password')} 或 ${own('url')}。如果服务无法配置密码，请在服务文件中添加 "redisPassword": false。`,
     );
-  if (/^(?:WRONGPASS|28...|104[45]|1698)$/.test(code))
+  if (/^(?:WRONGPASS|28...|104[45]|1698|403)$/.test(code))
     return text(
       `The service does not use the sandbox's account. Pass ${own('url')} or ${own('password')} in "env", under the name that the service reads.`,
       `服务没有使用沙箱的账号。请在 "env" 中用服务读取的变量名传入 ${own('url')} 或 ${own('password')}。`,
+    );
+  if (kind === 'rabbitmq')
+    return text(
+      `Use the virtual host ${own('vhost')}. The sandbox has no plugins, and no exchanges or queues until the service or a "prepare" step declares them.`,
+      `请使用虚拟主机 ${own('vhost')}。沙箱没有启用插件；交换机和队列要由服务或 "prepare" 中的步骤声明。`,
     );
   const problem = protocolOf(kind) === 'mariadb' ? mariaDbProblem(Number(code)) : postgresProblem(code);
   if (problem === 'database')
@@ -73,7 +78,7 @@ function adviceFor(kind: InspectedKind, code: string): Text {
 /** Returns the server's whole error, followed by the next step. */
 export function explainRejection({ connection, error }: Rejection): Text {
   const { code, message, detail } = error;
-  const kind = connection.kind as InspectedKind;
+  const kind = connection.kind as SandboxKind;
   const [server, advice] = [serverName(kind), diagnoses.get(error) ?? adviceFor(kind, code)];
   const whole = `${kind === 'redis' ? '' : `${code} `}${message}${detail ? ` (${detail})` : ''}`.replace(/\.$/, '');
   return text(

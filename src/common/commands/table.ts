@@ -86,9 +86,12 @@ export type Trait = keyof typeof redisCommands;
 export const otherCommands: Partial<Record<Trait, string>> = {
   readonly: 'zookeeper.get zookeeper.exists zookeeper.children zookeeper.sync',
   write: `zookeeper.create zookeeper.set zookeeper.delete consul.put eureka.register eureka.cancel eureka.status
-    rocketmq.prepare rocketmq.commit rocketmq.rollback rocketmq.ack`,
+    rocketmq.prepare rocketmq.commit rocketmq.rollback rocketmq.ack rabbitmq.publish rabbitmq.get rabbitmq.ack
+    rabbitmq.reject rabbitmq.commit rabbitmq.rollback`,
   sets: 'zookeeper.set',
   deletes: 'zookeeper.delete',
-  accumulates: 'zookeeper.create',
+  accumulates: 'zookeeper.create rabbitmq.publish',
+  takes: 'rabbitmq.get',
+  endsTransaction: 'rabbitmq.commit rabbitmq.rollback',
   delivers: 'rocketmq.receive',
 };

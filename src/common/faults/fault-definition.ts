@@ -29,10 +29,10 @@ export interface FaultBehavior {
    */
   readonly duration: 'heals' | 'instant' | 'stays';
   /**
-   * Set if the fault requires a server cluster ('group'), a crash point, a search, step mode or a call. Such faults are
-   * unavailable in workspace labs.
+   * Set if the fault requires a server cluster ('group'), a crash point, a search, step mode, a call or a message. Such
+   * faults are unavailable in workspace labs.
    */
-  readonly needs?: 'group' | 'crash-point' | 'search' | 'step-mode' | 'call';
+  readonly needs?: 'group' | 'crash-point' | 'search' | 'step-mode' | 'call' | 'message';
   /** Set if the fault can make a client or server unresponsive. */
   readonly silences?: true;
   /** Set if the fault slows a run down but is rarely the cause of a failure. */
@@ -98,6 +98,8 @@ export interface ServiceNames extends Pick<TargetNames, 'who' | 'length' | 'erro
   readonly command: string;
   /** The called service, if the command is an HTTP call. */
   readonly callee?: string | undefined;
+  /** The queue or exchange, if the command is a delivery or goes to the broker. */
+  readonly queue?: string | undefined;
   /** The command's request, such as 'while handling POST /orders'. */
   readonly within: Text;
   /** The injection point, such as 'before COMMIT while handling POST /orders'. */

@@ -8,6 +8,7 @@ import { describeTimeSkip } from '../text/duration.ts';
 import { type Text, text } from '../text/text.ts';
 import { callFaultTable } from './call-fault-table.ts';
 import { caseGroups, type FaultBehavior, type FaultCaseDefinition, type FaultDefinition } from './fault-definition.ts';
+import { messageFaultTable } from './message-fault-table.ts';
 
 /** The latency that 'delay' adds to a link, in milliseconds. */
 export const linkDelay = 200;
@@ -193,11 +194,17 @@ export const faultTable = {
     severed: { name: 'lose', diagram: text('link drops responses', '链路丢弃响应') },
     service: {
       name: 'drop-reply',
-      describe: ({ who, command, within, callee }) =>
-        text(
-          `${who} sends ${command} ${within.en}. ${callee ? `The call reaches ${callee}` : 'The server runs the command'}, but the reply is lost.`,
-          `${who} ${within['zh-cn']}发出 ${command}。${callee ? `调用到达了 ${callee}` : '服务器执行了该命令'}，但响应丢失。`,
-        ),
+      describe: ({ who, command, within, callee, queue }) => {
+        const { en, 'zh-cn': zh } = queue
+          ? text('The broker accepts it, but the confirmation', '消息代理已经接收，但确认')
+          : callee
+            ? text(`The call reaches ${callee}, but the reply`, `调用到达了 ${callee}，但响应`)
+            : text('The server runs the command, but the reply', '服务器执行了该命令，但响应');
+        return text(
+          `${who} sends ${command} ${within.en}. ${en} is lost.`,
+          `${who} ${within['zh-cn']}发出 ${command}。${zh}丢失。`,
+        );
+      },
     },
   },
   delay: {
@@ -350,4 +357,5 @@ export const faultTable = {
     },
   },
   ...callFaultTable,
+  ...messageFaultTable,
 } as const satisfies Readonly<Record<string, FaultDefinition>>;

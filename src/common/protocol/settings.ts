@@ -4,7 +4,7 @@ import { HumanError } from '../text/errors.ts';
 import { text } from '../text/text.ts';
 import { exerciseLanguageIds } from './exercise-languages.ts';
 import { keyPatterns } from './inspector/controls.ts';
-import { inspectedKinds } from './inspector/records.ts';
+import { sandboxKinds } from './inspector/records.ts';
 import { searchSeconds } from './search-result.ts';
 
 export const runtimeChoice = v.picklist(['auto', 'containers', 'processes', 'external']);
@@ -56,7 +56,7 @@ export const settings = v.object({
   sandbox: v.optional(
     v.object({
       /** The servers that the sandbox starts. */
-      servers: v.optional(v.pipe(v.array(v.picklist(inspectedKinds)), v.minLength(1)), commonKinds),
+      servers: v.optional(v.pipe(v.array(v.picklist(sandboxKinds)), v.minLength(1)), commonKinds),
       lowerCaseTableNames: v.optional(v.boolean(), false),
     }),
     {},

@@ -87,10 +87,12 @@ const onLink: Effects<'link', Link> = {
   'expire-session': ({ interceptor, target }) => interceptor?.expire && { inject: () => interceptor.expire?.(target) },
   // This fault needs options, so `ActiveFaults.reject` injects it.
   reject: () => undefined,
-  // Only Break My Service decodes HTTP calls.
+  // Only Break My Service decodes HTTP calls and messages.
   unavailable: () => undefined,
   late: () => undefined,
   duplicate: () => undefined,
+  'hold-message': () => undefined,
+  redeliver: () => undefined,
 };
 
 /** Returns the target type and the fault's effect. The effect is undefined if the target does not support the fault. */

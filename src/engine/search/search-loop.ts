@@ -40,6 +40,8 @@ export interface SearchStrategy<S> extends RunnerOptions<S> {
   isRelated?(failed: S, other: S): boolean;
   /** Selects the schedules of a round that earlier runs have made unnecessary. */
   isSkipped?(schedule: S): boolean;
+  /** Selects the schedules that are known to need all of their faults. */
+  isMinimal?(schedule: S): boolean;
   /** Lets a confirmed failure shrink to the requests that it needs. */
   requestsOf?(schedule: S): Parts<S> | undefined;
   readonly extent?: SearchExtent | undefined;
@@ -100,7 +102,8 @@ export async function searchLoop<S extends HasFaults>(options: SearchStrategy<S>
       const unshrunk: Found<S> = { ...broke, found: true, shrunk: broke.schedule, replays: { of: 0, failed: 0 } };
       const isBrief = own.extent === 'brief';
       if (isBrief && isProven(broke.verdict)) return unshrunk;
-      const { shrunk, verdict } = isBrief ? unshrunk : await shrunkOf(own, broke.schedule, broke.verdict);
+      const { shrunk, verdict } =
+        isBrief || own.isMinimal?.(broke.schedule) ? unshrunk : await shrunkOf(own, broke.schedule, broke.verdict);
       own.progress(confirming(verdict), 1);
       const { runs, verdicts } = await reproduce(own, shrunk, confirmations, isQuiet);
       const found: Found<S> = { ...unshrunk, shrunk, verdict, replays: { of: runs, failed: verdicts.length } };

@@ -2,7 +2,7 @@
 import { isDisjoint } from '../../../common/sql/values.ts';
 import type { Execution } from '../../run/trace.ts';
 import type { Cause } from '../citations.ts';
-import { sqlOf, usesTargetOf } from '../writes.ts';
+import { decisiveFault, sqlOf, usesTargetOf } from '../writes.ts';
 import { citeCall } from './call-citations.ts';
 import { overtakenStep, reorderedCalls, staleLookup } from './call-order.ts';
 import { type Calls, withCallers } from './calls.ts';
@@ -14,14 +14,14 @@ import { citeRepeat, findRepeat, repeatCause } from './repeated-calls.ts';
  * @param raced the read or the call at which a race begins
  */
 export function withCalls(calls: Calls, local: Cause, raced: Execution | undefined): Cause {
-  const { injected, trace } = calls.run.stage;
+  const { trace } = calls.run.stage;
   if (local.warning || calls.all.length + calls.normal.all.length === 0) return local;
   const isChecked = ({ cited }: Cause): boolean =>
     cited.some(({ step }) => step.command.call && calls.mayBeChecked(step));
   const overtaken = overtakenStep(calls);
   if (overtaken && isChecked(overtaken)) return overtaken;
 
-  const [first] = injected;
+  const first = decisiveFault(calls.run);
   const isInterleaving = !first || first.fault.fault === 'pause' || first.fault.fault === 'skip-time';
   const repeat = findRepeat(calls);
   const check = local.cited.find(({ role }) => role === 'check')?.step;

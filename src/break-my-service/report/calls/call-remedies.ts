@@ -90,6 +90,13 @@ export const callRemedies = {
       '前面的调用已经生效，后面的调用失败了，这项工作既没有完成，也没有撤销。请保存各步骤的进度，把失败的调用重试到成功，或补偿之前的步骤。',
     ),
   },
+  lostCompensation: {
+    lesson: { lab: 'saga', scene: 'failing-compensation' },
+    advice: text(
+      'The compensation failed too, and nothing repeated it. Record that the work must be undone, keep it pending until the compensation has succeeded, and let a worker retry it. The compensation must be idempotent.',
+      '补偿本身也失败了，之后没有再重试。请先记录这项工作需要撤销，在补偿成功之前保持“处理中”状态，并由后台任务重试。补偿必须具有幂等性。',
+    ),
+  },
   interruptedSaga: {
     lesson: { lab: 'saga', scene: 'dead-coordinator' },
     advice: text(

@@ -1,12 +1,12 @@
 /** Replaces the settings that describe a connection with the sandbox's variables. */
-import type { InspectedKind } from '../../../common/protocol/inspector/records.ts';
+import type { SandboxKind } from '../../../common/protocol/inspector/records.ts';
 import { isDatabase, protocolOf } from '../../../common/servers/server-kinds.ts';
 import { kindNamed, type ServerAddress, serversIn } from '../server-addresses.ts';
 import { note } from './notes.ts';
 import { type Connections, type Database, variable } from './service.ts';
 import { type Lookup, pairOf, resolved, serversNamedBy } from './settings.ts';
 
-const drivers: readonly (readonly [InspectedKind, RegExp])[] = [
+const drivers: readonly (readonly [SandboxKind, RegExp])[] = [
   ['postgres', /postgres|psycopg|asyncpg|\bpgx?\b|lib\/pq/i],
   ['mysql', /mysql|asyncmy/i],
   ['mariadb', /mariadb/i],
@@ -14,7 +14,7 @@ const drivers: readonly (readonly [InspectedKind, RegExp])[] = [
   ['zookeeper', /zookeeper|curator|kazoo/i],
 ];
 
-export const driversIn = (dependencies: string): InspectedKind[] =>
+export const driversIn = (dependencies: string): SandboxKind[] =>
   drivers.flatMap(([kind, pattern]) => (pattern.test(dependencies) ? kind : []));
 export const databasesIn = (dependencies: string): Database[] =>
   driversIn(dependencies).filter(isDatabase) as Database[];
@@ -37,7 +37,7 @@ const databasePrefix = /(?:^|[_.])(?:db|database|datasource|sql|typeorm)[_.]?$/i
 const otherServer = /mongo|oracle|mssql|sqlite|influx|dynamo|clickhouse|elastic|geo|vector|sentinel|cluster/i;
 
 /** Returns a URL of the sandbox in the same notation as `original`. */
-function sandboxUrl(kind: InspectedKind, original: string): string {
+function sandboxUrl(kind: SandboxKind, original: string): string {
   const own = (part: string): string => variable(`${kind}.${part}`);
   const scheme = /^([\w+:-]+):\/\//.exec(original)?.[1] ?? '';
   if (kind === 'zookeeper') return (scheme && `${scheme}://`) + own('hosts');
@@ -71,10 +71,7 @@ function parameterOf(name: string, lookup: Lookup): Parameter {
 }
 
 /** Returns the server of the sandbox whose address a setting should hold. */
-function kindOf(
-  { name, part, prefix, value, server, isUrl }: Parameter,
-  database?: Database,
-): InspectedKind | undefined {
+function kindOf({ name, part, prefix, value, server, isUrl }: Parameter, database?: Database): SandboxKind | undefined {
   const isAddress = /url|host/.test(part) && !otherServer.test(`${name} ${value.split(/sqlite|:/)[0]}`);
   if (!server && (!isAddress || /^(?:https?:|true|false)/.test(value))) return undefined;
   const isGeneric = !isUrl && (databasePrefix.test(prefix) || name === 'DSN');
@@ -83,20 +80,20 @@ function kindOf(
   return !server && isDatabase(kind) && kind !== database ? undefined : kind;
 }
 
-function hostSettings({ name, value }: Parameter, kind: InspectedKind, hasPort: boolean): Record<string, string> {
+function hostSettings({ name, value }: Parameter, kind: SandboxKind, hasPort: boolean): Record<string, string> {
   const port = pairOf(name)?.port;
   if (value.includes(':') || !(hasPort || port)) return { [name]: variable(`${kind}.hosts`) };
   return { [name]: variable(`${kind}.host`), ...(port && !hasPort && { [port]: variable(`${kind}.port`) }) };
 }
 
 /** Beside a URL, "name" is the name of a pool. Redis keeps the number of its database. */
-function siblingValue(part: string, kind: InspectedKind, isUrl: boolean, hasHost: boolean): string | undefined {
+function siblingValue(part: string, kind: SandboxKind, isUrl: boolean, hasHost: boolean): string | undefined {
   if (kind === 'redis' && part === 'user') return 'default';
   const login = isDatabase(kind) ? ['user', 'password', hasHost && 'database'] : [kind === 'redis' && 'password'];
   return [...login, !isUrl && 'port'].includes(part) ? variable(`${kind}.${part}`) : undefined;
 }
 
-function withoutTls(suffix: string, value: string, kind: InspectedKind): string | undefined {
+function withoutTls(suffix: string, value: string, kind: SandboxKind): string | undefined {
   if (/^ssl[-_]?mode$/i.test(suffix) && kind === 'postgres') return 'disable';
   return /^(?:use_)?(?:ssl|tls)(?:.enabled)?$/i.test(suffix) && value === 'true' ? 'false' : undefined;
 }
@@ -116,7 +113,7 @@ export function redirect(
   const set = (name: string, value: string | undefined): void => {
     if (value) env[name] = value;
   };
-  const servers = new Set<InspectedKind>();
+  const servers = new Set<SandboxKind>();
   const [clusters, unprotected]: [string[], string[]] = [[], []];
   for (const setting of settings) {
     const { name, part, prefix, value, server, isUrl } = setting;

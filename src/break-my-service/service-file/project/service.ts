@@ -1,7 +1,7 @@
 /** What the readers of each language find in a project. */
 import { existsSync } from 'node:fs';
 import { onPath } from '../../../common/platform/executables/find-executable.ts';
-import type { InspectedKind } from '../../../common/protocol/inspector/records.ts';
+import type { SandboxKind } from '../../../common/protocol/inspector/records.ts';
 import type { Text } from '../../../common/text/text.ts';
 import type { ProjectFiles } from './project-files.ts';
 import type { Lookup } from './settings.ts';
@@ -27,7 +27,7 @@ export interface Service {
 
 export interface Connections {
   readonly database: Database | undefined;
-  readonly servers: readonly InspectedKind[];
+  readonly servers: readonly SandboxKind[];
   readonly env: Record<string, string>;
   readonly notes: Text[];
 }

@@ -1,7 +1,6 @@
 /** Finds the server that a setting names, either alone or together with the setting for its host or port. */
 
-import { defaultPorts } from '../../../common/inspector/server-url.ts';
-import { kindAtPort, kindNamed, parseHost, type ServerAddress, serversIn } from '../server-addresses.ts';
+import { defaultPorts, kindAtPort, kindNamed, parseHost, type ServerAddress, serversIn } from '../server-addresses.ts';
 
 export interface Setting {
   readonly name: string;

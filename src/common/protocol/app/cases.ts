@@ -10,6 +10,10 @@ export const appFaultKinds = Object.keys(serviceFaults) as AppFaultKind[];
 /** The faults that a search injects unless the service file lists its own. */
 export const defaultAppFaults = appFaultKinds.filter((kind) => !serviceFaults[kind].optIn);
 
+/** Returns whether a fault only selects an order of events, so that nothing fails. */
+export const isInterleaving = (fault: AppFaultKind): boolean =>
+  fault === 'pause' || fault === 'skip-time' || fault === 'late-message';
+
 const ordinal = v.pipe(v.number(), v.integer(), v.minValue(1));
 
 /** A command boundary. It contains no source line, so it remains valid when the code is edited. */
@@ -19,6 +23,10 @@ export const appPoint = v.object({
   side: v.picklist(['before', 'after']),
   /** The named service that sends the command. Absent for the instances and workers. */
   service: v.optional(v.string()),
+  /** Set for a delivery from this queue, and for the commands of its handler. `request` then led to the message. */
+  queue: v.optional(v.string()),
+  /** The message's number among the request's messages in that queue, counted from 1. */
+  message: v.optional(ordinal),
   /** The server or, for a call, the called service. */
   server: v.string(),
   /** The command without its literals and generated names. */

@@ -8,7 +8,14 @@ import { searchResult } from '../search-result.ts';
 import { bilingual } from '../text-schema.ts';
 import { appCase } from './cases.ts';
 
-export const appWarningNames = [...warningNames, '5xx', 'no-response', 'process-exited'] as const;
+export const appWarningNames = [
+  ...warningNames,
+  '5xx',
+  'no-response',
+  'process-exited',
+  'message-stuck',
+  'consumer-lost',
+] as const;
 
 export const appWarning = v.object({
   name: v.picklist(appWarningNames),

@@ -1,0 +1,167 @@
+/** Explains work that a message caused twice, too late, without its data or not at all. */
+import { text } from '../../../common/text/text.ts';
+import { type Handling, isPublish, requestOf } from '../../messages/message-log.ts';
+import type { Injected } from '../../run/stage.ts';
+import type { Execution } from '../../run/trace.ts';
+import type { Calls } from '../calls/calls.ts';
+import { type Cause, type Citation, cite } from '../citations.ts';
+import { alike, hasSameArguments, isSql, sentAt, usesTargetOf } from '../writes.ts';
+
+const captions = {
+  published: text('published the message', '发布了消息'),
+  lost: text('published this message, but the broker never received it', '发布了这条消息，但消息代理没有收到'),
+  unpublished: text(
+    'never published this message, which follows in a run without faults',
+    '没有发布这条消息（取自无故障的运行）',
+  ),
+  late: text('received the message late', '很晚才收到消息'),
+  unacknowledged: text('received a message that needs no acknowledgment', '收到一条无需确认的消息'),
+  skipped: text(
+    'found that record after the redelivery, and skipped the work',
+    '在重新投递后发现了这条记录，于是跳过了工作',
+  ),
+} as const;
+
+const as = (role: Citation['role'], step: Execution | undefined, caption: keyof typeof captions): Citation[] =>
+  step ? [{ role, step, caption: captions[caption] }] : [];
+
+const handlingsOf = ({ run }: Calls): Handling[] =>
+  run.stage.trace.messages.handlings.filter(({ arrival, isReply }) => arrival.invoke && !isReply);
+
+/** Returns what a handler changed that the invariant can depend on. */
+const effectsOf = (calls: Calls, handling: Handling): Execution[] =>
+  calls.effects.filter((step) => step.handling === handling && calls.mayBeChecked(step));
+
+const firstOf = (handling: Handling): Handling => (handling.previous ? firstOf(handling.previous) : handling);
+
+export function messageCause(calls: Calls, fault: Injected): Cause | undefined {
+  if (fault.fault.fault === 'late-message') return lateMessage(calls, fault);
+  return earlyPublish(calls) ?? repeatedWork(calls, fault) ?? missingWork(calls, fault);
+}
+
+function lateMessage(calls: Calls, { step: arrival }: Injected): Cause {
+  const own = calls.run.stage.trace.steps.filter((step) => step.handling === arrival.handling && step.after);
+  const overtaking = calls.writes.applied.filter((one) => one.overtakes && calls.mayBeChecked(one));
+  const related = own.filter((step) => overtaking.some((one) => usesTargetOf(step, one)));
+  const write = related.find((step) => calls.writes.all.includes(step)) ?? related[0];
+  const conflict = overtaking.findLast((one) => !write || usesTargetOf(write, one));
+  const next = write && calls.writes.all.includes(write) ? cite({ write }) : cite({ check: write });
+  const cited = [...cite({ conflict }), ...as('late', arrival, 'late'), ...next];
+  return { cited, ...(write && { blamed: write }), remedy: 'messageOrder' };
+}
+
+function repeatedWork(calls: Calls, { fault }: Injected): Cause | undefined {
+  const handlings = handlingsOf(calls);
+  const isCopy = ({ publish: one, queue }: Handling, { publish: other, queue: otherQueue }: Handling): boolean => {
+    if (!one || !other || queue !== otherQueue || requestOf(one) !== requestOf(other)) return false;
+    const isExtra = alike(one, calls.effects).length > alike(one, calls.normal.effects).length;
+    return hasSameArguments(one, other) || (isExtra && one.attempt === other.attempt);
+  };
+  for (const [i, second] of handlings.entries()) {
+    for (const first of handlings
+      .slice(0, i)
+      .filter((one) => firstOf(one) === firstOf(second) || isCopy(one, second))) {
+      const earlier = effectsOf(calls, first);
+      const again = effectsOf(calls, second).find((one) => alike(one, earlier).length > 0);
+      if (!again) continue;
+      const [applied, repeated = again] = [...alike(again, earlier).slice(0, 1), again].sort(
+        (a, b) => sentAt(a) - sentAt(b),
+      );
+      const isRedelivery = firstOf(first) === firstOf(second);
+      const copy = cite(isRedelivery ? { redelivered: second.arrival } : { republished: second.publish });
+      const check = calls.run.stage.trace.steps.findLast(
+        (step) => step.handling === first && step.overtakes === false && step.command.statement.role === 'read',
+      );
+      const isRace = fault.fault === 'redeliver' && check !== undefined;
+      const cited = [...(isRace ? cite({ check }) : []), ...cite({ applied, repeated }), ...copy];
+      return {
+        cited: cited.sort((a, b) => sentAt(a.step) - sentAt(b.step)),
+        blamed: isRace ? check : repeated,
+        remedy: isRace ? 'concurrentRedelivery' : isRedelivery ? 'redelivered' : 'republished',
+      };
+    }
+  }
+  return undefined;
+}
+
+/** Recognizes a message whose sender did not commit what it commits after publishing in a run without faults. */
+function earlyPublish(calls: Calls): Cause | undefined {
+  const { normal, writes, run } = calls;
+  for (const handling of handlingsOf(calls)) {
+    const { publish } = handling;
+    const [applied] = effectsOf(calls, handling);
+    const [usual] = publish?.attempt ? alike(publish, normal.effects) : [];
+    if (!publish || !applied || !usual) continue;
+    const isOwn = ({ parent }: Execution): boolean => parent === publish.parent;
+    const [missing] = writes.likeliest(
+      normal.writes.applied.filter(
+        (one) =>
+          one.parent === usual.parent &&
+          isSql(one) &&
+          (normal.writes.visibleAt(one) > sentAt(usual) || one.command.transaction !== undefined) &&
+          !alike(one, writes.applied).some(isOwn),
+      ),
+    );
+    if (!missing || !(writes.isSuspect(missing) || !run.violation?.query)) continue;
+    const lost = alike(missing, writes.all).find(isOwn);
+    const cited = [
+      ...as('published', publish, 'published'),
+      ...cite(lost ? { lost } : { missing }),
+      ...cite({ applied }),
+    ];
+    return { cited, remedy: 'earlyPublish' };
+  }
+  return undefined;
+}
+
+function missingWork(calls: Calls, fault: Injected): Cause | undefined {
+  const { normal, effects } = calls;
+  const expected = normal.effects.filter((one) => one.handling && calls.mayBeChecked(one));
+  const lacking = expected.filter((one) => alike(one, expected).length > alike(one, effects).length);
+  const { handling } = fault.step;
+  const missing = lacking.find((one) => one.handling?.queue === handling?.queue);
+  if (handling && missing) return unfinishedHandler(calls, handling, missing, fault);
+  const usual = lacking[0]?.handling?.publish;
+  if (!usual || alike(usual, effects).length >= alike(usual, normal.effects).length) return undefined;
+  const lost = alike(usual, calls.run.stage.trace.steps).findLast(({ isLost }) => isLost);
+  const message = lost ? as('lost', lost, 'lost') : as('missing', usual, 'unpublished');
+  const own = calls.writes.applied.filter((one) => one.parent === (lost ?? fault.step).parent && !isPublish(one));
+  if (!lost || lost.attempt) {
+    const applied = calls.writes.likeliest(own).at(-1);
+    return (
+      applied && { cited: [...cite({ applied }), ...message], ...(lost && { blamed: lost }), remedy: 'lostMessage' }
+    );
+  }
+  const continued =
+    own.find(({ issuedAt }) => issuedAt > lost.issuedAt) ??
+    (handling && calls.run.stage.trace.messages.settlementOf(handling));
+  const isUnconfirmed = lost.command.amqp?.mode === 'unconfirmed';
+  return { cited: [...message, ...cite({ continued })], remedy: isUnconfirmed ? 'unconfirmedPublish' : 'lostMessage' };
+}
+
+function unfinishedHandler(
+  calls: Calls,
+  handling: Handling,
+  missing: Execution,
+  { step }: Injected,
+): Cause | undefined {
+  const { messages, steps } = calls.run.stage.trace;
+  const next = handlingsOf(calls).findLast((one) => one !== handling && firstOf(one) === firstOf(handling));
+  const settlement = messages.settlementOf(next ?? handling);
+  const undone = cite({ fault: step, missing });
+  if (handling.delivery.noAck)
+    return {
+      cited: [...as('settled', handling.arrival, 'unacknowledged'), ...undone],
+      blamed: step,
+      remedy: 'earlyAck',
+    };
+  if (!settlement) return undefined;
+  const settled = cite({ settled: settlement });
+  if (!next && settlement.issuedAt <= step.issuedAt) return { cited: [...settled, ...undone], remedy: 'earlyAck' };
+  if (!next || next.arrival.issuedAt < step.issuedAt || messages.rejectionOf(next))
+    return { cited: [...undone, ...settled], blamed: settlement, remedy: 'droppedMessage' };
+  const marks = calls.writes.applied.filter((one) => one.handling === handling);
+  const found = steps.findLast((one) => one.handling === next && marks.some((mark) => usesTargetOf(one, mark)));
+  const applied = found && marks.find((mark) => usesTargetOf(found, mark));
+  return applied && { cited: [...cite({ applied, missing }), ...as('retried', found, 'skipped')], remedy: 'earlyMark' };
+}

@@ -1,0 +1,45 @@
+/** Describes what the consumers did from a run's first fault on. */
+import { type Text, text } from '../../../common/text/text.ts';
+import { formatList } from '../../../engine/checkers/core/message-formatting.ts';
+import type { Handling } from '../../messages/message-log.ts';
+import type { Calls } from '../calls/calls.ts';
+
+const maxListed = 3;
+
+function endingOf({ run }: Calls, handling: Handling): Text | undefined {
+  const settlement = run.stage.trace.messages.settlementOf(handling);
+  if (!settlement?.reply) return undefined;
+  if (settlement.command.operation === 'rabbitmq.ack') return text('acknowledged it', '确认了它');
+  return settlement.command.amqp?.requeue ? text('requeued it', '让它重新入队') : text('rejected it', '拒绝了它');
+}
+
+export function describeHandlings(calls: Calls): Text[] {
+  const { injected, trace } = calls.run.stage;
+  const [first] = injected;
+  const isInvolved = (one: Handling): boolean =>
+    !one.isReply && (one === first?.step.handling || one.arrival.issuedAt > (first?.step.issuedAt ?? 0));
+  const involved = trace.messages.handlings.filter((one) => one.arrival.invoke && isInvolved(one));
+  const timeOf = ({ step, arrival }: Handling): number => (step ?? arrival).time ?? 0;
+  return involved
+    .slice(0, maxListed)
+    .sort((a, b) => timeOf(a) - timeOf(b))
+    .map((handling) => {
+      const { arrival, previous, queue } = handling;
+      const effects = calls.effects.filter((step) => step.handling === handling && !step.within);
+      const labels = formatList(
+        [...new Set(effects.map(({ command }) => command.statement.label))].slice(0, maxListed),
+      );
+      const [who, ending] = [arrival.invoke?.process, endingOf(calls, handling)];
+      const what = previous
+        ? text('the message again', '再次收到该消息')
+        : text(`a message from ${queue}`, `收到来自 ${queue} 的消息`);
+      const did =
+        effects.length > 0
+          ? text(`applied ${labels.en}`, `执行了 ${labels['zh-cn']}`)
+          : text('changed nothing', '没有改动任何数据');
+      return text(
+        `${who} received ${what.en}${ending ? `, ${did.en}, and ${ending.en}` : ` and ${did.en}`}.`,
+        `${who} ${what['zh-cn']}，${did['zh-cn']}${ending ? `，并${ending['zh-cn']}` : ''}。`,
+      );
+    });
+}

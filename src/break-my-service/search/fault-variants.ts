@@ -1,0 +1,66 @@
+/** Lists the faults that are worth injecting at a step. */
+import type { AppFault, AppPoint } from '../../common/protocol/app/cases.ts';
+import { callEffects } from '../run/call-faults.ts';
+import type { Execution } from '../run/trace.ts';
+import type { Follower } from './second-faults.ts';
+
+export type Variant = Omit<AppFault, keyof AppPoint>;
+export type Variants = Readonly<Record<AppPoint['side'], readonly Variant[]>>;
+
+export interface Situation {
+  /** Whether anything can run while the step's request or handler is paused. */
+  readonly canBeOvertaken: boolean;
+  /** The lengths of the time skips, in milliseconds. */
+  readonly skips: readonly number[];
+  /** Whether a call's callee keeps its data in the sandbox. A crash would erase the memory of a test double. */
+  readonly isVisible: boolean;
+  /** Whether the step's message is unacknowledged, and another process consumes its queue. */
+  readonly canBeRedelivered: boolean;
+  /** Whether the step's request or handler sends nothing afterward. */
+  readonly isLast: boolean;
+}
+
+const when = (condition: unknown, ...variants: Variant[]): Variant[] => (condition ? variants : []);
+const callFaults = Object.keys(callEffects).map((fault) => ({ fault }) as Variant);
+
+export function variantsAt(step: Execution, situation: Situation): Variants {
+  const { isDurable, command } = step;
+  const { call, possibleErrors } = command;
+  const { canBeOvertaken, skips, isVisible, canBeRedelivered } = situation;
+  if (command.arrival) return { before: [{ fault: 'late-message' }], after: [] };
+  if (command.amqp) return variantsAtBroker(step, situation);
+  const pause = when(canBeOvertaken, { fault: 'pause' });
+  // Between two durable writes, every crash leaves the same data. The first and last moments differ only in what
+  // the service has told its callers and outside services, so both are tested.
+  const crash = when(isDurable || (call && !isVisible), { fault: 'crash' });
+  const errors = possibleErrors?.().map((error) => ({ fault: 'server-error', error }) as const) ?? [];
+  return {
+    before: [...pause, ...crash, ...errors, ...when(call, ...callFaults)],
+    after: [
+      ...pause,
+      { fault: 'drop-reply' },
+      ...crash,
+      ...when(call && isDurable && isVisible, { fault: 'crash', callee: true }),
+      ...skips.map((ms) => ({ fault: 'skip-time', ms }) as const),
+      ...when(canBeRedelivered, { fault: 'redeliver' }),
+    ],
+  };
+}
+
+/** A program usually does not wait for these commands, so holding one would not pause it. */
+function variantsAtBroker({ command: { amqp } }: Execution, { isLast }: Situation): Variants {
+  const isSettlement = amqp?.delivery !== undefined;
+  const isAnswered = !isSettlement && (amqp?.mode === 'confirmed' || !amqp?.message);
+  return {
+    // A crash before an acknowledgment is the same as one after the handler's previous write.
+    before: [{ fault: 'drop-request' }, ...when(!isSettlement, { fault: 'crash' })],
+    after: [...when(isAnswered, { fault: 'drop-reply' }), ...when(!isSettlement || !isLast, { fault: 'crash' })],
+  };
+}
+
+/** Leaves out the faults that take long, or that would only repeat a case with one fault. */
+export function isSecondFault({ fault, callee, side }: AppFault, { isRepeat, hasEffects }: Follower): boolean {
+  if (fault === 'pause') return !isRepeat && side === 'after';
+  if (fault === 'crash') return !callee && (!isRepeat || (hasEffects && side === 'after'));
+  return fault !== 'late-request' && fault !== 'skip-time' && fault !== 'redeliver';
+}

@@ -1,0 +1,53 @@
+/** The entries of `fault-table.ts` that apply only to RabbitMQ messages in Break My Service. */
+
+import { text } from '../text/text.ts';
+import { caseGroups, type FaultDefinition } from './fault-definition.ts';
+
+const { lateDelivery, duplicateDelivery } = caseGroups;
+
+export const messageFaultTable = {
+  'hold-message': {
+    action: (t) => text(`Deliver a message on ${t.en} late`, `延迟投递${t['zh-cn']}上的消息`),
+    link: {
+      about: 'Holds a delivery while later requests, and messages to other consumers, overtake it.',
+      duration: 'heals',
+      needs: 'message',
+      mild: true,
+      label: text('delivery delayed', '投递被延迟'),
+      diagram: [text('delivery delayed', '投递被延迟')],
+      describe: ({ who }) => text(`A message reaches ${who} late`, `消息延迟到达 ${who}`),
+    },
+    cases: { 'hold-message': lateDelivery('late-message', 'receives a message late', '延迟收到消息') },
+    service: {
+      name: 'late-message',
+      describe: ({ who, queue }) =>
+        text(`A message from ${queue} reaches ${who} late.`, `来自 ${queue} 的一条消息很晚才到达 ${who}。`),
+    },
+  },
+  redeliver: {
+    action: (t) => text(`Redeliver the messages on ${t.en}`, `重新投递${t['zh-cn']}上的消息`),
+    link: {
+      about: 'Closes a paused consumer’s connection on the broker’s side, so that another consumer gets its message.',
+      duration: 'instant',
+      needs: 'message',
+      label: text('message requeued', '消息重新入队'),
+      diagram: [text('broker drops the consumer and requeues its message', '消息代理断开消费者，消息重新入队')],
+      describe: ({ who, to }) => text(`${to} requeues ${who}’s message`, `${to} 把 ${who} 的消息重新入队`),
+    },
+    cases: {
+      redeliver: duplicateDelivery(
+        'redelivery',
+        'is paused while its message is redelivered',
+        '暂停期间消息被重新投递',
+      ),
+    },
+    service: {
+      name: 'redeliver',
+      describe: ({ who, where }) =>
+        text(
+          `${who} pauses ${where.en}. Meanwhile, the broker gives up on ${who} and redelivers the message.`,
+          `${who} ${where['zh-cn']}暂停，其间消息代理断开 ${who}，并重新投递这条消息。`,
+        ),
+    },
+  },
+} as const satisfies Readonly<Record<string, FaultDefinition>>;

@@ -1,7 +1,7 @@
 /**
  * Compares the cost of a Break My Service run with the cost of its requests, on the fixed Express samples.
  * It then counts the runs of a search on a larger service, and times a search of the Spring sample.
- * Usage: `npm run bench:app -- [cost|calls|order|search [<built checkout>…]]`
+ * Usage: `npm run bench:app -- [cost|calls|messages|order|search [<built checkout>…]]`
  */
 import { join } from 'node:path';
 import type { CaseRun } from '../../src/break-my-service/run/run-case.ts';
@@ -14,6 +14,7 @@ import { releaseAll } from '../../src/servers/runtimes/cleanup/sweep.ts';
 import { root } from '../setup/project-paths.ts';
 import { measureCalls } from './app-calls.ts';
 import { DirectServices, rowOf, type Sample } from './app-direct.ts';
+import { measureMessages } from './app-messages.ts';
 import { measureOrder } from './app-order.ts';
 import { measureSearch } from './app-search.ts';
 import { printTable } from './statistics.ts';
@@ -95,10 +96,12 @@ const options = {
 const parts = Object.entries({
   cost: () => withAppSession({ ...options, app }, measureCost),
   calls: () => measureCalls(options),
+  messages: () => measureMessages(options),
   order: () => measureOrder(options),
   search: () => measureSearch(process.argv.slice(3)),
 }).filter(([name]) => name === (process.argv[2] ?? name));
-if (parts.length === 0) throw new Error('Usage: npm run bench:app -- [cost|calls|order|search [<built checkout>…]]');
+if (parts.length === 0)
+  throw new Error('Usage: npm run bench:app -- [cost|calls|messages|order|search [<built checkout>…]]');
 try {
   for (const [, run] of parts) await run();
 } finally {

@@ -282,6 +282,13 @@ async function arrangeCalls(server: CodeServer, browser: Browser, language: Lang
   return window;
 }
 
+/** Shows a message that is delivered twice, beside its consumer's code. */
+async function arrangeMessages(server: CodeServer, browser: Browser, language: Language): Promise<Window> {
+  const window = await arrangeService(server, browser, language, ['points-express', 'send a gift']);
+  await (await window.panel()).locator('.sequence').evaluate((diagram) => diagram.scrollIntoView({ block: 'end' }));
+  return window;
+}
+
 const only = process.argv[2];
 const wants = (name: string): boolean => only === undefined || only === name;
 if (wants('gallery')) {
@@ -299,3 +306,4 @@ const wrapped = { 'editor.fontSize': 13, 'editor.wordWrap': 'bounded', 'editor.w
 if (wants('inspector')) await captureEditor('inspector', wrapped, arrangeInspector);
 if (wants('service')) await captureEditor('break-my-service', { 'editor.fontSize': 13 }, arrangeService);
 if (wants('calls')) await captureEditor('multiple-services', wrapped, arrangeCalls);
+if (wants('messages')) await captureEditor('messages', wrapped, arrangeMessages);

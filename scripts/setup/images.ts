@@ -1,6 +1,6 @@
 /**
  * Builds stand-ins for the official container images, so that tests do not depend on a registry. The stand-ins have the
- * same interface and are built locally from Debian's packages and conda-forge's MySQL. If apt cannot be used, the
+ * same interface and are built locally from Debian's packages and conda-forge's servers. If apt cannot be used, the
  * official images are tagged with the stand-ins' names.
  */
 
@@ -11,8 +11,8 @@ import { type ServerKind, serverKindInfo } from '../../src/common/servers/server
 import { consulExecutable } from '../../src/servers/consul/executable.ts';
 import { standInImages } from '../../test/support/servers/images.ts';
 import { asRoot, mayInstall } from './apt.ts';
+import { condaFolder, isFromConda } from './conda-servers.ts';
 import { fingerprint } from './fingerprint.ts';
-import { mySqlFolder } from './mysql.ts';
 import type { Detail } from './progress.ts';
 import { run, succeeds } from './run-command.ts';
 
@@ -67,10 +67,10 @@ export async function buildImages(kinds: readonly ServerKind[], detail: Detail):
   await run('docker', ['image', 'prune', '--force', '--filter', `label=${label}`]);
 }
 
-/** Returns an image's build context. Debian has no MySQL or Consul for the base image, so their contexts hold them. */
+/** Returns an image's build context. The servers that the base image lacks are part of their contexts. */
 async function contextOf(steps: string): Promise<string> {
-  if (steps !== 'mysql' && steps !== 'consul') return join(folder, steps);
-  const context = steps === 'mysql' ? mySqlFolder : join(cacheFolder(), 'images', steps);
+  if (!isFromConda(steps) && steps !== 'consul') return join(folder, steps);
+  const context = isFromConda(steps) ? condaFolder(steps) : join(cacheFolder(), 'images', steps);
   cpSync(join(folder, steps), context, { recursive: true });
   if (steps === 'consul') cpSync((await consulExecutable.find()).path, join(context, steps), { dereference: true });
   return context;

@@ -13,12 +13,12 @@ import { install, mayInstall, missing, unlockSudo } from '../setup/apt.ts';
 import { installChinese } from '../setup/chinese-language-pack.ts';
 import { interrupted } from '../setup/cleanup-on-exit.ts';
 import { installCodeServer } from '../setup/code-server.ts';
+import { type CondaKind, isFromConda, provideFromConda } from '../setup/conda-servers.ts';
 import { provideConsul } from '../setup/consul.ts';
 import { isEngineRunning, startEngine } from '../setup/container-engine.ts';
 import { provideGo } from '../setup/go.ts';
 import { buildImages, imagesAreBuilt } from '../setup/images.ts';
 import { localize } from '../setup/language.ts';
-import { provideMySql } from '../setup/mysql.ts';
 import { installOldestEditor } from '../setup/oldest-editor.ts';
 import { step } from '../setup/progress.ts';
 import { run, succeeds } from '../setup/run-command.ts';
@@ -42,17 +42,20 @@ export function installPrerequisites(
   const packages = providePackages(needs);
   const go = packages.then(() => (needs.has('servers') || needs.has('linters')) && attempt({ Go: provideGo }));
   const servers = needs.has('servers') ? packages.then(serverDownloads).then(attempt) : packages;
-  const images = allKinds.filter((kind) => kind !== 'mysql' && kind !== 'consul');
+  const images = allKinds.filter((kind) => !isFromConda(kind) && kind !== 'consul');
   const engine = needs.has('engine')
     ? Promise.all([packages.then(provideEngine).then(() => provideImages(images)), servers]).then(() =>
         attempt({ "Consul's image": () => provideImages(['consul']) }),
       )
     : packages;
   const buildAddon = (): Promise<void> => buildZooKeeperAddon((message) => console.log(localize(message)), interrupted);
+  const withImage = (kind: CondaKind): Promise<void> =>
+    Promise.all([provideFromConda(kind), engine]).then(() => provideImages([kind]));
   const works: Readonly<Record<Prerequisite, () => Promise<unknown>>> = {
     servers: () => Promise.all([servers, go]),
     engine: () => engine,
-    mysql: () => Promise.all([provideMySql(), engine]).then(() => provideImages(['mysql'])),
+    mysql: () => withImage('mysql'),
+    rabbitmq: () => withImage('rabbitmq'),
     addon: () => packages.then(() => attempt({ 'the ZooKeeper addon': buildAddon })),
     browser: () => packages.then(provideBrowser),
     vscode: () => Promise.all([installCodeServer(), attempt({ 'the Chinese language pack': installChinese })]),

@@ -2,11 +2,12 @@
 
 import { join } from 'node:path';
 import { isFullSuite } from '../../test/support/full-suite.ts';
-import { mySqlFolder } from '../setup/mysql.ts';
+import { condaFolder } from '../setup/conda-servers.ts';
 
 export type Prerequisite =
   | 'servers'
   | 'mysql'
+  | 'rabbitmq'
   | 'addon'
   | 'engine'
   | 'browser'
@@ -88,7 +89,8 @@ const libraries: Suite = {
 const apps: Suite = {
   name: 'apps',
   files: ['test/apps/**/*.test.ts'],
-  needs: ['servers', 'pip'],
+  needs: ['servers', 'rabbitmq', 'engine', 'pip'],
+  path: join(condaFolder('rabbitmq'), 'bin'),
   perTest: '**',
   exclusive: true,
 };
@@ -171,9 +173,20 @@ export const suites: readonly Suite[] = [
     ],
     needs: ['servers', 'mysql', 'engine', 'pip'],
     env: { DISTRIBUTED_LAB_TEST_MYSQL: '1' },
-    path: join(mySqlFolder, 'bin'),
+    path: join(condaFolder('mysql'), 'bin'),
     timeout: 240_000,
     processes: 3,
+    after: 'containers',
+    byDefault: 'nothing',
+  },
+  {
+    name: 'rabbitmq',
+    files: ['test/rabbitmq/**/*.test.ts'],
+    exhaustive: 'test/rabbitmq/{causes,drivers}.test.ts',
+    needs: ['servers', 'rabbitmq', 'engine', 'pip'],
+    path: join(condaFolder('rabbitmq'), 'bin'),
+    timeout: 240_000,
+    processes: 'per-file',
     after: 'containers',
     byDefault: 'nothing',
   },

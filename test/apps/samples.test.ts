@@ -24,6 +24,12 @@ const orderFindings: readonly ExpectedFinding[] = [
   { invariant: 'reservations match orders', faults: /^drop-reply after UPDATE orders$/, lab: 'local-message-table' },
 ];
 
+const pointsFindings: readonly ExpectedFinding[] = [
+  { invariant: 'points match orders', faults: /^drop-reply after COMMIT$/, lab: 'local-message-table' },
+  { invariant: 'one gift', faults: /^drop-reply after UPDATE account$/, lab: 'local-message-table' },
+  { invariant: 'the mailing list is current', faults: /^late-message before DELIVER profiles$/, lab: 'request-order' },
+];
+
 /** For each finding, the file that it points at and text that first occurs on its line. */
 const sourceLines = {
   'shop-express': [
@@ -41,6 +47,11 @@ const sourceLines = {
     ['buggy.mjs', '/refunds'],
     ['inventory/buggy.mjs', 'db.query(sql, [order])'],
     ['buggy.mjs', "'failed'], 'canceled'"],
+  ],
+  'points-express': [
+    ['buggy.mjs', 'INSERT INTO orders'],
+    ['buggy.mjs', 'SET gifts'],
+    ['buggy.mjs', 'UPDATE mailing_list'],
   ],
 } as const;
 
@@ -63,7 +74,7 @@ for (const [name, lines] of Object.entries(sourceLines)) {
     });
 
     it('fails each scenario at the expected source line in the buggy version', async () => {
-      const findings = name === 'orders-express' ? orderFindings : shopFindings;
+      const findings = { 'orders-express': orderFindings, 'points-express': pointsFindings }[name] ?? shopFindings;
       const results = await assertFindings({ folder, file: 'buggy.app.json' }, findings);
       for (const [index, [file, code]] of lines.entries()) {
         const actual = results[index]?.line;

@@ -4,7 +4,7 @@ import { delimiter, join } from 'node:path';
 import { inspectionReport } from '../../../src/cli/inspector/json-report.ts';
 import { inspectOnce } from '../../../test/support/inspector/attached-server.ts';
 import { startHotRow } from '../../../test/support/inspector/hot-row.ts';
-import { mySqlFolder, provideMySql } from '../../setup/mysql.ts';
+import { condaFolder, provideFromConda } from '../../setup/conda-servers.ts';
 import { digits, median, printTable } from '../statistics.ts';
 
 const lengths = { postgres: [50, 100, 500], mariadb: [50, 100, 500, 2000], mysql: [50, 100, 500, 2000] } as const;
@@ -13,8 +13,8 @@ const samples = 15;
 const maxDirect = 500;
 
 export async function run(): Promise<void> {
-  await provideMySql();
-  process.env.PATH = [process.env.PATH, join(mySqlFolder, 'bin')].join(delimiter);
+  await provideFromConda('mysql');
+  process.env.PATH = [process.env.PATH, join(condaFolder('mysql'), 'bin')].join(delimiter);
   const rows: string[][] = [];
   for (const kind of ['postgres', 'mariadb', 'mysql'] as const) {
     const row = await startHotRow(kind, Math.max(...lengths[kind]));

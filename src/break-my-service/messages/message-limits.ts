@@ -2,13 +2,6 @@
 import { type Text, text } from '../../common/text/text.ts';
 import { formatList } from '../../engine/checkers/core/message-formatting.ts';
 import type { CaseRun } from '../run/run-case.ts';
-import type { Handling } from './message-log.ts';
-
-/** Returns whether another process could receive a message if its consumer lost its connection. */
-export function hasOtherConsumer({ stage }: CaseRun, { delivery }: Handling): boolean {
-  const consumers = stage.deployment.sandbox.broker?.queues.consumersOf(delivery.queue) ?? [];
-  return new Set(consumers.map(({ relay }) => relay)).size > 1;
-}
 
 /** Returns a duration as the service file writes it. */
 function asDuration(ms: number): string {
@@ -40,7 +33,7 @@ export function messageLimits(runs: readonly CaseRun[]): Text[] {
   if (!runs.some(({ stage }) => stage.trace.steps.some(({ command }) => command.amqp ?? command.arrival))) return [];
   const alone = runs.flatMap((run) =>
     run.stage.trace.messages.handlings.flatMap((one) =>
-      one.isReply || one.delivery.noAck || hasOtherConsumer(run, one) ? [] : one.queue,
+      one.isReply || one.delivery.noAck || one.hasOtherConsumer ? [] : one.queue,
     ),
   );
   const queues = formatList([...new Set(alone)]);

@@ -22,6 +22,8 @@ export interface Handling extends Activity {
   readonly previous: Handling | undefined;
   /** Whether the message answers a request that its receiver is waiting for, so that no handler runs. */
   readonly isReply: boolean;
+  /** Whether the queue had a consumer on another connection, which could take the message over. */
+  readonly hasOtherConsumer: boolean;
   /** Whether the consumer is thought to be working on it. */
   isActive: boolean;
   /** When the message was acknowledged or, if it needs no acknowledgment, delivered. In nanoseconds. */
@@ -67,6 +69,7 @@ export class MessageLog {
   /** A message carries no trace of its publish, so it is recognized by its content and its IDs. */
   arrived(delivery: AmqpDelivery, create: (publish: Execution | undefined) => Execution): Handling {
     const { message, command } = delivery;
+    const { relay } = delivery.channel;
     const queue = stableName(delivery.queue);
     const earlier = this.handlings.filter((one) => one.delivery.queue === delivery.queue);
     const isReturned = (one: Handling): boolean =>
@@ -87,6 +90,7 @@ export class MessageLog {
       ...{ delivery, arrival, publish, request, queue, previous, isReply },
       ordinal: previous?.ordinal ?? siblings.length + 1,
       gateway: arrival.command.connection.gateway,
+      hasOtherConsumer: relay.handler.queues.consumersOf(delivery.queue).some((one) => one.relay !== relay),
       isActive: false,
       progressAt: arrival.issuedAt,
       isSpinning: false,

@@ -5,7 +5,6 @@ import type { PublishedCaseName } from '../../common/faults/published-faults.ts'
 import type { AppCase, AppFault, AppFaultKind, AppPoint } from '../../common/protocol/app/cases.ts';
 import { backgroundOperation } from '../../common/protocol/app/evidence.ts';
 import type { PointResult } from '../../common/protocol/injection-results.ts';
-import { hasOtherConsumer } from '../messages/message-limits.ts';
 import { requestOf } from '../messages/message-log.ts';
 import { describeFault } from '../report/descriptions.ts';
 import { type CaseRun, isReached } from '../run/run-case.ts';
@@ -246,7 +245,7 @@ export class CaseMap {
       canBeOvertaken: behavior.reaction > 0 || behavior.hasMessages || after?.request !== run.planned.order.at(-1),
       skips: config.written.has('skipTime') ? config.skipTime : [baseline.leases.get(step) ?? []].flat(),
       isVisible: this.#isVisible(step),
-      canBeRedelivered: isOpen && !step.within && hasOtherConsumer(run, handling),
+      canBeRedelivered: isOpen && !step.within && handling.hasOtherConsumer,
       isLast: activityOf(step)?.step === step,
     });
     return [step.before, after].map((point) =>

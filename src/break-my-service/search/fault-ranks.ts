@@ -1,8 +1,9 @@
 /** Ranks the faults of one kind by how likely they are to expose a bug. Lower ranks run first. */
 import { hasTrait } from '../../common/commands/traits.ts';
+import { isInterleaving } from '../../common/protocol/app/cases.ts';
 import type { CaseRun } from '../run/run-case.ts';
 import type { Injected } from '../run/stage.ts';
-import type { Execution } from '../run/trace.ts';
+import { activityOf, type Execution } from '../run/trace.ts';
 import type { Scenario } from '../service-file/config.ts';
 import { type Catalogs, conflicts, footprintOf } from './footprint.ts';
 
@@ -22,7 +23,7 @@ export function faultRanks(
   const all = serial.flatMap(({ stage }) => stage.trace.steps);
   const written = footprintOf(all.filter(isWrite), catalogs);
   const laterThan = (step: Execution): Execution[] =>
-    trace.steps.slice(trace.steps.indexOf(step) + 1).filter(({ attempt }) => attempt === step.attempt);
+    trace.steps.slice(trace.steps.indexOf(step) + 1).filter((one) => activityOf(one) === activityOf(step));
 
   /** Returns the tables and keys of a command that another request or background work also uses. */
   const sharedBy = (step: Execution): string[] =>
@@ -62,6 +63,6 @@ export function faultRanks(
 
   return (injected) => {
     const { fault } = injected.fault;
-    return fault === 'pause' || fault === 'skip-time' ? pauseRank(injected.step) : failureRank(injected);
+    return isInterleaving(fault) || fault === 'redeliver' ? pauseRank(injected.step) : failureRank(injected);
   };
 }

@@ -227,8 +227,8 @@ export const commands = {
   up: {
     summary: text('Start a sandbox and show its locks and transactions.', '启动沙箱，显示其中的锁和事务。'),
     details: text(
-      'The available servers are redis, zookeeper, postgres, mysql and mariadb. The first three start by default. Without a command, dlab prints the connection variables and runs until you press Ctrl+C. With a command after --, dlab runs it with REDIS_URL, DATABASE_URL, ZOOKEEPER_HOSTS and related variables set, then stops the sandbox and returns the exit code of the command. Stopping the sandbox discards its data.',
-      '可用的服务器有 redis、zookeeper、postgres、mysql 和 mariadb，默认启动前三个。未指定命令时，dlab 输出连接所需的环境变量，并一直运行到按下 Ctrl+C。在 -- 之后指定命令时，dlab 设置 REDIS_URL、DATABASE_URL、ZOOKEEPER_HOSTS 等环境变量并运行该命令，随后停止沙箱，返回该命令的退出码。停止沙箱会丢弃其中的数据。',
+      'The available servers are redis, zookeeper, postgres, mysql, mariadb and rabbitmq. The first three start by default. Without a command, dlab prints the connection variables and runs until you press Ctrl+C. With a command after --, dlab runs it with REDIS_URL, DATABASE_URL, ZOOKEEPER_HOSTS and related variables set, then stops the sandbox and returns the exit code of the command. Stopping the sandbox discards its data.',
+      '可用的服务器有 redis、zookeeper、postgres、mysql、mariadb 和 rabbitmq，默认启动前三个。未指定命令时，dlab 输出连接所需的环境变量，并一直运行到按下 Ctrl+C。在 -- 之后指定命令时，dlab 设置 REDIS_URL、DATABASE_URL、ZOOKEEPER_HOSTS 等环境变量并运行该命令，随后停止沙箱，返回该命令的退出码。停止沙箱会丢弃其中的数据。',
     ),
     argument: { name: 'server', optional: true, repeatable: true },
     takesProgram: true,

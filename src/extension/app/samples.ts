@@ -40,6 +40,12 @@ export const sampleServices = [
     topics: text('Calls between services, idempotency and compensation', '服务间调用、幂等与补偿'),
     setup: needsNode,
   },
+  {
+    folder: 'points-express',
+    title: text('Express loyalty service', 'Express 积分服务'),
+    topics: text('RabbitMQ messages, the outbox and the inbox', 'RabbitMQ 消息、本地消息表与防重表'),
+    setup: needsNode,
+  },
 ] as const;
 
 /** Copies a sample's file or folder, with its comments and output in one language. Existing files are kept. */

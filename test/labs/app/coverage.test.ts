@@ -149,7 +149,35 @@ describe('the coverage of a pass in Break My Service', function () {
     });
   }
 
-  itInFullSuite('names the retries, calls and commands that followed only from a fault', async () => {
+  it('injects a second fault into a compensation, stores both faults and replays them', async () => {
+    const steps = [take, orElse(charge, { call: '/refunds/1' })];
+    const scenario = (more) => ({
+      ...sends(steps, once),
+      noRows: noOversale,
+      calls: { refunded: 'at most one POST /refunds/1' },
+      ...more,
+    });
+    const twice = [take, orElse(charge, orElse({ call: '/refunds/1' }, { call: '/refunds/1' }))];
+    const { undone, retried } = await runAll(
+      {
+        undone: scenario(atCalls),
+        retried: scenario({ ...sends(twice, once), faults: ['unavailable', 'drop-reply'] }),
+      },
+      async (session, name) => {
+        const result = await session.search(name, { seconds: 1, extent: 'whole', seed: 1 });
+        const test = result.test && JSON.parse(readFileSync(result.test, 'utf8'));
+        return { result, test, replay: test && (await session.replayTest(test)) };
+      },
+    );
+    assert.deepEqual(
+      retried.test.faults.map(({ statement }) => statement),
+      ['POST /charges', 'POST /refunds/*'],
+    );
+    assert.equal(retried.replay.verdict.outcome, 'violated');
+    assert.match(undone.result.scope.map(({ en }) => en).join(), /received a second fault. Three or more/);
+  });
+
+  itInFullSuite('names the retries, calls and commands that got no second fault', async () => {
     const scenario = (steps, more) => ({ ...sends(steps, more), noRows: noOversale, ...atCalls });
     const results = await runAll(
       {
@@ -159,6 +187,7 @@ describe('the coverage of a pass in Break My Service', function () {
         plain: scenario([take, charge]),
       },
       search,
+      { secondFaults: false },
     );
     expect(results.call, 'passed', /retry or repetition of POST \/charges \(bank\) received no fault/);
     expect(results.request, 'passed', /retry or repetition of POST \/ and POST \/charges \(bank\) received no fault/);

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { sampleWorkspace } from '../../../scripts/setup/sample-workspace.ts';
 
-const folders = ['node_modules', 'orders-express', 'shop', 'shop-express', 'shop-spring'];
+const folders = ['node_modules', 'orders-express', 'points-express', 'shop', 'shop-express', 'shop-spring'];
 
 describe('the sample workspace', () => {
   let home: string;

@@ -3,7 +3,7 @@
 import type { SourceLine } from '../../../../src/common/protocol/history.ts';
 import { asRow } from '../../../../src/common/run-model/json-rows.ts';
 import type { FaultInterval, RunOperation } from '../../../../src/common/run-model/model-types.ts';
-import { cachedIndex, endOf } from '../../../../src/common/run-model/operations.ts';
+import { cachedIndex, endOf, isCall } from '../../../../src/common/run-model/operations.ts';
 import { formatDuration } from '../../../../src/common/text/duration.ts';
 import { type Text, text } from '../../../../src/common/text/text.ts';
 import { framesOf } from '../../../../src/common/verdicts/call-stack.ts';
@@ -173,7 +173,7 @@ function endingOf(model: RunModel, call: RunOperation): Text | undefined {
 export function callerLabel(model: RunModel, command: RunOperation): Text | undefined {
   const delivery = model.parentOf(command);
   const call = delivery && model.parentOf(delivery);
-  if (!call) return undefined;
+  if (!call || !isCall(call)) return undefined;
   const overlaps = (other: RunOperation): boolean => other.from < endOf(delivery) && delivery.from < endOf(other);
   const isShared = httpCallsOf(model).some(
     (other) =>

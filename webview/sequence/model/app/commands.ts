@@ -18,7 +18,7 @@ export interface AppCommand {
   readonly label: Text;
   readonly reply: Text | undefined;
   /** 'begin' and 'end' are the boundaries of a transaction. */
-  readonly kind: 'setup' | 'begin' | 'end' | 'read' | 'write' | 'lock' | 'call';
+  readonly kind: 'setup' | 'begin' | 'end' | 'read' | 'write' | 'lock' | 'call' | 'message';
   /** The tables or keys that the command accesses. */
   readonly subjects: readonly string[];
   /** Whether the command is known to have changed nothing. */

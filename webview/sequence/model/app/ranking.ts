@@ -11,6 +11,7 @@ import type { RunIndex } from '../run-index.ts';
 import { essential } from '../sequence-types.ts';
 import { callFaults } from './calls.ts';
 import type { AppCommand } from './commands.ts';
+import { handlerLabel, messageFaults } from './messages.ts';
 
 export interface CommandRow extends AppCommand {
   readonly operation: RunOperation;
@@ -41,7 +42,10 @@ const shortLoop = 4;
 export function rankCommands(run: RunIndex, commands: readonly CommandRow[]): void {
   const subjectsOf = (some: readonly CommandRow[]): Set<string> => new Set(some.flatMap(({ subjects }) => subjects));
   const cited = new Set([
-    ...commands.filter(({ operation }) => run.isCited(operation) || callFaults(run.model).has(operation)),
+    ...commands.filter(
+      ({ operation }) =>
+        run.isCited(operation) || callFaults(run.model).has(operation) || messageFaults(run.model).has(operation),
+    ),
     ...faultedCommands(run, commands),
   ]);
   const suspects = subjectsOf([...cited]);
@@ -50,15 +54,16 @@ export function rankCommands(run: RunIndex, commands: readonly CommandRow[]): vo
   const read = subjectsOf(commands.filter(({ kind }) => kind === 'read'));
 
   const priorityOf = ({ kind, subjects, isBackground, isIdle, row, operation }: CommandRow): number => {
-    if (kind === 'call') return essential;
+    if (kind === 'call' || kind === 'message') return essential;
     const isEmptyPoll =
       isBackground && isIdle && (row.count > 1 || !subjects.some((one) => written.has(one)) || foundNothing(operation));
     if (kind === 'setup' || isEmptyPoll) return 0;
     if (row.status === 'failed' || row.status === 'unanswered') return priorities.error;
     if (subjects.some((one) => suspects.has(one) && written.has(one)))
       return isIdle ? priorities.suspectRead : priorities.suspectWrite;
-    // A caller's writes record what it concluded from its calls.
-    if (kind === 'write' && spansServices(run.model)) return priorities.suspectWrite;
+    // A caller's writes record what it concluded from its calls, and a consumer's are the effect of its message.
+    if (kind === 'write' && (spansServices(run.model) || handlerLabel(run.model, operation)))
+      return priorities.suspectWrite;
     if (kind === 'end') return priorities.end;
     if (kind === 'lock' || subjects.some((one) => locks.has(one))) return priorities.lock;
     if (subjects.some((one) => written.has(one) && read.has(one))) return priorities.contended;

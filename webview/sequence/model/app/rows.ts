@@ -1,4 +1,4 @@
-/** Builds the rows for a run of the user's service: its requests, calls, commands and faults. */
+/** Builds the rows for a run of the user's service: its requests, calls, messages, commands and faults. */
 import { backgroundOperation } from '../../../../src/common/protocol/app/evidence.ts';
 import { argumentsOf, fieldOf } from '../../../../src/common/run-model/json-rows.ts';
 import type { RunOperation } from '../../../../src/common/run-model/model-types.ts';
@@ -13,6 +13,7 @@ import type { RunIndex } from '../run-index.ts';
 import { essential } from '../sequence-types.ts';
 import { callerLabel, callFaults, httpCallRows } from './calls.ts';
 import { describeCommand, updatedColumns } from './commands.ts';
+import { describeMessageCommand, handlerLabel, messageFaults, messageRow } from './messages.ts';
 import { type CommandRow, rankCommands } from './ranking.ts';
 import { httpResponseText, valueText } from './values.ts';
 
@@ -40,17 +41,20 @@ export function appRows(run: RunIndex): DraftRow[] {
   const shown = [...others, ...commands.map(({ row }) => row)].filter(({ weight }) => weight > 0).sort(byTime);
   const isQuiet = (from: number, to: number): boolean =>
     lastIndex(shown, from, timeOf) === lastIndex(shown, to, timeOf);
-  const sent = commands.flatMap((one) =>
-    one.kind === 'call' ? httpCallRows(run, one.operation, one.row, isQuiet) : withLateResponse(one, effects),
-  );
+  const sent = commands.flatMap((one) => {
+    if (one.kind === 'message') return messageRow(run.model, one.operation, one.row);
+    return one.kind === 'call' ? httpCallRows(run, one.operation, one.row, isQuiet) : withLateResponse(one, effects);
+  });
   return withMissingCalls(run, [...sent, ...others].sort(byTime)).map((row) =>
     row.kind === 'missing' ? { ...row, weight: essential } : row,
   );
 }
 
-/** Returns the rows of the faults that are not part of a call's rows. */
+/** Returns the rows of the faults that are not part of the rows of a call or a message. */
 function separateFaults(run: RunIndex): DraftRow[] {
-  const atCalls = Array.from(callFaults(run.model).values(), ({ begin }) => begin.index);
+  const atCalls = [...callFaults(run.model).values(), ...messageFaults(run.model).values()].map(
+    ({ begin }) => begin.index,
+  );
   // A link recovers as soon as its reply has been dropped.
   return faultRows(run)
     .filter(
@@ -85,7 +89,7 @@ function commandRows(run: RunIndex): CommandRow[] {
   const active = new Set<string>();
   return commands.map((operation) => {
     const { op, parent, process, service = '', from, outcome, line } = operation;
-    const described = describeCommand(operation, updated);
+    const described = describeMessageCommand(run.model, operation) ?? describeCommand(operation, updated);
     const isBackground = (run.model.parentOf(operation)?.name ?? backgroundOperation) === backgroundOperation;
     const task = isBackground ? process : `${process} ${parent}`;
     if (!described.isIdle) active.add(task);
@@ -97,8 +101,11 @@ function commandRows(run: RunIndex): CommandRow[] {
       from: process,
       to: [service],
       label: withColon(
-        isBackground && !process.startsWith('worker') && text('background', '后台'),
-        callerLabel(run.model, operation),
+        isBackground &&
+          !process.startsWith('worker') &&
+          operation.name !== 'rabbitmq.deliver' &&
+          text('background', '后台'),
+        callerLabel(run.model, operation) ?? handlerLabel(run.model, operation),
         described.label,
       ),
       reply: described.reply,

@@ -1,0 +1,74 @@
+import assert from 'node:assert/strict';
+import { explain } from '../../src/break-my-service/report/explain.ts';
+import { remedies } from '../../src/break-my-service/report/remedies.ts';
+import { CaseMap } from '../../src/break-my-service/search/case-map.ts';
+import { withAppSession } from '../../src/break-my-service/session.ts';
+import { releaseAll } from '../../src/servers/runtimes/cleanup/sweep.ts';
+import { scratchFolder } from '../support/scratch-folder.ts';
+import { atMostOnce, limits, messageOptions, oncePerOrder, oncePerSuccess, scenario } from './support.ts';
+
+describe('the cause of a failure that involves messages', function () {
+  this.timeout(600_000);
+  const folder = scratchFolder();
+  after(releaseAll);
+
+  const cases = [
+    ['commitFirst/once', oncePerOrder, 'drop-request drop-reply crash', 'lostMessage'],
+    ['publishFirst/once', oncePerOrder, 'drop-reply crash', 'earlyPublish'],
+    ['publishFirst/needsOrder', oncePerOrder, 'pause', 'earlyJob'],
+    ['send/plain', atMostOnce, 'drop-request crash redeliver', 'redelivered'],
+    ['resend/plain', atMostOnce, 'drop-reply', 'redelivered republished'],
+    ['send/checkFirst', atMostOnce, 'drop-request drop-reply redeliver', 'concurrentRedelivery'],
+    ['send/noAck', oncePerSuccess, 'drop-reply crash', 'earlyAck'],
+    ['send/ackFirst', oncePerSuccess, 'drop-reply crash', 'earlyAck'],
+    ['send/swallows', oncePerSuccess, 'drop-reply', 'droppedMessage'],
+    ['send/markFirst', oncePerSuccess, 'drop-reply crash', 'earlyMark'],
+    ['send/forwards', oncePerSuccess, 'drop-request', 'unconfirmedPublish'],
+  ];
+
+  it('has the same remedy under every fault that exposes it', () => {
+    const scenarios = Object.fromEntries(cases.map((one) => [one[0], scenario(...one)]));
+    return withAppSession(messageOptions(folder.path('.'), { scenarios }), async (session) => {
+      const found = [];
+      for (const [name, { faults }] of Object.entries(scenarios)) {
+        const runner = await session.runnerFor(name);
+        const names = new Set();
+        for (const planned of new CaseMap(runner).singles(...faults)) {
+          const run = await runner.run(planned);
+          if (!run.violation) continue;
+          const { advice } = (await explain(runner, run, { of: 0, failed: 0 })).diagnosis;
+          const remedy = Object.keys(remedies).find((one) => remedies[one].advice.en === advice?.en);
+          names.add(remedy ?? JSON.stringify(planned.faults));
+        }
+        found.push(`${name}: ${[...names].sort().join(' ')}`);
+      }
+      assert.deepEqual(
+        found,
+        cases.map((one) => `${one[0]}: ${one[3]}`),
+      );
+    });
+  });
+
+  it('is absent from a consumer that is idempotent, even if the request waits for its answer', () => {
+    const scenarios = { ask: scenario('ask/answers', oncePerSuccess, 'pause redeliver') };
+    return withAppSession(messageOptions(folder.path('.'), { scenarios }), async (session) => {
+      const { search } = await session.search('ask', limits);
+      assert.equal(search.found, false);
+      assert.ok(search.places.some(({ during }) => during === 'DELIVER answers'));
+    });
+  });
+
+  it('warns of a message that loops or is never settled, and of a consumer that stays disconnected', async () => {
+    const warningsOf = (path, faults, config) =>
+      withAppSession(
+        messageOptions(folder.path('.'), { scenarios: { one: scenario(path, atMostOnce, faults) }, ...config }),
+        async (session) => (await session.search('one', limits)).warnings.map(({ message }) => message.en).join(),
+      );
+    assert.match(await warningsOf('send/poison', 'late-message'), /kept returning to poison/);
+    assert.match(await warningsOf('send/neverAcks', 'late-message', { requestTimeout: '1s' }), /neither acknowledged/);
+    assert.match(
+      await warningsOf('send/once', 'drop-request', { env: { STAYS_DISCONNECTED: 1 } }),
+      /no longer consumed/,
+    );
+  });
+});

@@ -1,0 +1,102 @@
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { once } from 'node:events';
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { connect } from 'amqplib';
+import { root } from '../../scripts/setup/project-paths.ts';
+import { Gateway } from '../../src/break-my-service/system/gateway.ts';
+import { withSandbox } from '../../src/break-my-service/system/sandbox.ts';
+import { descendants } from '../../src/common/platform/processes/process-tree.ts';
+import { socketSource } from '../../src/common/platform/processes/tcp-sockets.ts';
+import { connectionUrl } from '../../src/servers/core/connection-url.ts';
+import { releaseAll } from '../../src/servers/runtimes/cleanup/sweep.ts';
+import { fixtureOptions } from '../support/app/fixture-service.ts';
+import { testSandbox } from '../support/inspector/sandbox.ts';
+import { processes, untilNone } from '../support/processes.ts';
+import { scratchFolder } from '../support/scratch-folder.ts';
+
+describe('RabbitMQ in a sandbox', () => {
+  const folder = scratchFolder();
+  after(releaseAll);
+
+  it('listens only on one loopback port, resets its messages but not its declarations, and leaves no process', async () => {
+    const config = { servers: ['rabbitmq'], prepare: [], scenarios: { one: { together: [{ send: 'POST /' }] } } };
+    const started = await withSandbox(fixtureOptions(folder.path('.'), config), async (sandbox) => {
+      const pids = await descendants(process.pid);
+      const sockets = await socketSource().socketsOf(pids);
+      const ports = new Set([...sockets.values()].flat().flatMap(({ localPort, remote }) => (remote ? [] : localPort)));
+      const { port } = sandbox.endpoints.get('rabbitmq');
+      assert.deepEqual([...ports], [port]);
+      const hex = port.toString(16).toUpperCase().padStart(4, '0');
+      assert.match(await readFile('/proc/net/tcp', 'utf8'), new RegExp(`0100007F:${hex} 00000000:0000 0A`));
+
+      const gateway = await Gateway.open('A', sandbox);
+      const client = await connect(connectionUrl('rabbitmq', gateway.endpoints.get('rabbitmq')));
+      const channel = await client.createConfirmChannel();
+      await channel.assertExchange('events', 'fanout');
+      const queues = {
+        ready: {},
+        taken: {},
+        own: { exclusive: true },
+        quorum: { arguments: { 'x-queue-type': 'quorum' } },
+      };
+      for (const [queue, options] of Object.entries(queues)) {
+        await channel.assertQueue(queue, options);
+        await channel.bindQueue(queue, 'events', '');
+      }
+      await channel.consume('taken', (message) => channel.emit('taken', message));
+      const publish = async (body) => {
+        const received = once(channel, 'taken');
+        channel.publish('events', '', Buffer.from(body));
+        await channel.waitForConfirms();
+        return (await received)[0];
+      };
+      const unacknowledged = await publish('before');
+      await sandbox.broker.restore();
+      // Neither a late acknowledgment nor a recovery may bring the message back or close the channel.
+      channel.ack(unacknowledged);
+      await channel.recover();
+      assert.equal(String((await publish('after')).content), 'after');
+      for (const queue of ['ready', 'own', 'quorum']) assert.equal(String((await channel.get(queue)).content), 'after');
+      await client.close();
+      await gateway.close();
+      return pids;
+    });
+    assert.ok(started.length > 1);
+    await untilNone(() => processes().filter(({ pid, command }) => command && started.includes(pid)));
+  });
+
+  it('gives its address to a command of dlab up', async () => {
+    const script = `import { connect } from 'amqplib';
+      const { RABBITMQ_URL, SPRING_RABBITMQ_HOST, SPRING_RABBITMQ_PORT } = process.env;
+      await (await connect(RABBITMQ_URL)).close();
+      console.log(RABBITMQ_URL.endsWith(SPRING_RABBITMQ_HOST + ':' + SPRING_RABBITMQ_PORT));`;
+    const up = [
+      'up',
+      'rabbitmq',
+      '--runtime',
+      'processes',
+      '--',
+      process.execPath,
+      '--input-type=module',
+      '-e',
+      script,
+    ];
+    const { stdout } = await promisify(execFile)(process.execPath, [join(root, 'src/cli/main.ts'), ...up], {
+      cwd: root,
+    });
+    assert.equal(stdout, 'true\n');
+  });
+
+  it('starts in a container, and refuses the default account', async () => {
+    const sandbox = await testSandbox(['rabbitmq'], { runtime: 'containers' });
+    try {
+      await (await connect(sandbox.url('rabbitmq'))).close();
+      await assert.rejects(connect(sandbox.url('rabbitmq').replace(/\/\/.*@/, '//guest:guest@')), /ACCESS.REFUSED/);
+    } finally {
+      await sandbox.close();
+    }
+  });
+});

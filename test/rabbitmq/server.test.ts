@@ -65,7 +65,9 @@ describe('RabbitMQ in a sandbox', () => {
       return pids;
     });
     assert.ok(started.length > 1);
-    await untilNone(() => processes().filter(({ pid, command }) => command && started.includes(pid)));
+    await untilNone('processes of RabbitMQ', 5000, () =>
+      processes().filter(({ pid, command }) => command && started.includes(pid)),
+    );
   });
 
   it('gives its address to a command of dlab up', async () => {

@@ -197,7 +197,10 @@ describe('architecture', () => {
     const names = publishedCaseNames.filter((name) => name.includes('-') && !faultKinds.some((kind) => kind === name));
     const pattern = new RegExp(`'(${names.join('|')})'`);
     const users = files.filter((file) => !file.endsWith('/lab.ts') && pattern.test(codeOf(file)));
-    assert.deepEqual(users, ['src/common/faults/call-fault-table.ts', 'src/common/faults/fault-table.ts']);
+    assert.deepEqual(
+      users,
+      ['call-', '', 'message-'].map((kind) => `src/common/faults/${kind}fault-table.ts`),
+    );
   });
 
   it('restricts drivers and frameworks to their folders', () => {

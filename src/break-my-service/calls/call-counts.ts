@@ -1,7 +1,7 @@
 /** Counts the calls that took effect at the built-in test doubles during a run. */
 import { unescape as decode } from 'node:querystring';
+import type { Delivery } from '../run/execution.ts';
 import type { AppStage } from '../run/stage.ts';
-import type { Delivery } from '../run/trace.ts';
 import { routesFor } from '../service-file/call-conditions.ts';
 import { stringifyExact } from '../service-file/exact-json.ts';
 import { matchRoute } from '../service-file/route-patterns.ts';

@@ -3,15 +3,20 @@ import { isUtf8 } from 'node:buffer';
 import { withoutCredentials } from '../../common/redaction/http-credentials.ts';
 import { commandName } from '../../engine/checkers/core/message-formatting.ts';
 import { abbreviateText } from '../../inspector/abbreviate.ts';
-import type { AmqpDelivery } from '../../servers/rabbitmq/channel.ts';
+import type { DecodedCommand } from '../../servers/instrumentation/wire/decoder.ts';
+import type { AmqpDelivery, AmqpRequest } from '../../servers/rabbitmq/channel.ts';
 import type { Message } from '../../servers/rabbitmq/commands.ts';
 import { stableName } from '../../servers/rabbitmq/queues.ts';
-import type { AmqpRequest } from '../../servers/rabbitmq/relay.ts';
-import type { AppCommand } from '../system/gateway.ts';
 import { parsedBody } from '../system/http.ts';
 import type { Statement } from '../system/statements.ts';
 
-export type BrokerCommand = Pick<AppCommand, 'operation' | 'key' | 'args' | 'statement' | 'amqp' | 'arrival'>;
+export interface BrokerParts {
+  readonly amqp?: AmqpRequest;
+  /** Set if the command stands for a delivery from the broker to the process. */
+  readonly arrival?: AmqpDelivery;
+}
+
+type BrokerCommand = DecodedCommand & BrokerParts & { readonly statement: Statement };
 
 /** A longer body is recorded only by its size. In bytes. */
 const maxBody = 100_000;

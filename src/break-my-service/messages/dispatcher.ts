@@ -6,10 +6,10 @@ import { text } from '../../common/text/text.ts';
 import type { RabbitMqData } from '../../servers/rabbitmq/app-data.ts';
 import { stableName } from '../../servers/rabbitmq/queues.ts';
 import { linkName } from '../run/call-faults.ts';
+import type { Execution, Handling } from '../run/execution.ts';
 import type { AppStage } from '../run/stage.ts';
-import type { Execution } from '../run/trace.ts';
 import type { ServiceProcess } from '../system/service-process.ts';
-import { type Handling, isPublish, isSameMessage } from './message-log.ts';
+import { isPublish, isSameMessage } from './message-log.ts';
 
 /** All times are in milliseconds. */
 const timing = {
@@ -31,21 +31,21 @@ const roundOf = ({ previous, publish }: Handling): number => {
 };
 
 export class Dispatcher {
-  /** Whether to wait longer for handlers, because the run learns how they behave. */
-  isLearning = false;
-  /** The queues that still had messages at the end, with the TTL that these were waiting for, if any. */
-  readonly left = new Map<string, number | undefined>();
   readonly #stage: AppStage;
   readonly #broker: RabbitMqData;
+  readonly #isLearning: boolean;
   /** The functions that release the deliveries that wait for their turn. */
   readonly #waiting = new Map<Handling, () => void>();
   readonly #abandoned = new Set<Handling>();
   /** The time skips and waits for consumers so far. A service could cause them without end. */
   #interventions = 0;
 
-  constructor(stage: AppStage, broker: RabbitMqData) {
+  /** @param isLearning whether to wait longer for handlers, because the run learns how they behave */
+  constructor(stage: AppStage, broker: RabbitMqData, isLearning: boolean) {
     this.#stage = stage;
     this.#broker = broker;
+    this.#isLearning = isLearning;
+    stage.onArrival = (handling) => this.#turn(handling);
   }
 
   get hasWaiting(): boolean {
@@ -53,7 +53,7 @@ export class Dispatcher {
   }
 
   /** Resolves when it is a delivery's turn. The sender of a request for a reply is waiting, so neither is held. */
-  async turn(handling: Handling): Promise<void> {
+  async #turn(handling: Handling): Promise<void> {
     if (!handling.isReply && !handling.delivery.message.replyTo) {
       const turn = new Promise<void>((resolve) => this.#waiting.set(handling, resolve));
       this.#stage.wake();
@@ -116,14 +116,14 @@ export class Dispatcher {
    * it. Returns whether it did.
    */
   async skipDelays(): Promise<boolean> {
-    const { deployment, behavior, injected } = this.#stage;
+    const { deployment, behavior, injected, unhandled } = this.#stage;
     const { settle, skipTime } = deployment.config;
     const [backlog, delays] = [await this.#broker.backlog(), await this.#broker.delays()];
     const isDue = ([queue, ms]: [string, number]): boolean =>
       ms <= Math.max(settle, ...skipTime) || (injected.length > 0 && !behavior.delayQueues.has(stableName(queue)));
     const due = [...delays].filter(isDue).map(([, ms]) => ms);
-    this.left.clear();
-    for (const queue of backlog.keys()) this.left.set(stableName(queue), delays.get(queue));
+    unhandled.clear();
+    for (const queue of backlog.keys()) unhandled.set(stableName(queue), delays.get(queue));
     if (due.length === 0 || this.#interventions++ >= maxRounds) return false;
     await this.#stage.skipTime(Math.max(1, Math.min(...due)));
     return true;
@@ -191,7 +191,7 @@ export class Dispatcher {
       return false;
     }
     // A message that needs no acknowledgment gives no sign of when its handler ends.
-    if (this.isLearning) return silence < (step ? timing.observedSilence : settle);
+    if (this.#isLearning) return silence < (step ? timing.observedSilence : settle);
     return silence < (behavior.lingering.get(queue) ?? 0);
   }
 

@@ -1,8 +1,8 @@
 /** The faults at messages. Each is something that a broker or a network can do. */
 import type { AppFaultKind } from '../../common/protocol/app/cases.ts';
 import { linkName } from '../run/call-faults.ts';
+import type { Execution } from '../run/execution.ts';
 import type { AppStage, Injected } from '../run/stage.ts';
-import type { Execution } from '../run/trace.ts';
 
 /** Loses a publish or an acknowledgment. TCP loses data only together with the connection. */
 export function loseCommand(stage: AppStage, step: Execution): undefined {

@@ -11,7 +11,7 @@ function asDuration(ms: number): string {
 
 /** These apply to a finding too, because the missing work can be what violates an invariant. */
 export function unhandledMessages(runs: readonly CaseRun[]): Text[] {
-  return Array.from(new Map(runs.flatMap(({ stage }) => [...(stage.dispatcher?.left ?? [])])), ([queue, ttl]) =>
+  return Array.from(new Map(runs.flatMap(({ stage }) => [...stage.unhandled])), ([queue, ttl]) =>
     ttl === undefined
       ? text(
           `Messages stayed in the queue ${queue}, so their handling was not tested. If the service has a separate consumer, list it in "workers" or "services".`,

@@ -3,32 +3,8 @@ import type { AmqpDelivery } from '../../servers/rabbitmq/channel.ts';
 import type { Message } from '../../servers/rabbitmq/commands.ts';
 import { stableName } from '../../servers/rabbitmq/queues.ts';
 import { type Behavior, isBackground, isRequestTask } from '../run/behavior.ts';
-import type { Activity, Execution } from '../run/trace.ts';
+import { type Execution, type Handling, requestOf } from '../run/execution.ts';
 import type { AppCommand } from '../system/gateway.ts';
-
-/** A consumer's handling of one delivery. */
-export interface Handling extends Activity {
-  readonly delivery: AmqpDelivery;
-  /** The delivery as a step. It has an `invoke` once the consumer has received it. */
-  readonly arrival: Execution;
-  /** Undefined if the message was published outside the run. */
-  readonly publish: Execution | undefined;
-  /** The position in `together` of the request that led to the message, if the traffic shows it. */
-  readonly request: number | undefined;
-  readonly queue: string;
-  /** The message's number among those that its request led to in this queue, counted from 1. */
-  readonly ordinal: number;
-  /** The earlier delivery of the same message from this queue. */
-  readonly previous: Handling | undefined;
-  /** Whether the message answers a request that its receiver is waiting for, so that no handler runs. */
-  readonly isReply: boolean;
-  /** Whether the queue had a consumer on another connection, which could take the message over. */
-  readonly hasOtherConsumer: boolean;
-  /** Whether the consumer is thought to be working on it. */
-  isActive: boolean;
-  /** When the message was acknowledged or, if it needs no acknowledgment, delivered. In nanoseconds. */
-  settledAt?: number;
-}
 
 /** A request or a call that a process is handling at the same time. */
 interface Rival {
@@ -44,10 +20,6 @@ export const isSameMessage = (one: Message | undefined, other: Message | undefin
   other?.body.equals(one.body) === true &&
   one.messageId === other.messageId &&
   one.correlationId === other.correlationId;
-
-/** Returns the position in `together` of the request that led to a step, directly or through messages. */
-export const requestOf = ({ attempt, handling }: Execution): number | undefined =>
-  attempt?.request ?? handling?.request;
 
 /** Returns how often a message has been delivered from its queue, including this delivery. */
 export const deliveriesOf = ({ previous }: Handling): number => (previous ? deliveriesOf(previous) + 1 : 1);
@@ -69,7 +41,6 @@ export class MessageLog {
   /** A message carries no trace of its publish, so it is recognized by its content and its IDs. */
   arrived(delivery: AmqpDelivery, create: (publish: Execution | undefined) => Execution): Handling {
     const { message, command } = delivery;
-    const { relay } = delivery.channel;
     const queue = stableName(delivery.queue);
     const earlier = this.handlings.filter((one) => one.delivery.queue === delivery.queue);
     const isReturned = (one: Handling): boolean =>
@@ -90,7 +61,7 @@ export class MessageLog {
       ...{ delivery, arrival, publish, request, queue, previous, isReply },
       ordinal: previous?.ordinal ?? siblings.length + 1,
       gateway: arrival.command.connection.gateway,
-      hasOtherConsumer: relay.handler.queues.consumersOf(delivery.queue).some((one) => one.relay !== relay),
+      hasOtherConsumer: delivery.channel.relay.hasOtherConsumer(delivery.queue),
       isActive: false,
       progressAt: arrival.issuedAt,
       isSpinning: false,

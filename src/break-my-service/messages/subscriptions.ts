@@ -32,6 +32,10 @@ export class Subscriptions {
     }
   }
 
+  isConsumer(one: ServiceProcess): boolean {
+    return Boolean(this.#usual.get(programOf(one))?.length);
+  }
+
   /** Returns the queues that a process has stopped consuming. */
   missing(one: ServiceProcess): string[] {
     const current = queuesOf(one);

@@ -4,7 +4,8 @@ import { runModelOf } from '../../common/run-model/run-model.ts';
 import { asCommand } from '../../common/run-model/sql-commands.ts';
 import { commitsOf, SqlTransactions } from '../../common/run-model/sql-transactions.ts';
 import { analyzeCommand } from '../../common/sql/analyze.ts';
-import type { Execution, Trace } from '../run/trace.ts';
+import type { Execution } from '../run/execution.ts';
+import type { Trace } from '../run/trace.ts';
 
 /** Returns a function that finds a write's commit. In autocommit mode, that is the write itself. */
 export function commitsIn({ events, steps }: Trace): (write: Execution) => Execution | undefined {

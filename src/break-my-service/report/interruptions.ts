@@ -2,8 +2,8 @@
 
 import { hasTrait } from '../../common/commands/traits.ts';
 import { text } from '../../common/text/text.ts';
+import { type Execution, isCallback } from '../run/execution.ts';
 import type { Injected } from '../run/stage.ts';
-import { type Execution, isCallback } from '../run/trace.ts';
 import type { Calls } from './calls/calls.ts';
 import { reportedSuccess } from './calls/reactions.ts';
 import { type Cause, cite, mayCheckOutside } from './citations.ts';

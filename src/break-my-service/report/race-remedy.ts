@@ -1,6 +1,6 @@
 /** Classifies a race by its statements and their values. */
 import { isDisjoint, isSameValue, sqlValues } from '../../common/sql/values.ts';
-import type { Execution } from '../run/trace.ts';
+import type { Execution } from '../run/execution.ts';
 import { isEmptyReply } from '../system/statements.ts';
 import type { Race } from './races.ts';
 import type { RemedyName } from './remedies.ts';

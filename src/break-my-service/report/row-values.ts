@@ -1,7 +1,7 @@
 /** Compares the values that a run's statements read and store. */
 import { asRow } from '../../common/run-model/json-rows.ts';
 import { isDisjoint, isSameValue, sqlValues, valueText } from '../../common/sql/values.ts';
-import type { Execution } from '../run/trace.ts';
+import type { Execution } from '../run/execution.ts';
 import { sentAt, sqlOf, usesTargetOf } from './writes.ts';
 
 export const versionColumn =

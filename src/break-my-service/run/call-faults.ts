@@ -1,8 +1,8 @@
 /** The faults that decide whether, when and how often a call is delivered. */
 import { type CallResponse, gatewayError } from '../calls/call.ts';
 import type { AppConnection } from '../system/gateway.ts';
+import type { Execution } from './execution.ts';
 import type { AppStage, Injected } from './stage.ts';
-import type { Execution } from './trace.ts';
 
 /** How long a caller gets to give up on a delayed call, unless the service file sets `gatewayTimeout`. In milliseconds. */
 export const maxCallerTimeout = 6000;

@@ -16,9 +16,9 @@ import { parsedBody } from '../system/http.ts';
 import { runQuery } from '../system/queries.ts';
 import { runScript } from '../system/steps.ts';
 import type { Violation } from './checker.ts';
+import type { Attempt } from './execution.ts';
 import { type RunVariables, runAfter } from './setup.ts';
 import type { AppStage } from './stage.ts';
-import type { Attempt } from './trace.ts';
 
 const limits = { rows: 20, valueLength: 200, bodyForCommands: 4000 } as const;
 

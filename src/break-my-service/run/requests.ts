@@ -2,15 +2,16 @@
 
 import { text } from '../../common/text/text.ts';
 import { abbreviateText } from '../../inspector/abbreviate.ts';
+import type { Dispatcher } from '../messages/dispatcher.ts';
 import type { HttpRequest } from '../service-file/config.ts';
 import { instanceNames } from '../system/deployment.ts';
 import { isToServer } from '../system/gateway.ts';
 import { describeResponse, type Exchange, type HttpResponse, startRequest } from '../system/http.ts';
 import { withOutcome } from '../system/outcome.ts';
 import type { ServiceProcess } from '../system/service-process.ts';
+import { type Activity, type Attempt, activityOf } from './execution.ts';
 import type { RunVariables } from './setup.ts';
 import type { AppStage } from './stage.ts';
-import { type Activity, type Attempt, activityOf } from './trace.ts';
 
 const maxAttempts = 3;
 /** The most times that a run skips time to free a blocked request. */
@@ -33,13 +34,16 @@ export class Requests {
   readonly #stage: AppStage;
   readonly #definitions: readonly HttpRequest[];
   readonly #variables: RunVariables;
+  /** Undefined if the sandbox has no broker. */
+  readonly #dispatcher: Dispatcher | undefined;
   readonly #open = new Map<Attempt, Exchange & { readonly instance: ServiceProcess }>();
   #rescues = 0;
 
-  constructor(stage: AppStage, definitions: readonly HttpRequest[], variables: RunVariables) {
+  constructor(stage: AppStage, definitions: readonly HttpRequest[], variables: RunVariables, dispatcher?: Dispatcher) {
     this.#stage = stage;
     this.#definitions = definitions;
     this.#variables = variables;
+    this.#dispatcher = dispatcher;
   }
 
   /** Sends a request to the less busy instance. If both are equally busy, they take turns. */
@@ -73,16 +77,16 @@ export class Requests {
       for (const [attempt, { instance }] of this.#open)
         if (attempt.response) await this.#ended(attempt, attempt.response, instance);
       const running = [...this.#open.keys()].filter(({ resumed }) => !resumed);
-      const working = (): Activity[] => [...running, ...(stage.dispatcher?.running() ?? [])];
+      const working = (): Activity[] => [...running, ...(this.#dispatcher?.running() ?? [])];
       const isPaused = stage.pauses.length > 0;
       const isDelayed = stage.awaitsTimeout && stage.delayed !== undefined && activityOf(stage.delayed) !== undefined;
       if (isDelayed) stage.heldAt = stage.trace.now();
       const isBlocked =
         !isDelayed &&
-        (isPaused || stage.isDamaged || stage.dispatcher?.hasWaiting) &&
+        (isPaused || stage.isDamaged || this.#dispatcher?.hasWaiting) &&
         (await Promise.all(working().map((one) => this.#isBlocked(one)))).every(Boolean);
       const isIdle = working().length === 0;
-      if ((isIdle || isBlocked) && (await stage.dispatcher?.next())) continue;
+      if ((isIdle || isBlocked) && (await this.#dispatcher?.next())) continue;
       if (isIdle ? working().length === 0 : isPaused && isBlocked) return stage.supervise();
       if (isBlocked) await this.#rescue();
       this.#enforceTimeout(running);
@@ -159,7 +163,7 @@ export class Requests {
   async #rescue(): Promise<void> {
     const stage = this.#stage;
     if (this.#rescues++ >= maxRescues) return;
-    const isSpinning = [...this.#open.keys(), ...(stage.dispatcher?.running() ?? [])].some((one) => one.isSpinning);
+    const isSpinning = [...this.#open.keys(), ...(this.#dispatcher?.running() ?? [])].some((one) => one.isSpinning);
     const { skipTime: skips } = stage.deployment.config;
     if (!(await stage.expireLeases()) && isSpinning && skips.length > 0) await stage.skipTime(Math.min(...skips));
     stage.resetProgress();

@@ -6,6 +6,7 @@ import type { Verdict } from '../../common/protocol/history.ts';
 import { type PlanSteps, runCheckers, runWorkload } from '../../engine/plan.ts';
 import { measureLoad } from '../../engine/scheduling/machine-load.ts';
 import { requireAnswered } from '../calls/double-check.ts';
+import { Dispatcher } from '../messages/dispatcher.ts';
 import type { Deployment } from '../system/deployment.ts';
 import { type TableChanges, watchTables } from '../system/table-changes.ts';
 import type { Behavior } from './behavior.ts';
@@ -68,8 +69,9 @@ export function runCase(
       purpose === 'observe' && planned.order.length > 0 ? await watchTables(deployment.sandbox) : undefined;
     const startedAt = new Date();
     const stage = new AppStage(deployment, behavior, mayUseSpare);
-    if (stage.dispatcher) stage.dispatcher.isLearning = purpose !== undefined;
-    const workload = new Workload(stage, scenario, variables);
+    const { broker } = deployment.sandbox;
+    const dispatcher = broker && new Dispatcher(stage, broker, purpose !== undefined);
+    const workload = new Workload(stage, scenario, variables, dispatcher);
     const plan: PlanSteps<AppStage> = {
       workload: () => workload.run(planned, purpose === 'observe', lingers),
       faults: [purpose === 'measure' ? measureLeases : injectFaults(planned.faults)],

@@ -7,13 +7,13 @@ import { text } from '../../common/text/text.ts';
 import { commandText } from '../../servers/instrumentation/crash-points.ts';
 import type { DecodedReply } from '../../servers/instrumentation/wire/decoder.ts';
 import type { Call } from '../calls/call.ts';
-import { Dispatcher } from '../messages/dispatcher.ts';
 import type { Deployment } from '../system/deployment.ts';
 import { type AppCommand, type AppConnection, type Interceptor, isToServer } from '../system/gateway.ts';
 import type { ServiceProcess } from '../system/service-process.ts';
 import { keyFamily } from '../system/statements.ts';
 import type { Behavior } from './behavior.ts';
-import { type Attempt, activityOf, type Delivery, type Execution, Trace } from './trace.ts';
+import { type Attempt, activityOf, type Delivery, type Execution, type Handling } from './execution.ts';
+import { Trace } from './trace.ts';
 import { RunWarnings } from './warnings.ts';
 
 export interface Injected {
@@ -41,14 +41,16 @@ export class AppStage implements Interceptor {
   readonly behavior: Behavior;
   readonly trace: Trace;
   readonly warnings: RunWarnings;
-  /** Undefined if the sandbox has no broker. */
-  readonly dispatcher: Dispatcher | undefined;
   readonly injected: Injected[] = [];
   /** The functions that end the current pauses, oldest first. */
   readonly pauses: (() => void)[] = [];
   /** The conditions and variables of the invariants that counted at least one call. */
   readonly matchedCalls = new Set<string>();
+  /** The queues that still had messages at the end, with the TTL that these were waiting for, if any. */
+  readonly unhandled = new Map<string, number | undefined>();
   onPoint: PointListener | undefined;
+  /** A message reaches its consumer when the returned promise resolves. */
+  onArrival: ((handling: Handling) => Promise<void>) | undefined;
   /** Whether a spare replaced a process, so that the service's startup code did not run. */
   usedSpare = false;
   /** Whether a process has lost a connection or session, or was replaced. */
@@ -69,7 +71,6 @@ export class AppStage implements Interceptor {
     this.behavior = behavior;
     this.trace = new Trace(behavior, deployment.config.ignore);
     this.warnings = new RunWarnings(deployment, () => this.trace.now());
-    this.dispatcher = deployment.sandbox.broker && new Dispatcher(this, deployment.sandbox.broker);
     this.#mayUseSpare = mayUseSpare;
   }
 
@@ -99,7 +100,7 @@ export class AppStage implements Interceptor {
     const step = this.trace.stepOf(command, true);
     step.isStartup = !this.deployment.running.some(({ gateway }) => gateway === command.connection.gateway);
     if (command.call) this.#follow(step, command.call);
-    if (command.arrival && step.handling) await this.dispatcher?.turn(step.handling);
+    if (command.arrival && step.handling) await this.onArrival?.(step.handling);
     // A paused request sends nothing, even on its other connections. A driver may have buffered a message earlier.
     if (activityOf(step)?.resumed && !command.amqp) await activityOf(step)?.resumed;
     if (step.before) await this.onPoint?.(step.before, step);

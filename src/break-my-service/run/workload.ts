@@ -2,6 +2,7 @@
 
 import type { AppCase } from '../../common/protocol/app/cases.ts';
 import { checkObserver } from '../calls/call-counts.ts';
+import type { Dispatcher } from '../messages/dispatcher.ts';
 import type { AppConfig, Scenario } from '../service-file/config.ts';
 import { isFinal, type Violation } from './checker.ts';
 import { evaluateInvariants } from './invariants.ts';
@@ -24,13 +25,16 @@ export class Workload {
   readonly #stage: AppStage;
   readonly #scenario: Scenario;
   readonly #variables: RunVariables;
+  /** Undefined if the sandbox has no broker. */
+  readonly #dispatcher: Dispatcher | undefined;
   readonly #config: AppConfig;
 
-  constructor(stage: AppStage, scenario: Scenario, variables: RunVariables) {
-    this.requests = new Requests(stage, scenario.together, variables);
+  constructor(stage: AppStage, scenario: Scenario, variables: RunVariables, dispatcher?: Dispatcher) {
+    this.requests = new Requests(stage, scenario.together, variables, dispatcher);
     this.#stage = stage;
     this.#scenario = scenario;
     this.#variables = variables;
+    this.#dispatcher = dispatcher;
     this.#config = stage.deployment.config;
   }
 
@@ -94,7 +98,7 @@ export class Workload {
 
   /** Lets the messages that are still to come arrive. Returns whether the run must go on. */
   async #hasMoreMessages(): Promise<boolean> {
-    const { dispatcher } = this.#stage;
+    const dispatcher = this.#dispatcher;
     if (!dispatcher) return false;
     await this.requests.advance();
     if (this.#stage.pauses.length > 0) return true;
@@ -105,7 +109,7 @@ export class Workload {
 
   /** Returns whether a message was published again within `ms` milliseconds. */
   async #awaitResend(ms: number): Promise<boolean> {
-    const { dispatcher } = this.#stage;
+    const dispatcher = this.#dispatcher;
     const deadline = performance.now() + ms;
     if (!dispatcher?.awaitsResend) return false;
     while (dispatcher.awaitsResend && performance.now() < deadline) await this.#wait(10);
@@ -116,7 +120,7 @@ export class Workload {
   async #wait(ms: number): Promise<void> {
     const stage = this.#stage;
     if (ms > 0) await stage.wait(ms);
-    await (stage.dispatcher ? this.requests.advance() : stage.supervise());
+    await (this.#dispatcher ? this.requests.advance() : stage.supervise());
   }
 
   #hasFailedCall(): boolean {
@@ -129,12 +133,14 @@ export class Workload {
 
   /** Returns whether a fault may have started background work that fault-free runs do not show, such as a retry. */
   #mayRecover(): boolean {
-    const { behavior, injected, isDisrupted } = this.#stage;
+    const { behavior, deployment, injected, isDisrupted } = this.#stage;
     // The broker recovers from these faults, and a run waits for a resend anyway.
     const isAtBroker = ({ fault, step }: Injected): boolean =>
       fault.fault === 'redeliver' || (fault.fault !== 'crash' && step.command.amqp !== undefined && !step.attempt);
     if (injected.length > 0 && injected.every(isAtBroker)) return false;
-    if (behavior.polls.size > 0 || this.#config.written.has('workers')) return isDisrupted;
+    // A worker that consumes messages needs no time beyond its deliveries.
+    const hasJobs = deployment.processes.some((one) => one.worker && !deployment.subscriptions.isConsumer(one));
+    if (behavior.polls.size > 0 || hasJobs) return isDisrupted;
     const hasTimers = behavior.reaction > 0 || this.#config.written.has('settle');
     if (this.#hasFailedCall()) return hasTimers;
     return hasTimers && injected.some(({ fault, step }) => fault.error || (failsCommand(fault) && step.isDurable));
@@ -152,7 +158,7 @@ export class Workload {
       const waitedUntil = trace.now();
       await this.#wait(0);
       // The time that consumers take does not count.
-      if (stage.dispatcher) began += trace.now() - waitedUntil;
+      if (this.#dispatcher) began += trace.now() - waitedUntil;
     }
   }
 }

@@ -3,9 +3,9 @@
 import type { AppCase } from '../../common/protocol/app/cases.ts';
 import { type Text, text } from '../../common/text/text.ts';
 import type { Behavior } from '../run/behavior.ts';
+import type { Execution } from '../run/execution.ts';
 import { finalAttempts } from '../run/invariants.ts';
 import type { CaseRun, RunMode } from '../run/run-case.ts';
-import type { Execution } from '../run/trace.ts';
 import { AppFileError } from '../service-file/app-file-error.ts';
 import type { HttpRequest } from '../service-file/config.ts';
 import type { App } from '../service-file/read.ts';
@@ -71,7 +71,7 @@ export async function runBaseline(
   for (const order of serialOrders(app, scenario)) {
     const run = await runner.serial(order, 'observe');
     learnBackground(behavior, run.stage.trace);
-    for (const queue of run.stage.dispatcher?.left.keys() ?? []) behavior.delayQueues.add(queue);
+    for (const queue of run.stage.unhandled.keys()) behavior.delayQueues.add(queue);
     observed.push(run);
   }
   requireSuccess(app, scenario, observed);

@@ -2,8 +2,8 @@
 import { type Text, text } from '../../common/text/text.ts';
 import { formatList } from '../../engine/checkers/core/message-formatting.ts';
 import { maxCallerTimeout } from '../run/call-faults.ts';
+import type { Execution } from '../run/execution.ts';
 import type { CaseRun } from '../run/run-case.ts';
-import type { Execution } from '../run/trace.ts';
 import type { AppConfig } from '../service-file/config.ts';
 
 /** Returns a name that is equal for the same call from different instances. */

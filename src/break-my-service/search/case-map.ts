@@ -5,11 +5,10 @@ import type { PublishedCaseName } from '../../common/faults/published-faults.ts'
 import type { AppCase, AppFault, AppFaultKind, AppPoint } from '../../common/protocol/app/cases.ts';
 import { backgroundOperation } from '../../common/protocol/app/evidence.ts';
 import type { PointResult } from '../../common/protocol/injection-results.ts';
-import { requestOf } from '../messages/message-log.ts';
 import { describeFault } from '../report/descriptions.ts';
+import { activityOf, type Execution, requestOf } from '../run/execution.ts';
 import { type CaseRun, isReached } from '../run/run-case.ts';
 import type { Injected } from '../run/stage.ts';
-import { activityOf, type Execution } from '../run/trace.ts';
 import { CallCoverage } from './call-coverage.ts';
 import { EquivalentCrashes } from './equivalent-crashes.ts';
 import { EquivalentPauses, snapshotReads } from './equivalent-pauses.ts';

@@ -5,8 +5,9 @@
  */
 import type { AppPoint } from '../../common/protocol/app/cases.ts';
 import { analyzeCommand } from '../../common/sql/analyze.ts';
+import type { Execution } from '../run/execution.ts';
 import type { CaseRun } from '../run/run-case.ts';
-import { type Execution, pointKey } from '../run/trace.ts';
+import { pointKey } from '../run/trace.ts';
 import { isInert } from './equivalent-pauses.ts';
 import { type Catalogs, footprintOf } from './footprint.ts';
 

@@ -5,8 +5,10 @@
  *
  * The pauses at both ends of such a stretch always run, because the service may read a clock or start a task within it.
  */
+
+import type { Execution } from '../run/execution.ts';
 import type { CaseRun } from '../run/run-case.ts';
-import { type Execution, pointKey } from '../run/trace.ts';
+import { pointKey } from '../run/trace.ts';
 import { type Catalogs, conflicts, type Footprint, footprintOf, union } from './footprint.ts';
 
 const endsTransaction = ({ command }: Execution): boolean => /commit|rollback/.test(command.statement.role);

@@ -1,9 +1,9 @@
 /** Ranks the faults of one kind by how likely they are to expose a bug. Lower ranks run first. */
 import { hasTrait } from '../../common/commands/traits.ts';
 import { isInterleaving } from '../../common/protocol/app/cases.ts';
+import { activityOf, type Execution } from '../run/execution.ts';
 import type { CaseRun } from '../run/run-case.ts';
 import type { Injected } from '../run/stage.ts';
-import { activityOf, type Execution } from '../run/trace.ts';
 import type { Scenario } from '../service-file/config.ts';
 import { type Catalogs, conflicts, footprintOf } from './footprint.ts';
 

@@ -1,7 +1,7 @@
 /** Lists the faults that are worth injecting at a step. */
 import type { AppFault, AppPoint } from '../../common/protocol/app/cases.ts';
 import { callEffects } from '../run/call-faults.ts';
-import type { Execution } from '../run/trace.ts';
+import type { Execution } from '../run/execution.ts';
 import type { Follower } from './second-faults.ts';
 
 export type Variant = Omit<AppFault, keyof AppPoint>;

@@ -1,7 +1,7 @@
 /** Determines the tables and keys that commands may use. When in doubt, a command uses its whole server. */
 import { hasTrait, usesFirstKey } from '../../common/commands/traits.ts';
 import { analyzeCommand, isStatement } from '../../common/sql/analyze.ts';
-import type { Execution } from '../run/trace.ts';
+import type { Execution } from '../run/execution.ts';
 import type { Catalog } from '../system/catalog.ts';
 import type { AppCommand } from '../system/gateway.ts';
 

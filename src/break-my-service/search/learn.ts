@@ -1,7 +1,8 @@
 /** Derives a scenario's {@link Behavior} from its fault-free runs. */
 import { type Behavior, originOf } from '../run/behavior.ts';
+import { activityOf, type Execution } from '../run/execution.ts';
 import { longestLease, pastLease } from '../run/stage.ts';
-import { activityOf, type Execution, type Trace } from '../run/trace.ts';
+import type { Trace } from '../run/trace.ts';
 import { keyFamily } from '../system/statements.ts';
 
 export const backgroundSteps = ({ steps }: Trace): Execution[] =>

@@ -2,9 +2,9 @@
 import { type AppPoint, isInterleaving } from '../../common/protocol/app/cases.ts';
 import { type Text, text } from '../../common/text/text.ts';
 import { formatList } from '../../engine/checkers/core/message-formatting.ts';
-import { requestOf } from '../messages/message-log.ts';
+import { type Execution, requestOf } from '../run/execution.ts';
 import type { CaseRun } from '../run/run-case.ts';
-import { type Execution, pointKey } from '../run/trace.ts';
+import { pointKey } from '../run/trace.ts';
 import type { HttpRequest } from '../service-file/config.ts';
 import { firstEqual } from './baseline.ts';
 import { callName } from './call-coverage.ts';

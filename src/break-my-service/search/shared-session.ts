@@ -1,7 +1,7 @@
 /** Detects a login that only instance A knows. B's refusal would look like the correct refusal of a duplicate. */
 import { text } from '../../common/text/text.ts';
+import type { Attempt } from '../run/execution.ts';
 import type { CaseRun } from '../run/run-case.ts';
-import type { Attempt } from '../run/trace.ts';
 import { AppFileError } from '../service-file/app-file-error.ts';
 import { describeResponse } from '../system/http.ts';
 import { looksRefused } from '../system/outcome.ts';

@@ -23,15 +23,15 @@ import { listenOnLoopback } from '../../servers/network/listen.ts';
 import { streamPair } from '../../servers/network/pipe.ts';
 import * as postgres from '../../servers/postgres/connector/wire.ts';
 import type { RabbitMqData } from '../../servers/rabbitmq/app-data.ts';
-import type { AmqpDelivery, RelayedChannel } from '../../servers/rabbitmq/channel.ts';
-import { AmqpRelay, type AmqpRequest } from '../../servers/rabbitmq/relay.ts';
+import type { RelayedChannel } from '../../servers/rabbitmq/channel.ts';
+import { AmqpRelay } from '../../servers/rabbitmq/relay.ts';
 import * as redis from '../../servers/redis/connector/wire.ts';
 import * as zookeeper from '../../servers/zookeeper/connector/wire.ts';
 import { endSession } from '../../servers/zookeeper/end-session.ts';
 import type { Call, Callee, CallResponse, Deliver } from '../calls/call.ts';
 import { CallRelay } from '../calls/call-relay.ts';
 import type { Credentials } from '../isolation/credentials.ts';
-import { deliveryCommand, requestCommand } from '../messages/broker-commands.ts';
+import { type BrokerParts, deliveryCommand, requestCommand } from '../messages/broker-commands.ts';
 import { parsedBody } from './http.ts';
 import { diagnoseMissingTable, ServerErrors } from './server-errors.ts';
 import { callStatement, type Statement, statementOf } from './statements.ts';
@@ -56,11 +56,8 @@ export interface AppConnection extends Omit<Connection, 'kind'> {
   transaction?: Set<Statement['role']> | undefined;
 }
 
-export interface AppCommand extends Omit<Command, 'time' | 'connection'> {
+export interface AppCommand extends Omit<Command, 'time' | 'connection'>, BrokerParts {
   readonly call?: Call;
-  readonly amqp?: AmqpRequest;
-  /** Set if the command stands for a delivery from the broker to the process. */
-  readonly arrival?: AmqpDelivery;
   readonly connection: AppConnection;
   readonly statement: Statement;
   /** The transaction that was open when the command was sent. */
@@ -119,7 +116,7 @@ export class Gateway {
   readonly #interceptor: Interceptor | undefined;
   readonly #listeners: Server[] = [];
   readonly #connections = new Set<AppConnection>();
-  readonly #brokerRelays = new Set<AmqpRelay>();
+  readonly #brokerRelays = new Set<object>();
   readonly #sessionPasswords = new Map<string, Uint8Array>();
 
   private constructor(name: string, options: GatewayOptions, interceptor: Interceptor | undefined) {

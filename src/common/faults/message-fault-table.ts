@@ -17,7 +17,7 @@ export const messageFaultTable = {
       diagram: [text('delivery delayed', '投递被延迟')],
       describe: ({ who }) => text(`A message reaches ${who} late`, `消息延迟到达 ${who}`),
     },
-    cases: { 'hold-message': lateDelivery('late-message', 'receives a message late', '延迟收到消息') },
+    cases: { 'hold-message': lateDelivery('held-message', 'receives a message late', '延迟收到消息') },
     service: {
       name: 'late-message',
       describe: ({ who, queue }) =>

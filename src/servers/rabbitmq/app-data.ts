@@ -6,7 +6,8 @@ import { until } from '../../common/platform/timeouts.ts';
 import type { Endpoint } from '../core/admin.ts';
 import type { AppData } from '../core/app-data.ts';
 import { connectRabbitMq } from './connection.ts';
-import { type Queue, Queues } from './queues.ts';
+import type { Queue } from './queues.ts';
+import { ConnectedQueues } from './relay.ts';
 
 /** All times are in milliseconds. */
 const timing = {
@@ -18,7 +19,7 @@ const timing = {
 } as const;
 
 export class RabbitMqData implements AppData {
-  readonly queues = new Queues();
+  readonly queues = new ConnectedQueues();
   readonly #endpoint: Endpoint;
   readonly #enqueue = serialQueue();
   #client: Promise<ChannelModel> | undefined;

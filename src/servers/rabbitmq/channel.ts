@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { serialQueue } from '../../common/platform/serial-queue.ts';
 import type { DecodedReply } from '../instrumentation/wire/decoder.ts';
 import { type AmqpCommand, encode, type Fields, type Message, type MethodName } from './commands.ts';
-import type { AmqpRelay, AmqpRequest } from './relay.ts';
+import type { Queues } from './queues.ts';
 
 export interface AmqpDelivery {
   readonly channel: RelayedChannel;
@@ -14,6 +14,39 @@ export interface AmqpDelivery {
   readonly noAck: boolean;
   /** An 'open' delivery awaits its acknowledgment. A 'lost' one was still held or open when its channel closed. */
   state: 'held' | 'open' | 'settled' | 'lost';
+}
+
+/** A publish, an acknowledgment, a `basic.get` or the end of a transaction. */
+export interface AmqpRequest extends AmqpCommand {
+  /** The delivery that an acknowledgment names. */
+  readonly delivery?: AmqpDelivery | undefined;
+  /** How the broker answers a publish on the command's channel. */
+  readonly mode: 'unconfirmed' | 'confirmed' | 'transacted';
+}
+
+/** The broker receives the command when `send` is called, and the program gets the reply when the promise resolves. */
+type Pass = (send: () => Promise<DecodedReply>) => Promise<void>;
+
+export interface ChannelHandler {
+  readonly queues: Queues;
+  /** Called in the order of the program's stream. The result is called when the command's turn on its channel comes. */
+  request(request: AmqpRequest): Pass;
+  /** The program receives the delivery when it is released. */
+  deliver(delivery: AmqpDelivery): void;
+  /** Whether the program's consumers must not receive messages yet. See {@link RelayedChannel.subscribe}. */
+  isStandby(): boolean;
+}
+
+/** The connection that a channel belongs to. */
+export interface ChannelHost {
+  readonly handler: ChannelHandler;
+  readonly isConnected: boolean;
+  /** If it is set when the broker's side closes, the program notices nothing until it sends a command. */
+  failsSilently: boolean;
+  toBroker(bytes: Buffer): void;
+  toProgram(bytes: Buffer): void;
+  /** Returns whether another connection consumes a queue. */
+  hasOtherConsumer(queue: string): boolean;
 }
 
 interface Consumer extends Fields {
@@ -33,7 +66,7 @@ const replies: Partial<Record<AmqpCommand['name'], readonly MethodName[]>> = {
 };
 
 export class RelayedChannel {
-  readonly relay: AmqpRelay;
+  readonly relay: ChannelHost;
   readonly number: number;
   readonly consumers = new Map<string, Consumer>();
   /** The held and open deliveries, oldest first. */
@@ -50,7 +83,7 @@ export class RelayedChannel {
   /** The broker's objection to the current command. */
   #objection: AmqpCommand | undefined;
 
-  constructor(relay: AmqpRelay, number: number) {
+  constructor(relay: ChannelHost, number: number) {
     this.relay = relay;
     this.number = number;
   }

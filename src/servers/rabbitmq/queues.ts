@@ -1,11 +1,9 @@
-/** What the relays have seen of a broker's queues and consumers. AMQP has no command that lists them. */
-import type { RelayedChannel } from './channel.ts';
+/** What the relays have seen of a broker's queues. AMQP has no command that lists them. */
 import { type Fields, readTable } from './commands.ts';
-import type { AmqpRelay } from './relay.ts';
 
 export interface Queue {
   /** The only connection that may use the queue, if it is exclusive. */
-  readonly owner: AmqpRelay | undefined;
+  readonly owner: object | undefined;
   readonly autoDelete: boolean;
   readonly isQuorum: boolean;
   /** Whether expired messages go on to another exchange. */
@@ -21,24 +19,12 @@ export const stableName = (name: string): string =>
 
 export class Queues {
   readonly byName = new Map<string, Queue>();
-  readonly relays = new Set<AmqpRelay>();
   /** Increases whenever a message may have moved. */
   changes = 0;
   /** Whether deliveries are discarded as they arrive. */
   isResetting = false;
 
-  get channels(): RelayedChannel[] {
-    return [...this.relays].flatMap(({ channels }) => [...channels.values()].filter(({ isOpen }) => isOpen));
-  }
-
-  /** Returns the channel of each of a queue's consumers. */
-  consumersOf(name: string): RelayedChannel[] {
-    return this.channels.flatMap((channel) =>
-      [...channel.consumers.values()].flatMap(({ queue, isActive }) => (isActive && queue === name ? channel : [])),
-    );
-  }
-
-  declared({ queue, passive, exclusive, autoDelete, table }: Fields, relay: AmqpRelay): void {
+  declared({ queue, passive, exclusive, autoDelete, table }: Fields, relay: object): void {
     if (passive) return;
     const options = readTable(table);
     this.byName.set(queue, {
@@ -47,7 +33,7 @@ export class Queues {
       isQuorum: options.get('x-queue-type') === 'quorum',
       hasDeadLetters: options.has('x-dead-letter-exchange'),
       ttl: Number(options.get('x-message-ttl') ?? Number.POSITIVE_INFINITY),
-      wasConsumed: this.consumersOf(queue).length > 0,
+      wasConsumed: this.byName.get(queue)?.wasConsumed ?? false,
     });
   }
 
@@ -57,7 +43,7 @@ export class Queues {
     this.changes++;
   }
 
-  disconnected(relay: AmqpRelay): void {
+  disconnected(relay: object): void {
     for (const [name, { owner }] of this.byName) if (owner === relay) this.byName.delete(name);
     this.changes++;
   }

@@ -2,41 +2,39 @@
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { DecodedReply } from '../instrumentation/wire/decoder.ts';
-import { type AmqpDelivery, RelayedChannel } from './channel.ts';
+import { type ChannelHandler, type ChannelHost, RelayedChannel } from './channel.ts';
 import { type AmqpCommand, CommandReader } from './commands.ts';
-import type { Queues } from './queues.ts';
+import { Queues } from './queues.ts';
 
-/** A publish, an acknowledgment, a `basic.get` or the end of a transaction. */
-export interface AmqpRequest extends AmqpCommand {
-  /** The delivery that an acknowledgment names. */
-  readonly delivery?: AmqpDelivery | undefined;
-  /** How the broker answers a publish on the command's channel. */
-  readonly mode: 'unconfirmed' | 'confirmed' | 'transacted';
-}
-
-/** The broker receives the command when `send` is called, and the program gets the reply when the promise resolves. */
-export type Pass = (send: () => Promise<DecodedReply>) => Promise<void>;
-
-export interface AmqpHandler {
+export interface AmqpHandler extends ChannelHandler {
   /** A new connection to the broker, through a link. */
   readonly server: Duplex;
-  readonly queues: Queues;
-  /** Called in the order of the program's stream. The result is called when the command's turn on its channel comes. */
-  request(request: AmqpRequest): Pass;
-  /** The program receives the delivery when it is released. */
-  deliver(delivery: AmqpDelivery): void;
-  /** Whether the program's consumers must not receive messages yet. See {@link RelayedChannel.subscribe}. */
-  isStandby(): boolean;
+  readonly queues: ConnectedQueues;
   /** Reports an error with which the broker closed a channel or the connection. */
   refused(error: NonNullable<DecodedReply['error']>, isLogin: boolean): void;
   /** Reports traffic that cannot be decoded. The connection is then closed. */
   unreadable(): void;
 }
 
-export class AmqpRelay {
+/** A broker's queues, with the connections that use them. */
+export class ConnectedQueues extends Queues {
+  readonly relays = new Set<AmqpRelay>();
+
+  get channels(): RelayedChannel[] {
+    return [...this.relays].flatMap(({ channels }) => [...channels.values()].filter(({ isOpen }) => isOpen));
+  }
+
+  /** Returns the channel of each of a queue's consumers. */
+  consumersOf(name: string): RelayedChannel[] {
+    return this.channels.flatMap((channel) =>
+      [...channel.consumers.values()].flatMap(({ queue, isActive }) => (isActive && queue === name ? channel : [])),
+    );
+  }
+}
+
+export class AmqpRelay implements ChannelHost {
   readonly handler: AmqpHandler;
   readonly channels = new Map<number, RelayedChannel>();
-  /** If it is set when the broker's side closes, the program notices nothing until it sends a command. */
   failsSilently = false;
   readonly #program: Socket;
   #isLoggedIn = false;
@@ -69,6 +67,10 @@ export class AmqpRelay {
 
   toProgram(bytes: Buffer): void {
     if (this.isConnected) this.#program.write(bytes);
+  }
+
+  hasOtherConsumer(queue: string): boolean {
+    return this.handler.queues.consumersOf(queue).some(({ relay }) => relay !== this);
   }
 
   close(): void {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
+import type { Execution } from '../../../src/break-my-service/run/execution.ts';
 import type { CaseRun } from '../../../src/break-my-service/run/run-case.ts';
-import type { Execution } from '../../../src/break-my-service/run/trace.ts';
 import { EquivalentCrashes } from '../../../src/break-my-service/search/equivalent-crashes.ts';
 import type { Catalog } from '../../../src/break-my-service/system/catalog.ts';
 import type { AppCase } from '../../../src/common/protocol/app/cases.ts';

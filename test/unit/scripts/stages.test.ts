@@ -29,7 +29,7 @@ describe('selecting tests by name', () => {
 
   it('names every suite that only `all` runs', () => {
     const omitted = selected('all').filter((name) => !selected().includes(name));
-    assert.deepEqual(omitted, isFullSuite ? [] : ['containers', 'mysql', 'search']);
+    assert.deepEqual(omitted, isFullSuite ? [] : ['containers', 'mysql', 'rabbitmq', 'search']);
     for (const name of [...omitted, 'e2e', 'labs']) assert.match(omittedSuites(), new RegExp(` ${name}\\b`));
   });
 

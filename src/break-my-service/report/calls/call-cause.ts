@@ -1,6 +1,6 @@
 /** Chooses between the causes that involve calls and the cause that the commands alone suggest. */
 import { isDisjoint } from '../../../common/sql/values.ts';
-import type { Execution } from '../../run/trace.ts';
+import type { Execution } from '../../run/execution.ts';
 import type { Cause } from '../citations.ts';
 import { decisiveFault, sqlOf, usesTargetOf } from '../writes.ts';
 import { citeCall } from './call-citations.ts';
@@ -14,7 +14,7 @@ import { citeRepeat, findRepeat, repeatCause } from './repeated-calls.ts';
  * @param raced the read or the call at which a race begins
  */
 export function withCalls(calls: Calls, local: Cause, raced: Execution | undefined): Cause {
-  const { trace } = calls.run.stage;
+  const { injected, trace } = calls.run.stage;
   if (local.warning || calls.all.length + calls.normal.all.length === 0) return local;
   const isChecked = ({ cited }: Cause): boolean =>
     cited.some(({ step }) => step.command.call && calls.mayBeChecked(step));
@@ -54,7 +54,7 @@ export function withCalls(calls: Calls, local: Cause, raced: Execution | undefin
     ? trace.steps.filter(
         (step) => step.command.statement.role === 'write' && (calls.hasFailed(step) || step.reply?.error),
       )
-    : withCallers(first.step);
+    : injected.flatMap(({ fault, step }) => (fault.fault === 'pause' ? [] : withCallers(step)));
   for (const at of points) {
     const causes = partialWork(calls, at);
     const mayReplace = (!local.remedy && !check) || isPendingRow(local);

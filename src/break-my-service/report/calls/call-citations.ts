@@ -1,6 +1,6 @@
 /** Cites a call with what became of it, and the callee's command that shows this. */
 import { type Text, text } from '../../../common/text/text.ts';
-import type { Delivery, Execution } from '../../run/trace.ts';
+import type { Delivery, Execution } from '../../run/execution.ts';
 import { type Citation, cite } from '../citations.ts';
 import { type Calls, calleeOf, statusOf } from './calls.ts';
 

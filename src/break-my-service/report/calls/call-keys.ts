@@ -1,5 +1,5 @@
 /** Compares two attempts at a call, to find the value by which the callee could have recognized the second. */
-import type { Execution } from '../../run/trace.ts';
+import type { Execution } from '../../run/execution.ts';
 import { LongInteger, stringifyExact } from '../../service-file/exact-json.ts';
 
 const maxDepth = 8;

@@ -1,6 +1,6 @@
 /** Explains calls that reached their callee in a harmful order. */
 import { text } from '../../../common/text/text.ts';
-import type { Delivery, Execution } from '../../run/trace.ts';
+import type { Delivery, Execution } from '../../run/execution.ts';
 import { type Cause, type Citation, cite } from '../citations.ts';
 import { accumulates, alike, hasSameArguments, hasSameResult, usesTargetOf } from '../writes.ts';
 import { citeCall, describeCallResult } from './call-citations.ts';

@@ -1,8 +1,8 @@
 /** Determines what each of a run's calls did at its callee, and what its caller saw. */
 
 import { TestDouble } from '../../calls/test-double.ts';
+import type { Delivery, Execution } from '../../run/execution.ts';
 import type { CaseRun } from '../../run/run-case.ts';
-import type { Delivery, Execution } from '../../run/trace.ts';
 import { callVariablesIn } from '../../service-file/call-conditions.ts';
 import { usesLaterRead } from '../../service-file/invariant-lists.ts';
 import { routesOverlap } from '../../service-file/route-patterns.ts';

@@ -1,5 +1,5 @@
 /** Explains work that spans services and was only partly done. Each rule starts from the step at which the work went wrong. */
-import type { Execution } from '../../run/trace.ts';
+import type { Execution } from '../../run/execution.ts';
 import { type Cause, cite } from '../citations.ts';
 import { accumulates, alike, sentAt, sqlOf } from '../writes.ts';
 import { citeCall, citeEffect } from './call-citations.ts';

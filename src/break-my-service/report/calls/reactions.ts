@@ -1,6 +1,6 @@
 /** Tells a caller's error handling from its usual work, by comparing it with a run without faults. */
 import { sqlValues } from '../../../common/sql/values.ts';
-import type { Execution } from '../../run/trace.ts';
+import type { Execution } from '../../run/execution.ts';
 import { alike, isSql } from '../writes.ts';
 import { changesBetween } from './call-keys.ts';
 import { type Calls, calleeOf, isSameFlow } from './calls.ts';

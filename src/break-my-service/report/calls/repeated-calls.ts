@@ -2,7 +2,7 @@
 import { hasTrait } from '../../../common/commands/traits.ts';
 import { runModelOf } from '../../../common/run-model/run-model.ts';
 import { type Text, text } from '../../../common/text/text.ts';
-import type { Delivery, Execution } from '../../run/trace.ts';
+import type { Delivery, Execution } from '../../run/execution.ts';
 import { firstEqual } from '../../search/baseline.ts';
 import { type Cause, type Citation, cite } from '../citations.ts';
 import type { RemedyName } from '../remedies.ts';

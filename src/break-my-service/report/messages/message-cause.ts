@@ -1,11 +1,11 @@
 /** Explains work that a message caused twice, too late, without its data or not at all. */
 import { text } from '../../../common/text/text.ts';
-import { type Handling, isPublish, requestOf } from '../../messages/message-log.ts';
+import { isPublish } from '../../messages/message-log.ts';
+import { type Execution, type Handling, requestOf } from '../../run/execution.ts';
 import type { Injected } from '../../run/stage.ts';
-import type { Execution } from '../../run/trace.ts';
 import type { Calls } from '../calls/calls.ts';
 import { type Cause, type Citation, cite } from '../citations.ts';
-import { alike, hasSameArguments, isSql, sentAt, usesTargetOf } from '../writes.ts';
+import { accumulates, alike, hasSameArguments, isSql, sentAt, usesTargetOf } from '../writes.ts';
 
 const captions = {
   published: text('published the message', '发布了消息'),
@@ -72,6 +72,20 @@ function repeatedWork(calls: Calls, { fault }: Injected): Cause | undefined {
       const check = calls.run.stage.trace.steps.findLast(
         (step) => step.handling === first && step.overtakes === false && step.command.statement.role === 'read',
       );
+      // Writing the same values again does harm only if newer ones were written in between.
+      const newer = calls.writes.applied.findLast(
+        (one) =>
+          usesTargetOf(one, repeated) &&
+          !hasSameArguments(one, repeated) &&
+          sentAt(one) < sentAt(repeated) &&
+          one.issuedAt > first.arrival.issuedAt,
+      );
+      if (newer && applied && hasSameArguments(applied, repeated) && !accumulates(repeated))
+        return {
+          cited: [...cite({ conflict: newer }), ...copy, ...cite({ repeated })],
+          blamed: repeated,
+          remedy: 'messageOrder',
+        };
       const isRace = fault.fault === 'redeliver' && check !== undefined;
       const cited = [...(isRace ? cite({ check }) : []), ...cite({ applied, repeated }), ...copy];
       return {

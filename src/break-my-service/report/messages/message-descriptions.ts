@@ -1,7 +1,7 @@
 /** Describes what the consumers did from a run's first fault on. */
 import { type Text, text } from '../../../common/text/text.ts';
 import { formatList } from '../../../engine/checkers/core/message-formatting.ts';
-import type { Handling } from '../../messages/message-log.ts';
+import type { Handling } from '../../run/execution.ts';
 import type { Calls } from '../calls/calls.ts';
 
 const maxListed = 3;

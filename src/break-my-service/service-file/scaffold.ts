@@ -1,23 +1,32 @@
 /** Creates a first service file from the project's files. Nothing of the project is run. */
 import { existsSync } from 'node:fs';
 import { mkdir, writeFile } from 'node:fs/promises';
-import { dirname, join, posix, relative, resolve } from 'node:path';
+import { dirname, join, posix } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { isDatabase } from '../../common/servers/server-kinds.ts';
 import { errorMessage, HumanError } from '../../common/text/errors.ts';
 import { type Language, type Text, text } from '../../common/text/text.ts';
 import { formatJson } from './edit.ts';
+import { type Answers, decide, partsOf, unknownAnswer } from './project/choices.ts';
+import { wiringOf } from './project/feign.ts';
 import { note } from './project/notes.ts';
 import { ProjectFiles } from './project/project-files.ts';
 import { type Service, variable } from './project/service.ts';
-import { chooseScripts } from './project/sql-files.ts';
-import { type KnownRequest, limitsOf, manifestNotes, servicesIn } from './project/survey.ts';
+import { lazyServers, serviceEntries, startCommand } from './project/service-entries.ts';
+import { prepareSteps, type Setup, setUp } from './project/setup.ts';
+import {
+  type KnownRequest,
+  likelyServices,
+  manifestNotes,
+  selectService,
+  serviceNamed,
+  servicesIn,
+  unsupportedNotes,
+} from './project/survey.ts';
 import { connectionsOf } from './project/variables.ts';
 import { type AppScenario, defaultAppFile } from './schema.ts';
 
-export interface ScaffoldOptions {
-  /** An ID from {@link findServices}. By default, the most likely service is used. */
-  readonly service?: string | undefined;
+export interface ScaffoldOptions extends Answers {
   /** Replaces the example. */
   readonly scenarios?: Readonly<Record<string, unknown>> | undefined;
   readonly request?: KnownRequest | undefined;
@@ -44,26 +53,10 @@ export function isExampleScenario(scenario: AppScenario): boolean {
   );
 }
 
-function likely(services: readonly Service[]): readonly Service[] {
-  return services.filter(({ isUnlikely }) => !isUnlikely || services[0]?.isUnlikely);
-}
-
-/** Returns the services in a workspace, with the most likely one first. */
-export async function findServices(
-  root: string,
-  request?: KnownRequest,
-): Promise<Pick<Service, 'id' | 'description' | 'port'>[]> {
-  return likely(servicesIn(new ProjectFiles(root, []), request)).map(({ id, description, port }) => ({
-    id,
-    description,
-    port,
-  }));
-}
-
 /**
  * Creates the default service file unless it exists.
  * @returns the file's absolute path, whether it was created, and what the user must check
- * @throws HumanError 'not-writable' or 'unknown-service'
+ * @throws HumanError 'not-writable', or an error of {@link decide}
  */
 export async function scaffoldApp(
   root: string,
@@ -90,78 +83,80 @@ export async function scaffoldApp(
   }
 }
 
-function choose(files: ProjectFiles, services: readonly Service[], name: string | undefined): Service {
-  const unknown: Service = {
+function unknownService(files: ProjectFiles): Service {
+  const service: Service = {
     ...{ id: '.', description: '', files, sources: [], dependencies: '' },
-    plan: () => ({ ...connectionsOf(unknown, { hasPort: true }), start: undefined, build: [] }),
+    plan: () => ({ ...connectionsOf(service, { hasPort: true }), start: undefined, build: [] }),
   };
-  if (name === undefined) return services[0] ?? unknown;
-  const named =
-    services.find(({ id }) => resolve(files.root, id) === resolve(files.root, name)) ??
-    services.find(({ id }) => posix.basename(id) === name);
-  if (named) return named;
-  const ids = likely(services).map(({ id }) => id);
-  throw new HumanError(
-    'unknown-service',
-    text(`No service was found in "${name}".`, `在“${name}”中没有找到服务。`),
-    ids.length > 0
-      ? text(`Choose one of these: ${ids.join(', ')}.`, `请从以下服务中选择：${ids.join('、')}。`)
-      : text('Omit --service to create a file that you can complete.', '请去掉 --service，先创建文件再手动补全。'),
-  );
+  return service;
 }
+
+function requireKnownCallees(answers: Answers, callees: readonly string[]): void {
+  for (const topic of ['database', 'sql'] as const) {
+    const name = [...partsOf(answers[topic]).keys()].find((one) => one && !callees.includes(one));
+    const forms = callees.map((one) => `${one}=…`);
+    if (name) throw unknownAnswer(topic, `${name}=…`, forms);
+  }
+}
+
+const unlessEmpty = <T extends object>(value: T): T | undefined => (Object.keys(value).length > 0 ? value : undefined);
 
 async function describe(
   workspace: ProjectFiles,
   language: Language,
   options: ScaffoldOptions,
 ): Promise<{ fields: object; notes: Text[] }> {
-  const services = servicesIn(workspace, options.request);
-  const service = choose(workspace, services, options.service);
-  const others = likely(services).filter((one) => one !== service);
-  const plan = await service.plan();
-  const folder = relative(workspace.root, service.files.root).replaceAll('\\', '/');
-  // A dump is often beside the service's folder, but one in another project belongs to that project.
-  const foreign = others.filter(
-    ({ id, files }) => files.root !== service.files.root && !service.id.startsWith(`${id}/`),
+  const all = servicesIn(workspace);
+  const project = { workspace, services: likelyServices(all), answers: options, earlier: [] };
+  const choice = decide(
+    { topic: 'service', answers: options },
+    selectService(project.services, options.request),
+    (name) => serviceNamed(workspace, all, name),
   );
-  const scripts = workspace.paths
-    .filter((path) => /\.sql(?:\.gz)?$/.test(path) && !foreign.some(({ id }) => path.startsWith(`${id}/`)))
-    .map((path) => posix.relative(folder, path));
-  const needsSchema = plan.database && !plan.migrate && plan.atStartup !== 'migrates';
-  const { load, skipped } = await chooseScripts(service, plan, needsSchema ? scripts : []);
-  // A migration that ignores the sandbox's variables would change the real database.
-  const isRedirected = Object.values(plan.env).some((value) => value.includes(`{${plan.database}.`));
-  const servers = plan.servers.length > 0 ? [...new Set(plan.servers)] : ['postgres'];
-  const server = servers.filter(isDatabase).length > 1 ? plan.database : undefined;
-  const seeds = (options.scenarios && load.length === 0 && plan.seeds) || [];
-  const before = seeds.length > 0 ? seeds.map((sql) => ({ sql, server })) : undefined;
+  const service = choice.chosen ?? unknownService(workspace);
+  const wiring = wiringOf(service, all);
+  requireKnownCallees(options, [...wiring.callees.keys()]);
+  const main = await setUp(project, service);
+  const callees = new Map<string, Setup>();
+  for (const [name, callee] of wiring.callees)
+    callees.set(name, await setUp({ ...project, earlier: [main, ...callees.values()] }, callee, name));
+
+  const { plan, scripts } = main;
+  const setups = [main, ...callees.values()];
+  const used = setups.flatMap((one) => one.plan.servers);
+  const servers = used.length > 0 ? [...new Set(used)] : ['postgres'];
+  const hasSeveralServers = servers.filter(isDatabase).length > 1;
+  const server = hasSeveralServers ? plan.database : undefined;
+  const seeds = (options.scenarios && scripts.load.length === 0 && plan.seeds) || [];
+  const before = unlessEmpty(seeds.map((sql) => ({ sql, server })));
   const scenarios = options.scenarios ?? example(plan.contextPath ?? '', language, servers.some(isDatabase));
+  // The other scripts of a project would be listed again for each called service.
+  const skipped = setups.flatMap((one) => (one === main || one.scripts.load.length === 0 ? one.scripts.skipped : []));
+  const notes = [
+    ...manifestNotes(workspace),
+    ...note('start', setups.some((one) => !one.plan.start) && variable('port')),
+    ...note('database', setups.every((one) => !one.plan.database) && '"servers"'),
+    ...setups.flatMap((one) => one.notes),
+    ...unsupportedNotes(setups.map((one) => one.service)),
+    ...wiring.notes,
+    ...note('unloaded', ...skipped.filter((path) => !seeds.includes(path))),
+    ...choice.notes,
+  ];
   return {
     fields: {
-      root: posix.join('..', folder),
-      start: plan.start ?? 'your-start-command',
+      root: posix.join('..', main.folder),
+      start: startCommand(main, wiring),
       servers,
-      env: Object.keys(plan.env).length > 0 ? plan.env : undefined,
+      lazy: unlessEmpty(lazyServers(main, [...callees.values()])),
+      env: unlessEmpty({ ...plan.env, ...wiring.env }),
       ready: plan.ready,
-      prepare: [
-        ...plan.build.map((build) => ({ build })),
-        ...load.map((sql) => ({ sql, server })),
-        ...(plan.migrate && isRedirected ? [{ run: plan.migrate }] : []),
-      ],
+      prepare: prepareSteps(main, server),
+      services: unlessEmpty(serviceEntries(main, callees, wiring, hasSeveralServers)),
       scenarios: Object.fromEntries(
         Object.entries(scenarios).map(([name, one]) => [name, { before, ...(one as object) }]),
       ),
     },
-    notes: [
-      ...manifestNotes(workspace),
-      ...note('start', !plan.start && variable('port')),
-      ...note('database', !plan.database && '"servers"'),
-      ...limitsOf(service),
-      ...plan.notes,
-      ...note('migration', !isRedirected && plan.migrate),
-      ...note('schema', needsSchema && !plan.atStartup && load.length + skipped.length === 0 && '"prepare"'),
-      ...note('unloaded', ...skipped.filter((path) => !seeds.includes(path))),
-      ...note('others', ...(options.service ? [] : others.map(({ id }) => id))),
-    ],
+    // Services that share a module often have the same limits.
+    notes: notes.filter((one, i) => notes.findIndex((other) => isDeepStrictEqual(one, other)) === i),
   };
 }

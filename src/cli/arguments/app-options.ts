@@ -96,6 +96,22 @@ export const initOptions = {
       '项目中有多个服务时，指定服务所在的文件夹或模块。',
     ),
   },
+  database: {
+    value: '<name>',
+    conflicts: 'app',
+    help: text(
+      'Database to use if the service supports several: postgres, mysql or mariadb.',
+      '服务支持多种数据库时，指定要使用的一种：postgres、mysql 或 mariadb。',
+    ),
+  },
+  sql: {
+    value: '<path>',
+    conflicts: 'app',
+    help: text(
+      'SQL dump or folder of migrations to load, if the project has several.',
+      '项目中有多个 SQL 转储或迁移文件夹时，指定要加载的一个。',
+    ),
+  },
   app: {
     value: '<file>',
     requires: ['curl', 'http'],

@@ -179,8 +179,8 @@ export const commands = {
   init: {
     summary: text('Create a service file for Break My Service.', '为“攻破我的服务”创建服务文件。'),
     details: text(
-      'Writes app.json to .distributed-lab/ in the current folder, with the commands, servers and SQL files that it finds in the project. If the file exists, --curl and --http add a scenario to it.',
-      '把 app.json 写入当前文件夹的 .distributed-lab/，其中包含从项目中找到的命令、服务器和 SQL 文件。文件已存在时，--curl 和 --http 会向其中添加场景。',
+      'Writes app.json to .distributed-lab/ in the current folder, with the commands, servers and SQL files that it finds in the project. If several services, databases or dumps fit, it asks. Without a terminal, it lists the options that select one and writes nothing. If the file exists, --curl and --http add a scenario to it.',
+      '把 app.json 写入当前文件夹的 .distributed-lab/，其中包含从项目中找到的命令、服务器和 SQL 文件。有多个服务、数据库或转储符合条件时会询问；没有终端时则列出用于选择的选项，不写入文件。文件已存在时，--curl 和 --http 会向其中添加场景。',
     ),
     options: initOptions,
     examples: ['', '--curl', '--curl curl localhost:8080/orders -d item=1', '--http api.http --request 2'],

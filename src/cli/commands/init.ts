@@ -1,4 +1,10 @@
 import { existsSync } from 'node:fs';
+import {
+  type Answers,
+  allTopics,
+  type Question,
+  withAnswers,
+} from '../../break-my-service/service-file/project/choices.ts';
 import { isCurl, readCurl } from '../../break-my-service/service-file/requests/curl.ts';
 import {
   environmentNames,
@@ -36,16 +42,23 @@ export async function init({ values }: Arguments<'init'>): Promise<number> {
         `${defaultAppFile} 已存在，因此忽略了 --service。如需测试另一个服务，请在它的文件夹中运行 dlab init，或先把该文件重命名为 <名称>.app.json。`,
       ),
     );
+  for (const topic of allTopics.filter((one) => one !== 'service' && one in values && existsSync(defaultAppFile)))
+    warn(
+      text(
+        `--${topic} was ignored, because ${defaultAppFile} exists.`,
+        `${defaultAppFile} 已存在，因此忽略了 --${topic}。`,
+      ),
+    );
   const shown = app ?? defaultAppFile;
   const command = `dlab break --app ${shown.includes(' ') ? `"${shown}"` : shown}`;
   if (imported) {
-    const result = await addScenario({ root, file: app, service }, imported, language);
+    const result = await answered(values, (answers) => addScenario({ root, file: app, answers }, imported, language));
     const { projectNotes, requestNotes, ...json } = result;
     const run = json.created ? command : `${command} --scenario "${json.scenario}"`;
     const next = text(`Review the file, then run: ${run}`, `请检查该文件，然后运行：${run}`);
     return report(json, describeAddition(result, shown), [...projectNotes, ...requestNotes], next);
   }
-  const { file, created, notes } = await scaffoldApp(root, language, { service });
+  const { file, created, notes } = await answered(values, (answers) => scaffoldApp(root, language, answers));
   const outcome = created
     ? text(`Created ${shown}.`, `已创建 ${shown}。`)
     : text(`${shown} already exists and was not changed.`, `${shown} 已存在，未做改动。`);
@@ -54,6 +67,26 @@ export async function init({ values }: Arguments<'init'>): Promise<number> {
     `请用 dlab init --curl 添加请求，或自行编写场景，然后运行：${command}`,
   );
   return report({ file, created }, outcome, notes, next);
+}
+
+/** Without a terminal, the error of an open question lists the options that answer it. */
+async function answered<T>(values: Values, attempt: (answers: Answers) => Promise<T>): Promise<T> {
+  const { service, database, sql } = values;
+  const given = { service, database, sql };
+  const result = await (canPrompt(values) ? withAnswers(attempt, ask, given) : attempt(given));
+  if (result) return result;
+  throw usageError(
+    text('Nothing was chosen, so no file was written.', '没有做出选择，因此没有写入文件。'),
+    text('Run the command again, and enter a number from the list.', '请重新运行命令，并输入列表中的编号。'),
+  );
+}
+
+async function ask({ title, options }: Question): Promise<string | undefined> {
+  warn(title);
+  const rows = options.map(({ id, description }, i) => `${i + 1}. ${id}${description && `  (${description})`}`);
+  for (const row of rows) warn(text(row, row));
+  const typed = (await prompt(text('Number:', '编号：'))).trim();
+  return (options.find(({ id }) => id === typed) ?? options[Number(typed) - 1])?.answer;
 }
 
 function report(json: object, outcome: Text, remarks: readonly Text[], next: Text): number {

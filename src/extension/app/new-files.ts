@@ -3,9 +3,10 @@ import { existsSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import * as vscode from 'vscode';
 import { toPlainJson } from '../../break-my-service/service-file/json-file.ts';
+import { type Question, withAnswers } from '../../break-my-service/service-file/project/choices.ts';
 import { readAppSource } from '../../break-my-service/service-file/read.ts';
 import { addScenario, describeAddition } from '../../break-my-service/service-file/requests/scenario.ts';
-import { findServices, scaffoldApp } from '../../break-my-service/service-file/scaffold.ts';
+import { scaffoldApp } from '../../break-my-service/service-file/scaffold.ts';
 import { defaultAppFile } from '../../break-my-service/service-file/schema.ts';
 import { offsetOf, positionOf } from '../../common/history/json-position.ts';
 import { HumanError } from '../../common/text/errors.ts';
@@ -24,9 +25,10 @@ import { findServiceFiles, noServiceFolder, serviceFileAt, type Target } from '.
 type Destination = Parameters<typeof addScenario>[0];
 
 export async function createServiceFile(): Promise<void> {
-  const project = await chooseProject();
-  if (!project) return;
-  const { file, created, notes } = await scaffoldApp(project.root, displayLanguage(), { service: project.service });
+  const root = await chooseFolder();
+  const result = root && (await withAnswers((answers) => scaffoldApp(root, displayLanguage(), answers), ask));
+  if (!result) return;
+  const { file, created, notes } = result;
   await show(file);
   const name = vscode.workspace.asRelativePath(file);
   const outcome = created ? text(`Created ${name}.`, `已创建 ${name}。`) : unchanged(name);
@@ -46,7 +48,11 @@ export async function addServiceRequest({ path }: Target): Promise<void> {
   const destination = uri && !isHttpFile(uri) ? serviceFileAt(uri) : await chooseDestination();
   if (!destination) return;
   await saveIfDirty(vscode.Uri.file(join(destination.root, destination.file ?? defaultAppFile)));
-  const result = await addScenario(destination, imported, displayLanguage());
+  const result = await withAnswers(
+    (answers) => addScenario({ ...destination, answers }, imported, displayLanguage()),
+    ask,
+  );
+  if (!result) return;
   const { file, created, scenario, projectNotes, requestNotes } = result;
   await show(file, created ? undefined : scenario);
   const outcome = describeAddition(result, vscode.workspace.asRelativePath(file));
@@ -141,10 +147,12 @@ async function chooseDestination(): Promise<Destination | undefined> {
 
 async function chooseProject(): Promise<Destination | undefined> {
   const root = await chooseFolder();
-  if (!root) return undefined;
-  const services = existsSync(join(root, defaultAppFile)) ? [] : await findServices(root);
-  const items = services.map(({ id, description }) => ({ label: id, description, value: { root, service: id } }));
-  return items.length > 1 ? pick(items, localize(text('Choose the service to test', '选择要测试的服务'))) : { root };
+  return root ? { root } : undefined;
+}
+
+function ask({ title, options }: Question): Promise<string | undefined> {
+  const items = options.map(({ id, description = '', answer }) => ({ label: id, description, value: answer }));
+  return pick(items, localize(title));
 }
 
 function requireFolders(): string[] {

@@ -54,15 +54,16 @@ export function javaServices(workspace: ProjectFiles): Service[] {
     const spring = boot ? springProject(files, module, sources) : undefined;
     const service: Service = {
       ...{ id: posix.join(module.root, module.folder), files, sources },
+      spring: spring && { names: spring.names, read: spring.read, boot: module.boot },
       description: boot ? 'Spring Boot' : 'Java',
       dependencies: used.flatMap(({ dependencies }) => dependencies).join('\n'),
       port: spring && (Number(spring.read('server.port')) || 8080),
       isUnlikely:
         !boot || (!module.isPackaged && modules.some(({ dependencies }) => dependencies.includes(module.name))),
-      async plan() {
+      async plan(chosen) {
         const versionOf: Lookup = (name) => used.map((one) => one.versionOf(name)).find(Boolean);
         const whole = { ...module, versionOf };
-        const settings = spring ? springPlan(service, whole, spring) : connectionsOf(service);
+        const settings = spring ? springPlan(service, whole, spring, chosen) : connectionsOf(service, { chosen });
         const { env, notes, ...commands } = await commandsOf(service, whole, main);
         return { ...settings, ...commands, env: { ...settings.env, ...env }, notes: [...notes, ...settings.notes] };
       },

@@ -4,7 +4,7 @@ import * as v from 'valibot';
 import { note } from './notes.ts';
 import type { ProjectFiles } from './project-files.ts';
 import { driversIn } from './redirect.ts';
-import { argument, captures, isInstalled, type Plan, type Service } from './service.ts';
+import { argument, captures, type Database, isInstalled, type Plan, type Service } from './service.ts';
 import { configuredPort, connectionsOf } from './variables.ts';
 
 const strings = v.fallback(v.record(v.string(), v.string()), {});
@@ -53,7 +53,7 @@ export function nodeServices(workspace: ProjectFiles): Service[] {
     const service: Service = {
       ...{ id, files, sources, dependencies, description: 'Node.js', isUnlikely: !isServer },
       port: configuredPort(files, files.code(...sources)),
-      plan: () => planOf(service, own, start, workspace),
+      plan: (chosen) => planOf(service, own, start, workspace, chosen),
     };
     return service;
   });
@@ -106,7 +106,13 @@ const migrationScriptOf = ({ scripts }: Manifest): string | undefined =>
 const seedScriptsOf = ({ scripts }: Manifest): string[] =>
   Object.keys(scripts).filter((name) => /seed/.test(name) && !/create|make|undo|generate/.test(name));
 
-function planOf(service: Service, own: Manifest, start: string | undefined, workspace: ProjectFiles): Plan {
+function planOf(
+  service: Service,
+  own: Manifest,
+  start: string | undefined,
+  workspace: ProjectFiles,
+  chosen?: Database,
+): Plan {
   const { files, sources, dependencies } = service;
   const uses = (name: string): boolean => dependencies.split('\n').includes(name);
   const { tool, install } = installerOf(files, own, workspace);
@@ -114,7 +120,7 @@ function planOf(service: Service, own: Manifest, start: string | undefined, work
   const creates = tableCreation.test(code);
   const script = migrationScriptOf(own);
   const migrator = migrators.find(([name, file]) => uses(name) && files.paths.some((path) => file.test(path)))?.[2];
-  const connections = connectionsOf(service, { hasPort: uses('next') || uses('nuxt') });
+  const connections = connectionsOf(service, { chosen, hasPort: uses('next') || uses('nuxt') });
   connections.notes.push(
     ...note('tool', !isInstalled(tool) && tool),
     ...note('unloaded', ...seedScriptsOf(own).map((name) => `${tool} run ${name}`)),

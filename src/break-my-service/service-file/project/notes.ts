@@ -13,9 +13,25 @@ const templates = {
     '% could not be read: it is inaccessible, too large or too deeply nested, or has unsupported XML entities. Check "start", "servers" and "prepare".',
     '无法读取 %：文件无法访问、过大、嵌套过深，或含有不支持的 XML 实体。请检查 "start"、"servers" 和 "prepare"。',
   ),
-  others: text(
-    'Other services were found: %. To test one, delete the service file and run dlab init --service <name>.',
-    '还找到了其他服务：%。如需测试其中之一，请删除服务文件，再运行 dlab init --service <名称>。',
+  routed: text(
+    'The gateway routes the request to %, so the scenario sends it there directly, with the routed path. Add any header that the gateway would set.',
+    '网关会把该请求路由到 %，因此场景使用路由后的路径直接向它发送请求。如果网关会设置请求头，请自行添加。',
+  ),
+  unrouted: text(
+    'The request was sent to the gateway %, which is not started, and no route to the tested service was found. Check the path in "send".',
+    '该请求原本发往网关 %，但测试不会启动网关，也没有找到通往被测服务的路由。请检查 "send" 中的路径。',
+  ),
+  registry: text(
+    'Service discovery through % is disabled. A service is found by name only if "start" has its address.',
+    '已禁用通过 % 进行的服务发现。只有 "start" 中写有地址的服务才能按名称找到。',
+  ),
+  unwired: text(
+    'These Feign clients have no address in the sandbox: %. If a scenario uses one, add an entry to "services" and pass its address in "start".',
+    '以下 Feign 客户端在沙箱中没有地址：%。如果场景会用到，请在 "services" 中添加条目，并在 "start" 中传入其地址。',
+  ),
+  sharding: text(
+    'This file does not work yet, because ShardingSphere reads its database addresses from %. Make that file read JDBC_DATABASE_URL, JDBC_DATABASE_USERNAME and JDBC_DATABASE_PASSWORD. Then set SPRING_DATASOURCE_URL in "env" to your jdbc:shardingsphere: URL.',
+    '本文件暂时无法使用，因为 ShardingSphere 从 % 读取数据库地址。请让该文件读取 JDBC_DATABASE_URL、JDBC_DATABASE_USERNAME 和 JDBC_DATABASE_PASSWORD，然后在 "env" 中把 SPRING_DATASOURCE_URL 设为你的 jdbc:shardingsphere: URL。',
   ),
   start: text(
     'The start command could not be determined. Set "start" to a command that listens on %.',
@@ -70,6 +86,10 @@ const templates = {
     'No password setting was found beside %. Make the service read REDIS_PASSWORD, or add "redisPassword": false.',
     '没有找到与 % 配套的密码设置。请让服务读取 REDIS_PASSWORD，或添加 "redisPassword": false。',
   ),
+  account: text(
+    'No account setting was found beside %. Make the service read RABBITMQ_USER and RABBITMQ_PASSWORD.',
+    '没有找到与 % 配套的账号设置。请让服务读取 RABBITMQ_USER 和 RABBITMQ_PASSWORD。',
+  ),
   cluster: text(
     'The sandbox has a single Redis server. Use a configuration without %.',
     '沙箱只有一台 Redis 服务器。请改用不含 % 的配置。',
@@ -96,12 +116,41 @@ const templates = {
   ),
 } as const;
 
-/** Returns one note about the subjects, or none if there are no subjects. */
-export function note(kind: keyof typeof templates, ...subjects: readonly (string | false | undefined)[]): Text[] {
-  // A line break in a file name would end the comment that holds the note.
-  const all = [...new Set(subjects)].flatMap((one) => (one ? one.replace(/\s/g, ' ') : []));
+const evidence = {
+  request: text("the request's path and port", '请求的路径和端口'),
+  gateway: text("the gateway's routes", '网关的路由'),
+  dependencies: text('its dependencies', '它的依赖'),
+  name: text('its name or folder', '它的名称或所在文件夹'),
+  settings: text("the project's settings", '项目的配置'),
+  compose: text('the Compose file', 'Compose 文件'),
+  tables: text('the tables that the service uses', '服务用到的表'),
+  content: text('its content and version', '它的内容和版本'),
+} as const;
+
+export type Evidence = keyof typeof evidence;
+
+type Subjects = readonly (string | false | undefined)[];
+
+// A line break in a file name would end the comment that holds the note.
+const oneLine = (subject: string): string => subject.replace(/\s/g, ' ');
+
+function filled({ en, 'zh-cn': zh }: Text, subjects: Subjects): Text[] {
+  const all = [...new Set(subjects)].flatMap((one) => (one ? oneLine(one) : []));
   const shown = all.length > maxItems ? [...all.slice(0, maxItems), '…'] : all;
-  const fill = (template: string, separator: string): string => template.replace('%', () => shown.join(separator));
-  const { en, 'zh-cn': zh } = templates[kind];
+  const fill = (template: string, separator: string): string =>
+    template.replace(/%(?=[^%]*$)/, () => shown.join(separator));
   return all.length === 0 ? [] : [text(fill(en, ', '), fill(zh, '、'))];
+}
+
+/** Returns one note about the subjects, or none if there are no subjects. */
+export const note = (kind: keyof typeof templates, ...subjects: Subjects): Text[] => filled(templates[kind], subjects);
+
+/** Says what was chosen and how to choose one of `others`. There is no note if there are none. */
+export function choiceNote(chosen: string, reason: Evidence, option: string, others: readonly string[]): Text[] {
+  const { en, 'zh-cn': zh } = evidence[reason];
+  const template = text(
+    `${oneLine(chosen)} was chosen because of ${en}. To change that, delete the service file and run dlab init with ${option} and one of these: %.`,
+    `根据${zh}，已选择 ${oneLine(chosen)}。如需更改，请删除服务文件，再运行 dlab init，并用 ${option} 指定以下之一：%。`,
+  );
+  return filled(template, others);
 }

@@ -11,7 +11,7 @@ import { configuredPort, connectionsOf } from './variables.ts';
 /** A function that runs only when the user invokes it, such as `flask createdb`. */
 const cliCommand = /^@[\w.]+\.command\b.*(?:\n@.*)*\n(?:async )?def .*(?:\n+[ \t].*)*/gm;
 const tableCreation = /\.create_all\b|generate_schemas|create table if not exists/i;
-const postgresSupport = /DATABASE_UR[LI]["']|dj_database_url|backends\.postgres/;
+const postgresSupport = /DATABASE_UR[LI]["']|(?:DATABASE|DB|SQL)_ENGINE["']|dj_database_url|backends\.postgres/;
 const appInstance =
   /^(\w+)(?:: *\w+)? *= *(?:\w+\.)?(?:FastAPI|Starlette|Litestar|Flask|(?:create|get|make|init|register)_app\w*)\(/m;
 const appFactory = /^def ((?:create|make)_app)\(/m;
@@ -54,7 +54,7 @@ export function pythonServices(workspace: ProjectFiles): Service[] {
       ...{ id, files, sources, description: entry.description, isUnlikely: !entry.port },
       dependencies: `${libraries}\n${driver}`,
       port: configuredPort(files, code) ?? entry.port,
-      plan: () => planOf(service, entry, driver, pyproject),
+      plan: (chosen) => planOf(service, entry, driver, pyproject, chosen),
     };
     return service;
   });
@@ -158,13 +158,13 @@ function alembicMigration({ files, sources }: Service): { migrate?: string; fixe
   return { migrate: `-m alembic ${ini.includes('/') ? `-c ${argument(ini)} ` : ''}upgrade head` };
 }
 
-function planOf(service: Service, entry: Entry, driver: string, pyproject: unknown): Plan {
+function planOf(service: Service, entry: Entry, driver: string, pyproject: unknown, chosen?: Database): Plan {
   const { files, sources, dependencies } = service;
   const code = files.code(...sources);
   const needsServer = entry.start.includes('uvicorn') && !/uvicorn|fastapi\[/i.test(dependencies);
   const { python, build } = environmentOf(files, pyproject, [driver, needsServer ? 'uvicorn' : ''].filter(Boolean));
   const url = (database: Database | undefined): string => sqlAlchemyScheme(database, dependencies, code);
-  const { env, notes, ...connections } = connectionsOf(service, { url, hasPort: entry.port !== undefined });
+  const { env, notes, ...connections } = connectionsOf(service, { chosen, url, hasPort: entry.port !== undefined });
   const { migrate = entry.migrate, fixed } = entry.migrate ? {} : alembicMigration(service);
   return {
     ...connections,

@@ -12,6 +12,7 @@ const drivers: readonly (readonly [SandboxKind, RegExp])[] = [
   ['mariadb', /mariadb/i],
   ['redis', /redis\b|redisson|jedis|lettuce|redigo|\bbull(?:mq)?\b/i],
   ['zookeeper', /zookeeper|curator|kazoo/i],
+  ['rabbitmq', /(?<!core-)amqp|rabbit|(?<![a-z])pika\b|\brascal\b/i],
 ];
 
 export const driversIn = (dependencies: string): SandboxKind[] =>
@@ -22,8 +23,9 @@ export const databasesIn = (dependencies: string): Database[] =>
 /** Maps each connection parameter to the suffixes of the settings that specify it. */
 const parts = Object.entries({
   url: 'jdbc[-_]?url|ur[li]|dsn|(?<!data)source|conn(?:ect(?:ion)?)?[-_]?str(?:ing)?',
+  vhost: '(?:(?<![a-z])v|virtual)[-_]?host',
   host: 'host(?:[-_]?name)?|server|ip',
-  hosts: 'hosts|addr(?:ess)?|servers',
+  hosts: 'hosts|addr(?:ess(?:es)?)?|servers',
   port: 'port',
   user: 'user(?:[-_]?name)?',
   password: 'pass(?:w(?:or)?d)?|pwd?|auth',
@@ -42,6 +44,7 @@ function sandboxUrl(kind: SandboxKind, original: string): string {
   const scheme = /^([\w+:-]+):\/\//.exec(original)?.[1] ?? '';
   if (kind === 'zookeeper') return (scheme && `${scheme}://`) + own('hosts');
   if (kind === 'redis') return own('url') + (/\/[1-9]\d?$/.exec(original)?.[0] ?? '');
+  if (kind === 'rabbitmq') return own('url');
   const kept = (original.split('?')[1] ?? '').split('&').filter((one) => keptParameter.test(one));
   const query = (...more: string[]): string => [...more, ...kept].join('&').replace(/^./, '?$&');
   const [login, place] = [`${own('user')}:${own('password')}`, `${own('hosts')}/${own('database')}`];
@@ -72,7 +75,7 @@ function parameterOf(name: string, lookup: Lookup): Parameter {
 
 /** Returns the server of the sandbox whose address a setting should hold. */
 function kindOf({ name, part, prefix, value, server, isUrl }: Parameter, database?: Database): SandboxKind | undefined {
-  const isAddress = /url|host/.test(part) && !otherServer.test(`${name} ${value.split(/sqlite|:/)[0]}`);
+  const isAddress = /^(?:url|host)/.test(part) && !otherServer.test(`${name} ${value.split(/sqlite|:/)[0]}`);
   if (!server && (!isAddress || /^(?:https?:|true|false)/.test(value))) return undefined;
   const isGeneric = !isUrl && (databasePrefix.test(prefix) || name === 'DSN');
   const named = (isUrl ? undefined : kindNamed(name)) ?? (isGeneric ? database : server && (server.kind ?? database));
@@ -86,10 +89,15 @@ function hostSettings({ name, value }: Parameter, kind: SandboxKind, hasPort: bo
   return { [name]: variable(`${kind}.host`), ...(port && !hasPort && { [port]: variable(`${kind}.port`) }) };
 }
 
+const accountParts: Partial<Record<SandboxKind, readonly string[]>> = {
+  redis: ['password'],
+  rabbitmq: ['user', 'password', 'vhost'],
+};
+
 /** Beside a URL, "name" is the name of a pool. Redis keeps the number of its database. */
 function siblingValue(part: string, kind: SandboxKind, isUrl: boolean, hasHost: boolean): string | undefined {
   if (kind === 'redis' && part === 'user') return 'default';
-  const login = isDatabase(kind) ? ['user', 'password', hasHost && 'database'] : [kind === 'redis' && 'password'];
+  const login = isDatabase(kind) ? ['user', 'password', hasHost && 'database'] : (accountParts[kind] ?? []);
   return [...login, !isUrl && 'port'].includes(part) ? variable(`${kind}.${part}`) : undefined;
 }
 
@@ -114,7 +122,8 @@ export function redirect(
     if (value) env[name] = value;
   };
   const servers = new Set<SandboxKind>();
-  const [clusters, unprotected]: [string[], string[]] = [[], []];
+  const clusters: string[] = [];
+  const unprotected: Partial<Record<SandboxKind, string[]>> = { redis: [], rabbitmq: [] };
   for (const setting of settings) {
     const { name, part, prefix, value, server, isUrl } = setting;
     const kind = kindOf(setting, database);
@@ -133,12 +142,16 @@ export function redirect(
       set(name, sandboxUrl(kind, isUrl || !isDatabase(kind) ? value : usualUrl));
     else if (part !== 'port') {
       Object.assign(env, hostSettings(setting, kind, has('port')));
-      if (kind === 'redis' && !has('password') && !name.startsWith('spring.')) unprotected.push(name);
+      if (!has('password') && !name.startsWith('spring.')) unprotected[kind]?.push(name);
     }
     for (const one of siblings) set(one.name, siblingValue(one.part, kind, isUrl, has('host') || has('hosts')));
     for (const one of settings.filter((other) => prefix && other.name.startsWith(prefix)))
       set(one.name, withoutTls(one.name.slice(prefix.length), one.value, kind));
   }
-  const notes = [...note('cluster', ...clusters), ...note('password', ...unprotected)];
+  const notes = [
+    ...note('cluster', ...clusters),
+    ...note('password', ...(unprotected.redis ?? [])),
+    ...note('account', ...(unprotected.rabbitmq ?? [])),
+  ];
   return { database, servers: [...servers], env, notes };
 }

@@ -1,8 +1,10 @@
 /** What the readers of each language find in a project. */
 import { existsSync } from 'node:fs';
+import { posix } from 'node:path';
 import { onPath } from '../../../common/platform/executables/find-executable.ts';
 import type { SandboxKind } from '../../../common/protocol/inspector/records.ts';
 import type { Text } from '../../../common/text/text.ts';
+import type { Selection } from './choices.ts';
 import type { ProjectFiles } from './project-files.ts';
 import type { Lookup } from './settings.ts';
 
@@ -22,7 +24,18 @@ export interface Service {
   readonly port?: number | undefined;
   /** Whether this is probably a library or a tool that merely can be started. */
   readonly isUnlikely?: boolean;
-  plan(): Plan | Promise<Plan>;
+  readonly spring?: SpringFacts | undefined;
+  /** @param database the user's choice among the plan's `databases` */
+  plan(database?: Database): Plan | Promise<Plan>;
+}
+
+/** The active configuration of a Spring Boot service. */
+export interface SpringFacts {
+  readonly names: readonly string[];
+  /** Expands the placeholders of Spring and of the build. */
+  readonly read: Lookup;
+  /** The version of Spring Boot. */
+  readonly boot: string | undefined;
 }
 
 export interface Connections {
@@ -33,6 +46,12 @@ export interface Connections {
 }
 
 export interface Plan extends Connections {
+  /** The databases that the service supports. */
+  readonly databases: Selection<Database>;
+  /** The servers that the service connects to on first use. */
+  readonly lazy?: readonly SandboxKind[];
+  /** Notes on what the user must change before the service file can work. */
+  readonly blockers?: readonly Text[];
   readonly start: string | undefined;
   readonly build: readonly string[];
   readonly migrate?: string | undefined;
@@ -75,6 +94,10 @@ export const variable = (name: string): string => `\${${name}}`;
 export const argument = (word: string): string => (/[\s'&|<>$]/.test(word) ? `"${word}"` : word);
 export const isInstalled = (tool: string): boolean =>
   onPath(tool).some((path) => existsSync(path) || existsSync(path.replace(/\.exe$/, '.cmd')));
+
+/** Returns whether other Spring Cloud services know a service by this name. */
+export const isNamed = ({ id, spring }: Service, name: string): boolean =>
+  !!spring && (spring.read('spring.application.name') ?? posix.basename(id)).toLowerCase() === name.toLowerCase();
 
 /** Returns the first group of every match. */
 export const captures = (source: string, pattern: RegExp): string[] =>

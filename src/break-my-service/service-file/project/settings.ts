@@ -37,6 +37,8 @@ export function resolved(value: string, lookup: Lookup): string {
 
 const addressName =
   /^(.*?)(host(?:name|s)?|port|addr(?:ess(?:es)?)?|servers?|nodes|connect[-_]?string|url)(?:\[\d+\])?$/i;
+/** RabbitMQ's virtual host is a namespace, not an address. */
+const virtualHost = /(?:(?<![a-z])v|virtual)[-_]?host$/i;
 const databaseName = /(?:^|[_.-])(?:db|database|datasource)(?:[_.-]|host|port)/i;
 /** The sandbox cannot replace these databases, so a service is expected to connect to them directly. */
 const otherDatabase = /mongo|oracle|mssql|sqlserver|influx|dynamo|clickhouse|:(?:27017|1433|1521)$/i;
@@ -53,7 +55,7 @@ export function serversNamedBy(name: string, lookup: Lookup): ServerAddress[] {
   const read = (one: string): string => resolved(lookup(one) ?? '', lookup).trim();
   const value = read(name);
   const inValue = serversIn(value);
-  if (inValue.length > 0 || value === '' || !addressName.test(name)) return inValue;
+  if (inValue.length > 0 || value === '' || !addressName.test(name) || virtualHost.test(name)) return inValue;
   const pair = pairOf(name);
   const port = Number(pair && read(pair.port)) || undefined;
   if (pair?.port === name && !port) return [];

@@ -1,8 +1,10 @@
 /** Points the active configuration of a Spring Boot module at the sandbox. */
 
 import { posix } from 'node:path';
-import { isDatabase } from '../../../common/servers/server-kinds.ts';
+import { isDatabase, protocolOf } from '../../../common/servers/server-kinds.ts';
 import { serversIn } from '../server-addresses.ts';
+import type { Selection } from './choices.ts';
+import { selectDatabase } from './database-choice.ts';
 import { note } from './notes.ts';
 import type { ProjectFiles } from './project-files.ts';
 import { databasesIn, driversIn, redirect } from './redirect.ts';
@@ -22,7 +24,9 @@ interface SpringProject {
 }
 
 /** The sandbox sets these for every command. */
-const standard = /^spring\.(?:datasource\.(?:username|password)|(?:data\.)?redis\.(?:host|port|password|url))$/;
+const standard =
+  /^spring\.(?:datasource\.(?:username|password)|(?:data\.)?redis\.(?:host|port|password|url)|rabbitmq\.(?:host|port|addresses|username|password|virtual-?[hH]ost))$/;
+const rabbitListener = /@RabbitListener|@StreamListener|MessageListenerContainer/;
 const driverClasses: Readonly<Record<Database, string>> = {
   postgres: 'org.postgresql.Driver',
   mysql: 'com.mysql.jdbc.Driver',
@@ -49,7 +53,16 @@ function extraSettings(files: ProjectFiles, { resources }: JavaModule, sources: 
   return sources.filter(isExtra).flatMap((path) => parseSettings(files, path).flat());
 }
 
-export function springProject(files: ProjectFiles, module: JavaModule, sources: readonly string[]): SpringProject {
+const usesDatabase = ({ urls }: SpringProject, database: Database | undefined): boolean =>
+  urls.some((url) => !database || protocolOf(serversIn(url)[0]?.kind) === protocolOf(database));
+
+/** @param database selects the profile, if the project has one for each database */
+export function springProject(
+  files: ProjectFiles,
+  module: JavaModule,
+  sources: readonly string[],
+  database?: Database,
+): SpringProject {
   const extra = extraSettings(files, module, sources);
   const load = (profile?: string): SpringProject & { readonly written: string } => {
     const spring = springSettingsOf(files, profile ? { SPRING_PROFILES_ACTIVE: profile } : {}, module.folder);
@@ -68,14 +81,29 @@ export function springProject(files: ProjectFiles, module: JavaModule, sources: 
   const active = first.read('spring.profiles.active') ?? '';
   const isKnown = !/[@$#]/.test(active);
   const usual = isKnown && active !== first.written ? load(active) : first;
-  if (isKnown && usual.urls.length > 0) return usual;
+  if (isKnown && usesDatabase(usual, database)) return usual;
   // A production profile is never chosen, because it names other real systems.
   const profiles = ['dev', 'local', 'development', 'mysql', 'postgres', 'postgresql', 'mariadb'];
-  const kept = isKnown ? active.split(/ *, */).filter((name) => name && !/h2|hsql|sqlite/.test(name)) : [];
+  const kept = isKnown
+    ? active.split(/ *, */).filter((name) => name && !/h2|hsql|sqlite|^(?:mysql|mariadb|postgres(?:ql)?)$/.test(name))
+    : [];
   return (
-    profiles.map((name) => load([...kept, name].join(','))).find(({ urls }) => urls.length > 0) ??
+    profiles.map((name) => load([...kept, name].join(','))).find((one) => usesDatabase(one, database)) ??
     (isKnown ? usual : load('dev'))
   );
+}
+
+/** A profile that is named after a database, and that the project does not activate itself, is no evidence. */
+function databasesOf(service: Service, module: JavaModule, project: SpringProject): Selection<Database> {
+  const { files, sources, dependencies } = service;
+  const drivers = databasesIn(dependencies);
+  const configured = databasesIn(project.urls[0]?.split('//')[0] ?? '').slice(0, 1);
+  const hasProfile = (kind: Database): boolean =>
+    !configured.some((one) => protocolOf(one) === protocolOf(kind)) &&
+    usesDatabase(springProject(files, module, sources, kind), kind);
+  const available = configured.length > 0 ? [...configured, ...drivers.filter(hasProfile)] : drivers;
+  const isOwn = databasesIn(project.profile ?? '').length === 0;
+  return selectDatabase(service, available, isOwn ? configured : []);
 }
 
 /** Returns the version of Connector/J if it cannot connect to MySQL 8.4. */
@@ -131,11 +159,14 @@ const hasHealthCheck = (dependencies: string, { boot }: JavaModule, { names, rea
 export function springPlan(
   service: Service,
   module: JavaModule,
-  project: SpringProject,
+  usual: SpringProject,
+  chosen: Database | undefined,
 ): Omit<Plan, 'start' | 'build'> {
   const { files, sources, dependencies } = service;
+  const selection = databasesOf(service, module, usual);
+  const driver = chosen ?? selection.fitting[0];
+  const project = selection.all.length > 1 ? springProject(files, module, sources, driver) : usual;
   const { profile, names, read, urls } = project;
-  const driver = databasesIn(urls[0]?.split('//')[0] ?? dependencies)[0];
   const oldDriver = driver === 'mysql' && oldConnector(module);
   const database = oldDriver ? 'mariadb' : driver;
   const code = files.code(...sources);
@@ -144,7 +175,9 @@ export function springPlan(
   const usualUrl = `jdbc:${driver?.replace('postgres', 'postgresql')}://`;
   const { env: properties, servers, notes } = redirect(listed, read, database, usualUrl);
 
-  const replaced = driver && foreignDataSource(read('spring.datasource.url'));
+  // A direct connection would lack the logical tables, so ShardingSphere's driver is kept.
+  const shards = /^jdbc:shardingsphere:(?:\w+:)?([^?]*)/.exec(read('spring.datasource.url') ?? '')?.[1];
+  const replaced = driver && !shards && foreignDataSource(read('spring.datasource.url'));
   if (replaced) properties['spring.datasource.driver-class-name'] = driverClasses[driver];
   for (const [name, from, to] of adjustments) if (from.test(read(name) ?? '')) properties[name] = to;
   if (dependencies.includes('docker-compose')) properties['spring.docker.compose.enabled'] = 'false';
@@ -158,10 +191,13 @@ export function springPlan(
   const secrets = unset.filter((name) => /SECRET|KEY$|PASSWORD/.test(name));
   const databases = new Set(urls.flatMap((one) => /\/\/[^/]*\/([\w-]+)(?:\?|$)/.exec(one)?.[1] ?? []));
   const contextPath = contextPathOf(read);
-  const redis = driversIn(dependencies).filter((kind) => kind === 'redis');
+  const clients = driversIn(dependencies).filter((kind) => kind === 'redis' || kind === 'rabbitmq');
   return {
     ...{ database, contextPath, seeds, databaseName: [...databases][0] },
-    servers: [...(database ? [database] : []), ...servers, ...redis],
+    databases: selection,
+    servers: [...(database ? [database] : []), ...servers, ...clients],
+    lazy: [...servers, ...clients].filter((kind) => kind === 'rabbitmq' && !rabbitListener.test(code)),
+    blockers: note('sharding', shards && posix.basename(shards)),
     env: {
       ...(profile && { SPRING_PROFILES_ACTIVE: profile }),
       ...variablesFor(properties),

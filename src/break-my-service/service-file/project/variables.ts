@@ -1,10 +1,13 @@
 /** Configures a service that reads environment variables, from its `.env` files and its source code. */
-import { isDatabase, serverName } from '../../../common/servers/server-kinds.ts';
+import { isDatabase, protocolOf, serverName } from '../../../common/servers/server-kinds.ts';
+import { kindNamed, serversIn } from '../server-addresses.ts';
+import type { Selection } from './choices.ts';
+import { selectDatabase } from './database-choice.ts';
 import { parseEnvFile } from './env-files.ts';
 import { note } from './notes.ts';
 import type { ProjectFiles } from './project-files.ts';
 import { databasesIn, driversIn, redirect } from './redirect.ts';
-import { type Connections, captures, type Database, type Service, variable } from './service.ts';
+import { type Connections, captures, type Database, type Plan, type Service, variable } from './service.ts';
 import { type Lookup, lookupIn, type Setting } from './settings.ts';
 
 const ownFile = /^(?:\.env(?:\.development)?(?:\.local)?|app\.env)$/;
@@ -12,7 +15,7 @@ const templateFile = /^(?:\.?env[.-](?:\w+\.)?(?:example|sample|template|dist)[\
 const httpPort = /^(?:(?:APP|HTTP|SERVER|API|WEB|LISTEN|BIND|BACKEND|NODE|SERVICE)_)*(?:PORT|ADDR(?:ESS)?)$/;
 const dialect = /(?:^|_)(?:DB|DATABASE|SQL|TYPEORM)_(?:DIALECT|TYPE|CLIENT|ENGINE|DRIVER|CONNECTION)$|^(?:DB|DIALECT)$/;
 const migrationSwitch = /^(?:RUN_MIGRATIONS|AUTO_MIGRATE)$/;
-const defaultUrl = /\b([A-Z][A-Z\d_]+)\b[^A-Z\n]{1,40}?["']([\w+]+:\/\/[^"'\s]*|sqlite)/g;
+const defaultUrl = /\b([A-Z][A-Z\d_]+)\b[^A-Z\n]{1,40}?["']([\w+]+:\/\/[^"'\s]+|sqlite)/g;
 const otherMode = /(?:^|_)(?:TEST|TESTING|SHADOW|CI|STAGING)(?:_|$)/;
 const secret = /(?:SECRET|PASS(?:WORD|WD|PHRASE)?|PWD|TOKEN|KEY|SALT|PIN|CREDENTIALS?)(?:_|$)/;
 const quantity = /EXPIR|TTL|MINUTES|DAYS|ROUNDS|LENGTH|DURATION|TIME/;
@@ -55,23 +58,36 @@ function envSettingsOf({ id, files }: Service): { own: Setting[]; template: Sett
 }
 
 /** Of several installed drivers, the one that a variable or the code names is used. */
-function databaseOf(dependencies: string, names: string[], lookup: Lookup, code: string): Database | undefined {
-  const available = databasesIn(dependencies);
-  const hints = [
-    names.flatMap((name) => (dialect.test(name) || /UR[LI]$/.test(name) ? lookup(name)?.split(':')[0] : [])),
-    captures(code, /\b(?:dialect|type|client|ENGINE)["']?: *["']([\w.]+)/g),
-  ].flatMap((words) => databasesIn(words.join(' ')));
-  return hints.find((kind) => available.includes(kind)) ?? available[0];
+function databasesOf(service: Service, names: string[], lookup: Lookup, code: string): Selection<Database> {
+  return selectDatabase(
+    service,
+    databasesIn(service.dependencies),
+    names.flatMap((name) => (dialect.test(name) || /UR[LI]$/.test(name) ? (lookup(name)?.split(':')[0] ?? []) : [])),
+    captures(code, /\b(?:dialect|type|client|ENGINE|provider)["']?(?::| =) *["']([\w.]+)/g),
+  );
+}
+
+/** Hides the value of a general variable, such as DATABASE_URL, if it is the URL of another kind of database. */
+function forDatabase(lookup: Lookup, database: Database): Lookup {
+  return (name) => {
+    const kind = serversIn(lookup(name) ?? '')[0]?.kind;
+    return isDatabase(kind) && protocolOf(kind) !== protocolOf(database) && !kindNamed(name) ? undefined : lookup(name);
+  };
 }
 
 interface Conventions {
+  /** The database that the user chose. */
+  readonly chosen?: Database | undefined;
   /** Returns the start of a URL as the driver expects it. */
   readonly url?: (database: Database | undefined) => string;
   /** Whether the start command passes the port. */
   readonly hasPort?: boolean;
 }
 
-export function connectionsOf(service: Service, { url, hasPort }: Conventions = {}): Connections {
+export function connectionsOf(
+  service: Service,
+  { chosen, url, hasPort }: Conventions,
+): Connections & Pick<Plan, 'databases'> {
   const { files, sources, dependencies } = service;
   const { own, template } = envSettingsOf(service);
   const readers = sources.map((path) => files.code(path)).filter((one) => /env|config|Settings/i.test(one));
@@ -80,14 +96,21 @@ export function connectionsOf(service: Service, { url, hasPort }: Conventions = 
   const lookup = lookupIn([...defaultUrlsIn(code), ...template, ...own].filter(({ value }) => value));
   const declared = [...own, ...template].map(({ name }) => name);
   const names = [...new Set([...declared, ...read])].filter((name) => !otherMode.test(name));
-  const database = databaseOf(dependencies, names, lookup, code);
+  const databases = databasesOf(service, names, lookup, code);
+  const database = chosen ?? databases.fitting[0];
   const needed = driversIn(dependencies).filter((kind) => !isDatabase(kind) || kind === database);
   const isOwn = (name: string): boolean => own.some((setting) => setting.name === name);
   // A variable could turn on an optional feature whose driver is not installed.
-  const usable = names.filter(
-    (name) => isOwn(name) || needed.includes('redis') || !/redis/i.test(`${name} ${lookup(name)}`),
+  const lacksDriver = (name: string): boolean =>
+    (!needed.includes('redis') && /redis/i.test(`${name} ${lookup(name)}`)) ||
+    (!needed.includes('rabbitmq') && /rabbit|amqp/i.test(name));
+  const usable = names.filter((name) => isOwn(name) || !lacksDriver(name));
+  const { env, servers, notes } = redirect(
+    usable,
+    chosen ? forDatabase(lookup, chosen) : lookup,
+    database,
+    url?.(database) ?? '',
   );
-  const { env, servers, notes } = redirect(usable, lookup, database, url?.(database) ?? '');
   const unset: string[] = [];
   const examples = lookupIn(template);
   for (const name of usable.filter((one) => !(one in env))) {
@@ -107,7 +130,7 @@ export function connectionsOf(service: Service, { url, hasPort }: Conventions = 
     ...note('fixedPort', ...unread.filter((name) => env[name]?.endsWith('.port}'))),
     ...note('unset', ...unset),
   );
-  return { database, env, notes, servers: [...needed, ...servers] };
+  return { database, databases, env, notes, servers: [...needed, ...servers] };
 }
 
 /** An address without a port only selects an interface, so it is left alone. */

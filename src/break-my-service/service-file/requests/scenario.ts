@@ -6,11 +6,13 @@ import { type Language, type Text, text } from '../../../common/text/text.ts';
 import { editJsonFile } from '../edit.ts';
 import { parseExact, stringifyExact } from '../exact-json.ts';
 import { toPlainJson, validate } from '../json-file.ts';
+import type { Answers } from '../project/choices.ts';
 import { readAppSource } from '../read.ts';
 import { isExampleScenario, scaffoldApp } from '../scaffold.ts';
 import { type AppFile, type AppRequest, type AppScenario, appFile, defaultAppFile } from '../schema.ts';
 import { addSecrets, readSecrets, type Secrets } from '../secrets-file.ts';
 import { secretPrefix, secretsFile, variablesUnder } from '../variables.ts';
+import { directRequest } from './direct-request.ts';
 import { hideCredentials, type VariableFor } from './hide-credentials.ts';
 import { type ImportedRequest, requestLabel } from './request.ts';
 
@@ -26,24 +28,24 @@ export interface AddedScenario {
 }
 
 /**
- * Uses `target.file`, or else the default service file, which is created for `target.service` if necessary.
- * @throws AppFileError if the file is invalid, or HumanError if it cannot be read or written.
+ * Uses `target.file`, or else the default service file, which is created with `target.answers` if necessary.
+ * @throws AppFileError if the file is invalid, or HumanError if it cannot be read, created or written.
  */
 export async function addScenario(
-  target: { readonly root: string; readonly file?: string | undefined; readonly service?: string | undefined },
-  imported: ImportedRequest,
+  target: { readonly root: string; readonly file?: string | undefined; readonly answers?: Answers },
+  original: ImportedRequest,
   language: Language,
 ): Promise<AddedScenario> {
-  const { root, service } = target;
+  const { root, answers = {} } = target;
   const file = resolve(root, target.file ?? defaultAppFile);
+  const { imported, request } = directRequest({ root, file, answers }, original);
   const stored = await readSecrets(file);
   let draft = draftOf(imported, stored, []);
   const label = requestLabel(draft.send.replace(/\$\{env:\w+\}/g, '…'));
   const name = text(`${label} twice`, `${label} 发送两次`)[language];
-  const request = { path: imported.request.send.replace(/^\w+ /, ''), port: imported.port };
   const { created, notes } = target.file
     ? { created: false, notes: [] }
-    : await scaffoldApp(root, language, { service, scenarios: { [name]: draft.scenario }, request });
+    : await scaffoldApp(root, language, { ...answers, scenarios: { [name]: draft.scenario }, request });
   const finish = async (scenario: string, added: boolean): Promise<AddedScenario> => {
     await addSecrets(file, new Map([...draft.secrets].filter(([variable]) => !stored.has(variable))));
     return {

@@ -62,6 +62,8 @@ export interface ExampleProject {
   /** The programs on the PATH, besides `java`. */
   readonly tools?: readonly string[];
   readonly language?: 'zh-cn';
+  /** The answer, if the project has several services. */
+  readonly service?: string;
 }
 
 export const projects: ExampleProject[] = [
@@ -82,6 +84,7 @@ export const projects: ExampleProject[] = [
   {
     name: 'Maven modules',
     files: reactor,
+    service: 'web',
   },
   {
     name: 'a service that runs Flyway',

@@ -3,12 +3,9 @@ import { chmod, cp, readFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { root as repository } from '../../../../scripts/setup/project-paths.ts';
 import { checkConfiguration } from '../../../../src/break-my-service/isolation/configuration-check.ts';
+import { withAnswers } from '../../../../src/break-my-service/service-file/project/choices.ts';
 import { readApp } from '../../../../src/break-my-service/service-file/read.ts';
-import {
-  findServices,
-  isExampleScenario,
-  scaffoldApp,
-} from '../../../../src/break-my-service/service-file/scaffold.ts';
+import { isExampleScenario, scaffoldApp } from '../../../../src/break-my-service/service-file/scaffold.ts';
 import { findLabs } from '../../../../src/course/workspace-labs/find.ts';
 import { sampleProgram, sampleServices } from '../../../../src/extension/app/samples.ts';
 import { golden, keepGolden, sameAsGolden } from '../../../support/golden.ts';
@@ -26,10 +23,22 @@ describe('scaffolding a service file', () => {
   beforeEach(() => Object.assign(process.env, { PATH: folder.path('tools/bin') }));
   after(() => Object.assign(process.env, { PATH }));
 
-  const matchesSnapshot = async (root: string, { name, tools = [], language }: Omit<ExampleProject, 'files'>) => {
+  const withFirstOptions = async (root: string) => {
+    const result = await withAnswers(
+      (answers) => scaffoldApp(root, 'en', answers),
+      async ({ options }) => options[0]?.answer,
+    );
+    assert.ok(result);
+    return result;
+  };
+
+  const matchesSnapshot = async (
+    root: string,
+    { name, tools = [], language, service }: Omit<ExampleProject, 'files'>,
+  ) => {
     await folder.write('tools/release', 'JAVA_VERSION="21"');
     for (const tool of ['java', ...tools]) await chmod(await folder.write(`tools/bin/${tool}`, ''), 0o755);
-    const { file, notes } = await scaffoldApp(root, language ?? 'en');
+    const { file, notes } = await scaffoldApp(root, language ?? 'en', { service });
     const content = await readFile(file, 'utf8');
     const snapshot = join(repository, 'test/fixtures/scaffolds', `${name.toLowerCase().replace(/\W+/g, '-')}.txt`);
     keepGolden(snapshot, content);
@@ -69,10 +78,8 @@ describe('scaffolding a service file', () => {
     assert.doesNotMatch(await notesFor('b/', 'db.create_all()'), /migration/);
   });
 
-  it('chooses among services by route, port or name', async () => {
+  it('finds a service by its folder', async () => {
     const root = await write(reactor);
-    const first = async (path: string, port?: number) => (await findServices(root, { path, port }))[0]?.id;
-    assert.deepEqual([await first('/'), await first('/', 8081), await first('/users/7')], ['web', 'admin', 'admin']);
     await assert.rejects(scaffoldApp(root, 'en', { service: 'db' }), { code: 'unknown-service' });
     const { config } = await readApp(root, (await scaffoldApp(root, 'en', { service: './admin/' })).file);
     assert.match(config.start.join(' '), /-cp admin\/target\/classes.admin\/target\/dependency\/\* com\.test\.App$/);
@@ -104,7 +111,7 @@ describe('scaffolding a service file', () => {
         Object.fromEntries(Object.entries(files).map(([path, content]) => [path, damage(content)])),
         `${i}/`,
       );
-      await readApp(root, (await scaffoldApp(root, 'en')).file);
+      await readApp(root, (await withFirstOptions(root)).file);
     }
   });
 

@@ -1,0 +1,133 @@
+import assert from 'node:assert/strict';
+import { variable } from '../../../../src/break-my-service/service-file/project/service.ts';
+import { scratchFolder } from '../../../support/scratch-folder.ts';
+import { dump, type Files, initWith, shopModule, springModule } from './init-projects.ts';
+import { boot } from './scaffold-projects.ts';
+
+describe('Feign clients in dlab init', () => {
+  const folder = scratchFolder();
+  const init = (files: Files, answers?: object) => initWith(folder, files, 'localhost:9001/', answers);
+  const client = (name: string): string => `@FeignClient(name = "${name}")\n`;
+  const address = (name: string): string =>
+    `--spring.cloud.discovery.client.simple.instances.${name}[0].uri=${variable(`${name}.url`)}`;
+
+  for (const [starter, setting] of [
+    ['spring-cloud-starter-netflix-eureka-client', '--eureka.client.enabled=false'],
+    ['spring-cloud-starter-alibaba-nacos-discovery', '--spring.cloud.nacos.discovery.enabled=false'],
+  ] as const)
+    it(`replaces ${starter} with fixed addresses`, async () => {
+      const { file, notes, sql } = await init({
+        ...shopModule('shop-order', 9001, client('shop-stock'), starter),
+        ...shopModule('shop-stock', 9002, '', starter),
+        'sql/a.sql': dump('shop_order', 'purchase'),
+        'sql/b.sql': dump('shop_stock', 'stock'),
+      });
+      const { root, start, database, prepare } = file.services['shop-stock'];
+      assert.ok(file.start.endsWith(` ${setting} ${address('shop-stock')}`), file.start);
+      assert.ok(start.endsWith(` ${setting}`), start);
+      assert.deepEqual([root, database, file.lazy], ['../shop-stock', 'shop_stock', ['mysql']]);
+      assert.deepEqual([sql, prepare[1]], [['../sql/a.sql'], { sql: '../sql/b.sql' }]);
+      assert.doesNotMatch(notes, /does not provide/);
+    });
+
+  it('follows constants, URL settings and cycles, and names the clients that remain', async () => {
+    const constant = '@FeignClient(contextId = "x", value = Names.STOCK)\nString STOCK = "stock";';
+    const { file, notes } = await init({
+      ...shopModule('order', 9001, `${constant}\n@FeignClient("bank")`),
+      ...shopModule('stock', 9002, `@FeignClient(name = "price", url = "${variable('price.address')}")`),
+      ...shopModule('price', 9003, client('stock') + client('order')),
+    });
+    assert.ok(file.services.stock.start.endsWith(`--price.address=${variable('price.url')}`));
+    assert.ok(file.services.price.start.endsWith(`uri=$${variable('STOCK_ADDRESS')}`));
+    assert.equal(file.env.STOCK_ADDRESS, variable('stock.url'));
+    assert.match(notes, /no address in the sandbox: order, bank\./);
+  });
+
+  it('loads a shared database once', async () => {
+    const url = 'spring.datasource.url: jdbc:mysql://localhost/shop';
+    const { file } = await init({
+      ...springModule('order', `server.port: 9001\n${url}`, client('stock'), 'mysql-connector-j'),
+      ...springModule('stock', url, '', 'mysql-connector-j'),
+      'shop.sql': dump(undefined, 'stock'),
+    });
+    assert.deepEqual([file.services.stock.database, file.services.stock.prepare.length], [undefined, 1]);
+  });
+
+  it("asks for a called service's dump", async () => {
+    const files = {
+      ...shopModule('order', 9001, client('stock')),
+      ...shopModule('stock', 9002),
+      'order.sql': dump('order', 'purchase'),
+      'a.sql': dump('a', 'item'),
+      'b.sql': dump('b', 'item'),
+    };
+    await assert.rejects(init(files, { sql: 'order.sql' }), { message: /--sql order\.sql,stock=a\.sql/ });
+    const { file } = await init(files, { sql: 'order.sql,stock=a.sql' });
+    assert.deepEqual(file.services.stock.prepare[1], { sql: '../a.sql' });
+  });
+
+  it("does not give a called service the main service's dump", async () => {
+    const { file, notes } = await init({
+      ...shopModule('order', 9001, client('stock')),
+      ...shopModule('stock', 9002),
+      'order.sql': dump('order', 'purchase'),
+    });
+    assert.deepEqual([file.services.stock.database, file.services.stock.prepare.length], ['stock', 1]);
+    assert.match(notes, /add a step to "services\.stock\.prepare"/);
+  });
+});
+
+describe('RabbitMQ in dlab init', () => {
+  const folder = scratchFolder();
+  const node = (library: string, code: string): Files => ({
+    'package.json': JSON.stringify({ dependencies: { [library]: '1' } }),
+    'app.js': code,
+  });
+  const python = (library: string): Files => ({ 'requirements.txt': library, 'app.py': 'os.getenv("AMQP_URL")' });
+  const go = (library: string): Files => ({
+    'go.mod': `require github.com/${library} v1`,
+    'main.go': 'func main() { os.Getenv("AMQP_URL") }',
+  });
+  const projects = {
+    ...Object.fromEntries(
+      ['amqplib', 'amqp-connection-manager', '@golevelup/nestjs-rabbitmq', 'rascal'].map((name) => [
+        name,
+        node(name, 'process.env.AMQP_URL'),
+      ]),
+    ),
+    ...Object.fromEntries(['pika', 'aio-pika', 'aio_pika'].map((name) => [name, python(name)])),
+    ...Object.fromEntries(['rabbitmq/amqp091-go', 'streadway/amqp'].map((name) => [name, go(name)])),
+  };
+
+  for (const [library, files] of Object.entries(projects))
+    it(`detects ${library}`, async () => {
+      const { file, notes } = await initWith(folder, files);
+      assert.deepEqual([file.servers, file.env], [['rabbitmq'], { AMQP_URL: variable('rabbitmq.url') }]);
+      assert.doesNotMatch(notes, /does not provide/);
+    });
+
+  it('redirects the address, the account and the virtual host', async () => {
+    const env = 'RABBIT_HOST=mq\nRABBIT_PORT=5672\nRABBIT_USER=me\nRABBIT_PASS=hunter2\nRABBIT_VHOST=shop';
+    const { file } = await initWith(folder, { ...node('amqplib', ''), '.env': env });
+    const parts = { HOST: 'host', PORT: 'port', USER: 'user', PASS: 'password', VHOST: 'vhost' };
+    const expected = Object.entries(parts).map(([name, part]) => [`RABBIT_${name}`, variable(`rabbitmq.${part}`)]);
+    assert.deepEqual(file.env, Object.fromEntries(expected));
+  });
+
+  it('says that a service needs an account', async () => {
+    const { notes } = await initWith(folder, node('amqplib', 'process.env.RABBIT_HOST, process.env.RABBIT_PORT'));
+    assert.match(notes, /No account setting was found beside RABBIT_HOST/);
+  });
+
+  for (const [code, lazy] of [
+    ['rabbitTemplate.send()', ['rabbitmq']],
+    ['@RabbitListener(queues = "a")', undefined],
+  ] as const)
+    it(`leaves Spring's own settings to the sandbox, with ${code}`, async () => {
+      const settings = ['host=mq', 'username=me', 'virtual-host=/shop'].map((one) => `spring.rabbitmq.${one}`);
+      const files = boot(settings.join('\n'), 'spring-boot-starter-amqp', 'spring-kafka', 'rocketmq-client');
+      const { file, notes } = await initWith(folder, { ...files, 'src/main/java/Messages.java': code });
+      assert.deepEqual([file.servers, file.lazy, file.env], [['rabbitmq'], lazy, undefined]);
+      assert.match(notes, /does not provide Kafka, RocketMQ\./);
+    });
+});

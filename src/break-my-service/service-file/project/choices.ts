@@ -1,7 +1,8 @@
 /** Decides among services, databases or SQL dumps. Evidence narrows the candidates, and the user settles the rest. */
 import { HumanError } from '../../../common/text/errors.ts';
 import { type Text, text } from '../../../common/text/text.ts';
-import { choiceNote, type Evidence } from './notes.ts';
+import { choiceNote } from './notes.ts';
+import type { Selection } from './selection.ts';
 import { argument } from './service.ts';
 
 const topics = {
@@ -15,27 +16,6 @@ export type Topic = keyof typeof topics;
 export const allTopics = Object.keys(topics) as Topic[];
 /** The values of those options. A value can include answers for called services, as in `a.sql,stock=b.sql`. */
 export type Answers = { readonly [topic in Topic]?: string | undefined };
-
-export interface Selection<T> {
-  readonly all: readonly T[];
-  /** The candidates that the evidence leaves. */
-  readonly fitting: readonly T[];
-  /** The last evidence that ruled out a candidate. */
-  readonly evidence?: Evidence | undefined;
-}
-
-export type Criterion<T> = readonly [evidence: Evidence, fits: (one: T, remaining: readonly T[]) => boolean];
-
-/** Applies the criteria in order. One that no remaining candidate meets is skipped. */
-export function narrow<T>(all: readonly T[], ...criteria: readonly Criterion<T>[]): Selection<T> {
-  let selection: Selection<T> = { all, fitting: all };
-  for (const [evidence, fits] of criteria) {
-    const remaining = selection.fitting;
-    const fitting = remaining.length > 1 ? remaining.filter((one) => fits(one, remaining)) : [];
-    if (fitting.length > 0 && fitting.length < remaining.length) selection = { all, fitting, evidence };
-  }
-  return selection;
-}
 
 export interface Candidate {
   readonly id: string;

@@ -1,8 +1,8 @@
 /** Finds which of a service's database drivers the project uses. */
 import { protocolOf } from '../../../common/servers/server-kinds.ts';
-import { type Criterion, narrow, type Selection } from './choices.ts';
 import type { Evidence } from './notes.ts';
 import { databasesIn } from './redirect.ts';
+import { type Criterion, narrow, type Selection } from './selection.ts';
 import { captures, type Database, type Service } from './service.ts';
 
 const composeFile = /(?:^|\/)(?:docker-)?compose[\w.-]*\.ya?ml$/;

@@ -4,8 +4,8 @@ import { posix } from 'node:path';
 import { onPath } from '../../../common/platform/executables/find-executable.ts';
 import type { SandboxKind } from '../../../common/protocol/inspector/records.ts';
 import type { Text } from '../../../common/text/text.ts';
-import type { Selection } from './choices.ts';
 import type { ProjectFiles } from './project-files.ts';
+import type { Selection } from './selection.ts';
 import type { Lookup } from './settings.ts';
 
 export type Database = 'postgres' | 'mysql' | 'mariadb';

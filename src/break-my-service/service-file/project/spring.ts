@@ -3,11 +3,11 @@
 import { posix } from 'node:path';
 import { isDatabase, protocolOf } from '../../../common/servers/server-kinds.ts';
 import { serversIn } from '../server-addresses.ts';
-import type { Selection } from './choices.ts';
 import { selectDatabase } from './database-choice.ts';
 import { note } from './notes.ts';
 import type { ProjectFiles } from './project-files.ts';
 import { databasesIn, driversIn, redirect } from './redirect.ts';
+import type { Selection } from './selection.ts';
 import { captures, type Database, isOlder, type JavaModule, type Plan, type Service, variable } from './service.ts';
 import { type Lookup, resolved, type Setting } from './settings.ts';
 import { parseSettings, springSettingsOf, variableFor } from './spring-settings.ts';

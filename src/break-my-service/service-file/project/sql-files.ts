@@ -5,7 +5,8 @@ import { mebibyte } from '../../../common/platform/files/size-limits.ts';
 import { encodingOf } from '../../../common/platform/files/text-encoding.ts';
 import { outlineOf, type ScriptOutline } from '../../../common/sql/script-outline.ts';
 import type { Text } from '../../../common/text/text.ts';
-import { type Decision, decide, narrow, type Selection } from './choices.ts';
+import { type Decision, decide } from './choices.ts';
+import { narrow, type Selection } from './selection.ts';
 import { captures, compareNaturally, type Plan, type Service } from './service.ts';
 
 const limits = { files: 500, bytes: 64 * mebibyte } as const;

@@ -2,7 +2,6 @@
 import { posix, resolve } from 'node:path';
 import type { Text } from '../../../common/text/text.ts';
 import { serversIn } from '../server-addresses.ts';
-import { narrow, type Selection } from './choices.ts';
 import { withoutRegistries } from './feign.ts';
 import { isGateway } from './gateway.ts';
 import { goServices } from './go.ts';
@@ -12,6 +11,7 @@ import { note } from './notes.ts';
 import type { ProjectFiles } from './project-files.ts';
 import { pythonServices } from './python.ts';
 import { driversIn } from './redirect.ts';
+import { narrow, type Selection } from './selection.ts';
 import { captures, type Service } from './service.ts';
 
 /** A request that the user sent to the service as it normally runs. */

@@ -1,12 +1,12 @@
 /** Configures a service that reads environment variables, from its `.env` files and its source code. */
 import { isDatabase, protocolOf, serverName } from '../../../common/servers/server-kinds.ts';
 import { kindNamed, serversIn } from '../server-addresses.ts';
-import type { Selection } from './choices.ts';
 import { selectDatabase } from './database-choice.ts';
 import { parseEnvFile } from './env-files.ts';
 import { note } from './notes.ts';
 import type { ProjectFiles } from './project-files.ts';
 import { databasesIn, driversIn, redirect } from './redirect.ts';
+import type { Selection } from './selection.ts';
 import { type Connections, captures, type Database, type Plan, type Service, variable } from './service.ts';
 import { type Lookup, lookupIn, type Setting } from './settings.ts';
 

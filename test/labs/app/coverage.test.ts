@@ -150,31 +150,28 @@ describe('the coverage of a pass in Break My Service', function () {
   }
 
   it('injects a second fault into a compensation, stores both faults and replays them', async () => {
-    const steps = [take, orElse(charge, { call: '/refunds/1' })];
-    const scenario = (more) => ({
-      ...sends(steps, once),
-      noRows: noOversale,
-      calls: { refunded: 'at most one POST /refunds/1' },
-      ...more,
+    const refund = { call: '/refunds/1' };
+    const unrefunded = `${variable('calls.POST /charges')} > ${variable('calls.POST /refunds/1')}`;
+    const scenario = (compensation) => ({
+      ...sends([order('pending'), orElse(charge, compensation, mark('failed'))], once),
+      noRows: { refunded: `SELECT * FROM orders WHERE status = 'failed' AND ${unrefunded}` },
+      faults: ['unavailable', 'drop-reply'],
     });
-    const twice = [take, orElse(charge, orElse({ call: '/refunds/1' }, { call: '/refunds/1' }))];
-    const { undone, retried } = await runAll(
-      {
-        undone: scenario(atCalls),
-        retried: scenario({ ...sends(twice, once), faults: ['unavailable', 'drop-reply'] }),
-      },
+    const { ignored, awaited } = await runAll(
+      { ignored: scenario(orElse(refund)), awaited: scenario(refund) },
       async (session, name) => {
-        const result = await session.search(name, { seconds: 1, extent: 'whole', seed: 1 });
-        const test = result.test && JSON.parse(readFileSync(result.test, 'utf8'));
-        return { result, test, replay: test && (await session.replayTest(test)) };
+        const result = await search(session, name);
+        const test = result.json.test && JSON.parse(readFileSync(result.json.test, 'utf8'));
+        return { ...result, test, replay: test && (await session.replayTest(test)) };
       },
     );
+    expect(ignored, 'failure', /the call never arrived:\s+POST \/refunds\/1/, /The compensation failed too/);
     assert.deepEqual(
-      retried.test.faults.map(({ statement }) => statement),
-      ['POST /charges', 'POST /refunds/*'],
+      ignored.test.faults.map(({ fault }) => fault),
+      ['drop-reply', 'unavailable'],
     );
-    assert.equal(retried.replay.verdict.outcome, 'violated');
-    assert.match(undone.result.scope.map(({ en }) => en).join(), /received a second fault. Three or more/);
+    assert.equal(ignored.replay.verdict.outcome, 'violated');
+    expect(awaited, 'passed', /received a second fault. Three or more/);
   });
 
   itInFullSuite('names the retries, calls and commands that got no second fault', async () => {

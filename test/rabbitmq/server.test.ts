@@ -24,7 +24,8 @@ describe('RabbitMQ in a sandbox', () => {
   it('listens only on one loopback port, resets its messages but not its declarations, and leaves no process', async () => {
     const config = { servers: ['rabbitmq'], prepare: [], scenarios: { one: { together: [{ send: 'POST /' }] } } };
     const started = await withSandbox(fixtureOptions(folder.path('.'), config), async (sandbox) => {
-      const pids = await descendants(process.pid);
+      const compiler = processes().find(({ parent, command }) => parent === process.pid && /esbuild/.test(command));
+      const pids = (await descendants(process.pid)).filter((pid) => pid !== compiler?.pid);
       const sockets = await socketSource().socketsOf(pids);
       const ports = new Set([...sockets.values()].flat().flatMap(({ localPort, remote }) => (remote ? [] : localPort)));
       const { port } = sandbox.endpoints.get('rabbitmq');

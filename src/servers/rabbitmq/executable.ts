@@ -1,5 +1,5 @@
 import { realpath, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { delimiter, dirname, join } from 'node:path';
 import {
   expandGlob,
   firstExecutable,
@@ -77,9 +77,12 @@ export const rabbitMqExecutable: ServerExecutable = {
     for (const [name, content] of Object.entries(files)) await writeFile(join(folder, name), content, { mode: 0o600 });
     // Inherited variables and the system's files could point the node at the data of the user's own server.
     const inherited = Object.keys(process.env).filter((name) => name.startsWith('RABBITMQ_'));
+    const command = await executable();
     const environment = {
       ...Object.fromEntries(inherited.map((name) => [name, ''])),
       HOME: folder,
+      // A release needs the Erlang that was installed with it, even if the system has an older one.
+      PATH: [dirname(command), process.env.PATH].join(delimiter),
       RABBITMQ_NODENAME: node,
       RABBITMQ_CONF_ENV_FILE: join(folder, 'rabbitmq-env.conf'),
       RABBITMQ_CONFIG_FILE: join(folder, 'rabbitmq.conf'),
@@ -92,6 +95,6 @@ export const rabbitMqExecutable: ServerExecutable = {
       ERL_CRASH_DUMP_SECONDS: '0',
     };
     const endpoint = { host: '127.0.0.1', port, user: rabbitMqUser, password };
-    return { command: await executable(), args: [], environment, endpoint };
+    return { command, args: [], environment, endpoint };
   },
 };

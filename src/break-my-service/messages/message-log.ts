@@ -7,7 +7,7 @@ import { type Execution, type Handling, requestOf } from '../run/execution.ts';
 import type { AppCommand } from '../system/gateway.ts';
 
 /** A request or a call that a process is handling at the same time. */
-interface Rival {
+interface ConcurrentWork {
   readonly task?: string | undefined;
   readonly invoke: { readonly time: number };
   readonly resumed?: Promise<void> | undefined;
@@ -84,7 +84,7 @@ export class MessageLog {
    * Returns the delivery that a command works for. A run starts one request or delivery at a time, so a thread that is
    * new belongs to the latest one.
    */
-  handlingOf(command: AppCommand, rivals: readonly Rival[]): Handling | undefined {
+  handlingOf(command: AppCommand, concurrent: readonly ConcurrentWork[]): Handling | undefined {
     const { connection, origin, amqp } = command;
     const task = origin?.task;
     const own = this.handlings.filter(
@@ -93,11 +93,11 @@ export class MessageLog {
     if (amqp?.delivery) return own.find(({ delivery }) => delivery === amqp.delivery);
     if (task?.startsWith('message:')) return own.find((one) => taskOf(one) === task);
     if (isRequestTask(task) || isBackground(this.#behavior, command)) return undefined;
-    if (task && rivals.some((one) => one.task === task)) return undefined;
+    if (task && concurrent.some((one) => one.task === task)) return undefined;
     const onThread = own.filter((one) => task && one.task === task);
-    const fits = (one: Pick<Rival, 'task' | 'resumed'>): boolean => !one.resumed && !(task && one.task);
+    const fits = (one: Pick<ConcurrentWork, 'task' | 'resumed'>): boolean => !one.resumed && !(task && one.task);
     const fresh = own.findLast((one) => one.isActive && fits(one));
-    const latest = rivals.findLast(fits);
+    const latest = concurrent.findLast(fits);
     if (onThread.some(({ isActive }) => isActive)) return onThread.find(({ isActive }) => isActive);
     if (latest && latest.invoke.time > (fresh?.arrival.invoke?.time ?? 0)) return undefined;
     return fresh ?? onThread.at(-1);

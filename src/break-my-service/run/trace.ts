@@ -222,10 +222,10 @@ export class Trace {
     const opener = this.#openers.get(command.transaction);
     if (opener?.handling) return opener.within ? undefined : opener.handling;
     if (opener && opener.attempt?.response === undefined) return undefined;
-    const rivals = [...this.attempts, ...this.deliveries].filter(
+    const concurrent = [...this.attempts, ...this.deliveries].filter(
       ({ gateway, response }) => gateway === command.connection.gateway && response === undefined,
     );
-    return this.messages.handlingOf(command, rivals);
+    return this.messages.handlingOf(command, concurrent);
   }
 
   /** A message that needs no confirmation can arrive after the response of the request that published it. */

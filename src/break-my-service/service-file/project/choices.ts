@@ -95,8 +95,8 @@ export function decide<T extends Candidate>(
     return { chosen, notes: [] };
   }
   const written = (id: string): string => (callee ? `${callee}=${id}` : id);
-  const [chosen, rival] = fitting;
-  if (!rival) {
+  const [chosen, alternative] = fitting;
+  if (!alternative) {
     const others = ids.filter((id) => id !== chosen?.id).map(written);
     return { chosen, notes: chosen && evidence ? choiceNote(chosen.id, evidence, `--${topic}`, others) : [] };
   }

@@ -98,7 +98,7 @@ function schemasOf(scripts: readonly Script[], folder: string): Schema[] {
 
 const isElsewhere = (a: Script, b: Script): boolean => !!a.database && !!b.database && a.database !== b.database;
 const overlaps = (a: Script, b: Script): boolean => a.creates.some((table) => b.creates.includes(table));
-const areRivals = (a: Schema, b: Schema): boolean =>
+const areAlternatives = (a: Schema, b: Schema): boolean =>
   a !== b && (overlaps(a, b) || isElsewhere(a, b) || (a.isFolder && b.isFolder));
 
 /** Migrations are preferred to a dump of their tables, and a dump in the server's dialect to a generic one. */
@@ -131,12 +131,12 @@ function selectSchema(schemas: readonly Schema[], { service, plan }: Subject): S
     ['content', (one, rest) => !rest.some((other) => supersedes(other, one))],
   );
   // Dumps that do not conflict are loaded together, so there is nothing to choose.
-  const hasRival = (one: Schema): boolean => fitting.some((other) => areRivals(one, other));
-  const contested = fitting.filter(hasRival);
+  const hasAlternative = (one: Schema): boolean => fitting.some((other) => areAlternatives(one, other));
+  const contested = fitting.filter(hasAlternative);
   const left = contested.length > 0 ? contested : fitting.slice(0, 1);
-  const rivals = schemas.filter((one) => !one.isChange && left.some((other) => areRivals(one, other)));
-  const similar = rivals.filter((one) => left.some((other) => overlaps(one, other)));
-  return { all: [...new Set([...left, ...similar, ...rivals])], fitting: left, evidence };
+  const alternatives = schemas.filter((one) => !one.isChange && left.some((other) => areAlternatives(one, other)));
+  const similar = alternatives.filter((one) => left.some((other) => overlaps(one, other)));
+  return { all: [...new Set([...left, ...similar, ...alternatives])], fitting: left, evidence };
 }
 
 /** Returns whether a script adds tables, data or routines without repeating anything that is already chosen. */

@@ -96,6 +96,7 @@ describe('Break My Service in VS Code', function () {
       'server.mjs': server,
       'sell.mjs': sell,
       'schema.sql': 'CREATE TABLE product AS SELECT 10 AS stock;',
+      'demo.sql': 'CREATE TABLE product AS SELECT 99 AS stock;',
       'service.log': 'first entry',
       'package.json': '{ "main": "server.mjs", "dependencies": { "pg": "8" } }',
       'tsconfig.app.json': '{}',
@@ -107,10 +108,14 @@ describe('Break My Service in VS Code', function () {
     await (await theServer()).setSettings({});
   });
 
-  it('offers to create a service file, and reports each mistake once at its line', async () => {
+  it('offers to create a service file, asks for its dump, and reports each mistake once at its line', async () => {
     await breakService();
     await window.message('no service file').getByRole('button', { name: 'Create a Service File' }).click();
+    await window.row('schema.sql').waitFor();
+    await window.screenshot('service-file-choice');
+    await window.pick('demo.sql');
     await window.line('"start": "node server.mjs"').waitFor();
+    await window.line('"sql": "demo.sql"').waitFor();
     await window.page.keyboard.press('Control+Shift+m');
     const valid = JSON.stringify(
       { root: '..', env: { PORT: `\${port}`, DATABASE_URL: `\${postgres.url}` }, ...config },

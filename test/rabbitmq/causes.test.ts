@@ -23,6 +23,7 @@ describe('the cause of a failure that involves messages', function () {
     ['send/ackFirst', oncePerSuccess, 'drop-reply crash', 'earlyAck'],
     ['send/swallows', oncePerSuccess, 'drop-reply', 'droppedMessage'],
     ['send/markFirst', oncePerSuccess, 'drop-reply crash', 'earlyMark'],
+    ['send/exclusive', oncePerSuccess, 'crash', 'deletedQueue'],
     ['send/forwards', oncePerSuccess, 'drop-request', 'unconfirmedPublish'],
   ];
 
@@ -55,6 +56,27 @@ describe('the cause of a failure that involves messages', function () {
       const { search } = await session.search('ask', limits);
       assert.equal(search.found, false);
       assert.ok(search.places.some(({ during }) => during === 'DELIVER answers'));
+    });
+  });
+
+  it('is a stale check, not a lease, if a time skip only releases a message', () => {
+    const scenarios = {
+      late: { ...scenario('takeFirst', atMostOnce, 'skip-time'), before: [{ send: 'POST /delay' }] },
+    };
+    return withAppSession(messageOptions(folder.path('.'), { scenarios, skipTime: ['30m'] }), async (session) => {
+      const { diagnosis } = (await session.search('late', limits)).search.verdict;
+      assert.notEqual(diagnosis.advice?.en, remedies.lease.advice.en);
+      assert.match(diagnosis.reaction.en, /^During the pause, . received a message from once.*A resumed/);
+    });
+  });
+
+  it('is not a second success of a request that only queues its work', () => {
+    const scenarios = {
+      buy: { together: [{ send: 'POST /ifAvailable/once', times: 2 }], proposed: {}, faults: ['pause'] },
+    };
+    return withAppSession(messageOptions(folder.path('.'), { scenarios }), async (session) => {
+      const { search } = await session.search('buy', limits);
+      assert.equal(search.found, false, search.verdict?.sentence.en);
     });
   });
 

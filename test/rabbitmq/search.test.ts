@@ -37,6 +37,11 @@ describe('a search of a service with messages', () => {
       twoFaults: scenario('send/givesUp', oncePerSuccess, 'drop-reply'),
       correct: scenario('send/once', oncePerSuccess, 'drop-request drop-reply late-message redeliver'),
       waiting: { ...scenario('delay', atMostOnce, 'drop-request'), before: [{ send: 'POST /send/unread' }] },
+      unrouted: scenario(
+        'commitFirst/missing',
+        { noRows: { first: 'SELECT id FROM orders WHERE id > 1' } },
+        'drop-request',
+      ),
     };
     others.waiting.together.push({ send: 'POST /send/once' });
     return withScenarios({ ...findings, ...others }, async (session) => {
@@ -76,6 +81,8 @@ describe('a search of a service with messages', () => {
       const notes = (await session.search('waiting', limits)).notes.map(({ en }) => en).join('\n');
       assert.match(notes, /waiting for their TTL in delayed.*"skipTime": \["30m"\]/);
       assert.match(notes, /stayed in the queue unread/);
+      const [unrouted] = (await session.search('unrouted', limits)).notes;
+      assert.match(unrouted.en, /No queue received PUBLISH missing/);
     });
   });
 

@@ -1,7 +1,9 @@
 /** States what became of the messages that no consumer handled, and which faults at messages a search left out. */
 import { type Text, text } from '../../common/text/text.ts';
 import { formatList } from '../../engine/checkers/core/message-formatting.ts';
+import type { Execution } from '../run/execution.ts';
 import type { CaseRun } from '../run/run-case.ts';
+import { isPublish, isSameMessage } from './message-log.ts';
 
 /** Returns a duration as the service file writes it. */
 function asDuration(ms: number): string {
@@ -11,6 +13,26 @@ function asDuration(ms: number): string {
 
 /** These apply to a finding too, because the missing work can be what violates an invariant. */
 export function unhandledMessages(runs: readonly CaseRun[]): Text[] {
+  return [...unroutedMessages(runs), ...waitingMessages(runs)];
+}
+
+/** The broker drops such a message silently. It is recognized only if no message is left in a queue. */
+function unroutedMessages(runs: readonly CaseRun[]): Text[] {
+  const labels = runs.flatMap(({ stage: { trace, unhandled } }) => {
+    const delivered = trace.messages.handlings.map(({ delivery }) => delivery.message);
+    const isDropped = ({ command: { amqp } }: Execution): boolean =>
+      unhandled.size === 0 && !delivered.some((one) => isSameMessage(one, amqp?.message));
+    return trace.steps.flatMap((step) => (isPublish(step) && isDropped(step) ? step.command.statement.label : []));
+  });
+  return Array.from(new Set(labels), (label) =>
+    text(
+      `No queue received ${label}, so its handling was not tested. If the service has a separate consumer, list it in "workers" or "services".`,
+      `没有队列收到 ${label}，因此没有测试对它的处理。如果服务有独立的消费者，请把它列入 "workers" 或 "services"。`,
+    ),
+  );
+}
+
+function waitingMessages(runs: readonly CaseRun[]): Text[] {
   return Array.from(new Map(runs.flatMap(({ stage }) => [...stage.unhandled])), ([queue, ttl]) =>
     ttl === undefined
       ? text(
@@ -33,7 +55,8 @@ export function messageLimits(runs: readonly CaseRun[]): Text[] {
   if (!runs.some(({ stage }) => stage.trace.steps.some(({ command }) => command.amqp ?? command.arrival))) return [];
   const alone = runs.flatMap((run) =>
     run.stage.trace.messages.handlings.flatMap((one) =>
-      one.isReply || one.delivery.noAck || one.hasOtherConsumer ? [] : one.queue,
+      // Another process would have its own queue if the name is generated.
+      one.isReply || one.delivery.noAck || one.hasOtherConsumer || one.queue !== one.delivery.queue ? [] : one.queue,
     ),
   );
   const queues = formatList([...new Set(alone)]);

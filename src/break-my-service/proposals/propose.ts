@@ -5,6 +5,7 @@ import { HumanError } from '../../common/text/errors.ts';
 import { type Language, type Text, text } from '../../common/text/text.ts';
 import type { Column } from '../../servers/core/app-data.ts';
 import { countedCalls } from '../calls/call-counts.ts';
+import { isSql } from '../report/writes.ts';
 import type { CaseRun } from '../run/run-case.ts';
 import type { ScenarioRunner } from '../search/scenario-runner.ts';
 import { adviceAfter, responsesIn, serialResponses } from '../search/serial-responses.ts';
@@ -136,7 +137,8 @@ export async function propose(runner: ScenarioRunner, language: Language): Promi
     if (deployment.sandbox.credentials.text(entry.query) === entry.query) noRows[name[language]] = entry;
   const most = Math.max(...[...samples.map(({ run }) => run), ...baseline.runs].map(successesIn));
   const claim = text(`at most ${most} of the requests can succeed`, `最多 ${most} 个请求成功`)[language];
-  const responses = most > 0 && most < scenario.together.length ? { [claim]: `at most ${most} ${status}` } : {};
+  const isLimited = most > 0 && most < scenario.together.length && !baseline.runs.some(onlyQueues);
+  const responses = isLimited ? { [claim]: `at most ${most} ${status}` } : {};
   const proposed = { noRows, responses, calls: Object.fromEntries(callLimits(config, samples, language)) };
   if (proposalsOf({ proposed }).length === 0) {
     return [
@@ -149,6 +151,12 @@ export async function propose(runner: ScenarioRunner, language: Language): Promi
   scenario.proposed = proposed;
   config.outcome ??= outcome;
   return save(runner, proposed, outcome ? [{ path: ['outcome'], value: outcome, before: 'scenarios' }] : []);
+}
+
+/** The success of such a request promises nothing, because a consumer can still refuse the work. */
+function onlyQueues({ stage: { trace } }: CaseRun): boolean {
+  const writes = trace.steps.filter((step) => isSql(step) && step.command.statement.role === 'write');
+  return writes.length > 0 && writes.every(({ handling }) => handling && !handling.delivery.message.replyTo);
 }
 
 function targetOf(app: App, { kind, service }: SqlDatabase): SqlTarget {

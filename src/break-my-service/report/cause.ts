@@ -46,9 +46,15 @@ function commandCause(calls: Calls, race: Race | undefined): Cause {
   if (first && !isInterleaving) return interruptionCause(calls, first) ?? { cited };
   if (!first && !backgroundRace(stage.trace)) return { cited };
   const cause = interleavingCause(calls, race);
-  if (kind === 'skip-time' && cause) return { ...cause, remedy: 'lease' };
+  if (first && kind === 'skip-time' && cause && !cause.cited.some(({ step }) => wasDelayed(step, first.step)))
+    return { ...cause, remedy: 'lease' };
   if (first?.step.outlives) return { cited, ...cause, remedy: 'earlyResponse' };
   return cause ?? { cited };
+}
+
+/** Returns whether a command handles a message that was sent before a time skip, but that only the skip released. */
+function wasDelayed({ handling }: Execution, { issuedAt }: Execution): boolean {
+  return handling !== undefined && (handling.publish?.issuedAt ?? 0) < issuedAt && handling.arrival.issuedAt > issuedAt;
 }
 
 function raceCitations({ snapshot, check, missed, dependent, damage }: Race): Citation[] {

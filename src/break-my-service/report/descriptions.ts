@@ -234,6 +234,7 @@ export function describeReaction(calls: Calls): Text {
   const inner = failed.filter(({ within, attempt }) => within ?? !attempt);
   const reactions = inner.map((call) => describeFailedCall(calls, call));
   endings.splice(first?.step.attempt ? 0 : endings.length, 0, ...reactions);
+  const [overtaking = [], handled = []] = [true, false].map((during) => describeHandlings(calls, during));
   const early =
     first &&
     writesAfter(
@@ -246,7 +247,7 @@ export function describeReaction(calls: Calls): Text {
       `During the pause, background work sent ${early.en}.`,
       `暂停期间，后台任务发送了 ${early['zh-cn']}。`,
     );
-    return joinSentences([overtook, ...blocked, ...endings, ...describeHandlings(calls)]);
+    return joinSentences([overtook, ...overtaking, ...blocked, ...endings, ...handled]);
   }
   const untold = stepsOf().filter(({ parent }) => !inner.some((call) => call.parent === parent));
   const writes = first && writesAfter(first, untold, suspects);
@@ -256,6 +257,6 @@ export function describeReaction(calls: Calls): Text {
       inner.length === 0 &&
       !(first.step.attempt ?? first.step.outlives ?? first.step.handling) &&
       text('After the fault, background work wrote nothing.', '故障之后，后台任务没有写入任何数据。');
-  const rest = [...(background ? [background] : []), ...describeArrivals(calls), ...describeHandlings(calls)];
-  return joinSentences([...blocked, ...endings, ...rest]);
+  const rest = [...(background ? [background] : []), ...describeArrivals(calls), ...handled];
+  return joinSentences([...overtaking, ...blocked, ...endings, ...rest]);
 }

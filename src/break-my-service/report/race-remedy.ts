@@ -22,7 +22,7 @@ export function raceRemedy(race: Race, steps: readonly Execution[]): RemedyName 
   const between = snapshot ? steps.slice(steps.indexOf(snapshot), steps.indexOf(check)) : [];
   if (between.some((step) => step.parent === check.parent && isSharedLock(step, missed, steps))) return 'lateLock';
   if (!dependent) return damage && !isSql(damage) && /set/i.test(damage.command.operation) ? 'staleCopy' : undefined;
-  if (isNoOp(dependent)) return damage && 'ignoredResult';
+  if (isNoOp(dependent)) return damage && !isRetried(dependent, steps) ? 'ignoredResult' : undefined;
   const [own, other] = [sqlOf(dependent), sqlOf(missed)];
   // The verb describes only the last write, which may not be the one that conflicts.
   if (own.writes.length > 1 || other.writes.length > 1) return undefined;
@@ -38,6 +38,10 @@ export function raceRemedy(race: Race, steps: readonly Execution[]): RemedyName 
   // A better way to compute the new value would not restore the check.
   return isGuarded && (remedy === 'lostUpdate' || remedy === 'wholeRow') ? 'staleCheck' : remedy;
 }
+
+/** A request that repeats a write has not ignored its row count. */
+const isRetried = (write: Execution, steps: readonly Execution[]): boolean =>
+  alike(write, steps).some((one) => one !== write && one.parent === write.parent && hasSameArguments(one, write));
 
 /** Postgres reports SQLSTATE 23505, and MySQL error 1062. */
 const isDuplicateKey = ({ reply }: Execution): boolean => /^(23505|1062)$/.test(reply?.error?.code ?? '');

@@ -36,6 +36,8 @@ interface Entry extends Injected {
   /** The first fault, without which the service does not reach this one. */
   readonly behind: Injected | undefined;
   result: Omit<PointResult['trials'][number], 'name'>;
+  /** The consumer that received the fault in a failed run. The broker may choose another in each run. */
+  consumer?: string | undefined;
 }
 
 export class CaseMap {
@@ -173,6 +175,7 @@ export class CaseMap {
     entry.result = violation
       ? { outcome: 'broke', sentence: verdict.sentence }
       : { outcome: isReached(run) ? 'holds' : 'unreached' };
+    if (violation && entry.step.handling) entry.consumer = stage.injected.at(-1)?.step.invoke?.process;
     if (entry.result.outcome !== 'holds' || entry.behind) return;
     if (this.#hasSecondFaults) this.#addSecondFaults(run, entry, followers);
     if (entry.fault.fault === 'crash') this.#equivalent.crash.record(run);
@@ -205,7 +208,7 @@ export class CaseMap {
       const number = request && planned.order.length > 1 ? ` (${request})` : '';
       const task = attempt?.invoke.operation ?? handling?.arrival.command.statement.label;
       return {
-        process: invoke?.process ?? '',
+        process: entries.find(({ consumer }) => consumer)?.consumer ?? invoke?.process ?? '',
         during: task ? task + number : backgroundOperation,
         side,
         command: command.statement.label + (occurrence > 1 ? ` #${occurrence}` : ''),

@@ -16,6 +16,7 @@ const captions = {
   ),
   late: text('received the message late', '很晚才收到消息'),
   unacknowledged: text('received a message that needs no acknowledgment', '收到一条无需确认的消息'),
+  vanished: text('received this message, which was never redelivered', '收到了这条消息，但它没有被重新投递'),
   skipped: text(
     'found that record after the redelivery, and skipped the work',
     '在重新投递后发现了这条记录，于是跳过了工作',
@@ -169,6 +170,8 @@ function unfinishedHandler(
       blamed: step,
       remedy: 'earlyAck',
     };
+  if (!next && handling.delivery.state === 'lost' && !settlement && !calls.run.stage.unhandled.has(handling.queue))
+    return { cited: [...as('settled', handling.arrival, 'vanished'), ...undone], blamed: step, remedy: 'deletedQueue' };
   if (!settlement) return undefined;
   const settled = cite({ settled: settlement });
   if (!next && settlement.issuedAt <= step.issuedAt) return { cited: [...settled, ...undone], remedy: 'earlyAck' };

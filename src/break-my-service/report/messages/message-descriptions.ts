@@ -13,15 +13,18 @@ function endingOf({ run }: Calls, handling: Handling): Text | undefined {
   return settlement.command.amqp?.requeue ? text('requeued it', '让它重新入队') : text('rejected it', '拒绝了它');
 }
 
-export function describeHandlings(calls: Calls): Text[] {
+/** @param overtaking whether to describe the handlers that ran wholly during a pause, or the others */
+export function describeHandlings(calls: Calls, overtaking: boolean): Text[] {
   const { injected, trace } = calls.run.stage;
   const [first] = injected;
   const isInvolved = (one: Handling): boolean =>
     !one.isReply && (one === first?.step.handling || one.arrival.issuedAt > (first?.step.issuedAt ?? 0));
   const involved = trace.messages.handlings.filter((one) => one.arrival.invoke && isInvolved(one));
   const timeOf = ({ step, arrival }: Handling): number => (step ?? arrival).time ?? 0;
+  const prefix = overtaking ? text('During the pause, ', '暂停期间，') : text('', '');
   return involved
     .slice(0, maxListed)
+    .filter(({ step }) => (step?.overtakes === true) === overtaking)
     .sort((a, b) => timeOf(a) - timeOf(b))
     .map((handling) => {
       const { arrival, previous, queue } = handling;
@@ -38,8 +41,8 @@ export function describeHandlings(calls: Calls): Text[] {
           ? text(`applied ${labels.en}`, `执行了 ${labels['zh-cn']}`)
           : text('changed nothing', '没有改动任何数据');
       return text(
-        `${who} received ${what.en}${ending ? `, ${did.en}, and ${ending.en}` : ` and ${did.en}`}.`,
-        `${who} ${what['zh-cn']}，${did['zh-cn']}${ending ? `，并${ending['zh-cn']}` : ''}。`,
+        `${prefix.en}${who} received ${what.en}${ending ? `, ${did.en}, and ${ending.en}` : ` and ${did.en}`}.`,
+        `${prefix['zh-cn']}${who} ${what['zh-cn']}，${did['zh-cn']}${ending ? `，并${ending['zh-cn']}` : ''}。`,
       );
     });
 }

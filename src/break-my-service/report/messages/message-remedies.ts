@@ -62,6 +62,13 @@ export const messageRemedies = {
       '处理失败时，消息代理已经删除了这条消息。请关闭自动确认（noAck、auto_ack 或 AcknowledgeMode.NONE），在提交之后再确认，并让处理具有幂等性。',
     ),
   },
+  deletedQueue: {
+    lesson: outbox('broker-loses-data'),
+    advice: text(
+      'The message was never acknowledged, but it was gone after its consumer disconnected. The broker deletes an exclusive or auto-delete queue with its consumer, including the messages. Declare a named, durable queue without those options.',
+      '消息始终没有被确认，却在消费者断开连接后消失了。排他队列和自动删除队列会随消费者一起被删除，其中的消息也不例外。请声明有固定名称的持久队列，并去掉这两个选项。',
+    ),
+  },
   droppedMessage: {
     lesson: outbox('poison'),
     advice: text(

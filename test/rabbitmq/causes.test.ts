@@ -80,6 +80,20 @@ describe('the cause of a failure that involves messages', function () {
     });
   });
 
+  it('is never a connection that an earlier run broke', () => {
+    const scenarios = { send: scenario('unconfirmed/once', atMostOnce, 'drop-request') };
+    const options = messageOptions(folder.path('.'), { scenarios, env: { RECONNECTS_AFTER: 1500 } });
+    return withAppSession(options, async (session) => {
+      const runner = await session.runnerFor('send');
+      const lost = new CaseMap(runner)
+        .singles('drop-request')
+        .find(({ faults }) => /PUBLISH/.test(faults[0].statement));
+      const senderOf = async () => (await runner.run(lost)).stage.injected[0]?.step.command.connection.gateway;
+      const first = await senderOf();
+      assert.ok(first && first === (await senderOf()), 'The process was replaced, or did not publish again.');
+    });
+  });
+
   it('warns of a message that loops or is never settled, and of a consumer that stays disconnected', async () => {
     const warningsOf = (path, faults, config) =>
       withAppSession(

@@ -96,6 +96,8 @@ export class Dispatcher {
     const isNeeded = (one: ServiceProcess): boolean =>
       subscriptions.missing(one).some((queue) => queues?.includes(queue) ?? true);
     const lacking = processes.filter((one) => !one.isStopped && isNeeded(one));
+    if (lacking.length === 0 && !queues)
+      for (const one of processes) await subscriptions.untilReconnected(one, sandbox.signal);
     if (lacking.length === 0 || this.#interventions++ >= maxRounds) return false;
     for (const one of lacking) {
       if (await subscriptions.untilResumed(one, sandbox.signal)) continue;

@@ -1,4 +1,5 @@
-/** Tracks the queues that each process should consume, because a consumer that is missing changes what a run tests. */
+/** Tracks each process's usual queues and connections, because one that is missing changes what a run tests. */
+import { setTimeout as delay } from 'node:timers/promises';
 import { until } from '../../common/platform/timeouts.ts';
 import { stableName } from '../../servers/rabbitmq/queues.ts';
 import type { ServiceProcess } from '../system/service-process.ts';
@@ -9,10 +10,16 @@ const timing = {
   subscribe: 12_000,
   /** The same for a process that has once failed to subscribe again. */
   hopeless: 200,
+  /** How long a process may take to replace a connection without consumers. */
+  reconnect: 6000,
+  /** The time for the declarations on a new channel. */
+  declare: 20,
 } as const;
 
 const queuesOf = ({ gateway }: ServiceProcess): string[] =>
   gateway.channels.flatMap(({ consumers }) => Array.from(consumers.values(), ({ queue }) => stableName(queue)));
+
+const connectionsOf = ({ gateway }: ServiceProcess): number => new Set(gateway.channels.map(({ relay }) => relay)).size;
 
 /** The instances and the spares run the same program. */
 const programOf = ({ name, worker, service }: ServiceProcess): string => (worker || service ? name : '');
@@ -20,10 +27,12 @@ const programOf = ({ name, worker, service }: ServiceProcess): string => (worker
 export class Subscriptions {
   readonly #usual = new Map<string, readonly string[]>();
   readonly #hopeless = new Set<string>();
+  readonly #connections = new Map<string, number>();
 
   /** Records what the idle processes consume. A queue that only some instances consume is not required of any. */
   learn(processes: readonly ServiceProcess[]): void {
     for (const [program, same] of Map.groupBy(processes, programOf)) {
+      this.#connections.set(program, Math.min(...same.map(connectionsOf)));
       const [first = [], ...others] = same.map(queuesOf);
       this.#usual.set(
         program,
@@ -45,6 +54,14 @@ export class Subscriptions {
   /** A worker can connect long before it subscribes. */
   async untilStarted(one: ServiceProcess): Promise<void> {
     await until(() => !one.isRunning || this.missing(one).length === 0, { pause: 5, limit: timing.subscribe });
+  }
+
+  /** Waits for a publisher to reconnect. One that does so only on demand is waited for once. */
+  async untilReconnected(one: ServiceProcess, signal: AbortSignal): Promise<void> {
+    const isBack = (): boolean => !one.isRunning || connectionsOf(one) >= (this.#connections.get(programOf(one)) ?? 0);
+    if (isBack()) return;
+    if (await until(isBack, { pause: 5, limit: timing.reconnect, signal })) await delay(timing.declare);
+    else this.#connections.set(programOf(one), connectionsOf(one));
   }
 
   /** Waits for a process that has lost its connection. Returns false if it keeps running without its consumers. */

@@ -139,6 +139,9 @@ export class Requests {
 
   /** An unhandled connection error can end a process just after it has responded. */
   async #untilRecovered(instance: ServiceProcess): Promise<void> {
+    const { deployment, injected } = this.#stage;
+    if (injected.some(({ step }) => step.command.amqp))
+      await deployment.subscriptions.untilReconnected(instance, deployment.sandbox.signal);
     const deadline = performance.now() + timing.recovery;
     while (!instance.program.ending && performance.now() < deadline && (await instance.obstacle(timing.recovery))) {
       await this.#stage.wait(10 * timing.poll);

@@ -5,6 +5,7 @@ import { checkObserver } from '../calls/call-counts.ts';
 import type { Dispatcher } from '../messages/dispatcher.ts';
 import type { AppConfig, Scenario } from '../service-file/config.ts';
 import { isFinal, type Violation } from './checker.ts';
+import type { Attempt } from './execution.ts';
 import { evaluateInvariants } from './invariants.ts';
 import { Requests } from './requests.ts';
 import type { RunVariables } from './setup.ts';
@@ -133,10 +134,16 @@ export class Workload {
 
   /** Returns whether a fault may have started background work that fault-free runs do not show, such as a retry. */
   #mayRecover(): boolean {
-    const { behavior, deployment, injected, isDisrupted } = this.#stage;
+    const { behavior, deployment, injected, isDisrupted, trace } = this.#stage;
+    // A request that stores nothing leaves no work for a job to find. An explicit `settle` may be meant for a timer.
+    const mayLeaveWork = (attempt: Attempt | undefined): boolean =>
+      attempt !== undefined &&
+      (this.#config.written.has('settle') ||
+        trace.steps.some((one) => one.attempt === attempt && one.isDurable && !one.command.amqp));
     // The broker recovers from these faults, and a run waits for a resend anyway.
     const isAtBroker = ({ fault, step }: Injected): boolean =>
-      fault.fault === 'redeliver' || (fault.fault !== 'crash' && step.command.amqp !== undefined && !step.attempt);
+      fault.fault === 'redeliver' ||
+      (fault.fault !== 'crash' && step.command.amqp !== undefined && !mayLeaveWork(step.attempt));
     if (injected.length > 0 && injected.every(isAtBroker)) return false;
     // A worker that consumes messages needs no time beyond its deliveries.
     const hasJobs = deployment.processes.some((one) => one.worker && !deployment.subscriptions.isConsumer(one));

@@ -20,7 +20,7 @@ describe('faults at calls between services', function () {
   const folder = scratchFolder();
   after(releaseAll);
 
-  const withServices = (scenarios, use, stock = {}) =>
+  const withServices = (scenarios, use, stock = {}, config = {}) =>
     withAppSession(
       fixtureOptions(folder.path('.'), {
         start,
@@ -29,6 +29,7 @@ describe('faults at calls between services', function () {
         services: { stock: { start, ...stock } },
         env: { DATABASE_URL: variable('postgres.url'), STOCK_URL: variable('stock.url') },
         scenarios,
+        ...config,
       }),
       use,
     );
@@ -67,14 +68,19 @@ describe('faults at calls between services', function () {
   });
 
   itInFullSuite('pass a fenced compensation, and name the calls that got no fault', () =>
-    withServices({ fixed: order('release&timeout&fence') }, async (session) => {
-      const result = await session.search('fixed', limits);
-      assert.deepEqual(
-        trialsAt(result, 'POST /reserve').map(({ name, outcome }) => outcome === 'holds' && name),
-        ['dies', 'requests-lost', 'unavailable', 'late-delivery', 'answer-lost', 'dies', 'callee-crash'],
-      );
-      assert.match(scopeOf(result), /received none themselves: POST \/release.*\nNo call was delivered twice/);
-    }),
+    withServices(
+      { fixed: order('release&timeout&fence') },
+      async (session) => {
+        const result = await session.search('fixed', limits);
+        assert.deepEqual(
+          trialsAt(result, 'POST /reserve').map(({ name, outcome }) => outcome === 'holds' && name),
+          ['dies', 'requests-lost', 'unavailable', 'late-delivery', 'answer-lost', 'dies', 'callee-crash'],
+        );
+        assert.match(scopeOf(result), /received none themselves: POST \/release.*\nNo call was delivered twice/);
+      },
+      {},
+      { secondFaults: false },
+    ),
   );
 
   itInFullSuite('claim no late delivery if the caller never gives up, unless a gateway does', async () => {

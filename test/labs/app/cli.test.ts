@@ -77,7 +77,7 @@ describe('dlab break --app', function () {
     });
     assert.deepEqual(await once(child, 'close'), [130, null], out);
     assert.deepEqual(out.match(/^\S/gm), ['…', '…', '…', '?', '?', '?']);
-    assert.equal(out.match(/Partial result: canceled after \d+ runs.*Not fully tested: crashes\./g).length, 3, out);
+    assert.equal(out.match(/Partial result: canceled after \d+ runs.*Not fully tested: crashes/g).length, 3, out);
     assert.deepEqual(await statuses(), ['skipped', 'skipped', 'skipped', 'error']);
   });
 

@@ -76,7 +76,7 @@ describe('faults at calls between services', function () {
           trialsAt(result, 'POST /reserve').map(({ name, outcome }) => outcome === 'holds' && name),
           ['dies', 'requests-lost', 'unavailable', 'late-delivery', 'answer-lost', 'dies', 'callee-crash'],
         );
-        assert.match(scopeOf(result), /received none themselves: POST \/release.*\nNo call was delivered twice/);
+        assert.match(scopeOf(result), /No call was delivered twice.*\n.*received none themselves: POST \/release/);
       },
       {},
       { secondFaults: false },

@@ -27,7 +27,12 @@ describe('server errors in Break My Service', function () {
 
   const withSession = (config, use) =>
     withAppSession(
-      fixtureOptions(folder.path('.'), { faults: ['server-error'], failOn: ['warnings'], ...config }),
+      fixtureOptions(folder.path('.'), {
+        faults: ['server-error'],
+        failOn: ['warnings'],
+        secondFaults: false,
+        ...config,
+      }),
       use,
     );
   const search = (session, scenario) => session.search(scenario, { seconds: 1, extent: 'whole', seed: 1 });

@@ -93,7 +93,7 @@ export interface Execution {
   isComplete?: boolean;
   /** Whether the sender was left without a reply. */
   isUnanswered?: boolean;
-  /** Whether the sender was still starting. */
+  /** Whether a process sent it while starting, or for a readiness request. */
   isStartup?: boolean;
   /** Whether a fault kept the command from reaching the broker. */
   isLost?: boolean;

@@ -139,13 +139,15 @@ export class Requests {
 
   /** An unhandled connection error can end a process just after it has responded. */
   async #untilRecovered(instance: ServiceProcess): Promise<void> {
-    const { deployment, injected } = this.#stage;
+    const { deployment, injected, probed } = this.#stage;
     if (injected.some(({ step }) => step.command.amqp))
       await deployment.subscriptions.untilReconnected(instance, deployment.sandbox.signal);
     const deadline = performance.now() + timing.recovery;
+    probed.add(instance);
     while (!instance.program.ending && performance.now() < deadline && (await instance.obstacle(timing.recovery))) {
       await this.#stage.wait(10 * timing.poll);
     }
+    probed.delete(instance);
   }
 
   async #isBlocked(activity: Activity & Pick<Attempt, 'response'>): Promise<boolean> {

@@ -48,6 +48,8 @@ export class AppStage implements Interceptor {
   readonly matchedCalls = new Set<string>();
   /** The queues that still had messages at the end, with the TTL that these were waiting for, if any. */
   readonly unhandled = new Map<string, number | undefined>();
+  /** The instances that are answering a readiness request. */
+  readonly probed = new Set<ServiceProcess>();
   onPoint: PointListener | undefined;
   /** A message reaches its consumer when the returned promise resolves. */
   onArrival: ((handling: Handling) => Promise<void>) | undefined;
@@ -98,7 +100,8 @@ export class AppStage implements Interceptor {
 
   async before(command: AppCommand): Promise<void> {
     const step = this.trace.stepOf(command, true);
-    step.isStartup = !this.deployment.running.some(({ gateway }) => gateway === command.connection.gateway);
+    const sender = this.deployment.running.find(({ gateway }) => gateway === command.connection.gateway);
+    step.isStartup = !sender || (this.probed.has(sender) && !step.attempt && !step.handling);
     if (command.call) this.#follow(step, command.call);
     if (command.arrival && step.handling) await this.onArrival?.(step.handling);
     // A paused request sends nothing, even on its other connections. A driver may have buffered a message earlier.

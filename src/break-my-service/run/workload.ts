@@ -43,7 +43,8 @@ export class Workload {
    * Starts each request when the earlier ones have ended, are paused or are blocked. Without faults, the run is serial.
    * @param observes whether to wait for background work even if none is known
    */
-  async run({ scenario: name, order }: AppCase, observes: boolean, lingers?: (trace: Trace) => boolean): Promise<void> {
+  async run(planned: AppCase, observes: boolean, lingers?: (trace: Trace) => boolean): Promise<void> {
+    const { scenario: name, order } = planned;
     const [stage, requests] = [this.#stage, this.requests];
     for (const request of order) {
       requests.start(request);
@@ -54,6 +55,7 @@ export class Workload {
       await requests.advance();
     }
     const longest = this.#config.settle;
+    await this.#awaitRelay(planned);
     do {
       while (stage.pauses.length > 0) {
         const isLate = stage.injected.some(({ fault }) => fault.fault === 'late-request');
@@ -95,6 +97,14 @@ export class Workload {
       while (await this.#hasMoreMessages()) await this.#settle(0);
       await evaluate();
     }
+  }
+
+  /** An outbox's relay can poll later than in the observed runs, and its message would then miss the first fault. */
+  async #awaitRelay({ faults: [first] }: AppCase): Promise<void> {
+    const { behavior, injected } = this.#stage;
+    if (!first || first.request !== undefined || !behavior.hasMessages) return;
+    const deadline = performance.now() + this.#config.settle;
+    while (injected.length === 0 && performance.now() < deadline) await this.#wait(10);
   }
 
   /** Lets the messages that are still to come arrive. Returns whether the run must go on. */

@@ -264,7 +264,6 @@ async function arrangeService(
     'buggy.app.json',
     scenario,
   );
-  await window.page.getByRole('button', { name: language === 'en' ? 'Run Service' : '运行服务' }).click();
   await window.tab('buggy.mjs').waitFor({ timeout: 300_000 });
   await (await window.panel()).locator('.evidence').waitFor();
   await window.page.mouse.move(0, 0);

@@ -88,7 +88,6 @@ export async function testVsix(window: Window, histories: string, servers: Serve
     await window.command('Distributed Lab: Add a Sample Service…', 'Express shop');
     await window.message('Added shop-express').getByRole('button', { name: 'Find Its Bugs' }).click();
     await window.pick(scenario);
-    await window.page.getByRole('button', { name: 'Run Service' }).click();
     await (await window.panel()).getByText('Found after').first().waitFor({ timeout: 240_000 });
     assert.match(await panel.verdict('Failed'), new RegExp(invariant));
     await window.screenshot('release-service');

@@ -4,7 +4,7 @@ import { type AppSession, withAppSession } from './session.ts';
 import type { AppOptions } from './system/sandbox.ts';
 
 /** The errors that concern only the scenario's own requests, invariants and SQL files. */
-const scenarioErrors: readonly string[] = ['bad-app-file', 'file-too-large', 'not-unicode'];
+const scenarioErrors: readonly string[] = ['bad-app-file', 'app-blocked', 'file-too-large', 'not-unicode'];
 /** The errors after which the servers and the service must start again. Any other error may make it unsafe to go on. */
 const sessionErrors: readonly string[] = ['app-reset-failed', 'app-start-failed'];
 

@@ -24,7 +24,7 @@ import type { AppConfig } from './service-file/config.ts';
 import { proposalsOf } from './service-file/invariant-lists.ts';
 import { Deployment } from './system/deployment.ts';
 import { prepare } from './system/prepare.ts';
-import { type AppOptions, guarded, withSandbox } from './system/sandbox.ts';
+import { type AppOptions, explained, withSandbox } from './system/sandbox.ts';
 import { isEmptyReply } from './system/statements.ts';
 
 /**
@@ -37,7 +37,7 @@ export function withAppSession<T>(options: AppOptions, use: (session: AppSession
     const agent = usesJava(options.app.config) ? sandbox.sourceLines.prepareJava() : Promise.resolve();
     const deployment = new Deployment(sandbox);
     try {
-      await prepare(sandbox).finally(() => requireAnswered(deployment));
+      await prepare(sandbox, agent).finally(() => requireAnswered(deployment));
       await unlessAborted(options.signal, agent);
       await deployment.start().finally(() => requireAnswered(deployment));
       return await use(new AppSession(deployment));
@@ -48,11 +48,15 @@ export function withAppSession<T>(options: AppOptions, use: (session: AppSession
 }
 
 function usesJava(config: AppConfig): boolean {
-  const services = [config, ...Object.values(config.services).filter(({ start, helper }) => start && !helper)];
+  const services = [config, ...Object.values(config.services)];
   const isJavaProject = services.some(({ root }) =>
     ['pom.xml', 'build.gradle', 'build.gradle.kts'].some((name) => existsSync(join(root, name))),
   );
-  return isJavaProject || [...services.flatMap(({ start = [] }) => start), ...config.workers.flat()].some(startsJava);
+  const steps = services.flatMap(({ prepare }) => prepare).flatMap((step) => ('run' in step ? step.run : []));
+  return (
+    isJavaProject ||
+    [...services.flatMap(({ start = [] }) => start), ...config.workers.flat(), ...steps].some(startsJava)
+  );
 }
 
 export interface SearchOptions extends Omit<SearchLimits, 'seed'> {
@@ -77,7 +81,7 @@ export class AppSession {
     this.#deployment = deployment;
   }
 
-  /** Aborted when the session is canceled, or when a program bypasses the sandbox. */
+  /** Aborted when the session is canceled. */
   get signal(): AbortSignal {
     return this.#deployment.sandbox.signal;
   }
@@ -104,6 +108,7 @@ export class AppSession {
       const { search, scope } = result;
       if (!search.found && runner.gap) search.untriedSituations = [...(search.untriedSituations ?? []), runner.gap];
       scope?.push(...runner.limits);
+      notes.push(...this.#deployment.sandbox.guard.blocked.newNotes());
       return { ...result, notes: [...result.notes, ...notes], ...(this.signal.aborted && { interrupted: true }) };
     });
   }
@@ -190,12 +195,12 @@ export class AppSession {
   /** Every result and error leaves the session here, without credentials. */
   async #report<T>(work: () => Promise<T>): Promise<T> {
     const { sandbox } = this.#deployment;
-    return sandbox.credentials.json(await guarded(sandbox, work));
+    return sandbox.credentials.json(await explained(sandbox, work));
   }
 
   async #replay(planned: TestedCase, replay: typeof replayCase, checksProposals: boolean): Promise<AppReplayResult> {
     const { scenario, order } = planned;
-    const { app, progress } = this.#deployment.sandbox;
+    const { app, progress, guard } = this.#deployment.sandbox;
     const last = Math.max(...order);
     if (last > (app.config.scenarios[scenario]?.together.length ?? 0)) {
       throw new AppFileError(
@@ -222,7 +227,7 @@ export class AppSession {
     return {
       scenario,
       verdict,
-      notes: verdict.outcome === 'holds' ? limitsOfReplay(runner, planned) : [],
+      notes: verdict.outcome === 'holds' ? [...limitsOfReplay(runner, planned), ...guard.blocked.newNotes()] : [],
       warnings: [...run.warnings],
       history: await saveHistory(run, verdict),
       ms: Math.round(performance.now() - began),

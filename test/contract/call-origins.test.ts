@@ -11,7 +11,7 @@ import { Credentials } from '../../src/break-my-service/isolation/credentials.ts
 import { type AppCommand, Gateway } from '../../src/break-my-service/system/gateway.ts';
 import { cacheFolder } from '../../src/common/platform/files/cache-folder.ts';
 import { SourceLines } from '../../src/inspector/origins/source-lines.ts';
-import { logVariable } from '../../src/servers/driver-hooks/connection-log.ts';
+import { guardVariable } from '../../src/servers/driver-hooks/guard-channel.ts';
 import { listenOnLoopback } from '../../src/servers/network/listen.ts';
 import { resolved } from '../support/app/fixture-service.ts';
 import { itInFullSuite } from '../support/full-suite.ts';
@@ -70,10 +70,11 @@ describe('the origins of HTTP calls', function () {
       closed() {},
     });
     try {
+      await scratch.write('rules', 'local 127.0.0.1\nallow localhost\n');
       const env = {
         PATH: process.env.PATH,
         ...sourceLines.environment({ PYTHONPATH }),
-        [logVariable]: scratch.path('log'),
+        [guardVariable]: scratch.path('.'),
       };
       const ports = [gateway.callPorts.get('provider'), gateway.endpoints.get('redis').port].map(String);
       const output = await promisify(execFile)(executable, [...args, ...ports, redis.password], {

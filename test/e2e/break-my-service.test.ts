@@ -133,13 +133,9 @@ describe('Break My Service in VS Code', function () {
     await window.screenshot('service-file');
   });
 
-  it('saves the file, asks for consent, and shows the finding with its rows and source line', async () => {
+  it('saves the file, and shows the finding with its rows and source line', async () => {
     await window.replaceText('app.json', JSON.stringify(config, null, 2));
     await window.page.locator('.editor-actions').getByRole('button', { name: 'Break My Service' }).click();
-    const notice = window.page.locator('.monaco-dialog-box', { hasText: 'are real and will be repeated' });
-    await notice.waitFor();
-    assert.deepEqual(await sessionProcesses(), []);
-    await notice.getByRole('button', { name: 'Run Service' }).click();
     await window.tab('Distributed Lab').waitFor({ timeout: 120_000 });
     await window.tab('sell.mjs').waitFor();
     const panel = await window.panel();
@@ -257,19 +253,14 @@ describe('Break My Service in VS Code', function () {
       .message(/exited with code 1.*runs from api/)
       .getByRole('button', { name: 'Add and Run Again' })
       .click();
-    const question = window.page.locator('.monaco-dialog-box', { hasText: 'has not connected to Postgres' });
-    await question.getByRole('button', { name: 'Continue' }).click();
     await window.frameWith('Found after');
     await window.line('function sell(db)').waitFor();
 
     await window.command('Distributed Lab: Review Proposed Invariants…', file);
     await window.page.locator('.quick-input-widget').getByRole('button', { name: 'OK' }).click();
     await window.message('now fails the test').waitFor();
-    const { root, lazy, scenarios } = JSON.parse(await readFile(join(folder, file), 'utf8'));
-    assert.deepEqual(
-      [root, lazy, Object.keys(scenarios['POST /sales twice'])],
-      ['.', ['postgres'], ['together', 'noRows']],
-    );
+    const { root, scenarios } = JSON.parse(await readFile(join(folder, file), 'utf8'));
+    assert.deepEqual([root, Object.keys(scenarios['POST /sales twice'])], ['.', ['together', 'noRows']]);
     await window.command('Testing: Focus on Test Explorer View');
     await window.page.locator('.test-explorer .monaco-list-row', { hasText: 'POST /sales twice' }).waitFor();
   });

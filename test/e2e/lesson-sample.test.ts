@@ -24,7 +24,6 @@ describe('the sample at the end of a lesson', function () {
     await window.screenshot('lesson-sample-added');
     await window.message('Added orders-express').getByRole('button', { name: 'Find Its Bugs' }).click();
     await window.pick('pay for an order');
-    await window.page.getByRole('button', { name: 'Run Service' }).click();
     await frame.getByText('a charged order is paid').first().waitFor({ timeout: 120_000 });
     await window.screenshot('lesson-sample-finding');
     assert.deepEqual(window.violations, []);

@@ -35,7 +35,6 @@ describe('calls between services in VS Code', function () {
     await problems.first().waitFor({ state: 'detached' });
 
     await window.command('Distributed Lab: Break My Service', 'buggy.app.json', 'place an order');
-    await page.getByRole('button', { name: 'Run Service' }).click();
     await window.tab('Distributed Lab').waitFor({ timeout: 240_000 });
     // The panel opens with the partial result that precedes the crashes.
     await problems.filter({ hasText: 'reservations match orders' }).waitFor({ timeout: 240_000 });

@@ -70,7 +70,7 @@ export function cite(steps: { readonly [R in Role]?: Execution | undefined }): C
 
 /** Returns whether the violated invariant can concern a call that the trace does not contain. */
 export const mayCheckOutside = ({ violation, stage }: CaseRun): boolean =>
-  violation?.kind === 'commands' && stage.deployment.sandbox.isolation.connections.mayCallOut;
+  violation?.kind === 'commands' && stage.deployment.sandbox.guard.mayCallOut;
 
 export function citedStatements({ stage }: CaseRun, cited: readonly Citation[]): CitedStatement[] {
   const { credentials } = stage.deployment.sandbox;

@@ -52,7 +52,7 @@ export function scopeOf(runner: ScenarioRunner, map: CaseMap): Text[] {
       ),
     );
   }
-  if (!config.written.has('services') && deployment.sandbox.isolation.connections.mayCallOut) lines.push(unlistedCalls);
+  if (!config.written.has('services') && deployment.sandbox.guard.mayCallOut) lines.push(unlistedCalls);
   if (spared?.length) {
     const names = formatList(spared);
     lines.push(text(`Connections to ${names.en} received no faults.`, `与 ${names['zh-cn']} 的连接没有被注入故障。`));
@@ -78,16 +78,16 @@ export function scopeOf(runner: ScenarioRunner, map: CaseMap): Text[] {
 
 function equivalenceScope(map: CaseMap): Text[] {
   const none = text(
-    'No pause was skipped as equivalent, because the service or a check script may use state outside the sandbox.',
-    '服务或检查脚本可能用到沙箱之外的状态，因此没有跳过任何等价的暂停。',
+    'No pause was skipped as equivalent, because the service or a check script may use files or other state outside the servers.',
+    '服务或检查脚本可能用到文件等服务器之外的状态，因此没有跳过任何等价的暂停。',
   );
   if (map.hasOutsideState) return map.isSmall ? [] : [none];
   const names = { pause: text('Pauses', '暂停'), crash: text('Crashes', '宕机') };
   return (['pause', 'crash'] as const).flatMap((kind) => {
     const [count, { en, 'zh-cn': zh }] = [map.skipped(kind), names[kind]];
     const some = text(
-      `${en} skipped as equivalent to one that ran: ${count}. If requests share state outside the servers, such as files, set "allPauses" to true.`,
-      `有 ${count} 个${zh}与已运行的${zh}等价，已跳过。如果请求之间共享服务器之外的状态（例如文件），请把 "allPauses" 设为 true。`,
+      `${en} skipped as equivalent to one that ran: ${count}.`,
+      `有 ${count} 个${zh}与已运行的${zh}等价，已跳过。`,
     );
     return count > 0 ? [some] : [];
   });

@@ -9,6 +9,7 @@ import type { ScenarioRunner } from '../search/scenario-runner.ts';
 import type { ScenarioSearch } from '../search/search-scenario.ts';
 import { AppFileError } from '../service-file/app-file-error.ts';
 import { portablePath, saveTest } from '../service-file/saved-tests.ts';
+import { boundaryNotes } from './boundary-notes.ts';
 import { describeFault } from './descriptions.ts';
 import { explain, saveHistory } from './explain.ts';
 import { scopeOf } from './scope.ts';
@@ -20,14 +21,12 @@ export async function searchResultOf(
   seed: number,
 ): Promise<AppSearchResult> {
   const { scenario, warnings, notes, baseline, deployment } = runner;
-  const { app, signal, isolation, credentials } = deployment.sandbox;
-  // A bypass interrupts the search as a cancellation does, but it is an error.
-  await isolation.connections.check();
+  const { app, signal, credentials } = deployment.sandbox;
   if (!failure && !isPartial && !signal.aborted && gaps.length + unconfirmed.length === 0) {
     notes.push(...runner.effects.requireTested(baseline.runs));
     if (map.withOutcome('holds').length + map.withOutcome('untried').length === 0) throw noFaultApplies(runner);
   }
-  notes.push(...isolation.notes);
+  notes.push(...boundaryNotes(deployment.sandbox));
   const run = failure?.run ?? (baseline.runs[0] as CaseRun);
   const verdict = await explain(runner, run, failure?.replays ?? { of: 0, failed: 0 });
   const history = await saveHistory(run, verdict);

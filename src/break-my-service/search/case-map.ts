@@ -100,8 +100,8 @@ export class CaseMap {
 
   /** Whether requests may affect each other between their commands, so that no two faults are known to be equivalent. */
   get hasOutsideState(): boolean {
-    const { app, isolation } = this.#runner.deployment.sandbox;
-    return this.#hasScripts || app.config.written.has('services') || isolation.connections.mayCallOut;
+    const { app, guard, files } = this.#runner.deployment.sandbox;
+    return this.#hasScripts || app.config.written.has('services') || guard.mayCallOut || files.hasChanged;
   }
 
   /** Returns whether a case need not run, because it is equivalent to one that passed, or its caller never gives up. */

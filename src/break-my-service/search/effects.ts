@@ -112,7 +112,7 @@ export class Effects {
     // Doing nothing is what 'no POST /refunds' asks for, and reads can be counted too.
     if (Object.keys(calls).length + this.#matchedCalls.size > 0 || (checks > 0 && this.#called.size > 0)) return notes;
     // A command can check the calls that a test double received.
-    if (checks > 0 && serial[0]?.stage.deployment.sandbox.isolation.connections.mayCallOut) return notes;
+    if (checks > 0 && serial[0]?.stage.deployment.sandbox.guard.mayCallOut) return notes;
     // Reads can still be tested for how they survive a fault.
     const onlyReads = together.every(({ send }) => /^(GET|HEAD) /i.test(send));
     if (!onlyReads || Object.keys(noRows).length + checks > 0) throw this.#error(['together'], nothing, serial);

@@ -15,6 +15,7 @@ import { readCatalogs } from '../system/catalog.ts';
 import { requireTraffic } from '../system/connection-check.ts';
 import type { Deployment } from '../system/deployment.ts';
 import { type Baseline, baselineNotes, rehearse, runBaseline, type SerialRunner } from './baseline.ts';
+import { unlessBlocked } from './blocked-runs.ts';
 import { Effects } from './effects.ts';
 import type { Catalogs } from './footprint.ts';
 import { LateWork } from './late-work.ts';
@@ -143,7 +144,7 @@ export class ScenarioRunner implements SerialRunner {
     const { deployment, behavior } = this;
     const planned = { scenario: this.scenario, order, faults: [] };
     let run = await this.#execute(planned, { purpose });
-    await requireTraffic(deployment.sandbox, deployment.processes, responsesIn([run]));
+    requireTraffic(deployment.sandbox, deployment.processes, responsesIn([run]));
     this.#condition.hasRun = true;
     const { before } = deployment.scenario(this.scenario);
     const hasJobs = behavior.polls.size > 0 || deployment.processes.some(({ worker }) => worker);
@@ -222,7 +223,11 @@ export class ScenarioRunner implements SerialRunner {
     this.#condition.health = 'good';
   }
 
-  async #runCase(planned: AppCase, mode: RunMode): Promise<CaseRun> {
+  #runCase(planned: AppCase, mode: RunMode): Promise<CaseRun> {
+    return unlessBlocked(this.deployment.sandbox.guard.blocked, () => this.#runOnce(planned, mode));
+  }
+
+  async #runOnce(planned: AppCase, mode: RunMode): Promise<CaseRun> {
     const { deployment, behavior } = this;
     if (this.#memory.restarts) await deployment.restartAll();
     return runCase(deployment, behavior, planned, mode).catch(async (error: unknown) => {

@@ -100,6 +100,10 @@ export interface AppConfig extends Service {
   readonly lowerCaseTableNames: boolean;
   lazy: readonly SandboxKind[];
   readonly outside: readonly string[];
+  readonly unneeded: readonly string[];
+  readonly unfenced: readonly string[];
+  /** Absolute paths. */
+  readonly readOnly: readonly string[];
   outcome: OutcomeRule | undefined;
   readonly ignore: readonly string[];
   readonly settle: number;

@@ -213,15 +213,30 @@ export const appFile = v.strictObject({
     'One or more read-only requests that return a status below 400 when an instance is ready. By default, an instance is ready when its port is open.',
     '一个或多个只读请求，实例就绪时应返回小于 400 的状态码。默认以端口可连接为就绪。',
   ),
-  lazy: optional(
-    servers,
-    'Servers that the service first connects to during a scenario. Their connections are verified only after the first run.',
-    '服务在场景运行时才首次连接的服务器。这些连接要到第一次运行之后才会验证。',
-  ),
   outside: optional(
     v.array(matching(patterns.address)),
-    'Database, Redis, ZooKeeper and RabbitMQ servers outside the sandbox that the service may use, as "host:port". They get no faults, and their data is not reset.',
-    '允许服务使用的、位于沙箱之外的数据库、Redis、ZooKeeper 和 RabbitMQ 服务器，写作 "host:port"。这些服务器不会被注入故障，其中的数据也不会重置。',
+    'What the service may connect to outside the sandbox: "host:port", a host, or the path of a Unix socket. It gets no faults, and its data is not reset.',
+    '允许服务连接的、位于沙箱之外的地址："host:port"、主机名或 Unix 套接字的路径。这些连接不会被注入故障，其中的数据也不会重置。',
+  ),
+  unneeded: optional(
+    v.array(filled),
+    'Blocked addresses, files and programs that the requests work without. They stay blocked, but are not reported.',
+    '请求并不依赖的、被拦截的地址、文件和程序。它们仍会被拦截，但不再报告。',
+  ),
+  unfenced: optional(
+    v.array(filled),
+    'Programs and native drivers that may run on a machine without a fence, where nothing keeps them in the sandbox.',
+    '允许在没有围栏的机器上运行的程序和原生驱动。在这样的机器上，无法把它们限制在沙箱之内。',
+  ),
+  lazy: optional(
+    servers,
+    'Servers that the service first connects to during a scenario. If a program runs unfenced, the service must connect to all others before the first request.',
+    '服务在场景运行时才首次连接的服务器。如果有程序在没有围栏的情况下运行，服务必须在第一个请求之前连接其余所有服务器。',
+  ),
+  readOnly: optional(
+    v.array(filled),
+    'Large files and folders that the service does not change. They are linked instead of copied.',
+    '服务不会改动的大文件和文件夹。它们只会被链接，不会被复制。',
   ),
   prepare: optional(prepareSteps, 'Steps that run once, before the service starts.', '服务启动之前执行一次的步骤。'),
   scenarios: v.pipe(
@@ -265,8 +280,8 @@ export const appFile = v.strictObject({
   ),
   allPauses: optional(
     v.boolean(),
-    'Whether to run equivalent pauses and crashes too. Set it if requests share state outside the servers, such as files. Default: false.',
-    '是否连等价的暂停和宕机也全部运行。如果请求之间共享服务器之外的状态（例如文件），请设为 true。默认为 false。',
+    'Whether to run equivalent pauses and crashes too. Set it if requests share state outside the servers and the project’s files. Default: false.',
+    '是否连等价的暂停和宕机也全部运行。如果请求之间共享服务器和项目文件之外的状态，请设为 true。默认为 false。',
   ),
   spare: optional(
     v.boolean(),

@@ -1,5 +1,4 @@
 /** Recognizes the addresses of the kinds of server that the sandbox replaces. Nothing here resolves a name or connects. */
-import { isIP } from 'node:net';
 import { type Host, defaultPorts as inspectedPorts } from '../../common/inspector/server-url.ts';
 import { type SandboxKind, sandboxKinds } from '../../common/protocol/inspector/records.ts';
 
@@ -19,7 +18,7 @@ const kindNames: Readonly<Record<SandboxKind, RegExp>> = {
   rabbitmq: /rabbit|amqp/i,
 };
 
-/** Returns the kind of server that a scheme, a setting or a program is named after. */
+/** Returns the kind of server that a scheme or a setting is named after. */
 export const kindNamed = (name: string): SandboxKind | undefined =>
   sandboxKinds.find((kind) => kindNames[kind].test(name));
 
@@ -56,19 +55,10 @@ export function serversIn(value: string): ServerAddress[] {
 
 export const isLoopback = (host: string): boolean => /^(?:localhost|127(?:\.\d+){3}|::1?|0\.0\.0\.0)$/i.test(host);
 
-/** Returns whether `actual` may be the `named` server. A name stands for any remote IP address. */
-export function isSameServer(named: Host, actual: Host): boolean {
-  if (named.port !== actual.port) return false;
-  if (isLoopback(named.host) || isLoopback(actual.host)) return isLoopback(named.host) && isLoopback(actual.host);
-  return named.host.toLowerCase() === actual.host.toLowerCase() || (!isIP(named.host) && isIP(actual.host) > 0);
-}
-
-export const allowedServers = (outside: readonly string[] = []): Host[] =>
-  outside.flatMap((entry) => parseHost(entry, 0) ?? []);
-
-/** Returns whether a service file's `outside` list includes a server. */
-export function isAllowed(outside: readonly string[] | undefined, server: Host): boolean {
-  return allowedServers(outside).some((named) => isSameServer(named, server));
+function isAllowed(outside: readonly string[] = [], { host, port }: Host): boolean {
+  const isSame = (named: string): boolean =>
+    named.toLowerCase() === host.toLowerCase() || (isLoopback(named) && isLoopback(host));
+  return outside.flatMap((entry) => parseHost(entry, port) ?? []).some((one) => one.port === port && isSame(one.host));
 }
 
 /** Returns whether the test must not reach a server. A service may use a broker of its own unless the sandbox has one. */

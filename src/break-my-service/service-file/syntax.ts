@@ -7,7 +7,7 @@ const callFilter = '([A-Za-z]+ /[^\\s?]*)(?: to (\\S+))?(?: containing (.+))?';
 
 export const patterns = {
   duration: /^(\d{1,7}(?:\.\d+)?) ?(ms|s|m|min|h|d)$/,
-  address: /^(?:[\w.-]+|\[[\da-fA-F:.]+\]):\d{1,5}$/,
+  address: /^(?:(?:[\w.-]+|\[[\da-fA-F:.]+\])(?::\d{1,5})?|[/@\\][^\n]+)$/,
   request: /^([A-Za-z]+) +(\/.*)$/,
   condition: new RegExp(
     `^(?:no|(at most|at least|exactly) (\\d|${numberWords.join('|')})) ([1-5](?:\\d\\d|xx))(?: containing (.+))?$`,
@@ -23,7 +23,13 @@ export const patternDescriptions: ReadonlyMap<unknown, Text> = new Map([
     patterns.duration,
     text('a duration such as "500ms", "2s", "5m" or "25h"', '时长，例如 "500ms"、"2s"、"5m" 或 "25h"'),
   ],
-  [patterns.address, text('a host and a port, such as "localhost:6380"', '主机和端口，例如 "localhost:6380"')],
+  [
+    patterns.address,
+    text(
+      'an address such as "localhost:6380", or the absolute path of a socket',
+      '"localhost:6380" 这样的地址，或套接字的绝对路径',
+    ),
+  ],
   [patterns.request, text('a method and a path, such as "POST /orders"', '请求方法和路径，例如 "POST /orders"')],
   [
     patterns.condition,

@@ -1,12 +1,11 @@
-/** Verifies that the service uses the sandbox, because a test could otherwise change real data. */
+/** Verifies that the service uses the sandbox's servers. This is the only protection against an unfenced program. */
 
 import { until } from '../../common/platform/timeouts.ts';
 import type { SandboxKind } from '../../common/protocol/inspector/records.ts';
-import { isDatabase, serverName } from '../../common/servers/server-kinds.ts';
+import { serverName } from '../../common/servers/server-kinds.ts';
 import { errorMessage, HumanError } from '../../common/text/errors.ts';
 import { joinSentences, type Text, text } from '../../common/text/text.ts';
 import { formatList } from '../../engine/checkers/core/message-formatting.ts';
-import { startsJava } from '../../servers/driver-hooks/java-launchers.ts';
 import { serviceOf } from '../service-file/config.ts';
 import { editJsonFile } from '../service-file/edit.ts';
 import { describeResponse, type HttpResponse } from './http.ts';
@@ -17,14 +16,14 @@ import type { ServiceProcess } from './service-process.ts';
 /** How long a ready service may take to open its connections, in milliseconds. */
 const graceMs = 3000;
 
-const watched = text(
-  'The test stops if it sees a connection to a real server, but a request may have changed data there by then.',
-  '一旦发现服务连接了真实的服务器，测试就会终止，但届时请求可能已经改动了其中的数据。',
-);
-const unwatched = text(
-  'This system does not show all connections. If the service ignores the sandbox addresses, the test can change real data.',
-  '此系统无法显示全部连接。如果服务没有使用沙箱地址，测试可能会改动真实数据。',
-);
+export class ServerUse {
+  /** The servers that no serial run has used. It is undefined before the first run. */
+  unused: readonly SandboxKind[] | undefined;
+  /** The services that have connected to no server in any serial run. Undefined stands for the main service. */
+  unconnected: readonly (string | undefined)[] = [];
+  /** Explains a login that a server has refused, which a service may tolerate by skipping its locks or its cache. */
+  refusedLogin: Text | undefined;
+}
 
 const namesOf = (servers: readonly SandboxKind[]): Text => formatList(servers.map(serverName));
 
@@ -53,11 +52,12 @@ function unconnected({ app }: AppSandbox, processes: readonly ServiceProcess[]):
 }
 
 /**
- * @throws HumanError 'app-not-connected' unless the service has connected to every server that is not `lazy`, or the
- * user confirms that the others are lazy too.
+ * @throws HumanError 'app-not-connected' if a program is unfenced, unless the service has connected to every server that
+ * is not `lazy`, or the user confirms that the others are lazy too.
  */
 export async function requireConnections(sandbox: AppSandbox, processes: readonly ServiceProcess[]): Promise<void> {
-  const { app, signal, isolation } = sandbox;
+  const { app, signal, guard } = sandbox;
+  if (!guard.hasGaps) return;
   const required = app.servers.filter((kind) => !app.config.lazy.includes(kind));
   const silent = (): Unconnected | undefined =>
     unconnected(sandbox, processes).find(
@@ -67,7 +67,6 @@ export async function requireConnections(sandbox: AppSandbox, processes: readonl
   await until(() => missing().length === 0, { pause: 20, limit: graceMs, signal });
   const servers = missing();
   if (servers.length === 0) return;
-  await isolation.connections.check();
   const name = silent()?.name;
   const who = name ? text(`The service ${name}`, `服务 ${name} `) : text('The service', '服务');
   if (await confirmLazy(sandbox, servers, who)) return requireConnections(sandbox, processes);
@@ -87,7 +86,7 @@ export async function requireConnections(sandbox: AppSandbox, processes: readonl
 }
 
 async function confirmLazy(sandbox: AppSandbox, servers: readonly SandboxKind[], who: Text): Promise<boolean> {
-  const { app, isolation, log } = sandbox;
+  const { app, confirm, signal, log } = sandbox;
   const names = namesOf(servers);
   const question = text(
     `${who.en} has not connected to ${names.en} yet. Send the requests anyway?`,
@@ -98,95 +97,59 @@ async function confirmLazy(sandbox: AppSandbox, servers: readonly SandboxKind[],
       'This is normal for a service that connects on first use. Continue if it takes its addresses from the environment or the service file.',
       '对于首次使用时才连接的服务，这是正常现象。如果服务从环境变量或服务文件获取地址，就可以继续。',
     ),
-    isolation.connections.hasGaps ? unwatched : watched,
+    text(
+      'If a program in "unfenced" ignores the sandbox addresses, the test can change real data.',
+      '如果 "unfenced" 中的程序没有使用沙箱地址，测试可能会改动真实数据。',
+    ),
     text(`Continuing adds "lazy" to ${app.file}.`, `继续后会在 ${app.file} 中添加 "lazy"。`),
   ]);
-  if (!(await ask(sandbox, question, detail))) return false;
+  const isConfirmed = await confirm?.(question, detail, signal);
+  signal.throwIfAborted();
+  if (!isConfirmed) return false;
   app.config.lazy = [...app.config.lazy, ...servers];
   // The field goes last, so that later messages still name the right lines.
   await editJsonFile(app.path, [{ path: ['lazy'], value: app.config.lazy }]).catch((error) => log(errorMessage(error)));
   return true;
 }
 
-async function ask({ confirm, signal, isolation }: AppSandbox, question: Text, detail: Text): Promise<boolean> {
-  const { hasGaps } = isolation.connections;
-  const isConfirmed = (await confirm?.(question, detail, signal)) ?? false;
-  signal.throwIfAborted();
-  isolation.areGapsAccepted ||= isConfirmed && hasGaps;
-  return isConfirmed;
-}
-
 /**
- * Checks a serial run. It may leave a `lazy` server unused, unless the service may have used a real one instead.
- * @throws HumanError 'app-not-connected' in that case, or if the traffic could not be decoded.
+ * Checks a serial run. It may leave a server unused, but a service that has servers must use one of them.
+ * @throws HumanError 'app-not-connected' otherwise, or if the traffic could not be decoded.
  */
-export async function requireTraffic(
+export function requireTraffic(
   sandbox: AppSandbox,
   processes: readonly ServiceProcess[],
   responses: readonly (HttpResponse | undefined)[] = [],
-): Promise<void> {
-  const { app, isolation, directory } = sandbox;
+): void {
+  const { app, serverUse: use, directory } = sandbox;
   const refused = processes.find(({ gateway }) => gateway.errors.login)?.gateway.errors.login;
-  isolation.refusedLogin = refused && explainRejection(refused);
-  if (isolation.unused?.length === 0 && isolation.unconnected.length === 0) return;
+  use.refusedLogin = refused && explainRejection(refused);
+  if (use.unused?.length === 0 && use.unconnected.length === 0) return;
   requireReadable(processes);
-  const silent = unconnected(sandbox, processes).filter(
-    ({ name }) => !isolation.unused || isolation.unconnected.includes(name),
-  );
-  isolation.unconnected = silent.map(({ name }) => name);
-  isolation.unused = unreached(isolation.unused ?? app.config.lazy, processes);
+  const silent = unconnected(sandbox, processes).filter(({ name }) => !use.unused || use.unconnected.includes(name));
+  use.unconnected = silent.map(({ name }) => name);
+  use.unused = unreached(use.unused ?? app.servers, processes);
   const suspect = silent.find(
     ({ name, expected }) => expected.length > 0 && (!name || directory.started.get(name)?.wasCalled),
   );
-  const unused = suspect?.expected ?? isolation.unused;
-  if (unused.length === 0) return;
-
-  const isIsolated = suspect !== undefined && !suspect.name;
-  const { start = [] } = serviceOf(app.config, suspect?.name);
-  const who = suspect?.name
+  if (!suspect) return;
+  const who = suspect.name
     ? text(`The calls to ${suspect.name}`, `对 ${suspect.name} 的调用`)
     : text('The requests', '这些请求');
-  const names = namesOf(unused);
-  const refusal = (...next: Text[]): HumanError =>
-    new HumanError(
-      'app-not-connected',
-      text(
-        `${who.en} did not connect to ${names.en} through the sandbox, so they may have used a real server. No further request was sent.`,
-        `${who['zh-cn']}没有通过沙箱连接 ${names['zh-cn']}，可能使用了真实的服务器。之后没有再发送请求。`,
-      ),
-      joinSentences(next),
-    );
-  // Except in Java, a SQL driver may default to a Unix socket, which is not observed.
-  if (isIsolated || (unused.some(isDatabase) && !start.some(startsJava)))
-    throw refusal(
+  const names = namesOf(suspect.expected);
+  throw new HumanError(
+    'app-not-connected',
+    text(
+      `${who.en} did not connect to ${names.en} through the sandbox. No further request was sent.`,
+      `${who['zh-cn']}没有通过沙箱连接 ${names['zh-cn']}。之后没有再发送请求。`,
+    ),
+    joinSentences([
       ...responseAdvice(responses),
       text(
         `Otherwise, check "env", and start with a scenario that uses ${names.en}.`,
         `否则，请检查 "env"，并先运行会用到 ${names['zh-cn']} 的场景。`,
       ),
-    );
-  await isolation.connections.check();
-  const { unidentified, hasGaps } = isolation.connections;
-  if (unidentified.length > 0) {
-    const [list, field] = [formatList(unidentified), `"outside": ${JSON.stringify(unidentified)}`];
-    throw refusal(
-      text(
-        `The service connected to ${list.en}. If that is ${names.en}, pass the sandbox address in "env". If it is something that the test may use, add ${field}.`,
-        `服务连接了 ${list['zh-cn']}。如果它就是 ${names['zh-cn']}，请在 "env" 中传入沙箱地址；如果是允许测试使用的其他服务，请添加 ${field}。`,
-      ),
-    );
-  }
-  const question = text(
-    `The requests did not use ${names.en} in the sandbox. Continue anyway?`,
-    `这些请求没有使用沙箱中的 ${names['zh-cn']}。仍要继续吗？`,
-  );
-  if (!hasGaps || isolation.areGapsAccepted || (await ask(sandbox, question, unwatched))) return;
-  throw refusal(
-    unwatched,
-    text(
-      `If the scenario does not need ${names.en}, run dlab again with --lazy.`,
-      `如果该场景用不到 ${names['zh-cn']}，请加上 --lazy 重新运行 dlab。`,
-    ),
+    ]),
   );
 }
 

@@ -35,7 +35,7 @@ export class Deployment {
   readonly subscriptions = new Subscriptions();
   /** How long instance A took to start, in milliseconds. */
   startupTime = 0;
-  #gate = new StartupGate();
+  readonly #gate = new StartupGate();
   /** Resolves with instance B, or with undefined if it failed to start alongside A. */
   #second: Promise<ServiceProcess | undefined> | undefined;
   /** The `performance.now()` of the latest write. */
@@ -98,14 +98,8 @@ export class Deployment {
       this.#second ??= this.#launch('B', undefined, this.#waiting('B'), this.#gate).catch(() => undefined);
     };
     const timer = setInterval(() => {
-      const [first, second] = [...this.#all].filter(({ isStopped, service }) => !isStopped && !service);
-      if (first?.name === 'A' && mayFollow(sandbox, first, performance.now() - began)) return follow();
-      if (!second) return;
-      // A has connected to something unknown, which may be a real database.
-      void second.stop();
-      this.#gate.open();
-      this.#gate = new StartupGate();
-      this.#second = undefined;
+      const first = [...this.#all].find(({ name }) => name === 'A');
+      if (first && mayFollow(sandbox, first, performance.now() - began)) follow();
     }, 100);
     await this.#activate('A').finally(() => clearInterval(timer));
     this.startupTime = performance.now() - began;
@@ -148,7 +142,7 @@ export class Deployment {
    */
   async save(polls: ReadonlySet<string>): Promise<void> {
     await this.untilIdle();
-    await Promise.all([...this.sandbox.data.values()].map((server) => server.save()));
+    await Promise.all([...this.sandbox.data.values(), this.sandbox.files].map((store) => store.save()));
     this.subscriptions.learn(this.processes);
     this.#polls = polls;
     this.#isSaved = true;
@@ -250,7 +244,6 @@ export class Deployment {
       });
       await this.#services.reset('services');
       const result = await run();
-      await this.sandbox.isolation.connections.check();
       await this.#services.requireHelpers();
       return result;
     } finally {
@@ -276,7 +269,7 @@ export class Deployment {
     const thorough = this.#hasStructuralChange;
     this.#hasStructuralChange = false;
     try {
-      await Promise.all([...this.sandbox.data.values()].map((server) => server.restore(thorough)));
+      await Promise.all([...this.sandbox.data.values(), this.sandbox.files].map((store) => store.restore(thorough)));
     } catch (error) {
       this.#hasStructuralChange = true;
       throw new HumanError(

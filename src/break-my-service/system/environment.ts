@@ -59,14 +59,12 @@ export function ownLaunchOf(
 
 interface Surroundings {
   readonly app: App;
-  /** Has the changes to the inherited environment. */
-  readonly isolation: { readonly variables: NodeJS.ProcessEnv };
   readonly directory: { variables(): Variables };
 }
 
 /** @param service the entry of `services` whose `root` and `env` apply */
 export function launchOf(
-  { app, isolation, directory }: Surroundings,
+  { app, directory }: Surroundings,
   command: Command,
   endpoints: Endpoints,
   own: Variables & { readonly port: number },
@@ -75,5 +73,5 @@ export function launchOf(
   const launch = ownLaunchOf(app, command, endpoints, { ...directory.variables(), ...own }, service);
   // libpq prefers an inherited PGHOSTADDR or PGSERVICE to PGHOST.
   const { ELECTRON_RUN_AS_NODE, PGHOSTADDR, PGSERVICE, ...inherited } = process.env;
-  return { ...launch, env: { ...inherited, ...isolation.variables, ...launch.env, ...ownerEnvironment() } };
+  return { ...launch, env: { ...inherited, ...launch.env, ...ownerEnvironment() } };
 }

@@ -31,6 +31,7 @@ import { endSession } from '../../servers/zookeeper/end-session.ts';
 import type { Call, Callee, CallResponse, Deliver } from '../calls/call.ts';
 import { CallRelay } from '../calls/call-relay.ts';
 import type { Credentials } from '../isolation/credentials.ts';
+import type { ProjectCopy } from '../isolation/project-copy.ts';
 import { type BrokerParts, deliveryCommand, requestCommand } from '../messages/broker-commands.ts';
 import { parsedBody } from './http.ts';
 import { diagnoseMissingTable, ServerErrors } from './server-errors.ts';
@@ -88,6 +89,7 @@ export interface GatewayOptions extends Pick<RunHeader, 'services'> {
   readonly endpoints: Endpoints;
   readonly sourceLines: SourceLines;
   readonly credentials: Credentials;
+  readonly files?: Pick<ProjectCopy, 'toReal'>;
   readonly callees: ReadonlyMap<string, Callee>;
   readonly broker?: RabbitMqData | undefined;
 }
@@ -195,6 +197,8 @@ export class Gateway {
   #track(connection: AppConnection): OriginReader | undefined {
     const { socket, clientPort } = connection;
     const origins = this.#options.sourceLines.readerFor(String(socket.localPort), clientPort);
+    const { files } = this.#options;
+    if (origins && files) origins.realPath = (file) => files.toReal(file);
     this.#connections.add(connection);
     socket.once('close', () => {
       origins?.close();

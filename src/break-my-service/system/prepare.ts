@@ -6,7 +6,7 @@ import type { JsonPath } from '../../common/history/json-position.ts';
 import { freePort } from '../../common/platform/free-port.ts';
 import { productName } from '../../common/servers/server-kinds.ts';
 import { HumanError } from '../../common/text/errors.ts';
-import { joinSentences, text } from '../../common/text/text.ts';
+import { joinSentences, type Text, text } from '../../common/text/text.ts';
 import { type LoadOptions, loadScript } from '../../servers/scripts/load-script.ts';
 import { migrationFiles } from '../../servers/scripts/migrations.ts';
 import { cannotRead, ScriptError } from '../../servers/scripts/session.ts';
@@ -16,6 +16,7 @@ import { databaseOf, listedName, type SqlDatabase } from './databases.ts';
 import { DefaultDatabases } from './default-database.ts';
 import { launchOf } from './environment.ts';
 import { Gateway } from './gateway.ts';
+import { Program } from './program.ts';
 import type { AppSandbox } from './sandbox.ts';
 import { explainRejection, tableCaseAdvice } from './server-errors.ts';
 import { sqlAdvice } from './sql-advice.ts';
@@ -26,20 +27,25 @@ const progressIntervalMs = 1000;
 /** The most notes that one step writes to the log. */
 const maxNotes = 100;
 
-/** @throws HumanError 'app-prepare-failed', 'app-not-connected' or 'bad-app-file' */
-export async function prepare(sandbox: AppSandbox): Promise<void> {
+/**
+ * @param hooks resolves when the hooks are installed, which a build does not need
+ * @throws HumanError 'app-prepare-failed', 'app-not-connected' or 'bad-app-file'
+ */
+export async function prepare(sandbox: AppSandbox, hooks?: Promise<void>): Promise<void> {
   const defaults = new DefaultDatabases(sandbox);
   const { config } = sandbox.app;
   for (const name of config.ownDatabases) for (const server of sandbox.data.values()) await server.create?.(name);
   for (const { name: service, prepare } of [config, ...Object.values(config.services)]) {
     for (const [i, step] of prepare.entries()) {
       const path = [...(service ? ['services', service] : []), 'prepare', i];
+      if ('run' in step) await hooks;
       if ('sql' in step) await runSqlFile(sandbox, step, path, defaults);
       else if ('redis' in step) await runRedis(sandbox, step, path);
       else await runStep(sandbox, 'run' in step ? step.run : step.build, 'run' in step, service);
       if ('run' in step) defaults.settleChanged();
     }
   }
+  await sandbox.files.update();
 }
 
 async function runStep(sandbox: AppSandbox, command: Command, mustConnect: boolean, service?: string): Promise<void> {
@@ -47,12 +53,16 @@ async function runStep(sandbox: AppSandbox, command: Command, mustConnect: boole
   const name = command.join(' ');
   signal.throwIfAborted();
   progress(text(`Running ${name}`, `正在运行 ${name}`));
+  if (mustConnect) await sandbox.files.update();
   const gateway = await Gateway.open('prepare', sandbox);
   const launch = launchOf(sandbox, command, gateway.endpoints, { port: await freePort() }, service);
   const who = text(`The prepare step "${name}"`, `准备步骤“${name}”`);
-  const program = startProgram(sandbox, launch, gateway.endpoints, log, who);
-  const ending = await program.finish(signal).finally(() => gateway.close());
-  await sandbox.isolation.connections.check();
+  const run = async (): Promise<[Program, Text]> => {
+    // A build keeps the network, and changes the project itself.
+    const program = mustConnect ? startProgram(sandbox, launch, gateway.endpoints, log) : new Program(launch, log);
+    return [program, await program.finish(signal)];
+  };
+  const [program, ending] = await run().finally(() => gateway.close());
   const isOutside = mustConnect && gateway.reached.size === 0;
   if (!program.succeeded) {
     const hint = isOutside
@@ -73,8 +83,8 @@ async function runStep(sandbox: AppSandbox, command: Command, mustConnect: boole
   throw new HumanError(
     'app-not-connected',
     text(
-      `The prepare step "${name}" did not connect through the sandbox, so it may have used a real database. No scenario request was sent.`,
-      `准备步骤“${name}”没有连接沙箱，可能使用了真实的数据库。尚未发送任何场景请求。`,
+      `The prepare step "${name}" did not connect to a server of the sandbox. No scenario request was sent.`,
+      `准备步骤“${name}”没有连接沙箱中的服务器。尚未发送任何场景请求。`,
     ),
     text(
       'Pass the sandbox address in "env", under the name that the command reads. If the step needs no server, write "build" instead of "run".',

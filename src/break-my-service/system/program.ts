@@ -8,11 +8,19 @@ import { outputsOf, signalGroup, startProcess } from '../../common/platform/proc
 import { unlessAborted } from '../../common/platform/timeouts.ts';
 import { redactOutput } from '../../common/redaction/process-secrets.ts';
 import { type Text, text } from '../../common/text/text.ts';
+import { notFoundCode } from '../isolation/fence.ts';
 import type { Launch } from './environment.ts';
 
 const limits = { keptLines: 300, lineLength: 4000, loggedLines: 2000, stdout: 2 ** 20 } as const;
 /** How long to wait for the remaining output after an exit, in milliseconds. A descendant can keep the pipes open. */
 const drainMs = 200;
+
+interface Confinement {
+  /** The words that precede the command. */
+  readonly fence?: readonly string[];
+  /** Applies to each line of output. */
+  readonly rewrite?: (line: string) => string;
+}
 
 export class Program {
   /** Resolves with a clause such as 'exited with code 1'. */
@@ -26,8 +34,14 @@ export class Program {
   #lineCount = 0;
   #killed: Promise<void> | undefined;
 
-  constructor({ argv: [executable = '', ...args], cwd, env }: Launch, log: (line: string) => void) {
-    const child = startProcess(executable, args, { cwd, env, hasOwnGroup: true, launch: spawn });
+  constructor(
+    { argv, cwd, env }: Launch,
+    log: (line: string) => void,
+    { fence = [], rewrite = String }: Confinement = {},
+  ) {
+    const [[executable], [first = '', ...args]] = [argv, [...fence, ...argv]];
+    const notFound = text(`could not run because ${executable} was not found`, `无法运行：找不到 ${executable}`);
+    const child = startProcess(first, args, { cwd, env, hasOwnGroup: true, launch: spawn });
     this.#child = child;
     this.#log = log;
     recordChild(child);
@@ -38,23 +52,25 @@ export class Program {
         if (stream === child.stdout && this.stdout.length < limits.stdout) this.stdout += chunk;
         const lines = (partial + chunk).split('\n').map((line) => line.slice(0, limits.lineLength));
         partial = lines.pop() ?? '';
-        for (const line of lines) this.#add(line);
+        for (const line of lines) this.#add(rewrite(line));
       });
-      stream.on('end', () => this.#add(partial));
+      stream.on('end', () => this.#add(rewrite(partial)));
     }
     this.ended = new Promise((resolve) => {
       child.on('error', ({ code, syscall }: NodeJS.ErrnoException) => {
         if (syscall === 'kill') return;
         this.ending =
           code === 'ENOENT'
-            ? text(`could not run because ${executable} was not found`, `无法运行：找不到 ${executable}`)
+            ? notFound
             : text(`could not run ${executable} (${code})`, `无法运行 ${executable}（${code}）`);
         resolve(this.ending);
       });
       child.once('exit', (code, signal) => {
         const ending = signal
           ? text(`was killed by ${signal}`, `被 ${signal} 终止`)
-          : text(`exited with code ${code}`, `已退出（退出码 ${code}）`);
+          : fence.length > 0 && code === notFoundCode
+            ? notFound
+            : text(`exited with code ${code}`, `已退出（退出码 ${code}）`);
         this.ending = ending;
         const timer = setTimeout(resolve, drainMs, ending);
         child.once('close', () => {

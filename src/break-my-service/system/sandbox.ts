@@ -3,7 +3,8 @@
 import type { RunHeader } from '../../common/protocol/history.ts';
 import type { SandboxKind } from '../../common/protocol/inspector/records.ts';
 import { fallbackNotices } from '../../common/servers/server-kinds.ts';
-import type { Text } from '../../common/text/text.ts';
+import { HumanError } from '../../common/text/errors.ts';
+import { joinSentences, type Text } from '../../common/text/text.ts';
 import { ServerSet } from '../../engine/servers/server-set.ts';
 import { SourceLines } from '../../inspector/origins/source-lines.ts';
 import { applicationAccount } from '../../inspector/sandbox/accounts.ts';
@@ -18,12 +19,15 @@ import { RabbitMqData } from '../../servers/rabbitmq/app-data.ts';
 import { RedisData } from '../../servers/redis/app-data.ts';
 import { openLoginLink } from '../../servers/redis/login-link.ts';
 import { ZooKeeperData } from '../../servers/zookeeper/app-data.ts';
+import { possibleCause } from '../isolation/blocked-log.ts';
 import { Credentials } from '../isolation/credentials.ts';
-import { Isolation } from '../isolation/isolation.ts';
+import { Guard } from '../isolation/guard.ts';
+import { ProjectCopy } from '../isolation/project-copy.ts';
 import { AppFileError } from '../service-file/app-file-error.ts';
 import { environmentProblems } from '../service-file/consistency.ts';
 import type { App } from '../service-file/read.ts';
 import { loadSecrets } from '../service-file/secrets-file.ts';
+import { ServerUse } from './connection-check.ts';
 import type { GatewayOptions } from './gateway.ts';
 import { ServiceDirectory } from './service-directory.ts';
 
@@ -47,22 +51,23 @@ export interface AppOptions extends Omit<ServerOptions, 'progress'> {
 
 export interface AppSandbox extends AppOptions, GatewayOptions, Pick<RunHeader, 'runtime'> {
   readonly data: ReadonlyMap<SandboxKind, AppData>;
-  readonly isolation: Isolation;
+  readonly guard: Guard;
+  readonly files: ProjectCopy;
+  readonly serverUse: ServerUse;
   readonly directory: ServiceDirectory;
 }
 
-/**
- * Runs `use` with running servers, and stops them afterward. The sandbox's signal is also aborted if a program
- * bypasses the sandbox.
- */
+/** Runs `use` with running servers, and stops them afterward. */
 export async function withSandbox<T>(options: AppOptions, use: (sandbox: AppSandbox) => Promise<T>): Promise<T> {
   await loadSecrets(options.app.path);
   const credentials = new Credentials(options.app.config);
   const problem = environmentProblems(options.app).next().value;
   if (problem) throw new AppFileError(options.app, ...problem);
   const directory = new ServiceDirectory(credentials);
-  const isolation = await Isolation.open(options.app);
   const sourceLines = await SourceLines.open();
+  const files = await ProjectCopy.open(options.app);
+  const guard = await Guard.open(options.app, files);
+  const probed = guard.start(sourceLines.pythonHooks, options.log);
   const set = new ServerSet({ log: options.log });
   const data = new Map<SandboxKind, AppData>();
   const links: Link[] = [];
@@ -83,38 +88,58 @@ export async function withSandbox<T>(options: AppOptions, use: (sandbox: AppSand
     }
     const services = servers.map(({ kind, node }) => ({ id: kind, kind, version: node.version }));
     for (const notice of fallbackNotices(services)) options.notify?.(notice);
-    const [signal, runtime] = [
-      AbortSignal.any([options.signal, isolation.connections.signal]),
-      set.runtime?.kind ?? '',
-    ];
+    await probed;
     const sandbox = {
       ...options,
-      signal,
       sourceLines,
       endpoints,
       data,
       broker: [...data.values()].find((one) => one instanceof RabbitMqData),
       services,
-      runtime,
-      isolation,
+      runtime: set.runtime?.kind ?? '',
+      guard,
+      files,
+      serverUse: new ServerUse(),
       credentials,
       directory,
       callees: directory.callees,
     };
-    return await guarded(sandbox, () => use(sandbox));
+    return await explained(sandbox, () => use(sandbox));
   } finally {
+    await probed;
     await Promise.all(
-      [...data.values(), ...links, sourceLines, isolation, directory].map((resource) => resource.close()),
+      [...data.values(), ...links, sourceLines, guard, files, directory].map((resource) => resource.close()),
     );
     await set.close();
   }
 }
 
-/** Redacts the errors of `work`. If a program has bypassed the sandbox, that error replaces any other outcome. */
-export async function guarded<T>({ isolation, credentials }: AppSandbox, work: () => Promise<T>): Promise<T> {
+/** The failures that a blocked connection can cause. */
+const blockedMayCause = [
+  'app-start-failed',
+  'app-prepare-failed',
+  'app-reset-failed',
+  'app-not-connected',
+  'bad-app-file',
+];
+const explainedErrors = new WeakSet<HumanError>();
+
+/** Redacts the errors of `work`, and adds what the sandbox has blocked. */
+export async function explained<T>({ guard, credentials }: AppSandbox, work: () => Promise<T>): Promise<T> {
   try {
-    return await work().finally(() => isolation.connections.signal.throwIfAborted());
+    return await work();
   } catch (error) {
+    const blocked = guard.blocked.all;
+    if (
+      error instanceof HumanError &&
+      blockedMayCause.includes(error.code) &&
+      blocked.length > 0 &&
+      !explainedErrors.has(error)
+    ) {
+      explainedErrors.add(error);
+      const next = joinSentences([possibleCause(blocked), error.next]);
+      Object.assign(error, { next, message: `${error.text.en} ${next.en}` });
+    }
     throw credentials.error(error);
   }
 }

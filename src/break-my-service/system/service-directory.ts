@@ -90,6 +90,11 @@ export class ServiceDirectory {
     }
   }
 
+  /** The direct addresses of all entries. */
+  get addresses(): Address[] {
+    return [...this.#addresses.values()];
+  }
+
   /** Directs calls and steps to a process that has become ready. */
   publish(name: string, ready: Process): void {
     this.#addresses.set(name, { host: ready.host, port: ready.port });

@@ -45,7 +45,7 @@ export class ServiceProcess implements HttpTarget {
   #stopped: Promise<void> | undefined;
 
   private constructor(sandbox: AppSandbox, gateway: Gateway, port: number, worker: Command | undefined) {
-    const { app, log, directory, isolation } = sandbox;
+    const { app, log, directory, guard } = sandbox;
     this.#sandbox = sandbox;
     this.credentials = sandbox.credentials;
     this.gateway = gateway;
@@ -56,9 +56,9 @@ export class ServiceProcess implements HttpTarget {
     // A service's own address is the one that it must listen on.
     const own = { ...directory.variables(new Map(gateway.callPorts).set(this.name, port)), port };
     const launch = launchOf(sandbox, this.#command, gateway.endpoints, own, this.service?.name);
-    const helper = this.service?.helper ? this.#subject : undefined;
-    isolation.connections.allow([...gateway.callPorts.values(), ...(helper ? [port] : [])]);
-    this.program = startProgram(sandbox, launch, gateway.endpoints, (line) => log(`${this.name}: ${line}`), helper);
+    guard.allow([...gateway.callPorts.values(), port].map((one) => ({ host: this.host, port: one })));
+    const isObserved = !this.service?.helper;
+    this.program = startProgram(sandbox, launch, gateway.endpoints, (line) => log(`${this.name}: ${line}`), isObserved);
   }
 
   static async launch(
@@ -69,7 +69,13 @@ export class ServiceProcess implements HttpTarget {
   ): Promise<ServiceProcess> {
     // A helper has no link, so other processes need its port in advance.
     const port = sandbox.app.config.services[name]?.helper ? sandbox.directory.target(name).port : await freePort();
-    return new ServiceProcess(sandbox, await Gateway.open(name, sandbox, interceptor), port, worker);
+    const gateway = await Gateway.open(name, sandbox, interceptor);
+    try {
+      return new ServiceProcess(sandbox, gateway, port, worker);
+    } catch (error) {
+      await gateway.close();
+      throw error;
+    }
   }
 
   get name(): string {
@@ -90,7 +96,7 @@ export class ServiceProcess implements HttpTarget {
    * @throws HumanError 'app-start-failed', or the signal's reason.
    */
   async untilReady(waiting: (reason: Text) => void = () => {}): Promise<void> {
-    const { app, signal } = this.#sandbox;
+    const { app, signal, guard } = this.#sandbox;
     let deadline = performance.now() + app.config.startTimeout;
     let previous = '';
     const isReady = async (): Promise<boolean> => {
@@ -98,13 +104,16 @@ export class ServiceProcess implements HttpTarget {
       signal.throwIfAborted();
       if (this.program.ending) throw this.failure(await this.program.ended);
       if (!obstacle) return true;
-      const { reason, status = 0 } = obstacle;
+      const { status = 0 } = obstacle;
+      const blocked = guard.blocked.all.at(-1)?.target;
+      const { en, 'zh-cn': zh } = obstacle.reason;
+      const reason = blocked ? text(`${en}; ${blocked} was blocked`, `${zh}；${blocked} 已被拦截`) : obstacle.reason;
       if (reason.en !== previous) waiting(reason);
       previous = reason.en;
       if (status >= 400 && (status < 500 || this.gateway.errors.login))
         deadline = Math.min(deadline, performance.now() + timing.refused);
       if (performance.now() <= deadline) return false;
-      throw this.failure(text(`did not become ready: ${reason.en}`, `未能就绪：${reason['zh-cn']}`));
+      throw this.failure(text(`did not become ready: ${en}`, `未能就绪：${zh}`));
     };
     await until(isReady, { pause: timing.poll, signal });
     const { gateway } = this;
@@ -112,7 +121,6 @@ export class ServiceProcess implements HttpTarget {
     const isWorking = (): boolean =>
       gateway.isBusy || performance.now() - Math.max(began, gateway.activeAt) < timing.quiet;
     await until(() => !isWorking(), { pause: timing.poll, limit: timing.startupWork });
-    await this.#sandbox.isolation.connections.check();
     this.isReady = true;
   }
 
@@ -155,11 +163,10 @@ export class ServiceProcess implements HttpTarget {
     const command = this.#command.join(' ');
     const [who, next] = [this.#subject, this.#advice];
     const cause = text(`${who.en} (${command}) ${what.en}.`, `${who['zh-cn']}（${command}）${what['zh-cn']}。`);
-    const { withheld } = this.#sandbox.isolation;
     const { errors } = this.gateway;
     const rejection = errors.since(0);
     // Startup code often expects a statement to fail, so only a refused login replaces the usual advice.
-    const advice = [rejection && explainRejection(rejection), errors.login ? undefined : next, withheld];
+    const advice = [rejection && explainRejection(rejection), errors.login ? undefined : next];
     return new HumanError(
       'app-start-failed',
       this.program.withOutput(cause),

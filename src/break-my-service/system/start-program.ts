@@ -1,23 +1,37 @@
-/** Starts one of the user's commands with the sandbox's hooks, and watches its connections. */
-
-import type { Text } from '../../common/text/text.ts';
+/** Starts one of the user's commands in the copy of the project, with the hooks and the fence. */
 import { channelVariable } from '../../servers/driver-hooks/channel.ts';
 import type { Launch } from './environment.ts';
 import type { Endpoints } from './gateway.ts';
 import { Program } from './program.ts';
 import type { AppSandbox } from './sandbox.ts';
 
-/** @param who names a program that is not part of the service, such as a migration. It needs no source lines. */
+/**
+ * @param isObserved whether the program is part of the service, unlike a migration, so that its commands need lines
+ * @throws AppFileError if nothing would keep the program in the sandbox.
+ */
 export function startProgram(
-  { sourceLines, isolation }: AppSandbox,
+  { sourceLines, guard, files, directory }: AppSandbox,
   launch: Launch,
   endpoints: Endpoints,
   log: (line: string) => void,
-  who?: Text,
+  isObserved = false,
 ): Program {
-  const { [channelVariable]: channel, JAVA_TOOL_OPTIONS, ...preloads } = sourceLines.environment(launch.env);
-  const hooks = who ? preloads : sourceLines.environment(launch.env);
-  const start = (variables: Record<string, string>): Program =>
-    new Program({ ...launch, env: { ...launch.env, ...hooks, ...variables } }, log);
-  return isolation.connections.watch(start, [...endpoints.values()], who);
+  guard.allow([...endpoints.values(), ...directory.addresses]);
+  const cwd = files.toCopy(launch.cwd);
+  // An inherited proxy would hide each destination, and allowing it would allow them all.
+  const variables = Object.entries(launch.env)
+    .filter(([name, value]) => !(/^(https?|all)_proxy$/i.test(name) && value === process.env[name]))
+    .map(([name, value]) => [name, value && files.toCopy(value)]);
+  const own = { ...Object.fromEntries(variables), PWD: cwd };
+  const hooks = sourceLines.environment(own);
+  const { fence, env } = guard.confine(launch, 'JAVA_TOOL_OPTIONS' in hooks);
+  return new Program(
+    {
+      argv: launch.argv.map((word) => files.toCopy(word)),
+      cwd,
+      env: { ...own, ...hooks, ...env, ...(!isObserved && { [channelVariable]: undefined }) },
+    },
+    log,
+    { fence, rewrite: (line) => files.toReal(line) },
+  );
 }

@@ -6,21 +6,21 @@ import type { ServiceProcess } from './service-process.ts';
 
 /** All times are in milliseconds. */
 const timing = {
-  /** With this lead, A reaches a server outside the sandbox first, and the session ends before B does. */
+  /** A service that starts faster than this gains nothing from an early B. */
   headStart: 2000,
   /** Redis and ZooKeeper drivers can give up on a command after this long, without closing the connection. */
   patience: 2000,
 } as const;
 
-/** Launchers such as `mvn` may build the project, and other languages may use Unix sockets, which are not watched. */
+/** Launchers such as `mvn` may build the project. */
 const java = /(^|[\\/])java(\.exe)?$/;
 
 /** Returns whether B may run, `ms` milliseconds after A was launched. */
-export function mayFollow({ app, isolation }: AppSandbox, first: ServiceProcess, ms: number): boolean {
+export function mayFollow({ app, guard }: AppSandbox, first: ServiceProcess, ms: number): boolean {
   if (ms < timing.headStart) return false;
   const { reached } = first.gateway;
   if (reached.size > 0 && app.servers.every((kind) => reached.has(kind) || app.config.lazy.includes(kind))) return true;
-  return java.test(app.config.start[0] ?? '') && !isolation.connections.mayCallOut;
+  return java.test(app.config.start[0] ?? '') && !guard.mayCallOut;
 }
 
 export class StartupGate {

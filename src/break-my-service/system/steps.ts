@@ -62,8 +62,7 @@ export async function runScript(
 ): Promise<{ program: Program; ending: Text }> {
   const { app, endpoints, signal } = sandbox;
   const launch = launchOf(sandbox, command, endpoints, variables, service);
-  const who = text(`The command "${name}"`, `命令“${name}”`);
-  const program = startProgram(sandbox, { ...launch, env: { ...launch.env, ...env } }, endpoints, () => {}, who);
+  const program = startProgram(sandbox, { ...launch, env: { ...launch.env, ...env } }, endpoints, () => {});
   const why = text(
     `the command "${name}" did not exit within ${scriptSeconds} s`,
     `命令“${name}”在 ${scriptSeconds} 秒内没有退出`,

@@ -44,8 +44,8 @@ export const appOptions = {
   lazy: {
     requires,
     help: text(
-      'Confirm that the service connects to its servers on first use, and record that in the service file.',
-      '确认服务在首次使用时才连接服务器，并把这一点记入服务文件。',
+      'Confirm that an unfenced service connects to its servers on first use, and record that in the service file.',
+      '确认没有围栏的服务在首次使用时才连接服务器，并把这一点记入服务文件。',
     ),
   },
   html: {

@@ -7,7 +7,7 @@ import { listTests, portablePath, readTest, testsFolder } from '../../break-my-s
 import type { AppOptions } from '../../break-my-service/system/sandbox.ts';
 import { appLabInfo } from '../../common/course/service-lab-info.ts';
 import type { AppTest } from '../../common/protocol/app/cases.ts';
-import { type AppSearchResult, outsideCallsNotice, untestedScenarios } from '../../common/protocol/app/results.ts';
+import { type AppSearchResult, untestedScenarios } from '../../common/protocol/app/results.ts';
 import { reportOf } from '../../common/text/errors.ts';
 import { type Text, text } from '../../common/text/text.ts';
 import { releaseAll } from '../../servers/runtimes/cleanup/sweep.ts';
@@ -53,7 +53,6 @@ export async function breakApp(file: string, values: Values, report: Report): Pr
     pageRank = rank;
     await writeRunPage(historyFile, resolve(html), ({ header }) => ({ lab: appLabInfo(header) }));
   };
-  warn(outsideCallsNotice);
   const log = (line: string): void => (verbose ? warn(text(line, line)) : undefined);
   const jobs: Job[] = tests
     ? [...tests].map(([path, test]) => ({ name: testName(test.scenario, path), replay: { path, test } }))

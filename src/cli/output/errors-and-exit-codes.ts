@@ -31,6 +31,7 @@ const usageErrors = [
   'bad-setting',
   'broken-lab',
   'bad-app-file',
+  'app-blocked',
   'bad-request',
   'choice-needed',
   'unknown-database',

@@ -14,11 +14,11 @@ import type { ServiceFile } from './service-files.ts';
 
 const firstLine = (lines: string): string => lines.split('\n', 1)[0] ?? '';
 
-/** Returns the error's position if it is in the given file. */
+/** Returns the error's position if it is in the given file or in the service's code. */
 export function errorLocation({ root, file }: ServiceFile, error: ErrorReport): vscode.Location | undefined {
   const at = error.facts?.position;
-  if (at?.file !== file) return undefined;
-  return new vscode.Location(vscode.Uri.file(resolve(root, file)), new vscode.Position(at.line - 1, at.column - 1));
+  if (!at || (at.file !== file && error.code !== 'app-blocked')) return undefined;
+  return new vscode.Location(vscode.Uri.file(resolve(root, at.file)), new vscode.Position(at.line - 1, at.column - 1));
 }
 
 export function fullMessage({ text, next }: ErrorReport): string {

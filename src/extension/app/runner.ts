@@ -15,7 +15,6 @@ import {
   type JobResult,
   jobResult,
 } from '../../common/protocol/app/process-messages.ts';
-import { outsideCallsNotice } from '../../common/protocol/app/results.ts';
 import { cancelledError, reportOf } from '../../common/text/errors.ts';
 import { text } from '../../common/text/text.ts';
 import type { Host } from '../actions/host.ts';
@@ -28,8 +27,6 @@ import { requireTrust } from '../settings/workspace-trust.ts';
 import { displayLanguage } from '../ui/display-language.ts';
 import { localize } from '../ui/notifications.ts';
 import type { ServiceFile } from './service-files.ts';
-
-const noticeKey = 'outsideCallsAccepted';
 
 type AppProcess = RequestProcess<WithoutId<AppProcessRequest>, JobFinished | AppQuestion>;
 
@@ -49,22 +46,9 @@ export class AppRunner {
     this.#host = host;
   }
 
-  /**
-   * Asks for consent before a workspace's first run, and saves all files.
-   * @throws HumanError 'untrusted-workspace', 'unsaved-file', or 'cancelled' if the user declines.
-   */
+  /** @throws HumanError 'untrusted-workspace' or 'unsaved-file' */
   async prepare(): Promise<void> {
     requireTrust();
-    const { workspaceState } = this.#host;
-    if (!workspaceState.get(noticeKey)) {
-      const accepted = await vscode.window.showWarningMessage(
-        vscode.l10n.t('Run your service with fault injection?'),
-        { modal: true, detail: localize(outsideCallsNotice) },
-        vscode.l10n.t('Run Service'),
-      );
-      if (!accepted) throw cancelledError();
-      await workspaceState.update(noticeKey, true);
-    }
     await saveAllFiles();
   }
 

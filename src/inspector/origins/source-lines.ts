@@ -51,6 +51,11 @@ export class SourceLines {
     return new SourceLines(channel, { node, python, java });
   }
 
+  /** The folder of the Python hooks. */
+  get pythonHooks(): string {
+    return this.#hooks.python;
+  }
+
   /**
    * Builds the Java agent if necessary, so that {@link environment} includes it. Never rejects. If the build is slow, it
    * continues in the background.

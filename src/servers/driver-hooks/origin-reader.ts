@@ -54,6 +54,8 @@ function compare(
 }
 
 export class OriginReader {
+  /** Returns the path to show for a file, if the program runs in a copy of its project. */
+  realPath = (file: string): string => file;
   readonly #folder: string;
   readonly #clientPort: number;
   readonly #pid: number | undefined;
@@ -109,6 +111,7 @@ export class OriginReader {
     const parsed = v.parse(message, JSON.parse(line));
     if ('ended' in parsed) throw new Error('The hook has lost track of the connection.');
     if (!('continued' in parsed)) {
+      for (const place of [parsed, ...(parsed.stack ?? [])]) place.file &&= this.realPath(place.file);
       if (parsed.stack && parsed.site !== undefined) this.#stacks.set(parsed.site, parsed.stack);
       return parsed;
     }

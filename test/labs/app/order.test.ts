@@ -1,13 +1,12 @@
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { CaseMap } from '../../../src/break-my-service/search/case-map.ts';
 import { withAppSession } from '../../../src/break-my-service/session.ts';
 import { isComplete } from '../../../src/common/protocol/search-result.ts';
-import { listenOnLoopback } from '../../../src/servers/network/listen.ts';
 import { releaseAll } from '../../../src/servers/runtimes/cleanup/sweep.ts';
 import { fixtureOptions } from '../../support/app/fixture-service.ts';
+import { recordsFolder } from '../../support/app/records-folder.ts';
 import { itInFullSuite } from '../../support/full-suite.ts';
 import { scratchFolder } from '../../support/scratch-folder.ts';
 
@@ -37,6 +36,7 @@ const limits = { seconds: 1, extent: 'whole', seed: 1 };
 describe('the order of work in Break My Service', function () {
   this.timeout(600_000);
   const folder = scratchFolder();
+  const records = recordsFolder();
   after(releaseAll);
 
   function withSession(config, use, progress = () => {}) {
@@ -81,15 +81,14 @@ describe('the order of work in Break My Service', function () {
       assert.deepEqual(await crashesIn(session, 'reads'), [3, true]);
       assert.deepEqual(await crashesIn(session, 'unknown'), [4, false]);
     });
-    await withSession({ scenarios, allPauses: true }, async (session) =>
-      assert.deepEqual(await crashesIn(session, 'reads'), [4, false]),
-    );
+    for (const sharing of [{ allPauses: true }, { outside: ['localhost:1'] }])
+      await withSession({ scenarios, ...sharing }, async (session) =>
+        assert.deepEqual(await crashesIn(session, 'reads'), [4, false]),
+      );
   });
 
   for (const server of Object.keys(schemas)) {
     itInFullSuite(`skips no pause at a command with a hidden conflict on ${server}`, async () => {
-      const provider = createServer((_, response) => response.end()).unref();
-      const url = `http://127.0.0.1:${await listenOnLoopback(provider)}`;
       const padded = (step) => [...padding, step, ...padding];
       const requests = {
         'unrelated table': [padded(read('item')), [insert('flag')]],
@@ -111,7 +110,6 @@ describe('the order of work in Break My Service', function () {
           [insert('flag'), ...padded(read('item')), 'DELETE FROM flag'],
           [{ if: 'SELECT id FROM flag', run: insert('item') }],
         ],
-        'outgoing call': [padded(read('item')), [insert('flag'), { fetch: url }]],
       };
       const entries = Object.entries(requests).map(([name, both]) => [
         name,
@@ -131,7 +129,7 @@ describe('the order of work in Break My Service', function () {
           map.record(await runner.run(pauses[at - 1]));
           if (map.isSkipped(pauses[at])) skipped.push(name);
         }
-      }).finally(() => provider.close());
+      });
       assert.deepEqual(skipped, ['unrelated table', 'unrelated key', 'unrelated cascade']);
     });
 
@@ -142,7 +140,7 @@ describe('the order of work in Break My Service', function () {
         wrong: { together, noRows: { q: 'SELECT * FROM none' } },
         right: { together, noRows: { ...noRows, registered } },
       };
-      const starts = () => readFileSync(folder.path('starts.log'), 'utf8');
+      const starts = () => readFileSync(records.path('starts.log'), 'utf8');
       return withSession({ servers: [server], env: { SLOW: 1 }, scenarios }, async (session) => {
         await assert.rejects(session.search('wrong', limits), /the query "q" failed/);
         assert.equal(starts().match(/ready/g).length, 1);

@@ -8,6 +8,7 @@ import { isComplete } from '../../../src/common/protocol/search-result.ts';
 import { searchSummary } from '../../../src/common/verdicts/search-summary.ts';
 import { releaseAll } from '../../../src/servers/runtimes/cleanup/sweep.ts';
 import { fixtureOptions } from '../../support/app/fixture-service.ts';
+import { recordsFolder } from '../../support/app/records-folder.ts';
 import { itInFullSuite } from '../../support/full-suite.ts';
 import { scratchFolder } from '../../support/scratch-folder.ts';
 
@@ -24,16 +25,17 @@ const restarted = /restarted before every run/;
 describe('the later runs of Break My Service', function () {
   this.timeout(600_000);
   const folder = scratchFolder();
+  const records = recordsFolder();
   after(releaseAll);
 
   function withSession(scenarios, config, use) {
-    for (const name of ['starts.log', 'checked']) rmSync(folder.path(name), { force: true });
+    for (const name of ['starts.log', 'checked']) rmSync(records.path(name), { force: true });
     const whole = { start, prepare: [{ sql: `${fixture}.sql` }], faults: ['pause'], settle: '100ms', ...config };
     return withAppSession(fixtureOptions(folder.path('.'), { ...whole, scenarios }), use);
   }
   const searchIn = (session, name = 'one') => session.search(name, { seconds: 1, extent: 'whole', seed: 1 });
   const search = (one, config = {}) => withSession({ one }, config, searchIn);
-  const starts = () => readFileSync(folder.path('starts.log'), 'utf8').match(/instance/g).length;
+  const starts = () => readFileSync(records.path('starts.log'), 'utf8').match(/instance/g).length;
 
   function assertFound({ search }, invariant = 'oversold') {
     assert.equal(search.verdict?.finding.invariant, invariant, searchSummary(search).en);

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
-import { createServer } from 'node:net';
 import { withAppSession } from '../../../src/break-my-service/session.ts';
-import { listenOnLoopback } from '../../../src/servers/network/listen.ts';
 import { releaseAll } from '../../../src/servers/runtimes/cleanup/sweep.ts';
-import { fixtureOptions, serviceCommand } from '../../support/app/fixture-service.ts';
+import { fixtureOptions } from '../../support/app/fixture-service.ts';
+import { recordsFolder } from '../../support/app/records-folder.ts';
+import { withoutFence } from '../../support/app/without-fence.ts';
 import { itInFullSuite } from '../../support/full-suite.ts';
 import { stillRunning, treeOf } from '../../support/processes.ts';
 import { scratchFolder } from '../../support/scratch-folder.ts';
@@ -15,6 +15,7 @@ const scenario = (fields) => ({ scenarios: { spend: { together: [{ send: 'POST /
 describe('Break My Service with a wrong setup', function () {
   this.timeout(300_000);
   const folder = scratchFolder();
+  const records = recordsFolder();
   after(releaseAll);
 
   const search = (config, more = {}) =>
@@ -24,14 +25,16 @@ describe('Break My Service with a wrong setup', function () {
 
   async function assertStopsEarly(config, code, message) {
     await assert.rejects(search(config), { code, message });
-    assert.ok(!existsSync(folder.path('requests.log')), 'The service received a scenario request.');
+    assert.ok(!existsSync(records.path('requests.log')), 'The service received a scenario request.');
   }
 
-  it('sends no request if the service connects to only one of its servers', () =>
-    assertStopsEarly(
-      { ready: 'GET /live', servers: ['redis'] },
-      'app-not-connected',
-      /did not connect to Postgres through/,
+  it('sends no request if an unfenced service connects to only one of its servers', () =>
+    withoutFence(folder, () =>
+      assertStopsEarly(
+        { ready: 'GET /live', servers: ['redis'], unfenced: ['node'] },
+        'app-not-connected',
+        /did not connect to Postgres through/,
+      ),
     ));
 
   it('sends no request and runs no further step if a migration does not connect', async () => {
@@ -65,36 +68,27 @@ describe('Break My Service with a wrong setup', function () {
   });
 
   itInFullSuite('accepts a lazy connection only if the first run opens it', async () => {
-    const lazy = { ready: 'GET /live', lazy: ['postgres'] };
+    const lazy = { ready: 'GET /live' };
     await assert.rejects(search({ ...lazy, ...scenario({ together: [{ send: 'POST /none' }] }) }), {
       code: 'app-not-connected',
     });
-    assert.equal(readFileSync(folder.path('requests.log'), 'utf8'), '/none\n');
+    assert.equal(readFileSync(records.path('requests.log'), 'utf8'), '/none\n');
     assert.ok((await search(lazy)).search.found);
   });
 
-  it('asks once about servers without a connection, and reaches a verdict if one stays unused', async () => {
+  it('asks once about the unconnected servers of an unfenced service, and reaches a verdict if one stays unused', async () => {
     await folder.write('app.json', '{}');
     const questions = [];
     const confirm = async ({ en }) => {
-      assert.ok(!existsSync(folder.path('requests.log')), 'The service received a scenario request.');
+      assert.ok(!existsSync(records.path('requests.log')), 'The service received a scenario request.');
       return questions.push(en) > 0;
     };
-    const result = await search({ ready: 'GET /live', servers: ['redis'], env: { REDIS_URL: '' } }, { confirm });
+    const config = { ready: 'GET /live', servers: ['redis'], env: { REDIS_URL: '' }, unfenced: ['node'] };
+    const result = await withoutFence(folder, () => search(config, { confirm }));
     assert.match(questions.join(), /^The service has not connected to Redis and Postgres yet[^,]*$/);
     assert.deepEqual(JSON.parse(readFileSync(folder.path('app.json'), 'utf8')), { lazy: ['redis', 'postgres'] });
     assert.ok(result.search.found);
     assert.match(result.notes.map(({ en }) => en).join(), /did not connect to Redis/);
-  });
-
-  itInFullSuite('stops if a lazy server is unused while the service connects to an unknown address', async () => {
-    await using other = createServer((socket) => socket.on('error', () => {}).resume());
-    const port = await listenOnLoopback(other);
-    await folder.write('connect.cjs', `require('node:net').connect(${port}, '127.0.0.1');`);
-    const start = serviceCommand.toSpliced(1, 0, '--require', './connect.cjs');
-    await assert.rejects(search({ start, lazy: ['redis'], env: { REDIS_URL: '' } }), ({ next }) =>
-      next.en.includes(`"outside": ["127.0.0.1:${port}"]`),
-    );
   });
 
   for (const [title, config, code, message] of [

@@ -49,7 +49,7 @@ describe('named services', function () {
       assert.equal(await Promise.race([address, nextTurn()]), undefined);
       assert.equal(await deployment.replace(old), false);
       assert.equal((await address).port, deployment.named('stock').port);
-      assert.deepEqual(deployment.sandbox.isolation.connections.unidentified, []);
+      assert.deepEqual(deployment.sandbox.guard.blocked.all, []);
     }));
 
   itInFullSuite('restarts everything, and closes while a call is waiting', async () => {
@@ -129,16 +129,11 @@ describe('named services', function () {
       { ...chain, services: { ...chain.services, ledger: { start: node('process.exit(3)') } } },
       /The service ledger .* exited with code 3/,
     ],
-    ['a service that ignores its database', ignoring, /The service stock did not connect.*No scenario request/],
-    [
-      'a lazy service that ignores its database',
-      { ...ignoring, lazy: ['postgres'] },
-      /The calls to stock did not connect/,
-    ],
+    ['a service that ignores its database', ignoring, /The calls to stock did not connect/],
     [
       'a main service that ignores its database',
       { prepare, ...withStock({ database: 'stock', env: { CONNECT: 'early' } }) },
-      /The service did not connect/,
+      /The requests did not connect/,
     ],
   ])
     itInFullSuite(`explains ${title}`, () => assert.rejects(session(config), { message }));

@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import { checkConfiguration } from '../../../src/break-my-service/isolation/configuration-check.ts';
 import { ownLaunchOf } from '../../../src/break-my-service/system/environment.ts';
 import { fixtureOptions, variable } from '../../support/app/fixture-service.ts';
 import { scratchFolder } from '../../support/scratch-folder.ts';
@@ -28,8 +27,6 @@ describe('RabbitMQ addresses in a service file', () => {
       /does not connect through the sandbox/,
     );
     assert.deepEqual(appWith({ env: { BROKER: own } }).servers, ['postgres']);
-    assert.deepEqual(checkConfiguration(appWith({ servers: ['rabbitmq'] }), { BROKER: own }).withheld, ['BROKER']);
-    assert.deepEqual(checkConfiguration(appWith({}), { BROKER: own }).withheld, []);
   });
 
   it('keeps a helper named rabbitmq, unless the file also asks for the server', () => {

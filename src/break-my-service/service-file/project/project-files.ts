@@ -10,12 +10,11 @@ const limits = { files: 30_000, folders: 5000, sourceCharacters: 2 ** 25 } as co
 const skippedFolder = /^(?:\..*|node_modules|vendor|venv|site-packages|target|build|__\w+__|tests?|spec|e2e)$/;
 const javaPackage = /src\/main\/(?:java|kotlin)\//;
 const assetFile = /(?:^|\/)(?:static|public|assets|webapp|resources|dist|docs?)\//;
-const sourceFile = /(?:\.(?:[cm]?[jt]s|py|go|java|kt|scala|rb|php|cs|rs|exs?|sh|prisma|ya?ml|properties)|Makefile)$/;
 const otherFile = /(?:^|[._-])(?:tests?|spec|conftest|jest|vitest|playwright|compose|lock)[._-]/;
-/** These files often deploy or back up the service, so they count only if a command runs them. */
+/** These files often deploy or back up the service, and are not part of it. */
 const toolFile = /\.sh$|Makefile$|(?:^|\/)(?:scripts|tools|examples|deploy|docker)\//;
 
-export const withoutComments = (source: string): string => source.replace(/^[ \t]*(?:#|\/\/|\/?\*).*/gm, '');
+const withoutComments = (source: string): string => source.replace(/^[ \t]*(?:#|\/\/|\/?\*).*/gm, '');
 
 /** An XML or TOML file. It has no tree if it could not be read. */
 export interface Manifest {
@@ -34,10 +33,8 @@ export class ProjectFiles {
   readonly #code = new Map<string, string>();
   readonly #folders = new Map<string, ProjectFiles>([['.', this]]);
   #size = 0;
-  #sources: string[] | undefined;
 
-  /** @param omits receives the full path of a folder, and {@link commands} */
-  constructor(root: string, commands: readonly string[], omits?: (folder: string, commands: string) => boolean) {
+  constructor(root: string, commands: readonly string[]) {
     this.root = root;
     this.commands = commands.flatMap((command) => [command, this.#scriptOf(command)]).join('\n');
     const folders = [''];
@@ -45,25 +42,11 @@ export class ProjectFiles {
       for (const entry of this.#entriesOf(folder)) {
         const path = posix.join(folder, entry.name);
         if (!entry.isDirectory()) this.paths.push(path);
-        else if (omits?.(join(root, path), this.commands)) continue;
         else if ((!skippedFolder.test(entry.name) || javaPackage.test(path)) && folders.length < limits.folders)
           folders.push(path);
       }
       if (this.paths.length > limits.files) break;
     }
-  }
-
-  /** The text of each source file, except tests and unused tools. */
-  get sources(): readonly string[] {
-    let size = 0;
-    this.#sources ??= this.paths.flatMap((path) => {
-      if (size > limits.sourceCharacters || !sourceFile.test(path) || otherFile.test(posix.basename(path))) return [];
-      if (toolFile.test(path) && !mentions(this.commands, posix.basename(path).replace('Makefile', 'make'))) return [];
-      const source = this.read(path);
-      size += source.length;
-      return source;
-    });
-    return this.#sources;
   }
 
   /** Returns '' for anything but a readable, regular file. Reading a named pipe could block forever. */

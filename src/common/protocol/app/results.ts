@@ -63,12 +63,6 @@ export const appReplayResult = v.object({
 });
 export type AppReplayResult = v.InferOutput<typeof appReplayResult>;
 
-/** The notice that precedes the first run. */
-export const outsideCallsNotice: Text = text(
-  'Break My Service sends each request many times. Only the servers that the service file lists are sandboxed. Calls to anything else, such as another database or a payment or email provider, are real and will be repeated. Replace such a provider with a test double in "services".',
-  '“攻破我的服务”会多次发送每个请求。只有服务文件列出的服务器运行在沙箱中。对其他数据库以及支付、邮件等外部服务的调用是真实的，并且会被重复执行。请在 "services" 中用测试替身代替这类外部服务。',
-);
-
 export function untestedScenarios(names: readonly string[]): Text {
   return text(
     `Scenarios not tested because of an error or a cancellation: ${names.join(', ')}.`,

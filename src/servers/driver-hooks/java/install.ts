@@ -10,6 +10,7 @@ import { driverHooksFolder } from '../../../common/platform/package-paths.ts';
 import { runCommand } from '../../../common/platform/processes/run-command.ts';
 import { maxStackFrames } from '../../../common/verdicts/call-stack.ts';
 import { channelVariable, channelVersion, maxPoolWaits, maxRecordBytes, segmentBytes } from '../channel.ts';
+import { guardVariable, programsVariable, refusalMs } from '../guard-channel.ts';
 
 const asm = {
   path: 'org/ow2/asm/asm/9.9/asm-9.9.jar',
@@ -25,6 +26,9 @@ const settings = `package distributedlab.agent;
 final class Settings {
     static final String CHANNEL_VARIABLE = "${channelVariable}";
     static final int CHANNEL_VERSION = ${channelVersion};
+    static final String GUARD_VARIABLE = "${guardVariable}";
+    static final String PROGRAMS_VARIABLE = "${programsVariable}";
+    static final int REFUSAL_MS = ${refusalMs};
     static final int SEGMENT_BYTES = ${segmentBytes};
     static final int MAX_RECORD_BYTES = ${maxRecordBytes};
     static final int MAX_POOL_WAITS = ${maxPoolWaits};

@@ -20,6 +20,7 @@ const budgets = {
   lock: budget(500, 2000),
   sql: budget(500, 2000),
   call: budget(500, 2000),
+  connect: budget(500, 2000),
   other: budget(200, 1000),
 };
 

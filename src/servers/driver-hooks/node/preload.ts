@@ -5,9 +5,10 @@
  */
 import { Module } from 'node:module';
 import { channelVariable } from '../channel.ts';
-import { blockedVariable, logVariable } from '../connection-log.ts';
+import { guardVariable, programsVariable } from '../guard-channel.ts';
 import { amqplibHooks } from './amqplib.ts';
-import { hookConnections } from './connections.ts';
+import { connectingClients, hookConnections } from './connections.ts';
+import { Guard } from './guard.ts';
 import { hookCalls } from './http-calls.ts';
 import { ioredisHooks } from './ioredis.ts';
 import { jobQueueHooks } from './job-queues.ts';
@@ -19,6 +20,7 @@ import { poolHooks } from './pools.ts';
 import { hookRequests } from './request-context.ts';
 import { hookSockets } from './sockets.ts';
 import { noteCompiled } from './source-position.ts';
+import { hookUnfenced } from './unfenced.ts';
 import { zooKeeperHooks } from './zookeeper.ts';
 
 const hooks = [
@@ -33,13 +35,13 @@ const hooks = [
 /** Nested sandboxes with different cache folders each add their own copy of the preload. */
 const installed = Symbol.for('distributed-lab.source-lines');
 /** Set only by Break My Service, which is also the only reader of the origins of HTTP calls and messages. */
-const connectionLog = process.env[logVariable];
+const guardFolder = process.env[guardVariable];
 
 function hookModules(channel: string): void {
   let hasDriver = false;
-  if (connectionLog) {
+  if (guardFolder) {
     hookRequests();
-    hooks.push(...amqplibHooks, ...(safely(() => hookCalls(channel)) ?? []));
+    hooks.push(...amqplibHooks, ...connectingClients, ...(safely(() => hookCalls(channel)) ?? []));
   }
   beforeMethod(Module.prototype, '_compile', (_module, [code, file]) => noteCompiled(String(file), String(code)));
   afterMethod<Module, void>(Module.prototype, 'load', (loaded) => {
@@ -49,7 +51,7 @@ function hookModules(channel: string): void {
     if (!hasDriver) {
       hasDriver = true;
       hookSockets(channel);
-      if (!connectionLog) hookRequests();
+      if (!guardFolder) hookRequests();
     }
     for (const [, install] of matching) install(loaded.exports as never);
   });
@@ -61,4 +63,8 @@ if (channel && !(installed in Module)) {
   hookModules(channel);
 }
 
-if (connectionLog) hookConnections(connectionLog, (process.env[blockedVariable] ?? '').split(' '));
+if (guardFolder) {
+  const [guard, programs] = [new Guard(guardFolder), process.env[programsVariable]];
+  hookConnections(guard);
+  if (programs) hookUnfenced(guard, programs.split('/'));
+}

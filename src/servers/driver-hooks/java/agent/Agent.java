@@ -13,6 +13,7 @@ import java.util.Set;
  * and regular expressions, which are slow on first use.
  */
 public final class Agent implements ClassFileTransformer {
+    static final boolean RECORDS_ORIGINS = System.getenv(Settings.CHANNEL_VARIABLE) != null;
     private static boolean started;
 
     /** The internal names of the classes to patch. */
@@ -23,7 +24,7 @@ public final class Agent implements ClassFileTransformer {
         this.tracksClasses = tracksClasses;
         for (Hook hook : Hook.values()) {
             // A lab program loads every target at startup, and makes its calls with HttpURLConnection.
-            if (tracksClasses || !hook.isForHttp()) {
+            if (hook.isForGuard() ? Guard.FOLDER != null : tracksClasses || !hook.isForHttp()) {
                 targets.add(hook.owner);
             }
         }
@@ -32,10 +33,15 @@ public final class Agent implements ClassFileTransformer {
     public static void premain(String options, Instrumentation instrumentation) {
         try {
             // The agent can be named twice, for example on the command line and in JAVA_TOOL_OPTIONS.
-            if (started || System.getenv(Settings.CHANNEL_VARIABLE) == null) {
+            if (started || !RECORDS_ORIGINS && Guard.FOLDER == null) {
                 return;
             }
             started = true;
+            if (Guard.PROGRAMS != null) {
+                // Only a fence sees the connections of Netty's native transport.
+                System.setProperty("io.netty.transport.noNative", "true");
+                System.setProperty("io.grpc.netty.shaded.io.netty.transport.noNative", "true");
+            }
             boolean isLabProgram = SourceFiles.readList();
             Agent agent = new Agent(!isLabProgram);
             instrumentation.addTransformer(agent);

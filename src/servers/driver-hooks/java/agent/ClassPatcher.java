@@ -16,8 +16,9 @@ import org.objectweb.asm.Opcodes;
 import org.objectweb.asm.Type;
 
 /**
- * Inserts the calls that {@link Hook} lists into a class file. The inserted code has no branches, so the existing stack
- * map frames remain valid. Only {@link PatchCache} may load this class, because ASM is not on the class path.
+ * Inserts the calls that {@link Hook} lists into a class file. The inserted code branches only at the start of a
+ * method, so the existing stack map frames remain valid. Only {@link PatchCache} may load this class, because ASM is
+ * not on the class path.
  */
 public final class ClassPatcher implements UnaryOperator<byte[]>, Opcodes {
     /** The name of the method and the field that are added to each patched class. */
@@ -176,7 +177,26 @@ public final class ClassPatcher implements UnaryOperator<byte[]>, Opcodes {
             if (hook.point == Hook.ENTRY) {
                 callHook(0);
                 mv.visitInsn(POP);
+            } else if (hook.point == Hook.GUARD) {
+                callHook(0);
+                leaveIfInstance("java/lang/Throwable", ATHROW);
+                if (result.getSort() >= Type.ARRAY) {
+                    leaveIfInstance(result.getInternalName(), ARETURN);
+                }
+                mv.visitInsn(POP);
             }
+        }
+
+        /** Throws or returns the value on the operand stack if it has the given type. */
+        private void leaveIfInstance(String type, int opcode) {
+            Label otherwise = new Label();
+            mv.visitInsn(DUP);
+            mv.visitTypeInsn(INSTANCEOF, type);
+            mv.visitJumpInsn(IFEQ, otherwise);
+            mv.visitTypeInsn(CHECKCAST, type);
+            mv.visitInsn(opcode);
+            mv.visitLabel(otherwise);
+            mv.visitFrame(F_SAME1, 0, null, 1, new Object[] {"java/lang/Object"});
         }
 
         @Override

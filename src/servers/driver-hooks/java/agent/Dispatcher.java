@@ -25,6 +25,12 @@ public final class Dispatcher implements Function<Object[], Object> {
     }
 
     private static Object dispatch(Hook hook, Object first, Object second, Object third) throws Exception {
+        if (hook.isForGuard()) {
+            return Guard.FOLDER == null ? first : Guard.dispatch(hook, first, second);
+        }
+        if (!Agent.RECORDS_ORIGINS) {
+            return first;
+        }
         switch (hook) {
             case SOCKET_STREAM:
                 return RecordingStream.wrap((OutputStream) first, (Socket) second);

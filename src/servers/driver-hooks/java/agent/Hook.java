@@ -34,7 +34,7 @@ enum Hook {
     ZOOKEEPER_ENCODED("org/apache/zookeeper/ClientCnxn$Packet", Hook.EXIT, "createBB", Hook.THIS),
     ZOOKEEPER_WRITE("org/apache/zookeeper/ClientCnxnSocketNIO", Hook.CHANNEL_WRITE, null),
 
-    // The remaining hooks are for HTTP clients.
+    // These hooks are for HTTP clients.
     JDK_CREATED("jdk/internal/net/http/MultiExchange", Hook.EXIT, "<init>", Hook.THIS),
     JDK_ATTEMPTED("jdk/internal/net/http/MultiExchange", Hook.RESULT, "getExchange", Hook.THIS),
     JDK_ASSIGNED("jdk/internal/net/http/Http1Exchange", Hook.EXIT, "<init>",
@@ -58,7 +58,24 @@ enum Hook {
     REST_CLIENT_ASSIGNED(Hook.REST_CLIENT_REQUEST, Hook.ENTRY, "send",
         Hook.THIS, "reactor/netty/http/client/HttpClientRequest"),
     NETTY_HTTP_ENCODED("io/netty/handler/codec/http/HttpClientCodec$Encoder", Hook.EXIT, "encode",
-        Hook.CONTEXT, "java/util/List");
+        Hook.CONTEXT, "java/util/List"),
+
+    // The remaining hooks are for the guard.
+    LOOKUP("java/net/InetAddress", Hook.GUARD, "getAllByName", Hook.STRING),
+    // Netty would otherwise send its own DNS queries.
+    NETTY_LOOKUP(Hook.NETTY_HOSTS, Hook.GUARD, "address", Hook.STRING),
+    NETTY_LOOKUP_ALL(Hook.NETTY_HOSTS, Hook.GUARD, "addresses", Hook.STRING),
+    SOCKET_CONNECT("java/net/Socket", Hook.GUARD, "connect", Hook.ADDRESS),
+    CHANNEL_CONNECT("sun/nio/ch/SocketChannelImpl", Hook.GUARD, "connect", Hook.ADDRESS),
+    ADAPTOR_CONNECT("sun/nio/ch/SocketChannelImpl", Hook.GUARD, "blockingConnect", Hook.ADDRESS),
+    ASYNC_CONNECT("sun/nio/ch/AsynchronousSocketChannelImpl", Hook.GUARD, "connect", Hook.ADDRESS),
+    PACKET_SEND("java/net/DatagramSocket", Hook.GUARD, "send", Hook.THIS, "java/net/DatagramPacket"),
+    DATAGRAM_SEND("sun/nio/ch/DatagramChannelImpl", Hook.GUARD, "send", Hook.ADDRESS),
+    DATAGRAM_WRITE("sun/nio/ch/DatagramChannelImpl", Hook.GUARD, "write", Hook.THIS),
+    PROCESS_START("java/lang/ProcessBuilder", Hook.GUARD, "start", Hook.THIS),
+    SERVER_BOUND("java/net/ServerSocket", Hook.EXIT, "bind", Hook.THIS),
+    SERVER_CHANNEL_BOUND("sun/nio/ch/ServerSocketChannelImpl", Hook.RESULT, "bind"),
+    ASYNC_SERVER_BOUND("sun/nio/ch/AsynchronousServerSocketChannelImpl", Hook.RESULT, "bind");
 
     /** At the start of the method. */
     static final int ENTRY = 0;
@@ -70,8 +87,13 @@ enum Hook {
     static final int CALLBACK = 3;
     /** Before a call to SocketChannel.write. The hook receives the channel and the buffer. */
     static final int CHANNEL_WRITE = 4;
+    /** At the start of the method, which throws or returns the hook's result if it has a suitable type. */
+    static final int GUARD = 5;
 
     static final String THIS = "this";
+    private static final String STRING = "java/lang/String";
+    private static final String ADDRESS = "java/net/SocketAddress";
+    private static final String NETTY_HOSTS = "io/netty/resolver/DefaultHostsFileEntriesResolver";
     private static final String CONTEXT = "io/netty/channel/ChannelHandlerContext";
     private static final String BUFFER = "io/netty/buffer/ByteBuf";
     private static final String WEB_CLIENT_BUILDER =
@@ -95,5 +117,9 @@ enum Hook {
 
     boolean isForHttp() {
         return compareTo(JDK_CREATED) >= 0;
+    }
+
+    boolean isForGuard() {
+        return compareTo(LOOKUP) >= 0;
     }
 }

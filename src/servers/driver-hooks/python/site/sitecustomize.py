@@ -18,16 +18,15 @@ if _channel and sys.version_info >= (3, 8):
     except Exception:
         pass
 
-# The variables are defined in src/driver-hooks/connection-log.ts.
-_connection_log = os.environ.get("DISTRIBUTED_LAB_CONNECTIONS")
-
-if _connection_log and sys.version_info >= (3, 8):
+# The variables are defined in src/servers/driver-hooks/guard-channel.ts.
+if os.environ.get("DISTRIBUTED_LAB_GUARD"):
     try:
         from distributed_lab_hooks import connections
 
-        connections.install(_connection_log, os.environ.get("DISTRIBUTED_LAB_BLOCKED", "").split())
+        connections.install()
     except Exception:
-        pass
+        if os.environ.get("DISTRIBUTED_LAB_PROGRAMS"):
+            sys.exit("Distributed Lab needs Python 3.8 or later to keep a program in its sandbox.")
 
 sys.path[:] = [_entry for _entry in sys.path if os.path.abspath(_entry) != _folder]
 

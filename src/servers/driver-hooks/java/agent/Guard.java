@@ -1,0 +1,146 @@
+package distributedlab.agent;
+
+import java.io.File;
+import java.io.FileOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.net.ConnectException;
+import java.net.DatagramPacket;
+import java.net.DatagramSocket;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.SocketAddress;
+import java.nio.channels.DatagramChannel;
+import java.nio.channels.NetworkChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
+import java.util.Locale;
+
+/** Applies the rules that guard-channel.ts describes. */
+final class Guard {
+    static final String FOLDER = System.getenv(Settings.GUARD_VARIABLE);
+    /** Null if there is a fence. */
+    static final String PROGRAMS = System.getenv(Settings.PROGRAMS_VARIABLE);
+    /** A reserved address. A name that is not allowed resolves to it, so that the connection reveals the port. */
+    private static final byte[] PLACEHOLDER = {(byte) 240, 0, 0, 0};
+
+    private Guard() {
+    }
+
+    /** Returns an exception to throw, a result to return, or anything else to let the patched method run. */
+    static Object dispatch(Hook hook, Object first, Object second) throws Exception {
+        switch (hook) {
+            case LOOKUP:
+                return mayLookUp((String) first) ? null
+                    : new InetAddress[] {InetAddress.getByAddress((String) first, PLACEHOLDER)};
+            case NETTY_LOOKUP:
+                return InetAddress.getByName((String) first);
+            case NETTY_LOOKUP_ALL:
+                return Arrays.asList(InetAddress.getAllByName((String) first));
+            case SERVER_BOUND:
+                allow(((ServerSocket) first).getLocalSocketAddress());
+                return first;
+            case SERVER_CHANNEL_BOUND:
+            case ASYNC_SERVER_BOUND:
+                allow(((NetworkChannel) first).getLocalAddress());
+                return first;
+            case PACKET_SEND:
+                DatagramPacket packet = (DatagramPacket) second;
+                SocketAddress peer = ((DatagramSocket) first).getRemoteSocketAddress();
+                return check(peer == null ? packet.getSocketAddress() : peer, false);
+            case DATAGRAM_SEND:
+                return check((SocketAddress) first, false);
+            case DATAGRAM_WRITE:
+                return check(((DatagramChannel) first).getRemoteAddress(), false);
+            case PROCESS_START:
+                return checkProgram(((ProcessBuilder) first).command().get(0));
+            default:
+                return check((SocketAddress) first, true);
+        }
+    }
+
+    private static boolean mayLookUp(String name) {
+        List<String> rules = rules();
+        String host = hostOf(rules, name);
+        boolean isAllowed = host.equals("localhost") || host.matches("[\\d.]*|.*:.*");
+        for (String rule : rules) {
+            isAllowed |= (rule + ":").startsWith("allow " + host + ":");
+        }
+        return isAllowed;
+    }
+
+    private static void allow(SocketAddress address) {
+        append("rules", "allow " + namesOf(rules(), address)[0]);
+    }
+
+    private static IOException check(SocketAddress address, boolean waits) {
+        List<String> rules = rules();
+        String[] names = namesOf(rules, address);
+        for (String name : names) {
+            if (rules.contains("allow " + name)) {
+                return null;
+            }
+        }
+        return new ConnectException(refuse("connection", names[0], waits));
+    }
+
+    private static IOException checkProgram(String executable) {
+        String name = new File(executable).getName().toLowerCase(Locale.ROOT).replaceAll("\\.(exe|cmd|bat)$", "");
+        boolean isAllowed = PROGRAMS == null || Arrays.asList(PROGRAMS.split("/")).contains(name);
+        return isAllowed ? null : new IOException(refuse("program", name, true));
+    }
+
+    /** Returns the ways in which a rule can name an address. The first is the one that the program used. */
+    private static String[] namesOf(List<String> rules, SocketAddress address) {
+        if (!(address instanceof InetSocketAddress)) {
+            return new String[] {new File(address.toString()).getAbsolutePath()};
+        }
+        InetSocketAddress remote = (InetSocketAddress) address;
+        String name = hostOf(rules, remote.getHostString());
+        String number = remote.isUnresolved() ? name : hostOf(rules, remote.getAddress().getHostAddress());
+        return new String[] {name + ":" + remote.getPort(), name, number + ":" + remote.getPort(), number};
+    }
+
+    private static String hostOf(List<String> rules, String written) {
+        String name = written == null ? "" : written.toLowerCase(Locale.ROOT).replaceAll("%.*|\\.$", "");
+        // Java does not shorten IPv6 addresses.
+        return rules.contains("local " + name) || name.matches("(0:){7}[01]") ? "localhost" : name;
+    }
+
+    private static String refuse(String kind, String target, boolean waits) {
+        StringBuilder json = new StringBuilder("{\"kind\":\"" + kind + "\",\"target\":\"");
+        OriginWriter.appendEscaped(json, target);
+        Origin origin = Origin.capture(Budget.REQUEST);
+        if (origin != null && !origin.file.equals(SourceFiles.UNKNOWN)) {
+            OriginWriter.appendEscaped(json.append("\",\"line\":" + origin.line + ",\"file\":\""), origin.file);
+        }
+        append("blocked", json + "\",\"at\":" + System.currentTimeMillis() + "}");
+        try {
+            Thread.sleep(waits ? Settings.REFUSAL_MS : 0);
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+        }
+        return "Distributed Lab blocked " + target + ", which is outside the sandbox";
+    }
+
+    /** Without the file, nothing is allowed. */
+    private static List<String> rules() {
+        try {
+            return Files.readAllLines(new File(FOLDER, "rules").toPath());
+        } catch (IOException ended) {
+            return Collections.emptyList();
+        }
+    }
+
+    private static void append(String name, String line) {
+        try (OutputStream file = new FileOutputStream(new File(FOLDER, name), true)) {
+            file.write((line + "\n").getBytes(StandardCharsets.UTF_8));
+        } catch (IOException ignored) {
+            // The session has ended, and its folder is gone.
+        }
+    }
+}

@@ -1,0 +1,42 @@
+/** Runs a program as Break My Service does, without servers, and starts the mocks that it must not reach. */
+import { createSocket } from 'node:dgram';
+import { once } from 'node:events';
+import { createServer } from 'node:net';
+import { Guard } from '../../../src/break-my-service/isolation/guard.ts';
+import { ProjectCopy } from '../../../src/break-my-service/isolation/project-copy.ts';
+import { startProgram } from '../../../src/break-my-service/system/start-program.ts';
+import { SourceLines } from '../../../src/inspector/origins/source-lines.ts';
+import { listenOnLoopback } from '../../../src/servers/network/listen.ts';
+import { fixtureOptions } from './fixture-service.ts';
+
+export async function runGuarded(root, argv, config = {}) {
+  const { app } = fixtureOptions(root, config);
+  const [sourceLines, files] = await Promise.all([SourceLines.open(), ProjectCopy.open(app)]);
+  const guard = await Guard.open(app, files);
+  try {
+    const agent = argv[0].endsWith('java') && sourceLines.prepareJava();
+    await Promise.all([guard.start(sourceLines.pythonHooks, () => {}), files.update(), agent]);
+    const sandbox = { sourceLines, guard, files, directory: { addresses: [] } };
+    const program = startProgram(sandbox, { argv, cwd: root, env: process.env }, new Map(), () => {});
+    const ending = await program.finish(AbortSignal.timeout(60_000));
+    const blocked = guard.blocked.take();
+    return { results: program.stdout.split('\n').filter(Boolean), output: program.output, ending: ending.en, blocked };
+  } finally {
+    await Promise.all([guard.close(), files.close(), sourceLines.close()]);
+  }
+}
+
+/** Listens on a TCP port, a UDP port and a Unix socket. `reached` names each of them that got anything. */
+export async function startMock(path) {
+  const reached = [];
+  const accept = (name) => (socket) => {
+    reached.push(name);
+    socket.on('error', () => {}).once('data', () => socket.end('HTTP/1.0 200 OK\r\n\r\n'));
+  };
+  const [tcp, unix] = [createServer(accept('tcp')), createServer(accept('unix'))];
+  const udp = createSocket('udp4').on('message', () => reached.push('udp'));
+  const port = await listenOnLoopback(tcp);
+  await Promise.all([once(unix.listen(path), 'listening'), once(udp.bind(0, '127.0.0.1'), 'listening')]);
+  const close = () => [tcp, unix, udp].map((server) => server.close());
+  return { reached, port, path, udpPort: udp.address().port, [Symbol.dispose]: close };
+}

@@ -1,0 +1,42 @@
+import assert from 'node:assert/strict';
+import fc from 'fast-check';
+import { parseEnvFile } from '../../../src/break-my-service/service-file/project/env-files.ts';
+import { parseProperties, parseYaml } from '../../../src/break-my-service/service-file/project/spring-settings.ts';
+import { isForbidden, serversIn } from '../../../src/break-my-service/service-file/server-addresses.ts';
+import { hostAndPort } from '../../../src/common/inspector/server-url.ts';
+
+describe('the parsers of addresses and settings', () => {
+  const check = (...args) => fc.assert(fc.property(...args), { seed: 64 });
+
+  it('find the host and port in every form of address', () => {
+    const host = fc.oneof(fc.domain(), fc.ipV4(), fc.ipV6());
+    check(host, fc.integer({ min: 1, max: 65535 }), fc.stringMatching(/^[a-z@:/]*$/), (host, port, password) => {
+      const address = hostAndPort({ host, port });
+      for (const value of [
+        `postgresql+asyncpg://a:${password}@${address}/b`,
+        `jdbc:p6spy:mysql://${address}?password=${password}`,
+        `a:${password}@tcp(${address})/b`,
+      ]) {
+        assert.deepEqual(serversIn(value).map(hostAndPort), [address]);
+        assert.ok(!isForbidden(serversIn(value)[0], [address], []));
+      }
+    });
+  });
+
+  it('find a setting and its line after any other lines', () => {
+    const line = fc.string({ unit: fc.constantFrom(...'a =:#"\'{@中') });
+    check(fc.array(line), fc.stringMatching(/^[a-z][a-z:/@.?=]*[a-z]$/), (lines, value) => {
+      const expected = { name: 'URL', value, place: `f:${lines.length + 1}` };
+      const content = [...lines, `URL=${value}`].join('\n');
+      assert.deepEqual(parseEnvFile('f', content).at(-1), expected);
+      assert.deepEqual(
+        parseProperties('f', content.replace(/:(?=.*$)/g, '\\:'))
+          .flat()
+          .at(-1),
+        expected,
+      );
+      assert.deepEqual(parseYaml('f', [...lines.map((one) => `# ${one}`), `URL: ${value}`].join('\n')), [[expected]]);
+      assert.doesNotThrow(() => parseYaml('f', content));
+    });
+  });
+});

@@ -3,9 +3,9 @@
  * the learner can neither read the invariants in advance nor weaken them.
  */
 import { existsSync } from 'node:fs';
-import { mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { removeFolder, temporaryFolder } from '../../common/platform/processes/owned-resources.ts';
 import type { AppSearchResult } from '../../common/protocol/app/results.ts';
 import { reportOf } from '../../common/text/errors.ts';
 import { type Text, text } from '../../common/text/text.ts';
@@ -24,8 +24,8 @@ export function serviceFileOf({ incident, language, folder }: Project): Incident
 }
 
 async function inTemporaryFolder<T>(work: (folder: string) => Promise<T>): Promise<T> {
-  const folder = await mkdtemp(join(tmpdir(), 'incident-'));
-  return work(folder).finally(() => rm(folder, { recursive: true, force: true, maxRetries: 5 }));
+  const folder = await temporaryFolder('incident');
+  return work(folder).finally(() => removeFolder(folder));
 }
 
 function searchFile(service: Incident['service'], search: Search): Promise<AppSearchResult[]> {

@@ -1,7 +1,7 @@
 /** The content of code reviews and incidents, and the choices that need no server. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from '../../../scripts/setup/project-paths.ts';
 import { parseApp } from '../../../src/break-my-service/service-file/read.ts';
@@ -10,7 +10,7 @@ import { isRightAnswer, reviewsOf, roundOf, studiedLabs } from '../../../src/com
 import { nextQuestion } from '../../../src/common/course/interview-questions.ts';
 import { languageAt } from '../../../src/common/course/lesson-code.ts';
 import { incidentsFolder, labsFolder } from '../../../src/common/platform/package-paths.ts';
-import { parseLearning } from '../../../src/common/protocol/lesson-progress.ts';
+import { until } from '../../../src/common/platform/timeouts.ts';
 import { catalogueOf } from '../../../src/course/catalogue.ts';
 import { starterProject } from '../../../src/course/exercises/starter-code.ts';
 import { checkFix, serviceFileOf } from '../../../src/course/incidents/checks.ts';
@@ -90,8 +90,7 @@ describe('code reviews', () => {
 
   it('starts a round and the practice queue with a missed review, and takes a known one last', () => {
     const [{ lab, review: missed }, { review: known }] = reviews;
-    const stored = { labs: { [lab.id]: { reviews: { [missed.id]: 'missed', [known.id]: 'right' } } } };
-    const learning = parseLearning(JSON.stringify(stored));
+    const learning = { labs: { [lab.id]: { reviews: { [missed.id]: 'missed', [known.id]: 'right' } } } };
     const round = roundOf([lab], learning).map(({ review }) => review);
     assert.deepEqual([round[0], round.at(-1)], [missed, known]);
     assert.equal(nextQuestion(catalogue, [], learning, {}).question.review, missed.id);
@@ -173,6 +172,15 @@ describe('incidents', () => {
 
   it('is not solved while a scenario has no result', async () => {
     assert.equal((await checkFix(projects[0], async () => [])).outcome, 'incomplete');
+  });
+
+  it('leaves no folder when a check is killed @posix', async () => {
+    const env = { ...process.env, TMPDIR: scratch.path('tmp'), DISTRIBUTED_LAB_CACHE: scratch.path('cache') };
+    mkdirSync(env.TMPDIR);
+    const script = join(import.meta.dirname, '../../support/killed-incident-check.ts');
+    assert.equal(spawnSync(process.execPath, [script], { env }).signal, 'SIGKILL');
+    await until(() => readdirSync(scratch.path('cache/run')).length === 0, { pause: 20, limit: 30_000 });
+    assert.deepEqual(readdirSync(env.TMPDIR), []);
   });
 
   it('never overwrites a project, and keeps every version that a restart sets aside', async () => {

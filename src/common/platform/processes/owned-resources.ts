@@ -115,6 +115,9 @@ export async function temporaryFolder(name: string): Promise<string> {
 export async function removeFolder(path: string): Promise<void> {
   await removeTree(path);
   if (ownedResources.folders.delete(path)) write({ note: 'removed', path });
+  // The extension host owns only folders. Its record would otherwise outlive it, and count as a leftover.
+  const { processes, folders, engines, marker } = ownedResources;
+  if (processes.size + folders.size + engines.size === 0 && !marker) await closeRecord(true);
 }
 
 /**

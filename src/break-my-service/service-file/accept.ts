@@ -27,7 +27,7 @@ export function acceptProposals(
       let free = name;
       for (let n = 2; (scenario[kind]?.[free] ?? value) !== value; n++) free = `${name} (${n})`;
       names.push(free);
-      edits.push({ path: [...at, kind, free], value }, { path: [...at, 'proposed', kind, name], value: undefined });
+      edits.push({ path: [...at, kind, free], value, from: [...at, 'proposed', kind, name] });
     }
     // An empty field would ask for new proposals.
     if (chosen.length > 0 && chosen.length === all.length) edits.push({ path: [...at, 'proposed'], value: undefined });

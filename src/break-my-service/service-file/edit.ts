@@ -13,13 +13,19 @@ import { toPlainJson, validate } from './json-file.ts';
 export interface JsonEdit {
   /** Missing objects are created. An index past the end of an array appends to it. */
   readonly path: JsonPath;
-  /** Undefined removes the value. */
+  /** Undefined removes the value. The comments in a removed or replaced value are kept. */
   readonly value: unknown;
   /** The property that a new property precedes. By default, it is added last. */
   readonly before?: string;
+  /** A property with the same value, which is moved to `path` as it is written, with its comments. */
+  readonly from?: JsonPath;
 }
 
 const maxWidth = 100;
+/** Matches the comments that follow on the same line. */
+const lineComments = /^(?:[ \t]*(?:\/\/.*|\/\*[\s\S]*?\*\/))*/;
+const eolOf = (json: string): string => (json.includes('\r\n') ? '\r\n' : '\n');
+const unitOf = (json: string): string => /^[ \t]+(?=")/m.exec(json)?.[0] ?? '  ';
 const endOf = ({ offset, length }: Node): number => offset + length;
 const splice = (json: string, from: number, to: number, part = ''): string =>
   json.slice(0, from) + part + json.slice(to);
@@ -71,21 +77,29 @@ export async function editJsonFile(file: string, edits: readonly JsonEdit[]): Pr
   }
 }
 
-function applyEdit(json: string, { path, value, before }: JsonEdit): string {
+function nodeAt(json: string, path: JsonPath): Node | undefined {
   const tree = parseTree(json.replace(/^\ufeff/, ' '), [], { allowTrailingComma: true });
-  const find = (at: JsonPath): Node | undefined => tree && findNodeAtLocation(tree, [...at]);
-  const [node, parentPath, key = ''] = [find(path), path.slice(0, -1), path.at(-1)];
-  if (value === undefined) return node ? remove(json, node.parent?.type === 'property' ? node.parent : node) : json;
-  const eol = json.includes('\r\n') ? '\r\n' : '\n';
-  const unit = /^[ \t]+(?=")/m.exec(json)?.[0] ?? '  ';
-  const format = (indent: string): string => formatJson(value, indent, unit).replaceAll('\n', eol);
-  if (node) return splice(json, node.offset, endOf(node), format(indentAt(json, node)));
+  return tree && findNodeAtLocation(tree, [...path]);
+}
 
-  const parent = find(parentPath);
+function applyEdit(json: string, { path, value, before, from: source }: JsonEdit): string {
+  if (source) return move(applyEdit(json, { path, value }), source, path);
+  const [node, parentPath, key = ''] = [nodeAt(json, path), path.slice(0, -1), path.at(-1)];
+  const member = node?.parent?.type === 'property' ? node.parent : node;
+  if (value === undefined) return member ? remove(json, member) : json;
+  const eol = eolOf(json);
+  const unit = unitOf(json);
+  const format = (indent: string): string => formatJson(value, indent, unit).replaceAll('\n', eol);
+  if (node && member) {
+    const name = json.slice(member.offset, node.offset);
+    return splice(json, member.offset, endOf(node), commentsOf(json, node) + name + format(indentAt(json, node)));
+  }
+
+  const parent = nodeAt(json, parentPath);
   const isIndex = typeof key === 'number';
   if (!parent?.children || /^.\s*.$/.test(json.slice(parent.offset, endOf(parent))))
     return applyEdit(json, { path: parentPath, value: isIndex ? [value] : { [key]: value } });
-  const next = before === undefined ? undefined : find([...parentPath, before])?.parent;
+  const next = before === undefined ? undefined : nodeAt(json, [...parentPath, before])?.parent;
   const previous = parent.children[(next ? parent.children.indexOf(next) : parent.children.length) - 1];
   const sibling = next ?? previous;
   const indent = sibling ? indentAt(json, sibling) : indentAt(json, parent) + unit;
@@ -94,10 +108,49 @@ function applyEdit(json: string, { path, value, before }: JsonEdit): string {
   const comma = commaAfter(json, end);
   const from = comma === undefined ? end : comma + 1;
   // A comment at the end of a line stays with the value on that line.
-  const at = from + (isInline ? 0 : (/^(?:[ \t]*(?:\/\/.*|\/\*.*?\*\/))*/.exec(json.slice(from))?.[0].length ?? 0));
+  const at = isInline ? from : endOfComments(json, from);
   const entry = (isInline ? ' ' : eol + indent) + (isIndex ? '' : `${JSON.stringify(key)}: `) + format(indent);
   const added = splice(json, at, at, next || comma !== undefined ? `${entry},` : entry);
   return previous && comma === undefined ? splice(added, end, end, ',') : added;
+}
+
+function endOfComments(json: string, offset: number): number {
+  return offset + (lineComments.exec(json.slice(offset))?.[0].length ?? 0);
+}
+
+/** Returns the comments inside a node as lines that can precede it. */
+function commentsOf(json: string, node: Node): string {
+  const tokens = json.slice(node.offset, endOf(node)).match(/"(?:[^"\\]|\\.)*"|\/\/.*|\/\*[\s\S]*?\*\//g) ?? [];
+  return tokens.map((token) => (token[0] === '/' ? token + eolOf(json) + indentAt(json, node) : '')).join('');
+}
+
+/** Returns the offset after a member's comma, or after the member if it has none. */
+const afterComma = (json: string, node: Node): number => (commaAfter(json, endOf(node)) ?? endOf(node) - 1) + 1;
+
+/** Gives the property at `to` the text of the one at `from`, and the comments above and after it. Removes the latter. */
+function move(json: string, from: JsonPath, to: JsonPath): string {
+  const source = nodeAt(json, from)?.parent;
+  const [siblings, name] = [source?.parent?.children, source?.children?.[0]];
+  if (!source?.parent || !siblings || !name) return json;
+  const previous = siblings[siblings.indexOf(source) - 1];
+  const gap = endOfComments(json, previous ? afterComma(json, previous) : source.parent.offset + 1);
+  const above = json.slice(gap, source.offset).trimStart();
+  const end = afterComma(json, source);
+  const after = json.slice(end, endOfComments(json, end));
+  const bare = splice(splice(json, end, end + after.length), endOf(name), endOf(source), ':0');
+  const rest = applyEdit(splice(bare, source.offset - above.length, source.offset), { path: from, value: undefined });
+
+  const target = nodeAt(rest, to)?.parent;
+  if (!target) return json;
+  const written = commentsOf(rest, target) + above + JSON.stringify(to.at(-1)) + json.slice(endOf(name), endOf(source));
+  const [eol, outer] = [eolOf(json), indentAt(rest, target)];
+  const needsLine = (after || written.includes('\n')) && lineBefore(rest, target.offset).trim() !== '';
+  const indent = needsLine ? outer + unitOf(json) : outer;
+  const moved = (needsLine ? eol + indent : '') + written.replaceAll(`\n${indentAt(json, source)}`, `\n${indent}`);
+  const next = afterComma(rest, target);
+  const tail = rest.slice(next).replace(/^[ \t]*(?=\S)/, (space) => (needsLine || after ? eol + outer : space));
+  const head = rest.slice(0, target.offset);
+  return (needsLine ? head.trimEnd() : head) + moved + rest.slice(endOf(target), next) + after + tail;
 }
 
 function commaAfter(json: string, offset: number): number | undefined {
@@ -110,7 +163,7 @@ function remove(json: string, node: Node): string {
   const own = commaAfter(json, endOf(node));
   const previous = node.parent?.children?.at(-2);
   const earlier = own === undefined && previous ? commaAfter(json, endOf(previous)) : undefined;
-  const head = json.slice(0, node.offset);
+  const head = json.slice(0, node.offset) + commentsOf(json, node);
   const tail = (own === undefined ? json : splice(json, own, own + 1)).slice(endOf(node));
   const rest = /^[ \t]*\r?\n/.test(tail)
     ? head.replace(/(?:\r?\n)?[ \t]*$/, '') + tail

@@ -130,7 +130,7 @@ describe('routes and call conditions', () => {
 
   it('can be proposed and accepted', () => {
     const { edits } = acceptProposals({ json: fileWith(refunds, { proposed: counting('no POST /refunds') }) });
-    assert.deepEqual(edits[0], { path: ['scenarios', 'one', 'calls', 'once'], value: 'no POST /refunds' });
+    assert.partialDeepStrictEqual(edits[0], { path: ['scenarios', 'one', 'calls', 'once'], value: 'no POST /refunds' });
   });
 
   it('count only accepted calls, whatever their encoding', () => {

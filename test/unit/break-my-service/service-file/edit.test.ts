@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
 import fc from 'fast-check';
+import { acceptProposals } from '../../../../src/break-my-service/service-file/accept.ts';
 import { editJson, editJsonFile } from '../../../../src/break-my-service/service-file/edit.ts';
 import { toPlainJson } from '../../../../src/break-my-service/service-file/json-file.ts';
 import { scratchFolder } from '../../../support/scratch-folder.ts';
@@ -26,6 +27,61 @@ describe('editing a service file', () => {
     await writeFile(folder.path('app.json'), '{ "a": ');
     await assert.rejects(editJsonFile(folder.path('app.json'), [{ path: ['b'], value: 1 }]), { code: 'bad-app-file' });
     assert.equal(await readFile(folder.path('app.json'), 'utf8'), '{ "a": ');
+  });
+
+  it('moves accepted invariants with their comments', () => {
+    const json = `{ "scenarios": { "s": {
+  "responses": { "old": "all 2xx" },
+  "proposed": { // From the first run.
+    "noRows": {
+      // In the contract.
+      "a": "SELECT '//'", // Agreed with billing.
+      /* Slow */ "b": {
+        "query": "2" // Uses an index.
+      }
+      // "c": "3"
+    },
+    "responses": {
+      "d": "at most one 2xx" // One winner.
+    }
+  }
+} } }`;
+    const accepted = `{ "scenarios": { "s": {
+  "responses": { "old": "all 2xx",
+    "d": "at most one 2xx" // One winner.
+  },
+  // From the first run.
+  // "c": "3"
+  "noRows": {
+    // In the contract.
+    "a": "SELECT '//'", // Agreed with billing.
+    /* Slow */ "b": {
+      "query": "2" // Uses an index.
+    }
+  }
+} } }`;
+    for (const eol of ['\n', '\r\n']) {
+      const source = { file: '', json: json.replaceAll('\n', eol) };
+      assert.equal(editJson(source.json, acceptProposals(toPlainJson(source)).edits), accepted.replaceAll('\n', eol));
+    }
+  });
+
+  it('accepts the same invariants and loses no comment, wherever the comments are', () => {
+    const gaps = fc.infiniteStream(fc.constantFrom('', '', ' ', '\n  ', ' // §,"\n', '/* §, */', '/* §\n */'));
+    const rules = fc.dictionary(fc.constantFrom('a', 'b'), fc.constantFrom('1', '/*', { query: '//' }));
+    const scenario = fc.record(
+      { noRows: rules, proposed: fc.record({ noRows: rules }) },
+      { requiredKeys: ['proposed'] },
+    );
+    const property = fc.property(scenario, gaps, fc.constantFrom(undefined, 'a', 'b'), (s, stream, name) => {
+      const plain = JSON.stringify({ scenarios: { s } });
+      const json = plain.replace(/".*?"|./g, (token) => token + stream.next().value);
+      const accept = (source) =>
+        editJson(source, acceptProposals(toPlainJson({ file: '', json: source }), { name }).edits);
+      assert.deepEqual(JSON.parse(toPlainJson({ file: '', json: accept(json) }).json), JSON.parse(accept(plain)));
+      assert.equal(accept(json).split('§').length, json.split('§').length);
+    });
+    fc.assert(property, { seed: 1, numRuns: 200 });
   });
 
   it('changes only the named values, wherever the comments are', () => {

@@ -61,7 +61,7 @@ describe('the origins of HTTP calls', function () {
       services: [],
       endpoints: new Map([['redis', { host: redis.hostname, port: Number(redis.port) }]]),
       sourceLines,
-      credentials: new Credentials(resolved()),
+      credentials: new Credentials(resolved({}, 'no-project')),
       callees: new Map([['provider', { address: async () => address }]]),
     };
     const gateway = await Gateway.open('app', options, {

@@ -44,7 +44,7 @@ describe('calls of Java programs', function () {
     await runCommand(java, [...quickStart, ...javac, ...classPath, `${main}.java`], { cwd: folder });
     const address = Promise.withResolvers<Address>();
     const callees = new Map([['echo', { address: () => address.promise, gateway: undefined }]]);
-    const credentials = new Credentials(resolved());
+    const credentials = new Credentials(resolved({}, 'no-project'));
     const commands: AppCommand[] = [];
     const late: Promise<void>[] = [];
     const before = async (command: AppCommand): Promise<void> => {

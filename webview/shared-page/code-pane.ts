@@ -43,7 +43,8 @@ export class CodePane {
           @click=${() => frame.act.post({ type: 'goto', line: { file: one.file, line: firstLine(model, one.file) } })}>${fileName(one.file)}</button>`,
       )}</div>
       ${file.isNewer ? html`<p class="warn">${localize(frame, strings.isNewer)}</p>` : nothing}
-      <ol class="lines" tabindex="0" ${ref((list) => queueMicrotask(() => this.#scroll(list, line)))}>${highlight(
+      ${file.isExcerpt ? html`<p class="dim">${localize(frame, strings.isExcerpt)}</p>` : nothing}
+      <ol class="lines ${file.isExcerpt ? 'excerpt' : ''}" tabindex="0" ${ref((list) => queueMicrotask(() => this.#scroll(list, line)))}>${highlight(
         file.file,
         localize(frame, file.code),
       ).map((pieces, i) => this.#line(frame, model, { file: file.file, line: i + 1 }, line, pieces))}</ol>
@@ -66,7 +67,7 @@ export class CodePane {
     const number = did
       ? html`<button title=${name} aria-label=${`${line}: ${name}`} @click=${() => this.#reveal(own)}>${line}</button>`
       : html`<span>${line}</span>`;
-    return html`<li class="${isNow ? 'now' : ''} ${isBlamed ? 'guilty' : ''}">${number}<code>${pieces}</code></li>`;
+    return html`<li class="${isNow ? 'now' : ''} ${isBlamed ? 'guilty' : ''} ${pieces.length > 0 ? '' : 'blank'}">${number}<code>${pieces}</code></li>`;
   }
 
   /** Returns the line to display. The pane stays on its line if the page has no source for the selected event. */

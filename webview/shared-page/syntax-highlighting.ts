@@ -19,7 +19,7 @@ export function highlight(file: string, code: string): readonly TemplateResult[]
   if (last?.code !== code) {
     const whole = code.trimEnd();
     const isScript = /\.[cm]?[jt]s$/i.test(file);
-    last = { code, lines: isScript ? split(whole) : whole.split(/\r?\n/).map((line) => [html`${line}`]) };
+    last = { code, lines: isScript ? split(whole) : whole.split(/\r?\n/).map((line) => (line ? [html`${line}`] : [])) };
   }
   return last.lines;
 }

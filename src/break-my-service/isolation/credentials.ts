@@ -1,4 +1,4 @@
-/** Collects the credentials that a session's requests use, and removes them from everything that the session reports. */
+/** Collects the credentials of a session's service and requests, and removes them from everything that it reports. */
 
 import type { HistoryEvent } from '../../common/protocol/history.ts';
 import { redactEvent } from '../../common/redaction/events.ts';
@@ -10,17 +10,20 @@ import {
   withoutQueryCredentials,
 } from '../../common/redaction/http-credentials.ts';
 import { isDistinctive, PasswordMask } from '../../common/redaction/known-passwords.ts';
-import { processRedactor, registerPassword, registerPasswordsIn } from '../../common/redaction/process-secrets.ts';
+import { processRedactor, registerPassword, registerSetting } from '../../common/redaction/process-secrets.ts';
 import { mapStrings } from '../../common/redaction/redactor.ts';
+import { isIdName, looksGenerated, secretsInPaths, secretsInSetting } from '../../common/redaction/unnamed-secrets.ts';
 import { mapData } from '../../common/redaction/word-like-passwords.ts';
 import { HumanError } from '../../common/text/errors.ts';
 import type { AppConfig } from '../service-file/config.ts';
+import { registerProjectSecrets } from '../service-file/project/project-secrets.ts';
 import {
   expand,
   inheritedName,
   inheritedValue,
   secretPrefix,
   storedValues,
+  stringsIn,
   variablesIn,
   variablesUnder,
 } from '../service-file/variables.ts';
@@ -29,33 +32,35 @@ import {
 const keptField =
   /^(?:|file|history|test|app|scenario|invariant|type|kind|name|fault|phase|side|outcome|server|service|process|target|of|by|lab|scene)$/;
 
-const secretName = /(password|passwd|secret|token|(api|secret|access)_?key)$/i;
-
-/** Tells an API key from a key that names data, such as 'orders:pending'. */
-const looksGenerated = (value: string): boolean => /^(?=.*\d)[\w+/=%-]{20,}$/.test(value);
-
 type Mask = (text: string) => string;
 
 export class Credentials {
   /** Maps each credential to letters or digits that all of its encodings contain. */
   readonly #probes = new Map<string, string>();
+  /** Generated values that a request or a response has called IDs, so that a path may contain them. */
+  readonly #ids = new Set<string>();
   #compiled: { readonly key: string; readonly mask: Mask } | undefined;
 
-  /** Starts with the credentials that the service file contains or takes from the environment. */
+  /** Starts with the credentials in the service file, the environment and the project's files. */
   constructor(config: AppConfig) {
     const { scenarios, services } = config;
     const entries = [config, ...Object.values(services)];
     const ready = entries.flatMap((entry) => entry.ready);
-    for (const [name, template] of entries.flatMap(({ env }) => Object.entries(env))) {
-      if (typeof template !== 'string' || !variablesIn(template).every(inheritedName)) continue;
-      const value = expand(template, {});
-      if (secretName.test(name) || (/_key$/i.test(name) && looksGenerated(value))) registerPassword(value);
-      else if (value.includes('://')) registerPasswordsIn(value);
-    }
-    for (const { url = '' } of Object.values(services)) registerPasswordsIn(expand(url, {}));
+    const settings = [process.env, ...entries.map(({ env }) => env)]
+      .flatMap((env) => Object.entries(env))
+      .filter(([, value]) => typeof value === 'string' && variablesIn(value).every(inheritedName))
+      .flatMap(([name, value]) => registerSetting(name, expand(String(value), {})));
+    const inUrls = Object.values(services).flatMap(({ url = '' }) => registerSetting('', expand(url, {})));
+    const commands = entries.map(({ start = [] }) => start.join(' '));
+    const roots = new Set(entries.map(({ root }) => root));
+    const inProjects = [...roots].flatMap((root) => registerProjectSecrets(root, commands));
+    // A password that is a plain word is often also the name of a table or the prefix of a key.
+    const isMaskable = (value: string): boolean => isDistinctive(value) || !/^(?:[a-z]*|\d+)$/i.test(value);
+    this.#add([...settings, ...inUrls, ...inProjects].filter(isMaskable), () => {});
     for (const name of variablesUnder(config).flatMap((variable) => inheritedName(variable) ?? [])) {
       const value = inheritedValue(name);
-      const isSecret = name.startsWith(secretPrefix) || secretName.test(name) || /_(?:key|pass|pwd)$/i.test(name);
+      const isSecret =
+        name.startsWith(secretPrefix) || /_key$/i.test(name) || secretsInSetting(name, value ?? '').length > 0;
       if (value && (isSecret || storedValues.has(name))) this.#add([value], registerPassword);
     }
     const steps = Object.values(scenarios).flatMap(({ before, together, after }) => [...before, ...together, ...after]);
@@ -68,13 +73,20 @@ export class Credentials {
     const keys = steps.flatMap(
       (step) => ('send' in step && /(?<=[?&]key=)[^&]+/.exec(step.send)?.filter(isDistinctive)) || [],
     );
-    const literals = [...written, ...keys, ...credentialsIn(ready)].filter((value) => !value.includes('${'));
+    const inHeaders = steps
+      .flatMap((step) => Object.entries(('send' in step && step.headers) || {}))
+      .flatMap(([name, value]) => (looksGenerated(String(value)) ? secretsInSetting(name, String(value)) : []));
+    const ofServices = Object.values(services).map(({ reset, routes = {} }) => [reset, Object.keys(routes)]);
+    const inPaths = [...stringsIn([steps, ready, ofServices], [])].flatMap(([string]) => secretsInPaths(string));
+    const literals = [...written, ...keys, ...inHeaders, ...inPaths, ...credentialsIn(ready)].filter(
+      (value) => !value.includes('${'),
+    );
     this.#add(literals, registerPassword);
   }
 
   /** Notes a request as it is sent, with its variables expanded. */
   sent(path: string, headers: readonly [string, string][], content: string | undefined): void {
-    this.#add(inRequest(path, headers, content));
+    this.#add([...inRequest(path, headers, content), ...this.#inPaths(path, content)]);
   }
 
   /** Notes a call. Its idempotency key stays readable under a name such as 'clientToken'. */
@@ -85,20 +97,21 @@ export class Credentials {
     idempotencyKey: string | undefined,
   ): void {
     const apiKeys = path.match(/(?<=[?&](?:key|ak)=)[^&]+/g)?.filter(looksGenerated) ?? [];
-    this.#add([...apiKeys, ...inRequest(path, [], content)].filter((value) => value !== idempotencyKey));
+    const found = [...apiKeys, ...inRequest(path, [], content), ...this.#inPaths(path, content)];
+    this.#add(found.filter((value) => value !== idempotencyKey));
     this.#add(inRequest('', headers, undefined));
   }
 
   /** Notes the credentials that a response issues. */
   received(cookies: readonly string[] | undefined, body: string): void {
-    this.#add(
-      [...credentialsIn(cookies?.map((cookie) => cookie.split(';')[0])), ...credentialsIn(body)].filter(isDistinctive),
-    );
+    const named = [...credentialsIn(cookies?.map((cookie) => cookie.split(';')[0])), ...credentialsIn(body)];
+    this.#add([...named.filter(isDistinctive), ...this.#inPaths('', body)]);
   }
 
   /** Notes a saved value if its name or its selector marks it as a credential. */
   saved(name: string, selector: string, value: unknown): void {
     if (typeof value !== 'string') return;
+    if (isIdName(name) || isIdName(selector)) this.#ids.add(value);
     const isCookie = selector.startsWith('cookie:') && isDistinctive(value);
     const isJwt = /^eyJ[\w-]+\.[\w-]+\./.test(value);
     this.#add(
@@ -129,6 +142,13 @@ export class Credentials {
     if (!(error instanceof HumanError)) return error;
     const { message, stack } = error;
     return Object.assign(error, this.json({ ...error, code: undefined, message, stack }), { code: error.code });
+  }
+
+  /** Returns the tokens in a path and in the URLs of a body, after it has noted the IDs in that body. */
+  #inPaths(path: string, body = ''): string[] {
+    for (const [, name = '', value = ''] of body.matchAll(/(?<![\w-])([\w-]{1,80})(?:": ?"|=)([\w-]{20,})/g))
+      if (isIdName(name)) this.#ids.add(value);
+    return [path, body].flatMap(secretsInPaths).filter((token) => !this.#ids.has(token));
   }
 
   /** Each run may log in again. The process's redactor, which covers the log, keeps only the latest of those tokens. */

@@ -18,6 +18,7 @@ import type { Text } from '../../common/text/text.ts';
 import { cleanUpWhenKilled, releaseAll } from '../../servers/runtimes/cleanup/sweep.ts';
 import { runJobs } from '../jobs.ts';
 import { readApp } from '../service-file/read.ts';
+import { withWrittenName } from '../service-file/scenario-names.ts';
 import type { AppSession, SearchOptions } from '../session.ts';
 
 async function runJob(session: AppSession, job: AppJob, options: SearchOptions): Promise<JobResult> {
@@ -61,7 +62,8 @@ async function runSession({ id, root, file, jobs, ...request }: AppRunRequest, s
   await runJobs(options, [...jobs.entries()], {
     async run(session, [index, job], giveWay) {
       current = index;
-      const result = await runJob(session, job, {
+      const named = job.kind === 'test' ? { ...job, test: withWrittenName(job.test, options.app.config) } : job;
+      const result = await runJob(session, named, {
         seconds: settings.search.seconds,
         extent: 'whole',
         language: request.language,

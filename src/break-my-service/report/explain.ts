@@ -15,6 +15,7 @@ import type { Execution } from '../run/execution.ts';
 import type { CaseRun } from '../run/run-case.ts';
 import { locateRace } from '../search/locate-race.ts';
 import type { ScenarioRunner } from '../search/scenario-runner.ts';
+import { storedName } from '../service-file/scenario-names.ts';
 import { instanceNames } from '../system/deployment.ts';
 import { Calls, calleeOf } from './calls/calls.ts';
 import { causeOf } from './cause.ts';
@@ -154,7 +155,7 @@ export async function saveHistory(
     format: 1,
     run: `${appLabId}-${randomBytes(3).toString('hex')}`,
     lab: appLabId,
-    scene: planned.scenario,
+    scene: storedName(planned.scenario),
     client: mine,
     runtime,
     startedAt: startedAt.toISOString(),

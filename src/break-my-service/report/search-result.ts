@@ -9,6 +9,7 @@ import type { ScenarioRunner } from '../search/scenario-runner.ts';
 import type { ScenarioSearch } from '../search/search-scenario.ts';
 import { AppFileError } from '../service-file/app-file-error.ts';
 import { portablePath, saveTest } from '../service-file/saved-tests.ts';
+import { storedName } from '../service-file/scenario-names.ts';
 import { boundaryNotes } from './boundary-notes.ts';
 import { describeFault } from './descriptions.ts';
 import { explain, saveHistory } from './explain.ts';
@@ -61,6 +62,7 @@ export async function searchResultOf(
     expects: run.violation?.expects,
     description: credentials.json(verdict.diagnosis?.fault ?? verdict.sentence),
     ...run.planned,
+    scenario: storedName(scenario),
   }).catch((error: unknown) => {
     notes.push(
       text(

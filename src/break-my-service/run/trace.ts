@@ -4,6 +4,7 @@ import type { AppPoint } from '../../common/protocol/app/cases.ts';
 import { backgroundOperation } from '../../common/protocol/app/evidence.ts';
 import type { Fault, HistoryEvent, Invoke, Unrecorded } from '../../common/protocol/history.ts';
 import { withoutCredentials } from '../../common/redaction/http-credentials.ts';
+import { redact } from '../../common/redaction/process-secrets.ts';
 import { callSiteOf } from '../../common/verdicts/call-stack.ts';
 import { toHistoryValue } from '../../servers/instrumentation/recorded-values.ts';
 import type { DecodedReply } from '../../servers/instrumentation/wire/decoder.ts';
@@ -78,7 +79,7 @@ export class Trace {
   beginAttempt(request: number, { name, send, json, form, body }: HttpRequest, gateway: Gateway): Attempt {
     const invoke = this.#invoke({
       process: gateway.client.id,
-      operation: name ?? withoutCredentials(send),
+      operation: name ?? redact(withoutCredentials(send)),
       value: toHistoryValue(withoutCredentials(json ?? form ?? body)),
     });
     const attempt = { request, gateway, invoke, progressAt: invoke.time, isSpinning: false };

@@ -34,7 +34,8 @@ export function hasInvariant(deployment: Deployment, { scenario: name, invariant
     ...after.filter((step) => !expects || Object.keys(step.expect).length > 0).map((step) => nameOf(deployment, step)),
     ...deployment.config.failOn,
   ];
-  return !invariant || names.some((one) => one === invariant || redact(one) === invariant);
+  // The test may contain a credential that was not recognized when it was saved.
+  return !invariant || names.some((one) => redact(one) === redact(invariant));
 }
 
 export class Gaps {

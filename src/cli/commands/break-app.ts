@@ -4,6 +4,7 @@ import { acceptProposals, describeAcceptance } from '../../break-my-service/serv
 import { editJsonFile } from '../../break-my-service/service-file/edit.ts';
 import { type App, readApp, suggestRoot } from '../../break-my-service/service-file/read.ts';
 import { listTests, portablePath, readTest, testsFolder } from '../../break-my-service/service-file/saved-tests.ts';
+import { withWrittenName } from '../../break-my-service/service-file/scenario-names.ts';
 import type { AppOptions } from '../../break-my-service/system/sandbox.ts';
 import { appLabInfo } from '../../common/course/service-lab-info.ts';
 import type { AppTest } from '../../common/protocol/app/cases.ts';
@@ -148,16 +149,17 @@ function chooseScenarios({ config }: App, chosen: string | undefined): string[] 
 
 /** Returns the tests to replay by their paths, or undefined if the command is a search. */
 async function chooseTests(
-  { home, file, path: own }: App,
+  { home, file, path: own, config }: App,
   { replay, test, scenario }: Values,
 ): Promise<Map<string, AppTest> | undefined> {
-  if (test !== undefined) return new Map([[resolve(test), await readTest(process.cwd(), test)]]);
+  if (test !== undefined)
+    return new Map([[resolve(test), withWrittenName(await readTest(process.cwd(), test), config)]]);
   if (!replay) return undefined;
   const tests = new Map<string, AppTest>();
   // Tests that were saved before the file had a `root` are in the current folder.
   for (const folder of new Set([home, process.cwd()]))
     for (const path of await listTests(folder)) {
-      const saved = await readTest(folder, path);
+      const saved = withWrittenName(await readTest(folder, path), config);
       if (saved.app === portablePath(folder, own) && (scenario ?? saved.scenario) === saved.scenario)
         tests.set(path, saved);
     }

@@ -1,6 +1,7 @@
 /** The options that `dlab up` and `dlab inspect` share. */
 import { access, constants, stat } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
+import { registerProjectSecrets } from '../../break-my-service/service-file/project/project-secrets.ts';
 import { pageFolder } from '../../common/platform/package-paths.ts';
 import type { Settings } from '../../common/protocol/settings.ts';
 import { HumanError } from '../../common/text/errors.ts';
@@ -23,6 +24,7 @@ export type SharedValues = Arguments<'up'>['values'];
  */
 export async function settingsFor(values: SharedValues): Promise<Settings> {
   if (values.html !== undefined) await checkWritable(values.html);
+  registerProjectSecrets(process.cwd());
   const settings = await readSettings(values.settings, values.runtime);
   const lockKeys = [...settings.inspector.lockKeys, ...(values['lock-key'] ?? [])];
   const ignoreKeys = [...settings.inspector.ignoreKeys, ...(values['ignore-key'] ?? [])];

@@ -11,6 +11,8 @@ const sharedFile = v.object({
   code: bilingual,
   /** Whether the file changed after the run, in which case line numbers may not match. */
   isNewer: v.boolean(),
+  /** Set if every line that the run does not cite is blank. */
+  isExcerpt: v.optional(v.boolean()),
 });
 export type SharedFile = v.InferOutput<typeof sharedFile>;
 

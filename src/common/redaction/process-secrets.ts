@@ -7,6 +7,7 @@ import { homedir } from 'node:os';
 import { resolve } from 'node:path';
 import type { Folder } from './folders.ts';
 import { isPasswordField, Redactor } from './redactor.ts';
+import { secretsInSetting, secretsInSource } from './unnamed-secrets.ts';
 
 /** Recursion limit. No valid setting is nested this deeply. */
 const maxSettingDepth = 6;
@@ -37,22 +38,34 @@ function privateFolders(): Folder[] {
 }
 
 /**
- * Returns the process-wide redactor, initialized with the home folder, the installation folder, and any passwords in
+ * Returns the process-wide redactor, initialized with the home folder, the installation folder, and any secrets in
  * the environment and command-line arguments.
  */
 export function processRedactor(): Redactor {
   if (shared) return shared;
   shared = new Redactor(privateFolders().flatMap(withRealPath));
-  for (const [name, value = ''] of Object.entries(process.env)) {
-    if (isPasswordField(name)) shared.addPassword(value);
-    else if (/_proxy$/i.test(name) || /:\/\/|password=/i.test(value)) shared.addAddress(value);
-  }
+  for (const [name, value = ''] of Object.entries(process.env)) registerSetting(name, value);
   for (const argument of process.argv.slice(2)) shared.addAddress(argument.replace(/^--(?!password=)[\w-]+=/, ''));
   return shared;
 }
 
 export function registerPassword(password: string | undefined): void {
   processRedactor().addPassword(password);
+}
+
+/** Registers the secrets in an environment variable or a property, and returns those that are not part of a login. */
+export function registerSetting(name: string, value: string): string[] {
+  if (/_proxy$/i.test(name) || /:\/\/|password=/i.test(value)) processRedactor().addAddress(value);
+  const secrets = isPasswordField(name) ? [value] : secretsInSetting(name, value);
+  for (const secret of secrets) registerPassword(secret);
+  return secrets;
+}
+
+/** Registers and returns the secrets in source code, because the program may send them to a server. */
+export function registerSource(code: string): string[] {
+  const secrets = secretsInSource(code);
+  for (const secret of secrets) registerPassword(secret);
+  return secrets;
 }
 
 /**

@@ -10,6 +10,7 @@ import { urlsWithPasswords } from '../../common/redaction/credential-patterns.ts
 import { redactEvent } from '../../common/redaction/events.ts';
 import { processRedactor, withRealPath } from '../../common/redaction/process-secrets.ts';
 import { mapStrings, type Redactor } from '../../common/redaction/redactor.ts';
+import { withoutNamedLiterals } from '../../common/redaction/unnamed-secrets.ts';
 import { mapData, wordMasker } from '../../common/redaction/word-like-passwords.ts';
 import { yieldingMap } from './yielding-map.ts';
 
@@ -117,13 +118,10 @@ export async function redactRun(
   const redacted = await yieldingMap(history.events, (event) => mapStrings(redactEvent(event, redactor), shorten));
   const step = shared.step && mapStrings(redactPosition(shared.step, redactor), shorten);
   const events = await withoutWords(redacted, redactor, maskable);
-  const files = shared.files.map(({ file, code, isNewer }): SharedFile => {
-    if (!win32.isAbsolute(file)) return { file, code, isNewer };
-    return {
-      file: names.get(file) ?? win32.basename(file),
-      code: mapStrings(code, (source) => redactor.output(source)),
-      isNewer,
-    };
+  const files = shared.files.map((one): SharedFile => {
+    if (!win32.isAbsolute(one.file)) return one;
+    const code = mapStrings(one.code, (source) => withoutNamedLiterals(redactor.output(source)));
+    return { ...one, file: names.get(one.file) ?? win32.basename(one.file), code };
   });
   return {
     history: { header: mapStrings(history.header, withoutFolders), events },

@@ -1,6 +1,6 @@
 /** Exports a run as a single HTML file that opens offline, without Distributed Lab installed. */
 
-import { relative } from 'node:path';
+import { isAbsolute, relative } from 'node:path';
 import { clientFile, languageOfRun } from '../../common/course/client-choices.ts';
 import { withSceneOf } from '../../common/course/generated-scenes.ts';
 import { historyElement, jsonInPage } from '../../common/history/html-embedding.ts';
@@ -13,7 +13,7 @@ import type { Language } from '../../common/text/text.ts';
 import { headlineOf } from '../../common/verdicts/headline.ts';
 import { offlinePage, writePage } from './offline-page.ts';
 import { type MaskableWords, redactRun, type WholeRun } from './redact-run.ts';
-import { filesNamed, readFiles, type SourceLocations } from './source-files.ts';
+import { citedLines, excerptOf, readFiles, type SourceLocations } from './source-files.ts';
 
 /** The opening tag of the element that contains the `SharedRun`. */
 const runOpeningTag = `<script type="application/json" id="${sharedIds.run}">`;
@@ -50,11 +50,15 @@ async function withFiles(history: History, sharing: ShareOptions): Promise<Whole
   const { step } = sharing;
   const { folder, card, exercise, challenges, ...lab } = withSceneOf(sharing.lab, history.header);
   const main = client === mine ? sharing.mine : clientFile(sharing.lab, client, languageOfRun(sharing.lab, history));
-  const cited = filesNamed(history, step);
+  const lines = citedLines(history, step);
+  const cited = [...new Set(lines.map(({ file }) => file))];
   // List the client's main source file first, in the history's spelling, which differs on Windows.
   const first = main === undefined ? [] : [cited.find((file) => relative(main, file) === '') ?? main];
   const named = [...new Set([...first, ...cited])];
-  const files = await readFiles(named, history.header.startedAt, sharing);
+  // The subject of a lab's page is its client, and the built-in files are public.
+  const files = (await readFiles(named, history.header.startedAt, sharing)).map((one) =>
+    [...first, sharing.mine].includes(one.file) || !isAbsolute(one.file) ? one : excerptOf(one, lines),
+  );
   const scenes = lab.scenes.filter(({ id }) => id === scene);
   const whole: WholeRun = {
     history,

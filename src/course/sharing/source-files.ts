@@ -5,9 +5,10 @@ import { isAbsolute } from 'node:path';
 import { readUserFile } from '../../common/platform/files/size-limits.ts';
 import { decodeSource } from '../../common/platform/files/text-encoding.ts';
 import { isReadable } from '../../common/platform/programming-languages.ts';
-import type { History } from '../../common/protocol/history.ts';
+import type { History, SourceLine } from '../../common/protocol/history.ts';
 import type { SharedFile } from '../../common/protocol/shared-run.ts';
 import type { Position } from '../../common/protocol/step/step-state.ts';
+import { registerSource } from '../../common/redaction/process-secrets.ts';
 import { text } from '../../common/text/text.ts';
 import type { CallSite } from '../../common/verdicts/call-stack.ts';
 import { documentPath, readDocument } from '../documents/read-document.ts';
@@ -20,15 +21,23 @@ export interface SourceLocations {
   readonly isOwn: (file: string) => boolean;
 }
 
-/** Returns the distinct source files that a history or a position refers to, except those of installed packages. */
-export function filesNamed({ events }: History, position?: Position): string[] {
+/** Returns the source lines that a history or a position refers to, except those of installed packages. */
+export function citedLines({ events }: History, position?: Position): SourceLine[] {
   const sites = events.flatMap((event): CallSite[] => {
     if (event.type === 'verdict') return [event, ...(event.places ?? []), ...(event.finding?.statements ?? [])];
     return 'line' in event ? [event] : [];
   });
   if (position) sites.push(...position.played, ...position.actors.flatMap(({ steps }) => steps));
   const callers = sites.flatMap(({ stack = [] }) => stack.filter(({ library }) => !library));
-  return [...new Set([...sites.flatMap(({ line }) => line ?? []), ...callers].map(({ file }) => file))];
+  return [...sites.flatMap(({ line }) => line ?? []), ...callers];
+}
+
+/** Blanks the lines that are not cited, so that the others keep their numbers. */
+export function excerptOf({ file, code, isNewer }: SharedFile, cited: readonly SourceLine[]): SharedFile {
+  const numbers = new Set(cited.filter((one) => one.file === file).map(({ line }) => line));
+  const lines = code.en.split(/\r?\n/).map((line, i) => (numbers.has(i + 1) ? line : ''));
+  const excerpt = lines.join('\n').trimEnd();
+  return { file, code: text(excerpt, excerpt), isNewer, isExcerpt: true };
 }
 
 /**
@@ -61,6 +70,7 @@ async function readShared(
     // passwords.
     if (!isReadable(file) || !locations.isOwn(file)) return undefined;
     const [code, { mtimeMs }] = await Promise.all([readUserFile(file).then(decodeSource), stat(file)]);
+    registerSource(code);
     return { file, code: text(code, code), isNewer: mtimeMs > startedAt };
   } catch {
     // The file was moved or deleted after the run, so the page omits it.

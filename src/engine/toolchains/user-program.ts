@@ -8,8 +8,9 @@ import { findJava } from '../../common/platform/executables/find-java.ts';
 import { projectOf } from '../../common/platform/files/exercise-projects.ts';
 import { readUserFile } from '../../common/platform/files/size-limits.ts';
 import { decodeSource, encodingOf, guessEncoding, notUtf8 } from '../../common/platform/files/text-encoding.ts';
-import { extensionOf, languages } from '../../common/platform/programming-languages.ts';
+import { extensionOf, isReadable, languages } from '../../common/platform/programming-languages.ts';
 import { serialQueue } from '../../common/platform/serial-queue.ts';
+import { registerSource } from '../../common/redaction/process-secrets.ts';
 import { HumanError } from '../../common/text/errors.ts';
 import { type Text, text } from '../../common/text/text.ts';
 import { buildCached, programOfCommand } from './build.ts';
@@ -58,6 +59,8 @@ async function prepare(
   python: PythonChoice,
 ): Promise<string> {
   const extension = extensionOf(file);
+  // A later step reports a file that cannot be read.
+  if (isReadable(file)) registerSource(await readUserFile(file).then(decodeSource, () => ''));
   if (!languages.includes(extension)) return file;
   const project = projectOf(file);
   if (project) return buildProject(project, report, signal, python);

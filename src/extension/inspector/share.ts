@@ -1,5 +1,6 @@
 /** Saves an inspection as a page that opens in any browser. */
 import * as vscode from 'vscode';
+import { registerProjectSecrets } from '../../break-my-service/service-file/project/project-secrets.ts';
 import type { Inspection } from '../../common/protocol/inspector/state.ts';
 import { HumanError } from '../../common/text/errors.ts';
 import { text } from '../../common/text/text.ts';
@@ -45,6 +46,7 @@ export async function shareInspection(inspection: Inspection | undefined, dist: 
   const page = choice && (await askWhereToSave(title, 'inspection.html'));
   if (!page) return;
   const { includeValues } = choice;
+  for (const folder of localFolders()) registerProjectSecrets(folder);
   const html = await inspectionPage({
     inspection,
     includeValues,

@@ -23,7 +23,7 @@ describe('the relay of HTTP calls', () => {
 
   async function relayTo(server, pass = (_call, _origin, deliver) => deliver()) {
     const address = { host: '127.0.0.1', port: await listenOnLoopback(server) };
-    const relay = new CallRelay({ address: async () => address }, new Credentials(resolved()));
+    const relay = new CallRelay({ address: async () => address }, new Credentials(resolved({}, 'no-project')));
     const listener = createTcpServer((socket) => {
       cleanups.push(() => socket.destroy());
       relay.accept(socket, { link: new Link('callee', () => relay.target), pass });

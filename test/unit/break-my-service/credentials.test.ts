@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { hash } from 'node:crypto';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { dirname } from 'node:path';
 import fc from 'fast-check';
 import { Credentials } from '../../../src/break-my-service/isolation/credentials.ts';
 import { statementOf } from '../../../src/break-my-service/system/statements.ts';
@@ -7,15 +9,25 @@ import { withoutCredentials } from '../../../src/common/redaction/http-credentia
 import { HumanError } from '../../../src/common/text/errors.ts';
 import { text } from '../../../src/common/text/text.ts';
 import { resolved, variable } from '../../support/app/fixture-service.ts';
+import { scratchFolder } from '../../support/scratch-folder.ts';
 
 const base64 = (value) => Buffer.from(value).toString('base64');
-const withRequests = (...together) => new Credentials(resolved({ scenarios: { one: { together } } }));
 const uuid = '0b1e7c52-9d3a-4f60-8a17-5c2e9f4d6b38';
 
+const token = (name) => `madeup${name}7Qm2Xv9Lp4Rt8Zc1`;
+
 describe('the credentials of a service', () => {
+  const folder = scratchFolder();
+  const withRequests = (...together) =>
+    new Credentials(resolved({ scenarios: { one: { together } } }, folder.path('none')));
+
   for (const [title, request, stored] of [
     ['a query parameter', { send: "GET /a?b=1&accessToken=made'up%2F01" }, "made''up/01"],
     ['an API key in the query', { send: 'GET /a?key=madeup002' }, 'madeup002'],
+    ['a token in the path', { send: `POST /hooks/orders/${token('Path')}/buy` }, token('Path')],
+    ["a webhook's UUID", { send: `POST /bot/v2/hook/${uuid}` }, uuid],
+    ['a token under an unusual name', { send: `GET /a?t=${token('Query')}` }, token('Query')],
+    ['a token in any header', { headers: { 'X-Shop': token('Header') } }, token('Header')],
     ['a bearer token', { headers: { Authorization: 'Bearer madeup003' } }, 'madeup003'],
     ['a token that is a word', { headers: { 'X-Shop-Token': 'sunflower' } }, 'sunflower'],
     ['a basic password', { headers: { authorization: `Basic ${base64('ann:made:up05')}` } }, 'made:up05'],
@@ -46,6 +58,41 @@ describe('the credentials of a service', () => {
       JSON.stringify({ orderId: id, code: id, sessionId: 12345 }),
     );
     assert.equal(credentials.text(`madeup021 madeup022 ${id} euros 12345`), `*** *** ${id} euros 12345`);
+  });
+
+  it('include the tokens in the paths of requests, calls and links, but not the IDs', () => {
+    const credentials = withRequests();
+    const [saved, listed, key] = ['Saved', 'Listed', 'Key'].map((name) => `id${name}5Tn8Wq3Xd6Jh2Bv9Lm`);
+    credentials.saved('seat', '$.id', saved);
+    credentials.received([], JSON.stringify({ seatId: listed, link: `https://shop.test/reset/${token('Link')}` }));
+    credentials.sent(`/confirm/${token('Sent')}`, [], undefined);
+    credentials.called(`/services/T0123/B0456/${token('Slack')}`, [], '', undefined);
+    credentials.called(`/bot123456:${token('Telegram')}/sendMessage`, [], '', undefined);
+    const ids = [saved, listed, key, uuid, 'ORD20270105000000123456', '01ARZ3NDEKTSV4RRFFQ69G5FAV'];
+    ids.push('507f1f77bcf86cd799439011', 'pi_3MtwBwLkdIwHu7ix28a3tqPa', 'summer-sale-2027-collection');
+    for (const id of ids) credentials.called(`/seats/${id}`, [], '', key);
+    assert.equal(credentials.text(['Link', 'Sent', 'Slack', 'Telegram'].map(token).join()), '***,***,***,***');
+    assert.equal(credentials.text(ids.join()), ids.join());
+  });
+
+  it("include the secrets in the project's settings and source code, but not its names", () => {
+    const names = ['order-created-event-v2', 'findOrderByIdAndTenantV2', 'X-Auth-Token', 'orders', uuid];
+    const files = {
+      '.env': `PARTNER=${token('Env')}\nSMTP_PASS=made-up-2027\nDB_PASSWORD=orders\nTENANT=${uuid}`,
+      'src/main/resources/application.properties': `pay.api-key=${variable('PAY_KEY:madeup-default')}`,
+      'src/main/resources/application-dev.yml': `mq:\n  routing-key: ${names[0]}\njwt:\n  secret: made up phrase`,
+      'src/main/java/Pay.java': `String HEADER_TOKEN = "${names[2]}", k = "${token('Java')}"; ${names[1]}();`,
+      'app.py': "API_KEY = 'madeup-py1'",
+      'main.go': 'var aws = `madeupUtnFEMI/K7MDENG/bPxRfiCY4Tq8Wn2Hd5`',
+    };
+    for (const [name, content] of Object.entries(files)) {
+      mkdirSync(dirname(folder.path(`shop/${name}`)), { recursive: true });
+      writeFileSync(folder.path(`shop/${name}`), content);
+    }
+    const credentials = new Credentials(resolved({}, folder.path('shop')));
+    const secrets = [token('Env'), 'made-up-2027', 'madeup-default', 'made up phrase', token('Java'), 'madeup-py1'];
+    for (const secret of [...secrets, files['main.go'].split('`')[1]]) assert.equal(credentials.text(secret), '***');
+    assert.equal(credentials.text(names.join()), names.join());
   });
 
   it('are masked in a request however short they are, while variables stay visible', () => {

@@ -1,7 +1,9 @@
 /** Replaces the credentials in a request with variables. It errs toward hiding, because the service gets the same data. */
 import { unescape as percentDecoded } from 'node:querystring';
+import { encodedPattern } from '../../../common/redaction/encodings.ts';
 import { credentialFields, credentialsIn, isCredential } from '../../../common/redaction/http-credentials.ts';
 import { isDistinctive } from '../../../common/redaction/known-passwords.ts';
+import { isIdName, looksGenerated, secretsInPaths } from '../../../common/redaction/unnamed-secrets.ts';
 import { stringifyExact } from '../exact-json.ts';
 import type { AppRequest } from '../schema.ts';
 import { expand, variablesIn } from '../variables.ts';
@@ -29,7 +31,7 @@ const minPrivateLength = 4;
 const isSecret = (name: string, value: string): boolean =>
   isCredential(name, value) || (likelyName.test(name) && isDistinctive(value));
 const isSecretHeader = (name: string, value: string): boolean =>
-  /^cookie$/i.test(name) || (/^(?=.*\d)[\w+/=.-]{20,}$/.test(value) && !/idempoten|trace|id$|type$/i.test(name));
+  /^cookie$/i.test(name) || (looksGenerated(value) && !isIdName(name));
 const fromTemplate = (template: string): string =>
   expand(template, Object.fromEntries(variablesIn(template).map((name) => [name, savedVariable(name)])));
 const outsideVariables = (value: string, change: (literal: string) => string): string =>
@@ -85,7 +87,12 @@ export function hideCredentials(given: AppRequest, known: readonly PrivateValue[
     ...mapStrings(rest, change),
     ...(save && { save }),
   });
-  const byName = inStrings(request, inField);
+  const inPaths: Change = (value) =>
+    secretsInPaths(value.replace(new RegExp(marked, 'g'), '-')).reduce((rest, token) => {
+      const pattern = new RegExp(encodedPattern(token), 'g');
+      return outsideVariables(rest, (part) => part.replace(pattern, () => hide('path', token)));
+    }, value);
+  const byName = mapStrings(inStrings(request, inField), inPaths);
   const names = new Map(found.flatMap(([name, value]) => spellingsOf(value).map((spelling) => [spelling, name])));
   const spellings = [...names.keys()].sort((a, b) => b.length - a.length);
   const elsewhere: Change = (value) =>

@@ -3,6 +3,7 @@ import { unescape as percentDecoded } from 'node:querystring';
 import { repeatedKeys } from '../../../common/history/json-position.ts';
 import { excessNestingAt } from '../../../common/platform/files/size-limits.ts';
 import { isCredential } from '../../../common/redaction/http-credentials.ts';
+import { looksGenerated } from '../../../common/redaction/unnamed-secrets.ts';
 import { HumanError } from '../../../common/text/errors.ts';
 import { type Text, text } from '../../../common/text/text.ts';
 import { LongInteger, parseExact } from '../exact-json.ts';
@@ -86,7 +87,7 @@ export function splitUrl(url: string): { account: string | undefined; port: numb
 export function requestLabel(send: string): string {
   return send
     .replace(/[?;].*/s, '')
-    .replace(/(?<=\/)[^/]{20,}/g, (segment) => (/\d/.test(segment) ? '…' : segment))
+    .replace(/(?<=\/)[^/]{20,}/g, (segment) => (segment.split(':').some(looksGenerated) ? '…' : segment))
     .replace(/[$`"!\\\p{Cc}]/gu, '')
     .slice(0, 80);
 }

@@ -93,7 +93,7 @@ export function activate(context: vscode.ExtensionContext): void {
       return compileErrors;
     },
     progress: new ProgressTracker(exercises, session, panel, log),
-    learning: new LearningStore(context.globalStorageUri.fsPath, (error) => log.error(String(error))),
+    learning: new LearningStore(context.globalStorageUri.fsPath, (error) => showError(error, log)),
     pastRuns: new PastRuns(session, panel, log),
     resumeChallenge: async () => (await import('./step/step-mode.ts')).stepMode(host).resume(),
     log,

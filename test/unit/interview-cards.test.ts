@@ -3,7 +3,6 @@ import assert from 'node:assert/strict';
 import { nextQuestion, questionsPage } from '../../src/common/course/interview-questions.ts';
 import { cardKey, cardsOf } from '../../src/common/course/lab-cards.ts';
 import { reviewList } from '../../src/common/course/review-list.ts';
-import { parseLearning } from '../../src/common/protocol/lesson-progress.ts';
 import { catalogueOf } from '../../src/course/catalogue.ts';
 import { labs } from '../../src/labs/index.ts';
 
@@ -29,7 +28,7 @@ describe('interview cards', () => {
       saga: { card: 'known', cardAnswer: 'Main' },
       'saga#seata-at': { card: 'review', cardAnswer: 'AT' },
     };
-    const learning = parseLearning(JSON.stringify({ labs: stored }));
+    const learning = { labs: stored };
     assert.deepEqual(
       reviewList(catalogue, learning).map(({ card }) => card?.id),
       ['seata-at'],

@@ -1,12 +1,11 @@
 /** Changes values in a user's JSON file. `modify` of jsonc-parser would reformat their neighbors and drop comments. */
-import { writeFile } from 'node:fs/promises';
 import { findNodeAtLocation, type Node, parseTree } from 'jsonc-parser';
 import * as v from 'valibot';
 import type { JsonPath } from '../../common/history/json-position.ts';
 import { maxBytes, readUserFile } from '../../common/platform/files/size-limits.ts';
 import { decodeText, encodingOf } from '../../common/platform/files/text-encoding.ts';
-import { errorMessage, HumanError } from '../../common/text/errors.ts';
-import { text } from '../../common/text/text.ts';
+import { replaceFile } from '../../common/platform/files/write-atomically.ts';
+import { notWritable } from '../../common/text/errors.ts';
 import { LongInteger, stringifyExact } from './exact-json.ts';
 import { toPlainJson, validate } from './json-file.ts';
 
@@ -65,15 +64,9 @@ export async function editJsonFile(file: string, edits: readonly JsonEdit[]): Pr
     const encoding = encodingOf(bytes);
     const json = editJson(new TextDecoder(encoding, { ignoreBOM: true }).decode(bytes), edits);
     const encoded = Buffer.from(json, encoding === 'utf-8' ? 'utf8' : 'utf16le');
-    await writeFile(file, encoding === 'utf-16be' ? encoded.swap16() : encoded);
+    await replaceFile(file, encoding === 'utf-16be' ? encoded.swap16() : encoded);
   } catch (cause) {
-    if (cause instanceof HumanError) throw cause;
-    throw new HumanError(
-      'not-writable',
-      text(`Cannot change ${file}: ${errorMessage(cause)}.`, `无法修改 ${file}：${errorMessage(cause)}。`),
-      text('Make the file writable and try again.', '请确认该文件可写，然后重试。'),
-      { cause },
-    );
+    throw notWritable(file, cause);
   }
 }
 

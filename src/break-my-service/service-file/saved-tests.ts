@@ -1,7 +1,8 @@
 /** Stores findings as regression tests, one JSON file each. */
 import { createHash } from 'node:crypto';
-import { mkdir, readdir, writeFile } from 'node:fs/promises';
+import { readdir } from 'node:fs/promises';
 import { join, relative, resolve, sep } from 'node:path';
+import { createFile } from '../../common/platform/files/write-atomically.ts';
 import { type AppTest, appTest } from '../../common/protocol/app/cases.ts';
 import { text } from '../../common/text/text.ts';
 import { readJsonSource, toPlainJson, validate } from './json-file.ts';
@@ -41,9 +42,6 @@ export async function saveTest(root: string, test: AppTest): Promise<string> {
       .toLowerCase()
       .match(/[\p{L}\p{N}]+/gu) ?? [];
   const file = join(root, testsFolder, `${[...words, digest.slice(0, 8)].join('-')}.json`);
-  await mkdir(join(root, testsFolder), { recursive: true });
-  await writeFile(file, `${JSON.stringify(test, null, 2)}\n`, { flag: 'wx' }).catch((error: NodeJS.ErrnoException) => {
-    if (error.code !== 'EEXIST') throw error;
-  });
+  await createFile(file, `${JSON.stringify(test, null, 2)}\n`);
   return file;
 }

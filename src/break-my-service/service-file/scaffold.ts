@@ -1,10 +1,10 @@
 /** Creates a first service file from the project's files. Nothing of the project is run. */
 import { existsSync } from 'node:fs';
-import { mkdir, writeFile } from 'node:fs/promises';
-import { dirname, join, posix } from 'node:path';
+import { join, posix } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
+import { createFile } from '../../common/platform/files/write-atomically.ts';
 import { isDatabase } from '../../common/servers/server-kinds.ts';
-import { errorMessage, HumanError } from '../../common/text/errors.ts';
+import { notWritable } from '../../common/text/errors.ts';
 import { type Language, type Text, text } from '../../common/text/text.ts';
 import { formatJson } from './edit.ts';
 import { type Answers, decide, partsOf, unknownAnswer } from './project/choices.ts';
@@ -68,18 +68,10 @@ export async function scaffoldApp(
   const { fields, notes } = await describe(new ProjectFiles(root, []), language, options);
   const comments = notes.map((one) => `\n  // ${one[language]}`).join('');
   try {
-    await mkdir(dirname(file), { recursive: true });
-    await writeFile(file, `{${comments}${formatJson(fields).slice(1)}\n`, { flag: 'wx' });
-    return { file, created: true, notes };
+    const created = await createFile(file, `{${comments}${formatJson(fields).slice(1)}\n`);
+    return { file, created, notes: created ? notes : [] };
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'EEXIST' && existsSync(file))
-      return { file, created: false, notes: [] };
-    throw new HumanError(
-      'not-writable',
-      text(`Cannot create ${file}: ${errorMessage(error)}.`, `无法创建 ${file}：${errorMessage(error)}。`),
-      text('Make the folder writable and try again.', '请确认该文件夹可写，然后重试。'),
-      { cause: error },
-    );
+    throw notWritable(file, error);
   }
 }
 

@@ -1,8 +1,9 @@
 /** The file that holds the values of `env:` variables on one computer. Git ignores it. */
 import { existsSync } from 'node:fs';
-import { appendFile, readFile, writeFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { errorMessage, HumanError } from '../../common/text/errors.ts';
+import { createFile, ignoring, replaceFile } from '../../common/platform/files/write-atomically.ts';
+import { notWritable } from '../../common/text/errors.ts';
 import { text } from '../../common/text/text.ts';
 import { editJsonFile } from './edit.ts';
 import { parseExact } from './exact-json.ts';
@@ -40,18 +41,14 @@ export async function addSecrets(serviceFile: string, secrets: Secrets): Promise
   const file = pathFor(serviceFile);
   const [ignoreFile, rule] = [join(dirname(file), '.gitignore'), `/${secretsFile}`];
   try {
-    const rules = await readFile(ignoreFile, 'utf8').catch(() => '');
+    // Latin-1 preserves the bytes of any encoding.
+    const rules = (await readFile(ignoreFile, 'latin1').catch(ignoring('ENOENT'))) ?? '';
     // A later rule that starts with '!' could include the file again.
     if (rules.split(/\r?\n/).findLast((line) => line === rule || line.startsWith('!')) !== rule)
-      await appendFile(ignoreFile, `${/[^\n]$/.test(rules) ? '\n' : ''}${rule}\n`);
-    const json = `${JSON.stringify(Object.fromEntries(secrets), null, 2)}\n`;
-    if (!existsSync(file)) return await writeFile(file, json, { flag: 'wx', mode: 0o600 });
+      await replaceFile(ignoreFile, Buffer.from(`${rules}${/[^\n]$/.test(rules) ? '\n' : ''}${rule}\n`, 'latin1'));
+    if (await createFile(file, `${JSON.stringify(Object.fromEntries(secrets), null, 2)}\n`, 0o600)) return;
   } catch (cause) {
-    throw new HumanError(
-      'not-writable',
-      text(`Cannot store the credentials: ${errorMessage(cause)}.`, `无法保存凭据：${errorMessage(cause)}。`),
-      text('Make that path writable and add the request again.', '请确认该路径可写，然后重新添加请求。'),
-    );
+    throw notWritable(dirname(file), cause);
   }
   await editJsonFile(
     file,

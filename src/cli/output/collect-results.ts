@@ -1,6 +1,8 @@
 /** Collects a command's results, so that its output, JUnit report and exit code always agree. */
-import { mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { replaceFile } from '../../common/platform/files/write-atomically.ts';
+import { serialQueue } from '../../common/platform/serial-queue.ts';
 import { HumanError } from '../../common/text/errors.ts';
 import { text } from '../../common/text/text.ts';
 import type { CommandName } from '../arguments/command-definitions.ts';
@@ -33,30 +35,32 @@ export async function collectResults(
 ): Promise<number> {
   const name = `dlab ${command}`;
   const cases: Result[] = [];
-  const save = (error?: string): void => {
+  const enqueue = serialQueue();
+  const save = async (error?: string): Promise<void> => {
     if (junitFile === undefined) return;
     const last: TestCase[] = error === undefined ? [] : [{ suite: 'dlab', name, status: 'error', message: error }];
-    writeReport(junitFile, junitXml(name, [...cases, ...last]));
+    await enqueue(() => writeReport(junitFile, junitXml(name, [...cases, ...last])));
   };
   const unfinished = text('The command did not finish.', '命令没有运行完。')[language];
-  save(unfinished);
+  await save(unfinished);
   try {
     await work(({ json, ...testCase }) => {
       if (json) printResult(json, testCase.lines ?? []);
       cases.push(testCase);
-      save(unfinished);
+      // The last save reports a failure that persists.
+      save(unfinished).catch(() => {});
     });
   } catch (error) {
     const { message, next = '' } = failureOf(error, command);
-    save(`${message} ${next}`.trimEnd());
+    await save(`${message} ${next}`.trimEnd());
     throw error;
   }
-  save();
+  await save();
   const failed = cases.filter(({ status }) => status === 'failure' || status === 'error');
   return Math.max(0, ...failed.map(({ exitCode = 1 }) => exitCode));
 }
 
-function writeReport(file: string, xml: string): void {
+async function writeReport(file: string, xml: string): Promise<void> {
   const next = text(
     'Set --junit to a different file in a writable folder.',
     '请为 --junit 指定其他文件名，所在文件夹必须可写。',
@@ -71,7 +75,7 @@ function writeReport(file: string, xml: string): void {
       );
     }
     mkdirSync(dirname(file), { recursive: true });
-    writeFileSync(file, xml);
+    await replaceFile(file, xml);
   } catch (error) {
     if (error instanceof HumanError) throw error;
     const { code } = error as NodeJS.ErrnoException;

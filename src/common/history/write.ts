@@ -1,6 +1,6 @@
 /** Streams a run's history to a file. The format is described in `docs/reference/history.md`. */
 import { writeSync } from 'node:fs';
-import { type FileHandle, mkdir, open } from 'node:fs/promises';
+import { type FileHandle, mkdir, open, rm, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { HistoryEvent, RunHeader } from '../protocol/history.ts';
 import { SourcePaths } from '../redaction/source-paths.ts';
@@ -57,12 +57,14 @@ export class HistoryWriter {
 
   /**
    * Flushes buffered events and closes the file.
-   * @throws HumanError 'history-unwritable' if a write failed, leaving the file truncated
+   * @throws HumanError 'history-unwritable' if a write failed, leaving the file truncated. An empty file is removed.
    */
   async close(): Promise<void> {
     while (this.#writing !== undefined) await this.#writing;
     await this.#file.close().catch((error: unknown) => this.#fail(error));
-    if (this.#failure !== undefined) throw unwritable(this.path, this.#failure);
+    if (this.#failure === undefined) return;
+    if ((await stat(this.path).catch(() => undefined))?.size === 0) await rm(this.path).catch(() => {});
+    throw unwritable(this.path, this.#failure);
   }
 
   #add(line: string): void {

@@ -1,7 +1,10 @@
 /** What a learner has done in the lessons and in interview practice. It belongs to the user, not to a workspace. */
 import * as v from 'valibot';
 
-const prediction = v.object({
+/** Valibot's objects and records also accept arrays. */
+export const notArray = v.custom<object>((json) => !Array.isArray(json));
+
+const prediction = v.looseObject({
   /** The index of the chosen option. */
   chosen: v.optional(v.number()),
   /** The index of the option that a run confirmed. Absent until a run has answered the question. */
@@ -9,7 +12,7 @@ const prediction = v.object({
 });
 export type Prediction = v.InferOutput<typeof prediction>;
 
-const challengeProgress = v.object({
+const challengeProgress = v.looseObject({
   /** The number of moves in the learner's shortest solution. Absent until they have solved the challenge themselves. */
   best: v.optional(v.number()),
 });
@@ -42,7 +45,7 @@ const incidentProgress = v.looseObject({
   /** The number of hints revealed, by step. */
   hints: v.optional(v.record(v.string(), v.number())),
   /** The absolute path of a history in which the original code failed, and that code's language. */
-  failure: v.optional(v.object({ history: v.string(), language: v.string() })),
+  failure: v.optional(v.looseObject({ history: v.string(), language: v.string() })),
 });
 export type IncidentProgress = v.InferOutput<typeof incidentProgress>;
 
@@ -51,13 +54,8 @@ export const learning = v.looseObject({
   lastLab: v.optional(v.string()),
   /** Whether the learner follows the core path, which determines the next lab. */
   corePath: v.optional(v.boolean()),
-  incidents: v.optional(v.record(v.string(), v.fallback(incidentProgress, {}))),
+  incidents: v.optional(v.pipe(notArray, v.record(v.string(), v.pipe(notArray, incidentProgress)))),
   /** By lab ID. Each additional interview card has its own entry; see `cardKey`. */
-  labs: v.optional(v.record(v.string(), v.fallback(lessonProgress, {})), {}),
+  labs: v.optional(v.pipe(notArray, v.record(v.string(), v.pipe(notArray, lessonProgress))), {}),
 });
 export type Learning = v.InferOutput<typeof learning>;
-
-/** @throws if the text is not a JSON object. */
-export function parseLearning(json: string): Learning {
-  return v.parse(learning, JSON.parse(json));
-}

@@ -108,3 +108,18 @@ export function errorOf(report: ErrorReport): HumanError {
   if (report.stack) error.stack = report.stack;
   return error;
 }
+
+/** Explains why a user's file or folder could not be written. A {@link HumanError} is returned unchanged. */
+export function notWritable(path: string, cause: unknown): HumanError {
+  if (cause instanceof HumanError) return cause;
+  const why = errorMessage(cause);
+  return new HumanError(
+    'not-writable',
+    text(`Cannot write ${path}: ${why}.`, `无法写入 ${path}：${why}。`),
+    text(
+      'Check that the disk has free space, and that the path and its folder are writable and not in use. Then try again.',
+      '请确认磁盘有剩余空间，该路径及其所在文件夹可写且未被占用，然后重试。',
+    ),
+    { cause },
+  );
+}

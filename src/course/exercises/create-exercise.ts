@@ -1,7 +1,7 @@
 /** Creates a lab's exercise in a workspace, with the starter code and a TypeScript project configuration. */
 
 import { existsSync, readFileSync } from 'node:fs';
-import { mkdir, rm, stat, writeFile } from 'node:fs/promises';
+import { mkdir, rm, stat } from 'node:fs/promises';
 import { dirname, extname, join, resolve } from 'node:path';
 import {
   exerciseFile,
@@ -10,10 +10,11 @@ import {
   projectFolder,
 } from '../../common/platform/files/exercise-paths.ts';
 import { projectLayouts } from '../../common/platform/files/exercise-projects.ts';
+import { createFile, replaceFile } from '../../common/platform/files/write-atomically.ts';
 import { extensionOf } from '../../common/platform/programming-languages.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
 import { type ExerciseLanguage, exerciseLanguages } from '../../common/protocol/exercise-languages.ts';
-import { errorMessage, HumanError } from '../../common/text/errors.ts';
+import { HumanError, notWritable } from '../../common/text/errors.ts';
 import { type Language, text } from '../../common/text/text.ts';
 import { backUp } from './back-up.ts';
 import { commentsIn } from './comment-language.ts';
@@ -112,7 +113,7 @@ export async function ensureExercise(
     if (language && exerciseFile(workspace, lab.id) !== file) await recordLanguage(workspace, lab, language);
     return { file, created };
   } catch (error) {
-    throw error instanceof HumanError ? error : notWritable(folder, error);
+    throw notWritable(folder, error);
   }
 }
 
@@ -121,8 +122,7 @@ async function writeStarter(workspace: string, { file, files }: Starter): Promis
   let created = false;
   for (const [path, content] of files) {
     await checkInside(workspace, path);
-    await mkdir(dirname(path), { recursive: true });
-    if ((await writeNew(path, content)) && path === file) created = true;
+    if ((await createFile(path, content)) && path === file) created = true;
   }
   return created;
 }
@@ -131,7 +131,7 @@ async function recordLanguage(workspace: string, lab: LabInfo, language: Exercis
   const file = languageFile(workspace, lab.id);
   await checkInside(workspace, file);
   await mkdir(dirname(file), { recursive: true });
-  await writeFile(file, `${language}\n`);
+  await replaceFile(file, `${language}\n`);
 }
 
 /**
@@ -142,8 +142,7 @@ async function recordLanguage(workspace: string, lab: LabInfo, language: Exercis
 export async function ensureTypes(workspace: string, folder: string, types: string): Promise<void> {
   const paths = [...Object.keys(companions), 'node_modules', join('node_modules', 'distributed-lab')];
   for (const path of paths) await checkInside(workspace, join(folder, path));
-  await mkdir(folder, { recursive: true });
-  for (const [name, content] of Object.entries(companions)) await writeNew(join(folder, name), content);
+  for (const [name, content] of Object.entries(companions)) await createFile(join(folder, name), content);
   await refreshTypes(folder, types);
 }
 
@@ -161,10 +160,10 @@ export async function restoreStarter(workspace: string, lab: LabInfo, source: Ex
     // A copy inside a project would be compiled along with the original.
     const backup = await backUp(file, (n) => join(folder, `${lab.id}.${n}.bak${extname(file)}`));
     await writeStarter(workspace, starter);
-    await (file === starter.file ? writeFile(file, starter.files.get(file) ?? '') : rm(file));
+    await (file === starter.file ? replaceFile(file, starter.files.get(file) ?? '') : rm(file));
     return backup;
   } catch (error) {
-    throw error instanceof HumanError ? error : notWritable(folder, error);
+    throw notWritable(folder, error);
   }
 }
 
@@ -195,17 +194,6 @@ function starterOf(workspace: string, lab: LabInfo, extension: string, { labs, l
   };
 }
 
-/** Writes the file unless it already exists, and returns whether it was created. */
-async function writeNew(file: string, content: string): Promise<boolean> {
-  try {
-    await writeFile(file, content, { flag: 'wx' });
-    return true;
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'EEXIST') return false;
-    throw error;
-  }
-}
-
 function noExercise(lab: string, extension: string): HumanError {
   return new HumanError(
     'no-exercise',
@@ -222,15 +210,5 @@ function notAFile(file: string): HumanError {
     'not-a-file',
     text(`${file} is not a file.`, `${file} 不是文件。`),
     text('Rename it, then open the exercise again.', '请给它换个名字，再重新打开练习。'),
-  );
-}
-
-function notWritable(folder: string, cause: unknown): HumanError {
-  const why = errorMessage(cause);
-  return new HumanError(
-    'not-writable',
-    text(`Cannot create the exercise in ${folder}: ${why}.`, `无法在 ${folder} 中创建练习：${why}。`),
-    text('Make the folder writable, then open the exercise again.', '请确认该文件夹可写，再重新打开练习。'),
-    { cause },
   );
 }

@@ -1,44 +1,57 @@
-/** Reads a progress file that was edited or merged by hand, and keeps every entry that is still valid. */
+/** Reads a progress file that was damaged, edited or merged, and keeps every entry that is still valid. */
 import JSON5 from 'json5';
 import { jsonrepair } from 'jsonrepair';
 import * as v from 'valibot';
 import { type Text, text } from '../../common/text/text.ts';
-import { type LabProgress, type Progress, progressSchema, untouched } from './progress.ts';
-import { mergeResults } from './revision-results.ts';
 
-export interface Recovered {
-  readonly progress: Progress;
+export interface ProgressFormat<T> {
+  /** Must accept an empty object. */
+  readonly schema: v.GenericSchema<unknown, T>;
+  /** The top-level fields that hold entries by ID, starting with the usual one. */
+  readonly sections: readonly string[];
+  /** The fields with which an entry can start. */
+  readonly firstFields: readonly string[];
+  /** The length of text to repair, because repair can take quadratic time. */
+  readonly maxRepairLength: number;
+  /** Combines two versions, or two parts, of a file. */
+  merge(earlier: T, later: T): T;
+}
+
+export interface Recovered<T> {
+  readonly progress: T;
+  /** The words that a newer release may have stored, such as a new kind of mark. `progress` omits them. */
+  readonly unknown: readonly { readonly path: readonly string[]; readonly value: string }[];
   /** The first problem in the file, if it had to be repaired. */
-  readonly damage?: Text;
+  readonly damage?: Text | undefined;
   /** Whether the file has content that saving could discard, such as comments or duplicate keys. */
   readonly hasExtras?: boolean;
 }
-
-/**
- * Maximum length of text to repair, because repair can take quadratic time. A real progress file is far shorter, even
- * with every lab completed.
- */
-const maxRepairLength = 100_000;
 
 /**
  * Matches a string, a comment or a full-width punctuation mark typed with a Chinese input method. Unterminated strings
  * and comments also match.
  */
 const token = /"(?:[^"\\\n]|\\.)*"?|\/\/.*|\/\*[\s\S]*?(?:\*\/|$)|[，：｛｝]/g;
-const labStart = /(?="(?!labs"|scenes")[\w-]+"\s*:\s*\{\s*"scenes")/;
 
-export function recoverProgress(json: string): Recovered {
-  if (!/^<{7}/m.test(json)) return recoverDocument(json);
-  const sides = [conflictSide(json, '='), conflictSide(json, '<')].map((side) => recoverDocument(side).progress);
-  return { progress: combine(sides), damage: text('a Git merge conflict', 'Git 合并冲突') };
+export function recoverProgress<T>(json: string, format: ProgressFormat<T>): Recovered<T> {
+  if (!/^<{7}/m.test(json)) return recoverDocument(json, format);
+  const sides = [conflictSide(json, '='), conflictSide(json, '<')].map((side) => recoverDocument(side, format));
+  return combine(sides, format, text('a Git merge conflict', 'Git 合并冲突'));
 }
 
-/** Merges the lab progress from several documents. For all other fields, the last document takes precedence. */
-function combine(parts: readonly Progress[]): Progress {
-  const labs: Progress['labs'] = {};
-  for (const [id, lab] of parts.flatMap((part) => Object.entries(part.labs)))
-    labs[id] = merge(lab, { ...untouched, ...labs[id] });
-  return Object.assign({}, ...parts, { labs });
+/** Returns a copy of the progress with the unknown values back in their places, unless these are taken or gone. */
+export function withUnknown<T>(progress: T, unknown: Recovered<T>['unknown']): T {
+  const copy = structuredClone(progress);
+  for (const { path, value } of unknown) {
+    const parent = path.slice(0, -1).reduce((at, key) => at?.[key], Object(copy));
+    if (parent) parent[path.at(-1) ?? ''] ??= value;
+  }
+  return copy;
+}
+
+function combine<T>(parts: readonly Recovered<T>[], { merge }: ProgressFormat<T>, damage: Text): Recovered<T> {
+  const progress = parts.map((part) => part.progress).reduce((earlier, later) => merge(earlier, later));
+  return { progress, unknown: parts.flatMap((part) => part.unknown), damage };
 }
 
 /**
@@ -55,42 +68,35 @@ function conflictSide(json: string, marker: '<' | '='): string {
   return lines.join('\n');
 }
 
-function merge(ours: LabProgress, theirs: LabProgress): LabProgress {
-  const passed = Object.entries(theirs.scenes).filter(([, value]) => /^\d/.test(value));
-  return {
-    ...theirs,
-    ...ours,
-    ...mergeResults(ours, theirs),
-    scenes: { ...theirs.scenes, ...ours.scenes, ...Object.fromEntries(passed) },
-    hints: Math.max(ours.hints, theirs.hints),
-    solutionSeen: ours.solutionSeen || theirs.solutionSeen,
-  };
-}
-
-function recoverDocument(json: string): Recovered {
+function recoverDocument<T>(json: string, format: ProgressFormat<T>): Recovered<T> {
   let value: unknown;
   try {
     value = JSON5.parse(json);
   } catch (error) {
     const { lineNumber: line, columnNumber: column } = error as { lineNumber: number; columnNumber: number };
-    return {
-      progress: combine(splitByLab(json).map((part) => validEntries(repairSyntax(part)).progress)),
-      damage: text(`a syntax error at line ${line}, column ${column}`, `第 ${line} 行第 ${column} 列有语法错误`),
-    };
+    const parts = splitByEntry(json, format).map((part) => validEntries(repairSyntax(part), format));
+    const damage = text(`a syntax error at line ${line}, column ${column}`, `第 ${line} 行第 ${column} 列有语法错误`);
+    return combine(parts, format, damage);
   }
   const contentLength = (source: string): number =>
     source.replace(/\\(?:u.{4}|.)/g, 'x').replace(/[\s,"']/g, '').length;
-  return { hasExtras: contentLength(json) > contentLength(JSON.stringify(value)), ...validEntries(value) };
+  return { hasExtras: contentLength(json) > contentLength(JSON.stringify(value)), ...validEntries(value, format) };
 }
 
-/** Splits the text into one document per lab, so that a missing or extra brace cannot affect later labs. */
-function splitByLab(json: string): string[] {
+/** Splits the text into one document per entry, so that a missing or extra brace cannot affect later entries. */
+function splitByEntry<T>(json: string, { sections, firstFields, maxRepairLength }: ProgressFormat<T>): string[] {
   const plain = json.slice(0, maxRepairLength).replace(token, (found) => {
     if (found.startsWith('/')) return ' ';
     return found.length === 1 ? found.normalize('NFKC') : found;
   });
-  const [head = '', ...labs] = ` ${plain}`.split(labStart);
-  return [head.slice(Math.max(0, head.indexOf('{'))), ...labs.map((lab) => `{"labs": {${lab}`)];
+  const [section, field] = [sections.join('|'), firstFields.join('|')];
+  const entryStart = new RegExp(String.raw`(?="(?!(?:${section}|${field})")[\w#-]+"\s*:\s*\{\s*"(?:${field})")`);
+  let current = sections[0];
+  return ` ${plain}`.split(entryStart).map((part, i) => {
+    const document = i === 0 ? part.slice(Math.max(0, part.indexOf('{'))) : `{"${current}": {${part}`;
+    current = [...part.matchAll(new RegExp(String.raw`"(${section})"\s*:`, 'g'))].at(-1)?.[1] ?? current;
+    return document;
+  });
 }
 
 function repairSyntax(json: string): unknown {
@@ -106,21 +112,23 @@ function repairSyntax(json: string): unknown {
   return {};
 }
 
-/** Removes the invalid entries from `value`. */
-function validEntries(value: unknown): Recovered {
-  const parsed = v.safeParse(progressSchema, value);
-  if (parsed.success) return { progress: parsed.output };
-  const name = v.getDotPath(parsed.issues[0]);
-  if (name === null) return { progress: { labs: {} }, damage: text('it is not a JSON object', '内容不是 JSON 对象') };
-  for (const { path } of parsed.issues) {
-    // Deleting an array element would leave an invalid hole, so delete the whole array.
-    const entry = path?.findLast(({ type }) => type !== 'array');
+/** Removes the invalid and unknown values from `value`. */
+function validEntries<T>(value: unknown, format: ProgressFormat<T>): Recovered<T> {
+  const parsed = v.safeParse(format.schema, value);
+  if (parsed.success) return { progress: parsed.output, unknown: [] };
+  if (!parsed.issues[0].path)
+    return { ...validEntries({}, format), damage: text('it is not a JSON object', '内容不是 JSON 对象') };
+  const unknown: Recovered<T>['unknown'][number][] = [];
+  let damage: Text | undefined;
+  for (const { type, input, received, path = [] } of parsed.issues) {
+    // Deleting an array element would leave an invalid hole, and a missing field cannot be deleted. Their parent goes.
+    const entry = path.findLast((item) => item.type !== 'array' && item.value !== undefined);
     if (entry) Reflect.deleteProperty(entry.input as object, String(entry.key));
+    const keys = path.map(({ key }) => String(key));
+    const [name, shown] = [keys.join('.'), received.slice(0, 60)];
+    if (type === 'picklist' && typeof input === 'string') unknown.push({ path: keys, value: input });
+    else damage ??= text(`${shown} is not a valid value for ${name}`, `${name} 的值 ${shown} 无效`);
   }
-  const { received } = parsed.issues[0];
-  const shown = received.slice(0, 60);
-  return {
-    progress: v.parse(progressSchema, value),
-    damage: text(`${shown} is not a valid value for ${name}`, `${name} 的值 ${shown} 无效`),
-  };
+  // An object that has lost a required field is invalid in turn.
+  return { progress: validEntries(value, format).progress, unknown, damage };
 }

@@ -16,6 +16,7 @@
  * Learners can commit this file and edit it by hand. Unknown fields are preserved.
  */
 import * as v from 'valibot';
+import { notArray } from '../../common/protocol/lesson-progress.ts';
 import { exerciseResult } from '../../common/protocol/panel-messages.ts';
 
 export const byHand = 'marked by hand';
@@ -36,7 +37,6 @@ const unquoted = v.pipe(
     typeof value === 'string' && /^ *(0|[1-9]\d*|true|false) *$/i.test(value) ? JSON.parse(value.toLowerCase()) : value,
   ),
 );
-const notArray = v.custom<object>((json) => !Array.isArray(json));
 const outcomes = v.pipe(notArray, v.record(v.string(), exerciseResult.entries.outcome));
 
 const labProgress = v.looseObject({
@@ -63,7 +63,7 @@ export type Progress = v.InferOutput<typeof progressSchema>;
 /** The progress of a lab that the learner has not started. */
 export const untouched: LabProgress = { scenes: {}, hints: 0, solutionSeen: false };
 
-export function formatProgress(progress: Progress): string {
+export function formatProgress(progress: object): string {
   return `${JSON.stringify(progress, null, 2)}\n`;
 }
 

@@ -1,10 +1,10 @@
 /** Writes a project's starter code as one self-contained file, such as `.distributed-lab/redis-lock.py`, for scripts. */
 import { existsSync } from 'node:fs';
-import { writeFile } from 'node:fs/promises';
 import { extname, join, resolve } from 'node:path';
 import { exerciseFolder } from '../../common/platform/files/exercise-paths.ts';
 import { projectLayouts, projectOf } from '../../common/platform/files/exercise-projects.ts';
 import { withChecksum } from '../../common/platform/files/single-file-starter.ts';
+import { createFile } from '../../common/platform/files/write-atomically.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
 import type { ProjectLanguage } from '../../common/protocol/exercise-languages.ts';
 import { type Language, text } from '../../common/text/text.ts';
@@ -30,7 +30,7 @@ export async function ensureSingleFile(
   const project = starterProject(resolve(labs, lab.exercise.file.replace(/\.ts$/, extension)), labs, language);
   if (!project) return;
   await checkInside(workspace, file);
-  await writeFile(file, singleFileOf(project, lab.id, language), { flag: 'wx' });
+  await createFile(file, singleFileOf(project, lab.id, language));
 }
 
 export function singleFileOf({ language, files }: StarterProject, lab: string, comments: Language): string {

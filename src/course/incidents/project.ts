@@ -5,8 +5,8 @@ import { basename, dirname, join } from 'node:path';
 import { applyPatch, diffArrays, parsePatch } from 'diff';
 import { createAtomically } from '../../common/platform/files/create-atomically.ts';
 import { exerciseFolder } from '../../common/platform/files/exercise-paths.ts';
-import { errorMessage, HumanError } from '../../common/text/errors.ts';
-import { type Language, text } from '../../common/text/text.ts';
+import { notWritable } from '../../common/text/errors.ts';
+import type { Language } from '../../common/text/text.ts';
 import { commentsIn } from '../exercises/comment-language.ts';
 import { isSampleSource } from '../exercises/sample-files.ts';
 import { checkInside } from '../exercises/workspace-boundary.ts';
@@ -90,7 +90,8 @@ export async function createProject(project: Project, language: Language): Promi
   if (existsSync(folder)) return false;
   const ticket = [`# ${incident.title[language]}`, ...incident.ticket.map((paragraph) => paragraph[language])];
   const files = new Map(givenFiles(project)).set(ticketFile, `${ticket.join('\n\n')}\n`);
-  await createAtomically(folder, (staging) => writeFiles(staging, files, language)).catch(notWritable(folder));
+  const fill = (staging: string): Promise<void> => writeFiles(staging, files, language);
+  await createAtomically(folder, fill, 0o777).catch((error) => Promise.reject(notWritable(folder, error)));
   return true;
 }
 
@@ -105,21 +106,9 @@ export async function setAside(workspace: string, { folder }: Project): Promise<
   await checkInside(workspace, pathOf(n));
   await mkdir(dirname(pathOf(n)), { recursive: true })
     .then(() => rename(folder, pathOf(n)))
-    .catch(notWritable(folder));
+    .catch((error) => Promise.reject(notWritable(folder, error)));
   return pathOf(n);
 }
-
-const notWritable = (folder: string) => (error: unknown) => {
-  throw new HumanError(
-    'not-writable',
-    text(`Cannot write ${folder}: ${errorMessage(error)}.`, `无法写入 ${folder}：${errorMessage(error)}。`),
-    text(
-      'Make the folder writable, close the programs that use it, and try again.',
-      '请确认该文件夹可写并关闭正在使用它的程序，然后重试。',
-    ),
-    { cause: error },
-  );
-};
 
 /** Returns the numbers of the faulty lines in a file that the learner may have edited since. */
 export function faultyLines(project: Omit<Project, 'folder'>, path: string, current: string): number[] {

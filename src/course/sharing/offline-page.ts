@@ -1,7 +1,8 @@
 /** Builds a self-contained HTML file from a webview bundle and its data. */
 import { createHash } from 'node:crypto';
-import { readFile, writeFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { replaceFile } from '../../common/platform/files/write-atomically.ts';
 import { errorMessage, HumanError } from '../../common/text/errors.ts';
 import { type Language, type Text, text } from '../../common/text/text.ts';
 import { escapeHtml } from './escape-html.ts';
@@ -51,7 +52,7 @@ ${data}
  */
 export async function writePage(path: string, html: string): Promise<void> {
   try {
-    await writeFile(path, html);
+    await replaceFile(path, html);
   } catch (error) {
     const why = errorMessage(error);
     throw new HumanError(

@@ -1,11 +1,11 @@
 /** Reads and writes saved schedules. */
-import { writeFile } from 'node:fs/promises';
 import * as v from 'valibot';
 import { streamHistoryOrPage } from '../../common/history/detect-format.ts';
 import { type JsonError, parseJson, schemaError } from '../../common/history/json-errors.ts';
 import { positionOf, repeatedKeys } from '../../common/history/json-position.ts';
 import { fileTooLarge, maxBytes } from '../../common/platform/files/size-limits.ts';
 import { decodeSource, decodeText } from '../../common/platform/files/text-encoding.ts';
+import { replaceFile } from '../../common/platform/files/write-atomically.ts';
 import { maxMoves, moveKinds } from '../../common/protocol/step/moves.ts';
 import { type SavedSchedule, savedSchedule, scheduleOf } from '../../common/protocol/step/schedule.ts';
 import { errorMessage, HumanError } from '../../common/text/errors.ts';
@@ -103,7 +103,7 @@ export const moveSyntax: Text = text(
  */
 export async function writeSchedule(file: string, schedule: SavedSchedule): Promise<void> {
   try {
-    await writeFile(file, `${JSON.stringify(schedule, null, 2)}\n`);
+    await replaceFile(file, `${JSON.stringify(schedule, null, 2)}\n`);
   } catch (cause) {
     const why = errorMessage(cause);
     throw new HumanError(

@@ -66,8 +66,8 @@ export async function withAnswerFile<T>(lab: Lab, file: string, use: (file: stri
   const source = sourceOf(lab, file);
   // Remove any existing file first, because it could be a symbolic link.
   rmSync(runnable, { force: true });
-  writeFileSync(runnable, source, { flag: 'wx' });
   try {
+    writeFileSync(runnable, source, { flag: 'wx' });
     return await use(runnable);
   } finally {
     rmSync(runnable, { force: true });

@@ -89,7 +89,7 @@ export async function addSampleProgram(dist: string): Promise<void> {
 
 /** Copies a sample unless it is already there, opens its `main` file and returns the outcome. */
 async function addSample(dist: string, folder: string, root: string, main: string): Promise<Text> {
-  const added = copySample(dist, folder, root, displayLanguage());
+  const added = await copySample(dist, folder, root, displayLanguage());
   if (!existsSync(main)) {
     const next = text('Rename it, or add the sample to another folder.', '请将其改名，或把示例添加到其他文件夹。');
     throw new HumanError('not-writable', unchanged(folder), next);

@@ -1,7 +1,8 @@
 /** The sample program and services. The build copies them from sample/ to dist/samples/. */
 import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { errorMessage, HumanError } from '../../common/text/errors.ts';
+import { createAtomically } from '../../common/platform/files/create-atomically.ts';
+import { notWritable } from '../../common/text/errors.ts';
 import { type Language, text } from '../../common/text/text.ts';
 import { commentsIn } from '../../course/exercises/comment-language.ts';
 import { isSampleSource } from '../../course/exercises/sample-files.ts';
@@ -63,22 +64,11 @@ export function copyInLanguage(source: string, target: string, language: Languag
  * Copies a sample to a new folder in `root`. Returns false, and changes nothing, if that name is taken.
  * @throws HumanError 'not-writable'
  */
-export function copySample(dist: string, folder: string, root: string, language: Language): boolean {
+export async function copySample(dist: string, folder: string, root: string, language: Language): Promise<boolean> {
   const target = join(root, folder);
-  try {
-    mkdirSync(target);
-    copyInLanguage(join(dist, 'samples', folder), target, language);
-    return true;
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'EEXIST') return false;
-    throw new HumanError(
-      'not-writable',
-      text(
-        `Cannot copy the sample to ${target}: ${errorMessage(error)}.`,
-        `无法将示例复制到 ${target}：${errorMessage(error)}。`,
-      ),
-      text('Make the folder writable and try again.', '请确认该文件夹可写，然后重试。'),
-      { cause: error },
-    );
-  }
+  if (existsSync(target)) return false;
+  const fill = async (staging: string): Promise<void> =>
+    copyInLanguage(join(dist, 'samples', folder), staging, language);
+  await createAtomically(target, fill, 0o777).catch((error) => Promise.reject(notWritable(target, error)));
+  return true;
 }

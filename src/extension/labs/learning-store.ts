@@ -1,37 +1,32 @@
 /** Keeps the user's progress in lessons and interview practice in a file that all windows share. */
-import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { serialQueue } from '../../common/platform/serial-queue.ts';
 import type { Learning, LessonProgress } from '../../common/protocol/lesson-progress.ts';
-import { writeJson } from './saved-results.ts';
 
 export class LearningStore {
   readonly #file: string;
   readonly #onError: (error: unknown) => void;
   readonly #enqueue = serialQueue();
   readonly #listeners = new Set<() => void>();
-  /** The progress that could not be written. It lasts until the window closes. */
-  #unsaved: Learning | undefined;
+  /** The changes that could not be saved. Each access applies them to the file again, until the window closes. */
+  #unsaved: ((before: Learning) => Learning)[] = [];
+  #isFailing = false;
 
+  /** @param onError called after a backup is made, and when the file becomes unusable */
   constructor(folder: string, onError: (error: unknown) => void) {
     this.#file = join(folder, 'learning.json');
     this.#onError = onError;
   }
 
   read(): Promise<Learning> {
-    return this.#enqueue(() => this.#read());
+    return this.#enqueue(() => this.#sync());
   }
 
-  /** Reads the file again before it applies the change, because another window may have written it. */
+  /** Applies a change to the progress as other windows have left it. `by` may be called more than once. */
   change(by: (before: Learning) => Learning): Promise<void> {
     return this.#enqueue(async () => {
-      this.#unsaved = by(await this.#read());
-      try {
-        await writeJson(this.#file, this.#unsaved);
-        this.#unsaved = undefined;
-      } catch (error) {
-        this.#onError(error);
-      }
+      this.#unsaved.push(by);
+      await this.#sync();
       for (const listener of this.#listeners) listener();
     });
   }
@@ -50,15 +45,21 @@ export class LearningStore {
     return () => this.#listeners.delete(listener);
   }
 
-  async #read(): Promise<Learning> {
-    if (this.#unsaved) return this.#unsaved;
+  async #sync(): Promise<Learning> {
+    // Imported here so that activation does not build the schemas.
+    const { learningFormat } = await import('../../course/exercises/progress-formats.ts');
+    const { changeProgress, readProgress } = await import('../../course/exercises/stored-progress.ts');
+    const update = (saved: Learning): Learning => this.#unsaved.reduce((all, by) => by(all), saved);
     try {
-      const json = await readFile(this.#file, 'utf8');
-      // Imported here so that activation does not build the schemas.
-      return (await import('../../common/protocol/lesson-progress.ts')).parseLearning(json);
+      const saved = await changeProgress(this.#file, learningFormat, update, this.#onError);
+      this.#unsaved = [];
+      this.#isFailing = false;
+      return saved;
     } catch (error) {
-      if ((error as NodeJS.ErrnoException).code !== 'ENOENT') this.#onError(error);
-      return { labs: {} };
+      if (!this.#isFailing) this.#onError(error);
+      this.#isFailing = true;
+      const readable = await readProgress(this.#file, learningFormat).catch(() => undefined);
+      return update(readable?.progress ?? { labs: {} });
     }
   }
 }

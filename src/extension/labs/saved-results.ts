@@ -4,8 +4,9 @@
  */
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import { mkdir, rename, writeFile } from 'node:fs/promises';
+import { mkdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { replaceFile } from '../../common/platform/files/write-atomically.ts';
 import { serialQueue } from '../../common/platform/serial-queue.ts';
 import type { Results } from './window-session.ts';
 
@@ -33,14 +34,9 @@ export class SavedResults {
    * @throws if a file system operation fails.
    */
   write(results: Results): Promise<void> {
-    return this.#enqueue(() => writeJson(this.#file, results));
+    return this.#enqueue(async () => {
+      await mkdir(dirname(this.#file), { recursive: true });
+      await replaceFile(this.#file, JSON.stringify(results));
+    });
   }
-}
-
-/** Replaces a file atomically. */
-export async function writeJson(file: string, value: unknown): Promise<void> {
-  const temporary = `${file}.${process.pid}`;
-  await mkdir(dirname(temporary), { recursive: true });
-  await writeFile(temporary, JSON.stringify(value));
-  await rename(temporary, file);
 }

@@ -1,11 +1,12 @@
 /** Leads the learner through the steps of one incident. A step opens when the one before it is done. */
 import { existsSync } from 'node:fs';
-import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as vscode from 'vscode';
+import { createFile } from '../../common/platform/files/write-atomically.ts';
 import type { IncidentProgress, IncidentStep } from '../../common/protocol/lesson-progress.ts';
 import { emptyView } from '../../common/protocol/panel-state.ts';
 import type { PracticePage } from '../../common/protocol/practice.ts';
+import { notWritable } from '../../common/text/errors.ts';
 import { joinTexts, type Text, text } from '../../common/text/text.ts';
 import { outcomeOf, summaryOf } from '../../common/verdicts/service-searches.ts';
 import { checkFix, checkRule, fixOutcomes, problemOf, searchOriginal } from '../../course/incidents/checks.ts';
@@ -148,7 +149,7 @@ export class IncidentPage extends Practice {
 
   async #openRule(): Promise<vscode.TextDocument> {
     const uri = this.#uri(ruleFile);
-    if (!existsSync(uri.fsPath)) await writeFile(uri.fsPath, localize(ruleHeader), { flag: 'wx' });
+    await createFile(uri.fsPath, localize(ruleHeader)).catch((error) => Promise.reject(notWritable(uri.fsPath, error)));
     await this.host.viewer.showFile(uri);
     return vscode.workspace.openTextDocument(uri);
   }

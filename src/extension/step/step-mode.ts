@@ -215,7 +215,10 @@ class StepMode {
 
   #credit(lab: LabInfo, { challenge: { id }, played }: StepState): Promise<void> {
     return this.#host.learning.changeLab(lab.id, ({ challenges }) => ({
-      challenges: { ...challenges, [id]: { best: Math.min(challenges?.[id]?.best ?? Infinity, played.length) } },
+      challenges: {
+        ...challenges,
+        [id]: { ...challenges?.[id], best: Math.min(challenges?.[id]?.best ?? Infinity, played.length) },
+      },
     }));
   }
 

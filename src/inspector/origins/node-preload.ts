@@ -1,8 +1,8 @@
 /** Installs the driver hooks for Node programs and adds them to NODE_OPTIONS. */
-import { randomUUID } from 'node:crypto';
-import { readFile, rename, writeFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
+import { replaceFile } from '../../common/platform/files/write-atomically.ts';
 import { nodePreloadEntry } from '../../common/platform/package-paths.ts';
 import { channelVersion } from '../../servers/driver-hooks/channel.ts';
 import { preloadBundle } from '../../servers/driver-hooks/node/bundle-options.ts';
@@ -23,10 +23,7 @@ async function preloadCode(): Promise<string> {
 export async function installNodePreload(folder: string): Promise<string> {
   const file = join(folder, `node-preload-${channelVersion}.cjs`);
   const [code, installed] = await Promise.all([preloadCode(), readFile(file, 'utf8').catch(() => undefined)]);
-  if (code === installed) return file;
-  const temporary = `${file}.${randomUUID()}`;
-  await writeFile(temporary, code, { mode: 0o600 });
-  await rename(temporary, file);
+  if (code !== installed) await replaceFile(file, code, 0o600);
   return file;
 }
 

@@ -2,11 +2,12 @@
  * Saves each workspace's sandbox ports and passwords so that they stay the same across restarts. Each server has its
  * own file in the cache folder.
  */
-import { createHash, randomBytes, randomUUID } from 'node:crypto';
-import { mkdir, readFile, realpath, rename, rm, writeFile } from 'node:fs/promises';
+import { createHash, randomBytes } from 'node:crypto';
+import { mkdir, readFile, realpath } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import * as v from 'valibot';
 import { cacheFolder } from '../../common/platform/files/cache-folder.ts';
+import { replaceFile } from '../../common/platform/files/write-atomically.ts';
 import { freePort } from '../../common/platform/free-port.ts';
 import type { SandboxKind } from '../../common/protocol/inspector/records.ts';
 import { type Text, text } from '../../common/text/text.ts';
@@ -66,11 +67,5 @@ async function newAccess(): Promise<Access> {
 
 async function save(file: string, access: Access): Promise<void> {
   await mkdir(dirname(file), { recursive: true, mode: 0o700 });
-  const partial = `${file}.${randomUUID()}`;
-  try {
-    await writeFile(partial, `${JSON.stringify(access)}\n`, { mode: 0o600 });
-    await rename(partial, file);
-  } finally {
-    await rm(partial, { force: true });
-  }
+  await replaceFile(file, `${JSON.stringify(access)}\n`, 0o600);
 }

@@ -72,7 +72,7 @@ describe('Break My Service in the extension host', () => {
   it('copies a sample only once', async () => {
     await folder.write('dist/samples/shop/a.js', 'sample');
     const copy = async () => [
-      copySample(folder.path('dist'), 'shop', folder.path(''), 'en'),
+      await copySample(folder.path('dist'), 'shop', folder.path(''), 'en'),
       await readFile(folder.path('shop/a.js'), 'utf8'),
     ];
     assert.deepEqual(await copy(), [true, 'sample']);

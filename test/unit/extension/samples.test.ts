@@ -24,16 +24,16 @@ function filesIn(folder: string): Map<string, string> {
 describe('a copied sample', () => {
   const scratch = scratchFolder();
 
-  function copy(name: string, language: Language): Map<string, string> {
+  async function copy(name: string, language: Language): Promise<Map<string, string>> {
     cpSync(join(root, 'sample', name), scratch.path(`samples/${name}`), { recursive: true, filter: isSampleSource });
     mkdirSync(scratch.path(language), { recursive: true });
-    assert.ok(copySample(scratch.path(''), name, scratch.path(language), language));
+    assert.ok(await copySample(scratch.path(''), name, scratch.path(language), language));
     return filesIn(scratch.path(`${language}/${name}`));
   }
 
   for (const name of folders) {
     it(`has one language, and the same files and line numbers in both: ${name}`, async () => {
-      const [english, chinese] = [copy(name, 'en'), copy(name, 'zh-cn')];
+      const [english, chinese] = [await copy(name, 'en'), await copy(name, 'zh-cn')];
       const paths = [...filesIn(scratch.path(`samples/${name}`)).keys()];
       assert.deepEqual([[...english.keys()], [...chinese.keys()]], [paths, paths]);
       assert.match([...chinese.values()].join().match(comment)?.join() ?? '', han);
@@ -54,10 +54,10 @@ describe('a copied sample', () => {
     });
   }
 
-  it('is the same in the workspace of npm start, where the program prints Chinese', () => {
+  it('is the same in the workspace of npm start, where the program prints Chinese', async () => {
     const workspace = sampleWorkspace(scratch.path(''), scratch.path('cache'), 'zh-cn');
     for (const name of folders)
-      for (const [path, content] of copy(name, 'zh-cn'))
+      for (const [path, content] of await copy(name, 'zh-cn'))
         assert.equal(readFileSync(join(workspace, name, path), 'utf8'), content, path);
     const env = { ...process.env, REDIS_URL: '' };
     const { stderr } = spawnSync(process.execPath, ['shop/shop.mjs'], { cwd: workspace, env, encoding: 'utf8' });

@@ -1,9 +1,10 @@
 /** Downloads JARs from Maven Central or the mirror in `DISTRIBUTED_LAB_MAVEN`, and verifies their pinned checksums. */
 import { createHash } from 'node:crypto';
-import { mkdir, rename, writeFile } from 'node:fs/promises';
+import { mkdir } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { HumanError } from '../../text/errors.ts';
 import { text } from '../../text/text.ts';
+import { replaceFile } from '../files/write-atomically.ts';
 import { configuredUrl, displayUrl, download } from './download.ts';
 
 /** SHA-256 checksums, by path in the repository. */
@@ -62,7 +63,5 @@ async function fetchJar(path: string, digest: string, folder: string, signal: Ab
       ),
     );
   }
-  const file = join(folder, basename(path));
-  await writeFile(`${file}.${process.pid}`, bytes);
-  await rename(`${file}.${process.pid}`, file);
+  await replaceFile(join(folder, basename(path)), bytes);
 }

@@ -22,11 +22,14 @@ import {
   withPass,
 } from '../../../../src/course/exercises/progress.ts';
 import { ProgressFile } from '../../../../src/course/exercises/progress-file.ts';
+import { exerciseFormat } from '../../../../src/course/exercises/progress-formats.ts';
 import { recoverProgress } from '../../../../src/course/exercises/progress-recovery.ts';
 import { encodedVariants } from '../../../support/text-encodings.ts';
 
+const recover = (json: string) => recoverProgress(json, exerciseFormat);
+
 function parseProgress(json: string): Progress {
-  const { progress, damage } = recoverProgress(json);
+  const { progress, damage } = recover(json);
   assert.equal(damage, undefined);
   return progress;
 }
@@ -118,10 +121,11 @@ describe('the progress file', () => {
     assert.deepEqual(withPass(marked, 'a', noon), passed);
   });
 
-  it('loses no concurrent updates', async () => {
+  it('loses no concurrent updates, even from another window', async () => {
+    const windows = [file, new ProgressFile(workspace, assert.fail)];
     const scenes = Array.from({ length: 40 }, (_, i) => `scene-${i}`);
-    await Promise.all(scenes.map((scene) => file.change('redis-lock', (lab) => withMark(lab, scene))));
-    assert.deepEqual(Object.keys((await file.read('redis-lock')).scenes), scenes);
+    await Promise.all(scenes.map((scene, i) => windows[i % 2].change('redis-lock', (lab) => withMark(lab, scene))));
+    assert.deepEqual(Object.keys((await file.read('redis-lock')).scenes).sort(), scenes.sort());
   });
 
   it('is either read in full or backed up unchanged with a warning, whatever the damage', async () => {
@@ -245,7 +249,7 @@ describe('the progress file', () => {
     const end = lines.findIndex((line) => line.includes('"tcc"'));
     for (const [at, line] of lines.slice(0, end).entries()) {
       for (const edited of [lines.toSpliced(at, 1), lines.toSpliced(at, 0, line)]) {
-        const { labs, note } = recoverProgress(edited.join('\n')).progress;
+        const { labs, note } = recover(edited.join('\n')).progress;
         assert.deepEqual([labs.tcc, labs.xa, note], [done, done, 'mine'], `line ${at + 1}`);
       }
     }
@@ -253,7 +257,7 @@ describe('the progress file', () => {
 
   it('combines two files pasted together, without restoring a lab that is commented out', () => {
     const pasted = `${formatProgress({ labs: { xa: done } })}/* "eureka": ${JSON.stringify(done)} */\n${clean}`;
-    assert.deepEqual(recoverProgress(pasted).progress, { labs: { xa: done, saga: done, tcc: done } });
+    assert.deepEqual(recover(pasted).progress, { labs: { xa: done, saga: done, tcc: done } });
   });
 
   it('backs up a file whose encoding was guessed, but not one that only uses escapes', async () => {
@@ -271,7 +275,7 @@ describe('the progress file', () => {
     const lab = fc.oneof(fc.jsonValue(), fc.dictionary(fc.constantFrom('scenes', 'hints', 'places'), fc.jsonValue()));
     fc.assert(
       fc.property(lab, (tcc) => {
-        assert.deepEqual(recoverProgress(JSON.stringify({ labs: { tcc, saga: done } })).progress.labs.saga, done);
+        assert.deepEqual(recover(JSON.stringify({ labs: { tcc, saga: done } })).progress.labs.saga, done);
       }),
       { seed: 1 },
     );

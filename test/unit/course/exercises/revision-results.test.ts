@@ -5,8 +5,11 @@ import type { Verdict } from '../../../../src/common/protocol/history.ts';
 import type { SearchResult } from '../../../../src/common/protocol/search-result.ts';
 import { faultCaseSceneId, searchSceneId } from '../../../../src/common/protocol/search-scenes.ts';
 import { formatProgress, type LabProgress, untouched } from '../../../../src/course/exercises/progress.ts';
+import { exerciseFormat } from '../../../../src/course/exercises/progress-formats.ts';
 import { recoverProgress } from '../../../../src/course/exercises/progress-recovery.ts';
 import { progressAt, withSearch, withVerdict } from '../../../../src/course/exercises/revision-results.ts';
+
+const recover = (json: string) => recoverProgress(json, exerciseFormat);
 
 const pass = { outcome: 'holds', expected: true } as Verdict;
 const fail = { outcome: 'violated', expected: false } as Verdict;
@@ -81,8 +84,8 @@ describe('exercise results by revision', () => {
     for (const archive of archives) {
       const files = Object.entries<string>(JSON.parse(brotliDecompressSync(readFileSync(archive)).toString()));
       const [, json = ''] = files.find(([name]) => name.endsWith('progress.json')) ?? [];
-      const lab = withVerdict(recoverProgress(json).progress.labs['redis-lock'], first, 'crash', fail);
-      const { progress, damage } = recoverProgress(formatProgress({ labs: { 'redis-lock': lab } }));
+      const lab = withVerdict(recover(json).progress.labs['redis-lock'], first, 'crash', fail);
+      const { progress, damage } = recover(formatProgress({ labs: { 'redis-lock': lab } }));
       assert.equal(damage, undefined);
       assert.partialDeepStrictEqual(progress, JSON.parse(json));
       assert.deepEqual(shown(progress.labs['redis-lock'], first), ['wrong-release passed stale', 'crash failed']);
@@ -99,6 +102,6 @@ describe('exercise results by revision', () => {
       side({ a: 'passed', b: 'passed' }),
       '>>>>>>> b',
     ];
-    assert.deepEqual(shown(recoverProgress(conflict.join('\n')).progress.labs.lock, first), ['a failed', 'b passed']);
+    assert.deepEqual(shown(recover(conflict.join('\n')).progress.labs.lock, first), ['a failed', 'b passed']);
   });
 });

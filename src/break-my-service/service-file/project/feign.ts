@@ -23,7 +23,12 @@ interface Client {
   readonly name: string;
   /** The setting that holds the client's address: undefined if it asks the registry, and '' if the address is fixed. */
   readonly setting: string | undefined;
+  /** The path in that setting's value, such as the context path of the called service. */
+  readonly path: string;
 }
+
+/** A placeholder, with any default value, that supplies both the host and the port of a URL. */
+const addressPlaceholder = /^\$\{([\w.-]+)(?::(?:[^{}]|\{[^{}]*\})*)?\}(?!:)/;
 
 function clientsOf({ files, sources, spring }: Service): Client[] {
   const code = spring ? files.code(...sources) : '';
@@ -33,19 +38,27 @@ function clientsOf({ files, sources, spring }: Service): Client[] {
     const declared = constant && new RegExp(`\\b${constant.split('.').at(-1)}\\s*=\\s*"(.*?)"`).exec(code)?.[1];
     return (literal ?? declared ?? constant)?.replace('\\$', '$');
   };
+  const expanded = (value = ''): string => resolved(value, (key) => spring?.read(key));
   return captures(code, /@FeignClient\(([^)]*)\)/g).map((attributes) => {
-    const name = resolved(valueAfter('^|\\b(?:name|value)\\s*=', attributes) ?? '', (key) => spring?.read(key));
+    const name = expanded(valueAfter('^|\\b(?:name|value)\\s*=', attributes));
+    const id = expanded(valueAfter('\\bcontextId\\s*=', attributes)) || name;
+    // OpenFeign reads this setting since Spring Boot 3, and prefers it to the registry.
+    const property = `spring.cloud.openfeign.client.config.${id}.url`;
+    const configured = isOlder(spring?.boot, '3') ? undefined : spring?.read(property);
     const url = valueAfter('\\burl\\s*=', attributes);
-    return { name, setting: url ? (/^\$\{([\w.-]+)/.exec(url)?.[1] ?? '') : undefined };
+    const [placeholder, setting = ''] = addressPlaceholder.exec(url ?? '') ?? [];
+    const path = /^(?:\w+:\/\/)?[^/]*([^?#\s]*)/.exec(expanded(placeholder) || configured || '')?.[1] ?? '';
+    return { name, setting: url ? setting : configured ? property : undefined, path };
   });
 }
 
-function addressArgument({ spring }: Service, { name, setting }: Client, url: string): string {
+function addressArgument({ spring }: Service, { name, setting, path }: Client, url: string): string {
   // Before Spring Boot 2.4, Spring Cloud balances calls with Ribbon, which has its own list.
   const list = isOlder(spring?.boot, '2.4')
     ? `${name}.ribbon.listOfServers`
     : `spring.cloud.discovery.client.simple.instances.${name}[0].uri`;
-  return `--${setting ?? list}=${url}`;
+  // Spring expands any placeholder that remains in the path.
+  return `--${setting ?? list}=${url}${path.replaceAll('${', '$$${')}`;
 }
 
 export interface Wiring {

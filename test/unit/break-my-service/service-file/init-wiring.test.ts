@@ -43,6 +43,59 @@ describe('Feign clients in dlab init', () => {
     assert.match(notes, /no address in the sandbox: order, bank\./);
   });
 
+  const real = 'http://localhost:8082/api';
+  const configured = (id: string): string => `spring.cloud.openfeign.client.config.${id}.url`;
+  const redirected = (setting: string, path = '/api'): string => `--${setting}=${variable('stock.url')}${path}`;
+  const withUrl = (url: string): string => `name = "stock", url = "${url}"`;
+  const nested = `spring.cloud.openfeign:\n  client:\n    config:\n      stockApi:\n        url: ${real}`;
+  const [own, old] = [variable('own'), 'feign.client.config.stock.url'];
+  const addresses = {
+    'the configuration': ['"stock"', `${configured('stock')}: ${real}`, redirected(configured('stock'))],
+    'the configuration of a context ID': [
+      'name = "stock", contextId = "stockApi"',
+      nested,
+      redirected(configured('stockApi')),
+    ],
+    "the registry, despite the name's configuration": [
+      'name = "stock", contextId = "other"',
+      `${configured('stock')}: ${real}`,
+      address('stock'),
+    ],
+    'the registry, despite the older prefix': ['"stock"', `${old}: ${real}`, address('stock')],
+    'a setting with the older prefix': [withUrl(variable(old)), `${old}: ${real}`, redirected(old)],
+    'a setting, which precedes the configuration': [
+      withUrl(own),
+      `own: ${real}/v2\n${configured('stock')}: ${real}`,
+      redirected('own', '/api/v2'),
+    ],
+    'a setting without a scheme': [withUrl(`${own}/items`), 'own: localhost:8082/api', redirected('own')],
+    'a default value': [withUrl(variable(`own:${real}`)), '', redirected('own')],
+    'the configuration behind an empty default': [
+      withUrl(variable('own:')),
+      `${configured('stock')}: ${real}`,
+      redirected('own'),
+    ],
+    'a setting with an unknown path': [
+      withUrl(own),
+      `own: ${real}/${variable('api.version')}`,
+      redirected('own', `/api/$${variable('api.version')}`),
+    ],
+  };
+  for (const [source, [attributes, settings, expected]] of Object.entries(addresses))
+    it(`redirects an address from ${source}`, async () => {
+      const { file } = await init({
+        ...springModule('order', `server.port: 9001\n${settings}`, `@FeignClient(${attributes})`, 'mysql-connector-j'),
+        ...shopModule('stock', 9002),
+      });
+      assert.ok(file.start.endsWith(` ${expected}`), file.start);
+    });
+
+  it('names a client whose host and port are separate settings', async () => {
+    const code = `@FeignClient(${withUrl(`${variable('host')}:${variable('port')}`)})`;
+    const { notes } = await init({ ...shopModule('order', 9001, code), ...shopModule('stock', 9002) });
+    assert.match(notes, /no address in the sandbox: stock\./);
+  });
+
   it('loads a shared database once', async () => {
     const url = 'spring.datasource.url: jdbc:mysql://localhost/shop';
     const { file } = await init({

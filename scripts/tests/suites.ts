@@ -182,8 +182,8 @@ export const suites: readonly Suite[] = [
   {
     name: 'rabbitmq',
     files: ['test/rabbitmq/**/*.test.ts'],
-    exhaustive: 'test/rabbitmq/{causes,drivers}.test.ts',
-    needs: ['servers', 'rabbitmq', 'engine', 'pip'],
+    exhaustive: 'test/rabbitmq/{causes,drivers,listeners}.test.ts',
+    needs: ['servers', 'rabbitmq', 'engine', 'pip', ...(isFullSuite ? (['mysql'] as const) : [])],
     path: join(condaFolder('rabbitmq'), 'bin'),
     timeout: 240_000,
     processes: 'per-file',

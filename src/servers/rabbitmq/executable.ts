@@ -55,10 +55,12 @@ async function executable(): Promise<string> {
 
 const node = 'sandbox@localhost';
 /**
- * A node that already has a name starts no port mapper (epmd), which would outlive it. Without a distribution port, the
- * AMQP port is its only listener. RabbitMQ still asks for that port, so it gets a number that nothing listens on.
+ * A node that already has a name does not set up Erlang distribution. RabbitMQ still asks for the distribution port, so
+ * it gets a number that nothing listens on.
  */
-const erlangArguments = `-sname ${node} -dist_listen false -start_epmd false -erl_epmd_port 25672 +S 2:2`;
+const erlangArguments = `-sname ${node} -erl_epmd_port 25672 +S 2:2`;
+/** The syslog client holds a UDP port while the node boots, before any configuration file is read. */
+const syslogOnLoopback = '-syslog protocol {rfc3164,udp,[{ip,{127,0,0,1}}]}';
 
 export const rabbitMqExecutable: ServerExecutable = {
   origin,
@@ -91,7 +93,10 @@ export const rabbitMqExecutable: ServerExecutable = {
       RABBITMQ_ENABLED_PLUGINS_FILE: join(folder, 'enabled_plugins'),
       RABBITMQ_MNESIA_BASE: join(folder, 'data'),
       RABBITMQ_LOG_BASE: join(folder, 'log'),
-      RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS: erlangArguments,
+      RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS: `${erlangArguments} ${syslogOnLoopback}`,
+      // Every minute, RabbitMQ runs another Erlang VM to start the port mapper (epmd), which would listen on all
+      // interfaces and outlive it. Unlike the arguments above, these flags also reach that VM.
+      ERL_AFLAGS: '-dist_listen false -start_epmd false',
       ERL_CRASH_DUMP_SECONDS: '0',
     };
     const endpoint = { host: '127.0.0.1', port, user: rabbitMqUser, password };

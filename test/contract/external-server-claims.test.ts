@@ -211,12 +211,25 @@ describe('a claim on an external server', () => {
     ]);
   });
 
-  it('postgres: works in the configured database without CREATEDB, and keeps foreign data there', async () => {
+  it('postgres: refuses an account that cannot create the scratch database or connect to it', async () => {
     const login = { user: 'learner', password: 'learner', database: 'app' };
+    const refusal = { code: 'server-refused', message: /CREATEDB.*pg_hba/ };
     await adminOf('postgres').createLogin?.(servers.postgres, login);
     await sql(servers.postgres, 'CREATE DATABASE app OWNER learner');
-    const claim = await take('postgres', login);
-    assert.equal(claim.endpoint.database, 'app');
+    await assert.rejects(take('postgres', login), refusal);
+    // The connection that holds the claim is the only one allowed.
+    await sql(servers.postgres, 'ALTER ROLE learner CREATEDB CONNECTION LIMIT 1');
+    await retryUntilReady(AbortSignal.timeout(20_000), 10, async () => {
+      assert.deepEqual(await sql(servers.postgres, `SELECT FROM pg_stat_activity WHERE usename = 'learner'`), []);
+    });
+    await assert.rejects(take('postgres', login), refusal);
+    const created = `SELECT datname FROM pg_database WHERE datname LIKE 'distributed%'
+      UNION SELECT nspname FROM pg_namespace WHERE nspname LIKE 'distributed%'`;
+    assert.deepEqual(await sql({ ...servers.postgres, database: 'app' }, created), []);
+  });
+
+  it("postgres: keeps a visitor's table and prepared transaction that the lab's SQL names", async () => {
+    const claim = await take('postgres');
     await postgres(claim.endpoint, async (user) => {
       const run = duringRun(claim, async (lab) => {
         await serverOperations.postgres.put(lab, 'lab');
@@ -232,7 +245,7 @@ describe('a claim on an external server', () => {
       await assert.rejects(claim.reset(), { ...notEmpty, message: /table owner/ });
       await releaseClaims();
       await user.query('DROP TABLE owner');
-      await (await take('postgres', login)).release();
+      await (await take('postgres')).release();
       assert.equal(await serverOperations.postgres.get(claim.endpoint), null);
       assert.equal((await user.query('TABLE pg_prepared_xacts')).rowCount, 0);
     });

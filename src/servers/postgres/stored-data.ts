@@ -9,11 +9,6 @@ import { withPostgres } from './connection.ts';
 export const ownSchemas = `nspname <> 'information_schema' AND nspname NOT LIKE 'pg\\_%'`;
 /** Name prefix of the database that labs create on an external server. */
 export const scratchPrefix = 'distributed_lab_scratch_';
-/**
- * Name of an empty schema that is created when there is no scratch database. The comment on this schema lists the lab's
- * objects.
- */
-export const ledgerSchema = 'distributed_lab_claim';
 const preparedTransactions = 'SELECT gid AS name FROM pg_prepared_xacts WHERE database = current_database()';
 /**
  * SQL condition that holds if a Distributed Lab runtime started the server, as indicated by a custom setting. Databases
@@ -98,7 +93,7 @@ export async function listObjects(client: Client): Promise<ListedObject[]> {
       SELECT FROM pg_depend part WHERE (part.classid, part.objid, part.objsubid) = (d.classid, d.objid, 0)
         AND part.deptype IN ('a', 'i', 'e'))
     UNION ALL SELECT 'schema/' || oid, 'schema', nspname::text, quote_ident(nspname) FROM pg_namespace
-      WHERE ${ownSchemas} AND nspname NOT IN ('public', '${ledgerSchema}')
+      WHERE ${ownSchemas} AND nspname <> 'public'
     UNION ALL SELECT 'lo/' || oid, 'large object', oid::text, '' FROM pg_largeobject_metadata
     UNION ALL SELECT 'xid/' || transaction, 'prepared transaction', gid, '' FROM pg_prepared_xacts WHERE database = current_database()`);
   return rows;

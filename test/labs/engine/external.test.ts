@@ -150,13 +150,13 @@ describe('a lab on external servers', function () {
     });
   }
 
-  it('runs scenes with accounts that lack CREATEDB and MONITOR', async () => {
+  it('runs scenes with a Postgres account that has only CREATEDB, and a Redis account without MONITOR', async () => {
     const login = { user: 'limited', password: 'limited', database: 'app' };
     await redis(servers.redis, (admin) =>
       admin.acl('SETUSER', 'limited', 'on', '>limited', '~*', '&*', '+@all', '-monitor'),
     );
     await postgres(servers.postgres, async (admin) => {
-      await admin.query(`CREATE ROLE limited LOGIN PASSWORD 'limited'`);
+      await admin.query(`CREATE ROLE limited LOGIN CREATEDB PASSWORD 'limited'`);
       await admin.query('CREATE DATABASE app OWNER limited');
     });
     const url = (kind: 'redis' | 'postgres'): string => addressFor(kind, { ...servers[kind], ...login });

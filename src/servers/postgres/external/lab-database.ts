@@ -1,22 +1,20 @@
-/**
- * The database that labs use on an external Postgres server. It is normally a scratch database, so that the user can
- * keep working in the configured database. If a scratch database cannot be created, labs use the configured database.
- */
+/** The scratch database that labs use on an external Postgres server. Labs never work in an existing database. */
 import type { Client, QueryConfig } from 'pg';
 import { hostAndPort } from '../../../common/inspector/server-url.ts';
+import { closeOnError } from '../../../common/platform/close-resource.ts';
 import { retryUntilReady } from '../../../common/platform/timeouts.ts';
-import { HumanError } from '../../../common/text/errors.ts';
+import { errorMessage, HumanError } from '../../../common/text/errors.ts';
 import { text } from '../../../common/text/text.ts';
 import type { ClaimedRun, Endpoint } from '../../core/admin.ts';
 import { claimMark, notEmpty } from '../../core/external-claim.ts';
 import { openRelay } from '../../core/ownership-relay.ts';
 import { withPostgres } from '../connection.ts';
-import { digestRows, type ListedObject, ledgerSchema, listObjects, scratchPrefix } from '../stored-data.ts';
+import { digestRows, type ListedObject, listObjects, scratchPrefix } from '../stored-data.ts';
 import { RunTraffic } from './run-traffic.ts';
 
 /**
  * Prefix of the SQL comment that records which objects the lab owns. Each object is listed as `id` or `id=digest`. The
- * comment is stored on the scratch database or ledger schema, so the list is not lost if Distributed Lab crashes.
+ * comment is stored on the scratch database, so the list is not lost if Distributed Lab crashes.
  */
 const signature = 'Created by Distributed Lab. Objects:';
 
@@ -55,44 +53,39 @@ async function entryWithDigest(client: Client, { id, kind, identity }: ListedObj
 export class LabDatabase {
   readonly endpoint: Endpoint;
   readonly #admin: Client;
-  /** Undefined if the lab uses the configured database. */
-  readonly #scratch: string | undefined;
   #owned: Owned;
 
-  private constructor(admin: Client, server: Endpoint, scratch: string | undefined, comment: string) {
-    this.endpoint = scratch ? { ...server, database: scratch } : server;
+  private constructor(admin: Client, server: Endpoint, name: string, comment: string) {
+    this.endpoint = { ...server, database: name };
     this.#admin = admin;
-    this.#scratch = scratch;
     if (!comment.startsWith(signature)) throw notEmpty('Postgres', server, [this.#ledger]);
     this.#owned = parseEntries(comment.slice(signature.length).split(' '));
   }
 
   get #ledger(): string {
-    return this.#scratch ? `DATABASE ${this.#scratch}` : `SCHEMA ${ledgerSchema}`;
+    return `DATABASE ${this.endpoint.database}`;
   }
 
   /**
-   * Creates the lab database, or reuses a lab database left behind by another editor window.
+   * Creates the scratch database, or reuses one that another editor window left behind.
    * @param admin The connection that holds the claim. It is connected to the configured database.
+   * @throws HumanError 'not-empty' if the configured database has objects, which suggests a server that is in use.
+   * @throws HumanError 'server-refused' if the account cannot create the scratch database or connect to it.
    */
   static async open(admin: Client, server: Endpoint): Promise<LabDatabase> {
-    const { rows } = await admin.query<{ name: string; onScratch: string | null; onSchema: string | null }>(
+    const existing = (await listObjects(admin)).map(({ kind, name }) => `${kind} ${name}`);
+    if (existing.length > 0) throw notEmpty('Postgres', server, existing);
+    const { rows } = await admin.query<{ name: string; comment: string | null }>(
       `SELECT $1::text || d.oid AS name,
-         (SELECT coalesce(shobj_description(oid, 'pg_database'), '') FROM pg_database WHERE datname = $1::text || d.oid) AS "onScratch",
-         (SELECT coalesce(obj_description(oid, 'pg_namespace'), '') FROM pg_namespace WHERE nspname = $2) AS "onSchema"
+         (SELECT coalesce(shobj_description(oid, 'pg_database'), '') FROM pg_database WHERE datname = $1::text || d.oid) AS comment
        FROM pg_database d WHERE datname = current_database()`,
-      [scratchPrefix, ledgerSchema],
+      [scratchPrefix],
     );
-    const { name, onScratch, onSchema } = rows[0] ?? {};
-    const configured = new LabDatabase(admin, server, undefined, onSchema ?? signature);
-    await configured.#labObjects(admin);
-    if (onSchema) return configured;
-    const scratch = new LabDatabase(admin, server, name, onScratch ?? signature);
-    if (onScratch) await scratch.reset();
-    if (onScratch || (await scratch.#createScratch())) return scratch;
-    await admin.query(`CREATE SCHEMA ${ledgerSchema}`);
-    await configured.#own([]);
-    return configured;
+    const { name = '', comment } = rows[0] ?? {};
+    const database = new LabDatabase(admin, server, name, comment ?? signature);
+    if (comment) await database.reset();
+    else await database.#create().catch((error: unknown) => Promise.reject(noScratch(database.endpoint, error)));
+    return database;
   }
 
   /**
@@ -179,27 +172,16 @@ export class LabDatabase {
    */
   async drop(): Promise<void> {
     await this.reset();
-    if (!this.#scratch) return void (await this.#admin.query(`DROP ${this.#ledger}`));
     // Close the observer's idle connections.
     await this.#terminate(await this.#sessions(`application_name = '${claimMark}'`));
     if ((await this.#sessions()).length === 0) await this.#admin.query(slow(`DROP ${this.#ledger}`));
   }
 
-  /**
-   * Creates the scratch database. Returns false if the user lacks CREATEDB, or if pg_hba.conf or a connection pooler
-   * rejects the new database.
-   */
-  async #createScratch(): Promise<boolean> {
-    const succeeds = (work: Promise<unknown>): Promise<boolean> =>
-      work.then(
-        () => true,
-        () => false,
-      );
-    if (!(await succeeds(this.#admin.query(slow(`CREATE ${this.#ledger} TEMPLATE template0`))))) return false;
+  async #create(): Promise<void> {
+    await this.#admin.query(slow(`CREATE ${this.#ledger} TEMPLATE template0`));
     await this.#own([]);
-    if (await succeeds(this.reset())) return true;
-    await this.#admin.query(slow(`DROP ${this.#ledger}`));
-    return false;
+    // pg_hba.conf or a connection pooler may reject the new database.
+    await closeOnError(this.reset(), () => this.#admin.query(slow(`DROP ${this.#ledger}`)));
   }
 
   async #own(entries: readonly string[]): Promise<void> {
@@ -228,6 +210,18 @@ export class LabDatabase {
       if (rowCount) throw new Error('Some backends are still running.');
     });
   }
+}
+
+function noScratch(endpoint: Endpoint, cause: unknown): HumanError {
+  const [at, detail] = [`${hostAndPort(endpoint)}/${endpoint.database}`, errorMessage(cause)];
+  return new HumanError(
+    'server-refused',
+    text(`The lab cannot set up its own database ${at}: ${detail}.`, `实验无法准备专用的数据库 ${at}：${detail}。`),
+    text(
+      'Give the account CREATEDB, and let it reach that database in pg_hba.conf and any connection pooler. Or choose another runtime.',
+      '请为账号授予 CREATEDB 权限，并在 pg_hba.conf 和连接池代理中允许它连接该数据库；也可以换一种运行方式。',
+    ),
+  );
 }
 
 function locked(endpoint: Endpoint): HumanError {

@@ -1,6 +1,6 @@
 /** Read-only inspection of servers that the user already runs. */
 
-import { parseServerUrl, type ServerUrl } from '../common/inspector/server-url.ts';
+import { isLoopback, parseServerUrl, type ServerUrl } from '../common/inspector/server-url.ts';
 import { unlessAborted } from '../common/platform/timeouts.ts';
 import type { KeyPatterns } from '../common/protocol/inspector/controls.ts';
 import type { InspectedKind, ServerRecord } from '../common/protocol/inspector/records.ts';
@@ -59,8 +59,7 @@ function checkCount(servers: number): void {
 }
 
 function isUnverified({ tls, hosts }: ServerUrl): boolean {
-  const isLocal = hosts.every(({ host }) => /^(localhost|127(\.\d+){3}|::1)$/.test(host));
-  return tls.mode === 'require' || (tls.mode === 'prefer' && !isLocal);
+  return tls.mode === 'require' || (tls.mode === 'prefer' && !hosts.every(isLoopback));
 }
 
 /**

@@ -30,6 +30,8 @@ export interface ServerUrl {
   readonly primary?: Readonly<Record<'name' | 'user' | 'password', string | undefined>>;
   /** `ca`, `cert` and `key` are paths of PEM files. */
   readonly tls: { readonly mode: TlsMode; readonly ca?: string; readonly cert?: string; readonly key?: string };
+  /** Whether the URL has an `sslmode`. */
+  readonly hasTlsMode: boolean;
 }
 
 const maxLength = 8192;
@@ -223,6 +225,8 @@ function databaseOf(kind: InspectedKind, name: string): string {
   );
 }
 
+export const isLoopback = ({ host }: Host): boolean => /^(localhost|127(\.\d+){3}|::1|0\.0\.0\.0)$/i.test(host);
+
 export function hostAndPort({ host, port }: Host): string {
   return `${host.includes(':') ? `[${host}]` : host}:${port}`;
 }
@@ -257,7 +261,8 @@ export function parseServerUrl(url: string): ServerUrl {
     ...(database ? { database } : {}),
     ...(Object.values(primary).some(Boolean) ? { primary } : {}),
     ...(options.keyRetrieval?.toLowerCase() === 'true' ? { allowPublicKeyRetrieval: true } : {}),
-    tls: tlsOf(options, tlsMode),
+    tls: tlsOf(options, tlsMode === 'prefer' && !hosts.every(isLoopback) ? 'verify-full' : tlsMode),
+    hasTlsMode: options.mode !== undefined,
   };
 }
 

@@ -11,6 +11,7 @@ import type { Limitation } from '../../servers/core/sampler.ts';
 import type { SecureEndpoint } from '../../servers/core/tls-socket.ts';
 import type { Shard } from '../../servers/redis/topology.ts';
 import type { Inspector } from '../inspector.ts';
+import { protectPassword } from '../sampling/target.ts';
 import { type MonitoredServer, ServerMonitor } from '../server-monitor.ts';
 import { atPrimary, discoveryLimitation, failingOver, notContacted, notFollowed } from './messages.ts';
 import { ShardFinder } from './shard-finder.ts';
@@ -146,11 +147,11 @@ export class Deployment {
     const endpoint = this.#finder.endpointOf(address);
     const [user, password] = [this.#options.url.primary?.user, this.#primaryPassword];
     if (!endpoint || !shard || this.#options.kind === 'cluster') return endpoint;
-    return {
+    return protectPassword(this.#options.url, {
       ...endpoint,
       ...(user ? { user: user === 'default' ? '' : user } : {}),
       ...(password ? { password } : {}),
-    };
+    });
   }
 
   async #connect(member: Member): Promise<void> {

@@ -6,6 +6,7 @@ import type { SecureEndpoint } from '../../servers/core/tls-socket.ts';
 import { logIn } from '../../servers/redis/sampler-login.ts';
 import { readShards, type Shard } from '../../servers/redis/topology.ts';
 import { failureOf } from '../sampling/errors.ts';
+import { protectPassword } from '../sampling/target.ts';
 
 export type DiscoveryProblem = 'denied' | 'empty' | 'unanswered';
 type Answer = readonly Shard[] | DiscoveryProblem;
@@ -50,7 +51,9 @@ export class ShardFinder {
 
   /** The only way from a discovered address to a connection. Returns undefined unless the user has allowed it. */
   endpointOf(address: string): SecureEndpoint | undefined {
-    return this.#allowed.has(address) ? { ...this.#seed, ...hostOf(address, '') } : undefined;
+    return this.#allowed.has(address)
+      ? protectPassword(this.#url, { ...this.#seed, ...hostOf(address, '') })
+      : undefined;
   }
 
   /** @param isInDoubt whether to ask a second node even if the first answers, because it may have missed a failover */

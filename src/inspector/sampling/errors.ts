@@ -111,7 +111,7 @@ export function explain(
     `Check that ${name} is running at this host and port, and that no firewall blocks it.`,
     `请确认 ${name} 正在该主机和端口上运行，且未被防火墙拦截。`,
   );
-  const [tlsOn, tlsOff] = kind === 'redis' ? ['rediss://', 'redis://'] : ['sslmode=verify-full', 'sslmode=disable'];
+  const tlsOn = kind === 'redis' ? 'rediss://' : 'sslmode=verify-full';
   const explanations: Record<Failure, Explanation> = {
     ...capacityExplanations(kind, text(en, zh), hostAndPort(endpoint), detail),
     unknownHost: [
@@ -182,16 +182,16 @@ export function explain(
       'tls-mismatch',
       text(`${en} did not accept a TLS handshake.`, `${zh}未接受 TLS 握手。`),
       text(
-        `Use the server's TLS port, or ${tlsOff} to connect without encryption.`,
-        `请改用服务器的 TLS 端口，或使用 ${tlsOff} 建立不加密的连接。`,
+        "Use the server's TLS port, with sslrootcert=/path/to/ca.pem for a private CA. On a trusted network, add sslmode=disable to the URL to log in without encryption.",
+        '请改用服务器的 TLS 端口；私有 CA 用 sslrootcert=/path/to/ca.pem 指定。在可信网络中，也可在 URL 中加上 sslmode=disable，以不加密的方式登录。',
       ),
     ],
     untrusted: [
       'untrusted-certificate',
       text(`The certificate of ${en} is not trusted: ${detail}.`, `${zh}的证书不受信任：${detail}。`),
       text(
-        'Check that it is still valid, and specify its CA in the URL with sslrootcert=/path/to/ca.pem.',
-        '请确认证书仍在有效期内，并在 URL 中用 sslrootcert=/path/to/ca.pem 指定签发它的 CA。',
+        'Check that it is still valid, and specify its CA in the URL with sslrootcert=/path/to/ca.pem. On a trusted network, sslmode=require skips the verification.',
+        '请确认证书仍在有效期内，并在 URL 中用 sslrootcert=/path/to/ca.pem 指定签发它的 CA。在可信网络中，也可用 sslmode=require 跳过验证。',
       ),
     ],
     wrongHostName: [

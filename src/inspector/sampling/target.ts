@@ -5,7 +5,7 @@
 import { readFile, stat } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { createSecureContext } from 'node:tls';
-import type { ServerUrl } from '../../common/inspector/server-url.ts';
+import { isLoopback, type ServerUrl } from '../../common/inspector/server-url.ts';
 import { registerPassword } from '../../common/redaction/process-secrets.ts';
 import { HumanError } from '../../common/text/errors.ts';
 import { text } from '../../common/text/text.ts';
@@ -56,6 +56,12 @@ async function tlsSettings({ mode, ca, cert, key }: ServerUrl['tls']): Promise<T
   return { verify: checks[mode], ...identity, ...(ca ? { ca: await readPem(ca) } : {}) };
 }
 
+/** Unless the URL has an `sslmode`, a password leaves the machine only for a server with a verified certificate. */
+export function protectPassword({ hasTlsMode }: ServerUrl, endpoint: SecureEndpoint): SecureEndpoint {
+  const isExposed = endpoint.password && !endpoint.tls && !isLoopback(endpoint);
+  return isExposed && !hasTlsMode ? { ...endpoint, tls: { verify: 'issuer-and-host' } } : endpoint;
+}
+
 /** @throws HumanError 'bad-certificate-file' or 'access-denied' */
 export async function targetOf(url: ServerUrl, environment: NodeJS.ProcessEnv): Promise<Target> {
   const { kind, hosts, user, database } = url;
@@ -65,8 +71,8 @@ export async function targetOf(url: ServerUrl, environment: NodeJS.ProcessEnv): 
   registerPassword(password);
   registerPassword(primaryPassword);
   const tls = await tlsSettings(url.tls);
-  const endpoints = hosts.map(
-    (host): SecureEndpoint => ({
+  const endpoints = hosts.map((host) =>
+    protectPassword(url, {
       ...host,
       tls,
       ...(url.allowPublicKeyRetrieval ? { allowPublicKeyRetrieval: true } : {}),

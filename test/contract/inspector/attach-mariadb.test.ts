@@ -5,6 +5,7 @@ import { connectionUrl } from '../../../src/servers/core/connection-url.ts';
 import { connectMariaDb, disconnect, rowsOf } from '../../../src/servers/mariadb/connection.ts';
 import { itInFullSuite } from '../../support/full-suite.ts';
 import {
+  asRemote,
   assertConnects,
   assertReconnects,
   assertRefused,
@@ -123,6 +124,8 @@ describe('attaching to MariaDB', () => {
     await assertConnects(`${trusted.replace('reader', 'certified')}&sslcert=${server.cert}&sslkey=${server.key}`);
     await assertRefused(trusted.replace('127.0.0.1', 'localhost'), 'untrusted-certificate', /another host/);
     await assertRefused(`${url}?sslmode=verify-full`, 'untrusted-certificate', /sslrootcert/);
+    await assertRefused(asRemote(url), 'untrusted-certificate', /sslrootcert.*sslmode=require/);
+    await assertConnects(`${asRemote(url)}?sslmode=require`);
     await admin.query('SET GLOBAL require_secure_transport = ON');
     await assertConnects(url);
     // MariaDB 10 reports this as a failed login, so the error code depends on the version.
@@ -133,6 +136,7 @@ describe('attaching to MariaDB', () => {
     const plain = await startOwnServer('mariadb', (args) => [...args, '--skip-ssl']);
     try {
       await assertConnects(connectionUrl('mariadb', plain.endpoint));
+      await assertRefused(asRemote(connectionUrl('mariadb', plain.endpoint)), 'tls-mismatch', /sslmode=disable/);
       await assertRefused(`${connectionUrl('mariadb', plain.endpoint)}?sslmode=require`, 'tls-mismatch');
     } finally {
       await plain.close();

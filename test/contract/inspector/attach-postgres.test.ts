@@ -8,6 +8,7 @@ import { connectPostgres, disconnect } from '../../../src/servers/postgres/conne
 import { samplerName } from '../../../src/servers/postgres/sampler-query.ts';
 import { itInFullSuite } from '../../support/full-suite.ts';
 import {
+  asRemote,
   assertConnects,
   assertReconnects,
   assertRefused,
@@ -148,6 +149,8 @@ describe('attaching to Postgres', () => {
 
   it('verifies TLS and explains its failures', async () => {
     await assertRefused(`${url}?sslmode=require`, 'tls-mismatch');
+    await assertRefused(asRemote(url), 'tls-mismatch', /sslrootcert.*sslmode=disable/);
+    await assertConnects(`${asRemote(url)}?sslmode=disable`);
     await admin.query('ALTER SYSTEM SET ssl = on');
     await admin.query('SELECT pg_reload_conf()');
     await untilLogged('"ssl" changed');
@@ -156,7 +159,8 @@ describe('attaching to Postgres', () => {
     await assertConnects(`${otherName}&sslmode=verify-ca`);
     await assertRefused(otherName, 'untrusted-certificate', /another host/);
     await assertRefused(`${url}?sslmode=verify-full`, 'untrusted-certificate', /sslrootcert/);
-    assert.match(limitation(await inspectOnce(`${url}?sslmode=require`), 'tls-unverified'), /verify-full/);
+    await assertRefused(asRemote(url), 'untrusted-certificate', /sslrootcert.*sslmode=require/);
+    assert.match(limitation(await inspectOnce(`${asRemote(url)}?sslmode=require`), 'tls-unverified'), /verify-full/);
   });
 
   itInFullSuite('reconnects after a hang', () => assertReconnects(server, url, 'hang'));

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
+import { appendFile } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import type { Redis } from 'ioredis';
 import { freePort } from '../../../src/common/platform/free-port.ts';
@@ -12,6 +13,7 @@ import { ReadCommands, samplerAcl } from '../../../src/servers/redis/sampler-com
 import { ServerLoad } from '../../../src/servers/redis/sampler-load.ts';
 import { itInFullSuite } from '../../support/full-suite.ts';
 import {
+  asRemote,
   assertConnects,
   assertReconnects,
   assertRefused,
@@ -224,6 +226,32 @@ describe('attaching to Redis', () => {
     await assertRefused(`${secure}?sslrootcert=${server.folder}`, 'bad-certificate-file');
     await assertRefused(`${secure}?sslcert=${server.cert}&sslkey=${server.cert}`, 'bad-certificate-file');
     await assertRefused(secure.replace('rediss', 'redis'), 'tls-mismatch', /rediss:/);
+  });
+
+  it('sends a password to a remote server only over verified TLS, unless the URL opts out', async () => {
+    await assertRefused(asRemote(`redis://${reader}@127.0.0.1:${tlsPort}`), 'untrusted-certificate');
+    await assertConnects(`${asRemote(url)}?sslmode=disable`);
+    await assertRefused(asRemote(`redis://${server.address}`), 'access-denied');
+    const environment = { REDISCLI_AUTH: readerPassword };
+    await assert.rejects(inspectOnce(asRemote(`redis://reader:@${server.address}`), { environment }), {
+      code: 'tls-mismatch',
+    });
+  });
+
+  itInFullSuite('protects the password of a remote primary that a local Sentinel announces', async () => {
+    const sentinel = await startOwnServer('redis', async ([file, ...args]) => {
+      const hostNames = 'sentinel resolve-hostnames yes\nsentinel announce-hostnames yes';
+      await appendFile(file, `\n${hostNames}\nsentinel monitor shop ${asRemote(server.address).replace(':', ' ')} 1\n`);
+      return [file, ...args, '--sentinel'];
+    });
+    try {
+      const local = `${connectionUrl('redis', sentinel.endpoint)}?primaryUser=reader&primaryPassword=${encodeURIComponent(readerPassword)}`;
+      const primaryOf = async (url: string) => (await inspectOnce(url, { followPrimaries: true })).servers[1];
+      assert.equal((await primaryOf(local))?.error?.code, 'tls-mismatch');
+      assert.equal((await primaryOf(`${local}&sslmode=disable`))?.state, 'connected');
+    } finally {
+      await sentinel.close();
+    }
   });
 
   it('reports that a cluster node shows only its own keys', async () => {

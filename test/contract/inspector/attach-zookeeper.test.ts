@@ -13,6 +13,7 @@ import { propertiesOf } from '../../../src/servers/zookeeper/executable.ts';
 import { fourLetterWord } from '../../../src/servers/zookeeper/four-letter-word.ts';
 import { itInFullSuite } from '../../support/full-suite.ts';
 import {
+  asRemote,
   assertConnects,
   assertReconnects,
   assertRefused,
@@ -147,6 +148,10 @@ describe('attaching to ZooKeeper', () => {
     await assertRefused(`${secure}?sslrootcert=${server.cert}`, 'client-certificate');
     await assertRefused(secure, 'tls-mismatch', /requires TLS/);
     await assertRefused(`${url}?sslmode=verify-full`, 'tls-mismatch', /sslmode=disable/);
+    await assertConnects(asRemote(url));
+    const login = asRemote(`zk://reader:hunter2@${server.address}`);
+    await assertRefused(login, 'tls-mismatch', /sslmode=disable/);
+    await assertConnects(`${login}?sslmode=disable`);
   });
 
   it('walks a large tree gradually, or completely with --once', async () => {

@@ -22,6 +22,9 @@ import { untilSnapshot } from './sandbox.ts';
 export const readerPassword = `p@:/?#%&${crypto.randomUUID()}`;
 export const reader = `reader:${encodeURIComponent(readerPassword)}`;
 
+/** Spells the loopback address in a way that the Inspector treats as a remote host. */
+export const asRemote = (url: string): string => url.replace('127.0.0.1', '127.1');
+
 export interface ServerFiles {
   readonly folder: string;
   /**

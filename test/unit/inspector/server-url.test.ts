@@ -15,7 +15,11 @@ describe('server URLs', () => {
     const modes = {
       'redis://h': 'disable',
       'rediss://h': 'verify-full',
-      'postgresql+psycopg://h': 'prefer',
+      'postgresql+psycopg://h': 'verify-full',
+      'mysql://127.0.0.1.example.com': 'verify-full',
+      'mysql://h?sslmode=prefer': 'prefer',
+      'postgres://LocalHost': 'prefer',
+      'mysql://[::1]': 'prefer',
       'postgres://h?sslmode=require&sslrootcert=ca.pem': 'verify-ca',
       'postgres://h?sslrootcert=system': 'verify-full',
       'jdbc:postgresql://h/db?ssl=true': 'verify-full',

@@ -70,7 +70,11 @@ const keyedCharges: KeyedTable<Payment> = {
     );
     return { status: 201, body: { charge: rows[0]?.id, amount } };
   },
-  read: () => Promise.reject(new Error('Unexpected duplicate: every payment should have a new key.')),
+  async read(session, key) {
+    const { rowCount } = await session.query('SELECT FROM keyed_charge WHERE key = $1', [key]);
+    if (rowCount > 0) throw new Error('Unexpected duplicate: every payment should have a new key.');
+    return undefined;
+  },
 };
 
 async function charge(session: Session, { customer, amount }: Payment): Promise<Answer> {
@@ -207,9 +211,10 @@ try {
     });
   const services: Readonly<Record<string, Pay>> = {
     'no key': (_, payment) => plain(payment),
-    'key table in the same Postgres': (key, payment) => inPostgres.answer(key, payment),
-    'key column in the charge row': (key, payment) => answerByRow(database, keyedCharges, { key }, payment),
-    'key in Redis': (key, payment) => inRedis.answer(key, payment),
+    'key table in the same Postgres': (key, payment) => inPostgres.answer(key, payment, { account: payment.customer }),
+    'key column in the charge row': (key, payment) =>
+      answerByRow(database, keyedCharges, { key, account: payment.customer }, payment),
+    'key in Redis': (key, payment) => inRedis.answer(key, payment, { account: payment.customer }),
     'no key, plus two no-op statements': (_, payment) => longer(payment),
   };
   await compare('Direct calls', services);

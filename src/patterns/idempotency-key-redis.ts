@@ -12,7 +12,8 @@
  *
  * Requirements: Redis must not lose the key, and instances must not crash. An instance must not stay frozen or
  * disconnected from Redis until its lease expires. A slow effect is safe, because its claim is renewed while it runs.
- * Retries must arrive within `keep` milliseconds.
+ * Retries must arrive within `keep` milliseconds. Instances that store keys without an account must stop before
+ * instances that pass one start. A retry of their requests then gets status 409, and does not run again.
  *
  * Limits: the key and the effect are in different systems. If an instance crashes after the effect, a retry that
  * arrives after the lease expires runs the effect again. The same happens if Redis loses the key in a restart, eviction
@@ -50,8 +51,8 @@ export interface RedisIdempotencyKeyOptions {
   /** Prefix for Redis key names, which keeps requests from accessing unrelated keys (default: 'idempotency:'). */
   readonly prefix?: string;
   /**
-   * The policy for legacy entries, which an early version stored under the request's raw (unprefixed) key. Calls with
-   * an `account` or a custom `prefix` never use legacy entries, because those entries are not scoped.
+   * The policy for legacy entries, which an early version stored under the request's raw (unprefixed) key. They are
+   * not scoped, so only calls whose `account` is null get their responses, and a custom `prefix` ignores them.
    * - 'read' (default) uses legacy entries but never changes them.
    * - 'write' also stores new entries under the raw key if that key is unused. This mode lets clients choose Redis key
    *   names, so use it only while the early version is still serving requests.
@@ -68,10 +69,10 @@ export interface RedisIdempotencyKeyOptions {
 /** Per-request options for {@link RedisIdempotencyKeys}. */
 export interface AnswerOptions {
   /**
-   * The caller's account. Keys are scoped by account, so two accounts can use the same key. Always pass the
-   * authenticated account, never an unverified value from the request.
+   * The authenticated caller's account, never an unverified value from the request. Keys are scoped by account, so two
+   * accounts can use the same key. Pass null only if every caller may see every response.
    */
-  readonly account?: string;
+  readonly account: string | number | null;
   /** A signal that stops the wait. An effect that has already started keeps running, and its response is stored. */
   readonly signal?: AbortSignal;
 }
@@ -170,22 +171,20 @@ export class RedisIdempotencyKeys<Request> {
    * Runs the effect for a new key, or returns the stored response for a retry. It can also return these statuses:
    * - 400: the key is missing or too long.
    * - 409: a request with this key is in progress. Retry later.
+   * - 409 with `code: 'owner-unknown'`: the same key and request were stored without an account.
    * - 422: the key was used for a different request.
    * - 500 with `code: 'outcome-unknown'`: the effect threw in an earlier attempt. See {@link resolve}.
    * @throws the effect's error, a Redis error or the signal's reason. The request can be retried with the same key.
    * @throws ClaimLost if another request took over the key while the effect was running.
+   * @throws TypeError if `account` is missing or invalid.
    */
-  async answer(
-    key: string | undefined,
-    request: Request,
-    { account = '', signal }: AnswerOptions = {},
-  ): Promise<Answer> {
+  async answer(key: string | undefined, request: Request, options: AnswerOptions): Promise<Answer> {
+    checkAccount(options?.account);
     if (typeof key !== 'string' || key === '' || key.length > longest) {
       return refusal(400, `The request needs an idempotency key of 1 to ${longest} characters.`);
     }
-    signal?.throwIfAborted();
-    const { name, raw } = this.#namesOf(key, account);
-    return unlessAborted(signal, this.#answer(name, raw, request, signal));
+    options.signal?.throwIfAborted();
+    return unlessAborted(options.signal, this.#answer(key, request, options));
   }
 
   /**
@@ -194,23 +193,20 @@ export class RedisIdempotencyKeys<Request> {
    * 'no-effect', make sure that the failed attempt has ended. A COMMIT can keep running after its connection is lost.
    * @returns false if the key is not marked as 'outcome-unknown'. Running and completed requests are never changed.
    */
-  async resolve(
-    key: string,
-    outcome: Answer | 'no-effect',
-    { account = '', signal }: AnswerOptions = {},
-  ): Promise<boolean> {
+  async resolve(key: string, outcome: Answer | 'no-effect', options: AnswerOptions): Promise<boolean> {
+    checkAccount(options?.account);
     if (outcome !== 'no-effect' && typeof outcome?.status !== 'number') {
       throw new TypeError("The outcome must be a response or 'no-effect'.");
     }
-    signal?.throwIfAborted();
-    const { name, raw } = this.#namesOf(key, account);
-    return unlessAborted(signal, this.#resolve(name, raw, outcome));
+    options.signal?.throwIfAborted();
+    const { name, raw } = this.#namesOf(key, options.account);
+    return unlessAborted(options.signal, this.#resolve(name, raw, outcome));
   }
 
-  #namesOf(key: string, account: string): { name: string; raw: string | undefined } {
-    const hasLegacy = this.#legacyKeys !== 'ignore' && account === '' && !key.includes(`${defaultPrefix}["`);
+  #namesOf(key: string, account: AnswerOptions['account']): { name: string; raw: string | undefined } {
+    const hasLegacy = this.#legacyKeys !== 'ignore' && account === null && !key.includes(`${defaultPrefix}["`);
     // JSON encoding gives each account and key pair a distinct name, even if they contain special characters.
-    return { name: `${this.#prefix}${JSON.stringify([account, key])}`, raw: hasLegacy ? key : undefined };
+    return { name: `${this.#prefix}${JSON.stringify([account ?? '', key])}`, raw: hasLegacy ? key : undefined };
   }
 
   async #resolve(name: string, raw: string | undefined, outcome: Answer | 'no-effect'): Promise<boolean> {
@@ -227,7 +223,8 @@ export class RedisIdempotencyKeys<Request> {
     return settle(name);
   }
 
-  async #answer(name: string, raw: string | undefined, request: Request, signal?: AbortSignal): Promise<Answer> {
+  async #answer(key: string, request: Request, { account, signal }: AnswerOptions): Promise<Answer> {
+    const { name, raw } = this.#namesOf(key, account);
     const fingerprint = fingerprintOf(request);
     const id = randomUUID();
     const claim = JSON.stringify({ fingerprint, claim: id } satisfies Entry);
@@ -241,10 +238,15 @@ export class RedisIdempotencyKeys<Request> {
       // The scoped key and the raw key are in different cluster slots, so claiming both takes two commands. Only the
       // request that claimed the scoped key may claim the raw key.
       const rawClaim = writesRaw && (await claiming) === claim ? claim : undefined;
-      const [there, legacy] = await Promise.all([claiming, this.#legacyEntry(raw, fingerprint, rawClaim)]);
+      const [there, legacy, isUnowned] = await Promise.all([
+        claiming,
+        this.#legacyEntry(raw, fingerprint, rawClaim),
+        account !== null && this.#hasUnscoped(key, fingerprint),
+      ]);
       if (legacy?.claim !== id) names = [name];
       const others = legacy && legacy.claim !== id ? [legacy] : [];
       if (there !== claim) return replay(there === null ? others : [JSON.parse(there), ...others], fingerprint);
+      if (isUnowned) return release().then(noOwner);
       // If the response was slow, the claim may already have expired.
       const late = performance.now() - sent > this.#lease / 3;
       if (others.length > 0 || (late && !(await this.#replace(names, claim, claim, this.#lease)))) {
@@ -304,6 +306,13 @@ export class RedisIdempotencyKeys<Request> {
     return (await Promise.all(replies)).every(Boolean);
   }
 
+  /** Returns whether the same key and request were stored without an account. */
+  async #hasUnscoped(key: string, fingerprint: string): Promise<boolean> {
+    const { name, raw } = this.#namesOf(key, null);
+    const [stored, legacy] = await Promise.all([this.#redis.get(name), this.#legacyEntry(raw, fingerprint)]);
+    return [JSON.parse(stored ?? '{}') as Entry, legacy].some((entry) => entry?.fingerprint === fingerprint);
+  }
+
   /** Returns the legacy entry for a raw key. Clients choose raw keys, so the key may contain unrelated data. */
   async #legacyEntry(raw: string | undefined, fingerprint: string, claim?: string): Promise<Entry | undefined> {
     if (raw === undefined) return undefined;
@@ -342,7 +351,7 @@ function replay(entries: readonly Entry[], fingerprint: string): Answer {
 
 /** Returns whether a raw key looks like a scoped key, which ends in `["account","key"]`. */
 function looksScoped(raw: string): boolean {
-  return /\[".*",".*"\]$/s.test(raw);
+  return /\[.+,".*"\]$/s.test(raw);
 }
 
 /** Parses a legacy entry. Returns undefined unless the value has exactly the format that the early version wrote. */
@@ -367,6 +376,21 @@ function unknownOutcome(attempt: string): Answer {
   const error =
     'An earlier request with this idempotency key failed and may have taken effect. Check its outcome before using a new key.';
   return { status: 500, body: { error, code: unknownCode, attempt } };
+}
+
+/** The earlier request may be this customer's or another's, so it is neither repeated nor replayed. */
+function noOwner(): Answer {
+  const error =
+    'An earlier request with this idempotency key has no account. Check its outcome before using a new key.';
+  return { status: 409, body: { error, code: 'owner-unknown' } };
+}
+
+/** Rejects a missing account, and any value that several customers could have in common by mistake. */
+function checkAccount(account: unknown): void {
+  if (account === null || Number.isSafeInteger(account) || (typeof account === 'string' && account !== '')) return;
+  throw new TypeError(
+    "An idempotency key needs an account, or one customer could get another's response. Pass { account } with the authenticated caller's ID as a nonempty string or an integer, or null if every caller may see every response.",
+  );
 }
 
 function refusal(status: number, error: string): Answer {

@@ -15,9 +15,8 @@
  * milliseconds, Postgres terminates its session. The request then fails, and a retry can proceed. PgBouncer's
  * transaction mode is supported.
  *
- * Requirements: retries must arrive before `forget` deletes the key. Keys must be unguessable or scoped by `account`,
- * because anyone who sends the same key and request gets the stored response. Calls that share a table must all pass
- * `account` or all omit it. The account is part of the stored key, so a retry that adds it is treated as a new request.
+ * Requirements: retries must arrive before `forget` deletes the key. Instances that store keys without an account must
+ * stop before instances that pass one start. A retry of their requests then gets status 409, and does not run again.
  *
  * Limits: only changes in this database are covered. An email or a card payment needs an outbox
  * (`local-message-table.ts`), or an idempotency key in the other system.
@@ -68,10 +67,10 @@ export interface IdempotencyKeyOptions {
 /** Per-request options for {@link IdempotencyKeys.answer} and {@link answerByRow}. */
 export interface AnswerOptions {
   /**
-   * The caller's account. Keys are scoped by account, so two accounts can use the same key. Always pass the
-   * authenticated account, never an unverified value from the request.
+   * The authenticated caller's account, never an unverified value from the request. Keys are scoped by account, so two
+   * accounts can use the same key. Pass null only if every caller may see every response.
    */
-  readonly account?: string;
+  readonly account: string | number | null;
 }
 
 /**
@@ -96,6 +95,7 @@ const claim = `
 INSERT INTO idempotency_key (key, fingerprint) SELECT $1, $2
 WHERE set_config('lock_timeout', $3, true) IS NOT NULL
   AND set_config('idle_in_transaction_session_timeout', $4, true) IS NOT NULL
+  AND NOT EXISTS (SELECT FROM idempotency_key WHERE key = ANY ($5) AND fingerprint = $2)
 ON CONFLICT (key) DO NOTHING`;
 
 /** The SQLSTATE for a lock wait that exceeded `lock_timeout`. */
@@ -124,19 +124,23 @@ export class IdempotencyKeys<Request> {
    * Runs the effect for a new key, or returns the stored response for a retry. It can also return these statuses:
    * - 400: the key is missing or invalid.
    * - 409: a request with this key is in progress. Retry later.
+   * - 409 with `code: 'owner-unknown'`: the same key and request were stored without an account.
    * - 422: the key was used for a different request.
    * @throws the error from the effect or from the database. After an error during COMMIT, the outcome is unknown. Retry
    * with the same key to get a definite result.
+   * @throws TypeError if `account` is missing or invalid.
    */
-  async answer(key: string | undefined, request: Request, { account }: AnswerOptions = {}): Promise<Answer> {
-    const name = nameOf(key, account);
+  async answer(key: string | undefined, request: Request, options: AnswerOptions): Promise<Answer> {
+    const [name, ...unscoped] = namesOf(key, options?.account) ?? [];
     if (name === undefined) return noKey();
     const fingerprint = fingerprintOf(request);
     let claimed = false;
     try {
       return await this.#database.transaction(async (session) => {
-        const { rowCount } = await session.query(claim, [name, fingerprint, String(this.#wait), String(this.#lease)]);
-        if (rowCount === 0) return (await replay(session, name, fingerprint)) ?? inProgress();
+        const limits = [String(this.#wait), String(this.#lease)];
+        const { rowCount } = await session.query(claim, [name, fingerprint, ...limits, unscoped]);
+        if (rowCount === 0)
+          return (await replay(session, name, fingerprint)) ?? (unscoped[0] ? noOwner() : inProgress());
         claimed = true;
         const answer = await this.#effect(session, request);
         await session.query('UPDATE idempotency_key SET answer = $2 WHERE key = $1', [name, JSON.stringify(answer)]);
@@ -185,7 +189,8 @@ export interface KeyedTable<Request> {
 
 /**
  * Deduplicates a request by storing its key in a unique column of the business row that the request creates. A
- * duplicate violates the unique constraint and is rolled back. A successful request needs no extra statements.
+ * duplicate violates the unique constraint and is rolled back. A successful request needs one extra read, or none
+ * if its account is null.
  *
  * This approach has three drawbacks compared with {@link IdempotencyKeys}:
  * - A duplicate request is detected only at the INSERT, so any earlier work is wasted.
@@ -199,10 +204,13 @@ export async function answerByRow<Request>(
   { key, account }: AnswerOptions & { readonly key: string | undefined },
   request: Request,
 ): Promise<Answer> {
-  const name = nameOf(key, account);
+  const [name, ...unscoped] = namesOf(key, account) ?? [];
   if (name === undefined) return noKey();
   const fingerprint = fingerprintOf(request);
   const before = async (): Promise<Answer | undefined> => again(await table.read(database, name), fingerprint);
+  for (const other of unscoped) {
+    if ((await table.read(database, other))?.fingerprint === fingerprint) return (await before()) ?? noOwner();
+  }
   return database
     .transaction((session) => table.write(session, request, name, fingerprint))
     .then(
@@ -230,17 +238,39 @@ function again(first: Answered | undefined, fingerprint: string): Answer | undef
   return first.answer;
 }
 
-/** Returns the key as it is stored in the table, or undefined if the key is invalid. */
-function nameOf(key: string | undefined, account: string | undefined): string | undefined {
+/**
+ * Returns the key as it is stored in the table, or undefined if the key is invalid. The result also lists the other
+ * names under which the same request may have been stored without an account.
+ */
+function namesOf(key: string | undefined, account: AnswerOptions['account']): [string, ...string[]] | undefined {
+  checkAccount(account);
   if (typeof key !== 'string' || key === '' || key.length > longest) return undefined;
-  // Postgres cannot store a NUL byte in text. Keys with an account are safe, because JSON encoding escapes the byte.
-  if (account === undefined && key.includes('\0')) return undefined;
   // JSON encoding gives each account and key pair a distinct name, even if they contain special characters.
-  return account === undefined ? key : JSON.stringify([account, key]);
+  const scoped = JSON.stringify([account, key]);
+  // Postgres cannot store a NUL byte or an unpaired surrogate in text.
+  if (/[\0\p{Cs}]/u.test(key)) return account === null ? undefined : [scoped];
+  // A key without an account is stored as it is, unless it could be mistaken for an account's key.
+  if (!/^\[.+,".*"\]$/s.test(key)) return account === null ? [key] : [scoped, key];
+  return account === null ? [scoped, key] : [scoped, key, JSON.stringify([null, key])];
+}
+
+/** Rejects a missing account, and any value that several customers could have in common by mistake. */
+function checkAccount(account: unknown): void {
+  if (account === null || Number.isSafeInteger(account) || (typeof account === 'string' && account !== '')) return;
+  throw new TypeError(
+    "An idempotency key needs an account, or one customer could get another's response. Pass { account } with the authenticated caller's ID as a nonempty string or an integer, or null if every caller may see every response.",
+  );
 }
 
 function noKey(): Answer {
   return refusal(400, `The request needs an idempotency key of 1 to ${longest} characters.`);
+}
+
+/** The earlier request may be this customer's or another's, so it is neither repeated nor replayed. */
+function noOwner(): Answer {
+  const error =
+    'An earlier request with this idempotency key has no account. Check its outcome before using a new key.';
+  return { status: 409, body: { error, code: 'owner-unknown' } };
 }
 
 function inProgress(): Answer {

@@ -12,5 +12,6 @@ export const payments = ({ database, redis }: ServiceTools & RedisTools) => {
     (payment) => database.transaction((session) => charge(session, payment)),
     limits,
   );
-  return { pay: (payment: Payment) => keys.answer(payment.key, payment) };
+  // Each payment names its customer, so another customer who reuses a key gets status 422.
+  return { pay: (payment: Payment) => keys.answer(payment.key, payment, { account: null }) };
 };

@@ -5,5 +5,5 @@ import { charge, type Payment } from './charge.ts';
 
 export const payments = ({ database }: ServiceTools) => {
   const keys = new IdempotencyKeys<Payment>(database, charge);
-  return { pay: (payment: Payment) => keys.answer(payment.key, payment) };
+  return { pay: (payment: Payment) => keys.answer(payment.key, payment, { account: payment.customer }) };
 };

@@ -108,7 +108,11 @@ describe('Redis locks in the sandbox', () => {
     const redis = connect();
     await redis.set('product:plain', '{"price":3}', 'EX', 30, 'NX');
     await redis.eval("if redis.call('incr', KEYS[1]) == 1 then redis.call('expire', KEYS[1], 9) end", 1, 'api:plain');
-    await new RedisIdempotencyKeys(redis, async () => ({ status: 200, body: '' })).answer('plain', {});
+    await new RedisIdempotencyKeys(redis, async () => ({ status: 200, body: '' })).answer(
+      'plain',
+      {},
+      { account: null },
+    );
     await sandbox.refresh();
     assert.deepEqual(versionsOf(sandbox, 'plain'), []);
   });

@@ -16,6 +16,7 @@ import { type Bug, itOnMutant, mutantOf } from '../../support/patterns/mutants.t
 import { processesRuntime, startOptions, uniqueId } from '../support/runtimes.ts';
 import { type Fate, Mortal } from './crashable-process.ts';
 
+const shared = { account: null };
 type Pattern = typeof import('../../../src/patterns/idempotency-key-redis.ts');
 
 interface Payment {
@@ -66,7 +67,7 @@ async function charges(): Promise<number> {
 async function retryUntilDone(keys: RedisIdempotencyKeys<Payment>): Promise<{ answer: Answer; after: number }> {
   const began = performance.now();
   for (;;) {
-    const answer = await keys.answer('k', payment);
+    const answer = await keys.answer('k', payment, shared);
     const after = performance.now() - began;
     if (answer.status !== 409) return { answer, after };
     if (after > timeoutMs) assert.fail(`still in progress after ${timeoutMs} ms`);
@@ -82,7 +83,7 @@ async function killedAt(pattern: Pattern, where: string, options: RedisIdempoten
       return undefined;
     },
   });
-  const asked = keysOf(pattern, mortal, options).answer('k', payment);
+  const asked = keysOf(pattern, mortal, options).answer('k', payment, shared);
   asked.catch(() => {});
   await mortal.died;
 }
@@ -115,7 +116,7 @@ const cases: readonly Case[] = [
       const instances = await Promise.all([1, 2, 3, 4, 5].map(() => start()));
       const all = await Promise.all(
         instances.flatMap((instance) =>
-          Array.from({ length: 10 }, () => keysOf(pattern, instance).answer('k', payment)),
+          Array.from({ length: 10 }, () => keysOf(pattern, instance).answer('k', payment, shared)),
         ),
       ).catch((error: Error) => assert.fail(error.message));
       assert.equal(await charges(), 1);
@@ -130,9 +131,9 @@ const cases: readonly Case[] = [
     ],
     async run(pattern) {
       const keys = keysOf(pattern, own);
-      const first = await keys.answer('k', payment);
-      assert.equal((await keys.answer('k', { ...payment, amount: 50 })).status, 422);
-      assert.deepEqual(await keys.answer('k', { amount: 25, customer: 'ann' }), first);
+      const first = await keys.answer('k', payment, shared);
+      assert.equal((await keys.answer('k', { ...payment, amount: 50 }, shared)).status, 422);
+      assert.deepEqual(await keys.answer('k', { amount: 25, customer: 'ann' }, shared), first);
       assert.equal(await charges(), 1);
     },
   },
@@ -142,7 +143,7 @@ const cases: readonly Case[] = [
     async run(pattern) {
       const keys = keysOf(pattern, own);
       for (const key of [undefined, '', 'k'.repeat(256)]) {
-        const answer = await keys.answer(key, payment).catch((error: Error) => assert.fail(error.message));
+        const answer = await keys.answer(key, payment, shared).catch((error: Error) => assert.fail(error.message));
         assert.equal(answer.status, 400, key);
       }
       assert.equal(await charges(), 0);
@@ -180,26 +181,26 @@ const cases: readonly Case[] = [
           return go.promise;
         },
       });
-      const late = keysOf(pattern, slow, { lease: 100 }).answer('k', payment);
+      const late = keysOf(pattern, slow, { lease: 100 }).answer('k', payment, shared);
       await there.promise;
       const { answer } = await retryUntilDone(keysOf(pattern, own, { lease: timeoutMs }));
       go.resolve();
       await assert.rejects(late, pattern.ClaimLost);
-      assert.deepEqual(await keysOf(pattern, own).answer('k', payment), answer);
+      assert.deepEqual(await keysOf(pattern, own).answer('k', payment, shared), answer);
     },
   },
   {
     name: 'does not touch an unrelated Redis key with the same name as the idempotency key',
-    bugs: [[['this.#answer(name,', 'this.#answer(key,']]],
+    bugs: [[['this.#claim(name, claim)', 'this.#claim(key, claim)']]],
     async run(pattern) {
       await own.redis.set('k', JSON.stringify({ fingerprint: 'a secret' }));
-      const { status } = await keysOf(pattern, own).answer('k', payment);
+      const { status } = await keysOf(pattern, own).answer('k', payment, shared);
       assert.equal(status, 201);
     },
   },
   {
     name: "never returns another account's response",
-    bugs: [[['JSON.stringify([account, key])', 'key']]],
+    bugs: [[["JSON.stringify([account ?? '', key])", 'key']]],
     async run(pattern) {
       const keys = keysOf(pattern, own);
       const ann = await keys.answer('k', payment, { account: 'ann' });
@@ -212,7 +213,7 @@ const cases: readonly Case[] = [
     name: 'keeps the response for longer than the claim',
     bugs: [[['entry, this.#keep', 'entry, this.#lease']]],
     async run(pattern) {
-      await keysOf(pattern, own, { lease: 1000, keep: 60_000 }).answer('k', payment);
+      await keysOf(pattern, own, { lease: 1000, keep: 60_000 }).answer('k', payment, shared);
       const left = await own.redis.pttl(inRedis);
       assert.ok(left > 1000 && left <= 60_000, `${left} ms`);
     },
@@ -262,7 +263,7 @@ describe('idempotency keys in Redis', function () {
     assert.equal(answer.status, 201);
     assert.equal(await charges(), 2);
     await own.redis.flushall();
-    await keysOf(pattern, own).answer('k', payment);
+    await keysOf(pattern, own).answer('k', payment, shared);
     assert.equal(await charges(), 3);
   });
 });

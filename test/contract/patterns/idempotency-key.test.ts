@@ -21,6 +21,7 @@ import { processesRuntime, startOptions, uniqueId } from '../support/runtimes.ts
 import { type Fate, Mortal } from './crashable-process.ts';
 import { keyed } from './keyed-effect.ts';
 
+const shared = { account: null };
 type Pattern = typeof import('../../../src/patterns/idempotency-key.ts');
 
 interface Payment {
@@ -116,14 +117,21 @@ const cases: readonly Case[] = [
       const instances = await Promise.all([1, 2, 3, 4, 5].map(() => start()));
       const table = keyed(charge);
       const all = await Promise.all(
-        instances.map(({ database }) => answered(answerByRow(database, table, { key: 'k' }, payment))),
+        instances.map(({ database }) => answered(answerByRow(database, table, { key: 'k', account: null }, payment))),
       );
       const spent = { ...table, write: async () => ({ status: 402, body: null }) };
-      all.push(await answerByRow(own.database, spent, { key: 'k' }, payment));
+      all.push(await answerByRow(own.database, spent, { key: 'k', account: null }, payment));
       assert.equal(all[0]?.status, 201);
       assert.equal(new Set(all.map((answer) => JSON.stringify(answer))).size, 1);
-      assert.equal((await answerByRow(own.database, spent, { key: 'k', account: 'bob' }, payment)).status, 402);
-      assert.equal((await answerByRow(own.database, table, { key: 'k' }, { ...payment, amount: 1 })).status, 422);
+      assert.equal((await answerByRow(own.database, spent, { key: 'k', account: 'bob' }, payment)).status, 409);
+      assert.equal(
+        (await answerByRow(own.database, spent, { key: 'k', account: 'bob' }, { ...payment, amount: 1 })).status,
+        402,
+      );
+      assert.equal(
+        (await answerByRow(own.database, table, { key: 'k', account: null }, { ...payment, amount: 1 })).status,
+        422,
+      );
       assert.equal(await charges(), 1);
     },
   },
@@ -131,14 +139,14 @@ const cases: readonly Case[] = [
     name: 'runs the effect once for 50 concurrent requests on five instances, and returns the same response to all',
     bugs: [
       [['ON CONFLICT (key) DO NOTHING', 'ON CONFLICT (key) DO UPDATE SET fingerprint = EXCLUDED.fingerprint']],
-      [['if (rowCount === 0) return (await replay(session, name, fingerprint)) ?? inProgress();', '']],
+      [['if (rowCount === 0)', 'if (false)']],
     ],
     async run(pattern) {
       const instances = await Promise.all([1, 2, 3, 4, 5].map(() => start()));
       const all = await Promise.all(
         instances.flatMap((instance) =>
           Array.from({ length: 10 }, () =>
-            answered(keysOf(pattern, instance, { wait: timeoutMs }).answer('k', payment)),
+            answered(keysOf(pattern, instance, { wait: timeoutMs }).answer('k', payment, shared)),
           ),
         ),
       );
@@ -171,8 +179,8 @@ const cases: readonly Case[] = [
           },
         };
         const keys = new pattern.IdempotencyKeys(database, charge);
-        const first = await keys.answer('k', payment);
-        const again = await keys.answer('k', payment).catch((error: Error) => assert.fail(error.message));
+        const first = await keys.answer('k', payment, shared);
+        const again = await keys.answer('k', payment, shared).catch((error: Error) => assert.fail(error.message));
         assert.deepEqual(again, first);
       } finally {
         await client.end();
@@ -194,7 +202,7 @@ const cases: readonly Case[] = [
     bugs: [[['answer json', 'answer jsonb']]],
     async run(pattern) {
       const keys = keysOf(pattern, own);
-      const [first, again] = [await keys.answer('k', payment), await keys.answer('k', payment)];
+      const [first, again] = [await keys.answer('k', payment, shared), await keys.answer('k', payment, shared)];
       assert.equal(JSON.stringify(again), JSON.stringify(first));
     },
   },
@@ -203,9 +211,9 @@ const cases: readonly Case[] = [
     bugs: [[['[name, JSON.stringify(answer)]', '[name, answer.status < 300 ? JSON.stringify(answer) : null]']]],
     async run(pattern) {
       const decline = async (): Promise<Answer> => ({ status: 402, body: { error: 'not enough money' } });
-      assert.equal((await keysOf(pattern, own, {}, decline).answer('k', payment)).status, 402);
+      assert.equal((await keysOf(pattern, own, {}, decline).answer('k', payment, shared)).status, 402);
       // This retry uses a handler that would succeed, so a 402 proves that the stored response was replayed.
-      assert.equal((await answered(keysOf(pattern, own).answer('k', payment)))?.status, 402);
+      assert.equal((await answered(keysOf(pattern, own).answer('k', payment, shared)))?.status, 402);
       assert.equal(await charges(), 0);
     },
   },
@@ -217,9 +225,9 @@ const cases: readonly Case[] = [
     ],
     async run(pattern) {
       const keys = keysOf(pattern, own);
-      await keys.answer('k', payment);
-      assert.equal((await keys.answer('k', { ...payment, amount: 50 })).status, 422);
-      assert.equal((await keys.answer('k', { amount: 25, customer: 'ann' })).status, 201);
+      await keys.answer('k', payment, shared);
+      assert.equal((await keys.answer('k', { ...payment, amount: 50 }, shared)).status, 422);
+      assert.equal((await keys.answer('k', { amount: 25, customer: 'ann' }, shared)).status, 201);
       assert.equal(await charges(), 1);
     },
   },
@@ -229,7 +237,7 @@ const cases: readonly Case[] = [
     async run(pattern) {
       const keys = keysOf(pattern, own);
       for (const key of [undefined, '', 'k'.repeat(256)]) {
-        assert.equal((await answered(keys.answer(key, payment))).status, 400, key);
+        assert.equal((await answered(keys.answer(key, payment, shared))).status, 400, key);
       }
       assert.equal(await charges(), 0);
     },
@@ -246,10 +254,10 @@ const cases: readonly Case[] = [
       let boundaries = Number.POSITIVE_INFINITY;
       for (let n = 1; n <= boundaries; n += 1) {
         const mortal = await start({ diesAt: n });
-        const asked = keysOf(pattern, mortal).answer(`k-${n}`, payment);
+        const asked = keysOf(pattern, mortal).answer(`k-${n}`, payment, shared);
         const over = await Promise.race([asked, mortal.died]);
         if (over) boundaries = mortal.boundaries;
-        const again = await answered(keysOf(pattern, own).answer(`k-${n}`, payment));
+        const again = await answered(keysOf(pattern, own).answer(`k-${n}`, payment, shared));
         assert.equal(again?.status, 201, `killed at boundary ${n}`);
         assert.equal(await charges(), n, `killed at boundary ${n}`);
       }
@@ -263,9 +271,9 @@ const cases: readonly Case[] = [
     ],
     async run(pattern) {
       const one = await pausedAt('after INSERT INTO charge');
-      const frozen = keysOf(pattern, one.mortal, { lease: 200 }).answer('k', payment);
+      const frozen = keysOf(pattern, one.mortal, { lease: 200 }).answer('k', payment, shared);
       await one.there;
-      const other = await answered(keysOf(pattern, own, { wait: timeoutMs - 1000 }).answer('k', payment));
+      const other = await answered(keysOf(pattern, own, { wait: timeoutMs - 1000 }).answer('k', payment, shared));
       one.letGo();
       assert.equal(other.status, 201);
       await assert.rejects(frozen);
@@ -280,12 +288,12 @@ const cases: readonly Case[] = [
     ],
     async run(pattern) {
       const one = await pausedAt('before INSERT INTO charge');
-      const first = keysOf(pattern, one.mortal).answer('k', payment);
+      const first = keysOf(pattern, one.mortal).answer('k', payment, shared);
       await one.there;
       const keys = keysOf(pattern, own, { wait: 100 });
-      const meanwhile = await answered(keys.answer('k', payment)).finally(one.letGo);
+      const meanwhile = await answered(keys.answer('k', payment, shared)).finally(one.letGo);
       assert.equal(meanwhile.status, 409);
-      assert.deepEqual(await keys.answer('k', payment), await first);
+      assert.deepEqual(await keys.answer('k', payment, shared), await first);
       assert.equal(await charges(), 1);
     },
   },
@@ -305,10 +313,10 @@ const cases: readonly Case[] = [
         await held;
       });
       await locked;
-      const answer = keysOf(pattern, await start(), { wait: 100 }, locks).answer('k', payment);
+      const answer = keysOf(pattern, await start(), { wait: 100 }, locks).answer('k', payment, shared);
       await assert.rejects(answer).finally(letGo);
       await holder;
-      assert.equal((await keysOf(pattern, own).answer('k', payment)).status, 201);
+      assert.equal((await keysOf(pattern, own).answer('k', payment, shared)).status, 201);
     },
   },
   {
@@ -325,8 +333,8 @@ const cases: readonly Case[] = [
       const fails = async (): Promise<Answer> => {
         throw new Error('the effect fails');
       };
-      await assert.rejects(keysOf(pattern, own, {}, fails).answer('k', payment), /the effect fails/);
-      assert.equal((await keysOf(pattern, own).answer('k', payment)).status, 201);
+      await assert.rejects(keysOf(pattern, own, {}, fails).answer('k', payment, shared), /the effect fails/);
+      assert.equal((await keysOf(pattern, own).answer('k', payment, shared)).status, 201);
       assert.equal(await charges(), 1);
     },
   },
@@ -344,7 +352,7 @@ const cases: readonly Case[] = [
             return result;
           },
         };
-        await new pattern.IdempotencyKeys(database, charge, { wait: 77, lease: 7777 }).answer('k', payment);
+        await new pattern.IdempotencyKeys(database, charge, { wait: 77, lease: 7777 }).answer('k', payment, shared);
         for (const name of ['lock_timeout', 'idle_in_transaction_session_timeout']) {
           const { rows } = await session.query<{ value: string }>('SELECT current_setting($1) AS value', [name]);
           assert.doesNotMatch(String(rows[0]?.value), /77/, name);
@@ -357,12 +365,12 @@ const cases: readonly Case[] = [
     bugs: [[['created < clock_timestamp()', 'created IS NOT NULL OR created < clock_timestamp()']]],
     async run(pattern) {
       const keys = keysOf(pattern, own);
-      await keys.answer('k', payment);
+      await keys.answer('k', payment, shared);
       assert.equal(await keys.forget(60_000), 0);
-      await keys.answer('k', payment);
+      await keys.answer('k', payment, shared);
       assert.equal(await charges(), 1);
       assert.equal(await keys.forget(0), 1);
-      await keys.answer('k', payment);
+      await keys.answer('k', payment, shared);
       assert.equal(await charges(), 2);
     },
   },

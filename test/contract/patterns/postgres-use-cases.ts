@@ -73,8 +73,8 @@ export function onPostgres(beside: Beside<Redis>): readonly Use<Opened>[] {
           return { status: 201, body: 'charged' };
         };
         const keys = new IdempotencyKeys(database, charge);
-        assert.deepEqual(await keys.answer('k', 'a charge'), { status: 201, body: 'charged' });
-        assert.deepEqual(await answerByRow(database, keyed(charge), { key: 'l' }, 'another'), {
+        assert.deepEqual(await keys.answer('k', 'a charge', { account: 'ann' }), { status: 201, body: 'charged' });
+        assert.deepEqual(await answerByRow(database, keyed(charge), { key: 'l', account: 'ann' }, 'another'), {
           status: 201,
           body: 'charged',
         });

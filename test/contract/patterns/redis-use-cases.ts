@@ -104,10 +104,10 @@ export function onRedis(beside: Beside): readonly Use<AnyRedis>[] {
           return { status: 201, body: 'charged' };
         };
         const keys = new RedisIdempotencyKeys<string>(redis, charge);
-        let answer = await keys.answer('k', 'a charge', { signal });
+        let answer = await keys.answer('k', 'a charge', { account: 'ann', signal });
         // The key may still be claimed by an earlier caller whose commands are in flight. Retry until that caller
         // releases the claim or stores a response.
-        while (answer.status === 409) answer = await keys.answer('k', 'a charge', { signal });
+        while (answer.status === 409) answer = await keys.answer('k', 'a charge', { account: 'ann', signal });
         assert.deepEqual(answer, { status: 201, body: 'charged' });
       },
       check: areDone('a charge'),

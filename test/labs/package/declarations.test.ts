@@ -9,6 +9,7 @@ import { brotliDecompressSync } from 'node:zlib';
 import { root } from '../../../scripts/setup/project-paths.ts';
 import { breakingChanges } from '../../compatibility/breaking-changes.ts';
 import { declarationsOf } from '../../compatibility/declarations.ts';
+import { deliberateBreaks } from '../../compatibility/deliberate-breaks.ts';
 
 /** Declarations in which `OLD|>NEW` stands for the text of two versions. */
 const breaking = {
@@ -49,9 +50,10 @@ describe('the type declarations', function () {
   this.timeout(120_000);
 
   for (const archive of globSync(join(root, 'test/compatibility/declarations/*.json.br')).sort()) {
-    it(`support code written for release ${basename(archive, '.json.br')}`, () => {
+    const release = basename(archive, '.json.br');
+    it(`support code written for release ${release}, apart from the deliberate breaks`, () => {
       const released = JSON.parse(brotliDecompressSync(readFileSync(archive)).toString());
-      assert.deepEqual(breakingChanges(released, declarationsOf(root)), []);
+      assert.deepEqual(new Set(breakingChanges(released, declarationsOf(root))), new Set(deliberateBreaks[release]));
     });
   }
 

@@ -12,6 +12,7 @@ import { LostCommit } from './support/lost-commit.ts';
 import { thrownValues } from './support/thrown-values.ts';
 import { until } from './support/until.ts';
 
+const shared = { account: null };
 const name = 'idempotency:["","k"]';
 const receipt = (charge: number): Answer => ({ status: 201, body: charge });
 const failure = new Error('The payment failed.');
@@ -28,7 +29,7 @@ describe('Redis idempotency keys under production conditions', () => {
     charges = 0;
   });
   const pay = async (): Promise<Answer> => receipt(++charges);
-  const secondWorker = (): Promise<Answer> => new RedisIdempotencyKeys(connect(), pay).answer('k', {});
+  const secondWorker = (): Promise<Answer> => new RedisIdempotencyKeys(connect(), pay).answer('k', {}, shared);
 
   it('renews the claim while the effect outlasts the lease', async () => {
     const redis = connect();
@@ -42,7 +43,7 @@ describe('Redis idempotency keys under production conditions', () => {
       assert.equal((await secondWorker()).status, 409);
       return pay();
     };
-    assert.deepEqual(await new RedisIdempotencyKeys(redis, slow, { lease }).answer('k', {}), receipt(1));
+    assert.deepEqual(await new RedisIdempotencyKeys(redis, slow, { lease }).answer('k', {}, shared), receipt(1));
     assert.deepEqual(await secondWorker(), receipt(1));
   });
 
@@ -53,21 +54,21 @@ describe('Redis idempotency keys under production conditions', () => {
       return pay();
     };
     assert.deepEqual(
-      await new RedisIdempotencyKeys(redis, hanging, { lease: 200, keep: 200 }).answer('k', {}),
+      await new RedisIdempotencyKeys(redis, hanging, { lease: 200, keep: 200 }).answer('k', {}, shared),
       receipt(1),
     );
   });
 
   it('stores the response when the claim expired and no other worker took it', async () => {
     const redis = connect();
-    await new RedisIdempotencyKeys(redis, () => redis.pexpire(name, 0).then(pay)).answer('k', {});
+    await new RedisIdempotencyKeys(redis, () => redis.pexpire(name, 0).then(pay)).answer('k', {}, shared);
     assert.deepEqual(await secondWorker(), receipt(1));
   });
 
   it('reports the duplicate when another worker took the expired claim', async () => {
     const redis = connect();
     const frozen = new RedisIdempotencyKeys(redis, () => redis.pexpire(name, 0).then(secondWorker).then(pay));
-    await assert.rejects(frozen.answer('k', {}), {
+    await assert.rejects(frozen.answer('k', {}, shared), {
       name: 'ClaimLost',
       message: /may have run twice/,
       answer: receipt(2),
@@ -86,7 +87,7 @@ describe('Redis idempotency keys under production conditions', () => {
       get: (key) => redis.get(key),
       eval: (...args) => redis.eval(...args),
     };
-    assert.equal((await new RedisIdempotencyKeys(delayed, pay, { lease: 50 }).answer('k', {})).status, 409);
+    assert.equal((await new RedisIdempotencyKeys(delayed, pay, { lease: 50 }).answer('k', {}, shared)).status, 409);
     assert.equal(charges, 1);
   });
 
@@ -95,17 +96,17 @@ describe('Redis idempotency keys under production conditions', () => {
     const retries = new RedisIdempotencyKeys(redis, pay);
     for (const { value, fail } of thrownValues) {
       await redis.del(name);
-      await assert.rejects(new RedisIdempotencyKeys(redis, fail).answer('k', {}), (error) => error === value);
-      assertUnknown(await retries.answer('k', {}));
+      await assert.rejects(new RedisIdempotencyKeys(redis, fail).answer('k', {}, shared), (error) => error === value);
+      assertUnknown(await retries.answer('k', {}, shared));
       assert.ok((await redis.pttl(name)) > 80_000_000);
     }
-    assert.equal((await retries.answer('k', { other: true })).status, 422);
+    assert.equal((await retries.answer('k', { other: true }, shared)).status, 422);
     assert.equal(charges, 0);
   });
 
   it('allows a retry after a failure that had no effect', async () => {
     const keys = new RedisIdempotencyKeys(connect(), failing, { hadNoEffect: (error) => error === failure });
-    await assert.rejects(keys.answer('k', {}), failure);
+    await assert.rejects(keys.answer('k', {}, shared), failure);
     assert.deepEqual(await secondWorker(), receipt(1));
   });
 
@@ -115,7 +116,10 @@ describe('Redis idempotency keys under production conditions', () => {
     throws: () => assert.fail(),
   })) {
     it(`rejects retries when hadNoEffect ${what}`, async () => {
-      await assert.rejects(new RedisIdempotencyKeys(connect(), failing, { hadNoEffect }).answer('k', {}), failure);
+      await assert.rejects(
+        new RedisIdempotencyKeys(connect(), failing, { hadNoEffect }).answer('k', {}, shared),
+        failure,
+      );
       assertUnknown(await secondWorker());
     });
   }
@@ -124,7 +128,7 @@ describe('Redis idempotency keys under production conditions', () => {
     const keys = new RedisIdempotencyKeys(connect(), async () => ({ status: 201, body: 1n }), {
       hadNoEffect: () => true,
     });
-    await assert.rejects(keys.answer('k', {}), /BigInt/);
+    await assert.rejects(keys.answer('k', {}, shared), /BigInt/);
     assertUnknown(await secondWorker());
   });
 
@@ -136,7 +140,7 @@ describe('Redis idempotency keys under production conditions', () => {
       const redis = connect();
       const disconnect = (): Promise<unknown> => Promise.all([once(redis, 'end'), redis.quit()]);
       const keys = new RedisIdempotencyKeys(redis, () => disconnect().then(effect), { lease: 300 });
-      await assert.rejects(keys.answer('k', {}), thrown);
+      await assert.rejects(keys.answer('k', {}, shared), thrown);
       await redis.connect();
       await until('the response is stored', async () => (await redis.pttl(name)) > 300);
       assert.equal((await secondWorker()).status, status);
@@ -148,32 +152,32 @@ describe('Redis idempotency keys under production conditions', () => {
     const keys = new RedisIdempotencyKeys(redis, failing);
     const ann = { account: 'ann' };
     await assert.rejects(keys.answer('k', {}, ann), failure);
-    assert.equal(await keys.resolve('k', receipt(7)), false);
+    assert.equal(await keys.resolve('k', receipt(7), shared), false);
     await assert.rejects(keys.resolve('k', undefined as never, ann), /a response or 'no-effect'/);
     assert.equal(await keys.resolve('k', receipt(7), ann), true);
     assert.equal(await keys.resolve('k', 'no-effect', ann), false);
     assert.deepEqual(await keys.answer('k', {}, ann), receipt(7));
     await new RedisIdempotencyKeys(redis, async () => {
-      assert.equal(await keys.resolve('k', 'no-effect'), false);
+      assert.equal(await keys.resolve('k', 'no-effect', shared), false);
       return pay();
-    }).answer('k', {});
+    }).answer('k', {}, shared);
   });
 
   it('does not apply a delayed resolution to a later failure', async () => {
     const redis = connect();
     const keys = new RedisIdempotencyKeys(redis, failing);
-    await assert.rejects(keys.answer('k', {}), failure);
+    await assert.rejects(keys.answer('k', {}, shared), failure);
     const delayed: RedisCommands = {
       set: (...args) => redis.set(...args),
       eval: (...args) => redis.eval(...args),
       async get(key) {
         const reply = await redis.get(key);
-        await keys.resolve('k', 'no-effect');
-        await assert.rejects(keys.answer('k', {}), failure);
+        await keys.resolve('k', 'no-effect', shared);
+        await assert.rejects(keys.answer('k', {}, shared), failure);
         return reply;
       },
     };
-    assert.equal(await new RedisIdempotencyKeys(delayed, pay).resolve('k', 'no-effect'), false);
+    assert.equal(await new RedisIdempotencyKeys(delayed, pay).resolve('k', 'no-effect', shared), false);
     assertUnknown(await secondWorker());
   });
 
@@ -186,7 +190,9 @@ describe('Redis idempotency keys under production conditions', () => {
         const keys = new RedisIdempotencyKeys(point.client(redis), () => point.around('the effect', pay), {
           legacyKeys,
         });
-        await keys.answer('k', {}, { signal: point.signal }).catch((error) => assert.equal(error, point.reason));
+        await keys
+          .answer('k', {}, { ...shared, signal: point.signal })
+          .catch((error) => assert.equal(error, point.reason));
         await point.settled();
         assert.deepEqual(await secondWorker(), receipt(1));
       });
@@ -203,13 +209,13 @@ describe('Redis idempotency keys under production conditions', () => {
         try {
           const sql = postgres.connect(lost.endpoint);
           const keys = new RedisIdempotencyKeys(connect(), () => sql.query('INSERT INTO charge VALUES (5)').then(pay));
-          const first = assert.rejects(keys.answer('k', {}), /ECONNRESET|terminated/);
+          const first = assert.rejects(keys.answer('k', {}, shared), /ECONNRESET|terminated/);
           await lost.sever();
           await first;
-          assertUnknown(await keys.answer('k', {}));
+          assertUnknown(await keys.answer('k', {}, shared));
           await lost.finish(outcome);
-          assert.equal(await keys.resolve('k', outcome === 'commit' ? receipt(1) : 'no-effect'), true);
-          assert.deepEqual(await keys.answer('k', {}), receipt(1));
+          assert.equal(await keys.resolve('k', outcome === 'commit' ? receipt(1) : 'no-effect', shared), true);
+          assert.deepEqual(await keys.answer('k', {}, shared), receipt(1));
           assert.equal((await sql.query('SELECT FROM charge')).rowCount, 1);
         } finally {
           await lost.close();

@@ -106,7 +106,9 @@ describe('Postgres patterns under failure conditions', () => {
       const worker = (body: string, lease: number, work: Promise<unknown>): Promise<unknown> => {
         const charge = (session: Session) =>
           Promise.all([effect(session, body), work]).then(() => ({ status: 201, body }));
-        return new IdempotencyKeys(databaseOfPool(pool), charge, { lease, wait: 60_000 }).answer('k', null);
+        return new IdempotencyKeys(databaseOfPool(pool), charge, { lease, wait: 60_000 }).answer('k', null, {
+          account: null,
+        });
       };
       const second = disconnected.then(() => worker('second', 60_000, Promise.resolve()));
       await assert.rejects(worker('first', 500, second), /idle-in-transaction timeout/);
@@ -117,7 +119,7 @@ describe('Postgres patterns under failure conditions', () => {
 
   it('idempotency-key: returns 400 for a key that Postgres cannot store', async () => {
     const keys = new IdempotencyKeys(sql.database, () => assert.fail('The handler ran.'));
-    assert.equal((await keys.answer('a\0b', null)).status, 400);
+    assert.equal((await keys.answer('a\0b', null, { account: null })).status, 400);
   });
 
   it("fenced-write: rejects a stale holder's write while the next holder's COMMIT is still running", async () => {

@@ -3,6 +3,7 @@
  * current code must finish that work without a schema change.
  */
 import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
 import * as composition from '../../../../src/patterns/api-composition.ts';
 import * as idempotency from '../../../../src/patterns/idempotency-key.ts';
 import * as saga from '../../../../src/patterns/saga.ts';
@@ -63,6 +64,15 @@ describe('upgrading the Postgres patterns', () => {
     await effect(session, 'charge');
     return { status: 201, body: 'paid' };
   };
+  const table: idempotency.KeyedTable<object> = {
+    async write(session, _, key, fingerprint) {
+      const answer = await pay(session);
+      await session.query('INSERT INTO idempotency_key VALUES ($1, $2, $3)', [key, fingerprint, answer]);
+      return answer;
+    },
+    read: async (session, key) =>
+      (await session.query<idempotency.Answered>('SELECT * FROM idempotency_key WHERE key = $1', [key])).rows[0],
+  };
 
   for (const version of [...releases, 'current'] as const) {
     it(`${version} creates the pinned tables and columns`, async () => {
@@ -79,15 +89,6 @@ describe('upgrading the Postgres patterns', () => {
   it('replays the account keys and keyed rows written by a46d6ca0', async () => {
     const old = await releasedPattern<typeof idempotency>('a46d6ca0', 'idempotency-key');
     await database.query(old.idempotencyKeys);
-    const table: idempotency.KeyedTable<object> = {
-      async write(session, _, key, fingerprint) {
-        const answer = await pay(session);
-        await session.query('INSERT INTO idempotency_key VALUES ($1, $2, $3)', [key, fingerprint, answer]);
-        return answer;
-      },
-      read: async (session, key) =>
-        (await session.query<idempotency.Answered>('SELECT * FROM idempotency_key WHERE key = $1', [key])).rows[0],
-    };
     for (const { IdempotencyKeys, answerByRow } of [old, idempotency]) {
       assert.equal((await new IdempotencyKeys(database, pay).answer('k1', payment, { account: 'ann' })).status, 201);
       assert.equal((await answerByRow(database, table, { key: 'k2', account: 'ann' }, payment)).status, 201);
@@ -96,14 +97,44 @@ describe('upgrading the Postgres patterns', () => {
     assert.deepEqual(await column('SELECT key FROM idempotency_key ORDER BY key'), ['["ann","k1"]', '["ann","k2"]']);
   });
 
+  it('replays what a46d6ca0 stored for a numeric account, and for an empty or null one after the documented update', async () => {
+    const old = await releasedPattern<typeof idempotency>('a46d6ca0', 'idempotency-key');
+    await database.query(old.idempotencyKeys);
+    const accounts = Object.entries({ k1: 42, k2: '', k3: null });
+    for (const [key, account] of accounts)
+      await new old.IdempotencyKeys(database, pay).answer(key, payment, { account });
+    const guide = await readFile(new URL('../../../../docs/reference/pattern-failures.md', import.meta.url), 'utf8');
+    await database.query(/UPDATE idempotency_key [^`]+/.exec(guide)[0]);
+    const keys = new idempotency.IdempotencyKeys(database, () => assert.fail('The effect ran again.'));
+    for (const [key, account] of accounts)
+      assert.equal((await keys.answer(key, payment, { account: account || null })).status, 201);
+  });
+
   for (const release of releases) {
+    it(`neither repeats nor replays for an account what ${release} stored without one`, async () => {
+      const old = await releasedPattern<typeof idempotency>(release, 'idempotency-key');
+      await database.query(old.idempotencyKeys);
+      const keys = new idempotency.IdempotencyKeys(database, pay);
+      for (const key of ['k1', '["order","1"]']) {
+        await new old.IdempotencyKeys(database, pay).answer(key, payment);
+        const retries = [
+          await keys.answer(key, payment, { account: 'ann' }),
+          await idempotency.answerByRow(database, table, { key, account: 'ann' }, payment),
+        ];
+        for (const { status, body } of retries) assert.deepEqual([status, body.code], [409, 'owner-unknown']);
+      }
+      assert.equal((await keys.answer('["order","1"]', payment, { account: null })).status, 409);
+      assert.deepEqual(await effects(), ['charge', 'charge']);
+      assert.equal((await keys.answer('k1', { amount: 6 }, { account: 'bob' })).status, 201);
+    });
+
     it(`shares idempotency keys with ${release}`, async () => {
       const old = await releasedPattern<typeof idempotency>(release, 'idempotency-key');
       await database.query(old.idempotencyKeys);
       const [before, after] = [new old.IdempotencyKeys(database, pay), new idempotency.IdempotencyKeys(database, pay)];
-      assert.deepEqual(await before.answer('k1', payment), await after.answer('k1', payment));
-      assert.deepEqual(await after.answer('k2', payment), await before.answer('k2', payment));
-      assert.equal((await after.answer('k1', { amount: 6 })).status, 422);
+      assert.deepEqual(await before.answer('k1', payment), await after.answer('k1', payment, { account: null }));
+      assert.deepEqual(await after.answer('k2', payment, { account: null }), await before.answer('k2', payment));
+      assert.equal((await after.answer('k1', { amount: 6 }, { account: null })).status, 422);
       assert.deepEqual(await effects(), ['charge', 'charge']);
       assert.deepEqual(await column('SELECT key FROM idempotency_key ORDER BY key'), ['k1', 'k2']);
       assert.equal(await after.forget(0), 2);

@@ -45,12 +45,13 @@ function charge(handler: Handler): Effect<null> {
 export const operations: readonly Operation[] = [
   {
     name: 'idempotency-key: answer',
-    run: (database, handler) => new IdempotencyKeys(database, charge(handler), { wait: 60_000 }).answer('k', null),
+    run: (database, handler) =>
+      new IdempotencyKeys(database, charge(handler), { wait: 60_000 }).answer('k', null, { account: null }),
     result: created,
   },
   {
     name: 'idempotency-key: answerByRow',
-    run: (database, handler) => answerByRow(database, keyed(charge(handler)), { key: 'k' }, null),
+    run: (database, handler) => answerByRow(database, keyed(charge(handler)), { key: 'k', account: null }, null),
     result: created,
   },
   {

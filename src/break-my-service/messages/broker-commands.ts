@@ -27,9 +27,17 @@ function contentOf({ body, messageId }: Message): unknown[] {
   return [content, ...(messageId ? [`id=${messageId}`] : [])];
 }
 
-function command(action: string, target: string, details: unknown[], role: Statement['role'] = 'write'): BrokerCommand {
+type Redact = (text: string) => string;
+
+function command(
+  action: string,
+  target: string,
+  details: unknown[],
+  redact: Redact,
+  role: Statement['role'] = 'write',
+): BrokerCommand {
   const operation = `rabbitmq.${action}`;
-  const label = `${commandName(operation)} ${stableName(target)}`.trim();
+  const label = `${commandName(operation)} ${stableName(redact(target))}`.trim();
   const subjects = target ? [target] : [];
   // A routing key can contain an ID.
   const shape = label.replace(/\d+/g, '*');
@@ -37,15 +45,15 @@ function command(action: string, target: string, details: unknown[], role: State
   return { operation, key: subjects[0], args: [...subjects, ...details], statement };
 }
 
-export function requestCommand(amqp: AmqpRequest): BrokerCommand {
+export function requestCommand(amqp: AmqpRequest, redact: Redact): BrokerCommand {
   const { name, exchange, routingKey, queue, requeue, message, delivery } = amqp;
   const action = name.replace(/^\w+\./, '').replace('nack', 'reject');
   const target = message ? [exchange, routingKey].filter(Boolean).join('/') : (delivery?.queue ?? queue);
-  return { ...command(action, target, message ? contentOf(message) : requeue ? ['requeue'] : []), amqp };
+  return { ...command(action, target, message ? contentOf(message) : requeue ? ['requeue'] : [], redact), amqp };
 }
 
 /** The program does not send a delivery, so it has the role of a command that changes and reads nothing. */
-export function deliveryCommand(arrival: AmqpDelivery): BrokerCommand {
+export function deliveryCommand(arrival: AmqpDelivery, redact: Redact): BrokerCommand {
   const details = [...contentOf(arrival.message), ...(arrival.command.redelivered ? ['redelivered'] : [])];
-  return { ...command('deliver', arrival.queue, details, 'setup'), arrival };
+  return { ...command('deliver', arrival.queue, details, redact, 'setup'), arrival };
 }

@@ -39,7 +39,8 @@ export async function loadSecrets(serviceFile: string): Promise<void> {
 export async function addSecrets(serviceFile: string, secrets: Secrets): Promise<void> {
   if (secrets.size === 0) return;
   const file = pathFor(serviceFile);
-  const [ignoreFile, rule] = [join(dirname(file), '.gitignore'), `/${secretsFile}`];
+  // The rule also covers the temporary file that an interrupted write leaves.
+  const [ignoreFile, rule] = [join(dirname(file), '.gitignore'), `/${secretsFile}*`];
   try {
     // Latin-1 preserves the bytes of any encoding.
     const rules = (await readFile(ignoreFile, 'latin1').catch(ignoring('ENOENT'))) ?? '';

@@ -120,6 +120,7 @@ export class Gateway {
   readonly #connections = new Set<AppConnection>();
   readonly #brokerRelays = new Set<object>();
   readonly #sessionPasswords = new Map<string, Uint8Array>();
+  readonly #redact = (text: string): string => this.#options.credentials.text(text);
 
   private constructor(name: string, options: GatewayOptions, interceptor: Interceptor | undefined) {
     this.client = { id: name };
@@ -225,7 +226,7 @@ export class Gateway {
       origins: this.#track(connection),
       pass: async (call, origin, deliver) => {
         const { path, body, idempotencyKey } = call;
-        const statement = callStatement(call, (one) => this.#options.credentials.text(one));
+        const statement = callStatement(call, this.#redact);
         const args = [withoutCredentials(path), withoutCredentials(body), ...(idempotencyKey ? [idempotencyKey] : [])];
         const operation = `call ${statement.label}`;
         const counted: Deliver = (arrived) => {
@@ -274,10 +275,15 @@ export class Gateway {
       queues: (this.#options.broker as RabbitMqData).queues,
       request: (request) => {
         const sender = { connection: channelConnection(request.channel), origin: origins?.originAt(request.offset) };
-        return (send) => this.#pass({ ...requestCommand(request), ...sender, transaction: undefined }, send);
+        return (send) =>
+          this.#pass({ ...requestCommand(request, this.#redact), ...sender, transaction: undefined }, send);
       },
       deliver: (delivery) => {
-        const command = { ...deliveryCommand(delivery), connection: { ...connection }, transaction: undefined };
+        const command = {
+          ...deliveryCommand(delivery, this.#redact),
+          connection: { ...connection },
+          transaction: undefined,
+        };
         void this.#pass(command, async () => void delivery.channel.release(delivery));
       },
       isStandby: () => this.#interceptor?.isStandby?.() ?? false,
@@ -315,7 +321,7 @@ export class Gateway {
       pass: (decoded, { offset, statements }, send) => {
         const origin = origins?.originAt(offset, statements);
         const { transaction } = connection;
-        const statement = statementOf(decoded, (key) => this.#options.credentials.text(key));
+        const statement = statementOf(decoded, this.#redact);
         return this.#pass({ ...decoded, connection, origin, transaction, statement }, send);
       },
       unreadable: () => {

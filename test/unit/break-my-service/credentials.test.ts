@@ -4,6 +4,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import fc from 'fast-check';
 import { Credentials } from '../../../src/break-my-service/isolation/credentials.ts';
+import { requestCommand } from '../../../src/break-my-service/messages/broker-commands.ts';
 import { statementOf } from '../../../src/break-my-service/system/statements.ts';
 import { withoutCredentials } from '../../../src/common/redaction/http-credentials.ts';
 import { HumanError } from '../../../src/common/text/errors.ts';
@@ -107,6 +108,12 @@ describe('the credentials of a service', () => {
       code,
     } = withRequests().error(new HumanError('a', text('GET /a?pwd=1 failed.', '（GET /a?pwd=1）')));
     assert.deepEqual([message, shown['zh-cn'], code], ['GET /a?pwd=*** failed.', '（GET /a?pwd=***）', 'a']);
+  });
+
+  it('are masked in the routing key that names a command', () => {
+    const credentials = withRequests({ send: 'GET /a?password=madeupXyz031' });
+    const publish = { name: 'basic.publish', routingKey: 'to.madeupXyz031', message: { body: Buffer.from('') } };
+    assert.doesNotMatch(requestCommand(publish, (one) => credentials.text(one)).statement.shape, /madeup/);
   });
 
   it('are masked without the punctuation that follows them', () => {

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import type { Stats } from 'node:fs';
 import * as fs from 'node:fs/promises';
-import { dirname, isAbsolute, sep } from 'node:path';
+import { basename, dirname, isAbsolute, sep } from 'node:path';
 import { retryUntilReady } from '../timeouts.ts';
 
 type Content = string | Uint8Array;
@@ -55,7 +55,7 @@ async function withStagedCopy<T>(
   publish: (staged: string) => Promise<T>,
 ): Promise<T> {
   // `join` would resolve '..' without regard to symbolic links.
-  const staged = `${dirname(file)}${sep}.dlab-${randomBytes(6).toString('hex')}.tmp`;
+  const staged = `${dirname(file)}${sep}${basename(file).slice(0, 60)}.${randomBytes(6).toString('hex')}.tmp`;
   try {
     await fs.writeFile(staged, content, { flag: 'wx', mode, flush: true });
     // Not every user or file system can set these. The umask has only made the mode stricter.

@@ -144,11 +144,11 @@ Cookie: a={{login.response.body.token}}; b=madeup-C00kie`.replaceAll('login.resp
   });
 
   it('are added to existing files, which Git ignores, without replacing anything', async () => {
-    await folder.write('.gitignore', `/${secretsFile}\r\n!*.json`);
+    await folder.write('.gitignore', `/${secretsFile}*\r\n!*.json`);
     await folder.write(secretsFile, '{\n  // Mine\n  "DLAB_SECRET_TOKEN": "mine"\n}');
     for (const token of ['ann', 'bob', 'ann']) await add(curl('shop.test', '-H', `Token: ${token}`));
     assert.match(await read(secretsFile), /Mine\s+"\w+TOKEN": "mine",\s+"\w+_2": "ann",\s+"\w+_3": "bob"\s+}$/);
-    assert.equal(await read('.gitignore'), `/${secretsFile}\r\n!*.json\n/${secretsFile}\n`);
+    assert.equal(await read('.gitignore'), `/${secretsFile}*\r\n!*.json\n/${secretsFile}*\n`);
     const git = (...args) => execFileSync('git', args, { cwd: folder.path('.'), encoding: 'utf8', stdio: 'pipe' });
     git('init');
     assert.doesNotMatch(git('status', '--porcelain', '--untracked-files=all'), /secrets/);

@@ -15,7 +15,7 @@ describe("writing a user's file", () => {
       '.distributed-lab/app.json': '{}',
       '.gitignore': 'mine',
       '.distributed-lab/progress.json': '{"labs":',
-      'ignored/.gitignore': '/.distributed-lab.secrets.json\n',
+      'ignored/.gitignore': '/.distributed-lab.secrets.json*\n',
       'samples/shop/a.js': 'sample',
       'page.html': 'old',
       'schedule.json': 'old',

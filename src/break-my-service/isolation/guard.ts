@@ -62,7 +62,10 @@ export class Guard {
       const fence = await systemFence(pythonHooks);
       const commandFor = (port: number): { words: string[]; env: object } => {
         this.allow([{ host: 'localhost', port }]);
-        return { words: this.#wordsOf(fence), env: { [guardVariable]: this.#folder } };
+        return {
+          words: this.#wordsOf(fence),
+          env: { ...process.env, NODE_OPTIONS: '', [guardVariable]: this.#folder },
+        };
       };
       if (fence && (await holds(commandFor))) this.#fence = fence;
       else log('No fence is available.');

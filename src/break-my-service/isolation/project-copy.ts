@@ -25,8 +25,8 @@ const patternOf = (path: string): string => path.replace(/[^\w]/g, (one) => (one
 
 /** The copy keeps modification times, but not below a millisecond. */
 function isSame(a: Stats | undefined, b: Stats | undefined): boolean {
-  if (!a || a.mode !== b?.mode) return false;
-  return a.isDirectory() || (a.size === b.size && Math.abs(a.mtimeMs - b.mtimeMs) < 0.01);
+  if (a?.isDirectory()) return b?.isDirectory() ?? false;
+  return a !== undefined && a.mode === b?.mode && a.size === b.size && Math.abs(a.mtimeMs - b.mtimeMs) < 0.01;
 }
 
 export class ProjectCopy {
@@ -128,7 +128,7 @@ export class ProjectCopy {
       const { stats } = saved.get(path) ?? {};
       if (!stats?.isFile() || stats.mode !== current.get(path)?.mode) await remove(path);
     }
-    const entries = [...saved].filter(([path]) => changed.some((one) => isWithin(path, one)));
+    const entries = changed.flatMap((path) => (saved.has(path) ? [[path, saved.get(path) as Saved] as const] : []));
     await create(entries);
     for (const [path, entry] of entries)
       saved.set(path, { ...entry, stats: lstatSync(path, { throwIfNoEntry: false }) ?? entry.stats });
@@ -148,11 +148,10 @@ export class ProjectCopy {
       for (let path = top; path !== dirname(path); path = dirname(path)) ancestors.add(dirname(path));
     const linked = [real(this.#folder), ...this.exempt, ...this.#app.config.readOnly.map(real)];
     for (const folder of ancestors) {
-      yield [folder, { stats: lstatSync(folder) }];
-      for (const path of childrenOf(folder).filter((one) => !ancestors.has(one) && !this.originals.includes(one))) {
-        const stats = lstatSync(folder);
-        yield [path, { stats, link: path }];
-      }
+      const stats = lstatSync(folder);
+      yield [folder, { stats }];
+      for (const path of childrenOf(folder))
+        if (!ancestors.has(path) && !this.originals.includes(path)) yield [path, { stats, link: path }];
     }
     for (const top of this.originals)
       yield* planOf(

@@ -22,7 +22,7 @@ export function startProgram(
   const variables = Object.entries(launch.env)
     .filter(([name, value]) => !(/^(https?|all)_proxy$/i.test(name) && value === process.env[name]))
     .map(([name, value]) => [name, value && files.toCopy(value)]);
-  const own = { ...Object.fromEntries(variables), PWD: cwd };
+  const own = { npm_config_update_notifier: 'false', ...Object.fromEntries(variables), PWD: cwd };
   const hooks = sourceLines.environment(own);
   const { fence, env } = guard.confine(launch, 'JAVA_TOOL_OPTIONS' in hooks);
   return new Program(

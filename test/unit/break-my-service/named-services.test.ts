@@ -1,7 +1,6 @@
 /** The addresses here are only text. Nothing connects to them. */
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { checkConfiguration } from '../../../src/break-my-service/isolation/configuration-check.ts';
 import { environmentProblems } from '../../../src/break-my-service/service-file/consistency.ts';
 import { parseApp } from '../../../src/break-my-service/service-file/read.ts';
 import { parseServiceUrl } from '../../../src/break-my-service/service-file/server-addresses.ts';
@@ -75,14 +74,5 @@ describe('the services of a service file', () => {
       return !url || new URL(`${url.prefix}127.0.0.1:9${url.suffix}`).host === '127.0.0.1:9';
     });
     fc.assert(property, { seed: 1, numRuns: 2000 });
-  });
-
-  it("checks each service's configuration against its own variables", async () => {
-    await folder.write('stock/src/main/resources/application.yml', 'stock.url: jdbc:mysql://localhost:7003/stock');
-    const env = { STOCK_URL: variable('mysql.jdbcUrl') };
-    for (const stock of [{ start: 'java -jar app.jar', root: 'stock' }, { start: 'java -jar stock/target/app.jar' }]) {
-      assert.throws(() => checkConfiguration(parse({ stock }), {}), /stock\.url in .* outside the sandbox/);
-      checkConfiguration(parse({ stock: { ...stock, env } }), {});
-    }
   });
 });

@@ -95,12 +95,12 @@ const templates = {
     '沙箱只有一台 Redis 服务器。请改用不含 % 的配置。',
   ),
   fixed: text(
-    'A server address is written in %. If the service uses it, make it read a variable, or a search could change real data.',
-    '% 中写有固定的服务器地址。如果服务会用到它，请改为从变量读取，否则搜索可能改动真实数据。',
+    'A server address is written in %. If the service uses it, make it read a variable, because the sandbox blocks that address.',
+    '% 中写有固定的服务器地址。如果服务会用到它，请改为从变量读取，因为沙箱会拦截该地址。',
   ),
   unsupported: text(
-    'The sandbox does not provide %. The service uses the configured address, where no fault is injected and no data is reset.',
-    '沙箱不提供 %。服务会使用配置中的地址，那里不会注入故障，数据也不会重置。',
+    'The sandbox does not provide %. If the service needs it, run it as a helper in "services", or allow its address in "outside".',
+    '沙箱不提供 %。如果服务需要它，请在 "services" 中把它作为辅助程序运行，或在 "outside" 中允许其地址。',
   ),
   unset: text(
     'If the service requires them, set these variables in "env": %.',

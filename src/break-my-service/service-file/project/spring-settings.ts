@@ -1,11 +1,10 @@
-/** Works out which settings of a Spring Boot project are in effect, given its profiles, variables and arguments. */
+/** Works out which settings of a Spring Boot project are in effect, given its profiles. */
 import { isAbsolute, posix } from 'node:path';
 import { isAlias, isMap, isScalar, isSeq, LineCounter, type Pair, parseAllDocuments } from 'yaml';
 import { readManifest } from './manifests.ts';
 import { mentions, type ProjectFiles } from './project-files.ts';
 import { type Lookup, resolved, type Setting } from './settings.ts';
 
-const configurationFile = /(?:^|\/)(?:application|bootstrap)(?:-[\w.-]+)?\.(?:ya?ml|properties)$/;
 const importName = /^spring\.config\.import(?:\[\d+\])?$/;
 /** In these lists, later entries override earlier ones. Semicolons join the locations of a group. */
 const defaultLocations = 'classpath:/;classpath:/config/,./;config/;config/*/';
@@ -86,12 +85,12 @@ function documentsIn(files: ProjectFiles, path: string, ofFile?: string): Docume
 const valuesOf = (settings: readonly Setting[], name: RegExp): string[] =>
   settings.filter((setting) => name.test(setting.name)).map(({ value }) => value);
 
-/** Returns the modules that the commands name, followed by their dependencies. If they name none, any may run. */
-function modulesOf(files: ProjectFiles, commands: string): string[] {
+/** Returns a module, followed by its dependencies. If it is not a module, any may run. */
+function modulesOf(files: ProjectFiles, folder: string): string[] {
   // A module without resources can still depend on one that has them.
   const all = [...new Set(files.paths.flatMap((path) => /^(.*?)\/src\/main\//.exec(path)?.[1] ?? []))];
   const namedIn = (source: string): string[] => all.filter((module) => mentions(source, posix.basename(module)));
-  const used = new Set(namedIn(commands));
+  const used = new Set(namedIn(folder));
   for (const module of used) {
     const pom = JSON.stringify(readManifest(files, `${module}/pom.xml`) ?? '');
     const gradle = files.read(`${module}/build.gradle`) + files.read(`${module}/build.gradle.kts`);
@@ -101,8 +100,8 @@ function modulesOf(files: ProjectFiles, commands: string): string[] {
 }
 
 /** Returns a function that lists the files of each group of locations. A bare location is relative to `folder`. */
-function locatorFor(files: ProjectFiles, commands: string): (list: string, folder?: string) => Source[][] {
-  const classPath = modulesOf(files, commands).map((module) => posix.join(module, 'src/main/resources'));
+function locatorFor(files: ProjectFiles, started: string): (list: string, folder?: string) => Source[][] {
+  const classPath = modulesOf(files, started).map((module) => posix.join(module, 'src/main/resources'));
   const candidates = files.paths.filter((path) => extensions.includes(posix.extname(path)));
   const variantsOf = (file: string): Source[] => {
     const escaped = file.replace(/[^\w*]/g, '\\$&').replace(/\*+/g, '[^/]+');
@@ -131,37 +130,16 @@ function isActive(expression: string, profiles: ReadonlySet<string>): boolean {
 }
 
 export interface SpringSettings {
-  /** The settings of every file and profile. */
-  readonly all: readonly Setting[];
   /** The settings of the active files that nothing overrides. */
   readonly effective: readonly Setting[];
   readonly lookup: Lookup;
 }
 
-/** Returns the values of variables and arguments by key. They take precedence over every file. */
-function overridesOf(env: NodeJS.ProcessEnv, commands: string): Map<string, string | undefined> {
-  const line = `${env['JAVA_TOOL_OPTIONS']} ${env['JAVA_OPTS']} ${commands}`;
-  const options = (wanted: string): { name: string; value: string }[] =>
-    [...line.matchAll(/(--|-D)([\w.[\]-]+)=(?!["']?-[-D])([^\s,]\S*)/g)].flatMap(([, mark, name = '', value = '']) =>
-      mark === wanted ? { name: name.replace(/^spring-boot\.run\.profiles$/, 'spring.profiles.active'), value } : [],
-    );
-  const variables = Object.entries(env).map(([name, value]) => ({ name, value }));
-  const json = parseYaml('', env['SPRING_APPLICATION_JSON'] ?? '').flat();
-  const given = [...variables, ...options('-D'), ...json, ...options('--')];
-  return new Map(given.map(({ name, value }) => [keyOf(name), value]));
-}
-
-export function springSettingsOf(
-  files: ProjectFiles,
-  env: NodeJS.ProcessEnv,
-  commands = files.commands,
-): SpringSettings {
-  const overrides = overridesOf(env, commands);
-  const locate = locatorFor(files, commands);
-  const named = (option: string): Source[][] =>
-    locate(overrides.get(keyOf(`spring.config.${option}`))?.replace(/["']/g, '') ?? '');
-  const main = named('location').flat().length > 0 ? named('location') : locate(defaultLocations);
-  const groups = [...main, ...named('additional-location'), ...named('import')];
+/** @param active replaces the active profiles, as SPRING_PROFILES_ACTIVE would */
+export function springSettingsOf(files: ProjectFiles, module: string, active?: string): SpringSettings {
+  const overrides = new Map(active ? [[keyOf('spring.profiles.active'), active]] : []);
+  const locate = locatorFor(files, module);
+  const groups = locate(defaultLocations);
   const merge = (documents: readonly Document[]): { settings: Setting[]; lookup: Lookup } => {
     const byKey = new Map(documents.flatMap(({ settings }) => settings.map((one) => [keyOf(one.name), one] as const)));
     return {
@@ -210,9 +188,7 @@ export function springSettingsOf(
       profiles.add(more);
   }
   const { settings, lookup } = merge(load(merge(load(base.lookup, profiles)).lookup, profiles));
-  const others = files.paths.filter((path) => configurationFile.test(path)).flatMap((path) => documentsIn(files, path));
   return {
-    all: others.flatMap((document) => document.settings),
     // Quarkus uses the same files, and marks the settings of other profiles with a prefix.
     effective: settings.filter(({ name }) => !name.startsWith('%')),
     lookup,

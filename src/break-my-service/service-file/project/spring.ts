@@ -65,7 +65,7 @@ export function springProject(
 ): SpringProject {
   const extra = extraSettings(files, module, sources);
   const load = (profile?: string): SpringProject & { readonly written: string } => {
-    const spring = springSettingsOf(files, profile ? { SPRING_PROFILES_ACTIVE: profile } : {}, module.folder);
+    const spring = springSettingsOf(files, module.folder, profile);
     const lookup: Lookup = (name) =>
       (spring.lookup(name) ?? extra.find((one) => one.name === name)?.value)?.replace(
         /@([\w.-]+)@/g,

@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { chmod, cp, readFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { root as repository } from '../../../../scripts/setup/project-paths.ts';
-import { checkConfiguration } from '../../../../src/break-my-service/isolation/configuration-check.ts';
 import { withAnswers } from '../../../../src/break-my-service/service-file/project/choices.ts';
 import { readApp } from '../../../../src/break-my-service/service-file/read.ts';
 import { isExampleScenario, scaffoldApp } from '../../../../src/break-my-service/service-file/scaffold.ts';
@@ -47,7 +46,6 @@ describe('scaffolding a service file', () => {
     assert.doesNotMatch(content, /hunter2/);
     assert.equal(content.split(' // ').length - 1, notes.length);
     const app = await readApp(root, file);
-    checkConfiguration(app, {});
     for (const scenario of Object.values(JSON.parse(app.json).scenarios))
       assert.deepEqual([scenario, { ...scenario, before: [] }].map(isExampleScenario), [true, false]);
   };

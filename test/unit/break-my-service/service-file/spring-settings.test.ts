@@ -13,16 +13,16 @@ const packaged = 'src/main/resources';
 describe("the precedence of Spring's settings", () => {
   const folder = scratchFolder();
 
-  async function winner(files, args = '', env = {}) {
+  async function winner(files, profiles?) {
     for (const [name, content] of Object.entries(files)) await folder.write(name, content);
-    return springSettingsOf(new ProjectFiles(folder.path('.'), [`java ${args}`]), env).lookup('a');
+    return springSettingsOf(new ProjectFiles(folder.path('.'), []), '', profiles).lookup('a');
   }
 
   /** Removes the files from the last to the first, and checks that each wins until then. */
-  async function assertAscending(paths, args) {
+  async function assertAscending(paths, profiles) {
     await winner(Object.fromEntries(paths.map((path) => [path, `a: ${path}`])));
     for (const path of paths.toReversed()) {
-      assert.equal(await winner({}, args), path);
+      assert.equal(await winner({}, profiles), path);
       await rm(folder.path(path));
     }
   }
@@ -45,24 +45,11 @@ describe("the precedence of Spring's settings", () => {
         'config/redis/application.yml',
         'config/application-prod.yml',
         'application-live.yml',
-        'extra/application.yml',
-        'extra/application-prod.yml',
-        'last.yml',
-        'last-live.yml',
       ],
-      '--spring.profiles.active=prod,live --spring.config.additional-location=optional:file:./extra/,last.yml',
+      'prod,live',
     ));
 
-  it('orders sources other than files', async () => {
-    const [files, env] = [{ 'application.yml': 'a: file' }, { A: 'variable' }];
-    const withJson = { ...env, SPRING_APPLICATION_JSON: '{"a":"json"}' };
-    assert.equal(await winner(files, '', env), 'variable');
-    assert.equal(await winner(files, '-Da=property', env), 'property');
-    assert.equal(await winner(files, '-Da=property', withJson), 'json');
-    assert.equal(await winner(files, '--a=argument -Da=property', withJson), 'argument');
-  });
-
-  for (const [title, files, args] of [
+  for (const [title, files] of [
     [
       'the profile that the properties file selects',
       {
@@ -100,22 +87,8 @@ describe("the precedence of Spring's settings", () => {
         'conf/east-dev.yml': 'a: right',
       },
     ],
-    [
-      'a location in place of the default ones',
-      {
-        'application.yml': 'spring.profiles.active: dev',
-        'conf/application.yml': 'a: right',
-        'conf/application-dev.yml': 'a: wrong',
-      },
-      '--spring.config.location=conf/',
-    ],
-    [
-      'the default locations if the given one is unknown',
-      { 'application.yml': 'a: right' },
-      '--spring.config.location=$CONF',
-    ],
   ]) {
-    it(`uses ${title}`, async () => assert.equal(await winner(files, args), 'right'));
+    it(`uses ${title}`, async () => assert.equal(await winner(files), 'right'));
   }
 });
 

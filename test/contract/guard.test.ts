@@ -63,7 +63,7 @@ describe('the guard', function () {
 
     itInFullSuite(`names the line of an HTTP call or an asynchronous connection from ${language}`, async () => {
       using real = await startMock(folder.path('real.sock'));
-      const marks = language === 'Node' ? ['http'] : ['http', 'async'];
+      const marks = { Node: ['http'], Python: ['http', 'async'], Java: ['http', 'async', 'client'] }[language];
       const argv = [...commands[language], ...marks.map((mark) => `${mark},127.0.0.1,${real.port}`)];
       const { blocked } = await withoutFence(() => runGuarded(project, argv));
       const places = new Map(blocked.map(({ file, line }) => [line, { file, line }]));

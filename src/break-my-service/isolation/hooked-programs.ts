@@ -6,7 +6,8 @@ import { programName } from '../../servers/driver-hooks/guard-channel.ts';
 import { javaLaunchers } from '../../servers/driver-hooks/java-launchers.ts';
 import type { Launch } from '../system/environment.ts';
 
-const runtimes = ['node', 'npm', 'npx', 'yarn', 'pnpm', 'python', 'python3', 'py'];
+/** esbuild has no hooks, but TypeScript runners start it only to compile. */
+const runtimes = ['esbuild', 'node', 'npm', 'npx', 'yarn', 'pnpm', 'python', 'python3', 'py'];
 const hookedInterpreter = /^#!.*\b(node|python[\d.]*)\b/;
 
 function isHookedScript(path: string): boolean {

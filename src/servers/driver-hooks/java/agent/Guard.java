@@ -11,14 +11,17 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.SocketAddress;
+import java.net.URI;
 import java.nio.channels.DatagramChannel;
 import java.nio.channels.NetworkChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.util.Arrays;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 
 /** Applies the rules that guard-channel.ts describes. */
 final class Guard {
@@ -27,6 +30,8 @@ final class Guard {
     static final String PROGRAMS = System.getenv(Settings.PROGRAMS_VARIABLE);
     /** A reserved address. A name that is not allowed resolves to it, so that the connection reveals the port. */
     private static final byte[] PLACEHOLDER = {(byte) 240, 0, 0, 0};
+    /** The latest caller of each address that a client will connect to on another thread. */
+    private static final Map<String, Origin> CALLERS = Collections.synchronizedMap(new HashMap<String, Origin>());
 
     private Guard() {
     }
@@ -41,6 +46,12 @@ final class Guard {
                 return InetAddress.getByName((String) first);
             case NETTY_LOOKUP_ALL:
                 return Arrays.asList(InetAddress.getAllByName((String) first));
+            case JDK_REQUESTED:
+                return expect((URI) Class.forName("java.net.http.HttpRequest").getMethod("uri").invoke(first));
+            case WEB_CLIENT_REQUESTED:
+                return expect((URI) first);
+            case LETTUCE_REQUESTED:
+                return expect((String) Members.call(first, "getHost"), (Integer) Members.call(first, "getPort"));
             case SERVER_BOUND:
                 allow(((ServerSocket) first).getLocalSocketAddress());
                 return first;
@@ -61,6 +72,16 @@ final class Guard {
             default:
                 return check((SocketAddress) first, true);
         }
+    }
+
+    private static Object expect(URI uri) {
+        return expect(uri.getHost(), uri.getPort() > 0 ? uri.getPort() : "https".equals(uri.getScheme()) ? 443 : 80);
+    }
+
+    private static Object expect(String host, int port) {
+        List<String> rules = rules();
+        String address = hostOf(rules, host) + ":" + port;
+        return rules.contains("allow " + address) ? null : CALLERS.put(address, Origin.capture(Budget.REQUEST));
     }
 
     private static boolean mayLookUp(String name) {
@@ -114,7 +135,8 @@ final class Guard {
     private static String refuse(String kind, String target, boolean waits) {
         StringBuilder json = new StringBuilder("{\"kind\":\"" + kind + "\",\"target\":\"");
         OriginWriter.appendEscaped(json, target);
-        Origin origin = Origin.capture(Budget.REQUEST);
+        Origin own = Origin.capture(Budget.REQUEST);
+        Origin origin = own == null || own.line == 0 ? CALLERS.get(target) : own;
         if (origin != null && !origin.file.equals(SourceFiles.UNKNOWN)) {
             OriginWriter.appendEscaped(json.append("\",\"line\":" + origin.line + ",\"file\":\""), origin.file);
         }

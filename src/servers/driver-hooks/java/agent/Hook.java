@@ -65,6 +65,10 @@ enum Hook {
     // Netty would otherwise send its own DNS queries.
     NETTY_LOOKUP(Hook.NETTY_HOSTS, Hook.GUARD, "address", Hook.STRING),
     NETTY_LOOKUP_ALL(Hook.NETTY_HOSTS, Hook.GUARD, "addresses", Hook.STRING),
+    // These clients connect on another thread.
+    JDK_REQUESTED("jdk/internal/net/http/MultiExchange", Hook.EXIT, "<init>", "java/net/http/HttpRequest"),
+    WEB_CLIENT_REQUESTED(Hook.WEB_CLIENT_BUILDER, Hook.EXIT, "<init>", "java/net/URI"),
+    LETTUCE_REQUESTED("io/lettuce/core/RedisClient", Hook.ENTRY, "connectStandaloneAsync", "io/lettuce/core/RedisURI"),
     SOCKET_CONNECT("java/net/Socket", Hook.GUARD, "connect", Hook.ADDRESS),
     CHANNEL_CONNECT("sun/nio/ch/SocketChannelImpl", Hook.GUARD, "connect", Hook.ADDRESS),
     ADAPTOR_CONNECT("sun/nio/ch/SocketChannelImpl", Hook.GUARD, "blockingConnect", Hook.ADDRESS),

@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 # Empty if there is a fence, which also sees datagrams, other programs and native drivers.
 _PROGRAMS = [name for name in os.environ.get("DISTRIBUTED_LAB_PROGRAMS", "").split("/") if name]
 _NATIVE_DRIVERS = frozenset(
-    "psycopg2 psycopg MySQLdb mariadb pymssql pyodbc cx_Oracle grpc confluent_kafka pycurl".split()
+    "psycopg2 psycopg MySQLdb mariadb pymssql pyodbc cx_Oracle grpc confluent_kafka pycurl aiodns".split()
 )
 # The position of the program among the arguments of each event.
 _STARTS = {"subprocess.Popen": 1, "os.system": 0, "os.exec": 0, "os.posix_spawn": 0, "os.spawn": 1}
@@ -81,15 +81,27 @@ def _audit(event: str, arguments: tuple[Any, ...]) -> None:
         _check_lookup(*arguments[:2])
     elif _PROGRAMS and event in _STARTS:
         _check_program(arguments[_STARTS[event]])
+    elif event == "import" and arguments[0] == "aiodns" and "aiohttp" in sys._getframe(1).f_code.co_filename:
+        raise ImportError("aiohttp must use the resolver that Distributed Lab can see")
     elif _PROGRAMS and event == "import" and arguments[0] in _NATIVE_DRIVERS:
         _check_program([arguments[0]])
 
 
+def _noted(name: Any, found: Any) -> Any:
+    safely(lambda: guard.allow_resolved(os.fsdecode(name), [entry[4][0] for entry in found]))
+    return found
+
+
 def _resolving(resolve: Method) -> Method:
-    def hook(name: Any, *args: Any, **options: Any) -> Any:
-        found = resolve(name, *args, **options)
-        safely(lambda: guard.allow_resolved(os.fsdecode(name), [entry[4][0] for entry in found]))
-        return found
+    return lambda name, *args, **options: _noted(name, resolve(name, *args, **options))
+
+
+def _resolving_in_loop(resolve: Method) -> Method:
+    """uvloop has its own resolver, and the other loops use a thread that does not know the caller."""
+
+    async def hook(self: Any, host: Any, port: Any, **options: Any) -> Any:
+        _check_lookup(host, port)
+        return _noted(host, await resolve(self, host, port, **options))
 
     return hook
 
@@ -134,6 +146,7 @@ def _hook_module(name: str, module: Any) -> None:
     loop = module.Loop if name == "uvloop" else module.BaseEventLoop
     for method in ("create_connection", "create_unix_connection"):
         wrap_method(loop, method, _opening)
+    wrap_method(loop, "getaddrinfo", _resolving_in_loop)
 
 
 def install() -> None:

@@ -32,11 +32,16 @@ class DatagramSink:
         self._targets[sender.getsockname()[1]] = target
 
     def _serve(self) -> None:
+        answered: set[bytes] = set()
         while True:
             data, sender = self._socket.recvfrom(512)
             target = self._targets.get(sender[1], "")
             question = parse_question(data) if target.endswith(":53") else None
             if question:
+                # A resolver that checks the sender's address ignores the answer, and repeats its query.
+                if data in answered and question[0] in self._placeholders:
+                    guard.record("connection", guard.address_of(question[0]))
+                answered.add(data)
                 self._socket.sendto(self._answer(data, *question), sender)
             elif self._targets.pop(sender[1], None):
                 guard.record("connection", target)

@@ -1,14 +1,19 @@
 import assert from 'node:assert/strict';
 import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Locator } from 'playwright-core';
 import { testsFolder } from '../../src/break-my-service/service-file/saved-tests.ts';
 import { defaultAppFile } from '../../src/break-my-service/service-file/schema.ts';
+import { startMock } from '../support/app/guarded-program.ts';
 import { open, theServer } from '../support/editor/editor.ts';
 import { installExtension } from '../support/editor/test-extension.ts';
 import type { Window } from '../support/editor/vscode.ts';
 import { itInFullSuite } from '../support/full-suite.ts';
 import { type Running, stillRunning, treeOf, untilNone } from '../support/processes.ts';
+
+/** The service waits while this file exists. It is outside the project, of which the service sees only a copy. */
+const gate = join(tmpdir(), `service-gate-${process.pid}`);
 
 const server = `import { existsSync } from 'node:fs';
 import { createServer } from 'node:http';
@@ -16,7 +21,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import pg from '${import.meta.resolve('pg')}';
 import { sell } from './sell.mjs';
 
-while (existsSync('blocked')) await delay(50);
+while (existsSync(${JSON.stringify(gate)})) await delay(50);
 const db = new pg.Pool({ connectionString: process.env.DATABASE_URL });
 await db.query('SELECT 1');
 createServer(async (request, response) => {
@@ -51,7 +56,7 @@ const config = {
   },
 };
 
-// The tests share a window and run in order. The window is their own, because consent is stored per workspace.
+// The tests share a window and run in order. The window is their own, because the last test closes it.
 describe('Break My Service in VS Code', function () {
   this.timeout(240_000);
   let window: Window;
@@ -65,9 +70,9 @@ describe('Break My Service in VS Code', function () {
     return all.filter(({ command }) => command.includes('app-process.mjs')).flatMap(({ pid }) => treeOf(pid));
   }
 
-  /** Starts a search whose service waits until the file `blocked` is deleted. Returns all processes of the session. */
+  /** Starts a search whose service waits until the gate is deleted. Returns all processes of the session. */
   async function startBlocked(...answers: string[]): Promise<Running[]> {
-    await writeFile(join(folder, 'blocked'), '');
+    await writeFile(gate, '');
     await breakService(...answers);
     await untilNone('services that have not started', 60_000, async () =>
       (await sessionProcesses()).some(({ command }) => command.endsWith('server.mjs')) ? [] : ['A'],
@@ -82,7 +87,7 @@ describe('Break My Service in VS Code', function () {
     await window.line('first entry').waitFor();
     await startBlocked();
     await change();
-    await rm(join(folder, 'blocked'));
+    await rm(gate);
     await window.frameWith('Found after');
   }
 
@@ -104,6 +109,7 @@ describe('Break My Service in VS Code', function () {
   });
 
   after(async () => {
+    await rm(gate, { force: true });
     await window.close();
     await (await theServer()).setSettings({});
   });
@@ -210,6 +216,17 @@ describe('Break My Service in VS Code', function () {
     await window.press(test, /^Run Test/);
     await test.locator('.codicon-testing-passed-icon').waitFor();
     await (await window.panel()).locator('.verdict.holds').waitFor();
+  });
+
+  itInFullSuite('opens the line of a connection that the sandbox has blocked', async () => {
+    using provider = await startMock(join(folder, 'provider.sock'));
+    const charge = `await fetch('http://127.0.0.1:${provider.port}/charges');`;
+    await window.replaceText('sell.mjs', sell.replace('{\n', `{\n  ${charge}\n`));
+    await breakService();
+    await window.message(/blocked a connection to localhost:\d+ \(.*sell\.mjs:2\)/).waitFor({ timeout: 120_000 });
+    await window.line('/charges').waitFor();
+    await window.screenshot('service-blocked');
+    assert.deepEqual(provider.reached, []);
   });
 
   itInFullSuite('refuses to run if a file cannot be saved, and keeps the edit', async () => {

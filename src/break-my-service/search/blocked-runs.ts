@@ -4,29 +4,39 @@ import { type Blocked, type BlockedLog, neededError, siteOf } from '../isolation
 import type { CaseRun } from '../run/run-case.ts';
 import { responsesIn } from './serial-responses.ts';
 
-/** Allows for the rounding of two processes' clocks, in milliseconds. */
-const tolerance = 5;
+/** In milliseconds. */
+const timing = {
+  /** Allows for the rounding of two processes' clocks. */
+  tolerance: 5,
+  /** A background write that follows a refusal this closely is a reaction to it. */
+  reaction: 100,
+} as const;
 
 const failedSerially = (run: CaseRun): boolean =>
   run.stage.injected.length === 0 && responsesIn([run]).some(({ status = 500 }) => status >= 500);
 
+/** Returns whether a request outlasted a refusal, or background work went on as soon as it had ended. */
+function isAwaited({ startedAt, stage: { trace, behavior } }: CaseRun, { at }: Blocked): boolean {
+  const since = (nanoseconds: number): number => startedAt.getTime() + nanoseconds / 1e6 - at;
+  const isLater = (time: number): boolean => since(time) >= refusalMs - timing.tolerance;
+  const writes = trace.steps.filter(
+    ({ attempt, command: { statement } }) =>
+      !attempt && statement.role === 'write' && !behavior.polls.has(statement.shape),
+  );
+  return (
+    trace.attempts.some(
+      ({ invoke, endedAt = Infinity }) => since(invoke.time) <= timing.tolerance && isLater(endedAt),
+    ) || writes.some(({ issuedAt }) => isLater(issuedAt) && since(issuedAt) < refusalMs + timing.reaction)
+  );
+}
+
 function suspectsOf(log: BlockedLog, run: CaseRun): Blocked[] {
-  const { startedAt, stage, violation } = run;
-  const timeOf = (nanoseconds: number): number => startedAt.getTime() + nanoseconds / 1e6;
-  const isSerial = stage.injected.length === 0;
   const isSuspect = (blocked: Blocked): boolean => {
-    const { at } = blocked;
-    const isAwaited = stage.trace.attempts.some(
-      ({ invoke, endedAt = Infinity }) =>
-        timeOf(invoke.time) <= at + tolerance && at + refusalMs <= timeOf(endedAt) + tolerance,
-    );
-    if (at < timeOf(0)) return false;
-    // A fault can itself fail a request, or keep it waiting.
-    return (
-      failedSerially(run) ||
-      (isSerial && isAwaited) ||
-      (!log.survived.has(siteOf(blocked)) && (isAwaited || !!violation))
-    );
+    if (blocked.at < run.startedAt.getTime() || run.planned.order.length === 0) return false;
+    const isNew = !log.survived.has(siteOf(blocked));
+    // A fault can itself keep a request waiting.
+    const waited = (isNew || run.stage.injected.length === 0) && isAwaited(run, blocked);
+    return waited || failedSerially(run) || (isNew && run.violation !== undefined);
   };
   const all = log.take();
   for (const one of all) if (!isSuspect(one)) log.survived.add(siteOf(one));
@@ -34,18 +44,17 @@ function suspectsOf(log: BlockedLog, run: CaseRun): Blocked[] {
 }
 
 /**
- * Returns a run, unless a request waited for a refusal or a failure followed one. Background work can coincide with
- * either, so the same must happen in a second run, except for a new refusal in a serial run that failed.
+ * Returns a run, unless its work waited for a refusal or a failure followed one. Telemetry can coincide with either, so
+ * the same must happen in a second run, except for a new refusal in a serial run that failed.
  * @throws HumanError 'app-blocked'
  */
 export async function unlessBlocked(log: BlockedLog, run: () => Promise<CaseRun>): Promise<CaseRun> {
   const first = await run();
   const blocked = suspectsOf(log, first);
-  const suspects = new Set(blocked.map(({ target }) => target));
-  if (suspects.size === 0) return first;
+  if (blocked.length === 0) return first;
   if (failedSerially(first) && blocked.some((one) => !log.survived.has(siteOf(one)))) throw neededError(blocked);
   const second = await run();
-  const needed = suspectsOf(log, second).filter(({ target }) => suspects.has(target));
+  const needed = suspectsOf(log, second).filter(({ target }) => blocked.some((one) => one.target === target));
   if (needed.length > 0) throw neededError(needed);
   return second;
 }

@@ -31,7 +31,7 @@ describe('Break My Service and what lies outside its sandbox', function () {
 
   function session({ env, check, ...config }, use) {
     const scenarios = Object.fromEntries(
-      ['plain', 'needed', 'swallowed', 'unawaited', 'cached', 'upload'].map((route) => [
+      ['plain', 'needed', 'swallowed', 'unawaited', 'deferred', 'cached', 'upload'].map((route) => [
         route,
         { together: [{ send: `POST /${route}`, times: 2 }], noRows: notOverdrawn, ...check },
       ]),
@@ -70,6 +70,10 @@ describe('Break My Service and what lies outside its sandbox', function () {
       await assert.rejects(search('cached'), blockedAt('cached'));
       assert.deepEqual(mock.reached, []);
     }),
+  );
+
+  itInFullSuite('ends a scenario whose background work waits for a call', () =>
+    session({ settle: '1s' }, (search) => assert.rejects(search('deferred'), blockedAt('call'))),
   );
 
   itInFullSuite('follows its own advice', async () => {

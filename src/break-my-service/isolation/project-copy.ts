@@ -119,9 +119,10 @@ export class ProjectCopy {
     const saved = this.#saved;
     if (!saved) return;
     const current = this.#scan();
-    const changed = [...new Set([...saved.keys(), ...current.keys()])].filter(
-      (path) => !isSame(saved.get(path)?.stats, current.get(path)),
-    );
+    const changed = [
+      ...[...saved].flatMap(([path, { stats }]) => (isSame(stats, current.get(path)) ? [] : path)),
+      ...[...current.keys()].filter((path) => !saved.has(path)),
+    ];
     this.hasChanged ||= changed.some((path) => !path.endsWith('.log'));
     // A file is overwritten in place, because a process may have it open.
     for (const path of changed) {

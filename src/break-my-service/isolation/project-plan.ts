@@ -1,6 +1,6 @@
 /** Decides which of a project's files are copied for a search, and which are only linked. */
 import { existsSync, lstatSync, readdirSync, readlinkSync, type Stats } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
+import { basename, dirname, join, sep } from 'node:path';
 import { mebibyte } from '../../common/platform/files/size-limits.ts';
 
 export interface Entry {
@@ -18,7 +18,8 @@ const has = (folder: string, ...names: string[]): boolean => names.some((name) =
 /** An unreadable folder counts as empty. */
 export function childrenOf(folder: string): string[] {
   try {
-    return readdirSync(folder).map((name) => join(folder, name));
+    const prefix = join(folder, sep);
+    return readdirSync(folder).map((name) => prefix + name);
   } catch {
     return [];
   }

@@ -35,7 +35,7 @@ describe('dlab break --app', function () {
     await copyShop();
     const search = await breakShop('--json', '--html', 'finding.html');
     assert.equal(search.code, 1, search.err);
-    assert.match(JSON.parse(search.err).message, /Calls to anything else.*real and will be repeated/);
+    assert.equal(search.err, '');
     assert.deepEqual(await statuses(), ['failure', 'failure', 'failure']);
     const [lostUpdate, earlyUnlock] = search.out
       .trim()

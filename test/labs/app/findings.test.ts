@@ -178,14 +178,18 @@ describe('the statements and the suggestion of a finding', function () {
       if (method === 'POST') calls.push(url);
       response.writeHead(calls.filter((one) => one === url).length > 1 ? 409 : 200).end();
     });
-    const provider = `http://127.0.0.1:${await listenOnLoopback(server)}/${variable('run')}`;
+    const address = `127.0.0.1:${await listenOnLoopback(server)}`;
+    const provider = `http://${address}/${variable('run')}`;
     const commands = { once: [process.execPath, '-e', `fetch('${provider}').then(({ ok }) => assert(ok))`] };
-    await assertFindings([
+    await assertFindings(
       [
-        { together: posts('charge', { provider }), commands, faults: ['crash'] },
-        /^fault INSERT.*\nretried INSERT/,
-        remedies.outsideEffect,
+        [
+          { together: posts('charge', { provider }), commands, faults: ['crash'] },
+          /^fault INSERT.*\nretried INSERT/,
+          remedies.outsideEffect,
+        ],
       ],
-    ]).finally(() => server.close());
+      { outside: [address] },
+    ).finally(() => server.close());
   });
 });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
-import { readFile } from 'node:fs/promises';
+import { readdir, readFile, readlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { connect } from 'amqplib';
@@ -9,13 +9,25 @@ import { root } from '../../scripts/setup/project-paths.ts';
 import { Gateway } from '../../src/break-my-service/system/gateway.ts';
 import { withSandbox } from '../../src/break-my-service/system/sandbox.ts';
 import { descendants } from '../../src/common/platform/processes/process-tree.ts';
-import { socketSource } from '../../src/common/platform/processes/tcp-sockets.ts';
 import { connectionUrl } from '../../src/servers/core/connection-url.ts';
 import { releaseAll } from '../../src/servers/runtimes/cleanup/sweep.ts';
 import { fixtureOptions } from '../support/app/fixture-service.ts';
 import { testSandbox } from '../support/inspector/sandbox.ts';
 import { processes, untilNone } from '../support/processes.ts';
 import { scratchFolder } from '../support/scratch-folder.ts';
+
+/** Returns the TCP addresses on which processes listen, as /proc/net/tcp writes them. */
+async function listenersOf(pids) {
+  const open = new Set();
+  for (const pid of pids)
+    for (const descriptor of await readdir(`/proc/${pid}/fd`).catch(() => []))
+      open.add(await readlink(`/proc/${pid}/fd/${descriptor}`).catch(() => ''));
+  const tables = await Promise.all(
+    ['tcp', 'tcp6'].map((name) => readFile(`/proc/net/${name}`, 'utf8').catch(() => '')),
+  );
+  const rows = tables.flatMap((table) => table.split('\n')).map((row) => row.trim().split(/\s+/));
+  return rows.filter((row) => row[3] === '0A' && open.has(`socket:[${row[9]}]`)).map((row) => row[1]);
+}
 
 describe('RabbitMQ in a sandbox', () => {
   const folder = scratchFolder();
@@ -26,12 +38,8 @@ describe('RabbitMQ in a sandbox', () => {
     const started = await withSandbox(fixtureOptions(folder.path('.'), config), async (sandbox) => {
       const compiler = processes().find(({ parent, command }) => parent === process.pid && /esbuild/.test(command));
       const pids = (await descendants(process.pid)).filter((pid) => pid !== compiler?.pid);
-      const sockets = await socketSource().socketsOf(pids);
-      const ports = new Set([...sockets.values()].flat().flatMap(({ localPort, remote }) => (remote ? [] : localPort)));
       const { port } = sandbox.endpoints.get('rabbitmq');
-      assert.deepEqual([...ports], [port]);
-      const hex = port.toString(16).toUpperCase().padStart(4, '0');
-      assert.match(await readFile('/proc/net/tcp', 'utf8'), new RegExp(`0100007F:${hex} 00000000:0000 0A`));
+      assert.deepEqual(await listenersOf(pids), [`0100007F:${port.toString(16).toUpperCase().padStart(4, '0')}`]);
 
       const gateway = await Gateway.open('A', sandbox);
       const client = await connect(connectionUrl('rabbitmq', gateway.endpoints.get('rabbitmq')));

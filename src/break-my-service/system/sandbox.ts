@@ -27,7 +27,7 @@ import { AppFileError } from '../service-file/app-file-error.ts';
 import { environmentProblems } from '../service-file/consistency.ts';
 import type { App } from '../service-file/read.ts';
 import { loadSecrets } from '../service-file/secrets-file.ts';
-import { ServerUse } from './connection-check.ts';
+import type { ServerUse } from './connection-check.ts';
 import type { GatewayOptions } from './gateway.ts';
 import { ServiceDirectory } from './service-directory.ts';
 
@@ -99,7 +99,7 @@ export async function withSandbox<T>(options: AppOptions, use: (sandbox: AppSand
       runtime: set.runtime?.kind ?? '',
       guard,
       files,
-      serverUse: new ServerUse(),
+      serverUse: { unconnected: [] },
       credentials,
       directory,
       callees: directory.callees,

@@ -67,7 +67,7 @@ describe("writing a user's file", () => {
     const rules = '# caf\xe9\r\nmine';
     const file = await folder.write('.gitignore', Buffer.from(rules, 'latin1'));
     await addSecrets(folder.path('.distributed-lab/app.json'), new Map([['TOKEN', 'value']]));
-    assert.equal(await readFile(file, 'latin1'), `${rules}\n/.distributed-lab.secrets.json\n`);
+    assert.equal(await readFile(file, 'latin1'), `${rules}\n/.distributed-lab.secrets.json*\n`);
   });
 
   it('writes into a pipe instead of replacing it @posix', async () => {

@@ -72,6 +72,7 @@ const redisExceptions = {
   'src/engine/checkers/locks/model/server-grants.ts': 'matches keyspace notifications',
   'src/engine/diagnosis/expiry-reaction.ts': 'parses the arguments that set a time to live',
   'src/inspector/redis/lua/keyspace.ts': 'implements each command for simulated scripts',
+  'src/servers/driver-hooks/node/unfenced.ts': 'lists the built-in commands of a shell',
   'src/servers/redis/observer.ts': 'matches keyspace notifications',
   'src/servers/redis/sampler-commands.ts': 'lists the commands that the sampler itself may send',
   'webview/sequence/model/command-rows.ts': 'names the labels that describe their effect',

@@ -16,15 +16,6 @@ import type { ServiceProcess } from './service-process.ts';
 /** How long a ready service may take to open its connections, in milliseconds. */
 const graceMs = 3000;
 
-export interface ServerUse {
-  /** The servers that no serial run has used. It is undefined before the first run. */
-  unused?: readonly SandboxKind[];
-  /** The services that have connected to no server in any serial run. Undefined stands for the main service. */
-  unconnected: readonly (string | undefined)[];
-  /** Explains a login that a server has refused, which a service may tolerate by skipping its locks or its cache. */
-  refusedLogin?: Text | undefined;
-}
-
 const namesOf = (servers: readonly SandboxKind[]): Text => formatList(servers.map(serverName));
 
 function unreached(servers: readonly SandboxKind[], processes: readonly ServiceProcess[]): SandboxKind[] {

@@ -27,7 +27,6 @@ import { AppFileError } from '../service-file/app-file-error.ts';
 import { environmentProblems } from '../service-file/consistency.ts';
 import type { App } from '../service-file/read.ts';
 import { loadSecrets } from '../service-file/secrets-file.ts';
-import type { ServerUse } from './connection-check.ts';
 import type { GatewayOptions } from './gateway.ts';
 import { ServiceDirectory } from './service-directory.ts';
 
@@ -47,6 +46,15 @@ export interface AppOptions extends Omit<ServerOptions, 'progress'> {
   /** Told at startup if MariaDB stands in for MySQL. A search also says so in its notes. */
   readonly notify?: ((message: Text) => void) | undefined;
   progress(message: Text, fraction?: number): void;
+}
+
+interface ServerUse {
+  /** The servers that no serial run has used. It is undefined before the first run. */
+  unused?: readonly SandboxKind[];
+  /** The services that have connected to no server in any serial run. Undefined stands for the main service. */
+  unconnected: readonly (string | undefined)[];
+  /** Explains a login that a server has refused, which a service may tolerate by skipping its locks or its cache. */
+  refusedLogin?: Text | undefined;
 }
 
 export interface AppSandbox extends AppOptions, GatewayOptions, Pick<RunHeader, 'runtime'> {

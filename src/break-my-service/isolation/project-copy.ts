@@ -9,6 +9,7 @@ import { dirname, isAbsolute, join, resolve, sep } from 'node:path';
 import { cacheFolder } from '../../common/platform/files/cache-folder.ts';
 import { mebibyte } from '../../common/platform/files/size-limits.ts';
 import { removeFolder, temporaryFolder } from '../../common/platform/processes/owned-resources.ts';
+import { notWritable } from '../../common/text/errors.ts';
 import { text } from '../../common/text/text.ts';
 import { AppFileError } from '../service-file/app-file-error.ts';
 import type { App } from '../service-file/read.ts';
@@ -76,7 +77,7 @@ export class ProjectCopy {
 
   /**
    * Copies what is new in the project, such as the output of a build.
-   * @throws AppFileError if the project is too large.
+   * @throws AppFileError if the project is too large, or HumanError 'not-writable'.
    */
   async update(): Promise<void> {
     const plan = new Map<string, Entry>();
@@ -98,7 +99,7 @@ export class ProjectCopy {
         const target = link && link !== source && isAbsolute(link) ? this.toCopy(link) : link;
         return [this.#pathOf(source), { stats, source, ...(target && { link: target }) }];
       }),
-    );
+    ).catch((cause: unknown) => Promise.reject(notWritable(this.#folder, cause)));
     this.#copied = plan;
   }
 

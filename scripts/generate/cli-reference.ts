@@ -26,8 +26,8 @@ const argumentHelp: Readonly<Record<ArgumentName, Text>> = {
 /** One representative error code for each exit code, with the exit code's meaning. */
 const failures: Readonly<Record<string, Text>> = {
   'service-down': text(
-    'A check failed, a server or program could not start, or a search was incomplete with `--strict`.',
-    '检查失败、服务器或程序无法启动，或指定了 `--strict` 但搜索未完成。',
+    'A check failed or is undecided, or a server or program could not start.',
+    '检查失败或结果未定，或者服务器或程序无法启动。',
   ),
   'wrong-use': text('An argument, setting or input file is invalid.', '参数、设置或输入文件无效。'),
   'command-not-executable': text(

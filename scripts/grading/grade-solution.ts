@@ -135,7 +135,7 @@ async function gradeSearch(
   // A complete search ignores the budget until its systematic runs are done, and spends the rest on random schedules.
   const limits =
     confirm || seconds
-      ? ({ extent: 'complete', seconds: seconds ?? 1 } as const)
+      ? ({ extent: 'whole', seconds: seconds ?? 1 } as const)
       : ({ extent: 'brief', seconds: searchSeconds.max } as const);
   const { result, inconclusive } = await runSearch(open, lab, subject, { ...limits, seed });
   if (result.found) requireStarted(result.verdict);

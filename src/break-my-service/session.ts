@@ -16,7 +16,7 @@ import { Behavior } from './run/behavior.ts';
 import { runCase } from './run/run-case.ts';
 import type { Trace } from './run/trace.ts';
 import { learnPolls } from './search/learn.ts';
-import { limitsOfReplay, replayCase, replayTest } from './search/replay.ts';
+import { replayCase, replayTest } from './search/replay.ts';
 import { type Condition, ScenarioRunner } from './search/scenario-runner.ts';
 import type { SearchLimits } from './search/search-scenario.ts';
 import { AppFileError } from './service-file/app-file-error.ts';
@@ -105,9 +105,8 @@ export class AppSession {
         );
       };
       const result = await runner.verified(work, ({ search }) => search.found);
-      const { search, scope } = result;
+      const { search } = result;
       if (!search.found && runner.gap) search.untriedSituations = [...(search.untriedSituations ?? []), runner.gap];
-      scope?.push(...runner.limits);
       notes.push(...this.#deployment.sandbox.guard.blocked.newNotes());
       return { ...result, notes: [...result.notes, ...notes], ...(this.signal.aborted && { interrupted: true }) };
     });
@@ -224,11 +223,12 @@ export class AppSession {
     this.signal.throwIfAborted();
     if (verdict.outcome === 'holds' && runner.gap)
       Object.assign(verdict, { outcome: 'unknown', name: notReproduced, expected: false, sentence: runner.gap });
+    if (verdict.outcome === 'holds') runner.effects.requireTested(runner.baseline.runs, planned.invariant);
     return {
       scenario,
       verdict,
-      notes: verdict.outcome === 'holds' ? [...limitsOfReplay(runner, planned), ...guard.blocked.newNotes()] : [],
-      warnings: [...run.warnings],
+      notes: guard.blocked.newNotes(),
+      warnings: run.warnings.filter(({ name }) => !app.config.allow.includes(name)),
       history: await saveHistory(run, verdict),
       ms: Math.round(performance.now() - began),
     };

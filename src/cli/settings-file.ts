@@ -117,3 +117,8 @@ async function readOwnSettings(file: string): Promise<Tree> {
     throw unreadable(text(why, why), advice, { cause });
   }
 }
+
+/** Only --seconds can cut a search short. The time limit of the settings applies to the extra runs after it. */
+export function searchLimits(seconds: number | undefined, { search }: Settings): { seconds: number; extent?: 'whole' } {
+  return seconds === undefined ? { seconds: search.seconds, extent: 'whole' } : { seconds };
+}

@@ -1,6 +1,5 @@
-/** States what became of the messages that no consumer handled, and which faults at messages a search left out. */
+/** States what became of the messages that no consumer handled. */
 import { type Text, text } from '../../common/text/text.ts';
-import { formatList } from '../../engine/checkers/core/message-formatting.ts';
 import type { Execution } from '../run/execution.ts';
 import type { CaseRun } from '../run/run-case.ts';
 import { isPublish, isSameMessage } from './message-log.ts';
@@ -11,9 +10,13 @@ function asDuration(ms: number): string {
   return `${ms / length}${unit}`;
 }
 
-/** These apply to a finding too, because the missing work can be what violates an invariant. */
 export function unhandledMessages(runs: readonly CaseRun[]): Text[] {
-  return [...unroutedMessages(runs), ...waitingMessages(runs)];
+  const all = [...unroutedMessages(runs), ...waitingMessages(runs)];
+  const otherwise = text(
+    'If that is outside this test, add "allow": ["message-unhandled"].',
+    '如果这不属于本测试的范围，请添加 "allow": ["message-unhandled"]。',
+  );
+  return all.length > 0 ? [...all, otherwise] : [];
 }
 
 /** The broker drops such a message silently. It is recognized only if no message is left in a queue. */
@@ -44,25 +47,4 @@ function waitingMessages(runs: readonly CaseRun[]): Text[] {
           `有消息仍在 ${queue} 中等待 TTL 到期，因此没有测试到期之后的处理。如需释放它们，请添加 "skipTime": ["${asDuration(ttl)}"]。`,
         ),
   );
-}
-
-const brokerFaults = text(
-  'The broker itself did not fail, so it was not tested whether queues and messages survive its restart.',
-  '消息代理本身没有出故障，因此没有测试队列和消息能否在它重启后保留。',
-);
-
-export function messageLimits(runs: readonly CaseRun[]): Text[] {
-  if (!runs.some(({ stage }) => stage.trace.steps.some(({ command }) => command.amqp ?? command.arrival))) return [];
-  const alone = runs.flatMap((run) =>
-    run.stage.trace.messages.handlings.flatMap((one) =>
-      // Another process would have its own queue if the name is generated.
-      one.isReply || one.delivery.noAck || one.hasOtherConsumer || one.queue !== one.delivery.queue ? [] : one.queue,
-    ),
-  );
-  const queues = formatList([...new Set(alone)]);
-  const single = text(
-    `Only one process consumes ${queues.en}, so no message was redelivered to another while its handler was running. If you run several consumers, list the command twice in "workers".`,
-    `只有一个进程消费 ${queues['zh-cn']}，因此没有测试处理期间消息被重新投递给其他进程的情况。如果实际会运行多个消费者，请在 "workers" 中把该命令列出两次。`,
-  );
-  return [brokerFaults, ...(alone.length > 0 ? [single] : [])];
 }

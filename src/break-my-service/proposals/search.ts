@@ -42,7 +42,7 @@ export async function searchWithProposals(
   const hasPassed = !second.search.found && !second.interrupted && isComplete(second.search);
   if (!hasPassed) return { ...second, notes: [run.verdict.sentence, ...second.notes] };
   const others = second.notes.filter(({ en }) => !result.notes.some((note) => note.en === en));
-  return { ...result, scope: second.scope, notes: [...result.notes, ...others] };
+  return { ...result, notes: [...result.notes, ...others] };
 }
 
 /** Serial runs do not show how a service reports an error, so a failure may have been counted as a success. */

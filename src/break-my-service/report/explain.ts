@@ -21,7 +21,7 @@ import { Calls, calleeOf } from './calls/calls.ts';
 import { causeOf } from './cause.ts';
 import { type Cause, citedStatements } from './citations.ts';
 import { describeFault, describeFaultFree, describeReaction } from './descriptions.ts';
-import { adviceByWarning, type Remedy, remedies } from './remedies.ts';
+import { adviceByFailure, adviceByWarning, type Remedy, remedies } from './remedies.ts';
 import { modelOf } from './writes.ts';
 
 export function describeFaults({ stage: { injected } }: CaseRun): Text {
@@ -39,7 +39,8 @@ export async function explain(runner: ScenarioRunner, run: CaseRun, replays: Rep
   } = run;
   const calls = new Calls(run, modelOf(run, runner.baseline.runs));
   const [fault, reaction] = [describeFaults(run), describeReaction(calls)];
-  const isFaultFree = injected.length === 0 && violation !== undefined && violation.kind !== 'failOn';
+  const isWarning = violation?.kind === 'failOn';
+  const isFaultFree = injected.length === 0 && violation !== undefined && !isWarning;
   const evidence = injected.flatMap(({ step }) => step.invoke?.index ?? []);
   const summary = {
     consequence: verdict.sentence,
@@ -73,7 +74,7 @@ export async function explain(runner: ScenarioRunner, run: CaseRun, replays: Rep
       missing: missingCalls(run, cause),
       evidence: [...new Set([...evidence, ...statements.flatMap(({ op }) => op ?? [])])],
     },
-    diagnosis: { fault, reaction, advice, replays },
+    diagnosis: { fault, reaction, advice: advice ?? (isWarning ? adviceByFailure[invariant] : undefined), replays },
     finding: { invariant, rows, output, lesson, proposed, statements },
   });
 }

@@ -23,6 +23,18 @@ export const adviceByWarning: Partial<Record<AppWarning['name'], Text>> = {
   deadlock: text('Acquire locks in the same order in every request.', '请让所有请求按相同的顺序加锁。'),
 };
 
+/** For the failures that have no more specific cause. */
+export const adviceByFailure: Readonly<Record<string, Text>> = {
+  'no-response': text(
+    'Acquire locks in the same order in every request, give each lock a lease, and limit every wait. If the request is only slow, increase "requestTimeout".',
+    '请让所有请求按相同的顺序加锁，为每把锁设置租约，并限制每次等待的时间。如果请求只是比较慢，请增大 "requestTimeout"。',
+  ),
+  '5xx': text(
+    'Handle the conflict: retry it, or refuse the request with a 4xx status. If this status is a deliberate refusal, list it in the request’s "mayRefuse".',
+    '请处理这种冲突：重试，或用 4xx 状态码拒绝请求。如果这个状态码是有意的拒绝，请把它列入该请求的 "mayRefuse"。',
+  ),
+};
+
 const lostUpdate = { lab: 'locks-and-transactions', scene: 'lost-update' };
 const beforeCommit = { lab: 'local-message-table', scene: 'dies-before-committing' };
 

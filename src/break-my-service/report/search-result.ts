@@ -1,39 +1,46 @@
 /** Turns a scenario's search into its result, and saves the history and the regression test. */
 
-import type { AppSearchResult } from '../../common/protocol/app/results.ts';
+import { type AppSearchResult, isObservedFailure } from '../../common/protocol/app/results.ts';
 import { withoutFailures } from '../../common/protocol/injection-results.ts';
 import { errorMessage } from '../../common/text/errors.ts';
 import { text } from '../../common/text/text.ts';
 import type { CaseRun } from '../run/run-case.ts';
+import { serialGaps } from '../search/gaps.ts';
 import type { ScenarioRunner } from '../search/scenario-runner.ts';
 import type { ScenarioSearch } from '../search/search-scenario.ts';
 import { AppFileError } from '../service-file/app-file-error.ts';
 import { portablePath, saveTest } from '../service-file/saved-tests.ts';
 import { storedName } from '../service-file/scenario-names.ts';
-import { boundaryNotes } from './boundary-notes.ts';
 import { describeFault } from './descriptions.ts';
 import { explain, saveHistory } from './explain.ts';
-import { scopeOf } from './scope.ts';
+import { notesOnPass, notesOnSandbox } from './notes.ts';
 
 /** @throws AppFileError if the search found no failure because it tested nothing. */
 export async function searchResultOf(
   runner: ScenarioRunner,
-  { map, tries, ms, pairsRun, failure, unconfirmed = [], gaps, isPartial }: ScenarioSearch,
+  { map, tries, ms, pairsRun, failure, unconfirmed = [], gaps: searched, isPartial }: ScenarioSearch,
   seed: number,
 ): Promise<AppSearchResult> {
-  const { scenario, warnings, notes, baseline, deployment } = runner;
+  const { scenario, warnings, notes, baseline, deployment, effects } = runner;
   const { app, signal, credentials } = deployment.sandbox;
-  if (!failure && !isPartial && !signal.aborted && gaps.length + unconfirmed.length === 0) {
-    notes.push(...runner.effects.requireTested(baseline.runs));
+  const serial = serialGaps(app, baseline);
+  const gaps = [...searched, ...serial, ...map.calls.gaps];
+  if (!failure && !isPartial && !signal.aborted && searched.length + unconfirmed.length === 0) {
+    const untested = effects.requireTested(baseline.runs);
+    gaps.push(...effects.mistyped(baseline.runs));
+    if (gaps.length === 0) notes.push(...untested, ...map.calls.notes, ...notesOnPass(runner));
     if (map.withOutcome('holds').length + map.withOutcome('untried').length === 0) throw noFaultApplies(runner);
   }
-  notes.push(...boundaryNotes(deployment.sandbox));
+  // The work that a scenario leaves out can be what violates an invariant.
+  if (failure) notes.push(...serial);
+  notes.push(...notesOnSandbox(deployment.sandbox));
   const run = failure?.run ?? (baseline.runs[0] as CaseRun);
   const verdict = await explain(runner, run, failure?.replays ?? { of: 0, failed: 0 });
   const history = await saveHistory(run, verdict);
   const result = {
     scenario,
-    warnings,
+    // A warning that is the failure appears once.
+    warnings: warnings.filter(({ name }) => run.violation?.kind !== 'failOn' || name !== run.violation.invariant),
     notes,
     history,
     cases: map.cases,
@@ -42,7 +49,7 @@ export async function searchResultOf(
   const common = { seed, tries, ms, places: map.places };
   if (!failure) {
     const all = map.pairs.length;
-    if (pairsRun < all && !isPartial) {
+    if (pairsRun < all && !isPartial && gaps.length === 0) {
       notes.push(
         text(
           `The search ran ${pairsRun} of ${all} interleavings with two pauses. Increase the time limit to run the rest.`,
@@ -51,10 +58,15 @@ export async function searchResultOf(
       );
     }
     const doubts = unconfirmed.length > 0 ? { unconfirmed: [...unconfirmed], places: withoutFailures(map.places) } : {};
-    const untried = gaps.length > 0 ? { untriedSituations: [...gaps] } : {};
-    return { ...result, scope: scopeOf(runner, map), search: { found: false, ...common, ...untried, ...doubts } };
+    const untried = gaps.length > 0 ? { untriedSituations: gaps } : {};
+    return { ...result, search: { found: false, ...common, ...untried, ...doubts } };
   }
   const { injected } = run.stage;
+  const name = run.violation?.kind === 'failOn' ? run.violation.invariant : '';
+  if (isObservedFailure(name))
+    notes.push(
+      text(`If this is intended, add "allow": ["${name}"].`, `如果这是预期行为，请添加 "allow": ["${name}"]。`),
+    );
   const test = await saveTest(app.home, {
     format: 1,
     app: portablePath(app.home, app.path),

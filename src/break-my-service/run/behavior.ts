@@ -24,6 +24,8 @@ export class Behavior {
   readonly unacknowledged = new Set<string>();
   /** The queues in which messages wait for a TTL even without a fault. */
   readonly delayQueues = new Set<string>();
+  /** The 5xx statuses, each with its server's error code, that occur without an overlap. */
+  readonly serialErrors = new Set<string>();
   /** Whether the requests lead to deliveries. */
   hasMessages = false;
   /** The longest that a request has taken to complete its next command, in milliseconds. */

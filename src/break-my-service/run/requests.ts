@@ -105,7 +105,6 @@ export class Requests {
     const { request } = attempt;
     const { retry, mayRefuse } = this.#definitions[request - 1] as HttpRequest;
     const { status } = response;
-    const { operation } = attempt.invoke;
     this.#open.delete(attempt);
     const hasFailedCommand = stage.hasFailedCommand(attempt);
     // A failed call leaves the instance's connections to the servers intact.
@@ -114,27 +113,32 @@ export class Requests {
     await stage.supervise();
     if (hasFailedCommand) await stage.expireLeases();
     if (status !== undefined && (status < 500 || mayRefuse?.includes(status))) return;
-    if (!stage.isDisrupted && !this.stuck.has(instance)) {
-      const failed = stage.trace.steps.find((step) => step.attempt === attempt && step.after && step.reply?.error);
-      const result = [
-        describeResponse(response),
-        ...(failed?.reply?.error ? [abbreviateText(failed.reply.error.message, 200)] : []),
-      ].join('; ');
-      const when =
-        stage.injected.length > 0
-          ? text('when requests overlapped', '在请求并发时')
-          : text('with no fault injected', '在未注入故障时');
-      stage.warnings.add({
-        name: status === undefined ? 'no-response' : '5xx',
-        message: text(
-          `${operation} failed ${when.en} (${result}).`,
-          `${operation} ${when['zh-cn']}失败（${result}）。`,
-        ),
-        line: failed?.invoke?.line,
-      });
-    }
+    if (!stage.isDisrupted && !this.stuck.has(instance)) this.#warn(attempt, response);
     if (retry && stage.trace.attempts.filter((one) => one.request === request).length < maxAttempts)
       this.start(request);
+  }
+
+  /** Reports a request that failed although none of its commands did by injection. */
+  #warn(attempt: Attempt, response: HttpResponse): void {
+    const { trace, injected, behavior, warnings } = this.#stage;
+    const { operation } = attempt.invoke;
+    const failed = trace.steps.find((step) => step.attempt === attempt && step.after && step.reply?.error);
+    const error = failed?.reply?.error;
+    const result = [describeResponse(response), ...(error ? [abbreviateText(error.message, 200)] : [])].join('; ');
+    const kind = `${response.status} ${error?.code}`;
+    // Many services refuse a request, such as one for a sold-out item, with an exception.
+    if (injected.length === 0) behavior.serialErrors.add(kind);
+    const isUsual = response.status !== undefined && behavior.serialErrors.has(kind);
+    const when =
+      injected.length > 0 && !isUsual
+        ? text('when requests overlapped', '在请求并发时')
+        : text('with no fault injected', '在未注入故障时');
+    const message = text(
+      `${operation} failed ${when.en} (${result}).`,
+      `${operation} ${when['zh-cn']}失败（${result}）。`,
+    );
+    const name = response.status === undefined ? 'no-response' : '5xx';
+    warnings.add({ name, message, line: failed?.invoke?.line }, !isUsual);
   }
 
   /** An unhandled connection error can end a process just after it has responded. */

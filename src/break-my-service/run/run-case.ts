@@ -90,7 +90,10 @@ export function runCase(
       warnings = stage.warnings.finish(stage.injected.map(({ fault }) => fault));
     }
     for (const instance of workload.requests.stuck) await instance.stop();
-    const forbidden = warnings.find(({ name }) => app.config.failOn.includes(name));
+    const { failOn, allow } = app.config;
+    const forbidden = [...stage.warnings.failures, ...warnings.filter(({ name }) => failOn.includes(name))].find(
+      ({ name }) => !allow.includes(name),
+    );
     const violation: Violation | undefined =
       forbidden && (!workload.violation || workload.violation.proposed)
         ? { kind: 'failOn', invariant: forbidden.name, observed: forbidden.message }

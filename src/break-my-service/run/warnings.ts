@@ -2,7 +2,7 @@
 
 import { lessonOf } from '../../common/inspector/warning-lessons.ts';
 import type { AppFault } from '../../common/protocol/app/cases.ts';
-import type { AppWarning } from '../../common/protocol/app/results.ts';
+import { type AppWarning, isObservedFailure } from '../../common/protocol/app/results.ts';
 import { text } from '../../common/text/text.ts';
 import { Inspector } from '../../inspector/inspector.ts';
 import type { Command, Connection } from '../../inspector/traffic.ts';
@@ -24,6 +24,8 @@ const restatements: readonly AppWarning['name'][] = [
 export const warningKey = ({ name, line }: AppWarning): string => `${name} ${line?.file}:${line?.line}`;
 
 export class RunWarnings {
+  /** The warnings that are failures in themselves. */
+  readonly failures: AppWarning[] = [];
   readonly #inspector: Inspector;
   readonly #connections = new Set<Connection>();
   readonly #pending = new Map<AppCommand, Command>();
@@ -50,7 +52,8 @@ export class RunWarnings {
     this.#unloadedScripts = scripts;
   }
 
-  add(warning: AppWarning): void {
+  add(warning: AppWarning, isFailure = isObservedFailure(warning.name)): void {
+    if (isFailure) this.failures.push(warning);
     this.#found.push(warning);
   }
 

@@ -124,19 +124,29 @@ function refusedIn({ stage, planned }: CaseRun): number[] {
   );
 }
 
-/** Returns notes on requests that probably do not test what the user intends. */
-export function baselineNotes(app: App, { runs }: Baseline): Text[] {
+/** Describes the requests that no serial order lets succeed. */
+export function alwaysRefused(runs: readonly CaseRun[]): Text[] {
   const [first] = runs;
   if (!first) return [];
   const { together } = first.stage.deployment.scenario(first.planned.scenario);
-  const notes = finalAttempts(first.stage).flatMap(({ request, invoke, response, step }) => {
-    const isAlwaysRefused =
-      firstEqual(together, request) === request && runs.every((run) => refusedIn(run).includes(request));
+  return finalAttempts(first.stage).flatMap(({ request, invoke, response }) => {
+    if (firstEqual(together, request) !== request || !runs.every((run) => refusedIn(run).includes(request))) return [];
     const result = response && describeResponse(response);
-    if (!isAlwaysRefused && step) return [];
     return text(
-      `Request ${request} (${invoke.operation}) ${step ? 'failed in every serial run' : `sent no command on instance ${invoke.process}`} (${result}), so it may not test anything.`,
-      `请求 ${request}（${invoke.operation}）${step ? '在每次串行运行中都失败' : `在实例 ${invoke.process} 上没有发送任何命令`}（${result}），可能没有起到测试作用。`,
+      `Request ${request} (${invoke.operation}) failed in every serial run (${result}). Correct it, or list that status in its "mayRefuse".`,
+      `请求 ${request}（${invoke.operation}）在每次串行运行中都失败（${result}）。请修正该请求，或把这个状态码列入它的 "mayRefuse"。`,
+    );
+  });
+}
+
+/** Returns notes on requests that probably do not test what the user intends. */
+export function baselineNotes(app: App, { runs }: Baseline): Text[] {
+  const silent = runs[0] ? finalAttempts(runs[0].stage).filter(({ step }) => !step) : [];
+  const notes = silent.map(({ request, invoke, response }) => {
+    const result = response && describeResponse(response);
+    return text(
+      `Request ${request} (${invoke.operation}) sent no command on instance ${invoke.process} (${result}), so it may not test anything.`,
+      `请求 ${request}（${invoke.operation}）在实例 ${invoke.process} 上没有发送任何命令（${result}），可能没有起到测试作用。`,
     );
   });
   const { outcome } = app.config;

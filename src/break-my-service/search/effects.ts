@@ -107,7 +107,6 @@ export class Effects {
     if (first && untested.length === count) throw this.#error(first.path, first.why, serial);
     const nothing = text('no run changed any data', '所有运行都没有改动任何数据');
     const notes = untested.map(({ why }) => text(`Not tested: ${why.en}.`, `未能测试：${why['zh-cn']}。`));
-    notes.push(...this.#mistyped);
     if (this.#wroteElsewhere || this.#written.size > 0) return notes;
     // Doing nothing is what 'no POST /refunds' asks for, and reads can be counted too.
     if (Object.keys(calls).length + this.#matchedCalls.size > 0 || (checks > 0 && this.#called.size > 0)) return notes;
@@ -116,10 +115,7 @@ export class Effects {
     // Reads can still be tested for how they survive a fault.
     const onlyReads = together.every(({ send }) => /^(GET|HEAD) /i.test(send));
     if (!onlyReads || Object.keys(noRows).length + checks > 0) throw this.#error(['together'], nothing, serial);
-    return [
-      ...notes,
-      text('The requests changed no data, so no race was possible.', '这些请求没有改动数据，因此不可能出现竞争。'),
-    ];
+    return notes;
   }
 
   /** The invariants that a pass rests on. Proposals do not make up for accepted invariants that test nothing. */
@@ -127,9 +123,20 @@ export class Effects {
     return (!this.#scenario.canFailBuild && this.#scenario.proposed) || this.#scenario;
   }
 
-  get #mistyped(): Text[] {
+  /** Describes the conditions that matched nothing, although they nearly did. Correct code never matches 'no …'. */
+  mistyped(serial: readonly CaseRun[]): Text[] {
     const { proposed: _, ...invariants }: Invariants & Partial<Scenario> = this.#decisive;
-    return this.#nearMisses.notes(invariants, new Set([...this.#matched, ...this.#matchedCalls]));
+    const forbidding = [
+      ...Object.values(invariants.responses).filter((one) => parseCondition(one).max === 0),
+      ...Object.values(invariants.calls).filter((one) => parseCallCondition(one).max === 0),
+    ];
+    const missed = this.#nearMisses.notes(
+      invariants,
+      new Set([...this.#matched, ...this.#matchedCalls, ...forbidding]),
+    );
+    const responses = serialResponses(serial);
+    const seen = text(`Serial responses: ${responses}.`, `串行运行的响应：${responses}。`);
+    return missed.length > 0 ? [...missed, seen] : [];
   }
 
   #untested({ noRows, responses, calls }: Invariants): Untested[] {
@@ -183,7 +190,7 @@ export class Effects {
         `the scenario tested nothing, because ${why.en} (${responses})`,
         `该场景没有起到测试作用：${why['zh-cn']}（${responses}）`,
       ),
-      this.#mistyped[0] ??
+      this.mistyped(serial)[0] ??
         adviceAfter(
           serial,
           text(

@@ -1,8 +1,10 @@
 /** Collects the reasons why a search without a failure still does not count as a pass. */
 
 import type { TestedCase } from '../../common/protocol/app/cases.ts';
+import { observedFailures } from '../../common/protocol/app/results.ts';
 import { redact } from '../../common/redaction/process-secrets.ts';
 import { type Text, text } from '../../common/text/text.ts';
+import { unhandledMessages } from '../messages/message-limits.ts';
 import { finalAttempts } from '../run/invariants.ts';
 import type { CaseRun } from '../run/run-case.ts';
 import { nameOf } from '../run/setup.ts';
@@ -12,7 +14,7 @@ import type { App } from '../service-file/read.ts';
 import type { Deployment } from '../system/deployment.ts';
 import { describeResponse } from '../system/http.ts';
 import { apparentOutcome } from '../system/outcome.ts';
-import type { Baseline } from './baseline.ts';
+import { alwaysRefused, type Baseline } from './baseline.ts';
 import { responsesIn } from './serial-responses.ts';
 
 /** Explains that a scenario cannot fail. Returns undefined if it has an invariant, even a proposed one. */
@@ -28,14 +30,20 @@ export function missingInvariant(scenario: Scenario): Text | undefined {
 export function hasInvariant(deployment: Deployment, { scenario: name, invariant, expects }: TestedCase): boolean {
   const scenario = deployment.scenario(name);
   const { noRows, responses, calls, commands, after } = scenario;
+  const { failOn, allow } = deployment.config;
   const names = [
     ...Object.keys({ ...noRows, ...responses, ...calls, ...commands }),
     ...proposalsOf(scenario).map((one) => one.name),
     ...after.filter((step) => !expects || Object.keys(step.expect).length > 0).map((step) => nameOf(deployment, step)),
-    ...deployment.config.failOn,
+    ...[...observedFailures, ...failOn].filter((one) => !allow.includes(one)),
   ];
   // The test may contain a credential that was not recognized when it was saved.
   return !invariant || names.some((one) => redact(one) === redact(invariant));
+}
+
+/** Returns the parts of a scenario that even its serial runs did not carry out. */
+export function serialGaps({ config }: App, { runs }: Baseline): Text[] {
+  return [...alwaysRefused(runs), ...(config.allow.includes('message-unhandled') ? [] : unhandledMessages(runs))];
 }
 
 export class Gaps {

@@ -10,6 +10,7 @@ import { isRead, type RaceWindow } from '../report/races.ts';
 import { activityOf, type Execution } from '../run/execution.ts';
 import type { CaseRun } from '../run/run-case.ts';
 import { pointKey } from '../run/trace.ts';
+import { hasTimedOut } from '../run/unsettled.ts';
 import { snapshotReads } from './equivalent-pauses.ts';
 import { conflicts, footprintOf } from './footprint.ts';
 import type { ScenarioRunner } from './scenario-runner.ts';
@@ -30,6 +31,8 @@ export async function locateRace(runner: ScenarioRunner, run: CaseRun): Promise<
   const { signal, progress, log } = runner.deployment.sandbox;
   const isInterleaving = injected.every(({ fault: { fault } }) => fault === 'pause' || fault === 'skip-time');
   if (!run.violation || !injected[0] || !isInterleaving || signal.aborted) return undefined;
+  // Each further run of a hang would wait for the timeout.
+  if (run.violation.kind === 'failOn' && hasTimedOut(run.stage)) return undefined;
   const moves = injected.map((one, index): Move => {
     const earlier = trace.steps.filter((step) => isSameTask(step, one.step) && (step.time ?? 0) <= faultTime(one));
     return { index, steps: earlier };

@@ -5,7 +5,7 @@ import type { CaseRun, RunMode } from '../run/run-case.ts';
 import type { Deployment } from '../system/deployment.ts';
 import type { SerialRunner } from './baseline.ts';
 import type { Effects } from './effects.ts';
-import { differences, missingFrom, wasOvertaken, writers } from './serial-differences.ts';
+import { differences, wasOvertaken, writers } from './serial-differences.ts';
 
 /** The earlier runs do not count, and must be repeated with restarts. */
 class StateInMemory extends Error {}
@@ -24,8 +24,6 @@ export class Memory {
   /** The difference that a restart has undone. */
   #evidence: string | undefined;
   #views: readonly string[] = [];
-  /** The labels of the commands that only a first run sent. */
-  readonly #warmUp = new Set<string>();
   /** The differences that a restart has not undone. */
   readonly #lasting = new Set<string>();
 
@@ -48,15 +46,6 @@ export class Memory {
     return this.restarts ? [note] : [];
   }
 
-  get limits(): Text[] {
-    const labels = [...this.#warmUp].join(', ');
-    const limit = text(
-      `Commands that only the first run sent received no faults: ${labels}.`,
-      `只在第一次运行中发送的命令没有被注入故障：${labels}。`,
-    );
-    return labels && !this.restarts ? [limit] : [];
-  }
-
   /** Calls `work` a second time if a comparison during the first call shows that every run needs a restart. */
   async retry<T>(work: (isRepeated: boolean) => Promise<T>): Promise<T> {
     return work(false).catch((error: unknown) => (error instanceof StateInMemory ? work(true) : Promise.reject(error)));
@@ -76,11 +65,7 @@ export class Memory {
     const again = (): Promise<CaseRun> => this.#execute(planned, tableChanges ? { purpose: 'observe' } : {});
     if (this.restarts) return true;
     const first = this.#differences(expected, run);
-    if (first.size === 0) {
-      for (const { attempt, command } of tableChanges && !expected.wasAlone ? missingFrom(expected, run) : [])
-        if (attempt) this.#warmUp.add(command.statement.label);
-      return true;
-    }
+    if (first.size === 0) return true;
     await this.#runner.requireSettled(planned);
     const second = recurs ? first : this.#differences(expected, await again());
     const repeated = [...first].filter(([key]) => second.has(key));

@@ -6,7 +6,6 @@ import { isFullyTested } from '../../common/protocol/injection-results.ts';
 import { type Text, text } from '../../common/text/text.ts';
 import { isConfirmed } from '../../common/verdicts/failure-kinds.ts';
 import { notReproduced, unconfirmedFailure } from '../../common/verdicts/scene-evidence.ts';
-import { caveatsOf } from '../report/caveats.ts';
 import { explain } from '../report/explain.ts';
 import { type CaseRun, isEvident, isReached } from '../run/run-case.ts';
 import { lateDeliveryNotTested } from './call-coverage.ts';
@@ -65,14 +64,6 @@ const noInvariant = 'no-invariant';
 
 function inconclusive(run: CaseRun, name: string, sentence: Text): Replay {
   return { run, verdict: { ...run.verdict, outcome: 'unknown', name, expected: false, sentence } };
-}
-
-/**
- * Returns the limits of a replay that passed.
- * @throws AppFileError if it tested nothing.
- */
-export function limitsOfReplay(runner: ScenarioRunner, { invariant }: TestedCase): Text[] {
-  return [...runner.effects.requireTested(runner.baseline.runs, invariant), ...caveatsOf(runner), ...runner.limits];
 }
 
 /** A test whose invariant is gone cannot pass. It can still fail, as it does if the invariant was only renamed. */

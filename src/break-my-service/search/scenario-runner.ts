@@ -1,9 +1,7 @@
 /** Runs a scenario's cases on long-lived processes, and keeps one run's damage from affecting the next. */
 import type { AppCase } from '../../common/protocol/app/cases.ts';
 import type { AppWarning } from '../../common/protocol/app/results.ts';
-import { fallbackNotices } from '../../common/servers/server-kinds.ts';
 import type { Text } from '../../common/text/text.ts';
-import { unhandledMessages } from '../messages/message-limits.ts';
 import type { Behavior } from '../run/behavior.ts';
 import { isFinal } from '../run/checker.ts';
 import { type CaseRun, isReached, type RunMode, runCase } from '../run/run-case.ts';
@@ -73,23 +71,13 @@ export class ScenarioRunner implements SerialRunner {
     this.#memory = new Memory(this, condition.hasRun, (planned, mode) => this.#execute(planned, mode));
   }
 
-  /** The distinct warnings of all runs so far. */
+  /** The distinct warnings of all runs so far, except those that the file allows. */
   get warnings(): AppWarning[] {
-    return [...this.#warnings.values()];
+    return [...this.#warnings.values()].filter(({ name }) => !this.deployment.config.allow.includes(name));
   }
 
   get notes(): Text[] {
-    return [
-      ...fallbackNotices(this.deployment.sandbox.services),
-      ...baselineNotes(this.deployment.sandbox.app, this.baseline),
-      ...unhandledMessages(this.baseline.runs),
-      ...this.#memory.notes,
-    ];
-  }
-
-  /** What a pass does not cover. */
-  get limits(): Text[] {
-    return [this.#late.limit, ...this.#memory.limits];
+    return [...baselineNotes(this.deployment.sandbox.app, this.baseline), ...this.#memory.notes];
   }
 
   /** Why the runs did not test what the first run tested, if a restart did not help. */

@@ -10,6 +10,7 @@ import { shrink } from '../../engine/search/shrink.ts';
 import { describeFault } from '../report/descriptions.ts';
 import { type CaseRun, isEvident, isReached } from '../run/run-case.ts';
 import { failsCommand } from '../run/stage.ts';
+import { hasTimedOut } from '../run/unsettled.ts';
 import { CaseMap } from './case-map.ts';
 import { Gaps } from './gaps.ts';
 import type { ScenarioRunner } from './scenario-runner.ts';
@@ -53,6 +54,10 @@ const systematicPairs = { fast: 150, slow: 20 } as const;
 const slowReaction = 100;
 const slowCommands = 100;
 const maxRelatedRuns = 20;
+const pairsLeft = text(
+  'The time limit ended the interleavings with two pauses. Increase it to run the rest.',
+  '含两次暂停的交错顺序因时间上限而没有运行完。请增加时间上限，以运行其余部分。',
+);
 
 const needsSpare = ({ faults }: AppCase): boolean => faults.some((one) => one.fault === 'crash' && !failsCommand(one));
 
@@ -149,8 +154,12 @@ export async function searchScenario(
         faults.length === 1 &&
         faults[0]?.fault === 'pause' &&
         behavior.reaction === 0 &&
+        ![...failures.values()].some(({ stage }) => hasTimedOut(stage)) &&
         tries < maxRelatedRuns,
-      complexity: ({ faults }) => faults.length,
+      // Damaged data says more than an error or a hang.
+      complexity: (planned) =>
+        planned.faults.length +
+        Number([...failures.values()].some((run) => run.planned === planned && run.violation?.kind === 'failOn')) / 2,
       describe: (planned) => map.faultsOf(planned).map(describeFault),
       budget: seconds * 1000,
       now: elapsed,
@@ -186,7 +195,9 @@ export async function searchScenario(
         return run.verdict;
       },
     });
-    const result = { map, tries: outcome.tries, ms: Math.round(outcome.ms), pairsRun, gaps: gaps.sentences };
+    const isCut = pairsRun < Math.min(count, map.pairs.length) && map.withOutcome('untried').length === 0;
+    const left = [...gaps.sentences, ...(isCut ? [pairsLeft] : [])];
+    const result = { map, tries: outcome.tries, ms: Math.round(outcome.ms), pairsRun, gaps: left };
     const { violated } = baseline;
     if (!outcome.found) {
       // A serial run's violation counts even if the search's own run without faults did not repeat it.

@@ -32,7 +32,7 @@ export function isNamedIn(scenario: Scenario, command: AppCommand): boolean {
 }
 
 /** Returns the commands of a run that the other run lacks. */
-export function missingFrom(run: CaseRun, other: CaseRun): Execution[] {
+function missingFrom(run: CaseRun, other: CaseRun): Execution[] {
   const [own, others] = [stepsOf(run), stepsOf(other)];
   const inBackground = (steps: Execution[], step: Execution): number =>
     steps.filter((one) => !one.attempt && shapeOf(one) === shapeOf(step)).length;

@@ -108,8 +108,10 @@ export interface AppConfig extends Service {
   readonly ignore: readonly string[];
   readonly settle: number;
   readonly skipTime: readonly number[];
-  /** The names of the warnings that fail a run. */
+  /** The names of the advisory warnings that fail a run. */
   readonly failOn: readonly string[];
+  /** The names of the failures and warnings that the user accepts. */
+  readonly allow: readonly string[];
   readonly secondFaults: boolean;
   readonly allPauses: boolean;
   readonly spare: boolean;

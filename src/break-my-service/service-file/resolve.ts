@@ -42,6 +42,7 @@ export function resolveFile(file: AppFile, root: string, servers: readonly Sandb
     settle: parseDuration(file.settle ?? '1s'),
     skipTime: (file.skipTime ?? []).map(parseDuration),
     failOn: failOn.includes('warnings') ? appWarningNames : failOn,
+    allow: file.allow ?? [],
     secondFaults: file.secondFaults ?? true,
     allPauses: file.allPauses ?? false,
     spare: file.spare ?? true,

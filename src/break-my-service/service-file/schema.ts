@@ -275,8 +275,13 @@ export const appFile = v.strictObject({
   ),
   failOn: optional(
     v.array(v.picklist(['warnings', ...appWarningNames])),
-    'The warnings that fail a run. "warnings" selects all of them. Default: none.',
-    '会导致运行失败的警告，"warnings" 表示全部警告。默认为空。',
+    'The advisory warnings that fail a run. "warnings" selects all of them. Default: none.',
+    '会导致运行失败的提示性警告，"warnings" 表示全部警告。默认为空。',
+  ),
+  allow: optional(
+    v.array(v.picklist([...appWarningNames, 'message-unhandled'])),
+    'The observed failures and warnings that are intended, such as "5xx". They do not affect the result. Default: none.',
+    '属于预期行为的故障表现和警告，例如 "5xx"。它们不影响结果。默认为空。',
   ),
   allPauses: optional(
     v.boolean(),

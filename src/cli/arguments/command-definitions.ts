@@ -118,14 +118,7 @@ export const commands = {
           '只要没有场景意外失败，就接着运行故障搜索。',
         ),
       },
-      seconds: {
-        ...searchOptions.seconds,
-        requires: ['places'],
-        help: text(
-          'Time limit for the search, in seconds. By default, the search runs past the configured limit if necessary to test every injection point and interleaving.',
-          '搜索的时间上限（秒）。默认会在必要时超出设置的时长，直到测完所有注入点和交错顺序。',
-        ),
-      },
+      seconds: { ...searchOptions.seconds, requires: ['places'] },
       seed: { ...searchOptions.seed, requires: ['places'] },
       strict: { ...searchOptions.strict, requires: ['places'] },
       html: {
@@ -147,8 +140,8 @@ export const commands = {
   break: {
     summary: text('Search for faults that break your code or your service.', '搜索能攻破代码或服务的故障。'),
     details: text(
-      'Injects faults between the commands your code sends, runs generated workloads, explores interleavings of concurrent clients, and then tries random fault schedules. Accepts code in any supported language. If the code fails, reports the smallest failing set of faults found and exits with code 1. An incomplete search exits with code 0 unless you specify --strict.',
-      '在代码发出的命令之间注入故障，运行生成的工作负载，探索并发客户端的交错顺序，再尝试随机故障组合。代码可以使用任何受支持的语言。代码被攻破时，报告找到的最小故障组合，退出码为 1。搜索未完成时退出码为 0，除非指定了 --strict。',
+      'Injects faults between the commands your code sends, runs generated workloads, explores interleavings of concurrent clients, and then tries random fault schedules. Accepts code in any supported language. If the code fails, reports the smallest failing set of faults found and exits with code 1. An undecided search, such as one that --seconds cuts short, also exits with code 1.',
+      '在代码发出的命令之间注入故障，运行生成的工作负载，探索并发客户端的交错顺序，再尝试随机故障组合。代码可以使用任何受支持的语言。代码被攻破时，报告找到的最小故障组合，退出码为 1。结果未定时（例如搜索被 --seconds 提前结束），退出码同样为 1。',
     ),
     argument: { name: 'lab' },
     alternative: 'app',
@@ -156,7 +149,7 @@ export const commands = {
     requires: ['client', 'command'],
     examples: [
       'redis-lock --client mine',
-      'redis-lock --client lock.py --seed 7 --strict',
+      'redis-lock --client lock.py --seed 7',
       '--app .distributed-lab/app.json',
       '--app .distributed-lab/app.json --replay --junit report.xml',
     ],
@@ -222,7 +215,7 @@ export const commands = {
       junit,
       ...serverOptions,
     },
-    examples: ['redis-lock --seconds 0', 'my-lab --strict --junit report.xml'],
+    examples: ['redis-lock --seconds 0', 'my-lab --junit report.xml'],
   },
   up: {
     summary: text('Start a sandbox and show its locks and transactions.', '启动沙箱，显示其中的锁和事务。'),

@@ -91,8 +91,8 @@ export const searchOptions = {
     value: '<n>',
     range: [1, searchSeconds.max],
     help: text(
-      `Time limit for the search, in seconds (default: ${searchSeconds.usual}, or search.seconds from --settings).`,
-      `搜索的时间上限（默认 ${searchSeconds.usual} 秒，或 --settings 中的 search.seconds）。`,
+      'Time limit for the search, in seconds. By default, the search runs past the configured limit if necessary to test every injection point and interleaving.',
+      '搜索的时间上限（秒）。默认会在必要时超出设置的时长，直到测完所有注入点和交错顺序。',
     ),
   },
   seed: {
@@ -106,8 +106,8 @@ export const searchOptions = {
   strict: {
     alias: 'require-complete',
     help: text(
-      'Exit with code 1 if a search leaves any injection point, workload, partition or interleaving untested. Alias: --require-complete.',
-      '搜索结束时仍有注入点、工作负载、网络分区或交错顺序未测试，则以退出码 1 结束。别名：--require-complete。',
+      'Fail on advisory warnings too. Only the tests of a service have them. Alias: --require-complete.',
+      '提示性警告也算失败。只有针对服务的测试才有这类警告。别名：--require-complete。',
     ),
   },
 } as const satisfies Options;

@@ -20,9 +20,10 @@ import { formatAppReplay, formatAppSearch, partialLines, testName } from '../out
 import type { Report, Result } from '../output/collect-results.ts';
 import { failureOf } from '../output/errors-and-exit-codes.ts';
 import { indented, printFailure, printLines, printResult, progress, warn } from '../output/output.ts';
+import { resultsTable } from '../output/results-table.ts';
 import { writeRunPage } from '../output/run-page.ts';
 import { canPrompt, promptToContinue } from '../prompt.ts';
-import { readSettings } from '../settings-file.ts';
+import { readSettings, searchLimits } from '../settings-file.ts';
 import { interruptible } from '../signals.ts';
 import { prepareToStartServers } from '../with-lab-session.ts';
 
@@ -41,15 +42,14 @@ export async function breakApp(file: string, values: Values, report: Report): Pr
   if (values.accept) return accept(app, values);
   const tests = await chooseTests(app, values);
   const settings = prepareToStartServers(await readSettings(values.settings, values.runtime));
-  const subject = { app: portablePath(process.cwd(), file), catalogue: (await allLabs()).catalogue };
   const { seconds, seed, strict, html, verbose } = values;
-  const limits =
-    seconds === undefined ? ({ seed, seconds: settings.search.seconds, extent: 'whole' } as const) : { seed, seconds };
+  const subject = { app: portablePath(process.cwd(), file), catalogue: (await allLabs()).catalogue, strict };
+  const limits = { seed, ...searchLimits(seconds, settings) };
   let pageRank = 0;
   /** The page shows the first failure, or else the first violated proposal, or else the last run. */
   const publish = async (job: Job, result: Result, historyFile: string): Promise<void> => {
     finish(job, result);
-    const rank = result.status === 'failure' ? 2 : Number(Boolean(Reflect.get(result.json ?? {}, 'proposed')));
+    const rank = result.status === 'failed' ? 2 : Number(Boolean(Reflect.get(result.json ?? {}, 'proposed')));
     if (html === undefined || (pageRank > 0 && rank <= pageRank)) return;
     pageRank = rank;
     await writeRunPage(historyFile, resolve(html), ({ header }) => ({ lab: appLabInfo(header) }));
@@ -84,7 +84,7 @@ export async function breakApp(file: string, values: Values, report: Report): Pr
           return giveWay();
         };
         const result = await session.search(name, { ...limits, language, beforeCrashes });
-        await publish(job, formatAppSearch(subject, result, strict), result.history);
+        await publish(job, formatAppSearch(subject, result), result.history);
       }
     },
     failed(job, error) {
@@ -94,8 +94,9 @@ export async function breakApp(file: string, values: Values, report: Report): Pr
       finish(job, {
         suite: subject.app,
         name: job.name,
-        status: 'error',
+        status: 'undecided',
         message: `${message} ${next}`.trimEnd(),
+        reason: error.facts?.why?.[language],
         exitCode,
       });
     },
@@ -128,7 +129,10 @@ export async function breakApp(file: string, values: Values, report: Report): Pr
     throw error;
   } finally {
     flush(false);
-    if (jobs.length > 1 && unreported.size > 0) warn(untestedScenarios([...unreported].map(({ name }) => name)));
+    const untested = { status: 'undecided', message: text('Not tested.', '未测试。')[language] } as const;
+    if (!values.json && results.size > 0)
+      printLines(resultsTable(jobs.map((job) => results.get(job) ?? { ...job, ...untested })));
+    else if (jobs.length > 1 && unreported.size > 0) warn(untestedScenarios([...unreported].map(({ name }) => name)));
   }
 }
 

@@ -19,7 +19,7 @@ export function breakCommand({ values, positionals: [id = ''] }: Arguments<'brea
     const code = await resolveClient(lab, values, settings);
     await withLabSession(all, settings, async (context) => {
       await context.session.open(id, context.signal, ({ text }) => progress.update(text));
-      await search(context, { lab: id, code, values, seconds: values.seconds ?? settings.search.seconds }, report);
+      await search(context, { lab: id, code, values, settings }, report);
     });
   });
 }

@@ -2,6 +2,7 @@ import { resolve } from 'node:path';
 import { mine } from '../../common/protocol/client-ids.ts';
 import type { Verdict } from '../../common/protocol/history.ts';
 import { text } from '../../common/text/text.ts';
+import { isUntested } from '../../common/verdicts/scene-evidence.ts';
 import { maskableWords } from '../../course/check-stored-run.ts';
 import { declaredClients, isInExercise, type Scene } from '../../course/lab.ts';
 import { findScene, idOf, noSearch } from '../../course/lookup.ts';
@@ -13,8 +14,9 @@ import { allLabs, knownLab, unknownName } from '../find-labs.ts';
 import { collectResults, type Result } from '../output/collect-results.ts';
 import { progress } from '../output/output.ts';
 import { writeRunPage } from '../output/run-page.ts';
-import { formatScene, untestedSign } from '../output/scene-result.ts';
-import { type SearchSubject, searchStatus } from '../output/search-result.ts';
+import { formatScene } from '../output/scene-result.ts';
+import type { SearchSubject } from '../output/search-result.ts';
+import { resultSigns } from '../output/verdict.ts';
 import { clientLabel, resolveClient } from '../resolve-client.ts';
 import { search } from '../run-search.ts';
 import { readSettings } from '../settings-file.ts';
@@ -51,29 +53,30 @@ export function run({ values, positionals: [id = ''] }: Arguments<'run'>): Promi
     await withLabSession(all, settings, async (context) => {
       await context.session.open(id, context.signal, (step) => progress.update(step.text));
       const failed: string[] = [];
-      for await (const [{ scene, client, mine: file }, result] of runScenes(context, planned)) {
-        if (blocksSearch(findScene(lab, scene), result.verdict)) failed.push(scene);
-        const subject = { lab: id, scene, client: client === mine ? label : client, runtime: context.runtime() };
-        try {
-          const maskable = (words: readonly string[]) => maskableWords(lab, result.file, words);
-          if (page) await writeRunPage(result.file, page, () => ({ lab: info, maskable, mine: file }));
-        } catch (error) {
-          report(formatScene({ ...subject, page: undefined }, result));
-          throw error;
+      /** The scenes whose fault the code avoids. As in an exercise, the search decides them. */
+      const avoided: Result[] = [];
+      let searched: Result['status'] = 'undecided';
+      try {
+        for await (const [{ scene, client, mine: file }, result] of runScenes(context, planned)) {
+          if (blocksSearch(findScene(lab, scene), result.verdict)) failed.push(scene);
+          const subject = { lab: id, scene, client: client === mine ? label : client, runtime: context.runtime() };
+          try {
+            const maskable = (words: readonly string[]) => maskableWords(lab, result.file, words);
+            if (page) await writeRunPage(result.file, page, () => ({ lab: info, maskable, mine: file }));
+          } catch (error) {
+            report(formatScene({ ...subject, page: undefined }, result));
+            throw error;
+          }
+          const formatted = formatScene({ ...subject, page }, result);
+          if (values.places && isUntested(result.verdict) && result.verdict.expected) avoided.push(formatted);
+          else report(formatted);
         }
-        report(formatScene({ ...subject, page }, result));
+        if (!values.places || !code) return;
+        if (failed.length === 0) searched = await search(context, { lab: id, code, values, settings }, report);
+        else report(formatSkippedSearch({ lab: id, client: label, runtime: context.runtime() }, failed));
+      } finally {
+        for (const one of avoided) report(searched === 'passed' ? { ...one, status: searched } : one);
       }
-      if (!values.places || !code) return;
-      if (failed.length === 0) {
-        const unlimited = values.strict ? 'complete' : 'whole';
-        const extent = values.seconds === undefined ? unlimited : undefined;
-        return search(
-          context,
-          { lab: id, code, values, seconds: values.seconds ?? settings.search.seconds, extent },
-          report,
-        );
-      }
-      report(formatSkippedSearch({ lab: id, client: label, runtime: context.runtime() }, failed, values.strict));
     });
   });
 }
@@ -114,7 +117,7 @@ async function* runScenes(
   }
 }
 
-function formatSkippedSearch(subject: SearchSubject, failed: readonly string[], strict?: boolean): Result {
+function formatSkippedSearch(subject: SearchSubject, failed: readonly string[]): Result {
   const message = text(
     `The search was skipped because these scenes did not pass: ${failed.join(', ')}. To search anyway, use dlab break.`,
     `以下场景未通过，已跳过搜索：${failed.join('、')}。如果仍要搜索，请使用 dlab break。`,
@@ -122,9 +125,9 @@ function formatSkippedSearch(subject: SearchSubject, failed: readonly string[], 
   return {
     suite: subject.lab,
     name: `search · ${subject.client}`,
-    status: searchStatus(false, false, strict),
+    status: 'undecided',
     message,
     json: { ...subject, complete: false, skipped: true, sentence: message },
-    lines: [`${untestedSign} ${message}`],
+    lines: [`${resultSigns.undecided} ${message}`],
   };
 }

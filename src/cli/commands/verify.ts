@@ -6,13 +6,14 @@ import { idOf } from '../../course/lookup.ts';
 import type { Claim } from '../../course/verification/claim.ts';
 import { verifyLab } from '../../course/verification/verify-lab.ts';
 import { type Arguments, verifySeed } from '../arguments/command-definitions.ts';
-import { language, usageError } from '../arguments/language-and-usage-error.ts';
+import { language } from '../arguments/language-and-usage-error.ts';
 import { allLabs, knownLab, unknownName } from '../find-labs.ts';
 import { collectResults, type Result } from '../output/collect-results.ts';
 import { failureOf } from '../output/errors-and-exit-codes.ts';
 import { indented, printFailure, progress, verbatim, warn } from '../output/output.ts';
-import { incompleteJson, untestedSign } from '../output/scene-result.ts';
+import { incompleteJson } from '../output/scene-result.ts';
 import { incompleteSearch, searchStatus } from '../output/search-result.ts';
+import { resultSigns } from '../output/verdict.ts';
 import { readSettings } from '../settings-file.ts';
 import { withLabSession } from '../with-lab-session.ts';
 
@@ -23,15 +24,7 @@ const missingServer = ['not-fetched', 'no-server-binary', 'image-refused', 'imag
 export function verify({ values, positionals: [wanted] }: Arguments<'verify'>): Promise<number> {
   return collectResults('verify', values.junit, async (report) => {
     const settings = await readSettings(values.settings, values.runtime);
-    const { seconds = settings.search.seconds, seed = verifySeed, strict } = values;
-    if (strict && seconds === 0) {
-      throw usageError(
-        text(
-          '--strict needs a search, but --seconds 0 turns it off.',
-          '--strict 需要搜索，但 --seconds 0 关闭了搜索。',
-        ),
-      );
-    }
+    const { seconds = settings.search.seconds, seed = verifySeed } = values;
     const all = await allLabs();
     const ids = [...all.labs, ...all.broken].map(idOf);
     if (wanted !== undefined && !ids.includes(wanted)) throw unknownName('lab', wanted, ids);
@@ -49,13 +42,18 @@ export function verify({ values, positionals: [wanted] }: Arguments<'verify'>): 
         const { info } = knownLab(all, lab.id);
         try {
           for await (const claim of verifyLab(lab, info, session, signal, seconds, options)) {
-            report(formatClaim(lab.id, claim, strict));
+            report(formatClaim(lab.id, claim));
           }
         } catch (error) {
           const failure = failureOf(error, 'verify');
           if (wanted !== undefined || !missingServer.includes(failure.code)) throw error;
           printFailure({ ...failure, lab: lab.id });
-          report({ suite: lab.id, name: 'servers', status: 'error', message: `${failure.message} ${failure.next}` });
+          report({
+            suite: lab.id,
+            name: 'servers',
+            status: 'undecided',
+            message: `${failure.message} ${failure.next}`,
+          });
         }
       }
     });
@@ -67,23 +65,24 @@ function warnOfAbortedSearch(partial: SearchResult): void {
   warn(text(`Unfinished search (--seed ${partial.seed}): ${en}`, `未完成的搜索（--seed ${partial.seed}）：${zh}`));
 }
 
-export function formatClaim(lab: string, claim: Claim, strict?: boolean): Result {
+export function formatClaim(lab: string, claim: Claim): Result {
   const { proven, inconclusive, complete = true, seed, history } = claim;
   const name = [claim.claim, claim.scene, claim.client].filter((part) => part !== undefined).join(' · ');
   const sentence = claim.sentence[language];
   const headline = claim.headline?.[language];
   const report = headline && !sentence.includes(headline) ? [headline, sentence] : [sentence];
   const caveat = (inconclusive ? loadCaveat : complete ? claim.incomplete?.note : incompleteSearch)?.[language];
-  const isSkipped = proven && isUntested(claim);
-  const sign = proven && complete ? '✓' : proven || inconclusive ? '?' : '✗';
+  // A correct sample may avoid a scene's fault, as a learner's solution may.
+  const isUnproven = proven && isUntested(claim) && claim.claim !== 'answer';
+  const status = inconclusive ? 'undecided' : searchStatus(!proven, complete && !isUnproven);
   return {
     suite: lab,
     name,
-    status: inconclusive ? 'error' : isSkipped ? 'skipped' : searchStatus(!proven, complete, strict),
-    message: ((isSkipped || !complete) && caveat) || report.join(' '),
+    status,
+    message: ((isUnproven || !complete) && caveat) || report.join(' '),
     json: { lab, ...claim, ...incompleteJson(claim), headline, sentence },
     lines: [
-      `${isSkipped ? untestedSign : sign} ${lab} · ${name}`,
+      `${resultSigns[status]} ${lab} · ${name}`,
       ...indented(
         ...report,
         caveat,

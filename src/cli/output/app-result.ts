@@ -14,16 +14,19 @@ import { headlineOf } from '../../common/verdicts/headline.ts';
 import { crashesUntested, partialSummary } from '../../common/verdicts/partial-search.ts';
 import { loadCaveat } from '../../common/verdicts/scene-evidence.ts';
 import { searchSummary } from '../../common/verdicts/search-summary.ts';
+import { resultOf } from '../../common/verdicts/service-searches.ts';
+import type { ResultKind } from '../../common/verdicts/three-results.ts';
 import { language } from '../arguments/language-and-usage-error.ts';
 import type { Result } from './collect-results.ts';
 import { indented, type Line, verbatim } from './output.ts';
 import { searchCaveat, searchJson, searchStatus } from './search-result.ts';
-import { explanationLines, verdictJson, verdictSigns } from './verdict.ts';
+import { explanationLines, resultSigns, verdictJson } from './verdict.ts';
 
 export interface AppSubject {
   /** The path of the service file. */
   readonly app: string;
   readonly catalogue: readonly LabInfo[];
+  readonly strict?: boolean | undefined;
 }
 
 const labeled = (en: string, zh: string, value: string | undefined): Line | undefined =>
@@ -37,11 +40,13 @@ function lessonLine({ catalogue }: AppSubject, lesson: Lesson | undefined): Line
   return labeled('Lab', '实验', lesson && `${title ?? lesson.lab} (dlab run ${lesson.lab} --scene ${lesson.scene})`);
 }
 
-/** Returns the marks of a finding whose invariant is only proposed. JUnit has no other status between pass and failure. */
+/** Returns the marks of a finding whose invariant is only proposed. */
 export function reviewMarks(
   verdict: Verdict | undefined,
-): { sign: string; status: 'skipped'; note: string } | undefined {
-  return verdict?.finding?.proposed && { sign: verdictSigns.unknown, status: 'skipped', note: reviewNotice[language] };
+): { sign: string; status: 'undecided'; note: string } | undefined {
+  return (
+    verdict?.finding?.proposed && { sign: resultSigns.undecided, status: 'undecided', note: reviewNotice[language] }
+  );
 }
 
 const stackLines = (site: CallSite): Line[] =>
@@ -93,19 +98,35 @@ function caveatOf({ search, interrupted }: AppSearchResult): string | undefined 
   return countOutcomes(search.places ?? []).untried > 0 ? searchCaveat() : undefined;
 }
 
-export function formatAppSearch(subject: AppSubject, result: AppSearchResult, requireComplete?: boolean): Result {
+/** With --strict, a warning fails a test that would otherwise pass. */
+function statusOf({ strict }: AppSubject, kind: ResultKind, warnings: readonly AppWarning[]): ResultKind {
+  return strict && kind === 'passed' && warnings.length > 0 ? 'failed' : kind;
+}
+
+function strictFailure(warnings: readonly AppWarning[]): string {
+  const names = [...new Set(warnings.map(({ name }) => name))].join(', ');
+  return text(`With --strict, these warnings fail: ${names}.`, `指定了 --strict，以下警告算作失败：${names}。`)[
+    language
+  ];
+}
+
+export function formatAppSearch(subject: AppSubject, result: AppSearchResult): Result {
   const { scenario, search, warnings, history, test, interrupted } = result;
   const { app } = subject;
   const complete = !interrupted && isComplete(search);
   const verdict = search.found ? search.verdict : undefined;
-  const message = (partialSummary(result) ?? searchSummary(search))[language];
+  const status = statusOf(subject, resultOf(result), warnings);
+  const summary = (partialSummary(result) ?? searchSummary(search))[language];
+  const message = status === resultOf(result) ? summary : strictFailure(warnings);
   const review = reviewMarks(verdict);
-  const notes = [...(result.scope ?? []), ...result.notes].map((note) => note[language]);
+  const notes = result.notes.map((note) => note[language]);
+  const cause = search.found ? headlineOf(search.verdict) : search.untriedSituations?.[0];
   return {
     suite: app,
     name: scenario,
-    status: review?.status ?? searchStatus(search.found, complete, requireComplete),
+    status,
     message: verdict && review ? `${review.note} ${headlineOf(verdict)[language]}` : message,
+    reason: cause?.[language] ?? caveatOf(result),
     ms: search.ms,
     json: {
       app,
@@ -120,7 +141,7 @@ export function formatAppSearch(subject: AppSubject, result: AppSearchResult, re
       test,
     },
     lines: [
-      `${verdict ? (review?.sign ?? '✗') : complete ? '✓' : '?'} ${scenario}`,
+      `${resultSigns[status]} ${scenario}`,
       ...(verdict ? verdictLines(subject, verdict) : indented(message)),
       ...indented(labeled('Test', '测试', test), labeled('History', '历史', verdict && history)),
       ...indented(complete ? undefined : caveatOf(result), ...notes),
@@ -131,12 +152,10 @@ export function formatAppSearch(subject: AppSubject, result: AppSearchResult, re
 
 /** Formats the result that precedes a scenario's crashes. The final result has the details. */
 export function partialLines(subject: AppSubject, result: AppSearchResult): Line[] {
-  const { scenario, search, warnings } = result;
+  const { scenario, search } = result;
   return [
-    `… ${scenario}`,
+    `… ${scenario}  ${(partialSummary(result) ?? crashesUntested)[language]}`,
     ...(search.found ? verdictLines(subject, search.verdict) : []),
-    ...indented((partialSummary(result) ?? crashesUntested)[language]),
-    ...warningLines(subject, warnings),
   ];
 }
 
@@ -150,13 +169,14 @@ export function formatAppReplay(
   const notes = limits.map((note) => note[language]);
   const { app } = subject;
   const name = testName(scenario, test);
-  const review = reviewMarks(verdict);
+  const kind =
+    reviewMarks(verdict)?.status ?? searchStatus(verdict.outcome === 'violated', verdict.outcome === 'holds');
+  const status = statusOf(subject, kind, warnings);
   return {
     suite: app,
     name,
-    status:
-      review?.status ?? (verdict.outcome === 'holds' ? 'passed' : verdict.outcome === 'violated' ? 'failure' : 'error'),
-    message: headlineOf(verdict)[language],
+    status,
+    message: status === kind ? headlineOf(verdict)[language] : strictFailure(warnings),
     ms,
     json: {
       app,
@@ -170,8 +190,8 @@ export function formatAppReplay(
       ms,
     },
     lines: [
-      `${review?.sign ?? verdictSigns[verdict.outcome]} ${name}`,
-      ...verdictLines(subject, verdict),
+      `${resultSigns[status]} ${name}`,
+      ...(status === kind ? verdictLines(subject, verdict) : indented(strictFailure(warnings))),
       ...indented(...notes),
       ...warningLines(subject, warnings),
     ],

@@ -16,6 +16,8 @@ export interface Result extends TestCase {
    * The object to print when `--json` is given. If this field is omitted, the result is not printed in any output mode.
    */
   readonly json?: object;
+  /** Why the result is not a pass, for a table of results. Default: `message`. */
+  readonly reason?: string | undefined;
   /** The exit code for an error that did not end the command. Default: 1. */
   readonly exitCode?: number;
 }
@@ -23,7 +25,7 @@ export interface Result extends TestCase {
 export type Report = (result: Result) => void;
 
 /**
- * Runs `work` and resolves with the exit code, which is at least 1 if any failure was reported. A placeholder error is written
+ * Runs `work` and resolves with the exit code, which is 0 only if every result is a pass. A placeholder error is written
  * to the JUnit report before `work` starts. If the process is killed, the report therefore shows an error instead of a
  * stale or passing result. Errors from `work` are rethrown.
  * @throws HumanError 'wrong-use' if the report cannot be written.
@@ -38,14 +40,14 @@ export async function collectResults(
   const enqueue = serialQueue();
   const save = async (error?: string): Promise<void> => {
     if (junitFile === undefined) return;
-    const last: TestCase[] = error === undefined ? [] : [{ suite: 'dlab', name, status: 'error', message: error }];
+    const last: TestCase[] = error === undefined ? [] : [{ suite: 'dlab', name, status: 'undecided', message: error }];
     await enqueue(() => writeReport(junitFile, junitXml(name, [...cases, ...last])));
   };
   const unfinished = text('The command did not finish.', '命令没有运行完。')[language];
   await save(unfinished);
   try {
     await work(({ json, ...testCase }) => {
-      if (json) printResult(json, testCase.lines ?? []);
+      if (json) printResult({ result: testCase.status, ...json }, testCase.lines ?? []);
       cases.push(testCase);
       // The last save reports a failure that persists.
       save(unfinished).catch(() => {});
@@ -56,8 +58,8 @@ export async function collectResults(
     throw error;
   }
   await save();
-  const failed = cases.filter(({ status }) => status === 'failure' || status === 'error');
-  return Math.max(0, ...failed.map(({ exitCode = 1 }) => exitCode));
+  const others = cases.filter(({ status }) => status !== 'passed');
+  return Math.max(0, ...others.map(({ exitCode = 1 }) => exitCode));
 }
 
 async function writeReport(file: string, xml: string): Promise<void> {

@@ -1,10 +1,11 @@
 /** Formats test cases as JUnit XML. */
+import type { ResultKind } from '../../common/verdicts/three-results.ts';
 import { formatLine, type Line } from './output.ts';
 
 export interface TestCase {
   readonly suite: string;
   readonly name: string;
-  readonly status: 'passed' | 'failure' | 'error' | 'skipped';
+  readonly status: ResultKind;
   readonly message: string;
   /** The terminal output for this test case. */
   readonly lines?: readonly Line[];
@@ -23,11 +24,13 @@ export function junitXml(name: string, cases: readonly TestCase[]): string {
 
 function caseLines({ suite, name, status, message, lines = [message], ms = 0 }: TestCase): string[] {
   const body = lines.map(escaped).join('\n');
+  // CI systems show a skipped test as green.
+  const element = status === 'failed' ? 'failure' : 'error';
   return [
     `    <testcase classname="${escaped(suite)}" name="${escaped(name)}" time="${seconds(ms)}">`,
     status === 'passed'
       ? `      <system-out>${body}</system-out>`
-      : `      <${status} message="${escaped(message)}">${body}</${status}>`,
+      : `      <${element} message="${escaped(message)}">${body}</${element}>`,
     '    </testcase>',
   ];
 }
@@ -35,7 +38,7 @@ function caseLines({ suite, name, status, message, lines = [message], ms = 0 }: 
 function totals(cases: readonly TestCase[]): string {
   const count = (wanted: TestCase['status']): number => cases.filter(({ status }) => status === wanted).length;
   const time = seconds(cases.reduce((sum, { ms = 0 }) => sum + ms, 0));
-  return `tests="${cases.length}" failures="${count('failure')}" errors="${count('error')}" skipped="${count('skipped')}" time="${time}"`;
+  return `tests="${cases.length}" failures="${count('failed')}" errors="${count('undecided')}" skipped="0" time="${time}"`;
 }
 
 function seconds(ms: number): string {

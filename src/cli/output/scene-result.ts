@@ -11,13 +11,13 @@ import type { Result } from './collect-results.ts';
 import { indented, verbatim } from './output.ts';
 import { explanationLines, verdictJson, verdictSigns, verdictStatus } from './verdict.ts';
 
-export const untestedSign = '–';
+const untestedSign = '–';
 
 export function incompleteJson({ incomplete }: Pick<Verdict, 'incomplete'>): object {
   return incomplete ? { incomplete: { ...incomplete, note: incomplete.note[language] } } : {};
 }
 
-/** Returns how to present a verdict. A scene whose fault was not injected is skipped rather than passed. A run that a busy machine spoiled is an error, because it neither passed nor failed. */
+/** Returns how to present a verdict. A scene is undecided if its fault was not injected, or a busy machine spoiled it. */
 export function sceneMarks(
   verdict: Pick<Verdict, 'outcome' | 'expected' | 'incomplete' | 'reason' | 'name' | 'busy'>,
 ): {
@@ -27,10 +27,10 @@ export function sceneMarks(
 } {
   const { outcome, expected, incomplete } = verdict;
   if (isInconclusiveFromLoad(verdict))
-    return { sign: verdictSigns.unknown, status: 'error', note: loadCaveat[language] };
+    return { sign: verdictSigns.unknown, status: 'undecided', note: loadCaveat[language] };
   return {
     sign: isUntested(verdict) ? untestedSign : verdictSigns[outcome],
-    status: isUntested(verdict) && expected ? 'skipped' : verdictStatus(outcome, expected),
+    status: isUntested(verdict) && expected ? 'undecided' : verdictStatus(verdict),
     note: incomplete?.note[language],
   };
 }
@@ -57,7 +57,7 @@ export function formatScene(subject: SceneSubject, { verdict, file, duration }: 
     suite: subject.lab,
     name,
     status,
-    message: (status === 'skipped' && note) || message,
+    message: (isUntested(verdict) && note) || message,
     ms: duration,
     json: {
       ...subject,

@@ -11,7 +11,7 @@ import { language } from '../arguments/language-and-usage-error.ts';
 import { coverageLines } from './code-coverage.ts';
 import type { Result } from './collect-results.ts';
 import { indented, type Line, verbatim } from './output.ts';
-import { explanationLines, verdictJson } from './verdict.ts';
+import { explanationLines, resultSigns, verdictJson } from './verdict.ts';
 
 export interface SearchSubject {
   readonly lab: string;
@@ -33,13 +33,11 @@ const interruptedSearch = text(
 export const searchCaveat = (interrupted = false): string =>
   (interrupted ? interruptedSearch : incompleteSearch)[language];
 
-/** Returns the test status of a search. An incomplete search is never reported as passed. */
-export function searchStatus(failed: boolean, complete: boolean, requireComplete = false): Result['status'] {
-  if (failed || (requireComplete && !complete)) return 'failure';
-  return complete ? 'passed' : 'skipped';
+export function searchStatus(failed: boolean, complete: boolean): Result['status'] {
+  return failed ? 'failed' : complete ? 'passed' : 'undecided';
 }
 
-export function formatSearch(subject: SearchSubject, result: SearchResult, requireComplete?: boolean): Result {
+export function formatSearch(subject: SearchSubject, result: SearchResult): Result {
   const complete = !subject.interrupted && isComplete(result);
   const summary = searchSummary(result)[language];
   const isDoubtful = !result.found && result.unconfirmed && !subject.interrupted;
@@ -47,15 +45,16 @@ export function formatSearch(subject: SearchSubject, result: SearchResult, requi
   const found = result.found ? result : undefined;
   const explanation = found ? explanationLines(found.verdict) : [];
   const line = found?.verdict.line;
+  const status = searchStatus(result.found, complete);
   return {
     suite: subject.lab,
     name: `search · ${subject.client}`,
-    status: searchStatus(result.found, complete, requireComplete),
+    status,
     message: found ? summary : (caveat ?? summary),
     ms: result.ms,
     json: { ...subject, complete, ...searchJson(result) },
     lines: [
-      `${found ? '✗' : complete ? '✓' : '?'} ${summary}`,
+      `${resultSigns[status]} ${summary}`,
       ...indented(...explanation, verbatim(line && `${line.file}:${line.line}`), caveat),
       ...pointLines(result.places),
       ...coverageLines(coverageToShow(result), complete),

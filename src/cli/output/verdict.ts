@@ -3,12 +3,15 @@
 import type { Verdict } from '../../common/protocol/history.ts';
 import { diagnosisLines } from '../../common/verdicts/diagnosis.ts';
 import { detailLines, headlineOf, type VerdictText } from '../../common/verdicts/headline.ts';
+import { isFailure } from '../../common/verdicts/scene-evidence.ts';
+import type { ResultKind } from '../../common/verdicts/three-results.ts';
 import type { CheckResult } from '../../engine/checkers/core/check-result.ts';
 import { language } from '../arguments/language-and-usage-error.ts';
-import type { TestCase } from './junit-xml.ts';
 import { sideBySideLines } from './side-by-side.ts';
 
 export const verdictSigns = { holds: '✓', violated: '✗', unknown: '?', aborted: '!' } as const;
+
+export const resultSigns: Readonly<Record<ResultKind, string>> = { passed: '✓', failed: '✗', undecided: '?' };
 
 export function verdictJson(verdict: Verdict | CheckResult): object {
   return {
@@ -44,7 +47,7 @@ export function explanationLines(verdict: VerdictText & Pick<Verdict, 'diagnosis
     .concat(sideBySideLines(verdict));
 }
 
-export function verdictStatus(outcome: Verdict['outcome'], expected: boolean): TestCase['status'] {
-  if (expected) return 'passed';
-  return outcome === 'aborted' ? 'error' : 'failure';
+export function verdictStatus(verdict: Pick<Verdict, 'outcome' | 'expected' | 'reason'>): ResultKind {
+  if (verdict.expected) return 'passed';
+  return verdict.outcome === 'holds' || isFailure(verdict) ? 'failed' : 'undecided';
 }

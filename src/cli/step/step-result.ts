@@ -36,12 +36,12 @@ export function formatStep(subject: StepSubject, state: StepState, verdict: Verd
   const headline = verdict && headlineOf(verdict)[language];
   const width = Math.max(0, ...played.map(({ move }) => move.length));
   // A failure that was the goal still fails the command, but it is no surprise.
-  const isSurprise = marks?.status === 'failure' && !end?.reached;
+  const isSurprise = marks?.status === 'failed' && !end?.reached;
   const remark = isSurprise ? say('  (not the expected result)', '  （与预期不符）') : '';
   return {
     suite: subject.lab,
     name,
-    status: marks?.status ?? 'error',
+    status: marks?.status ?? 'undecided',
     message: problem ?? headline ?? '',
     json: {
       ...subject,

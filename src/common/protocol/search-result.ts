@@ -12,13 +12,13 @@ export const searchSeconds = { max: 3600, usual: 60 } as const;
 
 /**
  * Search modes. By default, a search runs until its time budget is used up.
- * - 'whole' and 'complete' finish every systematic phase, even if that exceeds the budget.
+ * - 'whole' finishes every systematic phase, even if that exceeds the budget.
  * - 'systematic' finishes every systematic phase, and then ends even if there is time left.
  * - 'brief' stops at the first failure, and skips shrinking and random schedules.
  * - 'random' skips the systematic phases, except for the fault-free run.
  * - 'replay' runs only the last failure that the session found in the same file.
  */
-export const searchExtents = ['whole', 'complete', 'systematic', 'brief', 'random', 'replay'] as const;
+export const searchExtents = ['whole', 'systematic', 'brief', 'random', 'replay'] as const;
 export type SearchExtent = (typeof searchExtents)[number];
 
 /** The search that settles a code review. Its seed is fixed, so that learners get the search that was verified. */

@@ -6,8 +6,8 @@ import { type Text, text } from '../text/text.ts';
 export const reviewLabel: Text = text('Difference to review', '待确认的差异');
 
 export const reviewNotice: Text = text(
-  `${reviewLabel.en}: this is not a pass, but it fails a build only after you accept the invariant.`,
-  `${reviewLabel['zh-cn']}：这不算通过；接受该不变量之后，它才会使构建失败。`,
+  `${reviewLabel.en}: the result is undecided until you accept the invariant, or delete it if this is intended.`,
+  `${reviewLabel['zh-cn']}：结果未定。请接受该不变量；如果这是预期行为，请删除它。`,
 );
 
 /** Formats a statement with its caption on one line. */

@@ -38,12 +38,12 @@ function summarize(result: SearchResult, passed: boolean): Text {
     const [doubt] = result.unconfirmed ?? [];
     if (doubt) {
       const { en, 'zh-cn': zh } = unconfirmedFailure({ sentence: doubt });
-      return text(`Inconclusive after ${counted(tries, 'run')}. ${en}`, `运行 ${tries} 次，没有得出结论。${zh}`);
+      return text(`Undecided after ${counted(tries, 'run')}. ${en}`, `未定：运行 ${tries} 次，没有得出结论。${zh}`);
     }
     const summary = result.places
       ? coverageSummary(result.places, result, seconds, passed)
       : randomSummary(tries, seconds);
-    return joinSentences([summary, untestedSituations(result)]);
+    return joinSentences([!passed && text('Undecided.', '未定。'), untestedSituations(result), summary]);
   }
   const { verdict, shrunk, requests, playbacks } = result;
   const headline = headlineOf(verdict);
@@ -100,10 +100,10 @@ function coverageSummary(places: readonly PointResult[], result: SearchResult, s
   const others = Math.max(0, tries - trials - 1);
   const additional =
     others > 0 ? text(`, or in ${counted(others, 'additional run')}`, `，另外运行了 ${others} 次`) : text('', '');
-  const status = passed ? text('Passed', '通过') : text('Incomplete', '搜索未完成');
+  const opening = passed ? text('Passed: no', '通过：') : text('No', '');
   const summary = text(
-    `${status.en}: no failure in ${cases} at ${where}${additional.en}. Faults tested: ${kinds.en}.`,
-    `${status['zh-cn']}：在 ${count} 个注入点测试了 ${trials} 个故障用例${additional['zh-cn']}，都没有攻破。测试的故障：${kinds['zh-cn']}。`,
+    `${opening.en} failure in ${cases} at ${where}${additional.en}. Faults tested: ${kinds.en}.`,
+    `${opening['zh-cn']}在 ${count} 个注入点测试了 ${trials} 个故障用例${additional['zh-cn']}，都没有攻破。测试的故障：${kinds['zh-cn']}。`,
   );
   const open = text(
     `${counted(unknown, 'case')} ${unknown === 1 ? 'was' : 'were'} inconclusive.`,

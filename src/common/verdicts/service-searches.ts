@@ -6,6 +6,7 @@ import { isComplete } from '../protocol/search-result.ts';
 import { counted, joinSentences, type Text, text } from '../text/text.ts';
 import { crashesUntested, partialSummary } from './partial-search.ts';
 import { searchSummary } from './search-summary.ts';
+import type { ResultKind } from './three-results.ts';
 
 /** Returns each scenario's latest result. After the session, they have a note about any scenarios that have none. */
 export function searchesOf(scenarios: readonly string[], jobs: readonly JobResult[], isOver = true): AppSearchResult[] {
@@ -25,6 +26,11 @@ export function outcomeOf({
 }: AppSearchResult): AppReport['searches'][number]['outcome'] {
   if (search.found) return search.verdict.finding?.proposed ? 'proposed' : 'violated';
   return isComplete(search) && !interrupted && !awaitsCrashes ? 'holds' : 'unknown';
+}
+
+export function resultOf(result: AppSearchResult): ResultKind {
+  const outcome = outcomeOf(result);
+  return outcome === 'holds' ? 'passed' : outcome === 'violated' ? 'failed' : 'undecided';
 }
 
 export function summaryOf(result: AppSearchResult): Text {

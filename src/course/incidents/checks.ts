@@ -6,7 +6,7 @@ import { existsSync } from 'node:fs';
 import { symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { removeFolder, temporaryFolder } from '../../common/platform/processes/owned-resources.ts';
-import type { AppSearchResult } from '../../common/protocol/app/results.ts';
+import { type AppSearchResult, observedFailures } from '../../common/protocol/app/results.ts';
 import { reportOf } from '../../common/text/errors.ts';
 import { type Text, text } from '../../common/text/text.ts';
 import { outcomeOf } from '../../common/verdicts/service-searches.ts';
@@ -93,9 +93,11 @@ function searchCopy(
     if (existsSync(packages)) await symlink(packages, join(folder, 'node_modules'), 'junction');
     const service = serviceFileOf({ ...project, folder });
     const [name = '', scenario = {}] = Object.entries(service.scenarios)[0] ?? [];
+    const failOn: readonly string[] = 'failOn' in rule ? rule.failOn : [];
     const only = {
       ...service,
-      failOn: 'failOn' in rule ? rule.failOn : [],
+      failOn,
+      allow: observedFailures.filter((one) => !failOn.includes(one)),
       scenarios: { [name]: withOnly(rule, scenario) },
     };
     return (await searchFile(only, search))[0];

@@ -141,7 +141,7 @@ async function* findFailures<S>(
 ): AsyncGenerator<FailedRun<S>, void> {
   const { faultFree, maxRuns, rounds = [], orders, extras, extent, complexity, isRelated = () => true } = options;
   const skipsExtras = extent === 'systematic' || extent === 'replay';
-  const overtime = skipsExtras || extent === 'whole' || extent === 'complete';
+  const overtime = skipsExtras || extent === 'whole';
   const interleavings = (function* (): Generator<S, void> {
     yield* orders?.() ?? [];
   })();

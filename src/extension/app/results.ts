@@ -108,8 +108,8 @@ export class AppResults implements vscode.Disposable {
     const selected = index ?? worstFirst.map((one) => outcomes.indexOf(one)).find((i) => i >= 0) ?? 0;
     const result = searches[selected];
     if (!app || !result) return;
-    const { history, search, warnings, scope = [], test } = result;
-    const notes = [...scope, ...result.notes];
+    const { history, search, warnings, test } = result;
+    const notes = [...result.notes];
     const line = search.found && search.verdict.line;
     if (line && revealsLine) await this.#reveal(line);
     await this.#show(app, history, { selected, summary: summaryOf(result), warnings, notes, test });

@@ -8,14 +8,10 @@ import { searchResult } from '../search-result.ts';
 import { bilingual } from '../text-schema.ts';
 import { appCase } from './cases.ts';
 
-export const appWarningNames = [
-  ...warningNames,
-  '5xx',
-  'no-response',
-  'process-exited',
-  'message-stuck',
-  'consumer-lost',
-] as const;
+/** The warnings that fail a run unless the service file allows them. All others are advice. */
+export const observedFailures = ['5xx', 'no-response', 'message-stuck', 'consumer-lost'] as const;
+export const isObservedFailure = (name: string): boolean => observedFailures.some((one) => one === name);
+export const appWarningNames = [...warningNames, 'process-exited', ...observedFailures] as const;
 
 export const appWarning = v.object({
   name: v.picklist(appWarningNames),
@@ -40,9 +36,7 @@ export const appSearchResult = v.object({
   search: searchResult,
   /** `cases[i][j]` replays `search.places[i].trials[j]`. */
   cases: v.array(v.array(appCase)),
-  /** If no failure was found: the serial responses, and the connections that did and did not receive faults. */
-  scope: v.optional(v.array(bilingual)),
-  /** Limits of this search that the user should know about. */
+  /** What the user can do to test more, or to resolve the result. */
   notes: v.array(bilingual),
   /** The absolute path of the regression test that was saved for the failure. */
   test: v.optional(v.string()),
@@ -58,7 +52,6 @@ export const appReplayResult = v.object({
   ...common,
   verdict,
   ms: v.number(),
-  /** The limits of a pass. */
   notes: v.optional(v.array(bilingual)),
 });
 export type AppReplayResult = v.InferOutput<typeof appReplayResult>;

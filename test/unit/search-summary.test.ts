@@ -42,8 +42,8 @@ describe('the summary of a search that found no failure', () => {
 
   it('reports an incomplete search if a case, an interleaving or a workload has no result', () => {
     for (const summary of incomplete.map(searchSummary)) {
-      assert.match(summary.en, /^Incomplete: /);
-      assert.match(summary['zh-cn'], /^搜索未完成：/);
+      assert.match(summary.en, /^Undecided\. /);
+      assert.match(summary['zh-cn'], /^未定。/);
     }
     assert.match(summaryOf('holds', 'unknown'), /Faults tested: crashes\. 1 case was inconclusive\.$/);
   });
@@ -57,14 +57,14 @@ describe('the summary of a search that found no failure', () => {
   it('reports partial coverage when the time limit was reached', () => {
     assert.match(
       summaryOf('holds', 'untried', 'untried', 'untried'),
-      /^No failure found so far: ran 1 of 4 fault cases .* Not yet fully tested: pauses and lost responses\./,
+      /^Undecided\. No failure found so far: ran 1 of 4 fault cases .* Not yet fully tested: pauses and lost responses\./,
     );
   });
 
   it('names an injection point at which no fault was injected', () => {
     assert.match(
       summaryOf('unreached', 'unreached'),
-      /^No failure found so far, .* did not reach 'release, after GET'/,
+      /^Undecided\. No failure found so far, .* did not reach 'release, after GET'/,
     );
   });
 

@@ -107,6 +107,7 @@ export class Effects {
     if (first && untested.length === count) throw this.#error(first.path, first.why, serial);
     const nothing = text('no run changed any data', '所有运行都没有改动任何数据');
     const notes = untested.map(({ why }) => text(`Not tested: ${why.en}.`, `未能测试：${why['zh-cn']}。`));
+    notes.push(...this.#nearMissesExcept([]));
     if (this.#wroteElsewhere || this.#written.size > 0) return notes;
     // Doing nothing is what 'no POST /refunds' asks for, and reads can be counted too.
     if (Object.keys(calls).length + this.#matchedCalls.size > 0 || (checks > 0 && this.#called.size > 0)) return notes;
@@ -125,18 +126,18 @@ export class Effects {
 
   /** Describes the conditions that matched nothing, although they nearly did. Correct code never matches 'no …'. */
   mistyped(serial: readonly CaseRun[]): Text[] {
-    const { proposed: _, ...invariants }: Invariants & Partial<Scenario> = this.#decisive;
-    const forbidding = [
-      ...Object.values(invariants.responses).filter((one) => parseCondition(one).max === 0),
-      ...Object.values(invariants.calls).filter((one) => parseCallCondition(one).max === 0),
-    ];
-    const missed = this.#nearMisses.notes(
-      invariants,
-      new Set([...this.#matched, ...this.#matchedCalls, ...forbidding]),
-    );
+    const missed = this.#nearMissesExcept([
+      ...Object.values(this.#decisive.responses).filter((one) => parseCondition(one).max === 0),
+      ...Object.values(this.#decisive.calls).filter((one) => parseCallCondition(one).max === 0),
+    ]);
     const responses = serialResponses(serial);
     const seen = text(`Serial responses: ${responses}.`, `串行运行的响应：${responses}。`);
     return missed.length > 0 ? [...missed, seen] : [];
+  }
+
+  #nearMissesExcept(conditions: readonly string[]): Text[] {
+    const { proposed: _, ...invariants }: Invariants & Partial<Scenario> = this.#decisive;
+    return this.#nearMisses.notes(invariants, new Set([...this.#matched, ...this.#matchedCalls, ...conditions]));
   }
 
   #untested({ noRows, responses, calls }: Invariants): Untested[] {
@@ -190,7 +191,7 @@ export class Effects {
         `the scenario tested nothing, because ${why.en} (${responses})`,
         `该场景没有起到测试作用：${why['zh-cn']}（${responses}）`,
       ),
-      this.mistyped(serial)[0] ??
+      this.#nearMissesExcept([])[0] ??
         adviceAfter(
           serial,
           text(

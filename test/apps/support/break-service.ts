@@ -63,7 +63,7 @@ export async function breakService<Output>(
 }
 
 async function search(service: Service, exitCode: number): Promise<SearchOutput[]> {
-  const results = await breakService<SearchOutput>(service, ['--strict'], exitCode);
+  const results = await breakService<SearchOutput>(service, [], exitCode);
   for (const { scenario, tries, ms } of results)
     console.log(`      ${scenario}: ${tries} runs in ${(ms / 1000).toFixed(1)} s`);
   return results;

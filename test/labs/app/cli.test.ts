@@ -76,9 +76,10 @@ describe('dlab break --app', function () {
       if (!child.killed && out.match(/Crashes have not been tested yet/g)?.length === 3) child.kill('SIGINT');
     });
     assert.deepEqual(await once(child, 'close'), [130, null], out);
-    assert.deepEqual(out.match(/^\S/gm), ['…', '…', '…', '?', '?', '?']);
+    assert.deepEqual(out.match(/^\S/gm), ['…', '…', '…', '?', '?', '?', '0']);
+    assert.match(out, /\n\n( {2}\? Undecided .*\n){3}0 failed, 3 undecided, 0 passed\n$/);
     assert.equal(out.match(/Partial result: canceled after \d+ runs.*Not fully tested: crashes/g).length, 3, out);
-    assert.deepEqual(await statuses(), ['skipped', 'skipped', 'skipped', 'error']);
+    assert.deepEqual(await statuses(), ['error', 'error', 'error', 'error']);
   });
 
   itInFullSuite('keeps the order of the scenarios in JSON lines, although a later one finishes first', async () => {

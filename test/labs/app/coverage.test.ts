@@ -1,4 +1,4 @@
-/** A pass says what it did not cover, and a regression test never outlives its invariant. */
+/** A scenario that did not test what it states is no pass, and a regression test never outlives its invariant. */
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -7,7 +7,6 @@ import { acceptProposals } from '../../../src/break-my-service/service-file/acce
 import { editJson } from '../../../src/break-my-service/service-file/edit.ts';
 import { formatAppReplay, formatAppSearch } from '../../../src/cli/output/app-result.ts';
 import { junitXml } from '../../../src/cli/output/junit-xml.ts';
-import { regressionOutcome } from '../../../src/extension/test-explorer/test-outcome.ts';
 import { releaseAll } from '../../../src/servers/runtimes/cleanup/sweep.ts';
 import { fixtureOptions, variable } from '../../support/app/fixture-service.ts';
 import { itInFullSuite } from '../../support/full-suite.ts';
@@ -57,7 +56,7 @@ describe('the coverage of a pass in Break My Service', function () {
         results[name] = await job(session, name);
       },
       failed(name, error) {
-        results[name] = { status: 'error', report: error.message + error.next?.en };
+        results[name] = { status: 'undecided', report: error.message + error.next?.en };
       },
     });
     return results;
@@ -71,7 +70,7 @@ describe('the coverage of a pass in Break My Service', function () {
   const replay = (test) => async (session, scenario) => {
     const result = await session.replayTest({ order: [1, 2], faults: [], ...test, scenario });
     const formatted = formatAppReplay(subject, 'test.json', result);
-    return { ...formatted, report: junitXml('test', [formatted]), editor: regressionOutcome(result).message.en };
+    return { ...formatted, report: junitXml('test', [formatted]) };
   };
 
   /** Returns the scenarios of the last service file, with their proposals accepted. */
@@ -85,17 +84,17 @@ describe('the coverage of a pass in Break My Service', function () {
     for (const pattern of patterns) assert.match(report, pattern);
   }
 
-  it('finds separate commits with its proposals, and keeps the caveats of a pass after they are accepted', async () => {
+  it('finds separate commits with its proposals, and keeps the advice of a pass after they are accepted', async () => {
     const headers = { Authorization: 'Bearer ann-token' };
     const steps = [take, order('placed')];
     const scenarios = { split: proposing(steps), paused: proposing(steps, { headers }, { faults: ['pause'] }) };
-    const caveats = [/separately \(item → orders\)/, /from one user/, /No serial request was refused/, /check Redis/];
+    const advice = [/from one user/];
     const first = await runAll(scenarios, search);
-    expect(first.split, 'skipped', /"item and orders change together.*" was violated/);
-    expect(first.paused, 'passed', /Only proposed/, ...caveats);
+    expect(first.split, 'undecided', /"item and orders change together.*" was violated/);
+    expect(first.paused, 'passed', /Only proposed/, ...advice);
     const second = await runAll(accepted(), search);
-    expect(second.split, 'failure', /change together/);
-    expect(second.paused, 'passed', ...caveats);
+    expect(second.split, 'failed', /change together/);
+    expect(second.paused, 'passed', ...advice);
   });
 
   for (const server of ['postgres', 'mariadb']) {
@@ -116,7 +115,7 @@ describe('the coverage of a pass in Break My Service', function () {
         { server },
       );
       for (const [tables, result] of Object.entries(results))
-        expect(result, 'skipped', new RegExp(`"${tables} change together.*" was violated`));
+        expect(result, 'undecided', new RegExp(`"${tables} change together.*" was violated`));
     });
 
     itInFullSuite(`does not blame a correct service for them on ${server}`, async () => {
@@ -165,13 +164,13 @@ describe('the coverage of a pass in Break My Service', function () {
         return { ...result, test, replay: test && (await session.replayTest(test)) };
       },
     );
-    expect(ignored, 'failure', /the call never arrived:\s+POST \/refunds\/1/, /The compensation failed too/);
+    expect(ignored, 'failed', /the call never arrived:\s+POST \/refunds\/1/, /The compensation failed too/);
     assert.deepEqual(
       ignored.test.faults.map(({ fault }) => fault),
       ['drop-reply', 'unavailable'],
     );
     assert.equal(ignored.replay.verdict.outcome, 'violated');
-    expect(awaited, 'passed', /received a second fault. Three or more/);
+    expect(awaited, 'passed');
   });
 
   itInFullSuite('names the retries, calls and commands that got no second fault', async () => {
@@ -199,15 +198,17 @@ describe('the coverage of a pass in Break My Service', function () {
       'refunds/l': { calls: { it: 'no POST /refunds/l' } },
       claim_1: counted('calls.POST /charges containing claim_1'),
       'count.200': counted('count.200'),
+      'one 200': { noRows: noOversale, responses: { it: 'at most one 200' } },
       'no 200': { responses: { it: 'no 200' } },
       strored: { responses: { it: 'no 201 containing strored' } },
       correct: { calls: { it: 'at most two POST /charges containing claim-1' }, responses: { ok: 'no 5xx' } },
     };
+    const forbids = ({ calls, responses }) => (calls ?? responses)?.it.startsWith('no ');
     const base = { ...sends([take, charge, { call: '/refunds/1' }]), ...atCalls };
     const scenarios = Object.fromEntries(Object.entries(cases).map(([name, one]) => [name, { ...base, ...one }]));
     const { correct, ...mistyped } = await runAll(scenarios, search);
     for (const [name, result] of Object.entries(mistyped))
-      expect(result, 'passed', new RegExp(`matched "[^"]*${name}"`));
+      expect(result, forbids(cases[name]) ? 'passed' : 'undecided', new RegExp(`matched "[^"]*${name}"`));
     assert.doesNotMatch(correct.report, /matched/);
   });
 
@@ -229,19 +230,43 @@ describe('the coverage of a pass in Break My Service', function () {
       },
       replay({ invariant: 'own', expects: true }),
     );
-    for (const name of ['kept', 'proposed', 'expected']) expect(results[name], 'passed', /from one user/);
-    assert.match(results.kept.editor + results.kept.json.notes, /from one user.*from one user/s);
-    for (const name of ['deleted', 'hidden', 'unexpected']) expect(results[name], 'error', /no longer has. Restore/);
-    expect(results.renamed, 'failure');
-    expect(results.untested, 'error', /tested nothing.*"own" reads ledger/);
+    for (const name of ['kept', 'proposed', 'expected']) expect(results[name], 'passed');
+    for (const name of ['deleted', 'hidden', 'unexpected'])
+      expect(results[name], 'undecided', /no longer has. Restore/);
+    expect(results.renamed, 'failed');
+    expect(results.untested, 'undecided', /tested nothing.*"own" reads ledger/);
   });
 
-  itInFullSuite('passes a regression test for a warning only while "failOn" selects it', async () => {
+  itInFullSuite('passes a regression test for a warning only while that warning fails a run', async () => {
     const statuses = [];
-    for (const failOn of [['5xx'], ['warnings'], ['deadlock']]) {
-      const { one } = await runAll({ one: sends([take]) }, replay({ invariant: '5xx' }), { failOn });
+    for (const [invariant, config] of [
+      ['5xx', {}],
+      ['5xx', { allow: ['5xx'] }],
+      ['deadlock', { failOn: ['warnings'] }],
+      ['deadlock', {}],
+    ]) {
+      const { one } = await runAll({ one: { ...sends([take]), noRows: noOversale } }, replay({ invariant }), config);
       statuses.push(one.status);
     }
-    assert.deepEqual(statuses, ['passed', 'passed', 'error']);
+    assert.deepEqual(statuses, ['passed', 'undecided', 'passed', 'undecided']);
+  });
+
+  it('fails a 5xx only if an overlap causes it, and does not pass a request that never succeeds', async () => {
+    const [first, second] = [1, 2].map((id) => `INSERT INTO task VALUES (${id})`);
+    const request = (...json) => ({ send: 'POST /', json });
+    const scenario = (...together) => ({ together, noRows: noOversale, faults: ['pause'] });
+    const { serial, overlap, refused, expected } = await runAll(
+      {
+        serial: scenario(request(take, first), request(take, first)),
+        overlap: scenario(request(take, second, 'DELETE FROM task'), request(take, second, 'DELETE FROM task')),
+        refused: scenario(request(take), request(refuse)),
+        expected: scenario(request(take), { ...request(refuse), mayRefuse: [409] }),
+      },
+      search,
+    );
+    expect(serial, 'passed', /Warning \(5xx\)/);
+    expect(overlap, 'failed', /failed when requests overlapped/, /Reproduced in 2 of 2/, /"allow": \["5xx"\]/);
+    expect(refused, 'undecided', /Request 2 .* failed in every serial run/);
+    expect(expected, 'passed');
   });
 });

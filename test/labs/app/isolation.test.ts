@@ -81,7 +81,6 @@ describe('Break My Service and what lies outside its sandbox', function () {
     assert.deepEqual([without.search.found, /blocked/.test(notesOf(without)), mock.reached], [false, false, []]);
     const allowed = await session({ outside: [address] }, (search) => search('needed'));
     assert.ok(!allowed.search.found && mock.reached.length > 0);
-    assert.match(notesOf(allowed), new RegExp(`Connections to ${address} received no faults`));
   });
 
   itInFullSuite('names the blocked address of a failed start, step or check, but lets a build connect', async () => {

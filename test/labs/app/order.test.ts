@@ -56,11 +56,9 @@ describe('the order of work in Break My Service', function () {
     const messages = [];
     const use = async (session) => {
       assert.equal((await session.search('buggy', limits)).search.tries, 2);
-      const { search, scope, cases } = await session.search('fixed', limits);
+      const { search, cases } = await session.search('fixed', limits);
       assert.ok(!search.found && isComplete(search));
-      const skipped = Number(/skipped as equivalent.*?(\d+)/.exec(scope.map(({ en }) => en).join())[1]);
-      assert.ok(skipped >= 28, `Only ${skipped} pauses were skipped.`);
-      assert.equal(search.places.length + skipped, 40);
+      assert.ok(search.places.length <= 12, `${search.places.length} of 40 pauses ran.`);
       const [[first]] = cases;
       const replay = await session.replayCase({ ...first, faults: [{ ...first.faults[0], occurrence: 5 }] });
       assert.equal(replay.verdict.outcome, 'holds');
@@ -73,17 +71,17 @@ describe('the order of work in Break My Service', function () {
     const sale = (step) => ({ together: [post([insert('item'), step, insert('sale')])], faults: ['crash'], noRows });
     const scenarios = { reads: sale(read('other')), unknown: sale(read('listing')) };
     const crashesIn = async (session, name) => {
-      const { search, scope } = await session.search(name, limits);
+      const { search } = await session.search(name, limits);
       assert.ok(!search.found && isComplete(search));
-      return [search.places.length, scope.some(({ en }) => /^Crashes skipped as equivalent.*: 1\./.test(en))];
+      return search.places.length;
     };
     await withSession({ scenarios }, async (session) => {
-      assert.deepEqual(await crashesIn(session, 'reads'), [3, true]);
-      assert.deepEqual(await crashesIn(session, 'unknown'), [4, false]);
+      assert.equal(await crashesIn(session, 'reads'), 3);
+      assert.equal(await crashesIn(session, 'unknown'), 4);
     });
     for (const sharing of [{ allPauses: true }, { outside: ['localhost:1'] }])
       await withSession({ scenarios, ...sharing }, async (session) =>
-        assert.deepEqual(await crashesIn(session, 'reads'), [4, false]),
+        assert.equal(await crashesIn(session, 'reads'), 4),
       );
   });
 

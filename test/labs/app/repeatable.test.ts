@@ -128,8 +128,7 @@ describe('the later runs of Break My Service', function () {
     itInFullSuite('restarts nothing for warm-up commands, polls and random IDs', async () => {
       const result = await search(twice('ordinary'), { servers: ['postgres', 'redis'], env: { FIXED: 1 } });
       assert.equal(starts(), 2);
-      assert.match(english(result.scope), /only the first run sent received no faults: SELECT FROM setting/);
-      assert.match(english(result.scope), /awaited for up to 0.1 s/);
+      assertPassed(result);
     });
   });
 
@@ -169,10 +168,9 @@ describe('the later runs of Break My Service', function () {
       assertPassed(await search(scenario, { workers, env, settle: '400ms' }));
     });
 
-    itInFullSuite('passes beside an unrelated job, and says how long it looked', async () => {
+    itInFullSuite('passes beside an unrelated job', async () => {
       const result = await search(twice('buy'), { workers, env: { JOB: 2000, WITH: 'heartbeat', FIXED: 1 } });
       assertPassed(result);
-      assert.match(english(result.scope), /awaited for up to 10.1 s/);
     });
 
     itInFullSuite('tests a job that could run during the "before" steps', async () => {

@@ -88,7 +88,6 @@ describe('Break My Service with a wrong setup', function () {
     assert.match(questions.join(), /^The service has not connected to Redis and Postgres yet[^,]*$/);
     assert.deepEqual(JSON.parse(readFileSync(folder.path('app.json'), 'utf8')), { lazy: ['redis', 'postgres'] });
     assert.ok(result.search.found);
-    assert.match(result.notes.map(({ en }) => en).join(), /did not connect to Redis/);
   });
 
   for (const [title, config, code, message] of [

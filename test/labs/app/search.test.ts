@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { readTest } from '../../../src/break-my-service/service-file/saved-tests.ts';
 import { withAppSession } from '../../../src/break-my-service/session.ts';
+import { formatAppSearch } from '../../../src/cli/output/app-result.ts';
 import { readHistory } from '../../../src/common/history/read.ts';
 import { isComplete } from '../../../src/common/protocol/search-result.ts';
 import { searchSummary } from '../../../src/common/verdicts/search-summary.ts';
@@ -95,12 +96,7 @@ const moreBugs = {
     config: { servers: ['redis'] },
   },
   'a ZooKeeper session that expires': { ...expiry, scenario: twice('znode'), config: { servers: ['zookeeper'] } },
-  'a deadlock, if the file forbids 5xx': {
-    ...race,
-    scenario: swaps,
-    config: { failOn: ['5xx'] },
-    faults: ['pause after UPDATE account'],
-  },
+  'a deadlock that ends in a 5xx': { ...race, scenario: swaps, faults: ['pause after UPDATE account'] },
   'a race in a service that caches in memory': {
     ...race,
     scenario: { together: [1, 2].map((id) => post('cached', { json: { id } })), noRows: notOverdrawn },
@@ -161,8 +157,11 @@ describe('Break My Service', function () {
     assert.deepEqual([...new Set(result.places.map(({ during }) => during))], ['POST /spend']);
   });
 
-  itInFullSuite('lists a deadlock and its 5xx without failing', async () => {
-    assertPassed(await search(swaps, { faults: ['pause'] }), ['5xx', 'deadlock']);
+  itInFullSuite('passes a 5xx that the file allows, and fails its advisory warning with --strict', async () => {
+    const result = await search(swaps, { faults: ['pause'], allow: ['5xx'] });
+    assertPassed(result, ['deadlock']);
+    const statuses = [false, true].map((strict) => formatAppSearch({ app: '', catalogue: [], strict }, result).status);
+    assert.deepEqual(statuses, ['passed', 'failed']);
   });
 
   itInFullSuite('does not report damage that the service repairs at startup', async () => {

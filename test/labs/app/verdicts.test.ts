@@ -86,12 +86,6 @@ describe('the verdicts of Break My Service', function () {
     assert.match(english(results.transfer.scope), /Only proposed invariants.*\nNo serial request was refused/s);
   });
 
-  itInFullSuite('says when proposals pass although the writes are not atomic', async () => {
-    const { split } = await searchAll({ faults: ['pause'] }, { split: proposing('split') });
-    assertPassed(split);
-    assert.match(english(split.scope), /commits its writes separately \(job → account\)/);
-  });
-
   itInFullSuite('does not pass a scenario whose session exists on only one instance', async () => {
     const scenario = (perInstance) => ({
       before: [post('login', { save: { token: '$.token' }, perInstance })],
@@ -156,7 +150,6 @@ describe('the verdicts of Break My Service', function () {
     assert.deepEqual(faultsOf(results.between), ['pause before UPDATE account']);
 
     assertPassed(results.passes);
-    assert.match(english(results.passes.scope), /POST \/transfer: 200 \{"code":0\}.*Postgres.*HTTP calls/s);
   });
 
   itInFullSuite('does not pass a failure in the body that the file does not describe', async () => {

@@ -159,59 +159,73 @@ describe('dlab in scripts and CI', function () {
     assert.match(JSON.parse(err).message, /run\.html/);
   });
 
-  it('marks an unfinished search as skipped, and fails it with --require-complete', async () => {
+  it('does not pass an unfinished search', async () => {
     const search = `redis-lock --client reference --seconds 1 --seed 7 --json ${reported}`;
-    const lenient = await dlab(`break ${search} --progress`);
-    assert.deepEqual([lenient.code, await statuses()], [0, ['skipped']]);
-    assert.partialDeepStrictEqual(records(lenient.err), [{ type: 'progress' }]);
-    const strict = await dlab(`run ${search} --scene one-at-a-time --places --require-complete`);
-    assert.deepEqual([strict.code, await statuses()], [1, ['passed', 'failure']]);
-    for (const { out } of [lenient, strict])
-      assert.partialDeepStrictEqual(records(out).at(-1), { found: false, complete: false, seed: 7 });
+    const alone = await dlab(`break ${search} --progress`);
+    assert.deepEqual([alone.code, await statuses()], [1, ['error']]);
+    assert.partialDeepStrictEqual(records(alone.err), [{ type: 'progress' }]);
+    const afterScene = await dlab(`run ${search} --scene one-at-a-time --places --require-complete`);
+    assert.deepEqual([afterScene.code, await statuses()], [1, ['passed', 'error']]);
+    for (const { out } of [alone, afterScene])
+      assert.partialDeepStrictEqual(records(out).at(-1), {
+        result: 'undecided',
+        found: false,
+        complete: false,
+        seed: 7,
+      });
   });
 
-  itInFullSuite(
-    'searches after a scene that is expected to fail, and fails an unfinished search with --strict',
-    async () => {
-      const { code, out } = await dlab(
-        `run redlock --client reference --scene restarted-empty --places --seconds 1 --strict --json ${reported}`,
-      );
-      assert.partialDeepStrictEqual(records(out), [
-        { verdict: 'violated', expected: true },
-        { found: false, complete: false },
-      ]);
-      assert.deepEqual([code, await statuses()], [1, ['passed', 'failure']]);
-    },
-  );
+  itInFullSuite('does not pass a skipped search', async () => {
+    const { code, out } = await dlab(`run redis-lock --client naive --scene wrong-release --places --json ${reported}`);
+    assert.partialDeepStrictEqual(records(out).at(-1), { result: 'undecided', skipped: true });
+    assert.deepEqual([code, await statuses()], [1, ['passed', 'error']]);
+  });
 
-  itInFullSuite('passes a finished search with --require-complete', async () => {
-    await writeFile(join(folder, 'short.json'), JSON.stringify({ 'distributedLab.search.seconds': 5 }));
+  itInFullSuite('searches after a scene that is expected to fail', async () => {
     const { code, out } = await dlab(
-      `run redis-lock --client reference --scene one-at-a-time --places --require-complete --settings short.json ${reported}`,
+      `run redlock --client reference --scene restarted-empty --places --seconds 1 --json ${reported}`,
     );
-    assert.deepEqual([code, await statuses()], [0, ['passed', 'passed']], out);
+    assert.partialDeepStrictEqual(records(out), [
+      { verdict: 'violated', expected: true },
+      { found: false, complete: false },
+    ]);
+    assert.deepEqual([code, await statuses()], [1, ['passed', 'error']]);
   });
 
-  itInFullSuite(
-    'passes the seed to the searches in dlab verify, and fails unfinished searches with --require-complete',
-    async () => {
-      await writeLab(folder, 'my-lock', await fixtureFile());
-      const { code, out } = await dlab(`verify my-lock --seconds 1 --seed 7 --require-complete --json ${reported}`);
-      const claims = records(out);
-      assert.partialDeepStrictEqual(claims, [{ claim: 'places', proven: true, complete: false, seed: 7 }]);
-      assert.deepEqual(
-        [code, await statuses()],
-        [1, claims.map(({ claim }) => (claim === 'places' ? 'failure' : 'passed'))],
-      );
-    },
-  );
+  itInFullSuite('finishes a search that outlasts the time limit of the settings', async () => {
+    await writeFile(join(folder, 'short.json'), JSON.stringify({ 'distributedLab.search.seconds': 1 }));
+    const { code, out } = await dlab(`break redis-lock --client reference --settings short.json ${reported}`);
+    assert.deepEqual([code, await statuses()], [0, ['passed']], out);
+  });
+
+  itInFullSuite('leaves a scene whose fault the code avoids to the search', async function () {
+    this.timeout(900_000);
+    const file = join(
+      import.meta.dirname,
+      '../../fixtures/labs/local-message-table/answers/right/one-statement-each.ts',
+    );
+    const command = `run local-message-table --client ${file} --scene dies-before-committing ${reported}`;
+    assert.deepEqual([(await dlab(command)).code, await statuses()], [1, ['error']]);
+    assert.deepEqual([(await dlab(`${command} --places`)).code, await statuses()], [0, ['passed', 'passed']]);
+  });
+
+  itInFullSuite('passes the seed to the searches in dlab verify, and does not pass unfinished ones', async () => {
+    await writeLab(folder, 'my-lock', await fixtureFile());
+    const { code, out } = await dlab(`verify my-lock --seconds 1 --seed 7 --json ${reported}`);
+    const claims = records(out);
+    assert.partialDeepStrictEqual(claims, [{ claim: 'places', proven: true, complete: false, seed: 7 }]);
+    assert.deepEqual(
+      [code, await statuses()],
+      [1, claims.map(({ claim }) => (claim === 'places' ? 'error' : 'passed'))],
+    );
+  });
 
   itInFullSuite('prints the seed and the results so far after Ctrl+C', async () => {
     const { code, out } = await dlab(`break redis-lock --client reference --seed 7 --seconds 300 ${reported}`, {
       interruptAt: /^No failure after [1-9]\d* runs?/m,
     });
     assert.match(out, /^\? .*\n.*interrupted.*\n(.*\n)* {4}--seed 7\n$/);
-    assert.deepEqual([code, await statuses()], [130, ['skipped', 'error']]);
+    assert.deepEqual([code, await statuses()], [130, ['error', 'error']]);
   });
 
   itInFullSuite('keeps a failure that was found before Ctrl+C', async () => {

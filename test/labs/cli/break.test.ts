@@ -102,9 +102,12 @@ describe('dlab break', function () {
     const { code, out, err } = await dlab(
       ...(['C', 'break', 'redis-lock', '--client', solution, '--seconds', '1', '--runtime', 'processes'] as const),
     );
-    assert.equal(code, 0, err);
+    assert.equal(code, 1, err);
     // Each client has one more injection point, which is discovered only if its lost response is tested in time.
-    assert.match(out, /^\? No failure found so far: ran \d+ of \d+ fault cases at [6-8] injection points in \d+ s/);
+    assert.match(
+      out,
+      /^\? Undecided\. No failure found so far: ran \d+ of \d+ fault cases at [6-8] injection points in \d+ s/,
+    );
     assert.match(out, /\n {4}A release, before EVAL: .*crashes.*\n {4}--seed \d+\n$/s);
   });
 

@@ -44,11 +44,11 @@ describe('scenes with code in other styles', function () {
     assert.equal(verdict.outcome, 'violated');
   });
 
-  it('are skipped if the code never triggers their fault', async () => {
+  it('are undecided if the code never triggers their fault', async () => {
     const [lab, scene] = ['local-message-table', 'dies-before-committing'];
     const result = await run(lab, scene, answer(lab, 'right/one-statement-each.ts'));
     assert.partialDeepStrictEqual(formatScene({ lab, scene, client: 'mine', runtime: '', page: undefined }, result), {
-      status: 'skipped',
+      status: 'undecided',
       json: { verdict: 'holds', expected: true, incomplete: { reason: 'fault-not-injected' } },
     });
   });

@@ -175,7 +175,7 @@ describe('a narrowed search', function () {
     // Only B crashes in the queue, so faults at A's commands cannot reach that situation.
     const lab = onlyAt(narrowSearch(labOf('zk-lock'), 'situations'), { process: 'A' });
     const summary = searchSummary(await search(lab, 'right/event-driven')).en;
-    assert.match(summary, /^Incomplete: .* Not tested: A client crashes while it waits behind another\.$/);
+    assert.match(summary, /^Undecided\. Not tested: A client crashes while it waits behind another\. No failure/);
   });
 
   itInFullSuite('local-message-table: reaches a crash among blocked messages without a transaction', async () => {

@@ -135,7 +135,7 @@ describe('the report of a finding', () => {
       formatAppSearch(subject, result, true),
       formatAppReplay(subject, 't', result),
     ])
-      assert.deepEqual([status, lines[0][0], json.proposed], ['skipped', '?', true]);
+      assert.deepEqual([status, lines[0][0], json.proposed], ['undecided', '?', true]);
     assert.deepEqual([outcomeOf(result), regressionOutcome(result).state], ['proposed', 'skipped']);
     assert.match(blamedLineOf({ client: 'mine' }, result.verdict).message.en, /^Difference to review/);
   });

@@ -108,7 +108,7 @@ describe("a run's headline", () => {
     const remark = /not the expected result|与预期不符/;
     assert.doesNotMatch(formatLines(stepped(true).lines), remark);
     assert.match(formatLines(stepped(false).lines), remark);
-    assert.equal(stepped(true).status, 'failure');
+    assert.equal(stepped(true).status, 'failed');
   });
 
   it('states the number of charges once', () => {

@@ -5,6 +5,7 @@ import { basename, join } from 'node:path';
 import fc from 'fast-check';
 import { junitXml } from '../../../src/cli/output/junit-xml.ts';
 import { formatLines } from '../../../src/cli/output/output.ts';
+import { resultsTable } from '../../../src/cli/output/results-table.ts';
 import { formatSearch } from '../../../src/cli/output/search-result.ts';
 import type { PointResult } from '../../../src/common/protocol/injection-results.ts';
 import { text } from '../../../src/common/text/text.ts';
@@ -15,12 +16,13 @@ const anyText = fc.string({ unit: fc.oneof(awkward, fc.string({ unit: 'binary', 
 
 describe('CLI reports', () => {
   it('are well-formed XML for any text', () => {
-    const status = fc.constantFrom('passed', 'failure', 'error', 'skipped');
+    const status = fc.constantFrom('passed', 'failed', 'undecided');
+    const elements = { passed: 'passed', failed: 'failure', undecided: 'error' };
     fc.assert(
       fc.property(fc.record({ suite: anyText, name: anyText, message: anyText, status }), (testCase) => {
         assert.deepEqual(
           junitCases(junitXml(testCase.name, [testCase])).map((each) => each.status),
-          [testCase.status],
+          [elements[testCase.status]],
         );
       }),
       { seed: 1 },
@@ -30,7 +32,7 @@ describe('CLI reports', () => {
   it('keep ordinary text in XML, without passwords or the home folder', () => {
     const name = '<锁> & "🔒"';
     const lines = [{ verbatim: join(homedir(), 'a.ts') }];
-    const xml = junitXml('', [{ suite: '', name, status: 'failure', message: 'redis://:madeup123@db', lines }]);
+    const xml = junitXml('', [{ suite: '', name, status: 'failed', message: 'redis://:madeup123@db', lines }]);
     assert.equal(junitCases(xml)[0]?.name, name);
     assert.ok(!xml.includes('madeup123') && !xml.includes(homedir()), xml);
   });
@@ -59,8 +61,8 @@ describe('CLI reports', () => {
       { process: 'A', during: 'acquire', side: 'before', command: 'SET', trials: [{ name: 'dies', outcome }] },
     ];
     const finished = { found: false, seed: 1, tries: 2, ms: 1, places: places('holds') } as const;
-    assert.equal(formatSearch(subject, finished, true).status, 'passed');
-    assert.equal(formatSearch({ ...subject, interrupted: true }, finished).status, 'skipped');
+    assert.equal(formatSearch(subject, finished).status, 'passed');
+    assert.equal(formatSearch({ ...subject, interrupted: true }, finished).status, 'undecided');
     for (const gap of [
       { places: undefined },
       { places: places('untried') },
@@ -69,8 +71,22 @@ describe('CLI reports', () => {
       { untriedSituations: [text('a', 'a')] },
       { orders: { commands: 2, all: 6, played: 5, untried: 1 } },
     ]) {
-      const statuses = [false, true].map((required) => formatSearch(subject, { ...finished, ...gap }, required).status);
-      assert.deepEqual(statuses, ['skipped', 'failure'], JSON.stringify(gap));
+      assert.equal(formatSearch(subject, { ...finished, ...gap }).status, 'undecided', JSON.stringify(gap));
     }
+  });
+
+  it('end a search of a service with an aligned table, failures first', () => {
+    const table = resultsTable([
+      { name: 'buy', status: 'passed', message: 'Passed.' },
+      { name: '退款', status: 'undecided', message: 'word '.repeat(30) },
+      { name: 'pay twice', status: 'failed', message: 'Long.', reason: 'Paid twice.' },
+    ]);
+    assert.deepEqual(table, [
+      '',
+      '  ✗ Failed     pay twice  Paid twice.',
+      `  ? Undecided  退款       ${'word '.repeat(16).trimEnd()}…`,
+      '  ✓ Passed     buy',
+      '1 failed, 1 undecided, 1 passed',
+    ]);
   });
 });

@@ -126,7 +126,7 @@ describe('an inconclusive result', () => {
     for (const verdict of [unconfirmed, aborted('starved'), busy(aborted('scene-stuck'))]) {
       const subject = { lab: 'lab', scene: 'scene', client: 'mine', runtime: 'processes', page: undefined };
       const { status, json, lines } = formatScene(subject, { verdict, file: '', duration: 1, output: [] });
-      assert.equal(status, 'error');
+      assert.equal(status, 'undecided');
       assert.ok(json && 'inconclusive' in json && String(lines?.[0]).startsWith('? '));
       assert.deepEqual([sceneGrade('right', verdict), sceneGrade('wrong', verdict)], ['incomplete', 'incomplete']);
       assert.equal(testOutcome(verdict).state, 'skipped');
@@ -140,7 +140,7 @@ describe('an inconclusive result', () => {
     assert.deepEqual([isComplete(passed), isComplete(result)], [true, false]);
     assert.equal(withSearch(progress, 'a.ts@1', result), progress);
     const { status, lines } = formatSearch({ lab: 'lab', client: 'mine', runtime: 'processes' }, result);
-    assert.equal(status, 'skipped');
+    assert.equal(status, 'undecided');
     assert.ok(String(lines?.[0]).includes(sentence.en));
   });
 });

@@ -89,8 +89,8 @@ describe('the Consul scenario with two leaders', () => {
 
   it('is reported as untested if every run missed the window or was aborted', async () => {
     for (const { summary } of [await searchedWith(25), await searchedWith(600, 'aborted')]) {
-      assert.ok(summary.en.endsWith(`Not tested: ${twoLeaders.description.en}`), summary.en);
-      assert.ok(summary['zh-cn'].endsWith(twoLeaders.description['zh-cn']));
+      assert.ok(summary.en.startsWith(`Undecided. Not tested: ${twoLeaders.description.en}`), summary.en);
+      assert.ok(summary['zh-cn'].includes(twoLeaders.description['zh-cn']));
     }
     assert.doesNotMatch((await searchedWith(600)).summary.en, /Not tested/);
   });

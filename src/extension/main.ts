@@ -46,10 +46,9 @@ export function activate(context: vscode.ExtensionContext): void {
   const dist = join(context.extensionPath, 'dist');
   const log = createLog();
   const { workspaceFile, workspaceFolders } = vscode.workspace;
-  const savedResults = new SavedResults(
-    context.globalStorageUri.fsPath,
-    (workspaceFile ?? workspaceFolders?.[0]?.uri)?.path ?? '',
-  );
+  const storage = context.globalStorageUri.fsPath;
+  const workspaceId = (workspaceFile ?? workspaceFolders?.[0]?.uri)?.path ?? '';
+  const savedResults = new SavedResults(storage, workspaceId);
   const session = new WindowSession(
     savedResults.read(),
     (results) => void savedResults.write(results).catch((error) => log.error(error)),
@@ -93,7 +92,7 @@ export function activate(context: vscode.ExtensionContext): void {
       return compileErrors;
     },
     progress: new ProgressTracker(exercises, session, panel, log),
-    learning: new LearningStore(context.globalStorageUri.fsPath, (error) => showError(error, log)),
+    learning: new LearningStore(storage, (error) => showError(error, log)),
     pastRuns: new PastRuns(session, panel, log),
     resumeChallenge: async () => (await import('./step/step-mode.ts')).stepMode(host).resume(),
     log,
@@ -107,7 +106,7 @@ export function activate(context: vscode.ExtensionContext): void {
     dist,
     openLesson: async (lesson) => (await import('./actions/lab-actions.ts')).openLesson(host, lesson),
   });
-  appTesting = new LazyAppTesting(host, inspector, context);
+  appTesting = new LazyAppTesting(host, inspector, new SavedResults(storage, `${workspaceId}\nservices`), context);
   const home = new HomeTree(host, workspace);
   context.subscriptions.push(
     home,

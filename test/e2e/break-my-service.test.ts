@@ -218,6 +218,47 @@ describe('Break My Service in VS Code', function () {
     await (await window.panel()).locator('.verdict.holds').waitFor();
   });
 
+  it('marks a pass as stale after an edit or a canceled search', async () => {
+    const stale = async (): Promise<Locator> => (await window.panel()).locator('.verdict .result-notice.stale');
+    await breakService();
+    const panel = await window.frameWith('The search found no failure');
+    await window.message('Break My Service').waitFor({ state: 'detached' });
+    await window.screenshot('service-pass');
+    assert.equal(await (await stale()).count(), 0);
+    await startBlocked();
+    await window.message('Break My Service').getByRole('button', { name: 'Cancel' }).click();
+    await untilNone('processes of the session', 60_000, sessionProcesses);
+    await (await stale()).waitFor();
+    await window.screenshot('service-canceled');
+    await rm(gate);
+    await breakService();
+    await (await stale()).waitFor({ state: 'detached', timeout: 120_000 });
+    await panel.locator('.verdict.holds').waitFor();
+    await writeFile(join(folder, 'schema.sql'), 'CREATE TABLE product AS SELECT 10 AS stock; -- edited');
+    await (await stale()).waitFor();
+  });
+
+  itInFullSuite("keeps another service file's findings, also after a reload", async () => {
+    await window.replaceText('sell.mjs', sell);
+    const other = join(folder, 'other.app.json');
+    await writeFile(other, JSON.stringify(config).replace('every sale counts', 'no sale is lost'));
+    await window.command('Problems: Focus on Problems View');
+    await breakService(defaultAppFile);
+    await problems().filter({ hasText: 'every sale counts' }).waitFor({ timeout: 120_000 });
+    await breakService('other.app.json');
+    await problems().filter({ hasText: 'no sale is lost' }).waitFor({ timeout: 120_000 });
+    await problems().filter({ hasText: 'every sale counts' }).waitFor();
+    await window.frameWith('other.app.json');
+    await window.reload();
+    await window.command('Distributed Lab: Show Last Service Result');
+    await (await window.panel()).locator('.verdict.violated .result-notice.stale').waitFor();
+    await window.command('Problems: Focus on Problems View');
+    for (const hasText of [/\(stale\).*every sale counts/s, /\(stale\).*no sale is lost/s])
+      await problems().filter({ hasText }).waitFor();
+    await window.screenshot('service-reloaded');
+    await rm(other);
+  });
+
   itInFullSuite('opens the line of a connection that the sandbox has blocked', async () => {
     using provider = await startMock(join(folder, 'provider.sock'));
     const charge = `await fetch('http://127.0.0.1:${provider.port}/charges');`;

@@ -95,13 +95,13 @@ describe('debugging a scene', function () {
     await debug(window, panel, 1, 'B');
     await paused.waitFor();
     await toolbar(window).locator('.codicon-debug-disconnect, .codicon-debug-stop').first().click();
-    await panel.verdict('Aborted');
+    await panel.verdict('Undecided');
     await toolbar(window).waitFor({ state: 'hidden' });
 
     await debug(window, panel, 1, 'B');
     await paused.waitFor();
     await (await panel.button('Stop')).click();
-    await panel.verdict('Aborted');
+    await panel.verdict('Undecided');
     await toolbar(window).waitFor({ state: 'hidden' });
   });
 

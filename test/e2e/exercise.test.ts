@@ -112,7 +112,7 @@ describe('the exercise in VS Code', function () {
     // The starter does not handle a lost response to its SET.
     await panel.scene(4);
     await panel.run();
-    await panel.verdict('Aborted');
+    await panel.verdict('Failed');
     const report = await frame.locator('.verdict').innerText();
     await window.screenshot('exercise-lost-response');
     const set = (await written('redis-lock.ts')).split('\n').findIndex((code) => code.includes('redis.set(')) + 1;

@@ -63,7 +63,8 @@ describe("the learner's file in the editor", function () {
     await panel.verdict('Passed');
     await change(window, wrongLock);
     // This lock throws when the response is lost.
-    await panel.verdict('Aborted');
+    await window.status('Lost response · failed').waitFor();
+    await panel.verdict('Failed');
     await window.screenshot('watching');
     await sign.click();
     await sign.waitFor({ state: 'detached' });
@@ -78,12 +79,12 @@ describe("the learner's file in the editor", function () {
     await untilNone('clients that have not started', 30_000, () => ['one'].slice(server.clients().length));
     await window.command('Test: Cancel Test Run');
     for (const scene of ['1 Mutual exclusion', "2 Releasing another client's lock", '4 Lost response']) {
-      await rows.filter({ hasText: scene }).locator('.codicon-testing-skipped-icon').waitFor();
+      await rows.filter({ hasText: scene }).locator('.codicon-testing-error-icon').waitFor();
     }
     assert.deepEqual(server.clients(), []);
     await window.command('Distributed Lab: Run Scene…', '2 A long pause');
     await window.status("Releasing another client's lock · running").waitFor();
     await window.command('Distributed Lab: Stop Scene');
-    await new PanelPage(window).verdict('Aborted');
+    await new PanelPage(window).verdict('Undecided');
   });
 });

@@ -65,7 +65,7 @@ describe('the window lifecycle', function () {
       await hide();
       await window.command('Distributed Lab: Stop Scene');
       await window.page.getByRole('button', { name: 'Open Panel' }).click();
-      await panel.verdict('Aborted');
+      await panel.verdict('Undecided');
     }
   });
 

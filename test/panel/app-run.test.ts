@@ -37,6 +37,8 @@ const report: AppReport = {
     { scenario: 'two orders', outcome: 'violated' },
     { scenario: 'coupon', outcome: 'holds' },
   ],
+  untested: [],
+  stale: { run: false, searches: false },
   selected: 0,
   summary: text('Found after 3 runs.', '运行 3 次后找到。'),
   warnings: [
@@ -117,18 +119,39 @@ describe("a run of the user's service", () => {
     const panel = await open();
     const searches = report.searches.with(0, { scenario: 'two orders', outcome: 'proposed' });
     await panel.snapshot(viewOf(earlyUnlock({ finding: { ...finding, proposed: true } }), { ...report, searches }));
-    assert.match(await panel.page.locator('.verdict.proposed').innerText(), /Difference to review: this is not a pass/);
-    assert.equal(await panel.page.getByRole('img', { name: 'Difference to review' }).count(), 2);
+    assert.match(await panel.page.locator('.verdict.proposed').innerText(), /^Undecided.*Difference to review/);
+    assert.equal(await panel.page.getByRole('img', { name: 'Undecided' }).count(), 2);
   });
 
-  it('lists warnings and notes before a run that passed', async () => {
+  it('shows a pass first, then what was tested, then warnings and notes', async () => {
     const panel = await open();
     await panel.snapshot(viewOf(earlyUnlock({ outcome: 'holds' }), { ...report, selected: 1 }));
     await panel.page.locator('.verdict.holds', { hasText: 'The search found no failure' }).waitFor();
     assert.match(
       await panel.page.locator('main').innerText(),
-      /A returned 500.*db\.js:3.*Time was not skipped.*Sequence/s,
+      /found no failure.*Found after 3 runs.*A returned 500.*db\.js:3.*Time was not skipped.*Sequence/s,
     );
+  });
+
+  it('lists failures first and untested scenarios as undecided, with totals', async () => {
+    const panel = await open();
+    const searches = report.searches.toReversed();
+    await panel.snapshot(viewOf(earlyUnlock({ finding }), { ...report, searches, selected: 1, untested: ['refund'] }));
+    assert.match(
+      await panel.page.locator('.scenarios').innerText(),
+      /^1 failed, 1 undecided, 1 passed\s+two orders\s+refund · not tested\s+coupon$/,
+    );
+    await panel.page.getByRole('button', { name: 'coupon' }).click();
+    assert.deepEqual(await panel.posted(), [{ type: 'scenario', index: 0 }]);
+    await assertFits(panel, 'app-scenarios');
+  });
+
+  it('marks a pass of older code as stale', async () => {
+    const panel = await open();
+    const stale = { run: true, searches: true };
+    await panel.snapshot(viewOf(earlyUnlock({ outcome: 'holds' }), { ...report, selected: 1, stale }));
+    await panel.page.locator('.verdict .result-notice.stale').waitFor();
+    assert.equal(await panel.page.locator('.scenarios .holds').count(), 0);
   });
 
   it('does not show an incomplete search as passed', async () => {

@@ -233,7 +233,7 @@ describe('the exercise in the panel', () => {
     assert.equal(await status.innerText(), 'Searching for faults: 54 of 90');
     assert.deepEqual(await findingsOf(shown.page), []);
     await shown.send({ ...passed, check: { ...check, ended: 'canceled' } });
-    assert.equal(await status.innerText(), 'Stopped after 54 of 90 cases');
+    assert.equal(await status.innerText(), 'Undecided · Stopped after 54 of 90 cases');
     await shown.page.locator('.passes .holds button').nth(2).click();
     assert.deepEqual((await shown.posted()).at(-1), { type: 'choose', scene: 'crash' });
   });

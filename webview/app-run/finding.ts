@@ -2,18 +2,14 @@
 import { html, nothing, type TemplateResult } from 'lit';
 import type { AppFinding, CitedStatement, OffendingRows } from '../../src/common/protocol/app/evidence.ts';
 import { lessonLabel } from '../../src/common/protocol/app/panel-report.ts';
-import { reviewLabel } from '../../src/common/verdicts/finding-text.ts';
-import { icons, outcomeIcons } from '../parts/icons.ts';
+import { outcomeIcons } from '../parts/icons.ts';
 import { callStack, link } from '../parts/links.ts';
 import { type Frame, localize } from '../state/frame.ts';
 import { strings } from './strings.ts';
 
 export function outcomeSign(frame: Frame, outcome: keyof typeof outcomeIcons | 'proposed'): TemplateResult {
-  const [label, icon] =
-    outcome === 'proposed'
-      ? [localize(frame, reviewLabel), icons.warning]
-      : [frame.t.outcomes[outcome], outcomeIcons[outcome]];
-  return html`<span class="sign" role="img" aria-label=${label}>${icon}</span>`;
+  const shown = outcome === 'proposed' ? 'unknown' : outcome;
+  return html`<span class="sign" role="img" aria-label=${frame.t.outcomes[shown]}>${outcomeIcons[shown]}</span>`;
 }
 
 export function findingEvidence(

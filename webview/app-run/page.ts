@@ -1,8 +1,10 @@
 /** The panel's layout for a run of the user's service. */
 import { html, nothing, type TemplateResult } from 'lit';
+import { staleLabel } from '../../src/common/course/exercise-results.ts';
 import { appTitle } from '../../src/common/course/service-lab-info.ts';
-import type { AppReport } from '../../src/common/protocol/app/panel-report.ts';
+import { type AppReport, searchResultKinds } from '../../src/common/protocol/app/panel-report.ts';
 import type { Verdict } from '../../src/common/protocol/history.ts';
+import { describeTotals, failuresFirst } from '../../src/common/verdicts/three-results.ts';
 import type { RunModel } from '../model/run-model.ts';
 import { icons } from '../parts/icons.ts';
 import { callStack, link } from '../parts/links.ts';
@@ -17,18 +19,19 @@ export function appPage(frame: Frame, model: RunModel): TemplateResult {
   const { t, act } = frame;
   const report = frame.view.app;
   const remarks = report ? remarkList(frame, report) : nothing;
-  // If nothing failed, the warnings matter more than the run.
+  // The notes on a failure would push its diagram out of view.
   const hasFailed = model.verdict?.outcome === 'violated';
   const overall = report && !hasFailed ? searchVerdict(report) : undefined;
+  const belowVerdict = [report && !overall ? summaryLine(frame, report) : nothing, hasFailed ? nothing : remarks];
   return html`<header class="head app-head">
       <h1><span class="dim">${localize(frame, appTitle)}</span>${report && html`<span class="dim separator" aria-hidden="true">›</span>${report.file}`}</h1>
       <div class="scene-line"><h2 id="scene-title">${model.header.scene}</h2>
         <vscode-button appearance="icon" title=${t.share} aria-label=${t.share} @click=${() => act.post({ type: 'share' })}>${icons.share}</vscode-button>
         ${report && html`<vscode-button appearance="secondary" @click=${() => act.post({ type: 'search-service' })}>${localize(frame, strings.searchAgain)}</vscode-button>`}
       </div>
-      ${report && [scenarioList(frame, report), overall ? nothing : summaryLine(frame, report)]}
+      ${report && scenarioList(frame, report)}
     </header>
-    ${hasFailed ? nothing : remarks} ${run(frame, model, hasFailed ? remarks : nothing, overall)} ${tooltip(frame)}`;
+    ${run(frame, model, hasFailed ? remarks : nothing, overall, belowVerdict)} ${tooltip(frame)}`;
 }
 
 /** A search that found no failure has its own verdict, because one passing run says nothing about the others. */
@@ -40,13 +43,21 @@ function searchVerdict({ searches, selected = -1, summary }: AppReport): Verdict
   return outcome && { type: 'verdict', index: 0, time: 0, operations: [], expected: true, outcome, sentence, cause };
 }
 
-function scenarioList(frame: Frame, { searches, selected }: AppReport): TemplateResult | typeof nothing {
-  if (searches.every((_, index) => index === selected)) return nothing;
-  return html`<nav class="scenarios" aria-label=${localize(frame, strings.scenarios)}>${searches.map(
-    ({ scenario, outcome }, index) =>
-      html`<button class=${outcome} aria-current=${index === selected} @click=${() => frame.act.post({ type: 'scenario', index })}>
-        ${outcomeSign(frame, outcome)}${scenario}</button>`,
-  )}</nav>`;
+function scenarioList(frame: Frame, report: AppReport): TemplateResult | typeof nothing {
+  const { searches, untested, selected, stale } = report;
+  const rows = [...searches, ...untested.map((scenario) => ({ scenario, outcome: 'unknown' as const }))];
+  if (rows.every((_, index) => index === selected)) return nothing;
+  const totals = localize(frame, describeTotals(rows.map(({ outcome }) => searchResultKinds[outcome])));
+  const buttons = failuresFirst([...rows.entries()], ([, { outcome }]) => searchResultKinds[outcome]).map(
+    ([
+      index,
+      { scenario, outcome },
+    ]) => html`<button class=${stale.searches ? 'stale' : outcome} aria-current=${index === selected}
+      ?disabled=${!searches[index]} @click=${() => frame.act.post({ type: 'scenario', index })}>
+      ${outcomeSign(frame, outcome)}${scenario}${searches[index] ? '' : ` · ${localize(frame, strings.untested)}`}</button>`,
+  );
+  return html`<nav class="scenarios" aria-label=${localize(frame, strings.scenarios)}>
+    <b>${totals}${stale.searches ? ` · ${localize(frame, staleLabel)}` : ''}</b>${buttons}</nav>`;
 }
 
 function summaryLine(frame: Frame, { summary, test }: AppReport): TemplateResult {

@@ -18,6 +18,7 @@ import { mine } from '../../src/common/protocol/client-ids.ts';
 import type { FromPanel } from '../../src/common/protocol/panel-messages.ts';
 import { isSearchScene, searchSceneId } from '../../src/common/protocol/search-scenes.ts';
 import type { Text } from '../../src/common/text/text.ts';
+import { shownOutcome } from '../../src/common/verdicts/scene-evidence.ts';
 import { type Frame, localize } from '../state/frame.ts';
 import { fullTask, checkStrings as strings } from '../strings/exercise.ts';
 import { codeCoverage } from './code-coverage.ts';
@@ -140,7 +141,10 @@ function savedResult({ exercise }: Frame, scene: string): ShownResult | undefine
 }
 
 function statusOf(result: ShownResult | undefined): Status {
-  return { state: result?.untested ? 'untested' : (result?.outcome ?? 'none'), stale: result?.stale ?? false };
+  return {
+    state: result?.untested ? 'untested' : result ? shownOutcome(result) : 'none',
+    stale: result?.stale ?? false,
+  };
 }
 
 function sceneStatus(frame: Frame, scene: string): Status {

@@ -96,7 +96,7 @@ function resultText({ t, language }: Frame, result: ShownResult | undefined): st
   if (!result) return t.sceneStates.none;
   if (result.stale) return `${t.sceneStates[shownOutcome(result)]}, ${staleLabel[language]}`;
   if (result.untested) return t.sceneStates.untested;
-  return `${t.sceneStates[result.outcome]}, ${result.expected ? t.asExpected : t.notAsExpected}`;
+  return `${t.sceneStates[shownOutcome(result)]}, ${result.expected ? t.asExpected : t.notAsExpected}`;
 }
 
 /** Renders the lab's servers on a single line. */

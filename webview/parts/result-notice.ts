@@ -16,6 +16,7 @@ import { link } from './links.ts';
 /** Says that the displayed run is stale, or that it passed although the same code has a known failure. */
 export function resultNotice(frame: Frame): TemplateResult | typeof nothing {
   const { model, view, exercise } = frame;
+  if (view.app?.stale.run) return html`<div class="result-notice stale">${localize(frame, strings.staleService)}</div>`;
   const result = model && resultOfRun(view.results, model.header.run);
   if (result?.client !== mine) return nothing;
   if (isStale(result, exercise)) {

@@ -10,7 +10,7 @@ import { isSearchScene } from '../../src/common/protocol/search-scenes.ts';
 import { diagnosisRows, withoutAdvice } from '../../src/common/verdicts/diagnosis.ts';
 import { reviewNotice } from '../../src/common/verdicts/finding-text.ts';
 import { headlineOf } from '../../src/common/verdicts/headline.ts';
-import { isUntested } from '../../src/common/verdicts/scene-evidence.ts';
+import { isUntested, shownOutcome } from '../../src/common/verdicts/scene-evidence.ts';
 import { findingEvidence, lessonLink, outcomeSign } from '../app-run/finding.ts';
 import { isBusy } from '../lesson/next-action.ts';
 import { spansServices } from '../model/http-calls.ts';
@@ -33,7 +33,7 @@ export function verdictCard(frame: Frame, verdict: Verdict | undefined): Templat
     // Use a static dot. A spinner would repaint the page twice as often as events arrive.
     return html`<section class="verdict pending"><span class="recording" aria-hidden="true"></span><p>${t.judging}</p></section>`;
   }
-  const shown = verdict.finding?.proposed ? 'proposed' : isUntested(verdict) ? 'unknown' : verdict.outcome;
+  const shown = verdict.finding?.proposed ? 'proposed' : shownOutcome({ ...verdict, untested: isUntested(verdict) });
   const { summary } = verdict;
   // The verdict of a user's service quotes the user's names and responses, which are not Markdown.
   const format = isAppRun(frame.model) ? String : inline;
@@ -51,7 +51,8 @@ export function verdictCard(frame: Frame, verdict: Verdict | undefined): Templat
     ${outcomeSign(frame, shown)}
     <div>
       ${resultNotice(frame)}
-      ${shown === 'proposed' ? html`<div class="review">${localize(frame, reviewNotice)}</div>` : nothing}
+      ${shown === 'proposed' ? html`<div class="review">${t.outcomes.unknown} · ${localize(frame, reviewNotice)}</div>` : nothing}
+      ${shown === 'unknown' ? html`<div class="review">${t.outcomes.unknown}</div>` : nothing}
       <h3>${format(localize(frame, headlineOf(verdict)))}</h3>
       ${cause ? html`<p>${format(localize(frame, cause))}</p>` : nothing}
       ${verdict.incomplete ? html`<p class="incomplete">${localize(frame, verdict.incomplete.note)}</p>` : nothing}

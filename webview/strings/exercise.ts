@@ -31,6 +31,10 @@ export const resultStrings = {
     'Stale: your code has changed since this run. Run the scene again.',
     '已过期：这次运行之后代码已被修改，请重新运行场景。',
   ),
+  staleService: text(
+    'Stale: this result may not describe your current code. Search again.',
+    '已过期：这个结果对应的可能不是当前代码，请重新搜索。',
+  ),
   unknownCode: text(
     'Stale: this run may have used other code. Run the scene again.',
     '已过期：这次运行使用的可能不是当前代码，请重新运行场景。',

@@ -46,8 +46,8 @@ export const panelStrings = {
   sceneStates: {
     holds: text('passed', '通过'),
     violated: text('failed', '失败'),
-    unknown: text('inconclusive', '无法证明'),
-    aborted: text('aborted', '未判定'),
+    unknown: text('undecided', '未定'),
+    aborted: text('undecided', '未定'),
     untested: text('fault not injected', '故障未触发'),
     marked: text('marked as done', '已标记为完成'),
     none: text('not run yet', '尚未运行'),
@@ -177,8 +177,8 @@ export const panelStrings = {
   outcomes: {
     holds: text('Passed', '通过'),
     violated: text('Failed', '失败'),
-    unknown: text('Inconclusive', '无法证明'),
-    aborted: text('Aborted', '未判定'),
+    unknown: text('Undecided', '未定'),
+    aborted: text('Aborted', '已中止'),
   },
   expectedViolation: text('expected failure', '预期内的失败'),
   /** The remark shown when a scene fails regardless of the client implementation. */

@@ -1,7 +1,8 @@
 /** Stores findings as regression tests, one JSON file each. */
 import { createHash } from 'node:crypto';
-import { readdir } from 'node:fs/promises';
+import { readdir, rm } from 'node:fs/promises';
 import { join, relative, resolve, sep } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { createFile } from '../../common/platform/files/write-atomically.ts';
 import { type AppTest, appTest } from '../../common/protocol/app/cases.ts';
 import { text } from '../../common/text/text.ts';
@@ -30,18 +31,36 @@ export async function readTest(root: string, file: string): Promise<AppTest> {
   return validate(appTest, toPlainJson(await readJsonSource(root, file, next)));
 }
 
-/** Saves a test and returns its absolute path. The same finding always has the same path, and is never overwritten. */
-export async function saveTest(root: string, test: AppTest): Promise<string> {
-  const { app, scenario, order, faults } = test;
+/**
+ * Saves a test unless it exists under any name, and returns its absolute path. It replaces the tests of the same run
+ * whose invariant is gone, because those can never pass.
+ */
+export async function saveTest(
+  root: string,
+  test: AppTest,
+  hasInvariant: (saved: AppTest) => boolean = () => true,
+): Promise<string> {
+  const { scenario, invariant } = test;
+  const runOf = ({ app, scenario, order, faults }: AppTest): unknown =>
+    JSON.parse(JSON.stringify([app, scenario, order, faults]));
+  const superseded: string[] = [];
+  let existing: string | undefined;
+  for (const path of await listTests(root)) {
+    const saved = await readTest(root, path).catch(() => undefined);
+    if (!saved || !isDeepStrictEqual(runOf(saved), runOf(test))) continue;
+    if (saved.invariant === invariant) existing = path;
+    else if (!hasInvariant(saved)) superseded.push(path);
+  }
   const digest = createHash('sha256')
-    .update(JSON.stringify([app, scenario, order, faults]))
+    .update(JSON.stringify([runOf(test), invariant]))
     .digest('hex');
   const words =
     scenario
       .slice(0, 40)
       .toLowerCase()
       .match(/[\p{L}\p{N}]+/gu) ?? [];
-  const file = join(root, testsFolder, `${[...words, digest.slice(0, 8)].join('-')}.json`);
+  const file = existing ?? join(root, testsFolder, `${[...words, digest.slice(0, 8)].join('-')}.json`);
   await createFile(file, `${JSON.stringify(test, null, 2)}\n`);
+  for (const path of superseded) if (path !== file) await rm(path, { force: true });
   return file;
 }

@@ -90,6 +90,7 @@ export async function createProject(project: Project, language: Language): Promi
   if (existsSync(folder)) return false;
   const ticket = [`# ${incident.title[language]}`, ...incident.ticket.map((paragraph) => paragraph[language])];
   const files = new Map(givenFiles(project)).set(ticketFile, `${ticket.join('\n\n')}\n`);
+  files.set('.gitignore', 'node_modules/\ntarget/\n');
   const fill = (staging: string): Promise<void> => writeFiles(staging, files, language);
   await createAtomically(folder, fill, 0o777).catch((error) => Promise.reject(notWritable(folder, error)));
   return true;

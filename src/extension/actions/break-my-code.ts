@@ -34,11 +34,14 @@ const randomPhase = text(
 );
 
 type Marks = { readonly faultMap: SearchDecorations; readonly coverage: CoverageView };
+/** Returns whether the learner's code differs from the code that the marks describe. */
+let areMarksStale = (): boolean => false;
 /** The marks in the editor's gutter. They are created at the first search and last until the window closes. */
 let marks: Marks | undefined;
 
-function createMarks({ panel }: Host): Marks {
+function createMarks({ panel, session }: Host): Marks {
   const faultMap = new SearchDecorations();
+  session.onChange(() => faultMap.setStale(areMarksStale()));
   return { faultMap, coverage: new CoverageView(panel, faultMap) };
 }
 
@@ -92,9 +95,9 @@ export async function searchForFaults(
   const keep = async (result: SearchResult, finished: boolean): Promise<void> => {
     if (isSupplement(extent) && !result.found) return;
     if (finished || result.found) await attempt.recordSearch(result);
+    areMarksStale = () => host.session.progressOf(lab.id)?.revision !== attempt.revision;
     // After an edit, the line numbers may no longer match.
-    const isCurrent = host.session.progressOf(lab.id)?.revision === attempt.revision;
-    faultMap.show([code.mine], (isCurrent && result.places) || [], blamedBy(result));
+    faultMap.show([code.mine], (!areMarksStale() && result.places) || [], blamedBy(result));
     if (finished) showCoverage(coverage, result, code.mine);
     if (result.found) await setLatestHistory(host, result.file);
   };

@@ -7,15 +7,18 @@ import { type AppCommand, appCommands } from '../manifest-ids.ts';
 import { showingErrors } from '../ui/notifications.ts';
 import type { AppController } from './controller.ts';
 import { isServiceFile, skippedFolders, testsGlob } from './file-names.ts';
+import type { SavedSearches } from './results.ts';
 
 export class LazyAppTesting {
   readonly #host: Host;
   readonly #inspector: LazyInspector;
+  readonly #saved: SavedSearches;
   #controller: AppController | undefined;
 
-  constructor(host: Host, inspector: LazyInspector, { subscriptions }: vscode.ExtensionContext) {
+  constructor(host: Host, inspector: LazyInspector, saved: SavedSearches, { subscriptions }: vscode.ExtensionContext) {
     this.#host = host;
     this.#inspector = inspector;
+    this.#saved = saved;
     const check = (document: vscode.TextDocument): void => {
       if (!this.#controller && isServiceFile(document.uri.path, () => document.getText())) void this.#use(() => {});
     };
@@ -41,6 +44,7 @@ export class LazyAppTesting {
     );
     setImmediate(() => {
       vscode.workspace.textDocuments.forEach(check);
+      if (saved.read(Boolean)['services']?.length) void this.#use(() => {});
       void refreshTests();
     });
   }
@@ -52,7 +56,8 @@ export class LazyAppTesting {
   #use(action: (controller: AppController) => unknown): Promise<void> {
     return showingErrors(this.#host.log, async () => {
       const { AppController } = await import('./controller.ts');
-      this.#controller ??= new AppController(this.#host, () => this.#inspector.sandboxEnvironment());
+      this.#controller ??= new AppController(this.#host, () => this.#inspector.sandboxEnvironment(), this.#saved);
+      await this.#controller.restored;
       await action(this.#controller);
     });
   }

@@ -25,14 +25,17 @@ import { ServiceFileDiagnostics } from './file-diagnostics.ts';
 import { registerLenses } from './lenses.ts';
 import { addSampleService, addServiceRequest, createServiceFile } from './new-files.ts';
 import { RegressionTests } from './regression-tests.ts';
-import { AppResults } from './results.ts';
+import { AppResults, type SavedSearches } from './results.ts';
 import { AppRunner } from './runner.ts';
 import { chooseScenarios, chooseServiceFile, type ServiceFile, targetOf } from './service-files.ts';
+import { TestedCode } from './tested-code.ts';
 
 const caseLink = v.object({ place: v.number(), index: v.number() });
 
 export class AppController {
   readonly tests: RegressionTests;
+  /** Resolves when the results of the workspace's previous window are back. */
+  readonly restored: Promise<void>;
   readonly #host: Host;
   readonly #runner: AppRunner;
   readonly #incidents: Incidents;
@@ -40,11 +43,12 @@ export class AppController {
   readonly #disposables: vscode.Disposable;
   #isSearching = false;
 
-  constructor(host: Host, sandbox: IncidentContext['sandbox']) {
+  constructor(host: Host, sandbox: IncidentContext['sandbox'], saved: SavedSearches) {
     this.#host = host;
     this.#runner = new AppRunner(host);
     this.#incidents = new Incidents({ host, runner: this.#runner, sandbox });
-    this.#results = new AppResults(host);
+    this.#results = new AppResults(host, saved);
+    this.restored = showingErrors(host.log, () => this.#results.restore());
     this.tests = new RegressionTests(this.#runner, this.#results, host.log);
     this.#disposables = vscode.Disposable.from(
       this.#results,
@@ -73,7 +77,7 @@ export class AppController {
       case 'addSampleService':
         return addSampleService(this.#host.dist, argument);
       case 'showServiceResult':
-        return this.#results.showSearch();
+        return this.#results.showLast();
       case 'replayServiceCase':
         return this.#replayCase(v.parse(caseLink, argument));
       case 'startIncident':
@@ -90,8 +94,9 @@ export class AppController {
 
   async #receive(message: FromPanel): Promise<void> {
     const { displayed } = this.#results;
-    if (message.type === 'scenario') await this.#results.showSearch(message.index);
-    if (message.type !== 'search-service' || !displayed) return;
+    if (!displayed) return;
+    if (message.type === 'scenario') await this.#results.showSearch(displayed, message.index);
+    if (message.type !== 'search-service') return;
     await saveAllFiles();
     await this.#search(displayed);
   }
@@ -116,7 +121,9 @@ export class AppController {
   }
 
   /** Shows the results at the end, and also as they arrive while any scenario waits for its crashes. */
-  async #searchAndShow(service: ServiceFile, app: App, scenarios: readonly string[]): Promise<JobResult[]> {
+  async #searchAndShow(service: ServiceFile, app: App, scenarios: string[]): Promise<JobResult[]> {
+    this.#results.markStale(service);
+    const code = new TestedCode(app);
     const edits = new EditTracker();
     const enqueue = serialQueue();
     const show = (jobs: readonly JobResult[], isOver: boolean): Promise<void> =>
@@ -126,12 +133,18 @@ export class AppController {
         // The search may have written proposals to the file, which moves its scenarios.
         const current = await readApp(service.root, service.file).catch(() => app);
         if (edits.lastEdited?.fsPath !== app.path) edits.changedFiles.delete(app.path);
-        await this.#results.setSearches({ ...current, root: service.root }, searches, edits, isOver);
+        await this.#results.setSearches(
+          { root: service.root, file: service.file, scenarios, searches, code },
+          current,
+          edits,
+          isOver,
+        );
       });
     try {
       const jobs = await this.#runJobs(
         service,
         scenarios.map((scenario) => ({ kind: 'search', scenario })),
+        code,
         (soFar) => void showingErrors(this.#host.log, () => show(soFar, false)),
       );
       await show(jobs, true);
@@ -145,13 +158,19 @@ export class AppController {
     const found = this.#results.caseAt(place, index);
     if (!found) return;
     await this.#runner.prepare();
-    const jobs = await this.#runJobs(found.service, [{ kind: 'case', case: found.case }]);
-    if (jobs[0]?.kind === 'replay') await this.#results.showReplay(found.service, jobs[0].result);
+    const code = new TestedCode(await readApp(found.service.root, found.service.file));
+    const jobs = await this.#runJobs(found.service, [{ kind: 'case', case: found.case }], code);
+    if (jobs[0]?.kind === 'replay') await this.#results.showReplay(found.service, jobs[0].result, code);
     await this.#showErrors(found.service, jobs);
   }
 
   /** Returns the results of the jobs that finished, followed by any error that ended the session. */
-  async #runJobs(service: ServiceFile, jobs: AppJob[], changed?: (soFar: JobResult[]) => void): Promise<JobResult[]> {
+  async #runJobs(
+    service: ServiceFile,
+    jobs: AppJob[],
+    code: TestedCode,
+    changed?: (soFar: JobResult[]) => void,
+  ): Promise<JobResult[]> {
     const results: JobResult[] = [];
     const finished = (job: JobResult): void => {
       results.push(job);
@@ -159,7 +178,7 @@ export class AppController {
     };
     await withProgress(localize(appTitle), vscode.ProgressLocation.Notification, (options) =>
       this.#runner
-        .run(service, jobs, { ...options, finished })
+        .run(service, jobs, { ...options, finished, code })
         .catch((error: unknown) => results.push({ kind: 'error', error: reportOf(error) })),
     );
     return results;

@@ -1,6 +1,7 @@
 /** Lists the saved regression tests in the Test Explorer and replays them. */
 import { basename, resolve } from 'node:path';
 import * as vscode from 'vscode';
+import { readApp } from '../../break-my-service/service-file/read.ts';
 import { listTests, portablePath, readTest } from '../../break-my-service/service-file/saved-tests.ts';
 import { appTitle } from '../../common/course/service-lab-info.ts';
 import { serialQueue } from '../../common/platform/serial-queue.ts';
@@ -10,7 +11,7 @@ import type { AppReplayResult } from '../../common/protocol/app/results.ts';
 import { redactedReport } from '../../common/redaction/error-reports.ts';
 import { cancelledError, type ErrorReport } from '../../common/text/errors.ts';
 import { localFolders } from '../settings/current-settings.ts';
-import { outputOf, regressionOutcome } from '../test-explorer/test-outcome.ts';
+import { outputOf, regressionOutcome, undecided } from '../test-explorer/test-outcome.ts';
 import { displayLanguage, onLanguageChange } from '../ui/display-language.ts';
 import { localize, showingErrors } from '../ui/notifications.ts';
 import { errorLocation, fullMessage } from './errors.ts';
@@ -18,13 +19,14 @@ import { testsGlob } from './file-names.ts';
 import type { AppResults } from './results.ts';
 import type { AppRunner } from './runner.ts';
 import { findWorkspaceFiles, type ServiceFile } from './service-files.ts';
+import { TestedCode } from './tested-code.ts';
 
 /** The ID of `item` is the absolute path of the test file. */
 type Entry = { readonly item: vscode.TestItem } & ServiceFile;
 /** `file` is the service file for a valid test, and the test file for a damaged one. */
 type SavedTest = Entry & { readonly test: AppTest };
 type DamagedTest = Entry & { readonly error: ErrorReport };
-type Replayed = SavedTest & { readonly result: AppReplayResult };
+type Replayed = SavedTest & { readonly result: AppReplayResult; readonly code: TestedCode };
 
 export class RegressionTests implements vscode.Disposable {
   readonly #controller = vscode.tests.createTestController('distributedLab.service', localize(appTitle));
@@ -57,6 +59,8 @@ export class RegressionTests implements vscode.Disposable {
       const homes = (await findWorkspaceFiles(`${testsGlob}/*`)).map(({ fsPath }) => resolve(fsPath, '../../..'));
       for (const root of new Set([...localFolders(), ...homes.sort()]))
         for (const path of await listTests(root)) entries.push(await this.#read(root, path));
+      for (const namesakes of Map.groupBy(entries, ({ item }) => item.label).values())
+        for (const [i, { item }] of namesakes.entries()) if (i > 0) item.label += ` (${i + 1})`;
       this.#controller.items.replace(entries.map(({ item }) => item));
       return entries;
     });
@@ -69,12 +73,13 @@ export class RegressionTests implements vscode.Disposable {
     item.range = new vscode.Range(0, 0, 0, 0);
     try {
       const test = await readTest(root, file);
-      item.label = `${test.scenario}: ${test.invariant}`;
-      item.description = `${vscode.workspace.asRelativePath(resolve(root, test.app))} · ${localize(test.description)}`;
+      item.label = `${test.scenario}: ${test.invariant} · ${localize(test.description)}`;
+      item.description = vscode.workspace.asRelativePath(resolve(root, test.app));
       item.error = undefined;
       return { item, root, file: test.app, test };
     } catch (thrown) {
       const error = redactedReport(thrown);
+      item.label = basename(path);
       item.error = localize(error.text).replace(file, () => basename(path));
       return { item, root, file, error };
     }
@@ -102,9 +107,13 @@ export class RegressionTests implements vscode.Disposable {
       const valid = chosen.filter((one) => 'test' in one);
       for (const tests of Map.groupBy(valid, ({ root, file }) => `${root}\n${file}`).values())
         replayed.push(...(await this.#replay(run, tests, abort.signal)));
-      for (const { item, result } of replayed) await this.#results.setTestResult(item.id, result);
+      for (const one of replayed) {
+        await this.#results.setTestResult(one, one.item.id, one.result, one.code);
+        one.code.onStale(() => this.#controller.invalidateTestResults(one.item));
+      }
       const shown = replayed.find(({ result }) => result.verdict.outcome === 'violated' || replayed.length === 1);
-      if (shown && !abort.signal.aborted) await this.#results.showReplay(shown, shown.result, shown.item.id);
+      if (shown && !abort.signal.aborted)
+        await this.#results.showReplay(shown, shown.result, shown.code, shown.item.id);
     } finally {
       for (const subscription of subscriptions) subscription.dispose();
       run.end();
@@ -115,22 +124,23 @@ export class RegressionTests implements vscode.Disposable {
   async #replay(run: vscode.TestRun, tests: readonly SavedTest[], signal: AbortSignal): Promise<Replayed[]> {
     const replayed: Replayed[] = [];
     const pending = [...tests];
-    const finished = (job: JobResult): void => {
+    const finished = (job: JobResult, code: TestedCode): void => {
       const one = pending.shift();
       if (pending[0]) run.started(pending[0].item);
       if (one && job.kind === 'error') reportError(run, one, job.error);
       if (!one || job.kind !== 'replay') return;
       reportResult(run, one.item, job.result);
-      replayed.push({ ...one, result: job.result });
+      replayed.push({ ...one, result: job.result, code });
     };
     const [first] = tests;
     if (!first) return [];
     run.started(first.item);
     try {
+      const code = new TestedCode(await readApp(first.root, first.file));
       await this.#runner.run(
         first,
         tests.map(({ test }) => ({ kind: 'test', test })),
-        { signal, finished },
+        { signal, code, finished: (job) => finished(job, code) },
       );
     } catch (error) {
       for (const one of pending) reportError(run, one, redactedReport(error));
@@ -140,11 +150,10 @@ export class RegressionTests implements vscode.Disposable {
 }
 
 function reportError(run: vscode.TestRun, entry: Entry, error: ErrorReport): void {
-  const message = new vscode.TestMessage(fullMessage(error));
+  const message = new vscode.TestMessage(localize(undecided(fullMessage(error))));
   const location = errorLocation(entry, error);
   if (location) message.location = location;
-  if (error.code === 'cancelled') run.skipped(entry.item);
-  else run.errored(entry.item, message);
+  run.errored(entry.item, message);
 }
 
 function reportResult(run: vscode.TestRun, item: vscode.TestItem, result: AppReplayResult): void {
@@ -153,7 +162,6 @@ function reportResult(run: vscode.TestRun, item: vscode.TestItem, result: AppRep
   run.appendOutput(outputOf(item.label, [], outcome, displayLanguage()), undefined, item);
   const message = new vscode.TestMessage(localize(outcome.message));
   if (line) message.location = new vscode.Location(vscode.Uri.file(line.file), new vscode.Position(line.line - 1, 0));
-  if (state === 'skipped') run.skipped(item);
-  else if (state === 'passed') run.passed(item, result.ms);
+  if (state === 'passed') run.passed(item, result.ms);
   else run[state](item, message, result.ms);
 }

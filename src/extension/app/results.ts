@@ -1,44 +1,74 @@
 /** Shows the results of Break My Service in the panel, the gutter and the Problems view. */
 import { resolve } from 'node:path';
+import * as v from 'valibot';
 import * as vscode from 'vscode';
-import type { App } from '../../break-my-service/service-file/read.ts';
+import { type App, readApp } from '../../break-my-service/service-file/read.ts';
+import { storedName } from '../../break-my-service/service-file/scenario-names.ts';
 import { appLabInfo } from '../../common/course/service-lab-info.ts';
 import { offsetOf, positionOf } from '../../common/history/json-position.ts';
 import { readHistory } from '../../common/history/read.ts';
 import type { AppCase } from '../../common/protocol/app/cases.ts';
-import { type AppReport, lessonLabel } from '../../common/protocol/app/panel-report.ts';
-import type { AppReplayResult, AppSearchResult, AppWarning } from '../../common/protocol/app/results.ts';
+import { type AppReport, lessonLabel, searchResultKinds } from '../../common/protocol/app/panel-report.ts';
+import {
+  type AppReplayResult,
+  type AppSearchResult,
+  type AppWarning,
+  appSearchResult,
+} from '../../common/protocol/app/results.ts';
 import { mine } from '../../common/protocol/client-ids.ts';
 import type { SourceLine, Verdict } from '../../common/protocol/history.ts';
 import { emptyView } from '../../common/protocol/panel-state.ts';
 import { text } from '../../common/text/text.ts';
 import { reviewNotice } from '../../common/verdicts/finding-text.ts';
 import { outcomeOf, summaryOf } from '../../common/verdicts/service-searches.ts';
+import { failuresFirst } from '../../common/verdicts/three-results.ts';
 import type { Host } from '../actions/host.ts';
 import { setLatestHistory } from '../actions/run-scene.ts';
 import { blamedLineOf } from '../editor/blamed-line.ts';
 import { inEditorPaths } from '../editor/editor-paths.ts';
 import { type LineProblem, LineProblems } from '../editor/line-problems.ts';
+import { lastLabKey } from '../labs/catalogue.ts';
+import type { SavedResults } from '../labs/saved-results.ts';
 import { appCommands, contexts } from '../manifest-ids.ts';
 import { SearchDecorations } from '../search/gutter-decorations.ts';
 import { localize, withoutLinks } from '../ui/notifications.ts';
 import type { EditTracker } from './edit-tracker.ts';
 import type { ServiceFile } from './service-files.ts';
+import { hasChanged, type TestedCode } from './tested-code.ts';
 
-const worstFirst = ['violated', 'proposed', 'unknown'] as const;
+const savedSearch = v.object({
+  root: v.string(),
+  file: v.string(),
+  /** The scenarios that were requested. Those that got an error or never ran are missing from `searches`. */
+  scenarios: v.array(v.string()),
+  searches: v.array(appSearchResult),
+  time: v.number(),
+});
+export type SavedSearches = SavedResults<unknown>;
+/** The last search of a service file. One from an earlier window has no `code`, and is stale. */
+type LastSearch = v.InferOutput<typeof savedSearch> & { readonly code?: TestedCode };
+/** The problems of a scenario, with the paths of its service file and its regression test. */
+type Finding = { service: string; test: string | undefined; problems: readonly LineProblem[] };
+type Details = Pick<AppReport, 'selected' | 'summary' | 'warnings' | 'notes' | 'test'>;
+
+const pathOf = ({ root, file }: ServiceFile): string => resolve(root, file);
 
 export class AppResults implements vscode.Disposable {
   /** The service file of the run that was last sent to the panel. */
   displayed: ServiceFile | undefined;
   readonly #host: Host;
+  readonly #saved: SavedSearches;
   readonly #problems = new LineProblems('distributed-lab-service');
+  /** Shows the most recent search. */
   readonly #gutter = new SearchDecorations(appCommands.replayServiceCase);
-  /** The problems of each finding, by the path of its regression test. */
-  readonly #findings = new Map<string | undefined, readonly LineProblem[]>();
-  #last: { readonly app: App; readonly searches: readonly AppSearchResult[] } | undefined;
+  #findings: Finding[] = [];
+  /** By the path of the service file, oldest first. */
+  readonly #searches = new Map<string, LastSearch>();
+  #last: LastSearch | undefined;
 
-  constructor(host: Host) {
+  constructor(host: Host, saved: SavedSearches) {
     this.#host = host;
+    this.#saved = saved;
   }
 
   dispose(): void {
@@ -46,85 +76,119 @@ export class AppResults implements vscode.Disposable {
     this.#gutter.dispose();
   }
 
-  /** Replaces all results, and shows the first failure. Its source line opens only when the session is over. */
-  async setSearches(
-    app: App,
-    searches: readonly AppSearchResult[],
-    edits: EditTracker,
-    isOver: boolean,
-  ): Promise<void> {
-    const { changedFiles } = edits;
-    this.#last = { app, searches };
-    const places = searches.flatMap(({ search }) => search.places ?? []);
-    const files = new Set(places.flatMap(({ line }) => (line && !changedFiles.has(line.file) ? line.file : [])));
-    this.#gutter.show(
-      [...files],
-      places,
-      ...searches.map(({ search }) => (search.found ? search.verdict.line : undefined)),
-    );
-    this.#problems.clear();
-    this.#findings.clear();
-    for (const { scenario, search, warnings, notes, test } of searches) {
-      const line = scenarioLine(app, scenario);
-      const problems = problemsOf(search.found ? search.verdict : undefined, warnings, line);
-      this.#findings.set(test, problems);
-      const listed = notes.map((message) => ({ line, message, severity: vscode.DiagnosticSeverity.Information }));
-      await this.#problems.add([...problems, ...listed].filter((problem) => !changedFiles.has(problem.line.file)));
+  async restore(): Promise<void> {
+    for (const last of this.#saved.read(Boolean)['services'] ?? []) {
+      if (!v.is(savedSearch, last)) continue;
+      const app = await readApp(last.root, last.file).catch(() => undefined);
+      if (app) await this.#add(last, app, (file) => hasChanged(file, last.time));
     }
-    await vscode.commands.executeCommand('setContext', contexts.hasServiceResult, true);
-    if (!isOver) return this.showSearch(undefined, false);
+    const { workspaceState, session } = this.#host;
+    // A lab keeps the panel. A history that has been deleted since is reported only on request.
+    if (this.#last && !session.state.lab && !workspaceState.get(lastLabKey))
+      await this.#load(this.#last).catch(() => {});
+  }
+
+  /** A new search may be canceled or fail to start, and the earlier result must not pass for its result. */
+  markStale(service: ServiceFile): void {
+    this.#searches.get(pathOf(service))?.code?.markStale();
+  }
+
+  /** Replaces a service file's results, and shows the first failure. Its source line opens only when the session is over. */
+  async setSearches(result: Omit<LastSearch, 'time'>, app: App, edits: EditTracker, isOver: boolean): Promise<void> {
+    const last = { ...result, time: Date.now() };
+    await this.#add(last, app, (file) => edits.changedFiles.has(file));
+    if (!isOver) return this.showSearch(last, undefined, false);
+    const services = [...this.#searches.values()].map(({ code: _, scenarios, searches, ...rest }) => ({
+      ...rest,
+      scenarios: scenarios.map(storedName),
+      searches: searches.map((search) => ({ ...search, scenario: storedName(search.scenario) })),
+    }));
+    await this.#saved.write({ services }).catch((error) => this.#host.log.error(error));
     const { lastEdited } = edits;
     if (lastEdited)
       this.#host.log.info(`Keeping the current editor, because ${lastEdited.fsPath} was edited during the search.`);
-    await this.showSearch(undefined, !lastEdited);
-    announceDifferences(app, searches);
+    await this.showSearch(last, undefined, !lastEdited);
+    announceDifferences(app, last.searches);
+  }
+
+  /** @param hasMoved whether a file's recorded line numbers may no longer match */
+  async #add(last: LastSearch, app: App, hasMoved: (file: string) => boolean): Promise<void> {
+    const { searches, code } = last;
+    const service = pathOf(last);
+    this.#searches.delete(service);
+    this.#searches.set(service, last);
+    this.#last = last;
+    const places = searches.flatMap(({ search }) => search.places ?? []);
+    const files = new Set(places.flatMap(({ line }) => line?.file ?? []));
+    this.#gutter.show(
+      [...files].filter((file) => !hasMoved(file)),
+      places,
+      ...searches.map(({ search }) => (search.found ? search.verdict.line : undefined)),
+    );
+    const findings = searches.map(({ scenario, search, warnings, notes, test }) => {
+      const line = scenarioLine(app, scenario);
+      const listed = notes.map((message) => ({ line, message, severity: vscode.DiagnosticSeverity.Information }));
+      const problems = [...problemsOf(search.found ? search.verdict : undefined, warnings, line), ...listed];
+      return { service, test, problems: problems.filter((problem) => !hasMoved(problem.line.file)) };
+    });
+    await this.#replaceFindings((old) => old.service === service, findings, code);
+    whenStale(code, () => this.#last === last && this.#gutter.setStale(true));
+    await vscode.commands.executeCommand('setContext', contexts.hasServiceResult, true);
+  }
+
+  async #replaceFindings(isReplaced: (old: Finding) => boolean, added: Finding[], code?: TestedCode): Promise<void> {
+    this.#problems.remove(this.#findings.filter(isReplaced).flatMap((old) => old.problems));
+    this.#findings = [...this.#findings.filter((old) => !isReplaced(old)), ...added];
+    const problems = added.flatMap((one) => one.problems);
+    await this.#problems.add(problems);
+    whenStale(code, () => this.#problems.markStale(problems));
   }
 
   /** Replaces the problems of a finding with those of its regression test's latest run. */
-  async setTestResult(test: string, { verdict, warnings }: AppReplayResult): Promise<void> {
+  async setTestResult(service: ServiceFile, test: string, result: AppReplayResult, code: TestedCode): Promise<void> {
+    const { verdict, warnings } = result;
     if (verdict.outcome !== 'holds' && verdict.outcome !== 'violated') return;
-    this.#problems.remove(this.#findings.get(test) ?? []);
-    // The gutter describes the code before the fix.
-    if (verdict.outcome === 'holds' && this.#last?.searches.some((search) => search.test === test))
-      this.#gutter.show([], []);
-    const problems = problemsOf(verdict.outcome === 'violated' ? verdict : undefined, warnings, {
-      file: test,
-      line: 1,
-    });
-    this.#findings.set(test, problems);
-    await this.#problems.add(problems);
+    const failure = verdict.outcome === 'violated' ? verdict : undefined;
+    const problems = problemsOf(failure, warnings, { file: test, line: 1 });
+    await this.#replaceFindings((old) => old.test === test, [{ service: pathOf(service), test, problems }], code);
   }
 
   /** Returns the case that a link in the gutter refers to. */
   caseAt(place: number, index: number): { service: ServiceFile; case: AppCase } | undefined {
     const found = this.#last?.searches.flatMap(({ cases }) => cases)[place]?.[index];
-    return this.#last && found && { service: this.#last.app, case: found };
+    return this.#last && found && { service: this.#last, case: found };
   }
 
-  /** Shows a scenario of the last search: by default, the first one with the worst outcome. */
-  async showSearch(index?: number, revealsLine = true): Promise<void> {
-    const { app, searches = [] } = this.#last ?? {};
-    const outcomes = searches.map(outcomeOf);
-    const selected = index ?? worstFirst.map((one) => outcomes.indexOf(one)).find((i) => i >= 0) ?? 0;
-    const result = searches[selected];
-    if (!app || !result) return;
-    const { history, search, warnings, test } = result;
-    const notes = [...result.notes];
-    const line = search.found && search.verdict.line;
-    if (line && revealsLine) await this.#reveal(line);
-    await this.#show(app, history, { selected, summary: summaryOf(result), warnings, notes, test });
+  async showLast(): Promise<void> {
+    if (this.#last) await this.showSearch(this.#last);
+  }
+
+  /** Shows a scenario of a service file's last search: by default, the first one with the worst outcome. */
+  async showSearch(service: ServiceFile, index?: number, revealsLine = true): Promise<void> {
+    const last = this.#searches.get(pathOf(service));
+    const { search } = (last && (await this.#load(last, index))) ?? {};
+    if (search?.found && search.verdict.line && revealsLine) await this.#reveal(search.verdict.line);
+    if (search) await this.#openPanel(service);
+  }
+
+  async #load(last: LastSearch, index?: number): Promise<AppSearchResult | undefined> {
+    const { searches, code } = last;
+    const result = searches[index ?? -1] ?? failuresFirst(searches, (one) => searchResultKinds[outcomeOf(one)])[0];
+    if (!result) return undefined;
+    const { history, warnings, notes, test } = result;
+    const selected = searches.indexOf(result);
+    await this.#setRun(last, history, { selected, summary: summaryOf(result), warnings, notes, test }, code);
+    return result;
   }
 
   /** @param test the path of the regression test that was replayed */
-  async showReplay(
-    service: ServiceFile,
-    { history, warnings, notes = [] }: AppReplayResult,
-    test?: string,
-  ): Promise<void> {
+  async showReplay(service: ServiceFile, result: AppReplayResult, code: TestedCode, test?: string): Promise<void> {
+    const { history, warnings, notes = [] } = result;
     const summary = test
       ? text('Replay of one regression test.', '单个回归测试的重放。')
       : text('Replay of one fault case.', '单个故障用例的重放。');
-    await this.#show(service, history, { summary, warnings, notes, test });
+    await this.#setRun(service, history, { summary, warnings, notes, test }, code);
+    await this.#openPanel(service);
   }
 
   /** A result is shown even if its file was deleted or belongs to a library outside the workspace. */
@@ -133,29 +197,36 @@ export class AppResults implements vscode.Disposable {
     await viewer.revealLine(line).catch((error: unknown) => log.warn(`Could not open ${line.file}:`, error));
   }
 
-  async #show(service: ServiceFile, history: string, report: Omit<AppReport, 'file' | 'searches'>): Promise<void> {
-    const { root, file } = service;
+  async #setRun({ root, file }: ServiceFile, history: string, details: Details, code?: TestedCode): Promise<void> {
     const { header, events } = await inEditorPaths((await readHistory(history)).history, [root]);
-    const run = { header, events: [...events] };
-    const own = this.#last?.app.root === root && this.#last.app.file === file ? this.#last.searches : [];
-    const searches = own.map((result) => ({ scenario: result.scenario, outcome: outcomeOf(result) }));
     const { scene, client } = header;
+    const view = { ...emptyView, lab: appLabInfo(header), scene, client, run: { header, events: [...events] } };
+    const last = this.#searches.get(pathOf({ root, file }));
+    const searches = last?.searches.map((result) => ({ scenario: result.scenario, outcome: outcomeOf(result) })) ?? [];
+    const untested = last?.scenarios.filter((name) => !searches.some(({ scenario }) => scenario === name)) ?? [];
     const { panel } = this.#host;
-    // In an empty window, the panel would take the first column, where source files open.
-    if (vscode.window.tabGroups.all.every(({ tabs }) => tabs.length === 0))
-      await this.#reveal({ file: resolve(root, file), line: 1 });
-    this.displayed = service;
-    panel.replay(history, {
-      ...emptyView,
-      lab: appLabInfo(header),
-      scene,
-      client,
-      run,
-      app: { ...report, file, searches },
-    });
-    panel.page.show();
+    const draw = (): void => {
+      const stale = { run: code?.isStale ?? true, searches: last?.code?.isStale ?? true };
+      panel.replay(history, { ...view, app: { ...details, file, searches, untested, stale } });
+    };
+    this.displayed = { root, file };
+    draw();
+    for (const one of new Set([code, last?.code]))
+      if (one?.isStale === false) one.onStale(() => panel.replayed?.view.run === view.run && draw());
     await setLatestHistory(this.#host, history);
   }
+
+  async #openPanel(service: ServiceFile): Promise<void> {
+    // In an empty window, the panel would take the first column, where source files open.
+    if (vscode.window.tabGroups.all.every(({ tabs }) => tabs.length === 0))
+      await this.#reveal({ file: pathOf(service), line: 1 });
+    this.#host.panel.page.show();
+  }
+}
+
+function whenStale(code: TestedCode | undefined, mark: () => void): void {
+  if (code) code.onStale(mark);
+  else mark();
 }
 
 function announceDifferences({ path }: App, searches: readonly AppSearchResult[]): void {
@@ -171,8 +242,8 @@ function announceDifferences({ path }: App, searches: readonly AppSearchResult[]
   });
 }
 
-function scenarioLine({ root, file, json }: App, scenario: string): SourceLine {
-  return { file: resolve(root, file), line: positionOf(json, offsetOf(json, ['scenarios', scenario])).line };
+function scenarioLine({ path, json }: App, scenario: string): SourceLine {
+  return { file: path, line: positionOf(json, offsetOf(json, ['scenarios', scenario])).line };
 }
 
 /** @param fallback the location of the problems that have no source line */

@@ -27,12 +27,14 @@ import { requireTrust } from '../settings/workspace-trust.ts';
 import { displayLanguage } from '../ui/display-language.ts';
 import { localize } from '../ui/notifications.ts';
 import type { ServiceFile } from './service-files.ts';
+import type { TestedCode } from './tested-code.ts';
 
 type AppProcess = RequestProcess<WithoutId<AppProcessRequest>, JobFinished | AppQuestion>;
 
 interface SessionOptions extends RequestOptions {
   /** Called with each result. Replays finish in order, and a search can have a partial result before its last. */
   readonly finished: (job: JobResult) => void;
+  readonly code?: TestedCode;
 }
 
 export class AppRunner {
@@ -62,6 +64,11 @@ export class AppRunner {
         message.type === 'job' ? options.finished(converted(readJob(message.job))) : void this.#ask(message),
       );
       this.#process = process;
+      const progress: RequestOptions['progress'] = (message, fraction) => {
+        // Only the jobs report a fraction.
+        if (fraction !== undefined) options.code?.built();
+        options.progress?.(message, fraction);
+      };
       try {
         await process.request(
           {
@@ -73,11 +80,12 @@ export class AppRunner {
             proxy: currentProxy(),
             language: displayLanguage(),
           },
-          options,
+          { ...options, progress },
         );
       } catch (error) {
         throw options.signal?.aborted || this.#isClosed ? cancelledError() : error;
       } finally {
+        options.code?.ended();
         await process.dispose();
         this.#process = undefined;
       }

@@ -1,5 +1,6 @@
 /** Lists problems in the Problems view, highlights the lines that caused failures, and follows edits to those lines. */
 import * as vscode from 'vscode';
+import { staleLabel } from '../../common/course/exercise-results.ts';
 import { localize } from '../ui/notifications.ts';
 import { type BlamedLine, reasonRow } from './blamed-line.ts';
 import { lineAfter } from './line-tracking.ts';
@@ -13,6 +14,7 @@ interface Shown {
   readonly uri: vscode.Uri;
   /** The line's current position and content. */
   readonly line: vscode.TextLine;
+  readonly isStale?: boolean;
 }
 
 const isIn = ({ uri }: Shown, document: vscode.TextDocument): boolean => uri.toString() === document.uri.toString();
@@ -60,6 +62,10 @@ export class LineProblems implements vscode.Disposable {
 
   remove(problems: readonly LineProblem[]): void {
     this.#put(this.#shown.filter(({ problem }) => !problems.includes(problem)));
+  }
+
+  markStale(problems: readonly LineProblem[]): void {
+    this.#put(this.#shown.map((one) => (problems.includes(one.problem) ? { ...one, isStale: true } : one)));
   }
 
   #put(shown: readonly Shown[]): void {
@@ -124,10 +130,11 @@ async function locate(problem: LineProblem): Promise<Shown[]> {
   return document ? [{ problem, uri, line: document.lineAt(Math.min(problem.line.line, document.lineCount) - 1) }] : [];
 }
 
-function diagnosticOf({ problem: { message, related = [], severity, code }, line }: Shown): vscode.Diagnostic {
+function diagnosticOf({ problem: { message, related = [], severity, code }, line, isStale }: Shown): vscode.Diagnostic {
   const start = line.range.start.with({ character: line.firstNonWhitespaceCharacterIndex });
   const diagnostic = new vscode.Diagnostic(line.range.with({ start }), localize(message), severity);
   diagnostic.source = vscode.l10n.t('Distributed Lab');
+  if (isStale) diagnostic.message = `(${localize(staleLabel)}) ${diagnostic.message}`;
   if (code) diagnostic.code = code;
   diagnostic.relatedInformation = related.map(({ process, line: source, label }) => {
     const location = new vscode.Location(vscode.Uri.file(source.file), new vscode.Position(source.line - 1, 0));

@@ -8,9 +8,11 @@ import { mkdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { replaceFile } from '../../common/platform/files/write-atomically.ts';
 import { serialQueue } from '../../common/platform/serial-queue.ts';
-import type { Results } from './window-session.ts';
+import type { SceneResult } from './window-session.ts';
 
-export class SavedResults {
+type Results<Item> = Readonly<Record<string, readonly Item[]>>;
+
+export class SavedResults<Item = SceneResult> {
   readonly #file: string;
   readonly #enqueue = serialQueue();
 
@@ -20,10 +22,10 @@ export class SavedResults {
   }
 
   /** Reads the results. A missing or corrupted file is treated as empty, because scenes can be rerun. */
-  read(): Results {
+  read(isValid: (item: Item) => unknown = (item) => (item as SceneResult).scene): Results<Item> {
     try {
-      const labs = Object.entries<Results[string]>(JSON.parse(readFileSync(this.#file, 'utf8')));
-      return Object.fromEntries(labs.filter(([, results]) => results.every(({ scene }) => scene)));
+      const labs = Object.entries<Item[]>(JSON.parse(readFileSync(this.#file, 'utf8')));
+      return Object.fromEntries(labs.filter(([, results]) => results.every(isValid)));
     } catch {
       return {};
     }
@@ -33,7 +35,7 @@ export class SavedResults {
    * Writes the results atomically, after any pending writes.
    * @throws if a file system operation fails.
    */
-  write(results: Results): Promise<void> {
+  write(results: Results<Item>): Promise<void> {
     return this.#enqueue(async () => {
       await mkdir(dirname(this.#file), { recursive: true });
       await replaceFile(this.#file, JSON.stringify(results));

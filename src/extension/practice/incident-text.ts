@@ -83,7 +83,7 @@ const ruleOutcomes: Readonly<Record<RuleResult['outcome'], Part>> = {
   },
   incomplete: {
     tone: 'note',
-    heading: text('The check was inconclusive.', '检查没有得出结论。'),
+    heading: text('The result is undecided.', '结果未定。'),
     text: text(
       'The search could not test every case, which can happen on a busy machine. Check the rule again.',
       '搜索未能测完全部用例，机器繁忙时可能出现这种情况。请重新检查规则。',

@@ -2,6 +2,7 @@
  * Annotates each line of the user's code that sends a command with the fault cases tested there and their outcomes.
  */
 import * as vscode from 'vscode';
+import { staleLabel } from '../../common/course/exercise-results.ts';
 import { caseLabels, type PublishedCaseName } from '../../common/faults/published-faults.ts';
 import type { SourceLine } from '../../common/protocol/history.ts';
 import { describePoint, describePrecondition, type PointResult } from '../../common/protocol/injection-results.ts';
@@ -19,7 +20,10 @@ export interface FaultCaseLink {
 }
 
 export class SearchDecorations implements vscode.Disposable {
-  readonly #signs: Readonly<Record<LineResult['state'], vscode.TextEditorDecorationType>> = {
+  readonly #signs: Readonly<Record<LineResult['state'] | 'stale', vscode.TextEditorDecorationType>> = {
+    stale: vscode.window.createTextEditorDecorationType({
+      gutterIconPath: gutterIcon('M8 2.5 a5.5 5.5 0 1 0 .01 0 M8 5.5 V8 H10', '#8b949e'),
+    }),
     held: vscode.window.createTextEditorDecorationType({
       gutterIconPath: gutterIcon('M4 8.5 7 11.5 12.5 5', '#2ea043'),
     }),
@@ -37,6 +41,7 @@ export class SearchDecorations implements vscode.Disposable {
   readonly #replayCommand: string;
   /** The markers of each file, by URI. */
   #marks = new Map<string, readonly LineResult[]>();
+  #isStale = false;
 
   /** @param replayCommand the command that receives a {@link FaultCaseLink} */
   constructor(replayCommand: string = commands.watchTrial) {
@@ -60,6 +65,14 @@ export class SearchDecorations implements vscode.Disposable {
     this.#marks = new Map(
       files.map((file) => [vscode.Uri.file(file).toString(), resultsByLine(file, places, ...blamed)]),
     );
+    this.#isStale = false;
+    this.#paint();
+  }
+
+  /** Stale marks are gray, because they describe other code. */
+  setStale(isStale: boolean): void {
+    if (isStale === this.#isStale) return;
+    this.#isStale = isStale;
     this.#paint();
   }
 
@@ -85,10 +98,10 @@ export class SearchDecorations implements vscode.Disposable {
       const { document } = editor;
       const marks = this.#marks.get(document.uri.toString())?.filter(({ line }) => line < document.lineCount) ?? [];
       for (const [state, type] of Object.entries(this.#signs)) {
-        const marked = marks.filter((mark) => mark.state === state);
+        const marked = marks.filter((mark) => (this.#isStale ? 'stale' : mark.state) === state);
         editor.setDecorations(
           type,
-          marked.map((mark) => decorationOf(mark, document, this.#replayCommand)),
+          marked.map((mark) => decorationOf(mark, document, this.#replayCommand, this.#isStale)),
         );
       }
     }
@@ -105,11 +118,15 @@ function decorationOf(
   { line, places, short }: LineResult,
   document: vscode.TextDocument,
   command: string,
+  isStale: boolean,
 ): vscode.DecorationOptions {
   return {
     range: codeRange(document, line),
-    hoverMessage: places.map((place) => hoverFor(place, command)),
-    ...(short ? { renderOptions: { after: { contentText: `← ${localize(short)}` } } } : {}),
+    hoverMessage: [
+      ...(isStale ? [`(${localize(staleLabel)})`] : []),
+      ...places.map((place) => hoverFor(place, command)),
+    ],
+    ...(short && !isStale ? { renderOptions: { after: { contentText: `← ${localize(short)}` } } } : {}),
   };
 }
 

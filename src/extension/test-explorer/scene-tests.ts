@@ -15,7 +15,7 @@ import { labsWithExercise } from '../labs/started-exercises.ts';
 import { displayLanguage } from '../ui/display-language.ts';
 import { localize } from '../ui/notifications.ts';
 import { ReportedResults } from './reported-results.ts';
-import { outputOf, testOutcome } from './test-outcome.ts';
+import { outputOf, testOutcome, undecided } from './test-outcome.ts';
 
 type Kind = 'run' | 'debug';
 
@@ -118,7 +118,8 @@ export class SceneTests {
     kind: Kind,
     aside: boolean,
   ): Promise<void> {
-    if (token.isCancellationRequested || run.token.isCancellationRequested) return run.skipped(item);
+    const canceled = (): void => run.errored(item, new vscode.TestMessage(localize(undecided(cancelledError().text))));
+    if (token.isCancellationRequested || run.token.isCancellationRequested) return canceled();
     const abort = new AbortController();
     const subscriptions = [token, run.token].map((cancellation) =>
       cancellation.onCancellationRequested(() => abort.abort(cancelledError())),
@@ -133,7 +134,7 @@ export class SceneTests {
       const result = await (kind === 'debug'
         ? debugScene(this.#host, target, options)
         : runScene(this.#host, target, options));
-      if (!result) return run.skipped(item);
+      if (!result) return canceled();
       const saved = this.#host.session.progressOf(lab)?.results?.[scene];
       const outcome = testOutcome(result.verdict, isCurrentFailure(saved));
       const language = displayLanguage();
@@ -145,16 +146,15 @@ export class SceneTests {
       }
       const { state } = outcome;
       const { duration, revision } = result;
-      if (state === 'skipped') return run.skipped(item);
       const report = (into: vscode.TestRun, test: vscode.TestItem): void =>
         state === 'passed' ? into.passed(test, duration) : into[state](test, message, duration);
       this.#reported.add(run, item, { lab, revision, report });
     } catch (error) {
       const report = redactedReport(error);
-      if (report.code === 'cancelled') return run.skipped(item);
+      if (report.code === 'cancelled') return canceled();
       this.#host.log.error(report.stack ?? `${report.code}: ${report.text.en}`);
       const sentences = [report.text, report.next].filter((part) => part !== undefined).map(localize);
-      run.errored(item, new vscode.TestMessage(sentences.join('\n')), performance.now() - began);
+      run.errored(item, new vscode.TestMessage(localize(undecided(sentences.join('\n')))), performance.now() - began);
     } finally {
       for (const subscription of subscriptions) subscription.dispose();
     }

@@ -9,30 +9,34 @@ import { joinTexts, type Language, type Text } from '../../common/text/text.ts';
 import { stackText } from '../../common/verdicts/call-stack.ts';
 import { reviewNotice, statementLine } from '../../common/verdicts/finding-text.ts';
 import { detailLines, headlineOf } from '../../common/verdicts/headline.ts';
-import { isInconclusiveFromLoad, isUntested, loadCaveat } from '../../common/verdicts/scene-evidence.ts';
+import { isFailure, isInconclusiveFromLoad, isUntested, loadCaveat } from '../../common/verdicts/scene-evidence.ts';
+import { resultLabels } from '../../common/verdicts/three-results.ts';
 
 export interface TestOutcome {
-  /** The test state. A run that was canceled, lacked its fault or was spoiled by load is `skipped`. */
-  readonly state: 'passed' | 'failed' | 'errored' | 'skipped';
+  /** An undecided result is `errored`, because the Test Explorer shows a group with skipped tests as passed. */
+  readonly state: 'passed' | 'failed' | 'errored';
   /** The verdict's headline and its details. */
   readonly message: Text;
   /** The line in the learner's code that the verdict points to. */
   readonly line?: SourceLine;
 }
 
-const states = { holds: 'passed', violated: 'failed', unknown: 'errored', aborted: 'errored' } as const;
+export function undecided(reason: Text | string): Text {
+  return joinTexts([resultLabels.undecided, reason], ' · ');
+}
 
 /** @param failedBefore whether the same code has already failed the scene */
 export function testOutcome(verdict: Verdict, failedBefore = false): TestOutcome {
-  const { outcome, reason, line, expected, incomplete } = verdict;
+  const { outcome, line, expected, incomplete } = verdict;
   if (failedBefore && outcome === 'holds') return { state: 'failed', message: failureRemains };
   // Report an expected failure as a passing test, because some scenes demonstrate failures that no code can prevent.
   const expectedFailure = outcome === 'violated' && expected;
   const caveat = isInconclusiveFromLoad(verdict) ? loadCaveat : undefined;
-  const isSkipped =
-    caveat !== undefined || (outcome === 'aborted' && reason === 'cancelled') || isUntested({ incomplete });
-  const state = isSkipped ? 'skipped' : expectedFailure ? 'passed' : states[outcome];
-  const message = joinTexts([headlineOf(verdict), ...detailLines(verdict), incomplete?.note, caveat], '\n');
+  const isOpen = caveat !== undefined || isUntested(verdict) || verdict.finding?.proposed;
+  const decided = outcome === 'holds' || expectedFailure ? 'passed' : isFailure(verdict) ? 'failed' : undefined;
+  const state = (!isOpen && decided) || 'errored';
+  const details = joinTexts([headlineOf(verdict), ...detailLines(verdict), incomplete?.note, caveat], '\n');
+  const message = state === 'errored' ? undecided(details) : details;
   return { state, message, ...(line && isAbsolute(line.file) ? { line } : {}) };
 }
 
@@ -45,16 +49,15 @@ export function regressionOutcome({ verdict, warnings, notes = [] }: AppReplayRe
     row.map((value, i) => `${rows.columns[i]} = ${value ?? 'NULL'}`).join(', '),
   );
   const lines = [
-    proposed && reviewNotice,
     outcome.message,
+    proposed && reviewNotice,
     ...(evidence ?? []),
     output,
     ...statements.flatMap((one) => [statementLine(one), ...stackText(one).map((frame) => `    ${frame}`)]),
     ...notes,
     ...others.map(({ message }) => message),
   ];
-  const state = verdict.outcome === 'holds' ? 'passed' : proposed ? 'skipped' : outcome.state;
-  return { ...outcome, state, message: joinTexts(lines, '\n') };
+  return { ...outcome, message: joinTexts(lines, '\n') };
 }
 
 /** Sanitizes an output line, expanding the tabs in Java stack traces and removing Windows carriage returns. */

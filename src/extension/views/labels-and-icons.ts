@@ -17,19 +17,16 @@ export interface Icon {
   readonly color?: string;
 }
 
+const undecided = {
+  icon: { id: 'question', color: 'testing.iconQueued' },
+  label: text('undecided', '未定'),
+  sign: '?',
+};
 const outcomes: Readonly<Record<SceneResult['outcome'], { icon: Icon; label: Text; sign: string }>> = {
   holds: { icon: { id: 'pass', color: 'testing.iconPassed' }, label: text('passed', '通过'), sign: '✓' },
   violated: { icon: { id: 'error', color: 'testing.iconFailed' }, label: text('failed', '失败'), sign: '✗' },
-  unknown: {
-    icon: { id: 'question', color: 'testing.iconQueued' },
-    label: text('inconclusive', '无法证明'),
-    sign: '?',
-  },
-  aborted: {
-    icon: { id: 'circle-slash', color: 'testing.iconSkipped' },
-    label: text('aborted', '未判定'),
-    sign: '–',
-  },
+  unknown: undecided,
+  aborted: undecided,
 };
 
 /** Returns the icon for an outcome, or an empty circle if the scene has not run. */

@@ -62,7 +62,7 @@ export class PanelPage {
   }
 
   /** Waits for a verdict with the given outcome and returns its sentence. */
-  async verdict(outcome: 'Passed' | 'Failed' | 'Aborted' | '失败'): Promise<string> {
+  async verdict(outcome: 'Passed' | 'Failed' | 'Undecided' | '失败'): Promise<string> {
     const panel = await this.#window.panel();
     const card = panel.locator('.verdict', { has: panel.getByRole('img', { name: outcome }) });
     return (await card.locator('h3').textContent()) ?? '';

@@ -164,13 +164,14 @@ describe('a marked line after an edit', () => {
 });
 
 describe('a verdict in the Test Explorer', () => {
-  it('maps to passed, failed with a line, errored, or skipped if the run was canceled', () => {
+  it('maps to passed, failed with a line, or errored if it is undecided', () => {
     const state = (change: Partial<Verdict>): string => testOutcome({ ...violated, ...change }).state;
     assert.equal(state({ outcome: 'holds' }), 'passed');
     assert.equal(state({}), 'failed');
     assert.equal(state({ outcome: 'unknown' }), 'errored');
-    assert.equal(testOutcome(threw).state, 'errored');
-    assert.equal(state({ outcome: 'aborted', reason: 'cancelled' }), 'skipped');
+    assert.equal(testOutcome(threw).state, 'failed');
+    assert.equal(state({ outcome: 'aborted', reason: 'cancelled' }), 'errored');
+    assert.match(testOutcome({ ...violated, outcome: 'unknown' }).message.en, /^Undecided · /);
     assert.deepEqual(testOutcome(violated).line, { file, line: 10 });
     assert.equal(testOutcome({ ...violated, line: { file: 'redis-lock/naive.ts', line: 3 } }).line, undefined);
   });

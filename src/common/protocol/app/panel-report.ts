@@ -1,6 +1,7 @@
 /** The results of Break My Service that the panel shows beside a run. A history does not contain them. */
 import * as v from 'valibot';
 import { type Text, text } from '../../text/text.ts';
+import type { ResultKind } from '../../verdicts/three-results.ts';
 import { bilingual } from '../text-schema.ts';
 import { appWarning } from './results.ts';
 
@@ -11,6 +12,10 @@ export const appReport = v.object({
   searches: v.array(
     v.object({ scenario: v.string(), outcome: v.picklist(['holds', 'violated', 'proposed', 'unknown']) }),
   ),
+  /** The scenarios of that search that got an error or never ran. */
+  untested: v.array(v.string()),
+  /** Whether the displayed run, and the last search, may have tested other code. */
+  stale: v.object({ run: v.boolean(), searches: v.boolean() }),
   /** The index of the displayed search. Absent for a replay. */
   selected: v.optional(v.number()),
   summary: bilingual,
@@ -20,5 +25,12 @@ export const appReport = v.object({
   test: v.optional(v.string()),
 });
 export type AppReport = v.InferOutput<typeof appReport>;
+
+export const searchResultKinds: Readonly<Record<AppReport['searches'][number]['outcome'], ResultKind>> = {
+  violated: 'failed',
+  proposed: 'undecided',
+  unknown: 'undecided',
+  holds: 'passed',
+};
 
 export const lessonLabel: Text = text('Learn the fix in a lab', '通过实验学习修复方法');

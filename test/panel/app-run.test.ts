@@ -119,7 +119,7 @@ describe("a run of the user's service", () => {
     const panel = await open();
     const searches = report.searches.with(0, { scenario: 'two orders', outcome: 'proposed' });
     await panel.snapshot(viewOf(earlyUnlock({ finding: { ...finding, proposed: true } }), { ...report, searches }));
-    assert.match(await panel.page.locator('.verdict.proposed').innerText(), /^Undecided.*Difference to review/);
+    assert.match(await panel.page.locator('.verdict.proposed').innerText(), /^Difference to review/);
     assert.equal(await panel.page.getByRole('img', { name: 'Undecided' }).count(), 2);
   });
 

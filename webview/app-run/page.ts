@@ -2,8 +2,9 @@
 import { html, nothing, type TemplateResult } from 'lit';
 import { staleLabel } from '../../src/common/course/exercise-results.ts';
 import { appTitle } from '../../src/common/course/service-lab-info.ts';
-import { type AppReport, searchResultKinds } from '../../src/common/protocol/app/panel-report.ts';
+import type { AppReport } from '../../src/common/protocol/app/panel-report.ts';
 import type { Verdict } from '../../src/common/protocol/history.ts';
+import { searchResultKinds } from '../../src/common/verdicts/search-result-kinds.ts';
 import { describeTotals, failuresFirst } from '../../src/common/verdicts/three-results.ts';
 import type { RunModel } from '../model/run-model.ts';
 import { icons } from '../parts/icons.ts';

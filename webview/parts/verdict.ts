@@ -51,7 +51,7 @@ export function verdictCard(frame: Frame, verdict: Verdict | undefined): Templat
     ${outcomeSign(frame, shown)}
     <div>
       ${resultNotice(frame)}
-      ${shown === 'proposed' ? html`<div class="review">${t.outcomes.unknown} · ${localize(frame, reviewNotice)}</div>` : nothing}
+      ${shown === 'proposed' ? html`<div class="review">${localize(frame, reviewNotice)}</div>` : nothing}
       ${shown === 'unknown' ? html`<div class="review">${t.outcomes.unknown}</div>` : nothing}
       <h3>${format(localize(frame, headlineOf(verdict)))}</h3>
       ${cause ? html`<p>${format(localize(frame, cause))}</p>` : nothing}

@@ -8,7 +8,7 @@ import { appLabInfo } from '../../common/course/service-lab-info.ts';
 import { offsetOf, positionOf } from '../../common/history/json-position.ts';
 import { readHistory } from '../../common/history/read.ts';
 import type { AppCase } from '../../common/protocol/app/cases.ts';
-import { type AppReport, lessonLabel, searchResultKinds } from '../../common/protocol/app/panel-report.ts';
+import { type AppReport, lessonLabel } from '../../common/protocol/app/panel-report.ts';
 import {
   type AppReplayResult,
   type AppSearchResult,
@@ -20,6 +20,7 @@ import type { SourceLine, Verdict } from '../../common/protocol/history.ts';
 import { emptyView } from '../../common/protocol/panel-state.ts';
 import { text } from '../../common/text/text.ts';
 import { reviewNotice } from '../../common/verdicts/finding-text.ts';
+import { searchResultKinds } from '../../common/verdicts/search-result-kinds.ts';
 import { outcomeOf, summaryOf } from '../../common/verdicts/service-searches.ts';
 import { failuresFirst } from '../../common/verdicts/three-results.ts';
 import type { Host } from '../actions/host.ts';

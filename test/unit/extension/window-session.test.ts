@@ -203,8 +203,8 @@ describe('tree and status bar labels', () => {
     assert.equal(description['zh-cn'], '✗ 朴素写法 · ✓ 参考实现');
     assert.equal(spoken.en, 'naive: failed, reference: passed');
     const own = { scene: 'two', client: 'mine', outcome: 'aborted', expected: false } as const;
-    assert.equal(sceneLine(lab, 'two', [...results, own]).description.en, '✗ naive · ✓ reference · – mine');
-    assert.equal(sceneLine(lab, 'two', [own]).description['zh-cn'], '– 我的');
+    assert.equal(sceneLine(lab, 'two', [...results, own]).description.en, '✗ naive · ✓ reference · ? mine');
+    assert.equal(sceneLine(lab, 'two', [own]).description['zh-cn'], '? 我的');
     const none = text('', '');
     assert.deepEqual(sceneLine(lab, 'one', results), { icon: outcomeIcon(undefined), description: none, spoken: none });
   });

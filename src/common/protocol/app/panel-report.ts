@@ -1,7 +1,6 @@
 /** The results of Break My Service that the panel shows beside a run. A history does not contain them. */
 import * as v from 'valibot';
 import { type Text, text } from '../../text/text.ts';
-import type { ResultKind } from '../../verdicts/three-results.ts';
 import { bilingual } from '../text-schema.ts';
 import { appWarning } from './results.ts';
 
@@ -25,12 +24,5 @@ export const appReport = v.object({
   test: v.optional(v.string()),
 });
 export type AppReport = v.InferOutput<typeof appReport>;
-
-export const searchResultKinds: Readonly<Record<AppReport['searches'][number]['outcome'], ResultKind>> = {
-  violated: 'failed',
-  proposed: 'undecided',
-  unknown: 'undecided',
-  holds: 'passed',
-};
 
 export const lessonLabel: Text = text('Learn the fix in a lab', '通过实验学习修复方法');

@@ -246,15 +246,17 @@ describe('Break My Service in VS Code', function () {
     await breakService(defaultAppFile);
     await problems().filter({ hasText: 'every sale counts' }).waitFor({ timeout: 120_000 });
     await breakService('other.app.json');
-    await problems().filter({ hasText: 'no sale is lost' }).waitFor({ timeout: 120_000 });
-    await problems().filter({ hasText: 'every sale counts' }).waitFor();
-    await window.frameWith('other.app.json');
+    await window.frameWith('no sale is lost');
+    // The view draws only the rows that fit.
+    const both = window.page.locator('.markers-panel [aria-level="1"] .monaco-count-badge', { hasText: /^2$/ });
+    await both.waitFor();
+    await window.page.locator('.test-explorer .codicon-testing-passed-icon.retired').waitFor();
     await window.reload();
     await window.command('Distributed Lab: Show Last Service Result');
     await (await window.panel()).locator('.verdict.violated .result-notice.stale').waitFor();
     await window.command('Problems: Focus on Problems View');
-    for (const hasText of [/\(stale\).*every sale counts/s, /\(stale\).*no sale is lost/s])
-      await problems().filter({ hasText }).waitFor();
+    await both.waitFor();
+    await problems().filter({ hasText: '(stale)' }).first().waitFor();
     await window.screenshot('service-reloaded');
     await rm(other);
   });

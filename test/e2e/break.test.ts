@@ -80,6 +80,13 @@ describe('Break My Code in VS Code', function () {
     await window.page.locator('.squiggly-error').first().waitFor();
     await window.screenshot('break-trial');
 
+    await line.click();
+    await window.page.keyboard.press('Control+End');
+    await window.page.keyboard.type(' ');
+    const staleHover = window.page.locator('.monaco-hover:visible', { hasText: '(stale)' });
+    await window.insist(() => line.getByText('del', { exact: true }).hover(), staleHover);
+    await window.screenshot('break-stale');
+
     await window.replaceText('redis-lock.ts', `// This edit moves every line.\n${deletes}`);
     await shown.locator('.passes li.stale', { hasText: 'Fault search' }).waitFor();
     await panel.next('Check My Code');

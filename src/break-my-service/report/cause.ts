@@ -49,7 +49,8 @@ function commandCause(calls: Calls, race: Race | undefined): Cause {
   if (first && kind === 'skip-time' && cause && !cause.cited.some(({ step }) => wasDelayed(step, first.step)))
     return { ...cause, remedy: 'lease' };
   if (first?.step.outlives) return { cited, ...cause, remedy: 'earlyResponse' };
-  return cause ?? { cited };
+  const failed = forbidden && stage.trace.steps.find(({ attempt, after, reply }) => attempt && after && reply?.error);
+  return cause ?? { cited: failed ? cite({ conflict: conflictOf(failed, stage.trace.steps), failed }) : cited };
 }
 
 /** Returns whether a command handles a message that was sent before a time skip, but that only the skip released. */

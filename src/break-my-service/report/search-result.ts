@@ -5,7 +5,7 @@ import { withoutFailures } from '../../common/protocol/injection-results.ts';
 import { errorMessage } from '../../common/text/errors.ts';
 import { text } from '../../common/text/text.ts';
 import type { CaseRun } from '../run/run-case.ts';
-import { serialGaps } from '../search/gaps.ts';
+import { hasInvariant, serialGaps } from '../search/gaps.ts';
 import type { ScenarioRunner } from '../search/scenario-runner.ts';
 import type { ScenarioSearch } from '../search/search-scenario.ts';
 import { AppFileError } from '../service-file/app-file-error.ts';
@@ -67,15 +67,19 @@ export async function searchResultOf(
     notes.push(
       text(`If this is intended, add "allow": ["${name}"].`, `如果这是预期行为，请添加 "allow": ["${name}"]。`),
     );
-  const test = await saveTest(app.home, {
-    format: 1,
-    app: portablePath(app.home, app.path),
-    invariant: verdict.finding?.invariant ?? '',
-    expects: run.violation?.expects,
-    description: credentials.json(verdict.diagnosis?.fault ?? verdict.sentence),
-    ...run.planned,
-    scenario: storedName(scenario),
-  }).catch((error: unknown) => {
+  const test = await saveTest(
+    app.home,
+    {
+      format: 1,
+      app: portablePath(app.home, app.path),
+      invariant: verdict.finding?.invariant ?? '',
+      expects: run.violation?.expects,
+      description: credentials.json(verdict.diagnosis?.fault ?? verdict.sentence),
+      ...run.planned,
+      scenario: storedName(scenario),
+    },
+    (saved) => hasInvariant(deployment, { ...saved, scenario }),
+  ).catch((error: unknown) => {
     notes.push(
       text(
         `The regression test could not be saved: ${errorMessage(error)}`,

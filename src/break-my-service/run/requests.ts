@@ -124,7 +124,8 @@ export class Requests {
     const { operation } = attempt.invoke;
     const failed = trace.steps.find((step) => step.attempt === attempt && step.after && step.reply?.error);
     const error = failed?.reply?.error;
-    const result = [describeResponse(response), ...(error ? [abbreviateText(error.message, 200)] : [])].join('; ');
+    const isQuoted = !error || response.body.includes(error.message);
+    const result = describeResponse(response) + (isQuoted ? '' : `; ${abbreviateText(error.message, 200)}`);
     const kind = `${response.status} ${error?.code}`;
     // Many services refuse a request, such as one for a sold-out item, with an exception.
     if (injected.length === 0) behavior.serialErrors.add(kind);

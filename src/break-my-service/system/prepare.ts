@@ -1,8 +1,10 @@
 /** Runs the steps that set up a service's schema and data. */
 
+import { existsSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { posix, resolve } from 'node:path';
 import type { JsonPath } from '../../common/history/json-position.ts';
+import { createFile } from '../../common/platform/files/write-atomically.ts';
 import { freePort } from '../../common/platform/free-port.ts';
 import { productName } from '../../common/servers/server-kinds.ts';
 import { HumanError } from '../../common/text/errors.ts';
@@ -62,7 +64,11 @@ async function runStep(sandbox: AppSandbox, command: Command, mustConnect: boole
     const program = mustConnect ? startProgram(sandbox, launch, gateway.endpoints, log) : new Program(launch, log);
     return [program, await program.finish(signal)];
   };
+  const environment = resolve(serviceOf(sandbox.app.config, service).root, '.venv');
+  const existed = existsSync(environment);
   const [program, ending] = await run().finally(() => gateway.close());
+  // Before Python 3.13, a virtual environment does not hide itself from Git.
+  if (!existed && existsSync(environment)) await createFile(resolve(environment, '.gitignore'), '*\n');
   const isOutside = mustConnect && gateway.reached.size === 0;
   if (!program.succeeded) {
     const hint = isOutside

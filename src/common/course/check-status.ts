@@ -2,7 +2,8 @@
 import type { LabInfo } from '../protocol/catalogue.ts';
 import type { ExerciseCheck, ExerciseProgress } from '../protocol/panel-messages.ts';
 import { searchSceneId } from '../protocol/search-scenes.ts';
-import { counted, type Text, text } from '../text/text.ts';
+import { counted, joinTexts, type Text, text } from '../text/text.ts';
+import { resultLabels } from '../verdicts/three-results.ts';
 import { currentOutcome, exerciseScenes, isSolved } from './exercise-results.ts';
 
 export interface CheckStatus {
@@ -18,7 +19,7 @@ export function checkStatus(lab: LabInfo, progress: ExerciseProgress | undefined
   if (isSolved(lab, progress)) return { state: 'solved', label: text('Solved', '已完成') };
   const failure = failureLabel(lab, progress);
   if (failure) return { state: 'failed', label: failure };
-  if (check) return { state: 'incomplete', label: incompleteLabel(check) };
+  if (check) return { state: 'incomplete', label: joinTexts([resultLabels.undecided, incompleteLabel(check)], ' · ') };
   const saved = Object.values(results);
   if (saved.some(({ stale }) => !stale))
     return { state: 'unchecked', label: text('Not fully checked yet', '尚未完整检查') };

@@ -7,11 +7,12 @@ export function isUntested({ incomplete }: Pick<Verdict, 'incomplete'>): boolean
   return incomplete?.reason === 'fault-not-injected';
 }
 
-/** Returns the outcome to display for a saved result. An untested scene appears as inconclusive. */
+/** Returns the outcome to display for a saved result. A run that neither passed nor failed is undecided. */
 export function shownOutcome(
-  result: Pick<Verdict, 'outcome'> & { readonly untested?: boolean | undefined },
+  result: Pick<Verdict, 'outcome' | 'reason'> & { readonly untested?: boolean | undefined },
 ): Verdict['outcome'] {
-  return result.untested ? 'unknown' : result.outcome;
+  if (isFailure(result)) return 'violated';
+  return result.outcome === 'holds' && !result.untested ? 'holds' : 'unknown';
 }
 
 /** Abort reasons that are caused by the client's code and therefore count as failures. */

@@ -5,6 +5,7 @@ import { type AppSearchResult, untestedScenarios } from '../protocol/app/results
 import { isComplete } from '../protocol/search-result.ts';
 import { counted, joinSentences, type Text, text } from '../text/text.ts';
 import { crashesUntested, partialSummary } from './partial-search.ts';
+import { searchResultKinds } from './search-result-kinds.ts';
 import { searchSummary } from './search-summary.ts';
 import type { ResultKind } from './three-results.ts';
 
@@ -28,10 +29,7 @@ export function outcomeOf({
   return isComplete(search) && !interrupted && !awaitsCrashes ? 'holds' : 'unknown';
 }
 
-export function resultOf(result: AppSearchResult): ResultKind {
-  const outcome = outcomeOf(result);
-  return outcome === 'holds' ? 'passed' : outcome === 'violated' ? 'failed' : 'undecided';
-}
+export const resultOf = (result: AppSearchResult): ResultKind => searchResultKinds[outcomeOf(result)];
 
 export function summaryOf(result: AppSearchResult): Text {
   const { search, awaitsCrashes } = result;

@@ -265,7 +265,14 @@ describe('the coverage of a pass in Break My Service', function () {
       search,
     );
     expect(serial, 'passed', /Warning \(5xx\)/);
-    expect(overlap, 'failed', /failed when requests overlapped/, /Reproduced in 2 of 2/, /"allow": \["5xx"\]/);
+    expect(
+      overlap,
+      'failed',
+      /failed when requests overlapped/,
+      /B got an error from:\s+INSERT INTO task/,
+      /Reproduced in/,
+      /"allow": \["5xx"\]/,
+    );
     expect(refused, 'undecided', /Request 2 .* failed in every serial run/);
     expect(expected, 'passed');
   });

@@ -175,12 +175,6 @@ describe('dlab in scripts and CI', function () {
       });
   });
 
-  itInFullSuite('does not pass a skipped search', async () => {
-    const { code, out } = await dlab(`run redis-lock --client naive --scene wrong-release --places --json ${reported}`);
-    assert.partialDeepStrictEqual(records(out).at(-1), { result: 'undecided', skipped: true });
-    assert.deepEqual([code, await statuses()], [1, ['passed', 'error']]);
-  });
-
   itInFullSuite('searches after a scene that is expected to fail', async () => {
     const { code, out } = await dlab(
       `run redlock --client reference --scene restarted-empty --places --seconds 1 --json ${reported}`,

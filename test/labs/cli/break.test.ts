@@ -128,9 +128,9 @@ describe('dlab break', function () {
     assert.deepEqual([failed, skipped?.skipped, skipped?.complete], [1, true, false]);
   });
 
-  it('skips the search after an expected failure of a built-in client, and exits with 0', async () => {
+  it('skips the search after an expected failure of a built-in client, which is no pass', async () => {
     const [code, scene, search] = await runWithSearch('lost-reply', 'naive');
-    assert.deepEqual([code, scene?.verdict, search?.skipped, search?.complete], [0, 'violated', true, false]);
+    assert.deepEqual([code, scene?.verdict, search?.skipped, search?.complete], [1, 'violated', true, false]);
   });
 
   // In the default suite, `e2e/break.test.ts` covers a search that fails at an injection point.

@@ -136,7 +136,7 @@ describe('the report of a finding', () => {
       formatAppReplay(subject, 't', result),
     ])
       assert.deepEqual([status, lines[0][0], json.proposed], ['undecided', '?', true]);
-    assert.deepEqual([outcomeOf(result), regressionOutcome(result).state], ['proposed', 'skipped']);
+    assert.deepEqual([outcomeOf(result), regressionOutcome(result).state], ['proposed', 'errored']);
     assert.match(blamedLineOf({ client: 'mine' }, result.verdict).message.en, /^Difference to review/);
   });
 });

@@ -155,7 +155,7 @@ describe('a service file', () => {
       faults: [],
     };
     const file = await saveTest(root, test);
-    await saveTest(root, { ...test, invariant: 'renamed' });
+    await saveTest(root, { ...test, description: { en: 'new', 'zh-cn': '' } });
     assert.deepEqual(await listTests(root), [file]);
     assert.deepEqual(await readTest(root, file), test);
   });

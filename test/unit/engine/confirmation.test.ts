@@ -129,7 +129,7 @@ describe('an inconclusive result', () => {
       assert.equal(status, 'undecided');
       assert.ok(json && 'inconclusive' in json && String(lines?.[0]).startsWith('? '));
       assert.deepEqual([sceneGrade('right', verdict), sceneGrade('wrong', verdict)], ['incomplete', 'incomplete']);
-      assert.equal(testOutcome(verdict).state, 'skipped');
+      assert.equal(testOutcome(verdict).state, 'errored');
       assert.equal(withVerdict(progress, 'a.ts@1', 'scene', verdict), progress);
     }
   });

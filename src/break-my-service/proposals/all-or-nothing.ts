@@ -57,6 +57,8 @@ function comparison(parts: readonly Part[]): string {
     );
     const [value, start, step] = [`t${i + 1}.${alias}`, formatAmount(initial), changes.find(Boolean) ?? 0n];
     return {
+      value,
+      origin: `${start} ${step < 0n ? '-' : '+'}`,
       from: `(SELECT ${expression} AS ${alias} FROM ${source}) t${i + 1}`,
       moved: step < 0n ? `(${start} - ${value})` : initial ? `(${value} - ${start})` : value,
       size: formatAmount(step < 0n ? -step : step),
@@ -68,7 +70,13 @@ function comparison(parts: readonly Part[]): string {
     const next = numbers[i + 1];
     return next ? `${scaled(one, next)} <> ${scaled(next, one)}` : [];
   });
-  return `SELECT * FROM ${numbers.map(({ from }) => from).join(', ')} WHERE (${differences.join(' OR ')})`;
+  // Each number is followed by the value that the one before it implies.
+  const columns = numbers.map(({ value, origin, size }, i) => {
+    const other = numbers[i - 1];
+    const ratio = other?.size === size ? '' : ` * 1.0 * ${size} / ${other?.size}`;
+    return other ? `${value}, ${origin} ${other.moved}${ratio} AS expected_${i + 1}` : value;
+  });
+  return `SELECT ${columns.join(', ')} FROM ${numbers.map(({ from }) => from).join(', ')} WHERE (${differences.join(' OR ')})`;
 }
 
 /**

@@ -61,13 +61,32 @@ export function deriveInvariants(
     if (measure.followsCount && isProportional(series.changes, counts)) return [];
     // A value that only a later request stores is not the one that two racing requests would both store.
     if (measure.use === 'most' && new Set(series.changes).size > 1) return [];
-    const [claim, condition] = ruleFor(measure, series, samples, successes) ?? [];
-    const { subject, query, expression } = measure;
-    if (!claim) return [];
-    const name = text(`${subject.en} ${claim.en}`, subject['zh-cn'] + claim['zh-cn']);
-    return [{ name, query: `${query} ${expression} ${condition}` }];
+    const rule = ruleFor(measure, series, samples, successes);
+    return rule ? [bounded(measure, ...rule)] : [];
   };
   return measures.filter(({ use }) => use !== 'part').flatMap(derive);
+}
+
+type Bounds = readonly [min: string | undefined, max: string | undefined];
+
+/** The query returns the bounds beside the value, so that a violation can state both. */
+export function bounded(
+  { subject, expression, source, isRow }: Pick<Measure, 'subject' | 'expression' | 'source' | 'isRow'>,
+  claim: Text,
+  [min, max]: Bounds,
+): Derived {
+  const [expected, violation] =
+    min === max
+      ? [`${min} AS expected`, `<> ${min}`]
+      : min && max
+        ? [`${min} AS expected_min, ${max} AS expected_max`, `NOT BETWEEN ${min} AND ${max}`]
+        : [min ? `${min} AS expected_min` : `${max} AS expected_max`, min ? `< ${min}` : `> ${max}`];
+  const value = expression.includes('(') ? `${expression} AS actual` : expression;
+  const clause = !isRow ? 'HAVING' : source.includes(' WHERE ') ? 'AND' : 'WHERE';
+  return {
+    name: text(`${subject.en} ${claim.en}`, subject['zh-cn'] + claim['zh-cn']),
+    query: `SELECT ${value}, ${expected} FROM ${source} ${clause} ${expression} ${violation}`,
+  };
 }
 
 function ruleFor(
@@ -75,26 +94,25 @@ function ruleFor(
   { initial, changes }: Series,
   samples: readonly SerialSample[],
   successes: string | undefined,
-): [claim: Text, violation: string] | undefined {
+): [claim: Text, allowed: Bounds] | undefined {
   const sorted = [0n, ...changes].sort((a, b) => Number(a - b)).map((change) => formatAmount(initial + change));
   const [min, max] = [sorted[0], sorted.at(-1)];
-  if (use === 'most') return [text(`is at most ${max}`, `不超过 ${max}`), `> ${max}`];
-  if (min === max) return use === 'constant' ? [text(`stays ${min}`, `保持为 ${min}`), `<> ${min}`] : undefined;
+  if (use === 'most') return [text(`is at most ${max}`, `不超过 ${max}`), [undefined, max]];
+  if (min === max) return use === 'constant' ? [text(`stays ${min}`, `保持为 ${min}`), [min, min]] : undefined;
   const step = changes[samples.findIndex((sample) => sample.successes === 1)] ?? 0n;
   const isLinear = samples.every((sample, i) => changes[i] === step * BigInt(sample.successes));
   const repeats = successes && isLinear && samples.some((sample) => sample.successes > 1);
   if (use === 'constant' || (use === 'each' && !repeats)) return undefined;
-  if (!repeats)
-    return [text(`stays between ${min} and ${max}`, `保持在 ${min} 到 ${max} 之间`), `NOT BETWEEN ${min} AND ${max}`];
+  if (!repeats) return [text(`stays between ${min} and ${max}`, `保持在 ${min} 到 ${max} 之间`), [min, max]];
   const size = formatAmount(step < 0n ? -step : step);
   const change = size === '1' ? successes : `${size} * ${successes}`;
   return step < 0n
     ? [
         text(`starts at ${max} and falls by ${size} for each success`, `从 ${max} 起每成功一次减少 ${size}`),
-        `NOT BETWEEN ${min} AND ${max} - ${change}`,
+        [min, `${max} - ${change}`],
       ]
     : [
         text(`starts at ${min} and grows by ${size} for each success`, `从 ${min} 起每成功一次增加 ${size}`),
-        `NOT BETWEEN ${initial ? `${min} + ` : ''}${change} AND ${max}`,
+        [initial ? `${min} + ${change}` : change, max],
       ];
 }

@@ -20,8 +20,8 @@ export interface Measure {
   readonly expression: string;
   /** The table, with the condition that selects the measured rows. */
   readonly source: string;
-  /** A query that lacks only a condition on the expression. */
-  readonly query: string;
+  /** Whether the expression reads one row, rather than an aggregate. */
+  readonly isRow?: boolean;
   /** The measures to try if this one differs between equal runs, for example because IDs are random. */
   readonly fallback?: Measure;
   /** Set for a total that says nothing new if it merely follows the row count. */
@@ -45,7 +45,7 @@ export function formatAmount(amount: bigint): string {
   return `${amount / unit}.${String(amount % unit).padStart(decimals, '0')}`.replace(/\.?0*$/, '');
 }
 
-const wordsOf = (name: string): string => name.replace(/(?<=[a-z\d])(?=[A-Z])/g, '_').toLowerCase();
+export const wordsOf = (name: string): string => name.replace(/(?<=[a-z\d])(?=[A-Z])/g, '_').toLowerCase();
 const label =
   /(^|_)(u?id|by|at|ms|time|date|timestamp|duration|port|version|revision|status|state|type|kind|flag|deleted|attempts?|retries)$|^is_/;
 
@@ -56,6 +56,12 @@ export const isBookkeeping = (table: string): boolean =>
 /** Returns whether a column holds an amount, rather than an ID, a time or a code. */
 export const isAmount = ({ name, type, key, generated }: Column): boolean =>
   ['integer', 'decimal', 'float'].includes(type) && !key && !generated && !label.test(wordsOf(name));
+
+/** Returns whether a column or key is named like a number that is often negative. */
+export const isSigned = (name: string): boolean =>
+  /(^|[^a-z])(score|votes?|karma|rating|rank|position|offset|delta|change|diff|net|lat|lng|x|y)($|[^a-z])/.test(
+    wordsOf(name),
+  );
 
 const state =
   /(^|_)(status|state|phase|stage|step|type|kind|direction|reason|result|response|outcome|error|flag|paid|sent|done|(?!created|updated|modified)[a-z]{2,}ed)(_|$)|^is_|(cancel|pay|finish)_time/;
@@ -78,7 +84,7 @@ export function equals({ name, quoted, type }: Column, value: string | null | un
   return `${quoted} = ${type === 'integer' || type === 'decimal' ? value : `'${value}'`}`;
 }
 
-const keysOf = (columns: readonly Column[]): [number, Column][] =>
+export const keysOf = (columns: readonly Column[]): [number, Column][] =>
   [...columns.entries()].filter(([, { key }]) => key === 'primary');
 
 /** Pairs each row after a run with the same row before it, if there was one. */
@@ -101,7 +107,6 @@ export function measuresOf(name: string, columns: readonly Column[], { before, a
     use,
     expression: 'count(*)',
     source: where ? `${table} WHERE ${where}` : table,
-    query: `SELECT count(*) FROM ${table}${where ? ` WHERE ${where}` : ''} HAVING`,
     of: (rows) => BigInt(rows.filter(has).length) * unit,
   });
 
@@ -132,7 +137,6 @@ export function measuresOf(name: string, columns: readonly Column[], { before, a
       use: 'range',
       expression: `coalesce(sum(${expression}), 0)`,
       source: table,
-      query: `SELECT sum(${column.quoted}) FROM ${table} HAVING`,
       followsCount: changed.length === 0,
       of: (rows) => rows.reduce((sum, row) => sum + parseAmount(row[i]), 0n),
     };
@@ -147,7 +151,7 @@ export function measuresOf(name: string, columns: readonly Column[], { before, a
         use: 'range',
         expression,
         source: `${table} WHERE ${where}`,
-        query: `SELECT ${column.quoted} FROM ${table} WHERE ${where} AND`,
+        isRow: true,
         fallback: total,
         of(rows) {
           const found = rows.find((one) => keys.every(([at]) => one[at] === row[at]));

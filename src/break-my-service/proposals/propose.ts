@@ -3,7 +3,6 @@
 import { quoteName } from '../../common/sql/qualified-tables.ts';
 import { HumanError } from '../../common/text/errors.ts';
 import { type Language, type Text, text } from '../../common/text/text.ts';
-import type { Column } from '../../servers/core/app-data.ts';
 import { countedCalls } from '../calls/call-counts.ts';
 import { isSql } from '../report/writes.ts';
 import type { CaseRun } from '../run/run-case.ts';
@@ -19,81 +18,24 @@ import {
   type SqlTarget,
   serviceOf,
 } from '../service-file/config.ts';
+import { writtenFile } from '../service-file/consistency.ts';
 import { editJsonFile, type JsonEdit } from '../service-file/edit.ts';
 import { proposalsOf } from '../service-file/invariant-lists.ts';
 import { type App, readApp } from '../service-file/read.ts';
 import { asWritten } from '../service-file/resolve.ts';
 import { matchesStatus } from '../service-file/syntax.ts';
-import { catalogDatabases, type SqlDatabase } from '../system/databases.ts';
+import type { SqlDatabase } from '../system/databases.ts';
 import type { HttpResponse } from '../system/http.ts';
 import { inferOutcome, looksRefused, withOutcome } from '../system/outcome.ts';
 import { runQuery } from '../system/queries.ts';
 import type { AppSandbox } from '../system/sandbox.ts';
 import { deriveAllOrNothing, type SampledTable } from './all-or-nothing.ts';
 import { type Derived, deriveInvariants } from './derive.ts';
-import { expressionOf, isBookkeeping, isState, type Row } from './measures.ts';
+import { belowZero, hasStock, isCharge, limitOnSuccesses, repeatedCharges, withoutRepeats } from './questions.ts';
+import { type Sample, sample, type Table, tablesOf } from './samples.ts';
 
 /** Repeating a run reveals the values that are random or depend on the time. */
 const repeats = 3;
-const maxRows = 50_000;
-
-interface Table {
-  readonly name: string;
-  readonly database: SqlDatabase;
-  readonly columns: readonly Column[];
-}
-
-interface Sample {
-  readonly run: CaseRun;
-  /** The rows of each table. */
-  readonly before: readonly Row[][];
-  readonly after: readonly Row[][];
-}
-
-async function tablesOf({ deployment: { sandbox }, effects }: ScenarioRunner): Promise<Table[]> {
-  const ignored = sandbox.app.config.ignore.map((name) => name.toLowerCase());
-  const tables: Table[] = [];
-  for (const name of effects.writtenTables.filter((one) => !isBookkeeping(one) && !ignored.includes(one))) {
-    for (const database of catalogDatabases(sandbox)) {
-      const prefix = database.service === undefined ? '' : `${database.name}.`;
-      const all = (await database.data.columns(name)).filter((one) => one.key || one.type !== 'other' || isState(one));
-      for (const [table, columns] of Map.groupBy(all, (column) => column.table)) {
-        const size = Number((await database.data.query(`SELECT count(*) FROM ${table}`)).rows[0]?.[0]);
-        if (size <= maxRows) tables.push({ name: prefix + table.replace(/["`]/g, ''), database, columns });
-      }
-    }
-  }
-  return tables;
-}
-
-async function readRows(tables: readonly Table[]): Promise<Row[][]> {
-  const all: Row[][] = [];
-  for (const { database, columns } of tables) {
-    const result = await database.data.query(`SELECT ${columns.map(expressionOf)} FROM ${columns[0]?.table}`);
-    // Long text is never compared.
-    all.push(result.rows.map((row) => row.map((value) => (value && value.length > 100 ? '…' : value))));
-  }
-  return all;
-}
-
-/** Runs the first request alone, then the first two, and so on. */
-async function sample(runner: ScenarioRunner, tables: readonly Table[]): Promise<Sample[]> {
-  const orders = runner.baseline.runs.flatMap(({ planned: { order } }) => order.map((_, i) => order.slice(0, i + 1)));
-  const samples: Sample[] = [];
-  let before: Row[][] = [];
-  runner.behavior.beforeRequests = async () => {
-    before = await readRows(tables);
-  };
-  try {
-    for (const order of Array.from({ length: repeats }, () => orders).flat()) {
-      const run = await runner.serial(order, 'observe');
-      samples.push({ run, before, after: await readRows(tables) });
-    }
-  } finally {
-    runner.behavior.beforeRequests = undefined;
-  }
-  return samples;
-}
 
 /**
  * Fills a scenario's `proposed` field, and sets `outcome` if the responses need it. Returns notes for the user.
@@ -104,11 +46,20 @@ export async function propose(runner: ScenarioRunner, language: Language): Promi
   const { app, progress } = deployment.sandbox;
   const { config } = app;
   const scenario = deployment.scenario(name);
+  // Deleting the last proposal answers it, and does not ask for new ones.
+  if (Object.keys(writtenFile(app).scenarios[name]?.proposed ?? {}).length > 0) return [];
   if (!scenario.canFailBuild) requireEffect(runner);
   await requireSharedSession(runner);
   progress(text(`${name}: proposing invariants`, `${name}：正在生成建议的不变量`));
-  const tables = await tablesOf(runner);
-  const samples = await sample(runner, tables);
+  const { writtenTables } = runner.effects;
+  const steps = baseline.runs.flatMap(({ stage }) => stage.trace.steps.filter(isSql));
+  const used = new Set(steps.flatMap(({ command }) => command.statement.subjects.map((one) => one.toLowerCase())));
+  const written = await tablesOf(runner, writtenTables);
+  const onlyRead = [...used].filter((table) => !writtenTables.includes(table));
+  const tables = [...written, ...(await tablesOf(runner, onlyRead)).filter(hasStock)];
+  // The first request runs alone, then the first two, and so on.
+  const orders = baseline.runs.flatMap(({ planned: { order } }) => order.map((_, i) => order.slice(0, i + 1)));
+  const samples = await sample(runner, tables, Array.from({ length: repeats }, () => orders).flat(), 'observe');
   const alone = responsesIn(samples.flatMap(({ run }) => (run.planned.order.length === 1 ? run : [])));
   const inferred = config.outcome ? undefined : inferOutcome(alone);
   // A new rule must not change the results of accepted invariants, or reject the other responses of a login.
@@ -128,18 +79,32 @@ export async function propose(runner: ScenarioRunner, language: Language): Promi
       after: after[i] ?? [],
     })),
   }));
-  const count = inferred === outcome ? `\${count.${status}}` : undefined;
-  const derived = sampled.flatMap(({ name, columns, samples, database }) =>
-    deriveInvariants(name, columns, samples, count).map((one) => ({ ...one, ...targetOf(app, database) })),
-  );
+  const changed = sampled.slice(0, written.length);
+  const forEach = (derive: (table: SampledTable) => Derived[]): (Derived & SqlTarget)[] =>
+    changed.flatMap((table) => derive(table).map((one) => ({ ...one, ...targetOf(app, table.database) })));
+  const charges = forEach((table) => repeatedCharges(table, scenario));
+  const calls = [...callLimits(config, scenario, samples, language)];
+  // After a fix, a repeated request may succeed and change nothing.
+  const mayBeFixed = charges.length > 0 || calls.some(({ isQuestion }) => isQuestion);
+  const count = inferred === outcome && !mayBeFixed ? `\${count.${status}}` : undefined;
+  const derived = forEach(({ name, columns, samples }) => deriveInvariants(name, columns, samples, count));
   const noRows: Record<string, Query> = {};
-  for (const { name, ...entry } of [...derived, ...(await acrossTables(deployment.sandbox, sampled))])
+  for (const { name, ...entry } of [
+    ...forEach(belowZero),
+    ...charges,
+    ...derived,
+    ...(await acrossTables(deployment.sandbox, changed)),
+  ])
     if (deployment.sandbox.credentials.text(entry.query) === entry.query) noRows[name[language]] = entry;
   const most = Math.max(...[...samples.map(({ run }) => run), ...baseline.runs].map(successesIn));
   const claim = text(`at most ${most} of the requests can succeed`, `最多 ${most} 个请求成功`)[language];
   const isLimited = most > 0 && most < scenario.together.length && !baseline.runs.some(onlyQueues);
-  const responses = isLimited ? { [claim]: `at most ${most} ${status}` } : {};
-  const proposed = { noRows, responses, calls: Object.fromEntries(callLimits(config, samples, language)) };
+  const limit = count ? limitOnSuccesses(sampled, samples, scenario, successesIn) : undefined;
+  const responses = {
+    ...(limit && { [limit.name[language]]: `at most ${limit.most} ${status}` }),
+    ...(isLimited && { [claim]: `at most ${most} ${status}` }),
+  };
+  const proposed = { noRows, responses, calls: Object.fromEntries(calls.map(({ name, rule }) => [name, rule])) };
   if (proposalsOf({ proposed }).length === 0) {
     return [
       text(
@@ -182,14 +147,32 @@ async function acrossTables(sandbox: AppSandbox, tables: (Table & SampledTable)[
 }
 
 /** Limits the calls that may not be safe to repeat. HTTP defines the other methods as idempotent. */
-function* callLimits(config: AppConfig, samples: readonly Sample[], language: Language): Generator<[string, string]> {
+function* callLimits(
+  config: AppConfig,
+  scenario: Scenario,
+  samples: readonly Sample[],
+  language: Language,
+): Generator<{ name: string; rule: string; isQuestion: boolean }> {
   for (const { name: service, routes = {} } of Object.values(config.services)) {
     for (const [route, { list, find }] of Object.entries(routes)) {
       if (!/^(POST|PATCH) \//i.test(route) || list || find) continue;
       const filter = { route, service, containing: '' };
-      const most = Math.max(...samples.map(({ run }) => countedCalls(run.stage, filter, {}).length));
+      const counts = samples.map(({ run }) => BigInt(countedCalls(run.stage, filter, {}).length));
+      const most = Math.max(...counts.map(Number));
+      const once =
+        isCharge(`${service} ${route}`) &&
+        withoutRepeats(
+          counts,
+          samples.map(({ run }) => run.planned),
+          scenario,
+        );
+      const question = text(
+        `a repeated request does not repeat ${route} to ${service}`,
+        `重复的请求不会再次向 ${service} 发送 ${route}`,
+      );
+      if (once) yield { name: question[language], rule: `at most ${once} ${route} to ${service}`, isQuestion: true };
       const claim = text(`${service} accepts at most ${most} ${route}`, `${service} 最多接受 ${most} 次 ${route}`);
-      if (most > 0) yield [claim[language], `at most ${most} ${route} to ${service}`];
+      if (most > 0) yield { name: claim[language], rule: `at most ${most} ${route} to ${service}`, isQuestion: false };
     }
   }
 }

@@ -3,14 +3,11 @@ import type { AppSearchResult } from '../../common/protocol/app/results.ts';
 import { isComplete } from '../../common/protocol/search-result.ts';
 import { type Text, text } from '../../common/text/text.ts';
 import { searchResultOf } from '../report/search-result.ts';
-import { finalAttempts } from '../run/invariants.ts';
-import type { CaseRun } from '../run/run-case.ts';
 import type { ScenarioRunner } from '../search/scenario-runner.ts';
 import { type SearchLimits, searchScenario } from '../search/search-scenario.ts';
 import { requireSharedSession } from '../search/shared-session.ts';
-import type { Scenario } from '../service-file/config.ts';
 import { proposalsOf } from '../service-file/invariant-lists.ts';
-import { describeResponse } from '../system/http.ts';
+import { unaskedQuestions } from './questions.ts';
 
 /** @param beforeCrashes receives the result so far */
 export async function searchWithProposals(
@@ -30,10 +27,14 @@ export async function searchWithProposals(
     await runner.recover();
     await requireSharedSession(runner);
   }
-  const result = await searchResultOf(runner, first, limits.seed);
+  const result = await searchResultOf(
+    runner,
+    { ...first, gaps: [...first.gaps, ...unaskedQuestions(scenario)] },
+    limits.seed,
+  );
   const run = first.failure?.run;
   if (proposalsOf(scenario).length === 0 || (run && !run.violation?.proposed)) return result;
-  result.notes.unshift(...(run ? outcomeNotes(run) : []), ...reviewNotes(runner, scenario));
+  result.notes.unshift(reviewNote(runner.deployment.sandbox.app.file));
   if (!run || !scenario.canFailBuild) return result;
   // The first search stopped early, so a violation of an accepted invariant may remain to be found.
   runner.behavior.checksProposals = false;
@@ -45,28 +46,9 @@ export async function searchWithProposals(
   return { ...result, notes: [...result.notes, ...others] };
 }
 
-/** Serial runs do not show how a service reports an error, so a failure may have been counted as a success. */
-function outcomeNotes({ stage, violation }: CaseRun): Text[] {
-  const { response } = finalAttempts(stage).find((attempt) => stage.hasFailedCommand(attempt)) ?? {};
-  if (violation?.calls?.tooMany) return [];
-  if (!response || (response.status ?? 500) >= 400 || violation?.query?.includes('{count.') === false) return [];
-  const shown = describeResponse(response);
-  return [
-    text(
-      `The response after the fault counted as a success (${shown}). If it reports a failure, describe that in "outcome".`,
-      `故障之后的响应被计为成功（${shown}）。如果它表示失败，请用 "outcome" 加以说明。`,
-    ),
-  ];
-}
-
-function reviewNotes({ deployment }: ScenarioRunner, scenario: Scenario): Text[] {
-  const { file } = deployment.sandbox.app;
-  const names = proposalsOf(scenario).map(({ name }) => name);
-  return [
-    text(`Proposed invariants: ${names.join('; ')}.`, `建议的不变量：${names.join('；')}。`),
-    text(
-      `Review them in ${file}, and delete any that your service need not keep. They can fail a build after you accept them, in the editor or with --accept. If the seed data or the requests change, set "proposed" to {} to get new ones.`,
-      `请在 ${file} 中审阅，并删除服务无需满足的条目。在编辑器中或用 --accept 接受之后，它们才会导致构建失败。如果初始数据或请求有变，请把 "proposed" 设为 {} 以重新生成。`,
-    ),
-  ];
+function reviewNote(file: string): Text {
+  return text(
+    `Review "proposed" in ${file}: delete what need not hold, and accept the rest in the editor or with --accept. To get new proposals, set it to {}.`,
+    `请审阅 ${file} 中的 "proposed"：删除无需成立的条目，再在编辑器中或用 --accept 接受其余条目。如需重新生成，请把它设为 {}。`,
+  );
 }

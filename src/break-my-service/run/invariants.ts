@@ -4,15 +4,18 @@ import type { JsonPath } from '../../common/history/json-position.ts';
 import type { OffendingRows } from '../../common/protocol/app/evidence.ts';
 import { processRedactor } from '../../common/redaction/process-secrets.ts';
 import { type Text, text } from '../../common/text/text.ts';
+import { formatList } from '../../engine/checkers/core/message-formatting.ts';
 import type { QueryResult } from '../../servers/core/app-data.ts';
 import { countedCalls } from '../calls/call-counts.ts';
 import { AppFileError } from '../service-file/app-file-error.ts';
 import { callVariablesIn, routesFor } from '../service-file/call-conditions.ts';
 import type { Invariants, Scenario } from '../service-file/config.ts';
 import { stringifyExact } from '../service-file/exact-json.ts';
+import { proposalsOf } from '../service-file/invariant-lists.ts';
 import { matchesStatus, parseCallCondition, parseCondition, type ResponseCondition } from '../service-file/syntax.ts';
 import { countVariable, type Variables, variablesIn } from '../service-file/variables.ts';
-import { parsedBody } from '../system/http.ts';
+import { describeResponse, type HttpResponse, parsedBody } from '../system/http.ts';
+import { missingOutcome, withOutcome } from '../system/outcome.ts';
 import { runQuery } from '../system/queries.ts';
 import { runScript } from '../system/steps.ts';
 import type { Violation } from './checker.ts';
@@ -48,7 +51,40 @@ export async function evaluateInvariants(
   scenario: Scenario,
   saved: RunVariables,
 ): Promise<Violation | undefined> {
-  const attempts = finalAttempts(stage);
+  const { behavior, deployment, injected, trace } = stage;
+  const [attempts, first] = [finalAttempts(stage), trace.attempts[0]];
+  const hasEffect = trace.steps.some((step) => step.attempt === first && (step.isDurable || step.command.call));
+  if (first?.response && hasEffect && injected.length === 0) behavior.successes.set(first.request, first.response);
+  const violation = await evaluate(stage, name, scenario, saved, attempts);
+  if (!violation || deployment.config.outcome || violation.query?.includes('{count.') === false) return violation;
+  const rule = missingOutcome(
+    [...behavior.successes.values()],
+    attempts.flatMap(({ response }) => response ?? []),
+  );
+  if (!rule) return violation;
+  const reread = attempts.map((one) => ({
+    ...one,
+    response: one.response && withOutcome(one.response, rule, stage.hasFailedCommand(one)),
+  }));
+  const remaining = await evaluate(stage, name, scenario, saved, reread);
+  // A caller that reads only the status would be misled, so only the user can dismiss the violation.
+  if (remaining?.invariant !== violation.invariant) {
+    const body = describeResponse(attempts.find((_, i) => reread[i]?.response?.failure)?.response as HttpResponse);
+    behavior.doubt ??= text(
+      `"${violation.invariant}" is violated only if the response ${body} is a success. If it reports a failure, add "outcome": ${JSON.stringify(rule)} to ${deployment.sandbox.app.file}.`,
+      `只有把响应 ${body} 算作成功时，才会违反“${violation.invariant}”。如果它表示失败，请在 ${deployment.sandbox.app.file} 中添加 "outcome": ${JSON.stringify(rule)}。`,
+    );
+  }
+  return remaining;
+}
+
+async function evaluate(
+  stage: AppStage,
+  name: string,
+  scenario: Scenario,
+  saved: RunVariables,
+  attempts: readonly Attempt[],
+): Promise<Violation | undefined> {
   const variables: Record<string, unknown> = { ...saved.A, port: stage.deployment.named('A').port };
   for (const variable of variablesIn(JSON.stringify(scenario))) {
     const status = countVariable.exec(variable)?.[1];
@@ -69,9 +105,57 @@ export async function evaluateInvariants(
   const context = { stage, path: ['scenarios', name], scenario, variables, attempts };
   const violation = (await runAfter(stage, name, both)) ?? (await check(context));
   if (violation || !scenario.proposed || !stage.behavior.checksProposals) return violation;
-  const proposed = { ...scenario, ...scenario.proposed, commands: {} };
-  const difference = await check({ ...context, path: [...context.path, 'proposed'], scenario: proposed });
-  return difference && { ...difference, proposed: true };
+  const differences: Violation[] = [];
+  for (const { kind, name } of proposalsOf(scenario)) {
+    const only = {
+      ...scenario,
+      noRows: {},
+      responses: {},
+      calls: {},
+      commands: {},
+      [kind]: { [name]: scenario.proposed[kind][name] },
+    };
+    const difference = await check({ ...context, path: [...context.path, 'proposed'], scenario: only });
+    if (difference && stage.injected.length > 0) return { ...difference, proposed: true };
+    if (difference) differences.push(difference);
+  }
+  return question(differences, stage.deployment.sandbox.app.file);
+}
+
+/** Asks about the proposals that a run without faults violates. One answer settles all of them. */
+function question(differences: readonly Violation[], file: string): Violation | undefined {
+  const [first] = differences;
+  if (!first) return undefined;
+  const names = formatList(differences.map(({ invariant }) => `"${invariant}"`));
+  const observed = text(
+    `${first.observed.en}. Is that intended? If so, delete ${names.en} from "proposed" in ${file}. If it is a bug, accept the proposals in the editor or with --accept, and the test fails until you fix it`,
+    `${first.observed['zh-cn']}。这符合预期吗？如果符合，请从 ${file} 的 "proposed" 中删除 ${names['zh-cn']}。如果是 bug，请在编辑器中或用 --accept 接受建议，此后测试会一直失败，直到修复为止`,
+  );
+  return { ...first, observed, proposed: true };
+}
+
+/** Describes the first value in a row that misses a column such as `expected` or `expected_max` after it. */
+function missedValue({ columns, values: [row = []] }: OffendingRows): Text | undefined {
+  for (const [i, column] of columns.entries()) {
+    const at = columns.findLastIndex((one, j) => j < i && !one.startsWith('expected'));
+    if (!column.startsWith('expected') || at < 0 || row[i] === row[at]) continue;
+    const excess = Math.sign(Number(row[at]) - Number(row[i]));
+    const [allowed, en, zh] = column.endsWith('_min')
+      ? [1, 'at least ', '至少']
+      : column.endsWith('_max')
+        ? [-1, 'at most ', '至多']
+        : [0, '', ''];
+    if (excess === 0 || excess === allowed) continue;
+    const [actual, expected] = [row[at], row[i]].map((one) =>
+      String(one).replace(/^(-?\d+)(?:\.0+|(\.\d+?)0+)$/, '$1$2'),
+    );
+    const name = columns[at] === 'actual' ? text('the value', '该值') : text(`${columns[at]}`, `${columns[at]} `);
+    return text(
+      `${name.en} should be ${en}${expected}, but was ${actual}`,
+      `${name['zh-cn']}应${zh}为 ${expected}，实际为 ${actual}`,
+    );
+  }
+  return undefined;
 }
 
 function tableOf({ columns, rows }: QueryResult): OffendingRows {
@@ -85,7 +169,7 @@ function tableOf({ columns, rows }: QueryResult): OffendingRows {
   return { columns, values: rows.slice(0, limits.rows).map((row) => row.map(cell)), total: rows.length };
 }
 
-async function queries({ stage, path, scenario, variables }: Context): Promise<Violation | undefined> {
+async function queries({ stage, path, scenario, variables, attempts }: Context): Promise<Violation | undefined> {
   const { sandbox } = stage.deployment;
   for (const [invariant, entry] of Object.entries(scenario.noRows)) {
     const invalid = (why: Text): AppFileError => new AppFileError(sandbox.app, [...path, 'noRows', invariant], why);
@@ -104,8 +188,13 @@ async function queries({ stage, path, scenario, variables }: Context): Promise<V
     // "Returned 1 row" would contradict a count of 2.
     const isAmount = path.at(-1) === 'proposed' || /^(count|sum)\b/i.test(String(rows.columns));
     const value = isAmount && count * rows.columns.length === 1 && rows.values[0]?.[0];
-    const observed = value
-      ? text(`the value was ${value}`, `实际值为 ${value}`)
+    const stated = missedValue(rows) ?? (value && text(`the value was ${value}`, `实际值为 ${value}`));
+    const successes = attempts.filter(({ response }) => (response?.status ?? 500) < 400).length;
+    const observed = stated
+      ? text(
+          `${successes} of ${attempts.length} ${attempts.length === 1 ? 'request' : 'requests'} succeeded, and ${stated.en}`,
+          `${attempts.length} 个请求中有 ${successes} 个成功，${stated['zh-cn']}`,
+        )
       : text(`the query returned ${count} ${count === 1 ? 'row' : 'rows'}`, `查询返回了 ${count} 行`);
     return { kind: 'noRows', invariant, query: entry.query, observed, rows };
   }

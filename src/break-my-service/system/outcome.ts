@@ -106,3 +106,23 @@ export function apparentOutcome(response: HttpResponse): string | undefined {
     })
     .join();
 }
+
+/** Returns a rule under which one of the 2xx `responses` is a failure, and none of the known `successes` is. */
+export function missingOutcome(
+  successes: readonly HttpResponse[],
+  responses: readonly HttpResponse[],
+): OutcomeRule | undefined {
+  const usual = successes.filter((one) => isOk(one) && !looksRefused(one));
+  const unusual = responses.filter(
+    (one) => looksRefused(one) || !usual.map(apparentOutcome).includes(apparentOutcome(one)),
+  );
+  const byField = unusual.flatMap(fieldsOf).flatMap(([name]): OutcomeRule[] => {
+    const values = new Set(usual.map((one) => new Map(fieldsOf(one)).get(name) ?? null));
+    return conventionalField.test(name) && values.size > 0
+      ? [{ success: { [`$.${name}`]: [...values] } as Fields }]
+      : [];
+  });
+  const fails = (rule: OutcomeRule, some: readonly HttpResponse[]): boolean =>
+    some.some((one) => withOutcome(one, rule).failure);
+  return [inferOutcome(usual), ...byField].find((rule) => rule && fails(rule, responses) && !fails(rule, usual));
+}

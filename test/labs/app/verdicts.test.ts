@@ -67,7 +67,7 @@ describe('the verdicts of Break My Service', function () {
     const { finding, sentence, diagnosis } = buy.search?.verdict ?? assert.fail(buy.message);
     assert.match(
       sentence.en,
-      /proposed invariant "account.balance \(id = 'ann'\) stays between 0 and 100".*: the value was -100/,
+      /proposed invariant "account.balance \(id = 'ann'\) stays between 0 and 100".*: 2 of 2 requests succeeded, and balance should be at least 0, but was -100/,
     );
     assert.match(diagnosis.fault.en, /Buy/);
     assert.equal(finding.proposed, true);

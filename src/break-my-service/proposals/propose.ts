@@ -13,6 +13,7 @@ import { AppFileError } from '../service-file/app-file-error.ts';
 import {
   type AppConfig,
   type Invariants,
+  type OutcomeRule,
   type Query,
   type Scenario,
   type SqlTarget,
@@ -25,14 +26,14 @@ import { type App, readApp } from '../service-file/read.ts';
 import { asWritten } from '../service-file/resolve.ts';
 import { matchesStatus } from '../service-file/syntax.ts';
 import type { SqlDatabase } from '../system/databases.ts';
-import type { HttpResponse } from '../system/http.ts';
 import { inferOutcome, looksRefused, withOutcome } from '../system/outcome.ts';
 import { runQuery } from '../system/queries.ts';
 import type { AppSandbox } from '../system/sandbox.ts';
 import { deriveAllOrNothing, type SampledTable } from './all-or-nothing.ts';
 import { type Derived, deriveInvariants } from './derive.ts';
-import { belowZero, hasStock, isCharge, limitOnSuccesses, repeatedCharges, withoutRepeats } from './questions.ts';
-import { type Sample, sample, type Table, tablesOf } from './samples.ts';
+import { hasStock, limitOnSuccesses } from './oversales.ts';
+import { belowZero, isCharge, repeatedCharges, withoutRepeats } from './questions.ts';
+import { sample, type Table, tablesOf } from './samples.ts';
 
 /** Repeating a run reveals the values that are random or depend on the time. */
 const repeats = 3;
@@ -60,15 +61,19 @@ export async function propose(runner: ScenarioRunner, language: Language): Promi
   // The first request runs alone, then the first two, and so on.
   const orders = baseline.runs.flatMap(({ planned: { order } }) => order.map((_, i) => order.slice(0, i + 1)));
   const samples = await sample(runner, tables, Array.from({ length: repeats }, () => orders).flat(), 'observe');
-  const alone = responsesIn(samples.flatMap(({ run }) => (run.planned.order.length === 1 ? run : [])));
+  const runs = samples.map(({ run }) => run);
+  const alone = responsesIn(runs.filter(({ planned }) => planned.order.length === 1));
   const inferred = config.outcome ? undefined : inferOutcome(alone);
   // A new rule must not change the results of accepted invariants, or reject the other responses of a login.
   const isAffected = (one: Scenario): boolean =>
     one.canFailBuild || (inferred?.success['$'] !== undefined && one.before.some((step) => 'send' in step));
   const outcome = Object.values(config.scenarios).some(isAffected) ? undefined : inferred;
   const status = alone.some((response) => matchesStatus('2xx', response.status)) ? '2xx' : '3xx';
-  const isSuccess = (response: HttpResponse): boolean => matchesStatus(status, withOutcome(response, outcome).status);
-  const successesIn = (run: CaseRun): number => responsesIn([run]).filter(isSuccess).length;
+  const successesUnder =
+    (rule: OutcomeRule | undefined) =>
+    (run: CaseRun): number =>
+      responsesIn([run]).filter((response) => matchesStatus(status, withOutcome(response, rule).status)).length;
+  const successesIn = successesUnder(outcome);
 
   const sampled = tables.map((table, i) => ({
     ...table,
@@ -83,7 +88,7 @@ export async function propose(runner: ScenarioRunner, language: Language): Promi
   const forEach = (derive: (table: SampledTable) => Derived[]): (Derived & SqlTarget)[] =>
     changed.flatMap((table) => derive(table).map((one) => ({ ...one, ...targetOf(app, table.database) })));
   const charges = forEach((table) => repeatedCharges(table, scenario));
-  const calls = [...callLimits(config, scenario, samples, language)];
+  const calls = [...callLimits(config, scenario, runs, language)];
   // After a fix, a repeated request may succeed and change nothing.
   const mayBeFixed = charges.length > 0 || calls.some(({ isQuestion }) => isQuestion);
   const count = inferred === outcome && !mayBeFixed ? `\${count.${status}}` : undefined;
@@ -96,12 +101,12 @@ export async function propose(runner: ScenarioRunner, language: Language): Promi
     ...(await acrossTables(deployment.sandbox, changed)),
   ])
     if (deployment.sandbox.credentials.text(entry.query) === entry.query) noRows[name[language]] = entry;
-  const most = Math.max(...[...samples.map(({ run }) => run), ...baseline.runs].map(successesIn));
+  const most = Math.max(...[...runs, ...baseline.runs].map(successesIn));
   const claim = text(`at most ${most} of the requests can succeed`, `最多 ${most} 个请求成功`)[language];
   const isLimited = most > 0 && most < scenario.together.length && !baseline.runs.some(onlyQueues);
-  const limit = count ? limitOnSuccesses(sampled, samples, scenario, successesIn) : undefined;
+  const limit = limitOnSuccesses(sampled, runs, scenario, successesUnder(inferred));
   const responses = {
-    ...(limit && { [limit.name[language]]: `at most ${limit.most} ${status}` }),
+    ...(limit && { [deployment.sandbox.credentials.text(limit.name[language])]: `at most ${limit.most} ${status}` }),
     ...(isLimited && { [claim]: `at most ${most} ${status}` }),
   };
   const proposed = { noRows, responses, calls: Object.fromEntries(calls.map(({ name, rule }) => [name, rule])) };
@@ -150,22 +155,17 @@ async function acrossTables(sandbox: AppSandbox, tables: (Table & SampledTable)[
 function* callLimits(
   config: AppConfig,
   scenario: Scenario,
-  samples: readonly Sample[],
+  runs: readonly CaseRun[],
   language: Language,
 ): Generator<{ name: string; rule: string; isQuestion: boolean }> {
+  const plans = runs.map(({ planned }) => planned);
   for (const { name: service, routes = {} } of Object.values(config.services)) {
     for (const [route, { list, find }] of Object.entries(routes)) {
       if (!/^(POST|PATCH) \//i.test(route) || list || find) continue;
       const filter = { route, service, containing: '' };
-      const counts = samples.map(({ run }) => BigInt(countedCalls(run.stage, filter, {}).length));
+      const counts = runs.map((run) => BigInt(countedCalls(run.stage, filter, {}).length));
       const most = Math.max(...counts.map(Number));
-      const once =
-        isCharge(`${service} ${route}`) &&
-        withoutRepeats(
-          counts,
-          samples.map(({ run }) => run.planned),
-          scenario,
-        );
+      const once = isCharge(`${service} ${route}`) && withoutRepeats(counts, plans, scenario);
       const question = text(
         `a repeated request does not repeat ${route} to ${service}`,
         `重复的请求不会再次向 ${service} 发送 ${route}`,

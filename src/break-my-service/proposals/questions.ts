@@ -2,10 +2,7 @@
  * Proposes the safe rule where serial runs did something that is usually a bug. The serial runs violate that rule, so the
  * search asks about it until the user accepts or deletes it.
  */
-import { sqlValues } from '../../common/sql/values.ts';
 import { type Text, text } from '../../common/text/text.ts';
-import type { Column } from '../../servers/core/app-data.ts';
-import type { CaseRun } from '../run/run-case.ts';
 import { firstEqual } from '../search/baseline.ts';
 import type { HttpRequest, Scenario } from '../service-file/config.ts';
 import { stringifyExact } from '../service-file/exact-json.ts';
@@ -22,9 +19,7 @@ import {
   pairsOf,
   parseAmount,
   type Row,
-  wordsOf,
 } from './measures.ts';
-import type { Sample } from './samples.ts';
 
 export function belowZero({ name, columns, samples }: SampledTable): Derived[] {
   return [...columns.entries()].flatMap(([i, column]) => {
@@ -70,7 +65,7 @@ const namesOneThing = new RegExp(
   'i',
 );
 
-const contentOf = ({ send, headers, json, form, body }: HttpRequest): string =>
+export const contentOf = ({ send, headers, json, form, body }: HttpRequest): string =>
   `${send} ${stringifyExact({ headers, json, form })} ${body}`;
 
 const isRepeat = ({ together }: Scenario, order: readonly number[]): boolean => {
@@ -119,84 +114,10 @@ export function repeatedCharges({ name, columns, samples }: SampledTable, scenar
   });
 }
 
-const stock =
-  /[._](stock|inventory|remaining|seats|left)(_(count|qty|quantity|num))?$|(products?|goods|skus?|stocks?|inventory)\.(num|number|qty|quantity|count)$/;
-const isStock = (column: Column): boolean =>
-  isAmount(column) && stock.test(wordsOf(`${column.table}.${column.name}`.replace(/["`]/g, '')));
-export const hasStock = ({ columns }: Pick<SampledTable, 'columns'>): boolean => columns.some(isStock);
-
-/** Finds a request that succeeded although nothing was left, where no query can show it. */
-export function limitOnSuccesses(
-  tables: readonly SampledTable[],
-  samples: readonly Sample[],
-  { together }: Scenario,
-  successesIn: (run: CaseRun) => number,
-): { name: Text; most: number } | undefined {
-  for (const [i, { run }] of samples.entries()) {
-    const { steps, attempts } = run.stage.trace;
-    const [last, most] = [attempts.at(-1), successesIn(run) - 1];
-    const own = steps.filter(({ attempt }) => attempt === last);
-    const previous = samples[i - 1]?.run;
-    if (!last || !previous || most < 1 || successesIn(previous) !== most || !own.some(({ isDurable }) => isDurable))
-      continue;
-    const counter = own.findLast(({ command }) => /^H?(INCR|DECR)/i.test(command.operation));
-    const key = counter?.command.key;
-    if (key && !isSigned(key) && Number(counter.reply?.value) < 0)
-      return {
-        most,
-        name: text(`no request succeeds by taking ${key} below zero`, `不会有请求把 ${key} 减到零以下还成功`),
-      };
-    // An ORM may skip the write of a zero, so that the last item is never gone.
-    const request = contentOf(together[last.request - 1] as HttpRequest);
-    const taken = parseAmount(/\b(?:quantity|qty|num|count)\W+(\d+)/.exec(request)?.[1] ?? '1');
-    const isPurchase = /order|buy|purchase|checkout|pay|ticket|book|reserv|sale|sell/i.test(
-      last.invoke.operation + request,
-    );
-    for (const { name, columns, samples: rows } of tables) {
-      const uses = own.filter(({ command }) =>
-        command.statement.subjects.some((one) => name.toLowerCase().endsWith(one.toLowerCase())),
-      );
-      const isUsed = (row: Row): boolean =>
-        uses.some(
-          ({ command }) =>
-            (isPurchase || command.statement.role === 'write') &&
-            keysOf(columns).every(
-              ([at, { name }]) => (sqlValues(command).required.get(name.toLowerCase()) ?? row[at]) === row[at],
-            ),
-        );
-      // The last two requests both found the same stock.
-      const start = run.planned.order.length > 2 ? rows[i - 2]?.after : rows[i]?.before;
-      const pairs = pairsOf(columns, { before: start ?? [], after: rows[i]?.after ?? [] }).filter(({ row }) =>
-        isUsed(row),
-      );
-      const stuck = columns.find(
-        (column, at) =>
-          isStock(column) &&
-          pairs.every(({ row, old }) => row[at] === old?.[at]) &&
-          pairs.some(({ row }) => parseAmount(row[at]) === taken),
-      );
-      const field = `${name}.${stuck?.name}`;
-      if (stuck)
-        return {
-          most,
-          name: text(
-            `only one request gets the last ${formatAmount(taken)} of ${field}`,
-            `只有一个请求能得到 ${field} 的最后 ${formatAmount(taken)} 件`,
-          ),
-        };
-    }
-  }
-  return undefined;
-}
-
 /** A proposal without an `expected` column may come from a version that asked no questions. */
 export function unaskedQuestions(scenario: Scenario): Text[] {
-  const repeats = scenario.together.some((_, i, all) =>
-    isRepeat(
-      scenario,
-      all.slice(0, i + 1).map((_, j) => j + 1),
-    ),
-  );
+  const order = scenario.together.map((_, i) => i + 1);
+  const repeats = order.some((last) => isRepeat(scenario, order.slice(0, last)));
   return Object.entries(scenario.proposed?.noRows ?? {}).flatMap(([name, { query }]) => {
     const isDoubtful = /\w["`]? NOT BETWEEN -[\d.]+ AND \d/.test(query) || (repeats && query.includes('{count.'));
     if (!isDoubtful || query.includes(' AS expected')) return [];

@@ -50,7 +50,7 @@ describe('the questions of Break My Service', function () {
         const { search } = await one.search(name, { seconds: 1, extent: 'whole', seed: 1 });
         const { finding, sentence } = search.verdict ?? {};
         const other = isComplete(search) ? 'passed' : `undecided: ${searchSummary(search).en}`;
-        assert.match(finding ? `${finding.proposed ? 'asked' : 'failed'}: ${sentence.en}` : other, expected, name);
+        assert.match(finding ? `${finding.proposed ? 'asked' : 'failed'}: ${sentence.en}` : other, expected);
       }
     });
   }

@@ -3,6 +3,7 @@
 import { isCredential } from '../../common/redaction/http-credentials.ts';
 import { type Text, text } from '../../common/text/text.ts';
 import { formatList } from '../../engine/checkers/core/message-formatting.ts';
+import { unreachedLimit } from '../proposals/unreached-limit.ts';
 import type { ScenarioRunner } from '../search/scenario-runner.ts';
 import type { HttpRequest } from '../service-file/config.ts';
 import { stringifyExact } from '../service-file/exact-json.ts';
@@ -13,7 +14,8 @@ const oneUser = text(
   '所有请求都来自同一个用户，因此针对该用户的锁可能掩盖不同用户之间的竞争。如需测试，请添加一个场景，让其中的请求分别使用两个用户的凭据。',
 );
 
-export function notesOnPass({ scenario: name, deployment, effects }: ScenarioRunner): Text[] {
+export async function notesOnPass(runner: ScenarioRunner): Promise<Text[]> {
+  const { scenario: name, deployment, effects } = runner;
   const { together, noRows, proposed, opaqueChecks } = deployment.scenario(name);
   const queries = [noRows, proposed?.noRows].flatMap((one) => Object.values(one ?? {}));
   const unread = opaqueChecks > 0 ? [] : effects.unreadTables(queries);
@@ -22,7 +24,8 @@ export function notesOnPass({ scenario: name, deployment, effects }: ScenarioRun
   return [
     unread.length > 0 && text(`No query checks the changes to ${names.en}.`, `没有查询检查 ${names['zh-cn']} 的改动。`),
     hasOneUser(together) && !hasTwoUsers && oneUser,
-  ].filter((one) => one !== false);
+    await unreachedLimit(runner),
+  ].flatMap((note) => note || []);
 }
 
 /** These can explain a failure too. */

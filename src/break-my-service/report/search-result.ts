@@ -1,7 +1,7 @@
 /** Turns a scenario's search into its result, and saves the history and the regression test. */
 
 import { type AppSearchResult, isObservedFailure } from '../../common/protocol/app/results.ts';
-import { withoutFailures } from '../../common/protocol/injection-results.ts';
+import { isFullyTested, withoutFailures } from '../../common/protocol/injection-results.ts';
 import { errorMessage } from '../../common/text/errors.ts';
 import { text } from '../../common/text/text.ts';
 import type { CaseRun } from '../run/run-case.ts';
@@ -28,8 +28,9 @@ export async function searchResultOf(
   if (!failure && !isPartial && !signal.aborted && searched.length + unconfirmed.length === 0) {
     const untested = effects.requireTested(baseline.runs);
     gaps.push(...effects.mistyped(baseline.runs));
-    if (gaps.length === 0) notes.push(...untested, ...map.calls.notes, ...notesOnPass(runner));
     if (map.withOutcome('holds').length + map.withOutcome('untried').length === 0) throw noFaultApplies(runner);
+    if (gaps.length === 0 && isFullyTested(map.places))
+      notes.push(...untested, ...map.calls.notes, ...(await notesOnPass(runner)));
   }
   // The work that a scenario leaves out can be what violates an invariant.
   if (failure) notes.push(...serial);

@@ -1,5 +1,7 @@
 /** What the fault-free runs have shown about a scenario. Later runs use it to attribute commands and to time their waits. */
+import type { Text } from '../../common/text/text.ts';
 import type { AppCommand } from '../system/gateway.ts';
+import type { HttpResponse } from '../system/http.ts';
 
 export class Behavior {
   /** Whether runs also check the scenario's proposed invariants. */
@@ -26,6 +28,10 @@ export class Behavior {
   readonly delayQueues = new Set<string>();
   /** The 5xx statuses, each with its server's error code, that occur without an overlap. */
   readonly serialErrors = new Set<string>();
+  /** The response of each request that has run first and had an effect. */
+  readonly successes = new Map<number, HttpResponse>();
+  /** Set if a violation was dismissed because a 2xx body seemed to report a failure. */
+  doubt: Text | undefined;
   /** Whether the requests lead to deliveries. */
   hasMessages = false;
   /** The longest that a request has taken to complete its next command, in milliseconds. */

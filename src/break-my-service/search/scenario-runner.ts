@@ -80,9 +80,9 @@ export class ScenarioRunner implements SerialRunner {
     return [...baselineNotes(this.deployment.sandbox.app, this.baseline), ...this.#memory.notes];
   }
 
-  /** Why the runs did not test what the first run tested, if a restart did not help. */
+  /** Why runs without a violation are not a pass: they did not test what the first run tested, or "outcome" is missing. */
   get gap(): Text | undefined {
-    return this.#memory.gap;
+    return this.#memory.gap ?? this.behavior.doubt;
   }
 
   /** Finds the mistakes in the scenario while only instance A is ready. */

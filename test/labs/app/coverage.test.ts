@@ -88,10 +88,10 @@ describe('the coverage of a pass in Break My Service', function () {
     const headers = { Authorization: 'Bearer ann-token' };
     const steps = [take, order('placed')];
     const scenarios = { split: proposing(steps), paused: proposing(steps, { headers }, { faults: ['pause'] }) };
-    const advice = [/from one user/];
+    const advice = [/from one user/, /cannot exhaust item.stock/];
     const first = await runAll(scenarios, search);
     expect(first.split, 'undecided', /"item and orders change together.*" was violated/);
-    expect(first.paused, 'passed', /Only proposed/, ...advice);
+    expect(first.paused, 'passed', /Review "proposed"/, ...advice);
     const second = await runAll(accepted(), search);
     expect(second.split, 'failed', /change together/);
     expect(second.paused, 'passed', ...advice);

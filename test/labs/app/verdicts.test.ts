@@ -76,14 +76,14 @@ describe('the verdicts of Break My Service', function () {
     assert.deepEqual(Object.values(saved.scenarios.buy.proposed.responses), ['at most 1 2xx']);
   });
 
-  itInFullSuite('proposes nothing for refused requests, and states the limits of a pass', async () => {
+  itInFullSuite('proposes nothing for refused requests, and asks for a review after a pass', async () => {
     const results = await searchAll(
       { env: { ...wrapped, FIXED: 1 } },
       { refused: proposing('private'), spend: proposing('spend'), transfer: proposing('transfer') },
     );
     assertError(results.refused, /every response body reports a failure/);
     for (const result of [results.spend, results.transfer]) assertPassed(result);
-    assert.match(english(results.transfer.scope), /Only proposed invariants.*\nNo serial request was refused/s);
+    assert.match(english(results.transfer.notes), /^Review "proposed"/);
   });
 
   itInFullSuite('does not pass a scenario whose session exists on only one instance', async () => {

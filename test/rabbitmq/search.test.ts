@@ -86,6 +86,36 @@ describe('a search of a service with messages', () => {
     });
   });
 
+  it('loses what is not durable in a restart of the broker, and replays that', () => {
+    const paths = ['send/once', 'persist/volatile', 'delay', 'persist/once', 'persist/limited'];
+    const scenarios = Object.fromEntries(paths.map((path) => [path, scenario(path, oncePerSuccess, 'restart-broker')]));
+    const config = { skipTime: ['30m'], env: { VOLATILE_DELAY: 1 } };
+    return withScenarios(
+      scenarios,
+      async (session) => {
+        const results = [];
+        for (const path of paths) results.push(await session.search(path, limits));
+        const findings = results.slice(0, 3);
+        assert.deepEqual(findings.flatMap(faultsOf), [
+          'restart-broker before DELIVER once',
+          'restart-broker before DELIVER volatile',
+          'restart-broker after PUBLISH delayed',
+        ]);
+        assert.deepEqual(
+          findings.map(
+            ({ search }) => /persistent|not durable/.exec(search.verdict.finding.statements[0].caption.en)?.[0],
+          ),
+          ['persistent', 'not durable', 'not durable'],
+        );
+        for (const { search, warnings } of results.slice(3))
+          assert.deepEqual([search.found, isComplete(search), warnings], [false, true, []]);
+        const test = await readTest(folder.path('.'), results[1].test);
+        assert.equal((await session.replayTest(test)).verdict.outcome, 'violated');
+      },
+      config,
+    );
+  });
+
   it('releases a message that waits for a TTL with a time skip, and tests its handler', () =>
     withScenarios(
       { delay: scenario('delay', exactlyOnce, 'redeliver') },

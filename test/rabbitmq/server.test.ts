@@ -79,6 +79,61 @@ describe('RabbitMQ in a sandbox', () => {
     );
   });
 
+  it('drops what a restart drops, declares it again for the next run, and relays the traffic of Celery unobserved', () => {
+    const config = { servers: ['rabbitmq'], prepare: [], scenarios: { one: { together: [{ send: 'POST /' }] } } };
+    return withSandbox(fixtureOptions(folder.path('.'), config), async (sandbox) => {
+      const [{ broker }, observed] = [sandbox, []];
+      const before = ({ statement }) => void observed.push(statement.label);
+      const gateway = await Gateway.open('A', sandbox, { before, after() {}, closed() {} });
+      const url = connectionUrl('rabbitmq', gateway.endpoints.get('rabbitmq'));
+      const open = async () =>
+        (await (await connect(url)).on('error', () => {}).createConfirmChannel()).on('error', () => {});
+      const typed = (type) => ({ arguments: { 'x-queue-type': type } });
+      const queues = { durable: {}, taken: {}, volatile: { durable: false }, quorum: typed('quorum') };
+      let channel = await open();
+      const publish = (...bodies) => {
+        for (const body of bodies)
+          channel.publish('events', '', Buffer.from(body), { persistent: body !== 'transient' });
+        return channel.waitForConfirms();
+      };
+      const drain = async (queue) => {
+        const message = await channel.get(queue, { noAck: true });
+        return message ? [String(message.content), ...(await drain(queue))] : [];
+      };
+      await channel.assertExchange('events', 'fanout', { durable: false });
+      for (const [queue, options] of Object.entries({ ...queues, stream: typed('stream') })) {
+        await channel.assertQueue(queue, options);
+        await channel.bindQueue(queue, 'events', '');
+      }
+      await channel.consume('taken', () => {});
+      await publish('first', 'transient', 'last');
+
+      const losses = await broker.restart([...broker.queues.relays]);
+      assert.deepEqual(Object.fromEntries(losses), { durable: 'message', taken: 'message', volatile: 'queue' });
+      await assert.rejects((await open()).checkQueue('volatile'), /NOT_FOUND/);
+      await assert.rejects((await open()).checkExchange('events'), /NOT_FOUND/);
+      channel = await open();
+      for (const queue of ['durable', 'taken']) assert.deepEqual(await drain(queue), ['first', 'last']);
+      assert.deepEqual(await drain('quorum'), ['first', 'transient', 'last']);
+
+      await broker.restore();
+      await publish('next');
+      for (const queue of Object.keys(queues)) assert.deepEqual(await drain(queue), ['next']);
+
+      observed.length = 0;
+      for (const queue of ['tasks', 'results', 'celeryev.1']) await channel.assertQueue(queue);
+      channel.sendToQueue('tasks', Buffer.from('[]'), { replyTo: 'results', headers: { task: 'add', root_id: '1' } });
+      for (const queue of ['results', 'celeryev.1']) channel.sendToQueue(queue, Buffer.from('{}'));
+      await channel.waitForConfirms();
+      assert.deepEqual([observed, [...(await broker.backlog()).keys()]], [['PUBLISH tasks'], ['tasks']]);
+
+      await channel.prefetch(1);
+      await channel.consume('stream', () => {}, { arguments: { 'x-stream-offset': 'first' } });
+      await assert.rejects(broker.backlog(), /The stream stream cannot be emptied/);
+      await gateway.close();
+    });
+  });
+
   it('gives its address to a command of dlab up', async () => {
     const script = `import { connect } from 'amqplib';
       const { RABBITMQ_URL, SPRING_RABBITMQ_HOST, SPRING_RABBITMQ_PORT } = process.env;

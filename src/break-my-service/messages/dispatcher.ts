@@ -4,7 +4,8 @@
  */
 import { text } from '../../common/text/text.ts';
 import type { RabbitMqData } from '../../servers/rabbitmq/app-data.ts';
-import { stableName } from '../../servers/rabbitmq/queues.ts';
+import { isScheduled } from '../../servers/rabbitmq/celery.ts';
+import { directReplies, stableName } from '../../servers/rabbitmq/queues.ts';
 import { linkName } from '../run/call-faults.ts';
 import type { Execution, Handling } from '../run/execution.ts';
 import type { AppStage } from '../run/stage.ts';
@@ -17,11 +18,11 @@ const timing = {
   lateWrite: 10,
   /** In a run that learns the service's behavior, a handler has ended when it has been silent for this long. */
   observedSilence: 100,
-  /** After a fault, a handler that is silent for this long has probably failed without settling its message. */
-  abandoned: 2000,
 } as const;
 /** A message that is delivered, or passed on, more often than this is in a loop. */
-const maxRounds = 12;
+const maxRounds = 25;
+/** The most further rounds that a queue's own delivery limit allows. */
+const maxDeliveryLimit = 200;
 
 const isPending = ({ command }: Execution): boolean => command.connection.pending === command;
 
@@ -54,7 +55,10 @@ export class Dispatcher {
 
   /** Resolves when it is a delivery's turn. The sender of a request for a reply is waiting, so neither is held. */
   async #turn(handling: Handling): Promise<void> {
-    if (!handling.isReply && !handling.delivery.message.replyTo) {
+    const { replyTo } = handling.delivery.message;
+    const isAwaited =
+      replyTo && (replyTo.startsWith(directReplies) || this.#broker.queues.consumersOf(replyTo).length > 0);
+    if (!handling.isReply && !isAwaited) {
       const turn = new Promise<void>((resolve) => this.#waiting.set(handling, resolve));
       this.#stage.wake();
       await turn;
@@ -131,6 +135,13 @@ export class Dispatcher {
     return true;
   }
 
+  /** Runs do not wait again for a consumer that never acknowledges, but a replay must still show that it does not. */
+  reportUnacknowledged(): void {
+    const { trace, behavior } = this.#stage;
+    for (const one of trace.messages.handlings)
+      if (one.delivery.state === 'open' && behavior.unacknowledged.has(one.queue)) this.#reportStuck(one);
+  }
+
   /** Whether a sender that asked for a confirmation has not got one, and may yet send its message again. */
   get awaitsResend(): boolean {
     const { steps } = this.#stage.trace;
@@ -159,13 +170,15 @@ export class Dispatcher {
     for (const one of this.#waiting.keys()) if (one.delivery.state === 'lost') this.#waiting.delete(one);
     const handling = this.#first;
     if (!handling) return false;
-    if (roundOf(handling) <= maxRounds) {
+    const { deliveryLimit = 0 } = this.#broker.queues.byName.get(handling.delivery.queue) ?? {};
+    const rounds = maxRounds + Math.min(deliveryLimit, maxDeliveryLimit);
+    if (roundOf(handling) <= rounds) {
       handling.isActive = true;
       this.#waiting.get(handling)?.();
     } else {
       const message = text(
-        `A message kept returning to ${handling.queue}, and was removed after ${maxRounds} rounds. Limit its attempts, and then move it to a dead-letter queue.`,
-        `一条消息反复回到 ${handling.queue}，${maxRounds} 轮之后被移除。请限制它的尝试次数，超过后移入死信队列。`,
+        `A message kept returning to ${handling.queue}, and was removed after ${rounds} rounds. Limit its attempts, and then move it to a dead-letter queue.`,
+        `一条消息反复回到 ${handling.queue}，${rounds} 轮之后被移除。请限制它的尝试次数，超过后移入死信队列。`,
       );
       this.#stage.warnings.add({ name: 'message-stuck', message, line: handling.previous?.step?.invoke?.line });
       void handling.delivery.channel.discard([handling.delivery]);
@@ -175,7 +188,7 @@ export class Dispatcher {
   }
 
   #isWorking(handling: Handling): boolean {
-    const { trace, behavior, deployment, injected, pauses, heldAt } = this.#stage;
+    const { trace, behavior, deployment, pauses, heldAt } = this.#stage;
     const { delivery, step, gateway, queue, progressAt } = handling;
     const { settle, requestTimeout } = deployment.config;
     const silence = (trace.now() - Math.max(progressAt, heldAt)) / 1e6;
@@ -187,9 +200,9 @@ export class Dispatcher {
     if (delivery.state === 'lost')
       return !trace.messages.settlementOf(handling) && silence < pace + timing.observedSilence;
     if (delivery.state === 'open' && !behavior.unacknowledged.has(queue)) {
-      const limit = injected.length > 0 ? pace + Math.max(settle, timing.abandoned) : requestTimeout;
-      if (silence < limit || pauses.length > 0) return true;
-      this.#abandon(handling);
+      // A correct handler can wait for seconds before it tries again.
+      if (silence < pace + Math.max(settle, requestTimeout) || pauses.length > 0) return true;
+      if (!isScheduled(delivery.message)) this.#abandon(handling);
       return false;
     }
     // A message that needs no acknowledgment gives no sign of when its handler ends.
@@ -197,16 +210,21 @@ export class Dispatcher {
     return silence < (behavior.lingering.get(queue) ?? 0);
   }
 
+  #reportStuck({ arrival, queue, step }: Handling): void {
+    const [who, limit] = [arrival.command.connection.client.id, this.#stage.deployment.config.requestTimeoutLabel];
+    const message = text(
+      `${who} neither acknowledged nor rejected a message from ${queue} within ${limit}. Settle every message, also after an error, or raise "requestTimeout".`,
+      `${who} 在 ${limit} 内既没有确认也没有拒绝来自 ${queue} 的一条消息。请确认或拒绝每条消息（出错时也不例外），或调大 "requestTimeout"。`,
+    );
+    this.#stage.warnings.add({ name: 'message-stuck', message, line: step?.invoke?.line });
+  }
+
   /** The broker redelivers such a message only when its connection closes, which happens sooner or later. */
   #abandon(handling: Handling): void {
     const stage = this.#stage;
-    const { arrival, queue, step, previous } = handling;
+    const { arrival, queue, previous } = handling;
     const { connection } = arrival.command;
-    const message = text(
-      `${connection.client.id} neither acknowledged nor rejected a message from ${queue}. It stays with that consumer until the connection closes.`,
-      `${connection.client.id} 既没有确认也没有拒绝来自 ${queue} 的一条消息。在连接关闭之前，它会一直留在该消费者手中。`,
-    );
-    stage.warnings.add({ name: 'message-stuck', message, line: step?.invoke?.line });
+    this.#reportStuck(handling);
     this.#abandoned.add(handling);
     if (stage.injected.length === 0) stage.behavior.unacknowledged.add(queue);
     if (stage.injected.length === 0 || (previous && this.#abandoned.has(previous))) return;

@@ -1,4 +1,5 @@
 /** The faults at messages. Each is something that a broker or a network can do. */
+import { setTimeout as delay } from 'node:timers/promises';
 import type { AppFaultKind } from '../../common/protocol/app/cases.ts';
 import { linkName } from '../run/call-faults.ts';
 import type { Execution } from '../run/execution.ts';
@@ -18,6 +19,27 @@ export function loseCommand(stage: AppStage, step: Execution): undefined {
   connection.link.sever();
 }
 
+/** Later requests start when the processes have reconnected, so that a run does not depend on how fast they do. */
+async function restartBroker(stage: AppStage): Promise<void> {
+  const { processes, subscriptions, sandbox } = stage.deployment;
+  const { broker, signal } = sandbox;
+  // A helper gets no faults, and a spare stands for a process that starts later.
+  const spared = processes.flatMap(({ service, gateway }) => (service?.helper ? gateway.channels : []));
+  const relays = [...(broker?.queues.relays ?? [])].filter(
+    (one) => one.isConnected && !one.handler.isStandby() && !spared.some(({ relay }) => relay === one),
+  );
+  stage.trace.fault('restart-broker', 'rabbitmq')();
+  stage.isDamaged = true;
+  stage.losses = await broker?.restart(relays);
+  await Promise.all(
+    processes.map(
+      async (one) => (await subscriptions.untilResumed(one, signal)) && subscriptions.untilReconnected(one, signal),
+    ),
+  );
+  stage.heldAt = stage.trace.now();
+  stage.resetProgress();
+}
+
 export const messageEffects = {
   /** The workload ends the hold as it ends a pause. Later deliveries on the same channel wait behind it. */
   'late-message': (stage, { step }) =>
@@ -34,4 +56,9 @@ export const messageEffects = {
     arrival.command.connection.link.sever();
     await resumed;
   },
-} satisfies Partial<Record<AppFaultKind, (stage: AppStage, injected: Injected) => Promise<void>>>;
+  /** A delivery waits for the restart, and returns to its queue. A publisher gets its confirmation first. */
+  'restart-broker'(stage, { step }) {
+    const restarted = stage.apply(() => delay(0).then(() => restartBroker(stage)));
+    return step.command.arrival && restarted;
+  },
+} satisfies Partial<Record<AppFaultKind, (stage: AppStage, injected: Injected) => Promise<void> | undefined>>;

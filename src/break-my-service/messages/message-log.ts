@@ -1,6 +1,6 @@
 /** Follows each message of a run from its publish to its deliveries, and finds the delivery that a command works for. */
 import type { AmqpDelivery } from '../../servers/rabbitmq/channel.ts';
-import type { Message } from '../../servers/rabbitmq/commands.ts';
+import { type Message, readTable } from '../../servers/rabbitmq/commands.ts';
 import { stableName } from '../../servers/rabbitmq/queues.ts';
 import { type Behavior, isBackground, isRequestTask } from '../run/behavior.ts';
 import { type Execution, type Handling, requestOf } from '../run/execution.ts';
@@ -68,6 +68,13 @@ export class MessageLog {
     };
     this.handlings.push(handling);
     return handling;
+  }
+
+  /** Returns whether a publish reached a consumer through a dead-letter exchange. */
+  wasRerouted(step: Execution): boolean {
+    return this.handlings.some(
+      ({ publish, delivery }) => publish === step && readTable(delivery.message.headers).has('x-death'),
+    );
   }
 
   /** Returns the command with which the consumer acknowledged or rejected a delivery. */

@@ -1,23 +1,39 @@
 /** Tracks each process's usual queues and connections, because one that is missing changes what a run tests. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { until } from '../../common/platform/timeouts.ts';
-import { stableName } from '../../servers/rabbitmq/queues.ts';
+import { directReplies, stableName } from '../../servers/rabbitmq/queues.ts';
 import type { ServiceProcess } from '../system/service-process.ts';
 
 /** All times are in milliseconds. */
 const timing = {
   /** How long a process may take to subscribe. Spring AMQP retries every 5 seconds. */
   subscribe: 12_000,
-  /** The same for a process that has once failed to subscribe again. */
+  /** The same after a lost connection. Missing it fails the search, so it allows for a backoff of 30 seconds. */
+  resubscribe: 35_000,
+  /** The same for a command that has once failed to subscribe again. */
   hopeless: 200,
   /** How long a process may take to replace a connection without consumers. */
   reconnect: 6000,
   /** The time for the declarations on a new channel. */
   declare: 20,
 } as const;
+const temporary = '(temporary queue)';
 
+/** Leaves out the queues that a library consumes only on demand. A temporary queue can return under any name. */
 const queuesOf = ({ gateway }: ServiceProcess): string[] =>
-  gateway.channels.flatMap(({ consumers }) => Array.from(consumers.values(), ({ queue }) => stableName(queue)));
+  gateway.channels.flatMap(
+    ({
+      consumers,
+      relay: {
+        handler: { queues },
+      },
+    }) =>
+      [...consumers.values()].flatMap(({ queue }) => {
+        const known = queues.byName.get(queue);
+        if (queue === directReplies || queues.celery.owns(queue)) return [];
+        return known?.owner || known?.declaration.autoDelete ? temporary : stableName(queue);
+      }),
+  );
 
 const connectionsOf = ({ gateway }: ServiceProcess): number => new Set(gateway.channels.map(({ relay }) => relay)).size;
 
@@ -66,9 +82,10 @@ export class Subscriptions {
 
   /** Waits for a process that has lost its connection. Returns false if it keeps running without its consumers. */
   async untilResumed(one: ServiceProcess, signal: AbortSignal): Promise<boolean> {
-    const limit = this.#hopeless.has(programOf(one)) ? timing.hopeless : timing.subscribe;
+    const command = one.worker?.join(' ') ?? one.service?.name ?? '';
+    const limit = this.#hopeless.has(command) ? timing.hopeless : timing.resubscribe;
     if (await until(() => !one.isRunning || this.missing(one).length === 0, { pause: 5, limit, signal })) return true;
-    this.#hopeless.add(programOf(one));
+    this.#hopeless.add(command);
     return false;
   }
 }

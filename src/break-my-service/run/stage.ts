@@ -6,6 +6,7 @@ import { isDatabase } from '../../common/servers/server-kinds.ts';
 import { text } from '../../common/text/text.ts';
 import { commandText } from '../../servers/instrumentation/crash-points.ts';
 import type { DecodedReply } from '../../servers/instrumentation/wire/decoder.ts';
+import type { Losses } from '../../servers/rabbitmq/app-data.ts';
 import type { Call } from '../calls/call.ts';
 import type { Deployment } from '../system/deployment.ts';
 import { type AppCommand, type AppConnection, type Interceptor, isToServer } from '../system/gateway.ts';
@@ -48,6 +49,8 @@ export class AppStage implements Interceptor {
   readonly matchedCalls = new Set<string>();
   /** The queues that still had messages at the end, with the TTL that these were waiting for, if any. */
   readonly unhandled = new Map<string, number | undefined>();
+  /** What a restart of the broker has lost. */
+  losses: Losses | undefined;
   /** The instances that are answering a readiness request. */
   readonly probed = new Set<ServiceProcess>();
   onPoint: PointListener | undefined;
@@ -211,7 +214,10 @@ export class AppStage implements Interceptor {
         `${one.name} ${ending.en}${when.en}.${detail}`,
         `${one.name} ${when['zh-cn']}${ending['zh-cn']}。${detail}`,
       );
-      this.warnings.add({ name: 'process-exited', message });
+      // A consumer may leave reconnecting to its supervisor.
+      const isCutOff = this.injected.some(({ fault }) => fault.server === 'rabbitmq' || fault.fault === 'redeliver');
+      if (!(isCutOff && this.deployment.subscriptions.isConsumer(one) && (one.worker || !error)))
+        this.warnings.add({ name: 'process-exited', message });
       await this.replace(one, ending.en);
     }
   }
@@ -267,6 +273,8 @@ export class AppStage implements Interceptor {
     trace.record({ type: 'life', time: trace.now(), of: old.name, phase: 'exit', reason });
     await old.stop();
     await this.expireLeases();
+    // The process may be unable to start without the queues that a `prepare` step has declared.
+    await deployment.sandbox.broker?.redeclare();
     trace.record({ type: 'life', time: trace.now(), of: old.name, phase: 'start' });
     if (await deployment.replace(old, this.#mayUseSpare)) this.usedSpare = true;
     trace.record({ type: 'life', time: trace.now(), of: old.name, phase: 'ready' });

@@ -82,6 +82,7 @@ export class Workload {
       stage.deployment.observer = stage;
     };
     await evaluate();
+    this.#dispatcher?.reportUnacknowledged();
     const hasBackground =
       stage.behavior.reaction > 0 || this.#config.written.has('settle') || this.#config.written.has('workers');
     if (!hasBackground && !stage.behavior.hasMessages && !this.#hasFailedCall()) return;
@@ -153,6 +154,7 @@ export class Workload {
     // The broker recovers from these faults, and a run waits for a resend anyway.
     const isAtBroker = ({ fault, step }: Injected): boolean =>
       fault.fault === 'redeliver' ||
+      fault.fault === 'restart-broker' ||
       (fault.fault !== 'crash' && step.command.amqp !== undefined && !mayLeaveWork(step.attempt));
     if (injected.length > 0 && injected.every(isAtBroker)) return false;
     // A worker that consumes messages needs no time beyond its deliveries.

@@ -249,6 +249,7 @@ export class CaseMap {
       isVisible: this.#isVisible(step),
       canBeRedelivered: isOpen && !step.within && handling.hasOtherConsumer,
       isLast: activityOf(step)?.step === step,
+      isDelayed: run.stage.trace.messages.wasRerouted(step),
     });
     return [step.before, after].map((point) =>
       point ? variants[point.side].flatMap((one) => (allowed.includes(one.fault) ? { ...one, ...point } : [])) : [],

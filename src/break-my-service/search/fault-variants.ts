@@ -18,16 +18,20 @@ export interface Situation {
   readonly canBeRedelivered: boolean;
   /** Whether the step's request or handler sends nothing afterward. */
   readonly isLast: boolean;
+  /** Whether the step publishes a message that waits in one queue before it moves to its consumer's. */
+  readonly isDelayed: boolean;
 }
 
 const when = (condition: unknown, ...variants: Variant[]): Variant[] => (condition ? variants : []);
 const callFaults = Object.keys(callEffects).map((fault) => ({ fault }) as Variant);
 
 export function variantsAt(step: Execution, situation: Situation): Variants {
-  const { isDurable, command } = step;
+  const { isDurable, command, handling } = step;
   const { call, possibleErrors } = command;
   const { canBeOvertaken, skips, isVisible, canBeRedelivered } = situation;
-  if (command.arrival) return { before: [{ fault: 'late-message' }], after: [] };
+  // Reconnecting is slow, so only a request's first messages in each queue meet a restart.
+  const restart = when(handling && !handling.previous && handling.ordinal <= 2, { fault: 'restart-broker' });
+  if (command.arrival) return { before: [{ fault: 'late-message' }, ...restart], after: [] };
   if (command.amqp) return variantsAtBroker(step, situation);
   const pause = when(canBeOvertaken, { fault: 'pause' });
   // Between two durable writes, every crash leaves the same data. The first and last moments differ only in what
@@ -48,13 +52,17 @@ export function variantsAt(step: Execution, situation: Situation): Variants {
 }
 
 /** A program usually does not wait for these commands, so holding one would not pause it. */
-function variantsAtBroker({ command: { amqp } }: Execution, { isLast }: Situation): Variants {
+function variantsAtBroker({ command: { amqp } }: Execution, { isLast, isDelayed }: Situation): Variants {
   const isSettlement = amqp?.delivery !== undefined;
   const isAnswered = !isSettlement && (amqp?.mode === 'confirmed' || !amqp?.message);
   return {
     // A crash before an acknowledgment is the same as one after the handler's previous write.
     before: [{ fault: 'drop-request' }, ...when(!isSettlement, { fault: 'crash' })],
-    after: [...when(isAnswered, { fault: 'drop-reply' }), ...when(!isSettlement || !isLast, { fault: 'crash' })],
+    after: [
+      ...when(isAnswered, { fault: 'drop-reply' }),
+      ...when(!isSettlement || !isLast, { fault: 'crash' }),
+      ...when(isDelayed, { fault: 'restart-broker' }),
+    ],
   };
 }
 
@@ -62,5 +70,5 @@ function variantsAtBroker({ command: { amqp } }: Execution, { isLast }: Situatio
 export function isSecondFault({ fault, callee, side }: AppFault, { isRepeat, hasEffects }: Follower): boolean {
   if (fault === 'pause') return !isRepeat && side === 'after';
   if (fault === 'crash') return !callee && (!isRepeat || (hasEffects && side === 'after'));
-  return fault !== 'late-request' && fault !== 'skip-time' && fault !== 'redeliver';
+  return !['late-request', 'skip-time', 'redeliver', 'restart-broker'].includes(fault);
 }

@@ -3,7 +3,7 @@
 import { text } from '../text/text.ts';
 import { caseGroups, type FaultDefinition } from './fault-definition.ts';
 
-const { lateDelivery, duplicateDelivery } = caseGroups;
+const { lateDelivery, duplicateDelivery, serverOutage } = caseGroups;
 
 export const messageFaultTable = {
   'hold-message': {
@@ -47,6 +47,35 @@ export const messageFaultTable = {
         text(
           `${who} pauses ${where.en}. Meanwhile, the broker gives up on ${who} and redelivers the message.`,
           `${who} ${where['zh-cn']}暂停，其间消息代理断开 ${who}，并重新投递这条消息。`,
+        ),
+    },
+  },
+  'restart-broker': {
+    action: (t) => text(`Restart ${t.en}`, `重启${t['zh-cn']}`),
+    server: {
+      about: 'Closes the broker’s connections, and drops the queues, exchanges and messages that are not durable.',
+      duration: 'instant',
+      needs: 'message',
+      label: text('broker restarted', '消息代理重启'),
+      diagram: [text('restarts, and keeps only what is durable', '重启，只保留持久化的内容')],
+      describe: ({ who }) => text(`${who} restarts`, `${who} 重启`),
+    },
+    cases: {
+      'restart-broker': {
+        ...serverOutage(
+          'broker-restart',
+          'has a message waiting when the broker restarts',
+          '的消息等待期间消息代理重启',
+        ),
+        on: 'server',
+      },
+    },
+    service: {
+      name: 'restart-broker',
+      describe: ({ queue }) =>
+        text(
+          `RabbitMQ restarts while a message for ${queue} is waiting.`,
+          `发往 ${queue} 的一条消息还在等待时，RabbitMQ 重启。`,
         ),
     },
   },

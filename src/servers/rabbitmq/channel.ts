@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { serialQueue } from '../../common/platform/serial-queue.ts';
 import type { DecodedReply } from '../instrumentation/wire/decoder.ts';
 import { type AmqpCommand, encode, type Fields, type Message, type MethodName } from './commands.ts';
-import type { Queues } from './queues.ts';
+import { directReplies, type Queues } from './queues.ts';
 
 export interface AmqpDelivery {
   readonly channel: RelayedChannel;
@@ -54,8 +54,7 @@ interface Consumer extends Fields {
   isActive: boolean;
 }
 
-/** The queue through which RabbitMQ sends replies without storing them. */
-const directReplies = 'amq.rabbitmq.reply-to';
+const unobserved: Pass = async (send) => void (await send().catch(() => {}));
 
 const settlements: readonly string[] = ['basic.ack', 'basic.nack', 'basic.reject'];
 const replies: Partial<Record<AmqpCommand['name'], readonly MethodName[]>> = {
@@ -157,7 +156,9 @@ export class RelayedChannel {
     if (!settles && !replies[name]) return this.#enqueue(() => this.#forward(command));
     const delivery = settles ? this.#named(command).at(-1) : undefined;
     const request = { ...command, delivery, mode: this.#mode };
-    const pass = this.relay.handler.request(request);
+    const { celery } = this.relay.handler.queues;
+    const isCelerys = command.message ? celery.published(command) : celery.owns(delivery?.queue ?? command.queue);
+    const pass = isCelerys ? unobserved : this.relay.handler.request(request);
     return this.#enqueue(async () => {
       let reply: AmqpCommand | undefined;
       await pass(async () => {
@@ -178,7 +179,9 @@ export class RelayedChannel {
       // The program has closed the channel, so the broker will requeue the message.
       if (!consumer) return;
       const delivery = this.#track(command, consumer, 'held');
-      if (this.relay.handler.queues.isResetting) void this.discard([delivery]);
+      const { celery, isResetting } = this.relay.handler.queues;
+      if (celery.owns(delivery.queue)) this.release(delivery);
+      else if (isResetting) void this.discard([delivery]);
       else this.relay.handler.deliver(delivery);
     } else {
       if (name.startsWith('basic.cancel')) {
@@ -212,6 +215,7 @@ export class RelayedChannel {
       await this.#exchange(bytes, noWait ? [] : [`${name}-ok`], note);
     } else {
       relay.toBroker(bytes);
+      relay.handler.queues.routing.note(command);
       if (name === 'channel.flow') this.#flows.push((reply) => reply && relay.toProgram(reply.bytes));
       if (name === 'queue.delete') relay.handler.queues.byName.delete(queue);
       if (name === 'basic.recover') this.#end([...this.unsettled], 'lost');
@@ -273,7 +277,7 @@ export class RelayedChannel {
 
   #activate(consumer: Consumer): void {
     this.consumers.set(consumer.consumerTag, Object.assign(consumer, { isActive: true }));
-    this.relay.handler.queues.subscribed(consumer.queue);
+    this.relay.handler.queues.subscribed(consumer);
   }
 
   #track(command: AmqpCommand, { queue, noAck }: Fields, state: AmqpDelivery['state']): AmqpDelivery {

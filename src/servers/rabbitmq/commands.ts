@@ -14,20 +14,31 @@ const [headerLength, frameEnd] = [7, 0xce];
 /** The default value of each field also determines its encoding. A number has two bytes, and a buffer is a table. */
 const defaults = {
   ...{ reserved: 0, code: 0, deliveryTag: 0n, table: Buffer.alloc(0) as Buffer },
-  ...{ text: '', queue: '', exchange: '', routingKey: '', consumerTag: '' },
+  ...{ text: '', queue: '', exchange: '', routingKey: '', consumerTag: '', kind: '' },
   ...{ active: false, passive: false, durable: false, exclusive: false, autoDelete: false, noWait: false },
-  ...{ noLocal: false, noAck: false, redelivered: false, multiple: false, requeue: false },
+  ...{ noLocal: false, noAck: false, redelivered: false, multiple: false, requeue: false, internal: false },
 };
 export type Fields = typeof defaults;
 
+const exchangeFlags = ['passive', 'durable', 'autoDelete', 'internal', 'noWait'] as const;
+/** In a binding between exchanges, `queue` holds the destination. */
+const binding = ['reserved', 'queue', 'exchange', 'routingKey'] as const;
+
 /** The class ID, the method ID and the leading fields of each method. */
 const methods = {
+  'connection.tune-ok': [10, 31],
   'connection.open-ok': [10, 41],
   'connection.close': [10, 50, 'code', 'text'],
   'channel.open-ok': [20, 11],
   'channel.flow': [20, 20, 'active'],
   'channel.flow-ok': [20, 21],
   'channel.close': [20, 40, 'code', 'text'],
+  'exchange.declare': [40, 10, 'reserved', 'exchange', 'kind', ...exchangeFlags, 'table'],
+  'exchange.delete': [40, 20, 'reserved', 'exchange'],
+  'exchange.bind': [40, 30, ...binding, 'noWait', 'table'],
+  'exchange.unbind': [40, 40, ...binding, 'noWait', 'table'],
+  'queue.bind': [50, 20, ...binding, 'noWait', 'table'],
+  'queue.unbind': [50, 50, ...binding, 'table'],
   'queue.declare': [50, 10, 'reserved', 'queue', 'passive', 'durable', 'exclusive', 'autoDelete', 'noWait', 'table'],
   'queue.declare-ok': [50, 11, 'queue'],
   'queue.purge': [50, 30, 'reserved', 'queue', 'noWait'],
@@ -60,6 +71,7 @@ const withContent: readonly string[] = ['basic.publish', 'basic.return', 'basic.
 
 export interface Message {
   readonly body: Buffer;
+  readonly headers?: Buffer;
   readonly correlationId?: string;
   readonly replyTo?: string;
   readonly messageId?: string;
@@ -121,17 +133,20 @@ export function encode(channel: number, name: MethodName, given: Partial<Fields>
 }
 
 /** The width of each fixed-size type in a table. Source: https://www.rabbitmq.com/amqp-0-9-1-errata#section_3 */
-const widths: Record<string, number> = { V: 0, t: 1, b: 1, B: 1, s: 2, u: 2, I: 4, i: 4, f: 4, D: 5, l: 8, d: 8, T: 8 };
+const integerWidths: Record<string, number> = { b: 1, B: 1, s: 2, u: 2, I: 4, i: 4, l: 8, L: 8 };
+const widths: Record<string, number> = { ...integerWidths, V: 0, t: 1, f: 4, D: 5, d: 8, T: 8 };
 
-/** Returns a table's strings and non-negative integers. Other values are undefined. */
-export function readTable(table: Buffer): Map<string, string | number | undefined> {
-  const [reader, values] = [new FieldReader(table, 0), new Map<string, string | number | undefined>()];
+/** Returns a table's strings, integers and flags. Other values are undefined. */
+export function readTable(table: Buffer = defaults.table): Map<string, string | number | boolean | undefined> {
+  const [reader, values] = [new FieldReader(table, 0), new Map<string, string | number | boolean | undefined>()];
   while (reader.remaining > 0) {
     const [name, type] = [shortString(reader), reader.take(1).toString('latin1')];
     const width = widths[type];
     const bytes = width === undefined ? longString(reader) : reader.take(width);
-    const isInteger = 'bBsuIil'.includes(type);
-    values.set(name, type === 'S' ? bytes.toString() : isInteger ? Number(`0x${bytes.toString('hex')}`) : undefined);
+    if (width && type in integerWidths) {
+      const value = BigInt(`0x${bytes.toString('hex')}`);
+      values.set(name, Number('Bui'.includes(type) ? value : BigInt.asIntN(8 * width, value)));
+    } else values.set(name, type === 'S' ? bytes.toString() : type === 't' ? bytes[0] !== 0 : undefined);
   }
   return values;
 }
@@ -141,9 +156,9 @@ const properties = 'type encoding headers mode priority correlationId replyTo ex
 
 function readProperties(reader: FieldReader): Omit<Message, 'body'> {
   const flags = reader.int(2);
-  const found: Record<string, string> = {};
+  const found: Record<string, string | Buffer> = {};
   for (const name of properties.filter((_, i) => flags & (0x8000 >> i))) {
-    if (name === 'headers') longString(reader);
+    if (name === 'headers') found[name] = longString(reader);
     else if (name === 'mode' || name === 'priority') reader.skip(1);
     else found[name] = shortString(reader);
   }

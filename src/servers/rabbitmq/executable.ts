@@ -8,6 +8,8 @@ import {
   onPath,
 } from '../../common/platform/executables/find-executable.ts';
 import type { InstallSource } from '../../common/platform/executables/install-hints.ts';
+import { HumanError } from '../../common/text/errors.ts';
+import { text } from '../../common/text/text.ts';
 import type { ServerExecutable } from '../core/executable.ts';
 
 export const rabbitMqUser = 'sandbox';
@@ -16,7 +18,7 @@ export const rabbitMqUser = 'sandbox';
  * Returns the configuration files of a server that runs as a local process or in a container, by name. The second file
  * can name settings that older versions do not know. Newer versions reject common declarations without them.
  */
-export function rabbitMqFiles(listener: string, password: string): Record<string, string> {
+export function rabbitMqFiles(listener: string, password: string, more: object = {}): Record<string, string> {
   const settings = {
     'listeners.tcp.default': listener,
     default_user: rabbitMqUser,
@@ -25,13 +27,14 @@ export function rabbitMqFiles(listener: string, password: string): Record<string
     'log.console.level': 'warning',
     'log.console.use_colors': 'off',
     'log.file': false,
+    ...more,
   };
   return {
     'rabbitmq.conf': Object.entries(settings)
       .map(([name, value]) => `${name} = ${value}\n`)
       .join(''),
     'advanced.config':
-      '[{rabbit, [{permit_deprecated_features, #{transient_nonexcl_queues => true, global_qos => true}}]}].\n',
+      '[{rabbit, [{permit_deprecated_features, #{transient_nonexcl_queues => true, global_qos => true, queue_master_locator => true}}]}].\n',
   };
 }
 
@@ -44,6 +47,15 @@ const origin: InstallSource = {
 const systemWrapper = /^\/(usr\/)?s?bin\//;
 
 async function executable(): Promise<string> {
+  if (process.platform === 'win32')
+    throw new HumanError(
+      'no-server-binary',
+      text('On Windows, RabbitMQ can run only in a container.', '在 Windows 上，RabbitMQ 只能在容器中运行。'),
+      text(
+        'Start Docker Desktop, and use the containers runtime.',
+        '请启动 Docker Desktop，并使用 containers 运行方式。',
+      ),
+    );
   const found = await firstExecutable([
     ...onPath('rabbitmq-server').filter((path) => !systemWrapper.test(path)),
     '/usr/lib/rabbitmq/bin/rabbitmq-server',

@@ -16,9 +16,16 @@ export interface AmqpHandler extends ChannelHandler {
   unreadable(): void;
 }
 
+/** RabbitMQ 4.1 and later close a connection with smaller frames, and give no reason. In bytes. */
+const minFrame = 8192;
+/** The position of the frame size in `connection.tune-ok`. */
+const frameSizeAt = 13;
+
 /** A broker's queues, with the connections that use them. */
 export class ConnectedQueues extends Queues {
   readonly relays = new Set<AmqpRelay>();
+  /** A new connection waits until this promise resolves. */
+  downtime: Promise<unknown> | undefined;
 
   get channels(): RelayedChannel[] {
     return [...this.relays].flatMap(({ channels }) => [...channels.values()].filter(({ isOpen }) => isOpen));
@@ -38,6 +45,7 @@ export class AmqpRelay implements ChannelHost {
   failsSilently = false;
   readonly #program: Socket;
   #isLoggedIn = false;
+  #frameSize = minFrame;
 
   constructor(program: Socket, handler: AmqpHandler) {
     const { server, queues } = handler;
@@ -46,6 +54,8 @@ export class AmqpRelay implements ChannelHost {
     this.#read(program, new CommandReader('client', (command) => this.#fromProgram(command)));
     this.#read(server, new CommandReader('server', (command) => this.#fromBroker(command)));
     queues.relays.add(this);
+    if (queues.downtime) program.pause();
+    void queues.downtime?.then(() => program.resume());
     program.on('close', () => {
       queues.relays.delete(this);
       server.destroy();
@@ -53,6 +63,8 @@ export class AmqpRelay implements ChannelHost {
     server.on('close', () => {
       for (const channel of this.channels.values()) channel.closed();
       queues.disconnected(this);
+      if (!this.#isLoggedIn && this.#frameSize < minFrame)
+        handler.refused({ code: 'FRAME_MAX', message: String(this.#frameSize) }, true);
       if (!this.failsSilently) this.close();
     });
   }
@@ -99,6 +111,8 @@ export class AmqpRelay implements ChannelHost {
 
   async #fromProgram(command: AmqpCommand): Promise<void> {
     const { name, channel, bytes } = command;
+    if (name === 'connection.tune-ok' && bytes.length > frameSizeAt + 4)
+      this.#frameSize = bytes.readUInt32BE(frameSizeAt) || minFrame;
     if (name === 'connection.close') await Promise.all(Array.from(this.channels.values(), (one) => one.untilIdle()));
     if (channel > 0) await this.#channel(channel).fromProgram(command);
     else this.toBroker(bytes);

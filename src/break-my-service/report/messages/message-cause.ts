@@ -14,6 +14,14 @@ const captions = {
     'never published this message, which follows in a run without faults',
     '没有发布这条消息（取自无故障的运行）',
   ),
+  volatileQueue: text(
+    'published this message to a queue that is not durable, so the restart deleted both',
+    '把这条消息发布到了非持久队列，重启后队列和消息都被删除',
+  ),
+  transient: text(
+    'published this message without making it persistent, so the restart deleted it',
+    '发布这条消息时没有设置持久化，重启后它被删除',
+  ),
   late: text('received the message late', '很晚才收到消息'),
   unacknowledged: text('received a message that needs no acknowledgment', '收到一条无需确认的消息'),
   vanished: text('received this message, which was never redelivered', '收到了这条消息，但它没有被重新投递'),
@@ -37,7 +45,19 @@ const firstOf = (handling: Handling): Handling => (handling.previous ? firstOf(h
 
 export function messageCause(calls: Calls, fault: Injected): Cause | undefined {
   if (fault.fault.fault === 'late-message') return lateMessage(calls, fault);
-  return earlyPublish(calls) ?? repeatedWork(calls, fault) ?? missingWork(calls, fault);
+  return (
+    earlyPublish(calls) ?? repeatedWork(calls, fault) ?? volatileMessage(calls, fault) ?? missingWork(calls, fault)
+  );
+}
+
+function volatileMessage({ run: { stage } }: Calls, { step }: Injected): Cause | undefined {
+  const [[queue, what] = []] = stage.losses ?? [];
+  if (!queue) return undefined;
+  const lost = stage.trace.messages.handlings.find(
+    ({ delivery }) => delivery.queue === queue && delivery.state === 'lost',
+  );
+  const caption = what === 'queue' ? 'volatileQueue' : 'transient';
+  return { cited: as('lost', (lost ?? step.handling)?.publish ?? step, caption), remedy: 'volatileMessage' };
 }
 
 function lateMessage(calls: Calls, { step: arrival }: Injected): Cause {

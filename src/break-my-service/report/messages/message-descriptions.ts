@@ -33,7 +33,7 @@ export function describeHandlings(calls: Calls, overtaking: boolean): Text[] {
         [...new Set(effects.map(({ command }) => command.statement.label))].slice(0, maxListed),
       );
       const [who, ending] = [arrival.invoke?.process, endingOf(calls, handling)];
-      const what = previous
+      const what = previous?.arrival.invoke
         ? text('the message again', '再次收到该消息')
         : text(`a message from ${queue}`, `收到来自 ${queue} 的消息`);
       const did =

@@ -27,6 +27,13 @@ export const messageRemedies = {
       '发送方把消息当作已发送，消息代理却没有收到。发布时没有报错，消息仍可能丢失。请开启发布确认，收到确认之后再把消息标记为已发送，或确认引发它的那条消息。',
     ),
   },
+  volatileMessage: {
+    lesson: outbox('broker-loses-data'),
+    advice: text(
+      'A message survives a restart of the broker only if it is persistent and its queue is durable, even if the broker has confirmed it. Declare durable queues and exchanges that are neither exclusive nor auto-delete, and publish persistent messages (persistent: true, or delivery mode 2).',
+      '即使消息代理已经确认，也只有持久队列中的持久化消息才能在重启后保留。请把队列和交换机声明为持久的，不要使用排他或自动删除选项，并发布持久化消息（persistent: true，或投递模式 2）。',
+    ),
+  },
   earlyPublish: {
     lesson: outbox('dies-before-committing'),
     advice: text(

@@ -15,8 +15,13 @@ const drivers: readonly (readonly [SandboxKind, RegExp])[] = [
   ['rabbitmq', /(?<!core-)amqp|rabbit|(?<![a-z])pika\b|\brascal\b/i],
 ];
 
-export const driversIn = (dependencies: string): SandboxKind[] =>
-  drivers.flatMap(([kind, pattern]) => (pattern.test(dependencies) ? kind : []));
+/** Celery always installs the `amqp` package, so only its settings show which broker it uses. */
+export const hasCelery = (dependencies: string): boolean => /\b(?:celery|kombu)\b/i.test(dependencies);
+
+export function driversIn(dependencies: string): SandboxKind[] {
+  const chosen = hasCelery(dependencies) ? dependencies.replace(/(?<![\w-])amqp(?![\w-])/gi, '') : dependencies;
+  return drivers.flatMap(([kind, pattern]) => (pattern.test(chosen) ? kind : []));
+}
 export const databasesIn = (dependencies: string): Database[] =>
   driversIn(dependencies).filter(isDatabase) as Database[];
 
@@ -32,9 +37,9 @@ const parts = Object.entries({
   database: '(?:(?<=[._])(?:db|database)-?)?name|database|db',
 }).map(([part, words]) => ({ part, pattern: new RegExp(`^(.*?)(?:${words})$`, 'i') }));
 
-/** Parameters that change how SQL behaves. Others may hold credentials, or turn on TLS or compression. */
+/** Parameters that change how SQL or AMQP behaves. Others may hold credentials, or turn on TLS or compression. */
 const keptParameter =
-  /^(?:allowMultiQueries|\w*timezone|characterEncoding|useUnicode|charset|\w*collation|zeroDateTimeBehavior|tinyInt1isBit|useAffectedRows|clientFoundRows|rewriteBatched\w+|null\w+MeansCurrent|useServerPrepStmts|sessionVariables|(?:current)?schema|search_path|stringtype|parseTime|loc|multi(?:ple)?Statements)=[^$\s]*$/i;
+  /^(?:allowMultiQueries|\w*timezone|characterEncoding|useUnicode|charset|\w*collation|zeroDateTimeBehavior|tinyInt1isBit|useAffectedRows|clientFoundRows|rewriteBatched\w+|null\w+MeansCurrent|useServerPrepStmts|sessionVariables|(?:current)?schema|search_path|stringtype|parseTime|loc|multi(?:ple)?Statements|(?:frame|channel)_?max|heartbeat|connection_attempts|retry_delay)=[^$\s]*$/i;
 const databasePrefix = /(?:^|[_.])(?:db|database|datasource|sql|typeorm)[_.]?$/i;
 const otherServer = /mongo|oracle|mssql|sqlite|influx|dynamo|clickhouse|elastic|geo|vector|sentinel|cluster/i;
 
@@ -44,9 +49,9 @@ function sandboxUrl(kind: SandboxKind, original: string): string {
   const scheme = /^([\w+:-]+):\/\//.exec(original)?.[1] ?? '';
   if (kind === 'zookeeper') return (scheme && `${scheme}://`) + own('hosts');
   if (kind === 'redis') return own('url') + (/\/[1-9]\d?$/.exec(original)?.[0] ?? '');
-  if (kind === 'rabbitmq') return own('url');
   const kept = (original.split('?')[1] ?? '').split('&').filter((one) => keptParameter.test(one));
   const query = (...more: string[]): string => [...more, ...kept].join('&').replace(/^./, '?$&');
+  if (kind === 'rabbitmq') return own('url') + query();
   const [login, place] = [`${own('user')}:${own('password')}`, `${own('hosts')}/${own('database')}`];
   if (scheme.replace('postgresql', 'postgres') === `jdbc:${kind}`) return [own('jdbcUrl'), ...kept].join('&');
   if (scheme.startsWith('jdbc:'))

@@ -192,6 +192,9 @@ export function springPlan(
   const databases = new Set(urls.flatMap((one) => /\/\/[^/]*\/([\w-]+)(?:\?|$)/.exec(one)?.[1] ?? []));
   const contextPath = contextPathOf(read);
   const clients = driversIn(dependencies).filter((kind) => kind === 'redis' || kind === 'rabbitmq');
+  // Since Spring Boot 4.2, this starter has a client for AMQP 1.0.
+  const isAmqp1 =
+    dependencies.includes('spring-boot-starter-amqp') && /^\d/.test(module.boot ?? '') && !isOlder(module.boot, '4.2');
   return {
     ...{ database, contextPath, seeds, databaseName: [...databases][0] },
     databases: selection,
@@ -208,6 +211,7 @@ export function springPlan(
       ...notes,
       ...note('replaced', replaced),
       ...note('oldDriver', oldDriver),
+      ...note('unsupported', isAmqp1 && 'AMQP 1.0 (spring-boot-starter-amqp)'),
       ...note('merged', ...(databases.size > 1 ? databases : [])),
       ...note('unset', ...unset.filter((name) => !secrets.includes(name))),
     ],

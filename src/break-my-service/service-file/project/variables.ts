@@ -5,7 +5,7 @@ import { selectDatabase } from './database-choice.ts';
 import { parseEnvFile } from './env-files.ts';
 import { note } from './notes.ts';
 import type { ProjectFiles } from './project-files.ts';
-import { databasesIn, driversIn, redirect } from './redirect.ts';
+import { databasesIn, driversIn, hasCelery, redirect } from './redirect.ts';
 import type { Selection } from './selection.ts';
 import { type Connections, captures, type Database, type Plan, type Service, variable } from './service.ts';
 import { type Lookup, lookupIn, type Setting } from './settings.ts';
@@ -103,7 +103,7 @@ export function connectionsOf(
   // A variable could turn on an optional feature whose driver is not installed.
   const lacksDriver = (name: string): boolean =>
     (!needed.includes('redis') && /redis/i.test(`${name} ${lookup(name)}`)) ||
-    (!needed.includes('rabbitmq') && /rabbit|amqp/i.test(name));
+    (!needed.includes('rabbitmq') && !hasCelery(dependencies) && /rabbit|amqp/i.test(name));
   const usable = names.filter((name) => isOwn(name) || !lacksDriver(name));
   const { env, servers, notes } = redirect(
     usable,

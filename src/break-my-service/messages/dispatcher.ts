@@ -10,7 +10,7 @@ import { linkName } from '../run/call-faults.ts';
 import type { Execution, Handling } from '../run/execution.ts';
 import type { AppStage } from '../run/stage.ts';
 import type { ServiceProcess } from '../system/service-process.ts';
-import { isPublish, isSameMessage } from './message-log.ts';
+import { awaitsBroker, isPublish, isSameMessage } from './message-log.ts';
 
 /** All times are in milliseconds. */
 const timing = {
@@ -79,8 +79,7 @@ export class Dispatcher {
     if (this.#release()) return true;
     const respondedAt = Math.max(...trace.attempts.map(({ endedAt = Number.NEGATIVE_INFINITY }) => endedAt));
     const early = timing.lateWrite - (trace.now() - respondedAt) / 1e6;
-    if (early > 0 || trace.steps.some((step) => step.command.amqp && isPending(step)))
-      return this.#stage.wait(1).then(() => true);
+    if (early > 0 || trace.steps.some(awaitsBroker)) return this.#stage.wait(1).then(() => true);
     const backlog = await this.#broker.backlog();
     if (this.#release()) return true;
     if (pauses.length > 0) return false;

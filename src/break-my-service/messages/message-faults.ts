@@ -1,9 +1,11 @@
 /** The faults at messages. Each is something that a broker or a network can do. */
 import { setTimeout as delay } from 'node:timers/promises';
+import { until } from '../../common/platform/timeouts.ts';
 import type { AppFaultKind } from '../../common/protocol/app/cases.ts';
 import { linkName } from '../run/call-faults.ts';
 import type { Execution } from '../run/execution.ts';
 import type { AppStage, Injected } from '../run/stage.ts';
+import { awaitsBroker } from './message-log.ts';
 
 /** Loses a publish or an acknowledgment. TCP loses data only together with the connection. */
 export function loseCommand(stage: AppStage, step: Execution): undefined {
@@ -23,6 +25,9 @@ export function loseCommand(stage: AppStage, step: Execution): undefined {
 async function restartBroker(stage: AppStage): Promise<void> {
   const { processes, subscriptions, sandbox } = stage.deployment;
   const { broker, signal } = sandbox;
+  // A publisher that misses its confirmation would send the message again, and hide the loss.
+  await until(() => !stage.trace.steps.some(awaitsBroker), { pause: 1, limit: 1000 });
+  await delay(0);
   // A helper gets no faults, and a spare stands for a process that starts later.
   const spared = processes.flatMap(({ service, gateway }) => (service?.helper ? gateway.channels : []));
   const relays = [...(broker?.queues.relays ?? [])].filter(
@@ -56,9 +61,9 @@ export const messageEffects = {
     arrival.command.connection.link.sever();
     await resumed;
   },
-  /** A delivery waits for the restart, and returns to its queue. A publisher gets its confirmation first. */
+  /** A delivery waits for the restart, and returns to its queue. */
   'restart-broker'(stage, { step }) {
-    const restarted = stage.apply(() => delay(0).then(() => restartBroker(stage)));
+    const restarted = stage.apply(() => restartBroker(stage));
     return step.command.arrival && restarted;
   },
 } satisfies Partial<Record<AppFaultKind, (stage: AppStage, injected: Injected) => Promise<void> | undefined>>;

@@ -15,6 +15,9 @@ interface ConcurrentWork {
 
 export const isPublish = ({ command }: Execution): boolean => command.amqp?.message !== undefined;
 
+export const awaitsBroker = ({ command }: Execution): boolean =>
+  command.amqp !== undefined && command.connection.pending === command;
+
 export const isSameMessage = (one: Message | undefined, other: Message | undefined): boolean =>
   one !== undefined &&
   other?.body.equals(one.body) === true &&

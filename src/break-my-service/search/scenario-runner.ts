@@ -258,6 +258,8 @@ export class ScenarioRunner implements SerialRunner {
 /** Returns whether each process that got a fault has been replaced. */
 function wasReplaced({ stage: { injected, deployment } }: CaseRun): boolean {
   return injected.every(
-    ({ step }) => !deployment.running.some(({ gateway }) => gateway === step.command.connection.gateway),
+    ({ fault, step }) =>
+      fault.fault !== 'restart-broker' &&
+      !deployment.running.some(({ gateway }) => gateway === step.command.connection.gateway),
   );
 }

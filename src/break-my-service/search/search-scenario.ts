@@ -136,6 +136,8 @@ export async function searchScenario(
         () => map.singles('server-error'),
         // Each crash costs a start of the service.
         () => map.singles('crash'),
+        // Every process must reconnect.
+        () => map.singles('restart-broker'),
         // Each of these waits for a timeout.
         () => map.singles('late-request'),
         () => map.seconds(false),

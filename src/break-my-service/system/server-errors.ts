@@ -51,6 +51,11 @@ function adviceFor(kind: SandboxKind, code: string): Text {
       `The service does not use the sandbox's account. Pass ${own('url')} or ${own('password')} in "env", under the name that the service reads.`,
       `服务没有使用沙箱的账号。请在 "env" 中用服务读取的变量名传入 ${own('url')} 或 ${own('password')}。`,
     );
+  if (code === 'FRAME_MAX')
+    return text(
+      'RabbitMQ 4.1 and later refuse frames below 8192 bytes. Append ?frameMax=8192 to the URL in "env", or use amqplib 0.10.7 or later.',
+      'RabbitMQ 4.1 及以上版本拒绝小于 8192 字节的帧。请在 "env" 中的 URL 后追加 ?frameMax=8192，或使用 amqplib 0.10.7 及以上版本。',
+    );
   if (kind === 'rabbitmq')
     return text(
       `Use the virtual host ${own('vhost')}. The sandbox has no plugins, and no exchanges or queues until the service or a "prepare" step declares them.`,

@@ -77,6 +77,8 @@ const onServer: Effects<'server', ServerNode> = {
   restart: (node, name, all) => ({ inject: () => restart(node, name, all), ends: ['kill', 'freeze'] }),
   'restart-empty': (node, name, all) => ({ inject: () => restart(node, name, all, true), ends: ['kill', 'freeze'] }),
   promote: (_node, name, { promotions }) => promotions.get(name),
+  // Only Break My Service has a broker.
+  'restart-broker': () => undefined,
 };
 
 const onLink: Effects<'link', Link> = {

@@ -51,7 +51,7 @@ describe('the AMQP decoder', () => {
       assert.equal(commands.length, sent.length);
       for (const { channel, exchange, routingKey, message, bytes, offset } of commands) {
         const { otherProperties: _, ...expected } = sent[channel - 1];
-        const { body, type: __, ...found } = message;
+        const { body, type: __, headers: ___, ...found } = message;
         assert.deepEqual([exchange, routingKey, found], [expected.exchange, expected.routingKey, { ...expected.ids }]);
         assert.deepEqual(body, Buffer.from(expected.body));
         assert.deepEqual(bytes, Buffer.concat(channels[channel - 1]));
@@ -73,6 +73,11 @@ describe('the AMQP decoder', () => {
       assert.deepEqual(encode(7, 'basic.consume', command), bytes);
     });
     fc.assert(property, runs);
+  });
+
+  it('reads the long integers of py-amqp, negative integers and flags', () => {
+    const table = Buffer.from('\x01aL\0\0\0\0\x9a\x7e\xc8\0\x01bb\xff\x01ct\x01', 'latin1');
+    assert.deepEqual([...readTable(table).values()], [30 * 86_400_000, -1, true]);
   });
 
   it('throws nothing but a RangeError for a damaged stream', () => {

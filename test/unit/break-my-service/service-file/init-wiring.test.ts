@@ -167,6 +167,22 @@ describe('RabbitMQ in dlab init', () => {
     assert.deepEqual(file.env, Object.fromEntries(expected));
   });
 
+  it('keeps the frame size of a URL', async () => {
+    const env = 'AMQP_URL=amqp://me:hunter2@mq:5672/shop?frameMax=8192&cacertfile=ca.pem';
+    const { file } = await initWith(folder, { ...node('amqplib', ''), '.env': env });
+    assert.equal(file.env.AMQP_URL, `${variable('rabbitmq.url')}?frameMax=8192`);
+  });
+
+  for (const [server, url] of [
+    ['redis', 'redis://localhost:6379'],
+    ['rabbitmq', 'amqp://localhost:5672'],
+  ] as const)
+    it(`takes the broker of Celery from its ${server} URL`, async () => {
+      const packages = `amqp==5.3.1\ncelery==5.5.3\n${server === 'redis' ? 'redis==5.2.1' : ''}`;
+      const files = { 'requirements.txt': packages, 'app.py': `os.getenv("BROKER_URL", "${url}")` };
+      assert.deepEqual((await initWith(folder, files)).file.servers, [server]);
+    });
+
   it('says that a service needs an account', async () => {
     const { notes } = await initWith(folder, node('amqplib', 'process.env.RABBIT_HOST, process.env.RABBIT_PORT'));
     assert.match(notes, /No account setting was found beside RABBIT_HOST/);

@@ -6,7 +6,8 @@ import type { CommandOrigin, OriginReader } from '../../servers/driver-hooks/ori
 import type { Address, Link } from '../../servers/network/link.ts';
 import { streamPair } from '../../servers/network/pipe.ts';
 import type { Credentials } from '../isolation/credentials.ts';
-import type { Call, Callee, CallResponse, Deliver } from './call.ts';
+import { callStatement } from '../system/statements.ts';
+import type { Call, Callee, CallResponse, Deliver, Receiver } from './call.ts';
 import { contentOf, forward, keyInHeaders, maxHeaderSize, readBody, textOf } from './http-messages.ts';
 
 export interface CallHandler {
@@ -48,7 +49,7 @@ export class CallRelay {
 
   async #tunnel(socket: Socket, link: Link): Promise<void> {
     this.hasUndecoded = true;
-    this.target = await this.#callee.address();
+    this.target = await this.#balance('', async (address) => address);
     if (!socket.destroyed) link.accept(socket.resume());
   }
 
@@ -107,17 +108,22 @@ export class CallRelay {
     });
     let deliveries = 0;
     const reply = await pass(call, (arrived) =>
-      this.#inTurn(async () => {
-        const address = await this.#callee.address();
-        arrived?.(this.#callee);
-        const mayReuse = deliveries++ === 0 && !call.isClosed;
-        const received = await forward(address, mayReuse && agent, request, bytes);
-        this.#credentials.received(received.headers['set-cookie'], received.body);
-        return received;
-      }).catch((error) => this.#failed(error)),
+      this.#inTurn(() =>
+        this.#balance(callStatement(call, String).shape, async (address, receiver) => {
+          arrived?.(receiver);
+          const mayReuse = deliveries++ === 0 && !call.isClosed;
+          const received = await forward(address, mayReuse && agent, request, bytes);
+          this.#credentials.received(received.headers['set-cookie'], received.body);
+          return received;
+        }),
+      ).catch((error) => this.#failed(error)),
     );
     if (!reply) throw new Error('The call has no response.');
     response.writeHead(reply.status, [...reply.rawHeaders]).end(reply.bytes);
+  }
+
+  async #balance<T>(route: string, send: (address: Address, receiver: Receiver) => Promise<T>): Promise<T> {
+    return this.#callee.balance?.(route, send) ?? send(await this.#callee.address(), undefined);
   }
 
   /** Keeps the order of the calls that arrive during a restart, so that a crash does not also reorder them. */

@@ -3,12 +3,15 @@ import type { IncomingMessage } from 'node:http';
 import type { Address } from '../../servers/network/link.ts';
 import type { HttpResponse } from '../system/http.ts';
 
+/** The gateway of the process that takes a call, which serves only to identify it. A test double has none. */
+export type Receiver = { readonly client: { readonly id: string } } | undefined;
+
 /** An entry of `services` whose traffic is decoded. */
 export interface Callee {
   /** Waits while the service restarts. */
   address(): Promise<Address>;
-  /** The gateway of its current process, which serves only to identify it. A test double has none. */
-  readonly gateway: object | undefined;
+  /** Sends a call to one of the service's copies. Without it, every call goes to {@link address}. */
+  balance?<T>(route: string, send: (address: Address, receiver: Receiver) => Promise<T>): Promise<T>;
   /** Returns the idempotency key that the callee is known to honor. */
   keyOf?(request: IncomingMessage, body: string): string | undefined;
 }
@@ -17,7 +20,7 @@ export interface Callee {
 export const replayHeader = 'idempotent-replayed';
 
 /** Resolves with undefined if the connection to the callee fails. `arrived` is called when the callee can take the call. */
-export type Deliver = (arrived?: (callee: Callee) => void) => Promise<CallResponse | undefined>;
+export type Deliver = (arrived?: (receiver: Receiver) => void) => Promise<CallResponse | undefined>;
 
 export interface CallResponse extends HttpResponse {
   readonly status: number;

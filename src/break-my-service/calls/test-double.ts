@@ -38,7 +38,6 @@ function failure(status: number, message: string): Reply {
 }
 
 export class TestDouble implements Callee {
-  readonly gateway = undefined;
   /** The calls that matched no route. They survive a reset, so that none goes unreported. */
   readonly unrouted: Pick<Call, 'method' | 'path'>[] = [];
   readonly #routes: readonly [string, DoubleRoute][];

@@ -13,7 +13,7 @@ export interface Footprint {
 
 export type Catalogs = ReadonlyMap<string, Catalog>;
 
-export function footprintOf(steps: readonly Execution[], catalogs: Catalogs): Footprint {
+export function footprintOf(steps: readonly Pick<Execution, 'command'>[], catalogs: Catalogs): Footprint {
   return union(
     steps.map(({ command }) => {
       const { kind, database } = command.connection;

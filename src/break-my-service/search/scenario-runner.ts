@@ -15,9 +15,10 @@ import type { Deployment } from '../system/deployment.ts';
 import { type Baseline, baselineNotes, rehearse, runBaseline, type SerialRunner } from './baseline.ts';
 import { unlessBlocked } from './blocked-runs.ts';
 import { Effects } from './effects.ts';
-import type { Catalogs } from './footprint.ts';
+import { type Catalogs, type Footprint, footprintOf, union } from './footprint.ts';
 import { LateWork } from './late-work.ts';
 import { Memory } from './memory.ts';
+import { needsRealStartup } from './real-startup.ts';
 import { writers } from './serial-differences.ts';
 import { responsesIn } from './serial-responses.ts';
 
@@ -31,8 +32,6 @@ export interface Condition {
   health: 'good' | 'cold' | 'suspect';
   /** Whether a run has finished, so that its effects can explain a failed `before` step. */
   hasRun: boolean;
-  /** Whether the service repairs data at startup, so that a spare cannot stand in for a restart. */
-  recoversAtStartup: boolean;
 }
 
 export class ScenarioRunner implements SerialRunner {
@@ -60,6 +59,8 @@ export class ScenarioRunner implements SerialRunner {
   readonly #reconnecting = new Set<string | undefined>();
   /** The link on which the latest run dropped a request's reply or disturbed its call. */
   #dropped: string | undefined;
+  /** The tables and keys that the runs have used since the baseline began. */
+  #used: Footprint = union([]);
 
   constructor(deployment: Deployment, behavior: Behavior, condition: Condition, scenario: string) {
     this.deployment = deployment;
@@ -97,6 +98,10 @@ export class ScenarioRunner implements SerialRunner {
     this.#passed.clear();
     this.catalogs = await readCatalogs(sandbox);
     const { runs, violated } = this.baseline;
+    this.#used = footprintOf(
+      runs.flatMap(({ stage }) => stage.trace.steps),
+      this.catalogs,
+    );
     if (violated || this.#late.isSuspected) await this.requireSettled((violated ?? (runs[0] as CaseRun)).planned);
   }
 
@@ -134,6 +139,11 @@ export class ScenarioRunner implements SerialRunner {
     let run = await this.#execute(planned, { purpose });
     requireTraffic(deployment.sandbox, deployment.processes, responsesIn([run]));
     this.#condition.hasRun = true;
+    if (await deployment.addCopies()) {
+      // A process has connected on first use. The runs that count must all meet the same, new processes.
+      await deployment.restartAll();
+      run = await this.#execute(planned, { purpose });
+    }
     const { before } = deployment.scenario(this.scenario);
     const hasJobs = behavior.polls.size > 0 || deployment.processes.some(({ worker }) => worker);
     if (before.length > 0 && hasJobs && !behavior.holdsPolls && !this.#hasRequestWritten && !writers(run).length) {
@@ -166,7 +176,11 @@ export class ScenarioRunner implements SerialRunner {
       await this.recover(phase !== this.#phase);
     this.#phase = phase;
     const crashesCallee = planned.faults.some((one) => one.fault === 'crash' && failsCommand(one));
-    const mayUseSpare = this.crashesLeft > 0 && !condition.recoversAtStartup && deployment.config.spare;
+    const needsStartup = (): boolean =>
+      needsRealStartup(deployment, deployment.scenario(this.scenario), this.#used, this.catalogs);
+    const isSpareSafe = deployment.config.spare && !needsStartup();
+    if (!isSpareSafe) await deployment.discardSpares();
+    const mayUseSpare = this.crashesLeft > 0 && isSpareSafe;
     if (mayUseSpare) deployment.stockSpares(this.crashesLeft);
     if (mayUseSpare && kinds.includes('crash') && !crashesCallee) await deployment.untilSpareIsReady();
     const run = await this.#execute(planned, { mayUseSpare });
@@ -174,13 +188,11 @@ export class ScenarioRunner implements SerialRunner {
     if (isReached(run)) this.#unchecked++;
     if (kinds.length === 0 && !run.violation && this.behavior.reaction > verySlow) this.#passed.set(key, run);
     if (run.violation && !isFinal(run.violation)) await this.requireSettled(planned);
-    if (!run.violation || !run.stage.usedSpare) return this.#withWarnings(run);
-    // A real restart runs the service's startup code, which may repair the damage.
+    // The run itself can show that startup matters. A failure is always confirmed with a real restart.
+    if (!run.stage.usedSpare || !(run.violation || needsStartup())) return this.#withWarnings(run);
     await deployment.discardSpares();
     await this.recover();
-    const restarted = await this.#execute(planned, {});
-    condition.recoversAtStartup ||= !restarted.violation && isReached(restarted);
-    return this.#withWarnings(restarted);
+    return this.#withWarnings(await this.#execute(planned, {}));
   }
 
   /**
@@ -233,6 +245,13 @@ export class ScenarioRunner implements SerialRunner {
       run = await this.#runCase(planned, mode);
     }
     this.effects.record(run);
+    this.#used = union([
+      this.#used,
+      footprintOf(
+        run.stage.trace.steps.filter(({ isStartup }) => !isStartup),
+        this.catalogs,
+      ),
+    ]);
     const [first, second] = run.stage.injected;
     const { fault, service, server, request } = first?.fault ?? {};
     const isDropped = fault === 'drop-reply' || (fault !== 'crash' && first?.step.command.call);
@@ -255,8 +274,9 @@ export class ScenarioRunner implements SerialRunner {
   }
 }
 
-/** Returns whether each process that got a fault has been replaced. */
-function wasReplaced({ stage: { injected, deployment } }: CaseRun): boolean {
+/** Returns whether each process that got a fault has been replaced by one that has not loaded the run's data. */
+function wasReplaced({ stage: { injected, deployment, trace } }: CaseRun): boolean {
+  if (trace.steps.some(({ isStartup, command }) => isStartup && command.statement.role === 'read')) return false;
   return injected.every(
     ({ fault, step }) =>
       fault.fault !== 'restart-broker' &&

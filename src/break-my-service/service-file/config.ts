@@ -68,7 +68,14 @@ export interface Service {
   readonly servers: readonly SandboxKind[];
 }
 
-export interface NamedService extends Service {
+export interface Worker {
+  readonly name: string;
+  readonly start: Command;
+  /** The name of the second copy, which runs if the first uses a server. Undefined if there must be only one. */
+  readonly copy: string | undefined;
+}
+
+export interface NamedService extends Service, Pick<Worker, 'copy'> {
   readonly name: string;
   readonly url: string | undefined;
   readonly routes: Named<DoubleRoute> | undefined;
@@ -89,7 +96,7 @@ export interface AppConfig extends Service {
   /** The top-level fields that the file sets, even to an empty or default value. */
   readonly written: ReadonlySet<keyof AppFile>;
   readonly start: Command;
-  readonly workers: readonly Command[];
+  readonly workers: readonly Worker[];
   readonly services: Named<NamedService>;
   /** The entries of `services` that have `start`, each after its dependencies. */
   readonly startOrder: readonly string[];
@@ -120,6 +127,10 @@ export interface AppConfig extends Service {
   /** `requestTimeout` in the user's unit, for messages. */
   readonly requestTimeoutLabel: string;
 }
+
+/** Returns the entry of `services` that a process runs. */
+export const entryOf = ({ services }: AppConfig, process: string): NamedService | undefined =>
+  Object.values(services).find(({ name, copy }) => name === process || copy === process);
 
 /** Returns a named service, or else the main one. */
 export const serviceOf = (config: AppConfig, name: string | undefined): Service =>

@@ -4,10 +4,19 @@ import { appFaultKinds, defaultAppFaults } from '../../common/protocol/app/cases
 import { appWarningNames } from '../../common/protocol/app/results.ts';
 import type { SandboxKind } from '../../common/protocol/inspector/records.ts';
 import { isDatabase } from '../../common/servers/server-kinds.ts';
-import type { AppConfig, Invariants, NamedService, RedisCommand, Scenario, Service, Step } from './config.ts';
+import type { AppConfig, Invariants, NamedService, RedisCommand, Scenario, Service, Step, Worker } from './config.ts';
 import type { AppFile, AppScenario, Proposals, RedisStep, ScenarioStep } from './schema.ts';
 import type { ServiceConfig } from './service-schema.ts';
-import { dependenciesOf, hasAddress, listens, refersTo, resetRequest, sqlServerOf, startOrder } from './services.ts';
+import {
+  dependenciesOf,
+  hasAddress,
+  listens,
+  refersTo,
+  resetRequest,
+  sqlServerOf,
+  startOrder,
+  workersOf,
+} from './services.ts';
 import { parseDuration, splitCommand } from './syntax.ts';
 
 function mapValues<From, To>(
@@ -25,7 +34,7 @@ export function resolveFile(file: AppFile, root: string, servers: readonly Sandb
     ...service(file, undefined, root, servers),
     written: new Set(Object.keys(file) as (keyof AppFile)[]),
     start: splitCommand(file.start),
-    workers: (file.workers ?? []).map(splitCommand),
+    workers: workers(file),
     services,
     startOrder: startOrder(file),
     ownDatabases: [...new Set(Object.values(services).flatMap(({ database }) => database ?? []))],
@@ -50,6 +59,17 @@ export function resolveFile(file: AppFile, root: string, servers: readonly Sandb
     requestTimeout: parseDuration(requestTimeout),
     requestTimeoutLabel: requestTimeout,
   };
+}
+
+function workers(file: AppFile): Worker[] {
+  const entries = workersOf(file);
+  const commands = entries.map(({ start }) => JSON.stringify(splitCommand(start)));
+  let count = entries.length;
+  return entries.map((entry, i) => {
+    const isSingle = entry.instances === 1 || commands.filter((one) => one === commands[i]).length > 1;
+    const name = i === 0 ? 'worker' : `worker-${i + 1}`;
+    return { name, start: splitCommand(entry.start), copy: isSingle ? undefined : `worker-${++count}` };
+  });
 }
 
 function service(file: AppFile, name: string | undefined, root: string, servers: readonly SandboxKind[]): Service {
@@ -81,9 +101,12 @@ function namedService(
 ): NamedService {
   const { url, routes, reset, helper = false, faults, gatewayTimeout } = entry;
   const send = resetRequest(entry);
+  let copy = `${name}-2`;
+  while (file.services?.[copy]) copy += '+';
   return {
     ...service(file, name, resolve(root, entry.root ?? ''), servers),
     name,
+    copy: entry.start && !helper && entry.instances !== 1 ? copy : undefined,
     url,
     routes: routes && mapValues(routes, (route) => ({ status: 200, headers: {}, where: {}, ...route })),
     reset: send ? { send } : reset ? { run: splitCommand(reset) } : undefined,

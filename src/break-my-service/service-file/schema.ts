@@ -19,7 +19,7 @@ import {
   sqlStep,
   status,
 } from './schema-parts.ts';
-import { service } from './service-schema.ts';
+import { instances, service } from './service-schema.ts';
 import { patterns } from './syntax.ts';
 
 /** The default path of the service file, relative to the workspace root. */
@@ -183,9 +183,9 @@ export const appFile = v.strictObject({
     ),
   ),
   workers: optional(
-    v.array(command),
-    'Commands that each start a separate background process.',
-    '启动独立后台进程的命令，每条命令启动一个进程。',
+    v.array(v.union([...command.options, v.strictObject({ start: command, instances })])),
+    'Commands that start separate background processes. One that uses a sandbox server runs twice, unless it is written as { "start": …, "instances": 1 }.',
+    '启动独立后台进程的命令。使用沙箱服务器的命令会运行两个副本，除非写成 { "start": …, "instances": 1 }。',
   ),
   services: optional(
     v.record(v.string(), service),
@@ -290,8 +290,8 @@ export const appFile = v.strictObject({
   ),
   spare: optional(
     v.boolean(),
-    'Whether a running spare replaces a crashed instance. Set it to false to test recovery code that runs at startup. Default: true.',
-    '是否用已启动的备用实例替换宕机的实例。如需测试启动时运行的恢复代码，请设为 false。默认为 true。',
+    'Whether a running spare may replace a crashed instance if the startup cannot affect the scenario. Default: true.',
+    '启动过程不会影响场景时，是否允许用已启动的备用实例替换宕机的实例。默认为 true。',
   ),
   startTimeout: optional(
     duration,

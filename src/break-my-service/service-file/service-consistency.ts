@@ -99,8 +99,9 @@ function* fieldProblems(service: ServiceConfig, path: JsonPath): Generator<Probl
       ),
     ];
   const unused: Record<string, string[]> = {
-    helper: ['routes', 'faults', 'gatewayTimeout'],
-    routes: ['root', 'env', 'ready', 'reset'],
+    helper: ['routes', 'faults', 'gatewayTimeout', 'instances'],
+    routes: ['root', 'env', 'ready', 'reset', 'instances'],
+    url: ['instances'],
   };
   for (const field of present(...(unused[kind ?? ''] ?? [])))
     yield [

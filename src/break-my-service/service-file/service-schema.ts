@@ -3,8 +3,15 @@ import * as v from 'valibot';
 import { route } from './route-schema.ts';
 import { command, duration, faults, filled, optional, prepareSteps, readyRequests, scalars } from './schema-parts.ts';
 
+export const instances = optional(
+  v.picklist([1, 2]),
+  'The number of copies to run if it uses a sandbox server. Set it to 1 if you never deploy more than one. Default: 2.',
+  '它使用沙箱服务器时运行的副本数。如果实际最多只部署一个，请设为 1。默认为 2。',
+);
+
 export const service = v.strictObject({
   start: optional(command, 'The command that starts the service.', '启动该服务的命令。'),
+  instances,
   root: optional(
     filled,
     'The folder that its commands run in and its paths start from, relative to the top-level "root".',

@@ -1,11 +1,14 @@
 /** What the entries of `services` refer to, and the order in which they start. */
 import type { SandboxKind } from '../../common/protocol/inspector/records.ts';
-import type { AppFile } from './schema.ts';
+import type { AppFile, CommandLine } from './schema.ts';
 import type { ServiceConfig } from './service-schema.ts';
 import { patterns } from './syntax.ts';
 import { variablesUnder } from './variables.ts';
 
 export const servicesOf = ({ services = {} }: AppFile): [string, ServiceConfig][] => Object.entries(services);
+
+export const workersOf = ({ workers = [] }: AppFile): { start: CommandLine; instances?: number | undefined }[] =>
+  workers.map((one) => (typeof one === 'string' || Array.isArray(one) ? { start: one } : one));
 
 export const hasAddress = ({ helper, start, url }: ServiceConfig): boolean => !helper || Boolean(start ?? url);
 

@@ -33,7 +33,7 @@ interface Unconnected {
 function unconnected({ app }: AppSandbox, processes: readonly ServiceProcess[]): Unconnected[] {
   if (app.servers.length === 0) return [];
   const isSilent = ({ gateway }: ServiceProcess): boolean => gateway.reached.size === 0;
-  const named = processes.filter(({ service }) => service);
+  const named = processes.filter(({ service, isCopy }) => service && !isCopy);
   const silent = named.filter(isSilent).map(({ name }) => ({ name, expected: serviceOf(app.config, name).servers }));
   if (!processes.every((one) => one.worker || one.service || isSilent(one))) return silent;
   const isPrepared = app.config.prepare.some((step) => 'sql' in step || 'run' in step);

@@ -4,13 +4,14 @@ import { until } from '../../common/platform/timeouts.ts';
 import { errorMessage, HumanError } from '../../common/text/errors.ts';
 import { type Text, text } from '../../common/text/text.ts';
 import { Subscriptions } from '../messages/subscriptions.ts';
-import type { AppConfig, Command, Scenario } from '../service-file/config.ts';
+import { type AppConfig, type Command, entryOf, type Scenario } from '../service-file/config.ts';
 import { requireConnections } from './connection-check.ts';
 import type { AppCommand, Interceptor } from './gateway.ts';
 import { NamedServices } from './named-services.ts';
 import type { AppSandbox } from './sandbox.ts';
 import { ServiceProcess } from './service-process.ts';
 import { mayFollow, StartupGate } from './startup-gate.ts';
+import { StartupLog } from './startup-log.ts';
 import { isEmptyReply } from './statements.ts';
 
 export const instanceNames = ['A', 'B'] as const;
@@ -32,6 +33,7 @@ export class Deployment {
   readonly scripts = new Set<string>();
   /** The commands that found no data while a process started, by shape. A scheduled job often runs at startup. */
   readonly emptyAtStartup = new Map<string, AppCommand>();
+  readonly startup = new StartupLog();
   readonly subscriptions = new Subscriptions();
   /** How long instance A took to start, in milliseconds. */
   startupTime = 0;
@@ -93,6 +95,7 @@ export class Deployment {
   async start(): Promise<void> {
     const { sandbox } = this;
     await this.#services.startAll();
+    await this.addCopies();
     const began = performance.now();
     const follow = (): void => {
       this.#second ??= this.#launch('B', undefined, this.#waiting('B'), this.#gate).catch(() => undefined);
@@ -103,9 +106,9 @@ export class Deployment {
     }, 100);
     await this.#activate('A').finally(() => clearInterval(timer));
     this.startupTime = performance.now() - began;
-    for (const [i, worker] of this.config.workers.entries())
-      await this.#activate(i === 0 ? 'worker' : `worker-${i + 1}`, worker);
+    for (const { name, start } of this.config.workers) await this.#activate(name, start);
     await requireConnections(sandbox, this.processes);
+    await this.addCopies();
     this.#startupWrites = false;
     if (!this.#second && this.startupTime < slowStart) return this.join();
     follow();
@@ -125,6 +128,17 @@ export class Deployment {
     if (second) this.#active.set('B', second);
     else await this.#activate('B');
     await second?.gateway.subscribe();
+  }
+
+  /** Starts the second copy of each named service and worker that has used a server. Returns whether there were any. */
+  async addCopies(): Promise<boolean> {
+    const count = this.processes.length;
+    for (const { name, service, worker, gateway } of this.processes) {
+      const { copy } = service ?? this.config.workers.find((one) => one.name === name) ?? {};
+      if (!copy || gateway.reached.size === 0 || this.processes.some((one) => one.name === copy)) continue;
+      await (service ? this.#services.addCopy(name, copy) : this.#activate(copy, worker));
+    }
+    return this.processes.length > count;
   }
 
   async #activate(name: string, worker?: Command): Promise<void> {
@@ -173,7 +187,10 @@ export class Deployment {
     const { name, worker } = old;
     await this.#stop(old);
     if (name === spareName) return true;
-    if (old.service) return this.#services.start(name).then(() => false);
+    // No fault has been injected yet, so the copy cannot run beside the first.
+    if (old.isCopy && !this.#isSaved) throw old.failure(await old.program.ended);
+    if (old.service) return this.#services.start(old.service.name).then(() => false);
+    const standby = this.processes.filter((one) => worker && one.worker === worker && !this.#pollsOf(one).length);
     // A spare that writes during startup cannot become ready until the run ends.
     const isAvailable = this.#spares.length > 0 && (!this.#run || (await Promise.race([this.#spares[0], undefined])));
     const spare = mayUseSpare && !worker && isAvailable ? await this.#spares.shift() : undefined;
@@ -182,8 +199,12 @@ export class Deployment {
     this.#active.set(name, isUsable ? spare : await this.#launch(name, worker));
     if (isUsable) await spare.gateway.subscribe();
     // A worker can connect long before it takes jobs, so its replacement is ready only when it polls too.
-    if (worker) await this.named(name).untilPolling([...old.gateway.shapes].filter((one) => this.#polls.has(one)));
+    if (worker) await this.named(name).untilPolling(this.#pollsOf(old), standby);
     return isUsable;
+  }
+
+  #pollsOf({ gateway }: ServiceProcess): string[] {
+    return [...gateway.shapes].filter((one) => this.#polls.has(one));
   }
 
   /** Replaces every process except the helpers, so that no state remains in memory. */
@@ -294,7 +315,7 @@ export class Deployment {
   ): Promise<ServiceProcess> {
     let launched: ServiceProcess | undefined;
     const isStartingSpare = (): boolean => name === spareName && !launched?.isReady;
-    const service = this.config.services[name];
+    const service = entryOf(this.config, name);
     const isUnobserved = (): boolean => service?.helper || (gate !== undefined && !launched?.isReady);
     const interceptor: Interceptor = {
       before: (command) => {
@@ -302,6 +323,7 @@ export class Deployment {
         if (held) return held.then(() => interceptor.before(command));
         if (command.arrival) return isUnobserved() ? undefined : this.observer?.before(command);
         this.#note(command);
+        if (launched && (!this.#isSaved || launched.name === spareName)) this.startup.record(launched, command);
         const { call, connection, statement } = command;
         // A process that is starting must not wait for a service whose turn comes later.
         if (call && name !== spareName && !launched?.isReady) this.#services.start(connection.server).catch(() => {});
@@ -330,7 +352,7 @@ export class Deployment {
         if (this.#isClosed || (name === spareName && this.#spares.length === 0)) await one.stop();
         await gate?.opened;
         if (gate?.hasTimedOut || one.isStopped) await one.stop();
-        await one.untilReady(waiting);
+        await one.untilReady(waiting, this.startup.lateShapes(name === spareName ? 'B' : name));
         await this.subscriptions.untilStarted(one);
         return one;
       } catch (error) {

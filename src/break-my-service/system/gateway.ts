@@ -122,15 +122,20 @@ export class Gateway {
   readonly #sessionPasswords = new Map<string, Uint8Array>();
   readonly #redact = (text: string): string => this.#options.credentials.text(text);
 
-  private constructor(name: string, options: GatewayOptions, interceptor: Interceptor | undefined) {
+  private constructor(name: string, options: GatewayOptions, interceptor: Interceptor | undefined, entry: string) {
     this.client = { id: name };
-    this.service = options.callees.has(name) ? name : undefined;
+    this.service = options.callees.has(entry) ? entry : undefined;
     this.#options = options;
     this.#interceptor = interceptor;
   }
 
-  static async open(name: string, options: GatewayOptions, interceptor?: Interceptor): Promise<Gateway> {
-    const gateway = new Gateway(name, options, interceptor);
+  static async open(
+    name: string,
+    options: GatewayOptions,
+    interceptor?: Interceptor,
+    entry: string = name,
+  ): Promise<Gateway> {
+    const gateway = new Gateway(name, options, interceptor, entry);
     for (const [kind, server] of options.endpoints) {
       const port = await gateway.#listen((socket) =>
         kind === 'rabbitmq' ? gateway.#acceptMessages(server, socket) : gateway.#accept(kind, server, socket),

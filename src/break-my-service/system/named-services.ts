@@ -3,7 +3,7 @@ import { unlessAborted } from '../../common/platform/timeouts.ts';
 import { HumanError } from '../../common/text/errors.ts';
 import { type Text, text } from '../../common/text/text.ts';
 import type { NamedService } from '../service-file/config.ts';
-import { describeResponse, send } from './http.ts';
+import { describeResponse, type HttpTarget, send } from './http.ts';
 import type { AppSandbox } from './sandbox.ts';
 import type { ServiceProcess } from './service-process.ts';
 import { runScript } from './steps.ts';
@@ -15,6 +15,8 @@ export class NamedServices {
   readonly #sandbox: AppSandbox;
   readonly #launch: Launcher;
   readonly #current = new Map<string, ServiceProcess>();
+  /** The name of each service's second copy, once it has one. */
+  readonly #copies = new Map<string, string>();
   readonly #starting = new Map<string, Promise<void>>();
   /** Aborted when a start fails, because other starts may be waiting for a call to that service. */
   #failure = new AbortController();
@@ -24,7 +26,7 @@ export class NamedServices {
     this.#launch = launch;
   }
 
-  /** The latest process of each service. Helpers take no part in runs. */
+  /** The latest process of each copy of each service. Helpers take no part in runs. */
   get processes(): ServiceProcess[] {
     return [...this.#current.values()].filter(({ service }) => !service?.helper);
   }
@@ -36,10 +38,15 @@ export class NamedServices {
 
   /** Starts an entry and its dependencies, unless they are running. */
   async start(name: string): Promise<void> {
-    if (!this.#sandbox.app.config.startOrder.includes(name) || this.#current.get(name)?.isRunning) return;
+    if (!this.#sandbox.app.config.startOrder.includes(name) || this.#stopped(name).length === 0) return;
     const started = this.#starting.get(name) ?? this.#start(name).finally(() => this.#starting.delete(name));
     this.#starting.set(name, started);
     await unlessAborted(this.#failure.signal, started);
+  }
+
+  async addCopy(name: string, copy: string): Promise<void> {
+    this.#copies.set(name, copy);
+    await this.start(name);
   }
 
   /** @throws HumanError 'app-reset-failed' */
@@ -47,7 +54,10 @@ export class NamedServices {
     const { app, directory } = this.#sandbox;
     for (const service of Object.values(app.config.services)) {
       const { name, root, helper, reset } = service;
-      const cause = reset && helper === (which === 'helpers') && (await this.#reset(service, reset));
+      if (!reset || helper !== (which === 'helpers')) continue;
+      const copy = this.#current.get(this.#copies.get(name) ?? '');
+      const first = service.hasAddress ? directory.target(name) : undefined;
+      const cause = (await this.#reset(name, reset, first)) ?? (copy && (await this.#reset(name, reset, copy)));
       if (!cause) continue;
       throw new HumanError(
         'app-reset-failed',
@@ -64,6 +74,7 @@ export class NamedServices {
       );
     }
     for (const double of directory.doubles) double.reset();
+    for (const started of directory.started.values()) started.latest.clear();
   }
 
   /** @throws HumanError 'app-start-failed' if a helper has exited, because a run without it proves nothing. */
@@ -72,14 +83,21 @@ export class NamedServices {
       if (one.service?.helper && !one.isRunning) throw one.failure(await one.program.ended);
   }
 
+  /** Returns the names of an entry's copies that are not running. */
+  #stopped(name: string): string[] {
+    return [name, this.#copies.get(name) ?? []].flat().filter((one) => !this.#current.get(one)?.isRunning);
+  }
+
   async #start(name: string): Promise<void> {
     const { app, directory } = this.#sandbox;
     try {
       await this.requireHelpers();
       for (const other of app.config.services[name]?.dependencies ?? []) await this.start(other);
-      const ready = await this.#launch(name, this.#current.get(name));
-      this.#current.set(name, ready);
-      directory.publish(name, ready);
+      for (const copy of this.#stopped(name)) {
+        const ready = await this.#launch(copy, this.#current.get(copy));
+        this.#current.set(copy, ready);
+        directory.publish(name, ready);
+      }
     } catch (error) {
       this.#failure.abort(error);
       this.#failure = new AbortController();
@@ -89,22 +107,24 @@ export class NamedServices {
 
   /** Returns the cause of a failure. */
   async #reset(
-    { name, hasAddress }: NamedService,
+    name: string,
     reset: NonNullable<NamedService['reset']>,
+    target: HttpTarget | undefined,
   ): Promise<Text | undefined> {
     const { app, directory, signal } = this.#sandbox;
     if ('send' in reset) {
-      const response = await unlessAborted(signal, send(directory.target(name), reset, app.config.requestTimeout));
+      const response = await unlessAborted(signal, send(target as HttpTarget, reset, app.config.requestTimeout));
       if (response.status !== undefined && response.status < 300) return undefined;
       const result = describeResponse(response);
       return text(`${reset.send} failed (${result}).`, `${reset.send} 失败（${result}）。`);
     }
     const label = reset.run.slice(0, 2).join(' ');
+    const port = target?.port ?? 0;
     const { program, ending } = await runScript(this.#sandbox, {
       name: label,
       command: reset.run,
       path: ['services', name, 'reset'],
-      variables: { port: hasAddress ? directory.target(name).port : 0 },
+      variables: { ...directory.variables(new Map([[name, port]])), port },
       service: name,
     });
     if (program.succeeded) return undefined;

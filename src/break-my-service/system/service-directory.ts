@@ -6,7 +6,7 @@ import { freePort } from '../../common/platform/free-port.ts';
 import { text } from '../../common/text/text.ts';
 import type { Address } from '../../servers/network/link.ts';
 import { isListening } from '../../servers/network/listen.ts';
-import type { Callee } from '../calls/call.ts';
+import type { Callee, Receiver } from '../calls/call.ts';
 import { TestDouble } from '../calls/test-double.ts';
 import type { Credentials } from '../isolation/credentials.ts';
 import { AppFileError } from '../service-file/app-file-error.ts';
@@ -24,30 +24,46 @@ const readyLimit = 10_000;
 interface Process extends Address {
   readonly gateway: Gateway;
   readonly isRunning: boolean;
+  readonly isCopy: boolean;
 }
 
-/** A service that the session starts. Its address changes with each restart. */
+/** A service that the session starts, in one or two copies. Their addresses change with each restart. */
 export class StartedService implements Callee {
   wasCalled = false;
-  #process: Process | undefined;
+  /** The copy that took the latest call to each route in this run. */
+  readonly latest = new Map<string, number>();
+  readonly #copies: Process[] = [];
+  /** The copy of each call in progress. */
+  readonly #open: number[] = [];
   #changed = Promise.withResolvers<void>();
   #isClosed = false;
 
-  get gateway(): Gateway | undefined {
-    return this.#process?.gateway;
-  }
-
+  /** Waits for every copy, so that the order of a call and a restart never depends on timing. */
   async address(): Promise<Address> {
     this.wasCalled = true;
-    while (!this.#process?.isRunning) {
+    while (this.#copies.length === 0 || !this.#copies.every(({ isRunning }) => isRunning)) {
       if (this.#isClosed) throw new Error('The session has ended.');
       await this.#changed.promise;
     }
-    return { host: this.#process.host, port: this.#process.port };
+    const { host, port } = this.#copies[0] as Process;
+    return { host, port };
+  }
+
+  /** Chooses the less busy copy. If both are equally busy, they take turns at each route. */
+  async balance<T>(route: string, send: (address: Address, receiver: Receiver) => Promise<T>): Promise<T> {
+    await this.address();
+    const turn = (this.latest.get(route) ?? -1) + 1;
+    const [next = 0, other = 0] = [turn, turn + 1].map((one) => one % this.#copies.length);
+    const load = (copy: number): number => this.#open.filter((one) => one === copy).length;
+    const chosen = load(other) < load(next) ? other : next;
+    const { host, port, gateway } = this.#copies[chosen] as Process;
+    this.latest.set(route, chosen);
+    this.#open.push(chosen);
+    return send({ host, port }, gateway).finally(() => this.#open.splice(this.#open.indexOf(chosen), 1));
   }
 
   use(ready: Process): void {
-    this.#process = ready;
+    this.#copies[Number(ready.isCopy)] = ready;
     this.#changed.resolve();
     this.#changed = Promise.withResolvers();
   }
@@ -95,9 +111,9 @@ export class ServiceDirectory {
     return [...this.#addresses.values()];
   }
 
-  /** Directs calls and steps to a process that has become ready. */
+  /** Directs calls to a process that has become ready. Steps go to the first copy. */
   publish(name: string, ready: Process): void {
-    this.#addresses.set(name, { host: ready.host, port: ready.port });
+    if (!ready.isCopy) this.#addresses.set(name, { host: ready.host, port: ready.port });
     this.started.get(name)?.use(ready);
   }
 
@@ -144,7 +160,7 @@ export class ServiceDirectory {
     const address = live ?? { host: loopback, port: url.port };
     this.#urls.set(name, url);
     this.#addresses.set(name, address);
-    if (!helper) this.callees.set(name, { address: async () => address, gateway: undefined });
+    if (!helper) this.callees.set(name, { address: async () => address });
     if (start) return;
     const reason = live
       ? (await readinessObstacle(this.target(name), ready, readyLimit))?.reason

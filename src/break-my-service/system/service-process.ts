@@ -6,7 +6,7 @@ import { HumanError } from '../../common/text/errors.ts';
 import { joinSentences, type Text, text } from '../../common/text/text.ts';
 import { isListening } from '../../servers/network/listen.ts';
 import type { Credentials } from '../isolation/credentials.ts';
-import type { Command, NamedService } from '../service-file/config.ts';
+import { type Command, entryOf, type NamedService } from '../service-file/config.ts';
 import { launchOf } from './environment.ts';
 import { Gateway, type Interceptor } from './gateway.ts';
 import { type HttpTarget, type Obstacle, readinessObstacle } from './http.ts';
@@ -39,6 +39,8 @@ export class ServiceProcess implements HttpTarget {
   readonly worker: Command | undefined;
   /** The process's entry in `services`, if it has one. */
   readonly service: NamedService | undefined;
+  /** Whether it is the second copy of a named service or a worker. */
+  readonly isCopy: boolean;
   isReady = false;
   readonly #command: Command;
   readonly #sandbox: AppSandbox;
@@ -51,10 +53,11 @@ export class ServiceProcess implements HttpTarget {
     this.gateway = gateway;
     this.port = port;
     this.worker = worker;
-    this.service = app.config.services[this.name];
+    this.service = entryOf(app.config, this.name);
+    this.isCopy = [this.service, ...app.config.workers].some((one) => one?.copy === this.name);
     this.#command = worker ?? this.service?.start ?? app.config.start;
     // A service's own address is the one that it must listen on.
-    const own = { ...directory.variables(new Map(gateway.callPorts).set(this.name, port)), port };
+    const own = { ...directory.variables(new Map(gateway.callPorts).set(gateway.service ?? this.name, port)), port };
     const launch = launchOf(sandbox, this.#command, gateway.endpoints, own, this.service?.name);
     guard.allow([...gateway.callPorts.values(), port].map((one) => ({ host: this.host, port: one })));
     const isObserved = !this.service?.helper;
@@ -68,8 +71,9 @@ export class ServiceProcess implements HttpTarget {
     worker?: Command,
   ): Promise<ServiceProcess> {
     // A helper has no link, so other processes need its port in advance.
-    const port = sandbox.app.config.services[name]?.helper ? sandbox.directory.target(name).port : await freePort();
-    const gateway = await Gateway.open(name, sandbox, interceptor);
+    const entry = entryOf(sandbox.app.config, name);
+    const port = entry?.helper ? sandbox.directory.target(name).port : await freePort();
+    const gateway = await Gateway.open(name, sandbox, interceptor, entry?.name);
     try {
       return new ServiceProcess(sandbox, gateway, port, worker);
     } catch (error) {
@@ -93,9 +97,10 @@ export class ServiceProcess implements HttpTarget {
 
   /**
    * @param waiting receives the reason why the process is not ready, whenever that reason changes
+   * @param late the shapes of the startup commands that the program is known to send after it reports ready
    * @throws HumanError 'app-start-failed', or the signal's reason.
    */
-  async untilReady(waiting: (reason: Text) => void = () => {}): Promise<void> {
+  async untilReady(waiting: (reason: Text) => void = () => {}, late: readonly string[] = []): Promise<void> {
     const { app, signal, guard } = this.#sandbox;
     let deadline = performance.now() + app.config.startTimeout;
     let previous = '';
@@ -117,6 +122,8 @@ export class ServiceProcess implements HttpTarget {
     };
     await until(isReady, { pause: timing.poll, signal });
     const { gateway } = this;
+    const hasSentAll = (): boolean => !this.isRunning || late.every((shape) => gateway.shapes.has(shape));
+    await until(hasSentAll, { pause: timing.poll, limit: app.config.settle, signal });
     const began = performance.now();
     const isWorking = (): boolean =>
       gateway.isBusy || performance.now() - Math.max(began, gateway.activeAt) < timing.quiet;
@@ -141,9 +148,10 @@ export class ServiceProcess implements HttpTarget {
     return readinessObstacle(this, ready, limit);
   }
 
-  /** Waits until the process has sent a command with one of these shapes, if there are any. */
-  async untilPolling(polls: readonly string[]): Promise<void> {
-    const isOver = (): boolean => !this.isRunning || polls.some((shape) => this.gateway.shapes.has(shape));
+  /** Waits until the process, or a standby that takes over, has sent a command with one of these shapes, if there are any. */
+  async untilPolling(polls: readonly string[], standby: readonly ServiceProcess[]): Promise<void> {
+    const isOver = (): boolean =>
+      !this.isRunning || [this, ...standby].some(({ gateway }) => polls.some((shape) => gateway.shapes.has(shape)));
     if (polls.length > 0)
       await until(isOver, { pause: timing.poll, limit: timing.firstPoll, signal: this.#sandbox.signal });
   }
@@ -183,6 +191,13 @@ export class ServiceProcess implements HttpTarget {
 
   get #advice(): Text {
     const { root } = this.service ?? this.#sandbox.app;
+    if (this.isCopy) {
+      const single = this.worker ? '{ "start": …, "instances": 1 }' : '"instances": 1';
+      return text(
+        `${this.name} is a second copy, which tests races between copies. Let both run at once, for example without a fixed port. If you deploy only one, write ${single} in its entry.`,
+        `${this.name} 是第二个副本，用于测试副本之间的竞争。请让两个副本能够同时运行，例如不要使用固定端口。如果实际只部署一个，请在其条目中写上 ${single}。`,
+      );
+    }
     if (this.worker)
       return text(
         `Check "workers" and "env". The command runs in ${root}. List an HTTP service, a test double or a broker in "services" instead.`,

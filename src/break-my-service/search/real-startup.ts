@@ -1,0 +1,62 @@
+/** Decides whether a crash needs the service's real startup. When in doubt, it does, and no spare is used. */
+import { hasTrait } from '../../common/commands/traits.ts';
+import { analyzeCommand, isStatement, type Statement } from '../../common/sql/analyze.ts';
+import { statementRole } from '../../common/sql/roles.ts';
+import type { Scenario } from '../service-file/config.ts';
+import type { Deployment } from '../system/deployment.ts';
+import type { AppCommand } from '../system/gateway.ts';
+import { type Catalogs, conflicts, type Footprint, footprintOf } from './footprint.ts';
+
+/** The tables in which migration tools keep their history and locks. */
+const history = /migrations(_lock)?$|schema_(history|version)$|^(databasechangelog|alembic_|goose_db_|sequelizemeta)/i;
+
+/** @param used the data that the scenario's runs have used so far */
+export function needsRealStartup(
+  deployment: Deployment,
+  scenario: Scenario,
+  used: Footprint,
+  catalogs: Catalogs,
+): boolean {
+  const { config, sandbox, startup, running } = deployment;
+  const hasUnseenState =
+    config.outside.length > 0 ||
+    sandbox.files.hasChanged ||
+    Object.values(config.services).some(({ helper }) => helper) ||
+    running.some(({ gateway }) => gateway.undecoded.length > 0);
+  if (hasUnseenState || sandbox.broker?.queues.wasEmptied || ownsQueue(deployment)) return true;
+  const all = [...startup.commands.values()];
+  // A migration releases its advisory lock, whereas a leader keeps it.
+  const unlocks = all.some(({ statement }) => /advisory_(xact_|unlock)|release_lock/i.test(statement.shape));
+  const isHarmless = ({ operation, args, statement, connection }: AppCommand): boolean => {
+    if (!isStatement(operation)) return statement.role === 'setup' && !hasTrait(operation, 'subscription');
+    const isHistory = (table: string): boolean => history.test(table) && !used.reads.has(`${connection.kind} ${table}`);
+    return analyzeCommand({ operation, value: args }).statements.every((one) => {
+      const tables = [...one.reads, ...one.writes.map(({ table }) => table)];
+      const onlyLocks = tables.length === 0 && one.calls.some((name) => /advisory|^(get|release)_lock$/.test(name));
+      return onlyLocks ? unlocks : usesNoRows(one) || (tables.length > 0 && tables.every(isHistory));
+    });
+  };
+  const steps = all.flatMap((command) => (isHarmless(command) ? [] : { command }));
+  // The `before` steps can change any data. A 'setup' command that remains subscribes or looks for open transactions.
+  if (steps.some(({ command }) => scenario.before.length > 0 || command.statement.role !== 'read')) return true;
+  const own = footprintOf(steps, catalogs);
+  return own.writes.size > 0 || conflicts(own, used);
+}
+
+function usesNoRows(statement: Statement): boolean {
+  const { verb, words } = statement;
+  if (verb === 'LISTEN' || words.includes('PG_PREPARED_XACTS')) return false;
+  return ['CREATE', 'ALTER', 'COMMENT'].includes(verb) || !['read', 'lock', 'write'].includes(statementRole(statement));
+}
+
+/** A queue of an instance's own ends with it, whereas a spare's would already have collected the run's messages. */
+function ownsQueue({ running, sandbox }: Deployment): boolean {
+  const instances = running.filter(({ worker, service }) => !worker && !service).map(({ gateway }) => gateway.channels);
+  const consumed = instances.map((channels) =>
+    channels.flatMap(({ consumers }) => Array.from(consumers.values(), ({ queue }) => queue)),
+  );
+  return [...(sandbox.broker?.queues.byName ?? [])].some(([name, { owner, autoDelete }]) => {
+    const count = consumed.filter((queues) => queues.includes(name)).length;
+    return instances.flat().some(({ relay }) => relay === owner) || (count > 0 && (autoDelete || count === 1));
+  });
+}

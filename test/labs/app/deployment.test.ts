@@ -81,7 +81,8 @@ describe('the processes of a service', function () {
   });
 
   itInFullSuite('explains a second copy that cannot start', async () => {
-    const config = withStock({ env: { STARTUP: 'connect', ADMIN_PORT: await freePort() } });
-    await assert.rejects(search('spend', config), { message: /stock-2.*EADDRINUSE.*"instances": 1/s });
+    const [fixed, env] = [[...start, 'fixed', String(await freePort())], { STARTUP: 'connect' }];
+    for (const config of [withStock({ start: fixed, env }), { workers: [fixed], env }])
+      await assert.rejects(search('spend', config), { message: /EADDRINUSE.*-2 is a second copy.*"instances": 1/s });
   });
 });

@@ -54,8 +54,7 @@ function usesJava(config: AppConfig): boolean {
   );
   const steps = services.flatMap(({ prepare }) => prepare).flatMap((step) => ('run' in step ? step.run : []));
   return (
-    isJavaProject ||
-    [...services.flatMap(({ start = [] }) => start), ...config.workers.flat(), ...steps].some(startsJava)
+    isJavaProject || [...[...services, ...config.workers].flatMap(({ start = [] }) => start), ...steps].some(startsJava)
   );
 }
 
@@ -73,7 +72,7 @@ class OutcomeChanged extends Error {}
 /** Calls must not overlap, except during `beforeCrashes`, because all runs share the same servers. */
 export class AppSession {
   readonly #deployment: Deployment;
-  readonly #condition: Condition = { health: 'good', hasRun: false, recoversAtStartup: false };
+  readonly #condition: Condition = { health: 'good', hasRun: false };
   #idle: Trace | undefined;
   #runner: ScenarioRunner | undefined;
 

@@ -15,6 +15,7 @@ import type { Execution } from '../run/execution.ts';
 import type { CaseRun } from '../run/run-case.ts';
 import { locateRace } from '../search/locate-race.ts';
 import type { ScenarioRunner } from '../search/scenario-runner.ts';
+import { entryOf } from '../service-file/config.ts';
 import { storedName } from '../service-file/scenario-names.ts';
 import { instanceNames } from '../system/deployment.ts';
 import { Calls, calleeOf } from './calls/calls.ts';
@@ -147,7 +148,7 @@ export async function saveHistory(
   const senders = events.flatMap((event) => (event.type === 'invoke' ? event.process : []));
   const processes = [...new Set([...instanceNames, ...senders, ...calls.map(({ to }) => to)])];
   const partOf = (name: string): string => {
-    const named = app.config.services?.[name];
+    const named = entryOf(app.config, name);
     if (named) return named.start ? 'named-service' : 'test-double';
     return name.startsWith('worker') ? 'worker' : 'service';
   };

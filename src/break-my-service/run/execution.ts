@@ -3,7 +3,7 @@ import type { AppPoint } from '../../common/protocol/app/cases.ts';
 import type { Invoke } from '../../common/protocol/history.ts';
 import type { DecodedReply } from '../../servers/instrumentation/wire/decoder.ts';
 import type { AmqpDelivery } from '../../servers/rabbitmq/channel.ts';
-import type { Callee, CallResponse } from '../calls/call.ts';
+import type { CallResponse, Receiver } from '../calls/call.ts';
 import type { AppCommand, Gateway } from '../system/gateway.ts';
 import type { HttpResponse } from '../system/http.ts';
 import { isRequestTask } from './behavior.ts';
@@ -36,7 +36,7 @@ export interface Attempt extends Activity {
 export interface Delivery {
   readonly call: Execution;
   /** Undefined for a test double. */
-  readonly gateway: Callee['gateway'];
+  readonly gateway: Receiver;
   readonly invoke: Invoke;
   task?: string | undefined;
   /** Null if the connection to the callee failed. */

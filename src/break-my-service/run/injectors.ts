@@ -61,7 +61,8 @@ const effects: Readonly<Record<AppFaultKind, Effect>> = {
     const { connection } = step.command;
     if (fault.callee) {
       return stage.apply(() => {
-        const replaced = stage.crash(stage.deployment.named(connection.server));
+        const copy = stage.trace.deliveries.findLast(({ call }) => call === step)?.invoke.process;
+        const replaced = stage.crash(stage.deployment.named(copy ?? connection.server));
         stage.trace.completed(step, undefined);
         connection.link.sever();
         return replaced;

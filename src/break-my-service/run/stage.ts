@@ -258,7 +258,7 @@ export class AppStage implements Interceptor {
     });
     call.route = async (deliver) => {
       let delivery: Delivery | undefined;
-      const response = await deliver(({ gateway }) => {
+      const response = await deliver((gateway) => {
         delivery = trace.beginDelivery(step, gateway);
       });
       if (delivery) trace.endDelivery(delivery, response);

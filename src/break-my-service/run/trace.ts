@@ -8,7 +8,7 @@ import { redact } from '../../common/redaction/process-secrets.ts';
 import { callSiteOf } from '../../common/verdicts/call-stack.ts';
 import { toHistoryValue } from '../../servers/instrumentation/recorded-values.ts';
 import type { DecodedReply } from '../../servers/instrumentation/wire/decoder.ts';
-import { type Callee, type CallResponse, replayHeader } from '../calls/call.ts';
+import { type CallResponse, type Receiver, replayHeader } from '../calls/call.ts';
 import { deliveriesOf, MessageLog } from '../messages/message-log.ts';
 import type { HttpRequest } from '../service-file/config.ts';
 import { type AppCommand, type Gateway, replyOf } from '../system/gateway.ts';
@@ -100,10 +100,11 @@ export class Trace {
       });
   }
 
-  beginDelivery(call: Execution, gateway: Callee['gateway']): Delivery {
+  beginDelivery(call: Execution, gateway: Receiver): Delivery {
     const { connection, statement } = call.command;
     const { op: parent, value } = this.sent(call);
-    const invoke = this.#invoke({ process: connection.server, operation: statement.label, parent, value });
+    const process = gateway?.client.id ?? connection.server;
+    const invoke = this.#invoke({ process, operation: statement.label, parent, value });
     const delivery = { call, gateway, invoke, tookEffect: false };
     this.deliveries.push(delivery);
     return delivery;

@@ -19,7 +19,7 @@ import {
 import { isForbidden, serversIn } from './server-addresses.ts';
 import { serviceProblems, urlProblems } from './service-consistency.ts';
 import type { ServiceConfig } from './service-schema.ts';
-import { addressVariables, resetRequest, servicesOf } from './services.ts';
+import { addressVariables, resetRequest, servicesOf, workersOf } from './services.ts';
 import { isSelector, parseDuration, patterns, shellSyntaxIn, splitCommand } from './syntax.ts';
 import {
   countVariable,
@@ -74,7 +74,7 @@ export function* problemsIn(config: AppFile): Generator<Problem, undefined> {
   yield* callProblems(config);
   yield* databaseProblems(config);
   yield* processProblems(config, [], addresses);
-  for (const [i, worker] of (config.workers ?? []).entries()) yield* commandProblems(worker, ['workers', i], addresses);
+  for (const [i, { start }] of workersOf(config).entries()) yield* commandProblems(start, ['workers', i], addresses);
   for (const [name, service] of servicesOf(config)) {
     const [path, request] = [['services', name], resetRequest(service)];
     yield* processProblems(service, path, addresses);

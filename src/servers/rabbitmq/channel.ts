@@ -217,6 +217,7 @@ export class RelayedChannel {
       relay.toBroker(bytes);
       relay.handler.queues.routing.note(command);
       if (name === 'channel.flow') this.#flows.push((reply) => reply && relay.toProgram(reply.bytes));
+      relay.handler.queues.wasEmptied ||= name === 'queue.purge' || name === 'queue.delete';
       if (name === 'queue.delete') relay.handler.queues.byName.delete(queue);
       if (name === 'basic.recover') this.#end([...this.unsettled], 'lost');
       if (name === 'channel.close') this.closed();

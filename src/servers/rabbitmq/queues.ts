@@ -38,6 +38,8 @@ export class Queues {
   changes = 0;
   /** Whether deliveries are discarded as they arrive. */
   isResetting = false;
+  /** Whether a program has purged or deleted a queue, as startup code may do. */
+  wasEmptied = false;
   /** A stream that a consumer has asked to read from an earlier position. */
   rereadStream: string | undefined;
 

@@ -168,7 +168,7 @@ describe('the statements and the suggestion of a finding', function () {
           remedies.lostJob,
         ],
       ],
-      { workers: [[...start, 'worker']] },
+      { workers: [{ start: [...start, 'worker'], instances: 1 }] },
     );
   });
 

@@ -112,7 +112,7 @@ describe('the later runs of Break My Service', function () {
 
     itInFullSuite('sees a worker skip a job that it remembers', async () => {
       const result = await search(twice('enqueue', oneBonus), {
-        workers,
+        workers: [{ start: workers[0], instances: 1 }],
         env: { JOB: 20, WITH: 'dedupe' },
         faults: ['drop-reply'],
       });

@@ -19,7 +19,9 @@ export function columnsOf(model: RunModel): Columns {
   const targetsOf = (process: string): string[] => targets.get(process) ?? [];
   if (isAppRun(model)) {
     // The servers and callees go between the two instances, so that each request has its own side of the diagram.
-    const callees = httpCallsOf(model).flatMap(({ service }) => service ?? []);
+    const callees = httpCallsOf(model).flatMap((call) =>
+      [call.service ?? [], model.childrenOf(call).map(({ process }) => process)].flat(),
+    );
     const uncalled = model.verdict?.summary?.missing.map(({ to }) => to) ?? [];
     const ids = [...new Set(processes.toSpliced(1, 0, ...services.map(({ id }) => id), ...callees, ...uncalled))];
     return {

@@ -87,6 +87,7 @@ export function httpCallRows(
   const request: DraftRow = {
     ...row,
     id: `call-${call.op}`,
+    ...(first && { to: [first.process] }),
     line: lineOfCall(model, call),
     reply: undefined,
     status: first || call.outcome === 'pending' ? 'ok' : 'undelivered',

@@ -19,15 +19,15 @@ describe('Break My Service on MySQL', () => {
       noRows: { credited: `SELECT * FROM account WHERE id = 'bob' AND balance <> 100 + 10 * ${variable('count.200')}` },
     });
     const race = { together: [{ send: 'POST /spend', times: 2 }], noRows: notOverdrawn };
-    const scenarios = { race, ignores: credit({ ignores: 1317 }), handles: credit() };
+    const scenarios = { race, ignores: credit({ ignores: 1205 }), handles: credit() };
     return withAppSession(fixtureOptions(folder.path('.'), { servers: ['mysql'], scenarios }), async (session) => {
       const search = async (name) => (await session.search(name, { seconds: 1, extent: 'whole', seed: 1 })).search;
       assert.partialDeepStrictEqual((await search('race')).faults, [{ kind: 'pause' }]);
-      assert.match(JSON.stringify((await search('ignores')).faults), /1317/);
+      assert.match(JSON.stringify((await search('ignores')).faults), /1205/);
       const passed = await search('handles');
       assert.ok(!passed.found && isComplete(passed), searchSummary(passed).en);
       const tested = passed.places.flatMap(({ trials }) => trials.map(({ name, outcome }) => `${name} ${outcome}`));
-      assert.deepEqual(new Set(tested), new Set(['error-1317 holds', 'error-1053 holds']));
+      assert.deepEqual(new Set(tested), new Set(['error-1213 holds', 'error-1205 holds', 'error-1053 holds']));
     });
   });
 

@@ -9,6 +9,7 @@ import { rowsOf, withMariaDb } from '../../src/servers/mariadb/connection.ts';
 import { connect } from '../../src/servers/mariadb/connector.ts';
 import { Link } from '../../src/servers/network/link.ts';
 import { type OwnServer, startOwnServer } from '../support/inspector/attached-server.ts';
+import { assertLockErrors } from '../support/servers/lock-errors.ts';
 import { connectorJ, goClient, javaClient, olderConnectorJ, pythonClient } from '../support/servers/mysql-drivers.ts';
 import { relayed, traced } from '../support/servers/wire-relay.ts';
 import { goDsn, itemsTable, outputOf, plainJdbcUrl } from './support.ts';
@@ -118,6 +119,15 @@ describe("MySQL's protocol", () => {
       assert.deepEqual(await direct('SELECT * FROM items FOR UPDATE'), []);
     });
   }
+
+  it('rolls back the statement after a lock wait timeout, and the transaction after a deadlock', async () => {
+    const link = await Link.open('A>mysql', () => node.endpoint);
+    const injector = errorInjectorFor({ kind: 'mysql', version: '8.4' });
+    link.interceptor = injector;
+    await withMysql2({ ...server, port: link.port }, (client) => assertLockErrors(client, injector)).finally(() =>
+      link.close(),
+    );
+  });
 
   it("applies a lab's skipped time to clocks and defaults", () =>
     traced(async (tracer) => {

@@ -1,6 +1,6 @@
 /** Looks for background writes that arrive after `settle`, if the runs give a reason to expect any. */
 import type { AppCase } from '../../common/protocol/app/cases.ts';
-import { type Text, text } from '../../common/text/text.ts';
+import { text } from '../../common/text/text.ts';
 import { isBookkeeping } from '../proposals/measures.ts';
 import { originOf } from '../run/behavior.ts';
 import type { Execution } from '../run/execution.ts';
@@ -55,14 +55,6 @@ export class LateWork {
     this.#runner = runner;
     this.#scenario = runner.deployment.scenario(runner.scenario);
     this.#settle = runner.deployment.config.settle;
-  }
-
-  get limit(): Text {
-    const seconds = (this.#settle + this.#looked) / 1000;
-    return text(
-      `Background writes were awaited for up to ${seconds} s after the last response. If a job or a timer takes longer, increase "settle".`,
-      `最后一个响应之后，最多等待了 ${seconds} 秒的后台写入。如果后台任务或定时器需要更久，请增大 "settle"。`,
-    );
   }
 
   /** Whether to look before the search, because an invariant has nothing to check or is yet to be proposed. */

@@ -2,7 +2,7 @@
 
 import type { RunHeader } from '../../common/protocol/history.ts';
 import type { SandboxKind } from '../../common/protocol/inspector/records.ts';
-import { fallbackNotices } from '../../common/servers/server-kinds.ts';
+import { productOf } from '../../common/servers/server-kinds.ts';
 import { HumanError } from '../../common/text/errors.ts';
 import { joinSentences, type Text } from '../../common/text/text.ts';
 import { ServerSet } from '../../engine/servers/server-set.ts';
@@ -13,6 +13,7 @@ import { type ServerOptions, startServers } from '../../inspector/sandbox/server
 import type { Endpoint } from '../../servers/core/admin.ts';
 import type { AppData } from '../../servers/core/app-data.ts';
 import { MariaDbData } from '../../servers/mariadb/app-data.ts';
+import { mySqlMissing } from '../../servers/mysql/executable.ts';
 import type { Link } from '../../servers/network/link.ts';
 import { PostgresData } from '../../servers/postgres/app-data.ts';
 import { RabbitMqData } from '../../servers/rabbitmq/app-data.ts';
@@ -28,6 +29,7 @@ import { environmentProblems } from '../service-file/consistency.ts';
 import type { App } from '../service-file/read.ts';
 import { loadSecrets } from '../service-file/secrets-file.ts';
 import type { GatewayOptions } from './gateway.ts';
+import { ServerWatch } from './server-watch.ts';
 import { ServiceDirectory } from './service-directory.ts';
 
 const dataTypes: Readonly<Record<SandboxKind, new (endpoint: Endpoint) => AppData>> = {
@@ -43,8 +45,6 @@ export interface AppOptions extends Omit<ServerOptions, 'progress'> {
   readonly app: App;
   /** Asks the user whether to go on although a connection is unverified. Without it, the answer is no. */
   readonly confirm?: ((question: Text, detail: Text, signal: AbortSignal) => Promise<boolean>) | undefined;
-  /** Told at startup if MariaDB stands in for MySQL. A search also says so in its notes. */
-  readonly notify?: ((message: Text) => void) | undefined;
   progress(message: Text, fraction?: number): void;
 }
 
@@ -59,6 +59,7 @@ interface ServerUse {
 
 export interface AppSandbox extends AppOptions, GatewayOptions, Pick<RunHeader, 'runtime'> {
   readonly data: ReadonlyMap<SandboxKind, AppData>;
+  readonly watch: ServerWatch;
   readonly guard: Guard;
   readonly files: ProjectCopy;
   readonly serverUse: ServerUse;
@@ -77,6 +78,7 @@ export async function withSandbox<T>(options: AppOptions, use: (sandbox: AppSand
   const guard = await Guard.open(options.app, files);
   const probed = guard.start(sourceLines.pythonHooks, options.log);
   const set = new ServerSet({ log: options.log });
+  const watch = new ServerWatch();
   const data = new Map<SandboxKind, AppData>();
   const links: Link[] = [];
   try {
@@ -86,6 +88,10 @@ export async function withSandbox<T>(options: AppOptions, use: (sandbox: AppSand
     );
     const serverOptions: ServerOptions = { ...options, progress: ({ text }) => options.progress(text) };
     const servers = await startServers(set, wanted, serverOptions, options.app.config);
+    for (const { node } of servers) watch.add(node);
+    // The two products differ in constraints and locking, so a verdict on MariaDB would say nothing about MySQL.
+    if (servers.some(({ kind, node }) => productOf(node).kind !== kind))
+      throw mySqlMissing(set.runtime?.kind === 'containers' ? options.settings.images.mysql : undefined);
     const endpoints = new Map<SandboxKind, Endpoint>();
     for (const { kind, node, password } of servers) {
       const account = await applicationAccount(kind, node.endpoint, password);
@@ -95,10 +101,11 @@ export async function withSandbox<T>(options: AppOptions, use: (sandbox: AppSand
       await data.get(kind)?.configure?.();
     }
     const services = servers.map(({ kind, node }) => ({ id: kind, kind, version: node.version }));
-    for (const notice of fallbackNotices(services)) options.notify?.(notice);
     await probed;
     const sandbox = {
       ...options,
+      signal: AbortSignal.any([options.signal, watch.signal]),
+      watch,
       sourceLines,
       endpoints,
       data,
@@ -113,6 +120,9 @@ export async function withSandbox<T>(options: AppOptions, use: (sandbox: AppSand
       callees: directory.callees,
     };
     return await explained(sandbox, () => use(sandbox));
+  } catch (error) {
+    await watch.requireRunning();
+    throw error;
   } finally {
     await probed;
     await Promise.all(
@@ -132,10 +142,10 @@ const blockedMayCause = [
 ];
 const explainedErrors = new WeakSet<HumanError>();
 
-/** Redacts the errors of `work`, and adds what the sandbox has blocked. */
-export async function explained<T>({ guard, credentials }: AppSandbox, work: () => Promise<T>): Promise<T> {
+/** Redacts the errors of `work`, and adds what the sandbox has blocked. A server's exit replaces any outcome. */
+export async function explained<T>({ guard, credentials, watch }: AppSandbox, work: () => Promise<T>): Promise<T> {
   try {
-    return await work();
+    return await work().finally(() => watch.requireRunning());
   } catch (error) {
     const blocked = guard.blocked.all;
     if (

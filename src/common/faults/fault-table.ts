@@ -278,7 +278,6 @@ export const faultTable = {
     },
     service: {
       name: 'server-error',
-      optIn: true,
       describe: ({ who, command, within, error }) =>
         text(
           `${who} gets ${errorText(error).en} for ${command} ${within.en}.`,

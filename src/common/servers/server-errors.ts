@@ -2,31 +2,33 @@
 
 import { type Text, text } from '../text/text.ts';
 import { redisErrors, redisQueueAfter } from './redis-error-rules.ts';
-import { productOf, protocolOf, type ServerKind } from './server-kinds.ts';
+import type { ServerKind } from './server-kinds.ts';
 import { mariaDbErrors, newSession, postgresErrors, sessionAfter } from './sql-error-rules.ts';
 
 interface ServerError {
   /** The protocol that carries the error. */
   readonly server: ServerKind;
-  /** Set if searches of a service use the error with only one of the protocol's products. */
-  readonly product?: ServerKind;
   /** The meaning of the error, without its code. */
   readonly label: Text;
   /** Set if the server closes the connection after it sends the error. */
   readonly fatal?: true;
+  /** Set if the error reports a conflict with another transaction, after which programs usually retry their own. */
+  readonly conflict?: true;
 }
 
 const entries = {
   '57P01': { server: 'postgres', label: text('connection terminated', '连接被终止'), fatal: true },
-  '40001': { server: 'postgres', label: text('serialization failure', '序列化失败') },
-  '40P01': { server: 'postgres', label: text('deadlock detected', '检测到死锁') },
+  '40001': { server: 'postgres', label: text('serialization failure', '序列化失败'), conflict: true },
+  '40P01': { server: 'postgres', label: text('deadlock detected', '检测到死锁'), conflict: true },
   '57014': { server: 'postgres', label: text('statement canceled', '语句被取消') },
   READONLY: { server: 'redis', label: text('read-only replica', '只读副本') },
   OOM: { server: 'redis', label: text('out of memory', '内存不足') },
   LOADING: { server: 'redis', label: text('loading data', '正在加载数据') },
-  '1927': { server: 'mariadb', product: 'mariadb', label: text('connection killed', '连接被终止'), fatal: true },
-  '1053': { server: 'mariadb', product: 'mysql', label: text('server shutdown', '服务器正在关闭'), fatal: true },
+  '1927': { server: 'mariadb', label: text('connection killed', '连接被终止'), fatal: true },
+  '1053': { server: 'mariadb', label: text('server shutdown', '服务器正在关闭'), fatal: true },
   '1317': { server: 'mariadb', label: text('query interrupted', '查询被中断') },
+  '1213': { server: 'mariadb', label: text('deadlock found', '检测到死锁'), conflict: true },
+  '1205': { server: 'mariadb', label: text('lock wait timeout', '锁等待超时') },
 } as const satisfies Readonly<Record<string, ServerError>>;
 
 /** A Postgres SQLSTATE, a Redis error prefix or a MySQL or MariaDB error number. */
@@ -34,12 +36,14 @@ export type ServerErrorCode = keyof typeof entries;
 export const serverErrors: Readonly<Record<ServerErrorCode, ServerError>> = entries;
 export const serverErrorCodes = Object.keys(entries) as ServerErrorCode[];
 
-/** Returns the errors that a running server can return. */
-export function errorsOf(server: { readonly kind: string; readonly version: string }): ServerErrorCode[] {
-  const { kind } = productOf(server);
-  return serverErrorCodes.filter(
-    (code) => serverErrors[code].server === protocolOf(kind) && (serverErrors[code].product ?? kind) === kind,
-  );
+/**
+ * Returns the first of a command's errors that is a conflict, the first that ends the session, and the first other one.
+ * @param isDurable Whether the command has a lasting effect. If not, the end of its session is like a lost reply.
+ */
+export function distinctErrors(possible: readonly ServerErrorCode[], isDurable: boolean): ServerErrorCode[] {
+  const groups = Map.groupBy(possible, (code) => (serverErrors[code].fatal ? 'fatal' : serverErrors[code].conflict));
+  if (!isDurable) groups.delete('fatal');
+  return [...groups.values()].flatMap((codes) => codes.slice(0, 1));
 }
 
 /** The options of the `reject` fault. */

@@ -75,3 +75,13 @@ export function mariaDbErrors(sql: string, isMySql = false): ('1317' | '1927' | 
   const commitsPrepared = statement.verb === 'XA COMMIT' && !statement.words.includes('PHASE');
   return accessesData(statement) || commitsPrepared ? ['1317', fatal] : [fatal];
 }
+
+/**
+ * Returns the errors with which InnoDB can end a statement's wait for a row lock. Labs do not inject them.
+ * @param isInXa After a deadlock, an XA branch is in a state that no statement can produce.
+ */
+export function lockWaitErrors(statement: Statement, isInXa: boolean): ('1213' | '1205')[] {
+  const { writes, lock, lockWait } = statement;
+  if (!accessesData(statement) || (writes.length === 0 && !lock) || lockWait) return [];
+  return isInXa ? ['1205'] : ['1213', '1205'];
+}

@@ -1,13 +1,14 @@
-/** Finds and configures an installed MySQL. If there is none, MariaDB runs in its place. */
+/** Finds and configures an installed MySQL. If there is none, MariaDB runs in its place, except in a search of a service. */
 import {
   expandGlob,
   firstExecutable,
   inHomebrew,
   inProgramFiles,
-  notInstalled,
   onPath,
 } from '../../common/platform/executables/find-executable.ts';
-import type { InstallSource } from '../../common/platform/executables/install-hints.ts';
+import { type InstallSource, installCommand } from '../../common/platform/executables/install-hints.ts';
+import { HumanError } from '../../common/text/errors.ts';
+import { text } from '../../common/text/text.ts';
 import type { Purpose, ServerExecutable } from '../core/executable.ts';
 import { isOlder } from '../core/versions.ts';
 import { findMariaDb } from '../mariadb/executable.ts';
@@ -44,11 +45,23 @@ export function mySqlArguments(purpose: Purpose): string[] {
   ];
 }
 
-/** Debian has no MySQL package. */
 const origin: InstallSource = {
   packages: { dnf: 'mysql-server', brew: 'mysql@8.4', winget: 'Oracle.MySQL' },
   home: 'https://dev.mysql.com/downloads/mysql/8.4.html',
 };
+
+/** Debian has no MySQL package. */
+const fromConda = 'micromamba create -p ~/mysql -c conda-forge mysql-server=8.4 && export PATH=~/mysql/bin:$PATH';
+
+/** @param image The container image that could not be pulled, if the servers run in containers. */
+export function mySqlMissing(image?: string): HumanError {
+  const command = image ? `docker pull ${image}` : (installCommand(origin) ?? fromConda);
+  return new HumanError(
+    'no-server-binary',
+    text('MySQL 8 is needed, but is not installed on this machine.', '需要 MySQL 8，但本机没有安装。'),
+    text(`Install it: ${command}`, `安装命令：${command}`),
+  );
+}
 
 /** Oracle's installers and versioned Homebrew formulas do not add MySQL to the PATH. */
 function usualPaths(): string[] {
@@ -93,7 +106,7 @@ function mySql(server: string, version: string): Product {
 
 async function findFallback(): Promise<Product> {
   const mariaDb = await findMariaDb().catch(() => {
-    throw notInstalled('MySQL 8', origin);
+    throw mySqlMissing();
   });
   return { ...mariaDb, version: () => versionOf(mariaDb.server) };
 }

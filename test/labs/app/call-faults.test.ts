@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { withAppSession } from '../../../src/break-my-service/session.ts';
+import { isComplete } from '../../../src/common/protocol/search-result.ts';
 import { releaseAll } from '../../../src/servers/runtimes/cleanup/sweep.ts';
 import { fixtureOptions, variable } from '../../support/app/fixture-service.ts';
 import { itInFullSuite } from '../../support/full-suite.ts';
@@ -20,7 +21,7 @@ describe('faults at calls between services', function () {
   const folder = scratchFolder();
   after(releaseAll);
 
-  const withServices = (scenarios, use, stock = {}, config = {}) =>
+  const withServices = (scenarios, use, stock = {}) =>
     withAppSession(
       fixtureOptions(folder.path('.'), {
         start,
@@ -29,7 +30,6 @@ describe('faults at calls between services', function () {
         services: { stock: { start, ...stock } },
         env: { DATABASE_URL: variable('postgres.url'), STOCK_URL: variable('stock.url') },
         scenarios,
-        ...config,
       }),
       use,
     );
@@ -67,21 +67,19 @@ describe('faults at calls between services', function () {
     });
   });
 
-  itInFullSuite('pass a fenced compensation, and name the calls that got no fault', () =>
-    withServices(
-      { fixed: order('release&timeout&fence') },
-      async (session) => {
-        const result = await session.search('fixed', limits);
-        assert.deepEqual(
-          trialsAt(result, 'POST /reserve').map(({ name, outcome }) => outcome === 'holds' && name),
-          ['dies', 'requests-lost', 'unavailable', 'late-delivery', 'answer-lost', 'dies', 'callee-crash'],
-        );
-        assert.match(scopeOf(result), /No call was delivered twice.*\n.*received none themselves: POST \/release/);
-      },
-      {},
-      { secondFaults: false },
-    ),
-  );
+  itInFullSuite('pass a fenced compensation only if it is retried', () => {
+    const scenarios = { once: order('release&timeout&fence'), fixed: order('release&retry&timeout&fence') };
+    return withServices(scenarios, async (session) => {
+      assert.equal((await session.search('once', limits)).search.faults.length, 2);
+      const result = await session.search('fixed', limits);
+      assert.ok(!result.search.found && isComplete(result.search));
+      assert.deepEqual(
+        trialsAt(result, 'POST /reserve').map(({ name, outcome }) => outcome === 'holds' && name),
+        ['dies', 'requests-lost', 'unavailable', 'late-delivery', 'answer-lost', 'dies', 'callee-crash'],
+      );
+      assert.ok(trialsAt(result, 'POST /release').some(({ outcome }) => outcome === 'holds'));
+    });
+  });
 
   itInFullSuite('claim no late delivery if the caller never gives up, unless a gateway does', async () => {
     const scenarios = { waits: order('release', ['late-request', 'unavailable']) };

@@ -30,20 +30,18 @@ describe('server errors in Break My Service', function () {
       fixtureOptions(folder.path('.'), {
         faults: ['server-error'],
         failOn: ['warnings'],
-        secondFaults: false,
         ...config,
       }),
       use,
     );
   const search = (session, scenario) => session.search(scenario, { seconds: 1, extent: 'whole', seed: 1 });
-  const scopeOf = ({ scope }) => scope.map(({ en }) => en).join('\n');
 
   /** Asserts that the search passed, and returns the errors that it injected at each command. */
   function passedErrors({ search }) {
     assert.ok(!search.found && isComplete(search), searchSummary(search).en);
-    return search.places.map(({ command, trials }) => {
+    return search.places.map(({ command, trials, behind }) => {
       const codes = trials.filter(({ outcome }) => outcome === 'holds').map(({ name }) => name.replace('error-', ''));
-      return `${command}: ${codes.join(' ')}`;
+      return `${behind ? 'then ' : ''}${command}: ${codes.join(' ')}`;
     });
   }
 
@@ -70,8 +68,11 @@ describe('server errors in Break My Service', function () {
       assert.ok(message.startsWith(json.headline) && lines[1].trim() === json.headline);
 
       const fixed = await search(session, 'fixed');
-      assert.deepEqual(passedErrors(fixed), ['UPDATE account: 40P01 57014 57P01', 'COMMIT: 57P01']);
-      assert.match(scopeOf(fixed), /no injection point: 40001/);
+      assert.deepEqual(passedErrors(fixed), [
+        'UPDATE account: 40P01 57014',
+        'COMMIT: 57P01',
+        'then UPDATE account #2: 40P01 57014',
+      ]);
       const { history } = await readHistory((await session.replayCase(fixed.cases[1][0])).history);
       assert.ok(history.events.some(({ error }) => /terminating connection/.test(error)));
     }));
@@ -84,7 +85,7 @@ describe('server errors in Break My Service', function () {
     };
     return withSession({ scenarios }, async (session) => {
       const { test } = await assertFoundAndFixed(session, '40001');
-      assert.equal(passedErrors(await search(session, 'fixed')).at(-1), 'COMMIT: 40001 57P01');
+      assert.ok(passedErrors(await search(session, 'fixed')).includes('COMMIT: 40001 57P01'));
       passedErrors(await search(session, 'harmless'));
       const impossible = { ...(await readTest(folder.path('.'), test)), scenario: 'harmless' };
       assert.equal((await session.replayCase(impossible)).verdict.name, 'fault-not-injected');
@@ -93,10 +94,10 @@ describe('server errors in Break My Service', function () {
 
   itInFullSuite('injects the errors of MariaDB', () =>
     withSession(
-      { servers: ['mariadb'], scenarios: { buggy: credit({ ignores: 1317 }), fixed: credit() } },
+      { servers: ['mariadb'], scenarios: { buggy: credit({ ignores: 1213 }), fixed: credit() } },
       async (session) => {
-        await assertFoundAndFixed(session, '1317');
-        assert.deepEqual(passedErrors(await search(session, 'fixed')), ['UPDATE account: 1317 1927', 'COMMIT: 1927']);
+        await assertFoundAndFixed(session, '1213');
+        assert.deepEqual(passedErrors(await search(session, 'fixed')), ['UPDATE account: 1213 1205', 'COMMIT: 1927']);
       },
     ),
   );
@@ -109,8 +110,8 @@ describe('server errors in Break My Service', function () {
     };
     return withSession({ servers: ['redis'], scenarios }, async (session) => {
       await assertFoundAndFixed(session, 'READONLY');
-      assert.deepEqual(passedErrors(await search(session, 'fixed')), ['EVAL winner: READONLY OOM LOADING']);
-      assert.equal(passedErrors(await search(session, 'lock')).at(-1), 'EVAL lock:ann: READONLY LOADING');
+      assert.deepEqual(passedErrors(await search(session, 'fixed')), ['EVAL winner: READONLY']);
+      assert.ok(passedErrors(await search(session, 'lock')).includes('EVAL lock:ann: READONLY'));
     });
   });
 
@@ -118,18 +119,16 @@ describe('server errors in Break My Service', function () {
     const noRows = { conserved: 'SELECT sum(balance) FROM account HAVING sum(balance) <> 200' };
     const scenarios = { job: { together: [{ send: 'POST /enqueue' }], noRows } };
     return withSession({ scenarios, env: { FIXED: 1 }, workers: [[...serviceCommand, 'worker']] }, async (session) => {
-      assert.ok(passedErrors(await search(session, 'job')).includes('UPDATE account: 40P01 57014 57P01'));
+      assert.ok(passedErrors(await search(session, 'job')).includes('UPDATE account: 40P01 57014'));
     });
   });
 
-  itInFullSuite('injects no errors by default, and says so', () =>
-    withSession(
-      { faults: undefined, scenarios: { one: { ...twice('credit'), responses: { two: 'at most 2 200' } } } },
-      async (session) => {
-        const result = await search(session, 'one');
-        assert.ok(!result.cases.flat().some(({ faults }) => faults[0].error));
-        assert.match(scopeOf(result), /Server errors.*were not injected/);
-      },
-    ),
-  );
+  itInFullSuite('injects errors by default', () => {
+    const stored = `SELECT * FROM account WHERE id = 'bob' AND balance < 100 + 10 * ${variable('count.200')}`;
+    const one = { ...credit({ ignores: '57014' }), noRows: { stored } };
+    return withSession({ faults: undefined, failOn: undefined, scenarios: { one } }, async (session) => {
+      const { faults } = (await search(session, 'one')).search;
+      assert.partialDeepStrictEqual(faults, [{ kind: 'server-error', error: '57014' }]);
+    });
+  });
 });

@@ -25,9 +25,9 @@ jobs:
         if: hashFiles('.distributed-lab/app-tests/**') != ''
         run: dlab break --app .distributed-lab/app.json --replay --junit reports/replay.xml
 
-      # With --strict, an incomplete search fails. Proposed invariants cannot fail the job until you accept them.
+      # Only a pass exits with 0. Add --strict to fail on advisory warnings too.
       - name: Search for new bugs
-        run: dlab break --app .distributed-lab/app.json --strict --junit reports/search.xml --html reports/finding.html
+        run: dlab break --app .distributed-lab/app.json --junit reports/search.xml --html reports/finding.html
 
       # The HTML page contains the source files that the finding refers to.
       - if: failure()

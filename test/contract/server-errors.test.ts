@@ -17,6 +17,7 @@ import { connect as connectMariaDb } from '../../src/servers/mariadb/connector.t
 import { Link } from '../../src/servers/network/link.ts';
 import { connectPostgresDatabase } from '../../src/servers/postgres/connector.ts';
 import type { ServerNode } from '../../src/servers/runtimes/runtime.ts';
+import { assertLockErrors } from '../support/servers/lock-errors.ts';
 import { message } from '../support/servers/postgres-messages.ts';
 import { traced } from '../support/servers/wire-relay.ts';
 import { processesRuntime, startOptions, uniqueId } from './support/runtimes.ts';
@@ -266,6 +267,12 @@ describe('injected server errors', function () {
       await client.query("XA COMMIT 'y'");
       assert.deepEqual((await backup.query('SELECT n FROM branches.t'))[0], [{ n: 1 }]);
       await Promise.all([client.end(), backup.end()]);
+    });
+
+    it('rolls back the statement after a lock wait timeout, and the transaction after a deadlock', async () => {
+      const { host, port, user, password, database } = address;
+      const client = await mysql.createConnection({ host, port, user, password, database });
+      await assertLockErrors(client, injector).finally(() => client.end());
     });
 
     it('interrupts a prepared statement, but not the statements with which a driver sets up', async () => {

@@ -95,7 +95,7 @@ export class RunWarnings {
     if (injected.length === 0) this.#found.push(...this.#selfWaits);
     const found = [...Map.groupBy(this.#found, warningKey).values()].flatMap((group) => group.slice(0, 1));
     const restated = injected.length > 0 ? [...restatements] : [];
-    if (injected.some(({ error }) => error === '40P01')) restated.push('deadlock');
+    if (injected.some(({ error }) => error === '40P01' || error === '1213')) restated.push('deadlock');
     // A failed unlock leaves its lock on the pooled session.
     if (injected.some(({ fault }) => fault !== 'pause')) restated.push('shared-session');
     return found.filter(({ name }) => !restated.includes(name));

@@ -4,6 +4,7 @@ import type { AppCase } from '../../common/protocol/app/cases.ts';
 import { checkObserver } from '../calls/call-counts.ts';
 import type { Dispatcher } from '../messages/dispatcher.ts';
 import type { AppConfig, Scenario } from '../service-file/config.ts';
+import { awaitPolls } from './blocking-polls.ts';
 import { isFinal, type Violation } from './checker.ts';
 import type { Attempt } from './execution.ts';
 import { evaluateInvariants } from './invariants.ts';
@@ -94,6 +95,7 @@ export class Workload {
       if (ms > 0) await stage.skipTime(ms);
       else if (stage.isDamaged) await stage.expireLeases();
       await this.#awaitResend(reconnection);
+      if (stage.isDamaged) await awaitPolls(stage);
       await this.#settle(further, further);
       while (await this.#hasMoreMessages()) await this.#settle(0);
       await evaluate();

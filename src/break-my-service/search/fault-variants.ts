@@ -1,5 +1,6 @@
 /** Lists the faults that are worth injecting at a step. */
 import type { AppFault, AppPoint } from '../../common/protocol/app/cases.ts';
+import { distinctErrors } from '../../common/servers/server-errors.ts';
 import { callEffects } from '../run/call-faults.ts';
 import type { Execution } from '../run/execution.ts';
 import type { Follower } from './second-faults.ts';
@@ -37,7 +38,9 @@ export function variantsAt(step: Execution, situation: Situation): Variants {
   // Between two durable writes, every crash leaves the same data. The first and last moments differ only in what
   // the service has told its callers and outside services, so both are tested.
   const crash = when(isDurable || (call && !isVisible), { fault: 'crash' });
-  const errors = possibleErrors?.().map((error) => ({ fault: 'server-error', error }) as const) ?? [];
+  const errors = distinctErrors(possibleErrors?.() ?? [], isDurable === true).map(
+    (error) => ({ fault: 'server-error', error }) as const,
+  );
   return {
     before: [...pause, ...crash, ...errors, ...when(call, ...callFaults)],
     after: [

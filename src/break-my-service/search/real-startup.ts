@@ -55,8 +55,10 @@ function ownsQueue({ running, sandbox }: Deployment): boolean {
   const consumed = instances.map((channels) =>
     channels.flatMap(({ consumers }) => Array.from(consumers.values(), ({ queue }) => queue)),
   );
-  return [...(sandbox.broker?.queues.byName ?? [])].some(([name, { owner, autoDelete }]) => {
+  return [...(sandbox.broker?.queues.byName ?? [])].some(([name, { owner, declaration }]) => {
     const count = consumed.filter((queues) => queues.includes(name)).length;
-    return instances.flat().some(({ relay }) => relay === owner) || (count > 0 && (autoDelete || count === 1));
+    return (
+      instances.flat().some(({ relay }) => relay === owner) || (count > 0 && (declaration.autoDelete || count === 1))
+    );
   });
 }

@@ -158,8 +158,8 @@ const scenario = v.strictObject({
   ),
   proposed: optional(
     v.strictObject(invariants),
-    'Invariants to review, which cannot fail a build. If it is empty, the next search fills it from the serial runs.',
-    '待审阅的不变量，不会导致构建失败。留空时，下一次搜索会根据串行运行的结果填写。',
+    'Invariants to review. Their violation leaves the scenario undecided. If it is empty, the next search fills it from the serial runs.',
+    '待审阅的不变量。违反它们时，场景的结果为未定。留空时，下一次搜索会根据串行运行的结果填写。',
   ),
   faults: optional(
     faults,
@@ -265,8 +265,8 @@ export const appFile = v.strictObject({
   ),
   faults: optional(
     faults,
-    'The faults to inject, from "pause", "crash", "drop-reply", "skip-time", "server-error" and "drop-request", at calls "unavailable", "late-request" and "duplicate", and at messages "late-message", "redeliver" and "restart-broker". Default: all except "server-error" and "duplicate".',
-    '要注入的故障，可选 "pause"、"crash"、"drop-reply"、"skip-time"、"server-error" 和 "drop-request"，用于调用的 "unavailable"、"late-request" 和 "duplicate"，以及用于消息的 "late-message"、"redeliver" 和 "restart-broker"。默认为除 "server-error" 和 "duplicate" 之外的全部故障。',
+    'The faults to inject, from "pause", "crash", "drop-reply", "skip-time", "server-error" and "drop-request", at calls "unavailable", "late-request" and "duplicate", and at messages "late-message", "redeliver" and "restart-broker". Default: all except "duplicate".',
+    '要注入的故障，可选 "pause"、"crash"、"drop-reply"、"skip-time"、"server-error" 和 "drop-request"，用于调用的 "unavailable"、"late-request" 和 "duplicate"，以及用于消息的 "late-message"、"redeliver" 和 "restart-broker"。默认为除 "duplicate" 之外的全部故障。',
   ),
   secondFaults: optional(
     v.boolean(),

@@ -119,7 +119,6 @@ export async function breakApp(file: string, values: Values, report: Report): Pr
     progress: update,
     log,
     confirm,
-    notify: tests && warn,
   };
   try {
     await interruptible((signal) => runJobs({ ...options, signal }, jobs, handlers).finally(releaseAll));

@@ -155,6 +155,7 @@ export class Run {
     const overdue = isUntimed ? undefined : setTimeout(() => this.abort(timeout()), limit);
     let failure: unknown;
     try {
+      for (const [id, { node }] of services) node.onDown((reason) => this.#down(id, reason));
       await this.#setup.open(group, (id) => this.#observers?.admitsClients(id) ?? true);
       await group.start();
       const recorder = await this.#begin(group);
@@ -162,10 +163,7 @@ export class Run {
       if (!isUntimed) this.#turns = new LagMonitor(late);
       const observers = new Observers({ services, watch: plan.watch, log }, recorder, group.owners);
       this.#observers = observers;
-      for (const [id, { node }] of services) {
-        node.onDown((reason) => this.#down(id, reason));
-        await observers.start(id);
-      }
+      for (const id of services.keys()) await observers.start(id);
       const nodes = new Map([...services].map(([id, { node }]) => [id, node]));
       this.#faults = new ActiveFaults(
         {

@@ -12,7 +12,7 @@ const start = [process.execPath, join(import.meta.dirname, '../../fixtures/app/c
 const agree = 'SELECT * FROM orders LEFT JOIN hold ON true WHERE accepted::int <> coalesce(units, 0)';
 const order = (query, faults?) => ({ together: [{ send: `POST /order?${query}` }], noRows: { agree }, faults });
 const limits = { seconds: 1, extent: 'whole', seed: 1 } as const;
-const scopeOf = ({ scope }) => scope.map(({ en }) => en).join('\n');
+const notesOf = ({ notes }) => notes.map(({ en }) => en).join('\n');
 const trialsAt = ({ search }, label) =>
   search.places.filter(({ command }) => command === label).flatMap(({ trials }) => trials);
 
@@ -88,7 +88,7 @@ describe('faults at calls between services', function () {
     await withServices(scenarios, async (session) => {
       const result = await session.search('waits', limits);
       assert.deepEqual(trialsAt(result, 'POST /reserve'), [{ name: 'unavailable', outcome: 'holds' }]);
-      assert.match(scopeOf(result), /Late delivery of POST \/reserve \(stock\) was not tested/);
+      assert.match(notesOf(result), /Late delivery of POST \/reserve \(stock\) was not tested/);
       const { verdict } = await session.replayTest(JSON.parse(await readFile(found.test, 'utf8')));
       assert.equal(verdict.outcome, 'unknown');
     });

@@ -173,7 +173,7 @@ describe('the coverage of a pass in Break My Service', function () {
     expect(awaited, 'passed');
   });
 
-  itInFullSuite('names the retries, calls and commands that got no second fault', async () => {
+  itInFullSuite('injects a second fault into retried calls, retried requests and compensations', async () => {
     const scenario = (steps, more) => ({ ...sends(steps, more), noRows: noOversale, ...atCalls });
     const results = await runAll(
       {
@@ -182,13 +182,17 @@ describe('the coverage of a pass in Break My Service', function () {
         undone: scenario([take, orElse(charge, { call: '/refunds/1' }, giveBack)]),
         plain: scenario([take, charge]),
       },
-      search,
-      { secondFaults: false },
+      async (session, name) => (await session.search(name, { seconds: 1, extent: 'whole', seed: 1 })).search,
     );
-    expect(results.call, 'passed', /retry or repetition of POST \/charges \(bank\) received no fault/);
-    expect(results.request, 'passed', /retry or repetition of POST \/ and POST \/charges \(bank\) received no fault/);
-    expect(results.undone, 'passed', /only from a fault received none themselves: POST \/refunds.* and UPDATE item/);
-    assert.doesNotMatch(results.plain.report, /only from|one user/);
+    const seconds = ({ found, places }) =>
+      found ||
+      places.flatMap(({ behind, command, trials }) => (behind && trials[0].outcome === 'holds' ? command : []));
+    assert.deepEqual(Object.values(results).map(seconds), [
+      ['POST /charges #2'],
+      ['POST /charges #2'],
+      ['POST /refunds/*'],
+      [],
+    ]);
   });
 
   itInFullSuite('names a condition that similar calls or responses did not match', async () => {

@@ -77,16 +77,14 @@ describe('named services', function () {
       scenarios: { add: { ...add, before: [counted('broker', 0)] } },
     });
     assert.ok(result.search.tries > 5 && !result.search.found);
-    assert.match(notesOf(result), /helper broker was not decoded and received no faults/);
     assert.match(notesOf(result), /stock has no "reset"/);
-    assert.doesNotMatch(notesOf(result), /Connections to/);
   });
 
   itInFullSuite('searches a chain in which only the middle service has a database', async () => {
     const stock = { start: peer('LEDGER'), env: { CONNECT: 'late' }, database: 'stock', prepare };
     const result = await search({ ...chain, services: { ...chain.services, stock }, lazy: ['postgres'] });
     assert.ok(result.search.tries > 5 && !result.search.found);
-    assert.match(notesOf(result), /The main service used no sandbox server.*\nledger used no sandbox server/);
+    assert.match(notesOf(result), /ledger has no "reset"/);
   });
 
   itInFullSuite('keeps the base path of a url, and requires a listener', async () => {

@@ -72,6 +72,7 @@ const moreBugs = {
       together: [post('respond-early')],
       noRows: { stored: `SELECT count(*) FROM job HAVING count(*) < ${variable('count.200')}` },
     },
+    config: { faults: ['crash'] },
     faults: ['crash before COMMIT'],
     lab: 'local-message-table',
   },
@@ -220,8 +221,9 @@ describe('Break My Service', function () {
     assertPassed(await search(once('enqueue'), config));
   });
 
-  itInFullSuite('reports a request that never responds', async () => {
+  itInFullSuite('fails a request that never responds', async () => {
     const scenario = { together: [post('hang'), post('spend')], noRows: notOverdrawn };
-    assertPassed(await search(scenario, { requestTimeout: '1s', faults: ['pause'] }), ['no-response']);
+    const { search: result } = await search(scenario, { requestTimeout: '1s', faults: ['pause'] });
+    assert.deepEqual([result.verdict?.finding.invariant, result.playbacks?.failed], ['no-response', 2]);
   });
 });

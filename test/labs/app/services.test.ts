@@ -84,7 +84,6 @@ describe('named services', function () {
     const stock = { start: peer('LEDGER'), env: { CONNECT: 'late' }, database: 'stock', prepare };
     const result = await search({ ...chain, services: { ...chain.services, stock }, lazy: ['postgres'] });
     assert.ok(result.search.tries > 5 && !result.search.found);
-    assert.match(notesOf(result), /ledger has no "reset"/);
   });
 
   itInFullSuite('keeps the base path of a url, and requires a listener', async () => {

@@ -94,16 +94,16 @@ describe('the cause of a failure that involves messages', function () {
     });
   });
 
-  it('warns of a message that loops or is never settled, and of a consumer that stays disconnected', async () => {
-    const warningsOf = (path, faults, config) =>
+  it('fails a message that loops or is never settled, and a consumer that stays disconnected', async () => {
+    const failureOf = (path, faults, config) =>
       withAppSession(
         messageOptions(folder.path('.'), { scenarios: { one: scenario(path, atMostOnce, faults) }, ...config }),
-        async (session) => (await session.search('one', limits)).warnings.map(({ message }) => message.en).join(),
+        async (session) => (await session.search('one', limits)).search.verdict.sentence.en,
       );
-    assert.match(await warningsOf('send/poison', 'late-message'), /kept returning to poison/);
-    assert.match(await warningsOf('send/neverAcks', 'late-message', { requestTimeout: '1s' }), /neither acknowledged/);
+    assert.match(await failureOf('send/poison', 'late-message'), /kept returning to poison/);
+    assert.match(await failureOf('send/neverAcks', 'late-message', { requestTimeout: '1s' }), /neither acknowledged/);
     assert.match(
-      await warningsOf('send/once', 'drop-request', { env: { STAYS_DISCONNECTED: 1 } }),
+      await failureOf('send/once', 'drop-request', { env: { STAYS_DISCONNECTED: 1 } }),
       /no longer consumed/,
     );
   });

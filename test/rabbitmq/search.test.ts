@@ -78,11 +78,12 @@ describe('a search of a service with messages', () => {
       assert.deepEqual([search.found, isComplete(search), warnings], [false, true, []]);
       assert.ok(search.places.some(({ behind, trials }) => behind && trials[0].outcome === 'holds'));
 
-      const notes = (await session.search('waiting', limits)).notes.map(({ en }) => en).join('\n');
-      assert.match(notes, /waiting for their TTL in delayed.*"skipTime": \["30m"\]/);
-      assert.match(notes, /stayed in the queue unread/);
-      const [unrouted] = (await session.search('unrouted', limits)).notes;
-      assert.match(unrouted.en, /No queue received PUBLISH missing/);
+      const gapsOf = async (name) =>
+        (await session.search(name, limits)).search.untriedSituations.map(({ en }) => en).join('\n');
+      const gaps = await gapsOf('waiting');
+      assert.match(gaps, /waiting for their TTL in delayed.*"skipTime": \["30m"\]/);
+      assert.match(gaps, /stayed in the queue unread/);
+      assert.match(await gapsOf('unrouted'), /No queue received PUBLISH missing.*\n.*"message-unhandled"/);
     });
   });
 
@@ -120,8 +121,8 @@ describe('a search of a service with messages', () => {
     withScenarios(
       { delay: scenario('delay', exactlyOnce, 'redeliver') },
       async (session) => {
-        const { search, notes } = await session.search('delay', limits);
-        assert.deepEqual([search.found, isComplete(search), notes], [false, true, []]);
+        const { search } = await session.search('delay', limits);
+        assert.deepEqual([search.found, isComplete(search)], [false, true]);
         assert.ok(search.places.some(({ during, command }) => during === 'DELIVER once' && command === 'UPDATE stock'));
       },
       { skipTime: ['30m'] },

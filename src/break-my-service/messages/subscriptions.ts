@@ -4,12 +4,12 @@ import { until } from '../../common/platform/timeouts.ts';
 import { directReplies, stableName } from '../../servers/rabbitmq/queues.ts';
 import type { ServiceProcess } from '../system/service-process.ts';
 
+/** How long a process may take to recover from a fault, in milliseconds. It allows for a backoff of 30 seconds. */
+export const recoveryLimit = 35_000;
 /** All times are in milliseconds. */
 const timing = {
   /** How long a process may take to subscribe. Spring AMQP retries every 5 seconds. */
   subscribe: 12_000,
-  /** The same after a lost connection. Missing it fails the search, so it allows for a backoff of 30 seconds. */
-  resubscribe: 35_000,
   /** The same for a command that has once failed to subscribe again. */
   hopeless: 200,
   /** How long a process may take to replace a connection without consumers. */
@@ -83,7 +83,7 @@ export class Subscriptions {
   /** Waits for a process that has lost its connection. Returns false if it keeps running without its consumers. */
   async untilResumed(one: ServiceProcess, signal: AbortSignal): Promise<boolean> {
     const command = one.worker?.join(' ') ?? one.service?.name ?? '';
-    const limit = this.#hopeless.has(command) ? timing.hopeless : timing.resubscribe;
+    const limit = this.#hopeless.has(command) ? timing.hopeless : recoveryLimit;
     if (await until(() => !one.isRunning || this.missing(one).length === 0, { pause: 5, limit, signal })) return true;
     this.#hopeless.add(command);
     return false;

@@ -28,6 +28,11 @@ export function causeOf(calls: Calls, window: RaceWindow | undefined): Cause {
   return specific || withSkippedRetry(calls, withCalls(calls, local, window?.read));
 }
 
+/** The same pause passed with two instances, so the servers are not what the requests raced for. */
+export function sharedMemoryCause({ stage }: CaseRun): Cause {
+  return { cited: cite({ fault: stage.injected[0]?.step }), remedy: 'sharedMemory' };
+}
+
 function commandCause(calls: Calls, race: Race | undefined): Cause {
   const { run, writes } = calls;
   const { violation, warnings, stage } = run;

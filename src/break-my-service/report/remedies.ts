@@ -29,6 +29,14 @@ export const adviceByFailure: Readonly<Record<string, Text>> = {
     'Acquire locks in the same order in every request, give each lock a lease, and limit every wait. If the request is only slow, increase "requestTimeout".',
     '请让所有请求按相同的顺序加锁，为每把锁设置租约，并限制每次等待的时间。如果请求只是比较慢，请增大 "requestTimeout"。',
   ),
+  'transaction-left-open': text(
+    'Commit or roll back on every path, including errors, before the connection returns to its pool.',
+    '请在每条路径上（包括出错时）提交或回滚，再把连接还给连接池。',
+  ),
+  'not-recovered': text(
+    'After an error, replace a broken connection or channel and reset any flags, or exit so that a supervisor restarts the process.',
+    '出错后请更换已损坏的连接或通道，并重置相关的标志；或者退出进程，由进程管理器重启。',
+  ),
   '5xx': text(
     'Handle the conflict: retry it, or refuse the request with a 4xx status. If this status is a deliberate refusal, list it in the request’s "mayRefuse".',
     '请处理这种冲突：重试，或用 4xx 状态码拒绝请求。如果这个状态码是有意的拒绝，请把它列入该请求的 "mayRefuse"。',
@@ -51,6 +59,12 @@ const lockParent = text(
 
 export const remedies = {
   ...callRemedies,
+  sharedMemory: {
+    advice: text(
+      'This fails only if both requests reach one instance, so they share a field, a global variable or a connection. Keep that state in the request.',
+      '只有两个请求到达同一个实例时才会出错，说明它们共用了某个字段、全局变量或连接。请把这类状态保存在请求自己的作用域中。',
+    ),
+  },
   ...messageRemedies,
   lostUpdate: {
     lesson: lostUpdate,

@@ -26,12 +26,14 @@ export class Behavior {
   readonly unacknowledged = new Set<string>();
   /** The queues in which messages wait for a TTL even without a fault. */
   readonly delayQueues = new Set<string>();
-  /** The 5xx statuses, each with its server's error code, that occur without an overlap. */
+  /** The `errors` of the serial runs, which need no overlap. */
   readonly serialErrors = new Set<string>();
   /** The response of each request that has run first and had an effect. */
   readonly successes = new Map<number, HttpResponse>();
   /** Set if a violation was dismissed because a 2xx body seemed to report a failure. */
   doubt: Text | undefined;
+  /** Whether a process has once failed to recover from a fault, so that replays need not wait as long. */
+  isHopeless = false;
   /** Whether the requests lead to deliveries. */
   hasMessages = false;
   /** The longest that a request has taken to complete its next command, in milliseconds. */

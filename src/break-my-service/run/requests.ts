@@ -47,7 +47,7 @@ export class Requests {
   }
 
   /** Sends a request to the less busy instance. If both are equally busy, they take turns. */
-  start(request: number): void {
+  start(request: number, oneInstance = false): void {
     const { deployment, trace, behavior } = this.#stage;
     const turn = trace.attempts.length + Number(behavior.startsOnB);
     const [next, other] = [0, 1].map((i) => deployment.named(instanceNames[(turn + i) % 2] ?? '')) as [
@@ -56,7 +56,7 @@ export class Requests {
     ];
     const load = (one: ServiceProcess): number =>
       [...this.#open].reduce((sum, [{ resumed }, { instance }]) => sum + (instance === one ? (resumed ? 2 : 1) : 0), 0);
-    const instance = load(other) < load(next) ? other : next;
+    const instance = oneInstance ? deployment.named('A') : load(other) < load(next) ? other : next;
     const definition = this.#definitions[request - 1] as HttpRequest;
     const attempt = trace.beginAttempt(request, definition, instance.gateway);
     const exchange = startRequest(instance, definition, this.#variables[instance.name === 'B' ? 'B' : 'A']);
@@ -120,7 +120,7 @@ export class Requests {
 
   /** Reports a request that failed although none of its commands did by injection. */
   #warn(attempt: Attempt, response: HttpResponse): void {
-    const { trace, injected, behavior, warnings } = this.#stage;
+    const { trace, injected, behavior, warnings, errors } = this.#stage;
     const { operation } = attempt.invoke;
     const failed = trace.steps.find((step) => step.attempt === attempt && step.after && step.reply?.error);
     const error = failed?.reply?.error;
@@ -128,8 +128,8 @@ export class Requests {
     const result = describeResponse(response) + (isQuoted ? '' : `; ${abbreviateText(error.message, 200)}`);
     const kind = `${response.status} ${error?.code}`;
     // Many services refuse a request, such as one for a sold-out item, with an exception.
-    if (injected.length === 0) behavior.serialErrors.add(kind);
-    const isUsual = response.status !== undefined && behavior.serialErrors.has(kind);
+    const isUsual = response.status !== undefined && (injected.length === 0 || behavior.serialErrors.has(kind));
+    errors.add(kind);
     const when =
       injected.length > 0 && !isUsual
         ? text('when requests overlapped', '在请求并发时')

@@ -13,6 +13,7 @@ import type { Behavior } from './behavior.ts';
 import { checkInvariants, type Violation, violationEvent } from './checker.ts';
 import { holdPolls } from './held-polls.ts';
 import { injectFaults, measureLeases } from './injectors.ts';
+import { reportOpenTransaction, reportStoppedJob } from './leftovers.ts';
 import { runSetup } from './setup.ts';
 import { AppStage } from './stage.ts';
 import type { Trace } from './trace.ts';
@@ -73,7 +74,12 @@ export function runCase(
     const dispatcher = broker && new Dispatcher(stage, broker, purpose !== undefined);
     const workload = new Workload(stage, scenario, variables, dispatcher);
     const plan: PlanSteps<AppStage> = {
-      workload: () => workload.run(planned, purpose === 'observe', lingers),
+      async workload() {
+        await workload.run(planned, purpose === 'observe', lingers);
+        if (workload.violation && !workload.violation.proposed) return;
+        reportOpenTransaction(stage);
+        if (!app.config.allow.includes('not-recovered')) await reportStoppedJob(stage);
+      },
       faults: [purpose === 'measure' ? measureLeases : injectFaults(planned.faults)],
       checkers: [checkInvariants],
     };
@@ -98,19 +104,21 @@ export function runCase(
       forbidden && (!workload.violation || workload.violation.proposed)
         ? { kind: 'failOn', invariant: forbidden.name, observed: forbidden.message }
         : workload.violation;
-    const { trace } = stage;
-    if (violation) trace.record(violationEvent(violation, app.servers[0] ?? '', trace.now()));
-    const result = runCheckers(plan.checkers, trace.events);
-    const verdict: Verdict = {
-      type: 'verdict',
-      index: trace.events.length,
-      time: trace.now(),
-      expected: !violation,
-      ...result,
-      ...(wasBusy && mayBeUnsettled(stage, violation) && { busy: true }),
-    };
+    const verdict = verdictOf(stage, violation);
+    if (wasBusy && mayBeUnsettled(stage, violation)) verdict.busy = true;
     const wasAlone = deployment.isAlone;
     return { planned, stage, startedAt, wasAlone, verdict, violation, warnings, tableChanges: await changes?.() };
   });
   return run.finally(() => requireAnswered(deployment));
+}
+
+/** Adds a violation that only later runs have shown. */
+export function withViolation(run: CaseRun, violation: Violation): CaseRun {
+  return { ...run, violation, verdict: verdictOf(run.stage, violation) };
+}
+
+function verdictOf({ trace, deployment }: AppStage, violation: Violation | undefined): Verdict {
+  if (violation) trace.record(violationEvent(violation, deployment.sandbox.app.servers[0] ?? '', trace.now()));
+  const result = runCheckers([checkInvariants], trace.events);
+  return { type: 'verdict', index: trace.events.length, time: trace.now(), expected: !violation, ...result };
 }

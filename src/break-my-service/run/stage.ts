@@ -49,6 +49,8 @@ export class AppStage implements Interceptor {
   readonly matchedCalls = new Set<string>();
   /** The queues that still had messages at the end, with the TTL that these were waiting for, if any. */
   readonly unhandled = new Map<string, number | undefined>();
+  /** The 5xx statuses that no injected failure explains, each with its server's error code. */
+  readonly errors = new Set<string>();
   /** What a restart of the broker has lost. */
   losses: Losses | undefined;
   /** The instances that are answering a readiness request. */

@@ -48,7 +48,7 @@ export class Workload {
     const { scenario: name, order } = planned;
     const [stage, requests] = [this.#stage, this.requests];
     for (const request of order) {
-      requests.start(request);
+      requests.start(request, planned.oneInstance);
       await requests.advance();
       if (observes) await this.#settle(observedGap);
       if (stage.pauses.length < 2) continue;

@@ -72,6 +72,7 @@ export async function runBaseline(
     const run = await runner.serial(order, 'observe');
     learnBackground(behavior, run.stage.trace);
     for (const queue of run.stage.unhandled.keys()) behavior.delayQueues.add(queue);
+    for (const error of run.stage.errors) behavior.serialErrors.add(error);
     observed.push(run);
   }
   requireSuccess(app, scenario, observed);

@@ -15,6 +15,7 @@ import { EquivalentPauses, snapshotReads } from './equivalent-pauses.ts';
 import { faultRanks } from './fault-ranks.ts';
 import { isSecondFault, variantsAt } from './fault-variants.ts';
 import { conflicts, type Footprint, footprintOf } from './footprint.ts';
+import { FurtherCases } from './further-cases.ts';
 import type { ScenarioRunner } from './scenario-runner.ts';
 import { type Follower, SecondFaults } from './second-faults.ts';
 
@@ -57,6 +58,7 @@ export class CaseMap {
   readonly isSmall: boolean;
   readonly calls: CallCoverage;
   readonly followers: SecondFaults;
+  readonly further = new FurtherCases();
 
   /** The optional parameters override the service file's `faults` and `secondFaults`. */
   constructor(
@@ -107,10 +109,10 @@ export class CaseMap {
   /** Returns whether a case need not run, because it is equivalent to one that passed, or its caller never gives up. */
   isSkipped(planned: AppCase): boolean {
     const entry = this.#entries.get(planned);
-    if (entry?.behind) return false;
-    if (entry?.fault.fault === 'late-request')
+    if (!entry || entry.behind) return this.further.isSkipped(planned);
+    if (entry.fault.fault === 'late-request')
       return entry.result.outcome === 'untried' && this.calls.isAwaited(entry.step);
-    if (entry?.result.outcome !== 'untried' || this.hasOutsideState || this.#runner.deployment.config.allPauses)
+    if (entry.result.outcome !== 'untried' || this.hasOutsideState || this.#runner.deployment.config.allPauses)
       return false;
     return this.#equivalent.pause.has(planned) || this.#equivalent.crash.has(planned);
   }
@@ -163,13 +165,16 @@ export class CaseMap {
   /** Returns a planned case's faults, with the command at each point. The list is empty for any other case. */
   faultsOf(planned: AppCase): readonly Injected[] {
     const entry = this.#entries.get(planned);
-    return entry ? [entry.behind ?? [], entry].flat() : (this.#pairs.get(planned) ?? []);
+    return entry
+      ? [entry.behind ?? [], entry].flat()
+      : (this.#pairs.get(planned) ?? this.further.faults.get(planned) ?? []);
   }
 
   record(run: CaseRun): void {
     const { planned, violation, verdict, stage } = run;
     const entry = this.#entries.get(planned);
     this.calls.record(run);
+    if (entry || this.further.faults.has(planned)) this.further.record(run);
     const followers = this.followers.record(run);
     if (!entry || (stage.callerKeptWaiting && !violation)) return;
     entry.result = violation

@@ -68,8 +68,8 @@ function inconclusive(run: CaseRun, name: string, sentence: Text): Replay {
 
 /** A test whose invariant is gone cannot pass. It can still fail, as it does if the invariant was only renamed. */
 export async function replayTest(runner: ScenarioRunner, test: TestedCase): Promise<Replay> {
-  const { scenario, order, faults, invariant } = test;
-  const replay = await replayFaults(runner, { scenario, order, faults });
+  const { scenario, order, faults, oneInstance, invariant } = test;
+  const replay = await replayFaults(runner, { scenario, order, faults, oneInstance });
   const { outcome, name, finding } = replay.verdict;
   if (hasInvariant(runner.deployment, test) || name === noInvariant || (outcome === 'violated' && !finding?.proposed))
     return replay;

@@ -16,6 +16,7 @@ import { type Baseline, baselineNotes, rehearse, runBaseline, type SerialRunner 
 import { unlessBlocked } from './blocked-runs.ts';
 import { Effects } from './effects.ts';
 import { type Catalogs, type Footprint, footprintOf, union } from './footprint.ts';
+import { mayFailForGood, withLastingFailure } from './lasting-failure.ts';
 import { LateWork } from './late-work.ts';
 import { Memory } from './memory.ts';
 import { needsRealStartup } from './real-startup.ts';
@@ -189,10 +190,24 @@ export class ScenarioRunner implements SerialRunner {
     if (kinds.length === 0 && !run.violation && this.behavior.reaction > verySlow) this.#passed.set(key, run);
     if (run.violation && !isFinal(run.violation)) await this.requireSettled(planned);
     // The run itself can show that startup matters. A failure is always confirmed with a real restart.
-    if (!run.stage.usedSpare || !(run.violation || needsStartup())) return this.#withWarnings(run);
+    if (!run.stage.usedSpare || !(run.violation || needsStartup())) return this.#afterward(this.#withWarnings(run));
     await deployment.discardSpares();
     await this.recover();
     return this.#withWarnings(await this.#execute(planned, {}));
+  }
+
+  /** Recovers from a fault at once if the service may not recover by itself, because that is the run's failure. */
+  async #afterward(run: CaseRun): Promise<CaseRun> {
+    const [expected] = this.baseline.runs;
+    if (!expected || this.#condition.health !== 'suspect' || this.#memory.restarts || !mayFailForGood(run)) return run;
+    const [dropped, again] = [this.#dropped, (): Promise<CaseRun> => this.#execute(expected.planned, {})];
+    const first = await again();
+    const checked = await withLastingFailure(run, expected, first, again);
+    if (this.#memory.differ(expected, first)) return checked;
+    if (dropped) this.#reconnecting.add(dropped);
+    this.#unchecked = 0;
+    this.#condition.health = 'good';
+    return checked;
   }
 
   /**

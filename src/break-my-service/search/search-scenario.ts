@@ -12,6 +12,7 @@ import { type CaseRun, isEvident, isReached } from '../run/run-case.ts';
 import { failsCommand } from '../run/stage.ts';
 import { hasTimedOut } from '../run/unsettled.ts';
 import { CaseMap } from './case-map.ts';
+import { maxRejections } from './further-cases.ts';
 import { Gaps } from './gaps.ts';
 import type { ScenarioRunner } from './scenario-runner.ts';
 import { SearchProgress } from './search-progress.ts';
@@ -54,9 +55,9 @@ const systematicPairs = { fast: 150, slow: 20 } as const;
 const slowReaction = 100;
 const slowCommands = 100;
 const maxRelatedRuns = 20;
-const pairsLeft = text(
-  'The time limit ended the interleavings with two pauses. Increase it to run the rest.',
-  '含两次暂停的交错顺序因时间上限而没有运行完。请增加时间上限，以运行其余部分。',
+const casesLeft = text(
+  'The time limit left some combinations of faults untested. Increase it to run the rest.',
+  '受时间上限所限，还有一些故障组合没有测试。请增加时间上限，以运行其余部分。',
 );
 
 const needsSpare = ({ faults }: AppCase): boolean => faults.some((one) => one.fault === 'crash' && !failsCommand(one));
@@ -92,9 +93,10 @@ export async function searchScenario(
   };
   // Later evidence can show that a skipped pause must run after all.
   const missed = (): AppCase[] => [...map.withOutcome('unreached'), ...map.withOutcome('untried')];
+  const further = (): AppCase[] => map.further.untried;
   const status = (): Text => {
     const more = map.pairs.slice(pairsRun);
-    const required = [...map.withOutcome('untried'), ...more.splice(0, Math.max(0, count - pairsRun))];
+    const required = [...map.withOutcome('untried'), ...further(), ...more.splice(0, Math.max(0, count - pairsRun))];
     const [needed, allowed] = [meter.estimate(required), seconds * 1000 - elapsed()];
     const extras = more.slice(0, Math.max(0, (allowed - needed) / (meter.estimate(more.slice(0, 1)) || 1)));
     const ms = needed + meter.estimate(extras);
@@ -128,6 +130,7 @@ export async function searchScenario(
         () => map.pauses('after'),
         // These differ only if the service acts between two commands, for example by calling another service.
         () => map.pauses('before'),
+        further,
         () => map.singles('late-message'),
         () => map.singles('skip-time'),
         () => map.singles('drop-reply'),
@@ -144,6 +147,7 @@ export async function searchScenario(
         () => map.seconds(true),
         missed,
         missed,
+        ...Array<typeof further>(maxRejections).fill(further),
         firstPairs,
       ],
       isSkipped: (planned) => map.isSkipped(planned),
@@ -197,8 +201,9 @@ export async function searchScenario(
         return run.verdict;
       },
     });
-    const isCut = pairsRun < Math.min(count, map.pairs.length) && map.withOutcome('untried').length === 0;
-    const left = [...gaps.sentences, ...(isCut ? [pairsLeft] : [])];
+    const isCut =
+      (pairsRun < Math.min(count, map.pairs.length) || further().length > 0) && map.withOutcome('untried').length === 0;
+    const left = [...gaps.sentences, ...(isCut ? [casesLeft] : [])];
     const result = { map, tries: outcome.tries, ms: Math.round(outcome.ms), pairsRun, gaps: left };
     const { violated } = baseline;
     if (!outcome.found) {

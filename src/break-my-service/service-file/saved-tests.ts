@@ -41,8 +41,8 @@ export async function saveTest(
   hasInvariant: (saved: AppTest) => boolean = () => true,
 ): Promise<string> {
   const { scenario, invariant } = test;
-  const runOf = ({ app, scenario, order, faults }: AppTest): unknown =>
-    JSON.parse(JSON.stringify([app, scenario, order, faults]));
+  const runOf = ({ app, scenario, order, faults, oneInstance }: AppTest): unknown =>
+    JSON.parse(JSON.stringify([app, scenario, order, faults, oneInstance]));
   const superseded: string[] = [];
   let existing: string | undefined;
   for (const path of await listTests(root)) {

@@ -54,6 +54,8 @@ export const appCase = v.object({
   order: v.pipe(v.array(ordinal), v.minLength(1)),
   /** Each fault is armed when the previous one has been injected. */
   faults: v.array(appFault),
+  /** Set if instance A takes all of the requests. */
+  oneInstance: v.optional(v.literal(true)),
 });
 export type AppCase = v.InferOutput<typeof appCase>;
 

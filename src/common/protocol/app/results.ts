@@ -9,7 +9,14 @@ import { bilingual } from '../text-schema.ts';
 import { appCase } from './cases.ts';
 
 /** The warnings that fail a run unless the service file allows them. All others are advice. */
-export const observedFailures = ['5xx', 'no-response', 'message-stuck', 'consumer-lost'] as const;
+export const observedFailures = [
+  '5xx',
+  'no-response',
+  'message-stuck',
+  'consumer-lost',
+  'transaction-left-open',
+  'not-recovered',
+] as const;
 export const isObservedFailure = (name: string): boolean => observedFailures.some((one) => one === name);
 export const appWarningNames = [...warningNames, 'process-exited', ...observedFailures] as const;
 

@@ -1,0 +1,54 @@
+/** Finds a service that goes on failing after one fault has passed, although it looks healthy to a supervisor. */
+import { setTimeout as delay } from 'node:timers/promises';
+import { text } from '../../common/text/text.ts';
+import { recoveryLimit } from '../messages/subscriptions.ts';
+import type { Attempt } from '../run/execution.ts';
+import { type CaseRun, withViolation } from '../run/run-case.ts';
+import { failsCommand } from '../run/stage.ts';
+import { describeResponse } from '../system/http.ts';
+
+/** In milliseconds. */
+const timing = { betweenRuns: 100, ready: 1000 } as const;
+
+/** Repeated errors, or a failed call, may open a circuit breaker for longer than the search waits. */
+export function mayFailForGood({ violation, stage: { injected, deployment } }: CaseRun): boolean {
+  const isSingle =
+    injected.length === 1 && injected.every(({ fault, step }) => failsCommand(fault) && !step.command.call);
+  return isSingle && !violation && !deployment.config.allow.includes('not-recovered');
+}
+
+/**
+ * Returns `run`, with a violation if a request fails in every later serial run until the service is restarted.
+ * @param expected a serial run from before the fault
+ * @param first the first serial run after the fault
+ */
+export async function withLastingFailure(
+  run: CaseRun,
+  expected: CaseRun,
+  first: CaseRun,
+  again: () => Promise<CaseRun>,
+): Promise<CaseRun> {
+  const { deployment, behavior, injected } = run.stage;
+  const isFailure = ({ response }: Attempt): boolean => (response?.status ?? 500) >= 500;
+  const usual = expected.stage.trace.attempts.filter(isFailure).map(({ request }) => request);
+  const failedIn = ({ stage }: CaseRun): Attempt | undefined =>
+    stage.trace.attempts.find((one) => isFailure(one) && !usual.includes(one.request));
+  const deadline = performance.now() + (behavior.isHopeless ? deployment.config.settle : recoveryLimit);
+  let failed = failedIn(first);
+  while (failed && performance.now() < deadline) {
+    for (const one of deployment.processes) if (await one.obstacle(timing.ready)) return run;
+    await delay(timing.betweenRuns);
+    failed = failedIn(await again());
+  }
+  if (!failed?.response) return run;
+  await deployment.restartAll();
+  if (failedIn(await again())) return run;
+  behavior.isHopeless = true;
+  const [{ operation, process }, result] = [failed.invoke, describeResponse(failed.response)];
+  const label = injected[0]?.step.command.statement.label;
+  const observed = text(
+    `After ${label} had failed once, ${operation} kept failing on ${process} (${result}) until a restart.`,
+    `${label} 失败一次之后，${operation} 在 ${process} 上持续失败（${result}），直到重启才恢复。`,
+  );
+  return withViolation(run, { kind: 'failOn', invariant: 'not-recovered', observed });
+}

@@ -3,6 +3,7 @@ import { explain } from '../../src/break-my-service/report/explain.ts';
 import { remedies } from '../../src/break-my-service/report/remedies.ts';
 import { CaseMap } from '../../src/break-my-service/search/case-map.ts';
 import { withAppSession } from '../../src/break-my-service/session.ts';
+import { searchSummary } from '../../src/common/verdicts/search-summary.ts';
 import { releaseAll } from '../../src/servers/runtimes/cleanup/sweep.ts';
 import { scratchFolder } from '../support/scratch-folder.ts';
 import { atMostOnce, limits, messageOptions, oncePerOrder, oncePerSuccess, scenario } from './support.ts';
@@ -54,7 +55,7 @@ describe('the cause of a failure that involves messages', function () {
     const scenarios = { ask: scenario('ask/answers', oncePerSuccess, 'pause redeliver') };
     return withAppSession(messageOptions(folder.path('.'), { scenarios }), async (session) => {
       const { search } = await session.search('ask', limits);
-      assert.equal(search.found, false);
+      assert.equal(search.found, false, searchSummary(search).en);
       assert.ok(search.places.some(({ during }) => during === 'DELIVER answers'));
     });
   });

@@ -23,7 +23,7 @@ const bugs = {
     faults: ['pause'],
     violates: 'own',
   },
-  leak: { title: 'a missing rollback', ...once('take', noOversale, 'server-error'), violates: 'transaction-left-open' },
+  leak: { title: 'a missing rollback', ...once('take', noOversale, 'unavailable'), violates: 'transaction-left-open' },
   cached: { title: 'a broken connection', ...once('reuse', noOversale, 'drop-reply'), violates: 'not-recovered' },
   exhausted: { title: 'ignored retries', ...once('pay', { paid: uncharged }, 'unavailable'), violates: 'paid' },
   stops: {

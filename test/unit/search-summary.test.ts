@@ -71,7 +71,7 @@ describe('the summary of a search that found no failure', () => {
   it('names a scenario that could not be tested, including in `--json` output', () => {
     const scenario = text('Two leaders at once.', '同时有两个主节点。');
     const result = { ...passing, untriedSituations: [scenario] };
-    assert.match(searchSummary(result).en, / Not tested: Two leaders at once\.$/);
+    assert.match(searchSummary(result).en, / Not tested: Two leaders at once\. /);
     const line = (of: SearchResult): string =>
       JSON.stringify(formatSearch({ lab: '', client: '', runtime: '' }, of).json);
     assert.deepEqual(JSON.parse(line(result)).untriedSituations, [scenario[language]]);

@@ -49,7 +49,12 @@ describe('the sample workspace', () => {
     rmSync(join(folder, 'shop'), { recursive: true });
     writeFileSync(launch, '{}');
     sampleWorkspace(home, cache, 'en');
-    assert.deepEqual(readdirSync(join(folder, 'shop')).sort(), ['node_modules', 'package.json', 'shop.mjs']);
+    assert.deepEqual(readdirSync(join(folder, 'shop')).sort(), [
+      '.gitignore',
+      'node_modules',
+      'package.json',
+      'shop.mjs',
+    ]);
     writeFileSync(program, '// mine');
     sampleWorkspace(home, cache, 'en');
     assert.deepEqual([readFileSync(program, 'utf8'), readFileSync(launch, 'utf8')], ['// mine', '{}']);

@@ -19,7 +19,6 @@ import {
   type SqlTarget,
   serviceOf,
 } from '../service-file/config.ts';
-import { writtenFile } from '../service-file/consistency.ts';
 import { editJsonFile, type JsonEdit } from '../service-file/edit.ts';
 import { proposalsOf } from '../service-file/invariant-lists.ts';
 import { type App, readApp } from '../service-file/read.ts';
@@ -47,8 +46,6 @@ export async function propose(runner: ScenarioRunner, language: Language): Promi
   const { app, progress } = deployment.sandbox;
   const { config } = app;
   const scenario = deployment.scenario(name);
-  // Deleting the last proposal answers it, and does not ask for new ones.
-  if (Object.keys(writtenFile(app).scenarios[name]?.proposed ?? {}).length > 0) return [];
   if (!scenario.canFailBuild) requireEffect(runner);
   await requireSharedSession(runner);
   progress(text(`${name}: proposing invariants`, `${name}：正在生成建议的不变量`));

@@ -124,6 +124,9 @@ function scenario({ faults = defaultAppFaults, failOn = [] }: AppFile, written: 
   const after = (written.after ?? []).map(step);
   const commands = mapValues(written.commands, splitCommand);
   const laterChecks = after.filter((one) => 'run' in one || Object.keys(one.expect).length > 0);
+  // Deleting the last proposal answers it. Only {} asks for new ones.
+  const kinds = Object.values(proposed ?? {});
+  const isAnswered = kinds.length > 0 && kinds.every((named) => Object.keys(named ?? {}).length === 0);
   const opaqueChecks = Object.keys(commands).length + laterChecks.length;
   return {
     ...invariants(written),
@@ -131,7 +134,7 @@ function scenario({ faults = defaultAppFaults, failOn = [] }: AppFile, written: 
     together: together.flatMap(({ times = 1, ...request }) => Array(times).fill(request)),
     after,
     commands,
-    proposed: proposed && invariants(proposed),
+    proposed: proposed && !isAnswered ? invariants(proposed) : undefined,
     faults: written.faults ?? faults,
     allowedFaults: written.faults ?? appFaultKinds,
     opaqueChecks,

@@ -84,6 +84,7 @@ export const caseGroups = {
   lostReply: caseGroup({ on: 'link', sever: true, group: text('lost responses', '响应丢失') }),
   outage: caseGroup({ on: 'link', group: text('network outages', '网络中断') }),
   serverOutage: caseGroup({ on: 'link', sever: true, group: text('server outages', '服务不可用') }),
+  brokerRestart: caseGroup({ on: 'server', group: text('broker restarts', '消息代理重启') }),
   skew: caseGroup({ on: 'client', wholeRun: true, group: text('clock skew', '时钟偏差') }),
   partition: caseGroup({ on: 'server', group: text('network partitions', '网络分区') }),
   timeSkip: caseGroup({ on: 'client', group: text('time skips', '时间跳过') }),

@@ -3,7 +3,7 @@
 import { text } from '../text/text.ts';
 import { caseGroups, type FaultDefinition } from './fault-definition.ts';
 
-const { lateDelivery, duplicateDelivery, serverOutage } = caseGroups;
+const { lateDelivery, duplicateDelivery, brokerRestart } = caseGroups;
 
 export const messageFaultTable = {
   'hold-message': {
@@ -61,14 +61,11 @@ export const messageFaultTable = {
       describe: ({ who }) => text(`${who} restarts`, `${who} 重启`),
     },
     cases: {
-      'restart-broker': {
-        ...serverOutage(
-          'broker-restart',
-          'has a message waiting when the broker restarts',
-          '的消息等待期间消息代理重启',
-        ),
-        on: 'server',
-      },
+      'restart-broker': brokerRestart(
+        'broker-restart',
+        'has a message waiting when the broker restarts',
+        '的消息等待期间消息代理重启',
+      ),
     },
     service: {
       name: 'restart-broker',

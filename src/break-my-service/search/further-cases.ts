@@ -26,9 +26,9 @@ export class FurtherCases {
   }
 
   record(run: CaseRun): void {
-    const { planned, violation, stage } = run;
+    const { planned, violation } = run;
     this.#untried.delete(planned);
-    if (planned.oneInstance) this.#serialized += stage.trace.steps.some((one) => one.overtakes) ? -Infinity : 1;
+    if (planned.oneInstance) this.#serialized += wasJoined(run) ? -Infinity : 1;
     if (violation || planned.oneInstance || !isReached(run)) return;
     const faults = onOneInstance(run) ?? withNextRetry(run);
     if (!faults) return;
@@ -39,11 +39,20 @@ export class FurtherCases {
   }
 }
 
+/** Returns whether another request sent a command, even one that had to wait, before the paused request had ended. */
+function wasJoined({ stage: { injected, trace } }: CaseRun): boolean {
+  const { attempt: paused, issuedAt: began = 0 } = injected[0]?.step ?? {};
+  return trace.steps.some(
+    ({ attempt, issuedAt }) => attempt && attempt !== paused && issuedAt > began && issuedAt < (paused?.endedAt ?? 0),
+  );
+}
+
 /** Requests on one instance also share its fields, globals and connections. */
-function onOneInstance({ stage: { injected, trace } }: CaseRun): Injected[] | undefined {
+function onOneInstance(run: CaseRun): Injected[] | undefined {
+  const { injected } = run.stage;
   const [first, second] = injected;
-  const isPause = first?.fault.fault === 'pause' && first.fault.side === 'after' && first.step.attempt && !second;
-  return isPause && trace.steps.some(({ attempt, overtakes }) => attempt && overtakes) ? injected : undefined;
+  const isPause = first?.fault.fault === 'pause' && first.fault.side === 'after' && !second;
+  return isPause && wasJoined(run) ? injected : undefined;
 }
 
 /** A request that has retried after two rejections of one command may mishandle the end of its retries. */

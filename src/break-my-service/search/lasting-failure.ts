@@ -29,10 +29,11 @@ export async function withLastingFailure(
   again: () => Promise<CaseRun>,
 ): Promise<CaseRun> {
   const { deployment, behavior, injected } = run.stage;
-  const isFailure = ({ response }: Attempt): boolean => (response?.status ?? 500) >= 500;
-  const usual = expected.stage.trace.attempts.filter(isFailure).map(({ request }) => request);
+  const levelOf = ({ response }: Attempt): number => Math.floor((response?.status ?? 500) / 100);
+  const usual = new Map(expected.stage.trace.attempts.map((one) => [one.request, Math.max(3, levelOf(one))]));
+  // A leaked lock can end in a refusal. A rate limit is caused by the search itself.
   const failedIn = ({ stage }: CaseRun): Attempt | undefined =>
-    stage.trace.attempts.find((one) => isFailure(one) && !usual.includes(one.request));
+    stage.trace.attempts.find((one) => levelOf(one) > (usual.get(one.request) ?? 5) && one.response?.status !== 429);
   const deadline = performance.now() + (behavior.isHopeless ? deployment.config.settle : recoveryLimit);
   let failed = failedIn(first);
   while (failed && performance.now() < deadline) {

@@ -43,7 +43,10 @@ function summarize(result: SearchResult, passed: boolean): Text {
     const summary = result.places
       ? coverageSummary(result.places, result, seconds, passed)
       : randomSummary(tries, seconds);
-    return joinSentences([!passed && text('Undecided.', '未定。'), untestedSituations(result), summary]);
+    const parts = [untestedSituations(result), summary];
+    // The cause comes first, and a time limit also causes the untested situations.
+    if (countOutcomes(result.places ?? []).untried > 0) parts.reverse();
+    return joinSentences([!passed && text('Undecided.', '未定。'), ...parts]);
   }
   const { verdict, shrunk, requests, playbacks } = result;
   const headline = headlineOf(verdict);

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { CaseMap } from '../../../src/break-my-service/search/case-map.ts';
 import { withAppSession } from '../../../src/break-my-service/session.ts';
 import { isComplete } from '../../../src/common/protocol/search-result.ts';
+import { searchSummary } from '../../../src/common/verdicts/search-summary.ts';
 import { releaseAll } from '../../../src/servers/runtimes/cleanup/sweep.ts';
 import { fixtureOptions } from '../../support/app/fixture-service.ts';
 import { recordsFolder } from '../../support/app/records-folder.ts';
@@ -57,7 +58,7 @@ describe('the order of work in Break My Service', function () {
     const use = async (session) => {
       assert.equal((await session.search('buggy', limits)).search.tries, 2);
       const { search, cases } = await session.search('fixed', limits);
-      assert.ok(!search.found && isComplete(search));
+      assert.ok(!search.found && isComplete(search), searchSummary(search).en);
       assert.ok(search.places.length <= 12, `${search.places.length} of 40 pauses ran.`);
       const [[first]] = cases;
       const replay = await session.replayCase({ ...first, faults: [{ ...first.faults[0], occurrence: 5 }] });

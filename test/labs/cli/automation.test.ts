@@ -130,7 +130,7 @@ describe('dlab in scripts and CI', function () {
       await writeFile(join(folder, 'cut.jsonl'), history.slice(0, lastLine + (truncated ? 10 : 0)));
       const checked = await dlab('check cut.jsonl --json --junit reports/junit.xml');
       assert.partialDeepStrictEqual(JSON.parse(checked.out), { verdict: 'unknown', name: 'broken-off', truncated });
-      assert.deepEqual([checked.code, await statuses()], [1, ['failure']]);
+      assert.deepEqual([checked.code, await statuses()], [1, ['error']]);
     }
   });
 
@@ -147,7 +147,7 @@ describe('dlab in scripts and CI', function () {
       assert.match(out, /RED/);
       assert.doesNotMatch(out + err, /^\s*✓|(?!\n)\p{Cc}|madeup123/mu);
     }
-    assert.deepEqual(await statuses(), ['error']);
+    assert.deepEqual(await statuses(), ['failure']);
   });
 
   itInFullSuite('reports the verdict even if the HTML page cannot be written', async () => {

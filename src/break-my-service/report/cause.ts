@@ -45,7 +45,7 @@ function commandCause(calls: Calls, race: Race | undefined): Cause {
   const last = writes.applied.findLast((write) => writes.isSuspect(write));
   const cited = cite({ fault: first?.step, last: last === first?.step ? undefined : last });
   if (warning) return { warning, cited: warningCitations(run, warning, race) ?? cited };
-  if (forbidden && kind !== 'pause') return { warning: forbidden, cited };
+  if (violation?.kind === 'failOn' && kind !== 'pause') return { warning: forbidden, cited };
   if (kind === 'server-error')
     return { cited, remedy: first?.step.command.transaction ? 'abortedTransaction' : 'rejectedCommand' };
   if (first && !isInterleaving) return interruptionCause(calls, first) ?? { cited };

@@ -1,9 +1,11 @@
 /** Derives harder versions of the cases that have passed. */
-import type { AppCase } from '../../common/protocol/app/cases.ts';
+import type { AppCase, AppFaultKind } from '../../common/protocol/app/cases.ts';
 import { type CaseRun, isReached } from '../run/run-case.ts';
 import type { Injected } from '../run/stage.ts';
 import { pointKey } from '../run/trace.ts';
 
+/** The faults that keep a command from taking effect. */
+const rejections: readonly AppFaultKind[] = ['unavailable', 'drop-request', 'server-error'];
 /** The most times in a row that one command is rejected. */
 export const maxRejections = 6;
 /** A longer backoff could make a correct request time out. In milliseconds. */
@@ -59,11 +61,11 @@ function onOneInstance(run: CaseRun): Injected[] | undefined {
 function withNextRetry({ stage: { injected, trace } }: CaseRun): Injected[] | undefined {
   const [first, last] = [injected[0], injected.at(-1)];
   if (!first?.step.attempt || !last || first === last || injected.length >= maxRejections) return undefined;
-  const isRejection = first.fault.fault === 'unavailable' || first.fault.fault === 'server-error';
   const isSame = ({ fault, step }: Injected): boolean =>
+    rejections.includes(fault.fault) &&
     step.attempt === first.step.attempt &&
-    (['fault', 'error', 'statement'] as const).every((field) => fault[field] === first.fault[field]);
-  if (!isRejection || !injected.every(isSame)) return undefined;
+    fault.statement === first.fault.statement;
+  if (!injected.every(isSame)) return undefined;
   const fault = { ...last.fault, occurrence: last.fault.occurrence + 1 };
   const step = trace.steps.find(({ before }) => before && pointKey(before) === pointKey(fault));
   const isSoon = step && step.issuedAt - first.step.issuedAt < longestOutage * 1e6;

@@ -16,7 +16,7 @@ import type { Arguments } from '../arguments/command-definitions.ts';
 import { language, usageError } from '../arguments/language-and-usage-error.ts';
 import { suggestion } from '../arguments/suggestions.ts';
 import { allLabs } from '../find-labs.ts';
-import { formatAppReplay, formatAppSearch, partialLines, testName } from '../output/app-result.ts';
+import { formatAppReplay, formatAppSearch, printPartial, testName } from '../output/app-result.ts';
 import type { Report, Result } from '../output/collect-results.ts';
 import { failureOf } from '../output/errors-and-exit-codes.ts';
 import { indented, printFailure, printLines, printResult, progress, warn } from '../output/output.ts';
@@ -80,7 +80,7 @@ export async function breakApp(file: string, values: Values, report: Report): Pr
         await publish(job, formatAppReplay(subject, replay.path, result), result.history);
       } else {
         const beforeCrashes = (partial: AppSearchResult): Promise<void> => {
-          if (!values.json) printLines(partialLines(subject, partial));
+          if (!values.json) printPartial(subject, partial);
           return giveWay();
         };
         const result = await session.search(name, { ...limits, language, beforeCrashes });

@@ -18,7 +18,7 @@ import { resultOf } from '../../common/verdicts/service-searches.ts';
 import type { ResultKind } from '../../common/verdicts/three-results.ts';
 import { language } from '../arguments/language-and-usage-error.ts';
 import type { Result } from './collect-results.ts';
-import { indented, type Line, verbatim } from './output.ts';
+import { indented, type Line, printLines, verbatim, warn } from './output.ts';
 import { searchCaveat, searchJson, searchStatus } from './search-result.ts';
 import { explanationLines, resultSigns, verdictJson } from './verdict.ts';
 
@@ -150,13 +150,13 @@ export function formatAppSearch(subject: AppSubject, result: AppSearchResult): R
   };
 }
 
-/** Formats the result that precedes a scenario's crashes. The final result has the details. */
-export function partialLines(subject: AppSubject, result: AppSearchResult): Line[] {
+/** Prints the result that precedes a scenario's crashes. Without a finding, it is only progress. */
+export function printPartial(subject: AppSubject, result: AppSearchResult): void {
   const { scenario, search } = result;
-  return [
-    `… ${scenario}  ${(partialSummary(result) ?? crashesUntested)[language]}`,
-    ...(search.found ? verdictLines(subject, search.verdict) : []),
-  ];
+  const { en, 'zh-cn': zh } = partialSummary(result) ?? crashesUntested;
+  const heading = text(`… ${scenario}  ${en}`, `… ${scenario}  ${zh}`);
+  if (search.found) printLines([heading[language], ...verdictLines(subject, search.verdict)]);
+  else warn(heading);
 }
 
 export const testName = (scenario: string, test: string): string => `${scenario} · ${basename(test)}`;

@@ -69,14 +69,16 @@ describe('dlab break --app', function () {
     const args = ['break', '--app', 'shop/fixed.app.json', '--runtime', 'processes', '--junit', 'junit.xml'];
     const options = { cwd: folder.path('.'), env: { ...process.env, LC_ALL: 'C' } };
     const child = spawn(process.execPath, [join(root, 'bin/dlab.mjs'), ...args], options);
-    let out = '';
-    child.stderr.resume();
+    let [out, err] = ['', ''];
     child.stdout.setEncoding('utf8').on('data', (chunk) => {
       out += chunk;
-      if (!child.killed && out.match(/Crashes have not been tested yet/g)?.length === 3) child.kill('SIGINT');
+    });
+    child.stderr.setEncoding('utf8').on('data', (chunk) => {
+      err += chunk;
+      if (!child.killed && err.match(/Crashes have not been tested yet/g)?.length === 3) child.kill('SIGINT');
     });
     assert.deepEqual(await once(child, 'close'), [130, null], out);
-    assert.deepEqual(out.match(/^\S/gm), ['…', '…', '…', '?', '?', '?', '0']);
+    assert.deepEqual(out.match(/^\S/gm), ['?', '?', '?', '0']);
     assert.match(out, /\n\n( {2}\? Undecided .*\n){3}0 failed, 3 undecided, 0 passed\n$/);
     assert.equal(out.match(/Partial result: canceled after \d+ runs.*Not fully tested: crashes/g).length, 3, out);
     assert.deepEqual(await statuses(), ['error', 'error', 'error', 'error']);

@@ -26,7 +26,12 @@ const bugs = {
   leak: { title: 'a missing rollback', ...once('take', noOversale, 'unavailable'), violates: 'transaction-left-open' },
   cached: { title: 'a broken connection', ...once('reuse', noOversale, 'drop-reply'), violates: 'not-recovered' },
   busy: { title: 'a flag that stays set', ...once('guarded', noOversale, 'server-error'), violates: 'not-recovered' },
-  exhausted: { title: 'ignored retries', ...once('pay', { paid: uncharged }, 'unavailable'), violates: 'paid' },
+  exhausted: {
+    title: 'ignored retries',
+    ...once('pay', { paid: uncharged }),
+    faults: ['drop-request', 'unavailable'],
+    violates: 'paid',
+  },
   stops: {
     title: 'a job that stops on one instance',
     ...once('enqueue', { done: 'SELECT * FROM task' }, 'server-error'),

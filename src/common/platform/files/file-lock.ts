@@ -10,9 +10,13 @@ const abandonedAfterMs = 10_000;
 export async function withFileLock<T>(file: string, task: () => Promise<T>): Promise<T> {
   const lock = `${file}.lock`;
   const release = (): Promise<void> => rm(lock, { recursive: true, force: true });
-  const acquire = async (): Promise<boolean | undefined> => {
+  const isAbandoned = async (): Promise<boolean> => {
     const held = await stat(lock).catch(ignoring('ENOENT'));
-    if (held && Math.abs(Date.now() - held.mtimeMs) > abandonedAfterMs) await release();
+    return held !== undefined && Math.abs(Date.now() - held.mtimeMs) > abandonedAfterMs;
+  };
+  const acquire = async (): Promise<boolean | undefined> => {
+    // Another process may replace the abandoned lock first, and its own must not be removed.
+    if (await isAbandoned()) await withFileLock(lock, async () => (await isAbandoned()) && release());
     return mkdir(lock).then(() => true, ignoring('EEXIST'));
   };
   await mkdir(dirname(file), { recursive: true });

@@ -26,9 +26,10 @@ describe('practice on unseen code in VS Code', function () {
   async function mark(code: string, file?: string): Promise<void> {
     if (file) await window.pick(file);
     await window.page.locator('.quick-input-title', { hasText: 'Mark the faulty line' }).waitFor();
-    await window.page.keyboard.insertText(code);
+    const input = window.page.locator('.quick-input-box input');
+    await input.fill(code);
     await window.page.locator('.quick-input-list .monaco-list-row.focused', { hasText: code }).waitFor();
-    await window.page.keyboard.press('Enter');
+    await input.press('Enter');
   }
 
   /** The order of a round is random. */

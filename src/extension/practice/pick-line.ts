@@ -48,6 +48,8 @@ export async function pickLine(file: vscode.Uri): Promise<number | undefined> {
   picker.title = localize(text('Mark the faulty line', '标出有问题的代码行'));
   picker.placeholder = localize(text('Type a part of the line, or its number', '输入该行的部分内容或行号'));
   picker.matchOnDescription = true;
+  // The panel whose button opened the list can take the focus late.
+  picker.ignoreFocusOut = true;
   const lines = document.getText().split('\n');
   picker.items = lines.flatMap((content, i) =>
     /\w/.test(content) ? { label: content.trim(), description: `${nameOf(file)}:${i + 1}`, line: i + 1 } : [],

@@ -95,6 +95,14 @@ describe('the cause of a failure that involves messages', function () {
     });
   });
 
+  it('does not pass a Celery task that is not due, and so never runs', () => {
+    const scenarios = { one: scenario('commitFirst/neverAcks', { responses: { ok: 'no 404' } }, 'late-message') };
+    const config = { scenarios, requestTimeout: '1s', env: { ETA: '2999-01-01T00:00:00Z' } };
+    return withAppSession(messageOptions(folder.path('.'), config), async (session) =>
+      assert.match(searchSummary((await session.search('one', limits)).search).en, /^Undecided.*"eta"/),
+    );
+  });
+
   it('fails a message that loops or is never settled, and a consumer that stays disconnected', async () => {
     const failureOf = (path, faults, config) =>
       withAppSession(

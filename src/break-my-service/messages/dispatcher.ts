@@ -10,6 +10,7 @@ import { linkName } from '../run/call-faults.ts';
 import type { Execution, Handling } from '../run/execution.ts';
 import type { AppStage } from '../run/stage.ts';
 import type { ServiceProcess } from '../system/service-process.ts';
+import { taskNotDue } from './message-limits.ts';
 import { awaitsBroker, isPublish, isSameMessage } from './message-log.ts';
 
 /** All times are in milliseconds. */
@@ -202,6 +203,7 @@ export class Dispatcher {
       // A correct handler can wait for seconds before it tries again.
       if (silence < pace + Math.max(settle, requestTimeout) || pauses.length > 0) return true;
       if (!isScheduled(delivery.message)) this.#abandon(handling);
+      else if (!this.#stage.deployment.config.allow.includes('message-unhandled')) behavior.doubt ??= taskNotDue(queue);
       return false;
     }
     // A message that needs no acknowledgment gives no sign of when its handler ends.

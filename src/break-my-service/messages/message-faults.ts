@@ -1,5 +1,5 @@
 /** The faults at messages. Each is something that a broker or a network can do. */
-import { setTimeout as delay } from 'node:timers/promises';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { until } from '../../common/platform/timeouts.ts';
 import type { AppFaultKind } from '../../common/protocol/app/cases.ts';
 import { linkName } from '../run/call-faults.ts';
@@ -27,7 +27,8 @@ async function restartBroker(stage: AppStage): Promise<void> {
   const { broker, signal } = sandbox;
   // A publisher that misses its confirmation would send the message again, and hide the loss.
   await until(() => !stage.trace.steps.some(awaitsBroker), { pause: 1, limit: 1000 });
-  await delay(0);
+  // The relay forwards a confirmation after it has recorded it.
+  await nextTurn();
   // A helper gets no faults, and a spare stands for a process that starts later.
   const spared = processes.flatMap(({ service, gateway }) => (service?.helper ? gateway.channels : []));
   const relays = [...(broker?.queues.relays ?? [])].filter(

@@ -1,8 +1,10 @@
 /** States what became of the messages that no consumer handled. */
 import { type Text, text } from '../../common/text/text.ts';
 import type { Execution } from '../run/execution.ts';
-import type { CaseRun } from '../run/run-case.ts';
+import type { AppStage } from '../run/stage.ts';
 import { isPublish, isSameMessage } from './message-log.ts';
+
+type Run = { readonly stage: AppStage };
 
 /** Returns a duration as the service file writes it. */
 function asDuration(ms: number): string {
@@ -10,17 +12,25 @@ function asDuration(ms: number): string {
   return `${ms / length}${unit}`;
 }
 
-export function unhandledMessages(runs: readonly CaseRun[]): Text[] {
-  const all = [...unroutedMessages(runs), ...waitingMessages(runs)];
-  const otherwise = text(
-    'If that is outside this test, add "allow": ["message-unhandled"].',
-    '如果这不属于本测试的范围，请添加 "allow": ["message-unhandled"]。',
+const otherwise = text(
+  'If that is outside this test, add "allow": ["message-unhandled"].',
+  '如果这不属于本测试的范围，请添加 "allow": ["message-unhandled"]。',
+);
+
+export function taskNotDue(queue: string): Text {
+  return text(
+    `A task in ${queue} never ran, because its "eta" is too late. Shorten its delay for the test. ${otherwise.en}`,
+    `${queue} 中有任务的 "eta" 太晚，因此没有执行。请在测试时缩短它的延迟。${otherwise['zh-cn']}`,
   );
+}
+
+export function unhandledMessages(runs: readonly Run[]): Text[] {
+  const all = [...unroutedMessages(runs), ...waitingMessages(runs)];
   return all.length > 0 ? [...all, otherwise] : [];
 }
 
 /** The broker drops such a message silently. It is recognized only if no message is left in a queue. */
-function unroutedMessages(runs: readonly CaseRun[]): Text[] {
+function unroutedMessages(runs: readonly Run[]): Text[] {
   const labels = runs.flatMap(({ stage: { trace, unhandled } }) => {
     const delivered = trace.messages.handlings.map(({ delivery }) => delivery.message);
     const isDropped = ({ command: { amqp } }: Execution): boolean =>
@@ -35,7 +45,7 @@ function unroutedMessages(runs: readonly CaseRun[]): Text[] {
   );
 }
 
-function waitingMessages(runs: readonly CaseRun[]): Text[] {
+function waitingMessages(runs: readonly Run[]): Text[] {
   return Array.from(new Map(runs.flatMap(({ stage }) => [...stage.unhandled])), ([queue, ttl]) =>
     ttl === undefined
       ? text(

@@ -30,7 +30,7 @@ export class Behavior {
   readonly serialErrors = new Set<string>();
   /** The response of each request that has run first and had an effect. */
   readonly successes = new Map<number, HttpResponse>();
-  /** Set if a violation was dismissed because a 2xx body seemed to report a failure. */
+  /** Set if a run may have hidden a violation, so that the scenario is undecided. */
   doubt: Text | undefined;
   /** Whether a process has once failed to recover from a fault, so that replays need not wait as long. */
   isHopeless = false;

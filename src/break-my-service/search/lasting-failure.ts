@@ -1,5 +1,5 @@
 /** Finds a service that goes on failing after one fault has passed, although it looks healthy to a supervisor. */
-import { setTimeout as delay } from 'node:timers/promises';
+import { until } from '../../common/platform/timeouts.ts';
 import { text } from '../../common/text/text.ts';
 import { recoveryLimit } from '../messages/subscriptions.ts';
 import type { Attempt } from '../run/execution.ts';
@@ -34,13 +34,16 @@ export async function withLastingFailure(
   // A leaked lock can end in a refusal. A rate limit is caused by the search itself.
   const failedIn = ({ stage }: CaseRun): Attempt | undefined =>
     stage.trace.attempts.find((one) => levelOf(one) > (usual.get(one.request) ?? 5) && one.response?.status !== 429);
-  const deadline = performance.now() + (behavior.isHopeless ? deployment.config.settle : recoveryLimit);
+  const isReady = async (): Promise<boolean> =>
+    !(await Promise.all(deployment.processes.map((one) => one.obstacle(timing.ready)))).some(Boolean);
   let failed = failedIn(first);
-  while (failed && performance.now() < deadline) {
-    for (const one of deployment.processes) if (await one.obstacle(timing.ready)) return run;
-    await delay(timing.betweenRuns);
-    failed = failedIn(await again());
-  }
+  // Only another request shows that a process has recovered. A supervisor would restart one that is not ready.
+  const isOver = async (): Promise<boolean> => {
+    failed = failed && (await isReady()) ? failedIn(await again()) : undefined;
+    return !failed;
+  };
+  const limit = behavior.isHopeless ? deployment.config.settle : recoveryLimit;
+  await until(isOver, { pause: timing.betweenRuns, limit });
   if (!failed?.response) return run;
   await deployment.restartAll();
   if (failedIn(await again())) return run;

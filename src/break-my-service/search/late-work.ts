@@ -1,4 +1,4 @@
-/** Looks for background writes that arrive after `settle`, if the runs give a reason to expect any. */
+/** Looks for background writes that arrive after `settle`. */
 import type { AppCase } from '../../common/protocol/app/cases.ts';
 import { text } from '../../common/text/text.ts';
 import { isBookkeeping } from '../proposals/measures.ts';
@@ -94,10 +94,13 @@ export class LateWork {
     return !violation && this.#writesIn(stage.trace).length > 0 && this.#untested === 'all';
   }
 
-  /** @throws AppFileError if a write that the invariants may depend on can take longer than `settle`. */
-  async look(planned: AppCase, run: (mode: RunMode) => Promise<CaseRun>): Promise<void> {
+  /**
+   * @param beforePass whether to look even without a reason, because a timer gives no sign until it fires
+   * @throws AppFileError if a write that the invariants may depend on can take longer than `settle`.
+   */
+  async look(planned: AppCase, run: (mode: RunMode) => Promise<CaseRun>, beforePass: boolean): Promise<void> {
     const { app, progress } = this.#runner.deployment.sandbox;
-    const length = this.#length;
+    const length = this.#length(beforePass);
     if (length <= this.#looked) return;
     this.#looked = length;
     progress(
@@ -138,8 +141,8 @@ export class LateWork {
   }
 
   /** The time that the evidence justifies, in milliseconds. */
-  get #length(): number {
-    const { processes, emptyAtStartup } = this.#runner.deployment;
+  #length(beforePass: boolean): number {
+    const { processes, startup } = this.#runner.deployment;
     const isUsual = (command: AppCommand): boolean =>
       [...this.#usual.values()].some((all) => all.has(originOf(command)));
     const isRare = (command: AppCommand): boolean => !isUsual(command) && !this.#requested.has(originOf(command));
@@ -151,10 +154,10 @@ export class LateWork {
     const hasJob =
       rare.some(({ isRecovery }) => !isRecovery) ||
       processes.some(({ worker, gateway }) => worker && !usual.some((one) => gateway.shapes.has(one))) ||
-      [...emptyAtStartup.values()].some((command) => isRare(command) && this.#usesWritten(command));
+      [...startup.empty.values()].some((command) => isRare(command) && this.#usesWritten(command));
     const untested = this.#untested;
     if (hasJob) return untested === 'all' && this.#written.size > 0 ? looks.withUnusedWrites : looks.withJob;
-    return untested !== 'none' || rare.length > 0 ? Math.min(5 * this.#settle, looks.withoutJob) : 0;
+    return beforePass || untested !== 'none' || rare.length > 0 ? Math.min(5 * this.#settle, looks.withoutJob) : 0;
   }
 
   get #untested(): 'all' | 'some' | 'none' {

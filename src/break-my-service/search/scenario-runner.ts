@@ -82,7 +82,7 @@ export class ScenarioRunner implements SerialRunner {
     return [...baselineNotes(this.deployment.sandbox.app, this.baseline), ...this.#memory.notes];
   }
 
-  /** Why runs without a violation are not a pass: they did not test what the first run tested, or "outcome" is missing. */
+  /** Why runs without a violation are not a pass. */
   get gap(): Text | undefined {
     return this.#memory.gap ?? this.behavior.doubt;
   }
@@ -113,10 +113,10 @@ export class ScenarioRunner implements SerialRunner {
    */
   verified<T>(work: () => Promise<T>, isFinding: (result: T) => boolean): Promise<T> {
     const { signal } = this.deployment.sandbox;
-    const verify = async (): Promise<void> => {
+    const verify = async (beforePass = false): Promise<void> => {
       signal.throwIfAborted();
       await this.recover(true);
-      await this.requireSettled((this.baseline.runs[0] as CaseRun).planned);
+      await this.requireSettled((this.baseline.runs[0] as CaseRun).planned, beforePass);
       await this.#memory.requireLikeFresh(this.baseline.runs);
     };
     return this.#memory.retry(async (isRepeated) => {
@@ -125,13 +125,13 @@ export class ScenarioRunner implements SerialRunner {
         if (error instanceof AppFileError && !this.#late.wasFound) await verify();
         throw error;
       });
-      if (!isFinding(result)) await verify().catch((error: unknown) => signal.aborted || Promise.reject(error));
+      if (!isFinding(result)) await verify(true).catch((error: unknown) => signal.aborted || Promise.reject(error));
       return result;
     });
   }
 
-  requireSettled(planned: AppCase): Promise<void> {
-    return this.#late.look(planned, (mode) => this.#runCase(planned, mode));
+  requireSettled(planned: AppCase, beforePass = false): Promise<void> {
+    return this.#late.look(planned, (mode) => this.#runCase(planned, mode), beforePass);
   }
 
   async serial(order: number[], purpose: RunMode['purpose'], expected?: CaseRun): Promise<CaseRun> {

@@ -1,18 +1,18 @@
 /** The running processes: instances A and B, the workers, the spares and the named services. They outlive runs. */
 
 import { until } from '../../common/platform/timeouts.ts';
-import { errorMessage, HumanError } from '../../common/text/errors.ts';
+import { errorMessage } from '../../common/text/errors.ts';
 import { type Text, text } from '../../common/text/text.ts';
 import { Subscriptions } from '../messages/subscriptions.ts';
 import { type AppConfig, type Command, entryOf, type Scenario } from '../service-file/config.ts';
 import { requireConnections } from './connection-check.ts';
+import { DataReset } from './data-reset.ts';
 import type { AppCommand, Interceptor } from './gateway.ts';
 import { NamedServices } from './named-services.ts';
 import type { AppSandbox } from './sandbox.ts';
 import { ServiceProcess } from './service-process.ts';
 import { mayFollow, StartupGate } from './startup-gate.ts';
 import { StartupLog } from './startup-log.ts';
-import { isEmptyReply } from './statements.ts';
 
 export const instanceNames = ['A', 'B'] as const;
 const spareName = 'spare';
@@ -31,8 +31,6 @@ export class Deployment {
   observer: Interceptor | undefined;
   /** The Lua scripts that the service has sent. Later runs refer to them only by digest. */
   readonly scripts = new Set<string>();
-  /** The commands that found no data while a process started, by shape. A scheduled job often runs at startup. */
-  readonly emptyAtStartup = new Map<string, AppCommand>();
   readonly startup = new StartupLog();
   readonly subscriptions = new Subscriptions();
   /** How long instance A took to start, in milliseconds. */
@@ -44,6 +42,7 @@ export class Deployment {
   #wroteAt = 0;
   readonly #active = new Map<string, ServiceProcess>();
   readonly #services: NamedServices;
+  readonly #data: DataReset;
   readonly #all = new Set<ServiceProcess>();
   readonly #starts = new Set<Promise<unknown>>();
   /** Each promise resolves with a ready spare, or with undefined if the spare failed to start. */
@@ -54,12 +53,12 @@ export class Deployment {
   #isSaved = false;
   #isSpareWriting = false;
   #startupWrites = false;
-  #hasStructuralChange = false;
   #isClosed = false;
 
   constructor(sandbox: AppSandbox) {
     this.sandbox = sandbox;
     this.config = sandbox.app.config;
+    this.#data = new DataReset(sandbox);
     this.#services = new NamedServices(sandbox, async (name, previous) => {
       if (previous) await this.#stop(previous);
       return this.#launch(name, undefined, previous ? undefined : this.#waiting(name));
@@ -156,7 +155,7 @@ export class Deployment {
    */
   async save(polls: ReadonlySet<string>): Promise<void> {
     await this.untilIdle();
-    await Promise.all([...this.sandbox.data.values(), this.sandbox.files].map((store) => store.save()));
+    await this.#data.save();
     this.subscriptions.learn(this.processes);
     this.#polls = polls;
     this.#isSaved = true;
@@ -214,7 +213,7 @@ export class Deployment {
     // A starting spare may still need the named services.
     await this.#untilSparesHaveWritten();
     await Promise.all(this.#services.processes.map((one) => this.#stop(one)));
-    await this.#restore();
+    await this.#data.restore();
     await this.#services.startAll();
     // As spares, both instances start at once.
     if (this.config.spare && !this.#startupWrites && !this.#run && !this.isAlone)
@@ -257,11 +256,11 @@ export class Deployment {
     try {
       // Leftover messages must not reach the restored data, but a service's reset may need that data.
       await this.#services.reset('helpers');
-      await this.#restore().catch(async (error: unknown) => {
+      await this.#data.restore().catch(async (error: unknown) => {
         this.sandbox.log(`Restarting the service. ${errorMessage(error)}`);
         await this.discardSpares();
         await this.restartAll();
-        await this.#restore();
+        await this.#data.restore();
       });
       await this.#services.reset('services');
       const result = await run();
@@ -284,27 +283,6 @@ export class Deployment {
   async #untilSparesHaveWritten(): Promise<void> {
     if (this.#isSpareWriting) await Promise.all([...this.#spares, this.#services.startAll()]);
     this.#isSpareWriting = false;
-  }
-
-  async #restore(): Promise<void> {
-    const thorough = this.#hasStructuralChange;
-    this.#hasStructuralChange = false;
-    try {
-      await Promise.all([...this.sandbox.data.values(), this.sandbox.files].map((store) => store.restore(thorough)));
-    } catch (error) {
-      this.#hasStructuralChange = true;
-      throw new HumanError(
-        'app-reset-failed',
-        text(
-          `The sandbox's data could not be reset: ${errorMessage(error)}.`,
-          `无法重置沙箱中的数据：${errorMessage(error)}。`,
-        ),
-        text(
-          'Check that the scenario does not alter existing tables, then run the test again.',
-          '请确认场景不会修改已有表的结构，然后重新运行。',
-        ),
-      );
-    }
   }
 
   #launch(
@@ -336,9 +314,7 @@ export class Deployment {
         return writes ? this.#run : undefined;
       },
       after: (command, reply) => {
-        const isStarting = !launched?.isReady || !this.#isSaved;
-        if (isStarting && reply && isEmptyReply(reply) && !command.statement.isStructural && !command.arrival)
-          this.emptyAtStartup.set(command.statement.shape, command);
+        if (reply && (!launched?.isReady || !this.#isSaved)) this.startup.replied(command, reply);
         return isStartingSpare() || isUnobserved() ? undefined : this.observer?.after(command, reply);
       },
       closed: (connection) => this.observer?.closed(connection),
@@ -367,7 +343,7 @@ export class Deployment {
   }
 
   #note({ statement, operation, args }: AppCommand): void {
-    this.#hasStructuralChange ||= statement.isStructural;
+    this.#data.hasStructuralChange ||= statement.isStructural;
     if (statement.role === 'write' && !statement.blocks) this.#wroteAt = performance.now();
     const script = operation === 'redis.eval' ? args[0] : operation === 'redis.script' ? args[1] : undefined;
     if (typeof script === 'string' && this.scripts.size < maxScripts) this.scripts.add(script);

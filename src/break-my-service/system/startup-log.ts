@@ -1,10 +1,14 @@
 /** Records what the processes send on their own, while they start and until they get their first request. */
+import type { DecodedReply } from '../../servers/instrumentation/wire/decoder.ts';
 import type { AppCommand } from './gateway.ts';
 import type { ServiceProcess } from './service-process.ts';
+import { isEmptyReply } from './statements.ts';
 
 export class StartupLog {
   /** The distinct commands of the instances and spares. */
   readonly commands = new Map<string, AppCommand>();
+  /** The commands that found no data, by shape. A scheduled job often runs at startup. */
+  readonly empty = new Map<string, AppCommand>();
   /** For each process, how often it has sent each shape since it was ready. */
   readonly #late = new Map<string, Map<string, number>>();
 
@@ -16,6 +20,11 @@ export class StartupLog {
     if (!isReady || role === 'setup') return;
     const counts = this.#late.get(name) ?? new Map<string, number>();
     this.#late.set(name, counts.set(shape, (counts.get(shape) ?? 0) + 1));
+  }
+
+  replied(command: AppCommand, reply: DecodedReply): void {
+    const { statement, arrival } = command;
+    if (isEmptyReply(reply) && !statement.isStructural && !arrival) this.empty.set(statement.shape, command);
   }
 
   /** Returns the shapes of the startup work that a process does after it is ready. A shape that recurs is a poll. */

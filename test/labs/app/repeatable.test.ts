@@ -146,6 +146,10 @@ describe('the later runs of Break My Service', function () {
       assertFound(await search(twice('enqueue', oneBonus), { workers, env: { JOB: 700 }, settle: '2s' }), 'one bonus');
     });
 
+    itInFullSuite('does not pass a timer that nothing announces', () =>
+      assert.rejects(search(twice('unannounced'), { env: { JOB: 4000 }, settle: undefined }), namesSettle(5)),
+    );
+
     itInFullSuite('names a settle time for a timer', () =>
       assert.rejects(search(twice('timer', oneBonus), { env: { JOB: 2000 }, settle: undefined }), namesSettle(3)),
     );

@@ -6,7 +6,7 @@ import { withAppSession } from '../../src/break-my-service/session.ts';
 import { searchSummary } from '../../src/common/verdicts/search-summary.ts';
 import { releaseAll } from '../../src/servers/runtimes/cleanup/sweep.ts';
 import { scratchFolder } from '../support/scratch-folder.ts';
-import { atMostOnce, limits, messageOptions, oncePerOrder, oncePerSuccess, scenario } from './support.ts';
+import { atLeastOnce, atMostOnce, limits, messageOptions, oncePerOrder, oncePerSuccess, scenario } from './support.ts';
 
 describe('the cause of a failure that involves messages', function () {
   this.timeout(600_000);
@@ -48,6 +48,19 @@ describe('the cause of a failure that involves messages', function () {
         found,
         cases.map((one) => `${one[0]}: ${one[3]}`),
       );
+    });
+  });
+
+  it('is an acknowledgment that also settles a message that is still being handled', () => {
+    const twice = (path) => ({
+      ...scenario(path, atLeastOnce, 'pause crash'),
+      together: [{ send: `POST /${path}`, times: 2 }],
+    });
+    const scenarios = { all: twice('persist/cumulative'), one: twice('persist/plain') };
+    return withAppSession(messageOptions(folder.path('.'), { scenarios }), async (session) => {
+      const { search } = await session.search('all', limits);
+      assert.equal(search.verdict?.diagnosis.advice.en, remedies.cumulativeAck.advice.en, searchSummary(search).en);
+      assert.match(searchSummary((await session.search('one', limits)).search).en, /^Passed/);
     });
   });
 

@@ -8,6 +8,7 @@ export const limits = { seconds: 1, extent: 'whole', seed: 1 } as const;
 
 const never = (condition) => ({ noRows: { agree: `SELECT taken FROM stock WHERE ${condition}` } });
 export const atMostOnce = never('taken > 1');
+export const atLeastOnce = never(`taken < ${variable('count.2xx')}`);
 export const exactlyOnce = never('taken <> 1');
 export const oncePerOrder = never('taken <> (SELECT count(*) FROM orders)');
 export const oncePerSuccess = never(`taken > 1 OR taken < ${variable('count.2xx')}`);

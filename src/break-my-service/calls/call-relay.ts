@@ -93,6 +93,7 @@ export class CallRelay {
     const idempotencyKey = this.#callee.keyOf?.(request, body) ?? keyInHeaders(request);
     this.#credentials.called(path, headers, body, idempotencyKey);
     const closed = Promise.withResolvers<void>();
+    const { promise: replacement, resolve: respond } = Promise.withResolvers<CallResponse>();
     const call: Call = {
       method,
       path,
@@ -100,6 +101,8 @@ export class CallRelay {
       idempotencyKey,
       closed: closed.promise,
       isClosed: false,
+      respond,
+      replacement,
       route: (deliver) => deliver(),
     };
     response.once('close', () => {

@@ -39,6 +39,10 @@ export interface Call {
   /** Resolves if the connection closes before the caller has its response. */
   readonly closed: Promise<void>;
   isClosed: boolean;
+  /** Responds in the callee's place, as a gateway does. The delivery goes on. */
+  respond(response: CallResponse): void;
+  /** Resolves with the argument of `respond`. */
+  readonly replacement: Promise<CallResponse>;
   /** Decides when and how often the call is delivered. Without a response, the caller's connection is reset. */
   route(deliver: Deliver): Promise<CallResponse | undefined>;
 }

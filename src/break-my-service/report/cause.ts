@@ -1,6 +1,7 @@
 /** Derives the statements behind a violation from the run's trace, and a remedy if they support one. */
 
 import { hasTrait } from '../../common/commands/traits.ts';
+import { isPause } from '../../common/protocol/app/cases.ts';
 import type { AppWarning } from '../../common/protocol/app/results.ts';
 import { isDisjoint, sqlValues } from '../../common/sql/values.ts';
 import { backgroundRace } from '../run/background-race.ts';
@@ -23,14 +24,28 @@ export function causeOf(calls: Calls, window: RaceWindow | undefined): Cause {
   const race = window && findRace(window, calls.run.stage.trace.steps, calls.writes);
   const local = commandCause(calls, race);
   const fault = decisiveFault(calls.run);
-  const isRace = fault?.fault.fault === 'pause' || fault?.fault.fault === 'skip-time';
+  const isRace = isPause(fault?.fault.fault);
   const specific = fault && !isRace && !local.warning && (lostCompensation(calls) ?? messageCause(calls, fault));
   return specific || withSkippedRetry(calls, withCalls(calls, local, window?.read));
 }
 
-/** The same pause passed with two instances, so the servers are not what the requests raced for. */
-export function sharedMemoryCause({ stage }: CaseRun): Cause {
-  return { cited: cite({ fault: stage.injected[0]?.step }), remedy: 'sharedMemory' };
+/** Returns the cause of a failure that a plain pause does not show, which is what the case adds to that pause. */
+export function addedCause({ run: { planned, stage }, writes }: Calls): Cause | undefined {
+  const [first, second] = stage.injected;
+  const fault = first?.step;
+  if (planned.oneInstance)
+    return {
+      cited: cite({ fault, settled: second?.step }),
+      blamed: second?.step,
+      remedy: second ? 'cumulativeAck' : 'sharedMemory',
+    };
+  const [write] = writes.likeliest(writes.applied.filter(({ overtakes }) => overtakes));
+  const started = stage.trace.steps.find((step) => step.isStartup && step.isDurable);
+  if (first?.fault.fault === 'restart-peer' && started)
+    return { cited: cite({ fault, write: started }), blamed: started, remedy: 'startupWork' };
+  if (first?.fault.fault === 'long-pause' && write && !fault?.within)
+    return { cited: cite({ fault, write }), blamed: write, remedy: 'lockTimeout' };
+  return undefined;
 }
 
 function commandCause(calls: Calls, race: Race | undefined): Cause {
@@ -38,7 +53,7 @@ function commandCause(calls: Calls, race: Race | undefined): Cause {
   const { violation, warnings, stage } = run;
   const first = decisiveFault(run);
   const kind = first?.fault.fault;
-  const isInterleaving = kind === 'pause' || kind === 'skip-time';
+  const isInterleaving = isPause(kind);
   const forbidden =
     violation?.kind === 'failOn' ? warnings.find(({ name }) => name === violation.invariant) : undefined;
   const warning = forbidden?.lesson ? forbidden : warnings.find(({ name }) => isInterleaving && adviceByWarning[name]);

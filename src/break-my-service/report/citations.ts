@@ -57,7 +57,7 @@ export interface Citation {
 export interface Cause {
   readonly cited: readonly Citation[];
   /** The step whose code must change, if it is not the first cited one. */
-  readonly blamed?: Execution;
+  readonly blamed?: Execution | undefined;
   readonly remedy?: RemedyName | undefined;
   /** The warning that identifies the mistake. */
   readonly warning?: AppWarning | undefined;

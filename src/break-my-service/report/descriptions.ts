@@ -1,6 +1,7 @@
 /** Describes a run's faults and what the service did afterward. */
 
 import { serviceFaults } from '../../common/faults/faults.ts';
+import { isPause } from '../../common/protocol/app/cases.ts';
 import { runModelOf } from '../../common/run-model/run-model.ts';
 import { isStatement } from '../../common/sql/analyze.ts';
 import { joinSentences, type Text, text } from '../../common/text/text.ts';
@@ -156,9 +157,7 @@ export function describeReaction(calls: Calls): Text {
   ];
   // A refusal after a pause is an ordinary result of the interleaving.
   const failed = injected.flatMap(({ fault: { fault }, step }) =>
-    withCallers(step).filter((one) =>
-      fault === 'pause' || fault === 'skip-time' ? calls.hasTimedOut(one) : calls.hasFailed(one),
-    ),
+    withCallers(step).filter((one) => (isPause(fault) ? calls.hasTimedOut(one) : calls.hasFailed(one))),
   );
   const blocked: Text[] = [];
   const endings = trace.attempts
@@ -198,7 +197,7 @@ export function describeReaction(calls: Calls): Text {
           ? ending(`After the error, ${process} sent ${next.en},`, `出错后，${process} 发送了 ${next['zh-cn']}`)
           : ending(`${process} sent no further command`, `${process} 没有再发送命令`);
       }
-      if (own?.fault.fault === 'pause' || own?.fault.fault === 'skip-time') {
+      if (own && isPause(own.fault.fault)) {
         const writes = writesAfter(own, steps, suspects);
         return writes
           ? ending(`${process} resumed, sent ${writes.en},`, `${process} 恢复后发送 ${writes['zh-cn']}`)

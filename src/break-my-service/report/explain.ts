@@ -19,7 +19,7 @@ import { entryOf } from '../service-file/config.ts';
 import { storedName } from '../service-file/scenario-names.ts';
 import { instanceNames } from '../system/deployment.ts';
 import { Calls, calleeOf } from './calls/calls.ts';
-import { causeOf, sharedMemoryCause } from './cause.ts';
+import { addedCause, causeOf } from './cause.ts';
 import { type Cause, citedStatements } from './citations.ts';
 import { describeFault, describeFaultFree, describeReaction } from './descriptions.ts';
 import { adviceByFailure, adviceByWarning, type Remedy, remedies } from './remedies.ts';
@@ -52,7 +52,7 @@ export async function explain(runner: ScenarioRunner, run: CaseRun, replays: Rep
   };
   if (!violation) return redactEvent({ ...verdict, summary });
   const { invariant, rows, output, proposed } = violation;
-  const cause = run.planned.oneInstance ? sharedMemoryCause(run) : causeOf(calls, await locateRace(runner, run));
+  const cause = addedCause(calls) ?? causeOf(calls, await locateRace(runner, run));
   const { cited, remedy, warning } = cause;
   const { lesson, advice }: Remedy = remedy
     ? remedies[remedy]

@@ -34,8 +34,8 @@ export const adviceByFailure: Readonly<Record<string, Text>> = {
     '请在每条路径上（包括出错时）提交或回滚，再把连接还给连接池。',
   ),
   'not-recovered': text(
-    'After an error, replace a broken connection or channel and reset any flags, or exit so that a supervisor restarts the process.',
-    '出错后请更换已损坏的连接或通道，并重置相关的标志；或者退出进程，由进程管理器重启。',
+    'After an error, release the connection to its pool, replace a broken connection or channel and reset any flags, or exit so that a supervisor restarts the process.',
+    '出错后请把连接归还连接池，更换已损坏的连接或通道，并重置相关的标志；或者退出进程，由进程管理器重启。',
   ),
   '5xx': text(
     'Handle the conflict: retry it, or refuse the request with a 4xx status. If this status is a deliberate refusal, list it in the request’s "mayRefuse".',
@@ -61,8 +61,26 @@ export const remedies = {
   ...callRemedies,
   sharedMemory: {
     advice: text(
-      'This fails only if both requests reach one instance, so they share a field, a global variable or a connection. Keep that state in the request.',
-      '只有两个请求到达同一个实例时才会出错，说明它们共用了某个字段、全局变量或连接。请把这类状态保存在请求自己的作用域中。',
+      'This fails only if one process handles both requests or messages, so they share a field, a global variable or a connection. Keep that state in the handler.',
+      '只有同一个进程处理这两个请求或消息时才会出错，说明它们共用了某个字段、全局变量或连接。请把这类状态保存在各自处理函数的作用域中。',
+    ),
+  },
+  cumulativeAck: {
+    advice: text(
+      'An acknowledgment with "multiple" also covers the earlier messages on its channel, one of which was still being handled. Acknowledge each message alone.',
+      '带 "multiple" 的确认也会确认同一通道上更早的消息，而其中一条还在处理中。请逐条确认消息。',
+    ),
+  },
+  startupWork: {
+    advice: text(
+      'Startup code took the work of a running request for the remains of a crash. Make that work safe to repeat, or take it over only after its lease has expired.',
+      '启动代码把一个正在执行的请求的工作当成了宕机后的残留。请让这项工作可以安全地重复，或者等它的租约过期后再接手。',
+    ),
+  },
+  lockTimeout: {
+    advice: text(
+      'A short pause here does no harm, so a wait or a lease ran out. When a request stops waiting for a lock, it must fail without writing or releasing the lock. If the lease expired, guard the write in the database.',
+      '在这里短暂暂停不会出错，说明是等待超时或租约过期了。请求放弃等锁时必须直接失败，不能继续写入，也不能释放锁。如果是租约过期，请在数据库中保护这次写入。',
     ),
   },
   ...messageRemedies,

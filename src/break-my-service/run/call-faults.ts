@@ -1,6 +1,6 @@
 /** The faults that decide whether, when and how often a call is delivered. */
 import { type CallResponse, gatewayError } from '../calls/call.ts';
-import type { AppConnection } from '../system/gateway.ts';
+import { type AppConnection, replyOf } from '../system/gateway.ts';
 import type { Execution } from './execution.ts';
 import type { AppStage, Injected } from './stage.ts';
 
@@ -42,18 +42,32 @@ export const callEffects = {
     await send();
     return response;
   }),
-  'late-request': rerouting(deliverLate),
+  'bad-gateway': rerouting(async ({ trace }, step, send) => {
+    await send();
+    const [end, error] = [trace.fault('hold', linkName(step.command.connection)), gatewayError(502, 'Bad Gateway')];
+    trace.completed(step, replyOf(error));
+    end();
+    return error;
+  }),
+  'late-request': rerouting(async (stage, step, send) => {
+    await outlastCaller(stage, step, stage.trace.fault('late', linkName(step.command.connection)));
+    return send();
+  }),
 } as const;
 
+/** Unlike a pause, this lets the callee's other commands for the same request run, so that a retry can overtake it. */
+export function slowCallee(stage: AppStage, { fault, step }: Injected): Promise<void> | undefined {
+  return step.within && outlastCaller(stage, step.within.call, stage.recordPause(step, fault.side));
+}
+
 /**
- * Holds a call while its caller times out and reacts. The workload ends the hold as it ends a pause. A caller that keeps
+ * Resolves when the caller has timed out and reacted. The workload ends the hold as it ends a pause. A caller that keeps
  * waiting gets the callee's response, because nothing can overtake its call.
  */
-function deliverLate(stage: AppStage, step: Execution, send: Send): ReturnType<Send> {
+function outlastCaller(stage: AppStage, step: Execution, end: () => void): Promise<void> {
   const { connection, call } = step.command;
   const { gatewayTimeout } = stage.deployment.config.services[connection.server] ?? {};
-  const { promise: response, resolve: respond } = Promise.withResolvers<CallResponse | undefined>();
-  const end = stage.trace.fault('late', linkName(connection));
+  const { promise, resolve } = Promise.withResolvers<void>();
   const stopWaiting = (): void => {
     clearTimeout(timer);
     stage.delayed = undefined;
@@ -63,12 +77,12 @@ function deliverLate(stage: AppStage, step: Execution, send: Send): ReturnType<S
   const release = (): void => {
     stopWaiting();
     end();
-    respond(send());
+    resolve();
   };
   const timer = setTimeout(() => {
     const isWaiting = stage.awaitsTimeout;
     stopWaiting();
-    if (gatewayTimeout !== undefined) return respond(gatewayError(504, 'Gateway Timeout'));
+    if (gatewayTimeout !== undefined) return call?.respond(gatewayError(504, 'Gateway Timeout'));
     if (!isWaiting) return;
     stage.callerKeptWaiting = true;
     stage.pauses.splice(stage.pauses.indexOf(release), 1);
@@ -77,5 +91,5 @@ function deliverLate(stage: AppStage, step: Execution, send: Send): ReturnType<S
   stage.delayed = step;
   stage.pauses.push(release);
   void call?.closed.then(stopWaiting);
-  return response;
+  return promise;
 }

@@ -4,12 +4,14 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { AppFault, AppFaultKind } from '../../common/protocol/app/cases.ts';
 import type { FaultInjector } from '../../engine/plan.ts';
 import { loseCommand, messageEffects } from '../messages/message-faults.ts';
-import { callEffects, linkName } from './call-faults.ts';
+import { callEffects, linkName, slowCallee } from './call-faults.ts';
 import type { AppStage, Injected, PointListener } from './stage.ts';
 import { pointKey } from './trace.ts';
 
 /** In milliseconds. */
 const bufferTime = 20;
+/** The time that a startup gets beyond twice its usual length, in milliseconds. */
+const startupMargin = 2000;
 
 /** A listener that holds a reply must record the command's outcome, because only it knows whether the reply is lost. */
 function listening(listener: (stage: AppStage) => PointListener): FaultInjector<AppStage> {
@@ -56,6 +58,21 @@ const effects: Readonly<Record<AppFaultKind, Effect>> = {
     if (!step.command.call) stage.trace.completed(step, step.reply);
     await stage.pause(step, fault.side);
     stage.trace.completed(step, step.reply);
+  },
+  'long-pause'(stage, injected) {
+    stage.pausedUntil = stage.trace.now() + (injected.fault.ms ?? 0) * 1e6;
+    return effects.pause(stage, injected);
+  },
+  'slow-callee': slowCallee,
+  async 'restart-peer'(stage, injected) {
+    const { deployment } = stage;
+    const peer = deployment.named(injected.step.command.connection.client.id === 'A' ? 'B' : 'A');
+    const resumed = effects.pause(stage, injected);
+    // Correct startup code may wait for a lock that the paused request holds.
+    const timer = setTimeout(() => stage.resume(), 2 * deployment.startupTime + startupMargin);
+    await stage.apply(() => stage.crash(peer, false));
+    clearTimeout(timer);
+    await resumed;
   },
   async crash(stage, { fault, step }) {
     const { connection } = step.command;

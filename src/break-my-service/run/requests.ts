@@ -28,6 +28,10 @@ const timing = {
   recovery: 1000,
 } as const;
 
+/** The timeout of a row lock is a server error instead. */
+const mayGiveUp = ({ step, isSpinning }: Activity): boolean =>
+  isSpinning || step?.command.statement.blocks === true || step?.command.key !== undefined;
+
 export class Requests {
   /** The processes that are still working on a request that timed out. */
   readonly stuck = new Set<ServiceProcess>();
@@ -79,25 +83,22 @@ export class Requests {
       const running = [...this.#open.keys()].filter(({ resumed }) => !resumed);
       const working = (): Activity[] => [...running, ...(this.#dispatcher?.running() ?? [])];
       const isPaused = stage.pauses.length > 0;
-      const isDelayed = stage.awaitsTimeout && stage.delayed !== undefined && activityOf(stage.delayed) !== undefined;
+      const isDelayed =
+        stage.trace.now() < stage.pausedUntil ||
+        (stage.awaitsTimeout && stage.delayed !== undefined && activityOf(stage.delayed) !== undefined);
       if (isDelayed) stage.heldAt = stage.trace.now();
       const isBlocked =
         !isDelayed &&
         (isPaused || stage.isDamaged || this.#dispatcher?.hasWaiting) &&
         (await Promise.all(working().map((one) => this.#isBlocked(one)))).every(Boolean);
       const isIdle = working().length === 0;
+      if (isPaused && isBlocked) stage.lockWait ??= working().find(mayGiveUp)?.step;
       if ((isIdle || isBlocked) && (await this.#dispatcher?.next())) continue;
       if (isIdle ? working().length === 0 : isPaused && isBlocked) return stage.supervise();
       if (isBlocked) await this.#rescue();
       this.#enforceTimeout(running);
       if (!running.some(({ response, resumed }) => response || resumed)) await stage.wait(timing.poll);
     }
-  }
-
-  /** Ends the oldest pause. */
-  resume(): void {
-    this.#stage.heldAt = this.#stage.trace.now();
-    this.#stage.pauses.shift()?.();
   }
 
   async #ended(attempt: Attempt, response: HttpResponse, instance: ServiceProcess): Promise<void> {

@@ -66,6 +66,8 @@ export function runCase(
     if (scenario.before.length > 0 && (purpose || behavior.reaction > 0 || behavior.lingering.size > 0))
       await delay(20);
     await behavior.beforeRequests?.();
+    const resting = planned.oneInstance ? deployment.processes.filter((one) => one.isCopy || one.name === 'B') : [];
+    for (const { gateway } of resting) await gateway.subscribe(false);
     const changes =
       purpose === 'observe' && planned.order.length > 0 ? await watchTables(deployment.sandbox) : undefined;
     const startedAt = new Date();
@@ -93,6 +95,7 @@ export function runCase(
     } finally {
       deployment.observer = undefined;
       wasBusy = endMeasurement();
+      for (const { gateway } of resting) await gateway.subscribe();
       warnings = stage.warnings.finish(stage.injected.map(({ fault }) => fault));
     }
     for (const instance of workload.requests.stuck) await instance.stop();

@@ -62,10 +62,14 @@ export class AppStage implements Interceptor {
   usedSpare = false;
   /** Whether a process has lost a connection or session, or was replaced. */
   isDamaged = false;
-  /** The call that a `late-request` fault holds, until its caller gives up. */
+  /** The {@link heldCall}, until its caller gives up. */
   delayed: Execution | undefined;
-  /** Whether a `late-request` fault ended before the caller gave up. */
+  /** Whether the hold of that call ended before the caller gave up. */
   callerKeptWaiting = false;
+  /** Until this time, in nanoseconds, a pause goes on although other requests are waiting. */
+  pausedUntil = 0;
+  /** The latest command of a request that waited during a pause, in a way that its own code can end. */
+  lockWait: Execution | undefined;
   /** When a fault last held the requests up, in nanoseconds. Timeouts count from this moment. */
   heldAt = 0;
   readonly #mayUseSpare: boolean;
@@ -86,6 +90,12 @@ export class AppStage implements Interceptor {
     return this.injected.some(
       ({ fault }) => (fault.fault !== 'pause' && fault.fault !== 'late-message') || this.#hasTimedOut,
     );
+  }
+
+  /** The call that a fault holds on its way or in its callee, so that the caller times out. */
+  get heldCall(): Execution | undefined {
+    const { fault, step } = this.injected[0] ?? {};
+    return fault?.fault === 'slow-callee' ? step?.within?.call : fault?.fault === 'late-request' ? step : undefined;
   }
 
   /** Whether a caller is still waiting for a delayed call. It may also give up without closing the connection. */
@@ -165,12 +175,24 @@ export class AppStage implements Interceptor {
 
   /** Resolves when the workload ends the pause. */
   pause(step: Execution, side: AppPoint['side']): Promise<void> {
+    return this.hold(step, this.recordPause(step, side));
+  }
+
+  /** Returns the function that records the pause's end. */
+  recordPause(step: Execution, side: AppPoint['side']): () => void {
     const {
       parent,
       command: { connection, operation, args },
     } = step;
     const at = { side, operation, service: connection.server, words: commandText(args).slice(0, 200), parent };
-    return this.hold(step, this.trace.fault('stop', connection.client.id, { at }));
+    return this.trace.fault('stop', connection.client.id, { at });
+  }
+
+  /** Ends the oldest pause. */
+  resume(): void {
+    this.heldAt = this.trace.now();
+    this.pausedUntil = 0;
+    this.pauses.shift()?.();
   }
 
   /** Holds a step's request or handler until the workload resumes it, and then calls `end`. */
@@ -194,10 +216,10 @@ export class AppStage implements Interceptor {
       Object.assign(activity, { progressAt: this.trace.now(), isSpinning: false });
   }
 
-  /** Kills a process, lets its leases expire and replaces it. */
-  async crash(victim: ServiceProcess): Promise<void> {
+  /** Kills a process, and replaces it. */
+  async crash(victim: ServiceProcess, endsLeases = true): Promise<void> {
     const end = this.trace.fault('kill', victim.name);
-    await this.replace(victim, 'SIGKILL');
+    await this.replace(victim, 'SIGKILL', endsLeases);
     end();
   }
 
@@ -269,12 +291,12 @@ export class AppStage implements Interceptor {
   }
 
   /** Stops a process, lets its leases expire and starts another in its place. */
-  async replace(old: ServiceProcess, reason: string): Promise<void> {
+  async replace(old: ServiceProcess, reason: string, endsLeases = true): Promise<void> {
     const { trace, deployment } = this;
     this.isDamaged = true;
     trace.record({ type: 'life', time: trace.now(), of: old.name, phase: 'exit', reason });
     await old.stop();
-    await this.expireLeases();
+    if (endsLeases) await this.expireLeases();
     // The process may be unable to start without the queues that a `prepare` step has declared.
     await deployment.sandbox.broker?.redeclare();
     trace.record({ type: 'life', time: trace.now(), of: old.name, phase: 'start' });

@@ -342,3 +342,9 @@ export class Trace {
 export function pointKey({ request, service, queue, message, side, server, statement, occurrence }: AppPoint): string {
   return `${request} ${service} ${queue} ${message} ${side} ${occurrence} ${server} ${statement}`;
 }
+
+/** Returns the same point at the command's next execution. */
+export const retryOf = <Point extends AppPoint>(point: Point): Point => ({
+  ...point,
+  occurrence: point.occurrence + 1,
+});

@@ -11,7 +11,7 @@ import { evaluateInvariants } from './invariants.ts';
 import { Requests } from './requests.ts';
 import type { RunVariables } from './setup.ts';
 import { type AppStage, failsCommand, type Injected } from './stage.ts';
-import type { Trace } from './trace.ts';
+import { pointKey, retryOf, type Trace } from './trace.ts';
 
 /** The time between the requests of an observed run, in which a request's last commands arrive. In milliseconds. */
 const observedGap = 50;
@@ -51,19 +51,21 @@ export class Workload {
       requests.start(request, planned.oneInstance);
       await requests.advance();
       if (observes) await this.#settle(observedGap);
-      if (stage.pauses.length < 2) continue;
-      requests.resume();
+      const [paused, next] = [stage.injected.at(-1)?.fault, planned.faults[stage.injected.length]];
+      // A request that is overtaken again in its retry leaves each pause to one other request.
+      const isOvertaken = paused && next && request !== paused.request && pointKey(next) === pointKey(retryOf(paused));
+      if (stage.pauses.length < (isOvertaken ? 1 : 2)) continue;
+      stage.resume();
       await requests.advance();
     }
     const longest = this.#config.settle;
     await this.#awaitRelay(planned);
     do {
       while (stage.pauses.length > 0) {
-        const isLate = stage.injected.some(({ fault }) => fault.fault === 'late-request');
         while (stage.awaitsTimeout) await this.#wait(50);
         // Background work gets a chance to overtake the paused request or the delayed call.
-        await this.#settle(isLate && this.#mayRecover() ? longest : 0);
-        requests.resume();
+        await this.#settle(stage.heldCall && this.#mayRecover() ? longest : 0);
+        stage.resume();
         await requests.advance();
       }
       // A callee can still be handling a call that its caller has given up on.
@@ -138,8 +140,9 @@ export class Workload {
   }
 
   #hasFailedCall(): boolean {
-    const { injected, trace } = this.#stage;
+    const { injected, trace, heldCall } = this.#stage;
     return (
+      heldCall !== undefined ||
       injected.some(({ fault, step }) => failsCommand(fault) && (step.command.call ?? step.within)) ||
       trace.steps.some(({ command }) => command.call?.isClosed)
     );

@@ -28,10 +28,9 @@ export class CallCoverage {
   }
 
   record({ stage }: CaseRun): void {
-    const { injected, deployment, callerKeptWaiting } = stage;
+    const { heldCall, deployment, callerKeptWaiting } = stage;
     for (const name of deployment.running.flatMap(({ gateway }) => gateway.undecoded)) this.#undecoded.add(name);
-    const [first] = injected;
-    if (first && callerKeptWaiting) this.#awaited.set(callName(first.step), first.step);
+    if (heldCall && callerKeptWaiting) this.#awaited.set(callName(heldCall), heldCall);
   }
 
   isAwaited(call: Execution): boolean {

@@ -2,10 +2,17 @@
 
 import { type FaultCaseId, faultCaseIds, faultCases, faultKindOf, serviceFaults } from '../../common/faults/faults.ts';
 import type { PublishedCaseName } from '../../common/faults/published-faults.ts';
-import type { AppCase, AppFault, AppFaultKind, AppPoint } from '../../common/protocol/app/cases.ts';
+import {
+  type AppCase,
+  type AppFault,
+  type AppFaultKind,
+  type AppPoint,
+  isSlowPause,
+} from '../../common/protocol/app/cases.ts';
 import { backgroundOperation } from '../../common/protocol/app/evidence.ts';
 import type { PointResult } from '../../common/protocol/injection-results.ts';
 import { describeFault } from '../report/descriptions.ts';
+import { maxCallerTimeout } from '../run/call-faults.ts';
 import { activityOf, type Execution, requestOf } from '../run/execution.ts';
 import { type CaseRun, isReached } from '../run/run-case.ts';
 import type { Injected } from '../run/stage.ts';
@@ -16,13 +23,15 @@ import { faultRanks } from './fault-ranks.ts';
 import { isSecondFault, variantsAt } from './fault-variants.ts';
 import { conflicts, type Footprint, footprintOf } from './footprint.ts';
 import { FurtherCases } from './further-cases.ts';
+import { LockWaits } from './lock-waits.ts';
+import { startupUses } from './real-startup.ts';
 import type { ScenarioRunner } from './scenario-runner.ts';
 import { type Follower, SecondFaults } from './second-faults.ts';
 
 /** Returns the name that labs use for the same fault case. */
 function caseName({ fault, error, callee }: AppFault): PublishedCaseName {
   if (callee) return faultCases['kill:callee'].name;
-  const [first] = faultCaseIds.filter((id) => faultKindOf(id) === serviceFaults[fault].kind);
+  const first = serviceFaults[fault].case ?? faultCaseIds.find((id) => faultKindOf(id) === serviceFaults[fault].kind);
   return faultCases[error ? (`reject:${error}` as const) : (first as FaultCaseId)].name;
 }
 
@@ -51,6 +60,8 @@ export class CaseMap {
   /** The tables and keys that the serial runs use. */
   readonly #used: Footprint;
   readonly #hasScripts: boolean;
+  readonly #hasStartupWork: boolean;
+  readonly #lockWaits = new LockWaits();
   /** The faults that a named service may select. */
   readonly #selectable: readonly AppFaultKind[];
   readonly #hasSecondFaults: boolean;
@@ -58,7 +69,7 @@ export class CaseMap {
   readonly isSmall: boolean;
   readonly calls: CallCoverage;
   readonly followers: SecondFaults;
-  readonly further = new FurtherCases();
+  readonly further: FurtherCases;
 
   /** The optional parameters override the service file's `faults` and `secondFaults`. */
   constructor(
@@ -73,6 +84,7 @@ export class CaseMap {
     this.calls = new CallCoverage(runs);
     this.followers = new SecondFaults(scenario.together, runs);
     this.kinds = kinds ?? scenario.faults;
+    this.further = new FurtherCases(this.kinds);
     this.#selectable = kinds ?? scenario.allowedFaults;
     this.#hasSecondFaults = secondFaults;
     this.#equivalent = {
@@ -89,6 +101,7 @@ export class CaseMap {
       steps.map(({ step }) => step),
       runner.catalogs,
     );
+    this.#hasStartupWork = startupUses(runner.deployment, this.#used, runner.catalogs);
     // Each point is tested in the order in which its request starts earliest, so that the most requests can overtake it.
     const position = ({ run: { planned }, step }: (typeof steps)[number]): number =>
       [...planned.order, undefined].indexOf(requestOf(step));
@@ -106,14 +119,16 @@ export class CaseMap {
     return this.#hasScripts || app.config.written.has('services') || guard.mayCallOut || files.hasChanged;
   }
 
-  /** Returns whether a case need not run, because it is equivalent to one that passed, or its caller never gives up. */
+  /** Returns whether a case need not run, because it is equivalent to one that passed, or nobody would give up waiting. */
   isSkipped(planned: AppCase): boolean {
     const entry = this.#entries.get(planned);
     if (!entry || entry.behind) return this.further.isSkipped(planned);
-    if (entry.fault.fault === 'late-request')
-      return entry.result.outcome === 'untried' && this.calls.isAwaited(entry.step);
-    if (entry.result.outcome !== 'untried' || this.hasOutsideState || this.#runner.deployment.config.allPauses)
-      return false;
+    const { fault, step, result } = entry;
+    if (result.outcome !== 'untried') return false;
+    if (fault.fault === 'late-request') return this.calls.isAwaited(step);
+    if (fault.fault === 'slow-callee') return this.calls.isAwaited(step.within?.call ?? step);
+    if (fault.fault === 'long-pause') return this.#lockWaits.isSkipped(fault);
+    if (this.hasOutsideState || this.#runner.deployment.config.allPauses) return false;
     return this.#equivalent.pause.has(planned) || this.#equivalent.crash.has(planned);
   }
 
@@ -174,6 +189,7 @@ export class CaseMap {
     const { planned, violation, verdict, stage } = run;
     const entry = this.#entries.get(planned);
     this.calls.record(run);
+    this.#lockWaits.record(run);
     if (entry || this.further.faults.has(planned)) this.further.record(run);
     const followers = this.followers.record(run);
     if (!entry || (stage.callerKeptWaiting && !violation)) return;
@@ -184,7 +200,7 @@ export class CaseMap {
     if (entry.result.outcome !== 'holds' || entry.behind) return;
     if (this.#hasSecondFaults) this.#addSecondFaults(run, entry, followers);
     if (entry.fault.fault === 'crash') this.#equivalent.crash.record(run);
-    if (!this.kinds.includes('pause')) return;
+    if (!this.kinds.includes('pause') || isSlowPause(entry.fault.fault)) return;
     if (entry.fault.fault === 'pause' && !this.isSmall) this.#equivalent.pause.record(run);
     const snapshots = snapshotReads(stage.trace.steps);
     const matters = (step: Execution): boolean => snapshots.has(step) || this.#canConflict(step);
@@ -255,6 +271,12 @@ export class CaseMap {
       canBeRedelivered: isOpen && !step.within && handling.hasOtherConsumer,
       isLast: activityOf(step)?.step === step,
       isDelayed: run.stage.trace.messages.wasRerouted(step),
+      longestPause: Math.min(
+        maxCallerTimeout,
+        config.written.has('skipTime') ? Math.max(1, ...config.skipTime) : Infinity,
+      ),
+      hasStartupWork: this.#hasStartupWork,
+      steps: run.stage.trace.steps,
     });
     return [step.before, after].map((point) =>
       point ? variants[point.side].flatMap((one) => (allowed.includes(one.fault) ? { ...one, ...point } : [])) : [],

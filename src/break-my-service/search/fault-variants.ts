@@ -1,5 +1,5 @@
 /** Lists the faults that are worth injecting at a step. */
-import type { AppFault, AppPoint } from '../../common/protocol/app/cases.ts';
+import { type AppFault, type AppPoint, isSlowPause } from '../../common/protocol/app/cases.ts';
 import { distinctErrors } from '../../common/servers/server-errors.ts';
 import { callEffects } from '../run/call-faults.ts';
 import type { Execution } from '../run/execution.ts';
@@ -21,6 +21,12 @@ export interface Situation {
   readonly isLast: boolean;
   /** Whether the step publishes a message that waits in one queue before it moves to its consumer's. */
   readonly isDelayed: boolean;
+  /** The longest pause, in milliseconds. */
+  readonly longestPause: number;
+  /** Whether an instance's startup uses the scenario's data. */
+  readonly hasStartupWork: boolean;
+  /** All steps of the run. */
+  readonly steps: readonly Execution[];
 }
 
 const when = (condition: unknown, ...variants: Variant[]): Variant[] => (condition ? variants : []);
@@ -42,9 +48,16 @@ export function variantsAt(step: Execution, situation: Situation): Variants {
     (error) => ({ fault: 'server-error', error }) as const,
   );
   return {
-    before: [...pause, ...crash, ...errors, ...when(call, ...callFaults)],
+    before: [
+      ...pause,
+      ...crash,
+      ...errors,
+      ...when(call, ...callFaults.filter(({ fault }) => isDurable || fault !== 'bad-gateway')),
+      ...slowPausesBefore(step, situation),
+    ],
     after: [
       ...pause,
+      ...when(canBeOvertaken, { fault: 'long-pause', ms: situation.longestPause }),
       { fault: 'drop-reply' },
       ...crash,
       ...when(call && isDurable && isVisible, { fault: 'crash', callee: true }),
@@ -52,6 +65,17 @@ export function variantsAt(step: Execution, situation: Situation): Variants {
       ...when(canBeRedelivered, { fault: 'redeliver' }),
     ],
   };
+}
+
+/** These come where a request has decided to write, and has not yet locked any row by writing. */
+function slowPausesBefore(step: Execution, { steps, hasStartupWork }: Situation): Variant[] {
+  const { command, attempt, within, before } = step;
+  const isWrite = (one: Execution): boolean => one.command.statement.role === 'write';
+  if (!isWrite(step) || (before?.occurrence ?? 1) > 2) return [];
+  const earlier = steps.slice(0, steps.indexOf(step)).filter(({ after, parent }) => after && parent === step.parent);
+  if (command.transaction && earlier.some((one) => one.transaction === command.transaction && isWrite(one))) return [];
+  if (within) return when(earlier.length > 0, { fault: 'slow-callee' });
+  return when(attempt && hasStartupWork && earlier.some(({ isDurable }) => isDurable), { fault: 'restart-peer' });
 }
 
 /** A program usually does not wait for these commands, so holding one would not pause it. */
@@ -73,5 +97,7 @@ function variantsAtBroker({ command: { amqp } }: Execution, { isLast, isDelayed 
 export function isSecondFault({ fault, callee, side }: AppFault, { isRepeat, hasEffects }: Follower): boolean {
   if (fault === 'pause') return !isRepeat && side === 'after';
   if (fault === 'crash') return !callee && (!isRepeat || (hasEffects && side === 'after'));
-  return !['late-request', 'skip-time', 'redeliver', 'restart-broker'].includes(fault);
+  return (
+    !isSlowPause(fault) && !['late-request', 'bad-gateway', 'skip-time', 'redeliver', 'restart-broker'].includes(fault)
+  );
 }

@@ -2,7 +2,7 @@
 import type { AppCase, AppFaultKind } from '../../common/protocol/app/cases.ts';
 import { type CaseRun, isReached } from '../run/run-case.ts';
 import type { Injected } from '../run/stage.ts';
-import { pointKey } from '../run/trace.ts';
+import { pointKey, retryOf } from '../run/trace.ts';
 
 /** The faults that keep a command from taking effect. */
 const rejections: readonly AppFaultKind[] = ['unavailable', 'drop-request', 'server-error'];
@@ -17,44 +17,84 @@ export class FurtherCases {
   /** The faults of each case, with the command at each point. */
   readonly faults = new Map<AppCase, readonly Injected[]>();
   readonly #untried = new Set<AppCase>();
-  #serialized = 0;
+  /** How often one instance has run the requests, or a queue's messages, one at a time. */
+  readonly #serialized = new Map<string | undefined, number>();
+  readonly #kinds: readonly AppFaultKind[];
+
+  constructor(kinds: readonly AppFaultKind[]) {
+    this.#kinds = kinds;
+  }
 
   get untried(): AppCase[] {
     return [...this.#untried].filter((planned) => !this.isSkipped(planned));
   }
 
-  isSkipped({ oneInstance }: AppCase): boolean {
-    return oneInstance === true && this.#serialized >= maxSerialized;
+  isSkipped({ oneInstance, faults }: AppCase): boolean {
+    return oneInstance === true && (this.#serialized.get(faults[0]?.queue) ?? 0) >= maxSerialized;
   }
 
   record(run: CaseRun): void {
     const { planned, violation } = run;
     this.#untried.delete(planned);
-    if (planned.oneInstance) this.#serialized += wasJoined(run) ? -Infinity : 1;
-    if (violation || planned.oneInstance || !isReached(run)) return;
-    const faults = onOneInstance(run) ?? withNextRetry(run);
-    if (!faults) return;
-    const further: AppCase = { ...planned, faults: faults.map(({ fault }) => fault) };
-    if (faults.length === 1) further.oneInstance = true;
-    this.faults.set(further, faults);
-    this.#untried.add(further);
+    const {
+      oneInstance,
+      faults: [first],
+    } = planned;
+    if (oneInstance)
+      this.#serialized.set(first?.queue, wasJoined(run) ? -Infinity : (this.#serialized.get(first?.queue) ?? 0) + 1);
+    if (violation || !isReached(run)) return;
+    const options = oneInstance
+      ? [this.#kinds.includes('crash') ? afterEarlyAck(run) : undefined]
+      : [onOneInstance(run), withNextRetry(run), withNextOvertaker(run)];
+    for (const faults of options.filter((one) => one !== undefined)) {
+      const further: AppCase = { ...planned, faults: faults.map(({ fault }) => fault) };
+      if (faults.length === 1) further.oneInstance = true;
+      this.faults.set(further, faults);
+      this.#untried.add(further);
+    }
   }
 }
 
-/** Returns whether another request sent a command, even one that had to wait, before the paused request had ended. */
+/**
+ * Returns whether another request sent a command, even one that had to wait, before the paused request had ended. For a
+ * paused handler, another message from its queue counts.
+ */
 function wasJoined({ stage: { injected, trace } }: CaseRun): boolean {
-  const { attempt: paused, issuedAt: began = 0 } = injected[0]?.step ?? {};
+  const { attempt: paused, handling: own, issuedAt: began = 0 } = injected[0]?.step ?? {};
+  if (own) return trace.steps.some(({ handling, overtakes }) => overtakes && handling?.queue === own.queue);
   return trace.steps.some(
     ({ attempt, issuedAt }) => attempt && attempt !== paused && issuedAt > began && issuedAt < (paused?.endedAt ?? 0),
   );
 }
 
-/** Requests on one instance also share its fields, globals and connections. */
+/** Work in one process also shares its fields, globals and connections. A handler may have only one command. */
 function onOneInstance(run: CaseRun): Injected[] | undefined {
   const { injected } = run.stage;
   const [first, second] = injected;
-  const isPause = first?.fault.fault === 'pause' && first.fault.side === 'after' && !second;
-  return isPause && wasJoined(run) ? injected : undefined;
+  const isPause = first?.fault.fault === 'pause' && first.fault.side === (first.fault.queue ? 'before' : 'after');
+  return isPause && !second && wasJoined(run) ? injected : undefined;
+}
+
+/** An acknowledgment with `multiple` also settles the paused handler's message, which a crash then loses. */
+function afterEarlyAck({ stage: { injected, trace } }: CaseRun): Injected[] | undefined {
+  const [first, second] = injected;
+  const step = trace.steps.find(
+    ({ command, overtakes }) => overtakes && command.amqp?.delivery && command.amqp.multiple,
+  );
+  return first?.step.handling && !second && step?.after
+    ? [first, { fault: { fault: 'crash', ...step.after }, step }]
+    : undefined;
+}
+
+/** A request that repeats a read after it was overtaken may mishandle being overtaken again. */
+function withNextOvertaker({ planned, stage: { injected, trace, behavior } }: CaseRun): Injected[] | undefined {
+  const last = injected.at(-1);
+  const isPaused = injected.every(({ fault }) => fault.fault === 'pause' && fault.side === 'after');
+  if (!last?.step.attempt || !isPaused || injected.length >= planned.order.length - 1) return undefined;
+  const fault = retryOf(last.fault);
+  const step = trace.steps.find(({ after }) => after && pointKey(after) === pointKey(fault));
+  const isRetry = fault.occurrence > (behavior.repetitions.get(fault.statement) ?? 1);
+  return step && isRetry ? [...injected, { fault, step }] : undefined;
 }
 
 /** A request that has retried after two rejections of one command may mishandle the end of its retries. */
@@ -66,7 +106,7 @@ function withNextRetry({ stage: { injected, trace } }: CaseRun): Injected[] | un
     step.attempt === first.step.attempt &&
     fault.statement === first.fault.statement;
   if (!injected.every(isSame)) return undefined;
-  const fault = { ...last.fault, occurrence: last.fault.occurrence + 1 };
+  const fault = retryOf(last.fault);
   const step = trace.steps.find(({ before }) => before && pointKey(before) === pointKey(fault));
   const isSoon = step && step.issuedAt - first.step.issuedAt < longestOutage * 1e6;
   return isSoon && isSame({ fault, step }) ? [...injected, { fault, step }] : undefined;

@@ -3,12 +3,14 @@ import { until } from '../../common/platform/timeouts.ts';
 import { text } from '../../common/text/text.ts';
 import { recoveryLimit } from '../messages/subscriptions.ts';
 import type { Attempt } from '../run/execution.ts';
-import { type CaseRun, withViolation } from '../run/run-case.ts';
+import { type CaseRun, isReached, withViolation } from '../run/run-case.ts';
 import { failsCommand } from '../run/stage.ts';
 import { describeResponse } from '../system/http.ts';
 
 /** In milliseconds. */
 const timing = { betweenRuns: 100, ready: 1000 } as const;
+/** The most times that one error is repeated to drain a pool. */
+const largestPool = 32;
 
 /** Repeated errors, or a failed call, may open a circuit breaker for longer than the search waits. */
 export function mayFailForGood({ violation, stage: { injected, deployment } }: CaseRun): boolean {
@@ -55,4 +57,34 @@ export async function withLastingFailure(
     `${label} 失败一次之后，${operation} 在 ${process} 上持续失败（${result}），直到重启才恢复。`,
   );
   return withViolation(run, { kind: 'failOn', invariant: 'not-recovered', observed });
+}
+
+/**
+ * Repeats a run for as long as the connection that got its error stays open and unused. Returns `run`, with a violation
+ * if the request then fails before it gets to the same command.
+ * @param first the first serial run after the fault
+ */
+export async function withDrainedPool(run: CaseRun, first: CaseRun, repeat: () => Promise<CaseRun>): Promise<CaseRun> {
+  const {
+    deployment,
+    injected: [hit],
+  } = run.stage;
+  if (!hit?.fault.error || !hit.step.attempt || run.violation) return run;
+  const { connection, statement } = hit.step.command;
+  const isKept = ({ stage }: CaseRun): boolean =>
+    !connection.socket.destroyed && stage.trace.steps.every(({ command }) => command.connection !== connection);
+  for (let [last, errors] = [first, 1]; errors <= largestPool && isKept(last); errors++) {
+    last = await repeat();
+    if (isReached(last)) continue;
+    const failed = last.stage.trace.attempts.find(({ request }) => request === hit.fault.request);
+    if (!failed?.response || (failed.response.status ?? 500) < 500) break;
+    await deployment.restartAll();
+    const [{ operation }, who, result] = [failed.invoke, connection.client.id, describeResponse(failed.response)];
+    const observed = text(
+      `Each time that ${statement.label} failed, ${who} stopped using the connection but kept it open. After ${errors} errors, ${operation} failed without reaching that command (${result}).`,
+      `${statement.label} 每失败一次，${who} 就不再使用那条连接，却一直占着它。出错 ${errors} 次之后，${operation} 还没执行到这条命令就失败了（${result}）。`,
+    );
+    return withViolation(run, { kind: 'failOn', invariant: 'not-recovered', observed });
+  }
+  return run;
 }

@@ -17,13 +17,27 @@ export function needsRealStartup(
   used: Footprint,
   catalogs: Catalogs,
 ): boolean {
-  const { config, sandbox, startup, running } = deployment;
+  const { config, sandbox, running } = deployment;
   const hasUnseenState =
     config.outside.length > 0 ||
     sandbox.files.hasChanged ||
     Object.values(config.services).some(({ helper }) => helper) ||
     running.some(({ gateway }) => gateway.undecoded.length > 0);
   if (hasUnseenState || sandbox.broker?.queues.wasEmptied || ownsQueue(deployment)) return true;
+  const steps = startupWork(deployment, used);
+  // The `before` steps can change any data. A 'setup' command that remains subscribes or looks for open transactions.
+  if (steps.some(({ command }) => scenario.before.length > 0 || command.statement.role !== 'read')) return true;
+  const own = footprintOf(steps, catalogs);
+  return own.writes.size > 0 || conflicts(own, used);
+}
+
+/** Returns whether an instance that starts can act on the unfinished work of another instance's request. */
+export function startupUses(deployment: Deployment, used: Footprint, catalogs: Catalogs): boolean {
+  return conflicts(footprintOf(startupWork(deployment, used), catalogs), used);
+}
+
+/** Returns the startup's commands, without migrations and the setup of connections. */
+function startupWork({ startup }: Deployment, used: Footprint): { command: AppCommand }[] {
   const all = [...startup.commands.values()];
   // A migration releases its advisory lock, whereas a leader keeps it.
   const unlocks = all.some(({ statement }) => /advisory_(xact_|unlock)|release_lock/i.test(statement.shape));
@@ -36,11 +50,7 @@ export function needsRealStartup(
       return onlyLocks ? unlocks : usesNoRows(one) || (tables.length > 0 && tables.every(isHistory));
     });
   };
-  const steps = all.flatMap((command) => (isHarmless(command) ? [] : { command }));
-  // The `before` steps can change any data. A 'setup' command that remains subscribes or looks for open transactions.
-  if (steps.some(({ command }) => scenario.before.length > 0 || command.statement.role !== 'read')) return true;
-  const own = footprintOf(steps, catalogs);
-  return own.writes.size > 0 || conflicts(own, used);
+  return all.flatMap((command) => (isHarmless(command) ? [] : { command }));
 }
 
 function usesNoRows(statement: Statement): boolean {

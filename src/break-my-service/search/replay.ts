@@ -1,6 +1,6 @@
 /** Replays a saved case. */
 
-import { type AppCase, isInterleaving, type TestedCase } from '../../common/protocol/app/cases.ts';
+import { type AppCase, isInterleaving, isPause, type TestedCase } from '../../common/protocol/app/cases.ts';
 import type { Verdict } from '../../common/protocol/history.ts';
 import { isFullyTested } from '../../common/protocol/injection-results.ts';
 import { type Text, text } from '../../common/text/text.ts';
@@ -49,8 +49,8 @@ export async function replayCase(runner: ScenarioRunner, planned: AppCase): Prom
     return inconclusive(run, notReproduced, unconfirmedFailure(verdict));
   const unchecked = missingInvariant(runner.deployment.scenario(planned.scenario));
   if (unchecked && !run.violation) return inconclusive(run, noInvariant, unchecked);
-  if (run.stage.callerKeptWaiting && !run.violation)
-    return inconclusive(run, 'no-timeout', lateDeliveryNotTested(run.stage.injected.map(({ step }) => step)));
+  if (run.stage.heldCall && run.stage.callerKeptWaiting && !run.violation)
+    return inconclusive(run, 'no-timeout', lateDeliveryNotTested([run.stage.heldCall]));
   if (run.violation || isReached(run)) return { run, verdict };
   const sentence = text(
     'The fault was not injected, because the service did not send the expected command.',
@@ -90,7 +90,7 @@ async function replayFaults(runner: ScenarioRunner, planned: AppCase): Promise<R
   const wasChance = planned.faults.length === 0 && runner.behavior.reaction > 0 && !replay.run.violation;
   if (replay.verdict.name !== notInjected && !wasChance) return replay;
   const saved = planned.faults.map(({ fault }) => fault);
-  const kinds = wasChance || saved.includes('skip-time') ? [...saved, 'pause' as const] : saved;
+  const kinds = wasChance || saved.some(isPause) ? [...saved, 'pause' as const] : saved;
   const secondFaults = saved.length > 1 && !isInterleaving(saved[0] ?? 'pause');
   const {
     failure,

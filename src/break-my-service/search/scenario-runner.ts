@@ -16,7 +16,7 @@ import { type Baseline, baselineNotes, rehearse, runBaseline, type SerialRunner 
 import { unlessBlocked } from './blocked-runs.ts';
 import { Effects } from './effects.ts';
 import { type Catalogs, type Footprint, footprintOf, union } from './footprint.ts';
-import { mayFailForGood, withLastingFailure } from './lasting-failure.ts';
+import { mayFailForGood, withDrainedPool, withLastingFailure } from './lasting-failure.ts';
 import { LateWork } from './late-work.ts';
 import { Memory } from './memory.ts';
 import { needsRealStartup } from './real-startup.ts';
@@ -202,8 +202,9 @@ export class ScenarioRunner implements SerialRunner {
     if (!expected || this.#condition.health !== 'suspect' || this.#memory.restarts || !mayFailForGood(run)) return run;
     const [dropped, again] = [this.#dropped, (): Promise<CaseRun> => this.#execute(expected.planned, {})];
     const first = await again();
-    const checked = await withLastingFailure(run, expected, first, again);
-    if (this.#memory.differ(expected, first)) return checked;
+    const lasting = await withLastingFailure(run, expected, first, again);
+    const checked = await withDrainedPool(lasting, first, () => this.#execute(run.planned, {}));
+    if (checked !== lasting || this.#memory.differ(expected, first)) return checked;
     if (dropped) this.#reconnecting.add(dropped);
     this.#unchecked = 0;
     this.#condition.health = 'good';

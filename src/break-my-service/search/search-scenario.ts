@@ -134,15 +134,17 @@ export async function searchScenario(
         () => map.singles('late-message'),
         () => map.singles('skip-time'),
         () => map.singles('drop-reply'),
-        () => map.singles('unavailable', 'drop-request', 'duplicate'),
+        () => map.singles('unavailable', 'drop-request', 'bad-gateway', 'duplicate'),
         () => map.singles('redeliver'),
         () => map.singles('server-error'),
         // Each crash costs a start of the service.
         () => map.singles('crash'),
+        () => map.singles('restart-peer'),
         // Every process must reconnect.
         () => map.singles('restart-broker'),
         // Each of these waits for a timeout.
         () => map.singles('late-request'),
+        () => map.singles('slow-callee', 'long-pause'),
         () => map.seconds(false),
         () => map.seconds(true),
         missed,

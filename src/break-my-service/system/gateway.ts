@@ -169,9 +169,9 @@ export class Gateway {
     return this.#options.broker?.queues.channels.filter(({ relay }) => this.#brokerRelays.has(relay)) ?? [];
   }
 
-  /** Starts the consumers that the process has registered on standby. */
-  async subscribe(): Promise<void> {
-    for (const channel of this.channels) channel.subscribe();
+  /** Starts the process's consumers that are on standby, or puts those on standby that other processes can replace. */
+  async subscribe(isActive = true): Promise<void> {
+    for (const channel of this.channels) isActive ? channel.subscribe() : channel.standBy();
     await Promise.all(this.channels.map((channel) => channel.flush()));
   }
 
@@ -240,7 +240,7 @@ export class Gateway {
         };
         let response: CallResponse | undefined;
         await this.#pass({ operation, args, connection, origin, transaction: undefined, statement, call }, async () => {
-          response = await call.route(counted);
+          response = await Promise.race([call.route(counted), call.replacement]);
           if (!response) throw new Error('Connection is closed.');
           return replyOf(response);
         });

@@ -9,6 +9,7 @@ import {
   type TargetKind,
 } from './fault-definition.ts';
 import { faultTable } from './fault-table.ts';
+import { faultVariantTable } from './fault-variant-table.ts';
 
 export const targetKinds: readonly TargetKind[] = ['client', 'server', 'link'];
 
@@ -49,7 +50,9 @@ function aliasesIn<P extends Product>(product: P): Aliases<P> {
 /** The faults of the Inspector, by the names of its controls. */
 export const inspectorFaults = aliasesIn('inspector');
 /** The faults of Break My Service, by their names in the service file. */
-export const serviceFaults = aliasesIn('service');
+export const serviceFaults: Readonly<Record<NameOf<Column<'service'>> | keyof typeof faultVariantTable, ServiceFault>> =
+  { ...aliasesIn('service'), ...faultVariantTable };
+type ServiceFault = Omit<NonNullable<FaultDefinition['service']>, 'name'> & { kind?: FaultKind; case?: FaultCaseId };
 
 export function appliesTo<V extends TargetKind>(kind: FaultKind, targetKind: V): kind is FaultOn<V> {
   return faults[kind][targetKind] !== undefined;

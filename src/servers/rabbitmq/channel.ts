@@ -112,6 +112,15 @@ export class RelayedChannel {
     }
   }
 
+  /** Leaves each shared queue to its other consumers, until {@link subscribe}. The program notices nothing. */
+  standBy(): void {
+    for (const consumer of this.consumers.values()) {
+      if (!consumer.isActive || !this.relay.hasOtherConsumer(consumer.queue)) continue;
+      this.send('basic.cancel', { consumerTag: consumer.consumerTag, noWait: true });
+      consumer.isActive = false;
+    }
+  }
+
   /** Passes a delivery to the program, after any that the broker sent before it. */
   release(last: AmqpDelivery): void {
     for (const delivery of this.unsettled) {

@@ -45,7 +45,7 @@ const methods = {
   'queue.delete': [50, 40, 'reserved', 'queue'],
   'basic.consume': [60, 20, 'reserved', 'queue', 'consumerTag', 'noLocal', 'noAck', 'exclusive', 'noWait', 'table'],
   'basic.consume-ok': [60, 21, 'consumerTag'],
-  'basic.cancel': [60, 30, 'consumerTag'],
+  'basic.cancel': [60, 30, 'consumerTag', 'noWait'],
   'basic.cancel-ok': [60, 31, 'consumerTag'],
   'basic.publish': [60, 40, 'reserved', 'exchange', 'routingKey'],
   'basic.return': [60, 50, 'code', 'text'],

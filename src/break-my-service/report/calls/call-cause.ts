@@ -1,4 +1,5 @@
 /** Chooses between the causes that involve calls and the cause that the commands alone suggest. */
+import { isPause } from '../../../common/protocol/app/cases.ts';
 import { isDisjoint } from '../../../common/sql/values.ts';
 import type { Execution } from '../../run/execution.ts';
 import type { Cause } from '../citations.ts';
@@ -22,7 +23,7 @@ export function withCalls(calls: Calls, local: Cause, raced: Execution | undefin
   if (overtaken && isChecked(overtaken)) return overtaken;
 
   const first = decisiveFault(calls.run);
-  const isInterleaving = !first || first.fault.fault === 'pause' || first.fault.fault === 'skip-time';
+  const isInterleaving = !first || isPause(first.fault.fault);
   const repeat = findRepeat(calls);
   const check = local.cited.find(({ role }) => role === 'check')?.step;
   if (isInterleaving) {
@@ -46,6 +47,8 @@ export function withCalls(calls: Calls, local: Cause, raced: Execution | undefin
     }
     if (local.remedy) return local;
   }
+  if (repeat && first?.fault.fault === 'slow-callee')
+    return { ...repeatCause(calls, repeat), remedy: 'concurrentRetry' };
   if (repeat) return { ...repeatCause(calls, repeat), ...(first?.fault.fault === 'skip-time' && { remedy: 'lease' }) };
   const reordered = reorderedCalls(calls);
   if (reordered) return reordered;

@@ -1,4 +1,5 @@
 /** Describes how a caller reacted to a failed call, and what became of the call. */
+import { isPause } from '../../../common/protocol/app/cases.ts';
 import { type Text, text } from '../../../common/text/text.ts';
 import { formatList } from '../../../engine/checkers/core/message-formatting.ts';
 import type { Execution } from '../../run/execution.ts';
@@ -35,8 +36,9 @@ export function describeFailedCall(calls: Calls, call: Execution, ending?: Text)
   // timeout or a gateway's status.
   const [only, ...others] = calls.run.stage.injected;
   const fault = only?.step === call && others.length === 0 ? only.fault.fault : undefined;
-  const isNamed = fault !== undefined && fault !== 'pause' && fault !== 'skip-time';
-  const isImplied = isNamed && (fault === 'unavailable' || !(statusOf(call) || calls.hasTimedOut(call)));
+  const isNamed = fault !== undefined && !isPause(fault);
+  const isImplied =
+    isNamed && (fault === 'unavailable' || fault === 'bad-gateway' || !(statusOf(call) || calls.hasTimedOut(call)));
   if (isImplied && actions.length > 0) return text(`${who} then ${en}.`, `${who} 随后${zh}。`);
   const saw = isNamed ? result : text(`${result.en} on ${label}`, `调用 ${label} 时${result['zh-cn']}`);
   return text(`${who} ${saw.en}${en && `, then ${en}`}.`, `${who} ${saw['zh-cn']}${zh && `，随后${zh}`}。`);

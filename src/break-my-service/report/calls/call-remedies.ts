@@ -27,6 +27,13 @@ export const callRemedies = {
       `调用没有收到响应，随即被重发，且没有可识别的幂等键。如果代码中没有重试逻辑，那就是 HTTP 客户端自动重发的，例如 Java 的 HttpURLConnection 和 OkHttp。${sendKey['zh-cn']}`,
     ),
   },
+  concurrentRetry: {
+    lesson: { lab: 'idempotency', scene: 'double-click' },
+    advice: text(
+      `The retry arrived while the first call was still running, so both passed the check for a repeat. In the called service, store the key ${storeKey.en}`,
+      `重试到达时第一次调用还在执行，因此两者都通过了去重检查。请在被调用方把幂等键${storeKey['zh-cn']}`,
+    ),
+  },
   changedKey: {
     lesson: lostResponse,
     advice: text(

@@ -1,5 +1,6 @@
 /** Determines what each of a run's calls did at its callee, and what its caller saw. */
 
+import { isPause } from '../../../common/protocol/app/cases.ts';
 import { TestDouble } from '../../calls/test-double.ts';
 import type { Delivery, Execution } from '../../run/execution.ts';
 import type { CaseRun } from '../../run/run-case.ts';
@@ -82,9 +83,9 @@ export class Calls {
 
   /** A caller can stop waiting without closing its connection. */
   hasTimedOut(call: Execution): boolean {
-    const { injected, callerKeptWaiting } = this.run.stage;
-    if (injected.some(({ fault, step }) => step === call && fault.fault === 'late-request')) return !callerKeptWaiting;
-    return call.command.call?.isClosed === true && injected.every(({ fault }) => fault.fault === 'pause');
+    const { injected, heldCall, callerKeptWaiting } = this.run.stage;
+    if (call === heldCall) return !callerKeptWaiting;
+    return call.command.call?.isClosed === true && injected.every(({ fault }) => isPause(fault.fault));
   }
 
   /** Returns whether the caller got an error or no response. */

@@ -10,9 +10,16 @@ export const appFaultKinds = Object.keys(serviceFaults) as AppFaultKind[];
 /** The faults that a search injects unless the service file lists its own. */
 export const defaultAppFaults = appFaultKinds.filter((kind) => !serviceFaults[kind].optIn);
 
+/** Returns whether a fault is a pause that lasts until a timeout or a startup has ended. */
+export const isSlowPause = (fault: AppFaultKind | undefined): boolean =>
+  fault === 'long-pause' || fault === 'restart-peer' || fault === 'slow-callee';
+
+/** Returns whether a fault holds a request at a command, and then lets it continue. */
+export const isPause = (fault: AppFaultKind | undefined): boolean =>
+  fault === 'pause' || fault === 'skip-time' || isSlowPause(fault);
+
 /** Returns whether a fault only selects an order of events, so that nothing fails. */
-export const isInterleaving = (fault: AppFaultKind): boolean =>
-  fault === 'pause' || fault === 'skip-time' || fault === 'late-message';
+export const isInterleaving = (fault: AppFaultKind): boolean => isPause(fault) || fault === 'late-message';
 
 const ordinal = v.pipe(v.number(), v.integer(), v.minValue(1));
 
@@ -41,7 +48,7 @@ export const appFault = v.object({
   ...appPoint.entries,
   /** Set if a `crash` kills the called service instead of the caller. */
   callee: v.optional(v.literal(true)),
-  /** The time that a `skip-time` fault skips, in milliseconds. */
+  /** The time that a `skip-time` fault skips, or that a `long-pause` lasts at most, in milliseconds. */
   ms: v.optional(ordinal),
   /** The error that a `server-error` fault injects. */
   error: v.optional(v.picklist(serverErrorCodes)),
@@ -54,7 +61,7 @@ export const appCase = v.object({
   order: v.pipe(v.array(ordinal), v.minLength(1)),
   /** Each fault is armed when the previous one has been injected. */
   faults: v.array(appFault),
-  /** Set if instance A takes all of the requests. */
+  /** Set if instance A takes all of the requests, and one process takes all of a queue's messages. */
   oneInstance: v.optional(v.literal(true)),
 });
 export type AppCase = v.InferOutput<typeof appCase>;

@@ -96,7 +96,9 @@ export function httpCallRows(
     ...(stopped && { kind: 'fault', ...stopped }),
   };
   if (stopped?.status === 'undelivered') return [request];
-  const isAnswered = call.outcome === 'ok' && first?.outcome === 'ok' && (first.to ?? 0) <= (call.to ?? 0);
+  const isDropped = fault?.kind === 'hold';
+  const isAnswered =
+    !isDropped && call.outcome === 'ok' && first?.outcome === 'ok' && (first.to ?? 0) <= (call.to ?? 0);
   const rows = [request];
   const add = (fields: Pick<DraftRow, 'id' | 'time' | 'label'> & Partial<DraftRow>): void =>
     void rows.push({
@@ -123,7 +125,6 @@ export function httpCallRows(
     }
     if (outcome !== 'ok' || to === undefined) continue;
     const isReceived = isAnswered && delivery === first;
-    const isDropped = fault?.kind === 'hold';
     const status = !isReceived ? 'unanswered' : isRefusal(reply) ? 'refused' : 'ok';
     const isReplay = asRow(reply)?.['replayed'] === true;
     const response = phrase(httpResponseText(reply), isReplay && text('(replayed)', '（重放的响应）'));
@@ -143,7 +144,7 @@ export function httpCallRows(
       events: run.endOf(delivery),
     });
   }
-  const ending = isAnswered || fault?.kind === 'hold' ? undefined : endingOf(model, call);
+  const ending = isAnswered || (isDropped && call.outcome !== 'ok') ? undefined : endingOf(model, call);
   if (ending)
     add({
       id: `timeout-${call.op}`,
@@ -163,7 +164,8 @@ function endingOf(model: RunModel, call: RunOperation): Text | undefined {
   if (killed.some(({ target }) => target === process)) return undefined;
   const length = formatDuration(to - from);
   const timeout = text(`timed out after ${length}`, `${length} 后超时`);
-  if (outcome === 'ok') return listOf([valueText(asRow(reply)?.['status']), timeout]);
+  const cause = callFaults(model).get(call)?.kind === 'hold' ? text('from a gateway', '来自网关') : timeout;
+  if (outcome === 'ok') return listOf([valueText(asRow(reply)?.['status']), cause]);
   const [delivery] = model.childrenOf(call);
   if (killed.some(({ target }) => target === service) || (delivery?.outcome === 'info' && (delivery.to ?? 0) <= to))
     return text('connection lost', '连接断开');

@@ -1,0 +1,99 @@
+/** Bugs that need more than one short pause or one error during a request. */
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { readTest } from '../../../src/break-my-service/service-file/saved-tests.ts';
+import { withAppSession } from '../../../src/break-my-service/session.ts';
+import { searchSummary } from '../../../src/common/verdicts/search-summary.ts';
+import { resultOf } from '../../../src/common/verdicts/service-searches.ts';
+import { releaseAll } from '../../../src/servers/runtimes/cleanup/sweep.ts';
+import { fixtureOptions, variable } from '../../support/app/fixture-service.ts';
+import { scratchFolder } from '../../support/scratch-folder.ts';
+
+const fixture = (name) => join(import.meta.dirname, '../../fixtures/app', name);
+const start = [process.execPath, fixture('overlaps.mjs')];
+const counted = 'SELECT * FROM item WHERE stock + (SELECT count(*) FROM line) > 10';
+const chargedTwice = `SELECT * FROM item WHERE ${variable('calls.POST /charges')} > 1`;
+const bank = {
+  services: { bank: { routes: { 'POST /charges': { idempotencyKey: true } } } },
+  env: { BANK_URL: variable('bank.url') },
+};
+const callee = (more?) => ({ services: { stock: { start, ...more } }, env: { STOCK_URL: variable('stock.url') } });
+
+/** Without `faults`, the search has its default faults. */
+const bugs = {
+  impatient: {
+    title: 'a request that stops waiting for a lock and goes on',
+    ...{ route: 'locked', times: 2, query: counted, faults: ['pause', 'long-pause'], by: 'long-pause' },
+    env: { REDIS_URL: variable('redis.url') },
+    advice: /stops waiting/,
+  },
+  startup: {
+    title: 'startup code that repeats the work of a running request',
+    ...{ route: 'payout', query: chargedTwice, faults: ['restart-peer'], by: 'restart-peer' },
+    ...{ ...bank, env: { ...bank.env, RECOVERS: 1 } },
+    advice: /Startup code/,
+  },
+  gateway: {
+    title: 'a 502 that is taken for a refusal',
+    ...{ route: 'pay', query: chargedTwice, by: 'bad-gateway', ...bank },
+    advice: /key/,
+  },
+  slow: {
+    title: 'a retry that overtakes the first call in its callee',
+    ...{ route: 'order', query: 'SELECT * FROM line OFFSET 1', by: 'slow-callee', ...callee() },
+    advice: /still running/,
+  },
+  twice: {
+    title: 'a request that is overtaken again in its retry',
+    ...{ route: 'optimistic', times: 3, query: counted, by: 'pause,pause' },
+    advice: /row count/,
+  },
+  pool: {
+    title: 'a pool that loses a connection with each error',
+    ...{ route: 'borrow', query: 'SELECT * FROM item WHERE stock < 0', by: 'server-error' },
+    advice: /release/i,
+  },
+};
+
+describe('what else happens during a request', function () {
+  this.timeout(300_000);
+  const folder = scratchFolder();
+  after(releaseAll);
+
+  function search({ route, times, query, faults, services, env }, BUG, inspect) {
+    const options = fixtureOptions(folder.path('.'), {
+      start,
+      env: { DATABASE_URL: variable('postgres.url'), ...env, BUG },
+      prepare: [{ sql: fixture('writes.sql') }],
+      services,
+      requestTimeout: '3s',
+      scenarios: { one: { together: [{ send: `POST /${route}`, times }], noRows: { holds: query }, faults } },
+    });
+    return withAppSession(options, async (session) =>
+      inspect(await session.search('one', { seconds: 1, extent: 'whole', seed: 1 }), session),
+    );
+  }
+  const assertPassed = (result) => assert.equal(resultOf(result), 'passed', searchSummary(result.search).en);
+
+  for (const [name, bug] of Object.entries(bugs)) {
+    it(`finds and replays ${bug.title}`, () =>
+      search(bug, name, async ({ search: found, test }, session) => {
+        assert.equal(found.faults?.map(({ kind }) => kind).join(), bug.by, searchSummary(found).en);
+        assert.match(found.verdict.diagnosis.advice.en, bug.advice);
+        const { verdict } = await session.replayTest(await readTest(folder.path('.'), test));
+        assert.equal(verdict.finding?.invariant, found.verdict.finding.invariant, verdict.sentence.en);
+      }));
+
+    it(`passes the fix for ${bug.title}`, () => search(bug, 'none', assertPassed));
+  }
+
+  it('outlasts a wait without a limit only once, and beyond the request timeout', () =>
+    search(bugs.impatient, 'patient', (result) => {
+      assertPassed(result);
+      const trials = result.search.places.flatMap((one) => one.trials);
+      assert.equal(trials.filter(({ name }) => name === 'long-delay').length, 1);
+    }));
+
+  it('lets a gateway time out on a slow callee', () =>
+    search({ ...bugs.slow, ...callee({ gatewayTimeout: '50ms' }), faults: ['slow-callee'] }, 'slow', assertPassed));
+});

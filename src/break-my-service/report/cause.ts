@@ -5,7 +5,7 @@ import { isPause } from '../../common/protocol/app/cases.ts';
 import type { AppWarning } from '../../common/protocol/app/results.ts';
 import { isDisjoint, sqlValues } from '../../common/sql/values.ts';
 import { backgroundRace } from '../run/background-race.ts';
-import { activityOf, type Execution, isCallback } from '../run/execution.ts';
+import { activityOf, cumulativeAck, type Execution, isCallback } from '../run/execution.ts';
 import type { CaseRun } from '../run/run-case.ts';
 import { withCalls } from './calls/call-cause.ts';
 import { citeCall } from './calls/call-citations.ts';
@@ -31,14 +31,11 @@ export function causeOf(calls: Calls, window: RaceWindow | undefined): Cause {
 
 /** Returns the cause of a failure that a plain pause does not show, which is what the case adds to that pause. */
 export function addedCause({ run: { planned, stage }, writes }: Calls): Cause | undefined {
-  const [first, second] = stage.injected;
+  const [first] = stage.injected;
   const fault = first?.step;
+  const settled = cumulativeAck(stage.trace.steps, fault);
   if (planned.oneInstance)
-    return {
-      cited: cite({ fault, settled: second?.step }),
-      blamed: second?.step,
-      remedy: second ? 'cumulativeAck' : 'sharedMemory',
-    };
+    return { cited: cite({ fault, settled }), blamed: settled, remedy: settled ? 'cumulativeAck' : 'sharedMemory' };
   const [write] = writes.likeliest(writes.applied.filter(({ overtakes }) => overtakes));
   const started = stage.trace.steps.find((step) => step.isStartup && step.isDurable);
   if (first?.fault.fault === 'restart-peer' && started)

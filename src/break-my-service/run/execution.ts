@@ -121,3 +121,12 @@ export const activityOf = ({ attempt, handling }: Execution): Activity | undefin
 /** Returns the position in `together` of the request that led to a step, directly or through messages. */
 export const requestOf = ({ attempt, handling }: Execution): number | undefined =>
   attempt?.request ?? handling?.request;
+
+/** Returns the acknowledgment of a later message that also settled the message of a paused handler. */
+export function cumulativeAck(steps: readonly Execution[], paused: Execution | undefined): Execution | undefined {
+  const channel = paused?.handling?.delivery.channel;
+  return (
+    channel &&
+    steps.find(({ command: { amqp }, overtakes }) => overtakes && amqp?.multiple && amqp.delivery?.channel === channel)
+  );
+}

@@ -1,5 +1,6 @@
 /** Derives harder versions of the cases that have passed. */
 import type { AppCase, AppFaultKind } from '../../common/protocol/app/cases.ts';
+import { cumulativeAck } from '../run/execution.ts';
 import { type CaseRun, isReached } from '../run/run-case.ts';
 import type { Injected } from '../run/stage.ts';
 import { pointKey, retryOf } from '../run/trace.ts';
@@ -78,12 +79,8 @@ function onOneInstance(run: CaseRun): Injected[] | undefined {
 /** An acknowledgment with `multiple` also settles the paused handler's message, which a crash then loses. */
 function afterEarlyAck({ stage: { injected, trace } }: CaseRun): Injected[] | undefined {
   const [first, second] = injected;
-  const step = trace.steps.find(
-    ({ command, overtakes }) => overtakes && command.amqp?.delivery && command.amqp.multiple,
-  );
-  return first?.step.handling && !second && step?.after
-    ? [first, { fault: { fault: 'crash', ...step.after }, step }]
-    : undefined;
+  const step = cumulativeAck(trace.steps, first?.step);
+  return first && !second && step?.after ? [first, { fault: { fault: 'crash', ...step.after }, step }] : undefined;
 }
 
 /** A request that repeats a read after it was overtaken may mishandle being overtaken again. */

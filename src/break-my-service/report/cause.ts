@@ -40,6 +40,8 @@ export function addedCause({ run: { planned, stage }, writes }: Calls): Cause | 
   const started = stage.trace.steps.find((step) => step.isStartup && step.isDurable);
   if (first?.fault.fault === 'restart-peer' && started)
     return { cited: cite({ fault, write: started }), blamed: started, remedy: 'startupWork' };
+  if (first?.fault.fault === 'slow-commit')
+    return { cited: cite({ fault, write }), blamed: fault, remedy: 'singleStatement' };
   if (first?.fault.fault === 'long-pause' && write && !fault?.within)
     return { cited: cite({ fault, write }), blamed: write, remedy: 'lockTimeout' };
   return undefined;

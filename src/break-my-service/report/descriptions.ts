@@ -71,7 +71,7 @@ function wasResent({
 
 /** Returns when a fault began, in nanoseconds. */
 export const faultTime = ({ fault, step }: Injected): number =>
-  fault.side === 'before' && !fault.error ? step.issuedAt : (step.time ?? 0);
+  fault.side === 'before' && !fault.error && !step.command.beforeCommit ? step.issuedAt : (step.time ?? 0);
 
 const maxListed = 3;
 

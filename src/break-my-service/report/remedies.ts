@@ -71,6 +71,12 @@ export const remedies = {
       '带 "multiple" 的确认也会确认同一通道上更早的消息，而其中一条还在处理中。请逐条确认消息。',
     ),
   },
+  singleStatement: {
+    advice: text(
+      'A single statement is no lock, because what it reads omits the uncommitted writes of others. Add a unique or exclusion constraint, or lock a common row in an earlier statement of one transaction. To claim a row, select it with FOR UPDATE SKIP LOCKED.',
+      '单条语句并不等于加锁，因为它读不到别人尚未提交的写入。请添加唯一约束或排他约束，或者在同一个事务中先用另一条语句锁住一个共同的行。若要认领一行，请用 FOR UPDATE SKIP LOCKED 选取它。',
+    ),
+  },
   startupWork: {
     advice: text(
       'Startup code took the work of a running request for the remains of a crash. Make that work safe to repeat, or take it over only after its lease has expired.',

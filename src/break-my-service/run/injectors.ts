@@ -5,6 +5,7 @@ import type { AppFault, AppFaultKind } from '../../common/protocol/app/cases.ts'
 import type { FaultInjector } from '../../engine/plan.ts';
 import { loseCommand, messageEffects } from '../messages/message-faults.ts';
 import { callEffects, linkName, slowCallee } from './call-faults.ts';
+import { slowCommit } from './slow-commit.ts';
 import type { AppStage, Injected, PointListener } from './stage.ts';
 import { pointKey } from './trace.ts';
 
@@ -64,6 +65,7 @@ const effects: Readonly<Record<AppFaultKind, Effect>> = {
     return effects.pause(stage, injected);
   },
   'slow-callee': slowCallee,
+  'slow-commit': slowCommit,
   async 'restart-peer'(stage, injected) {
     const { deployment } = stage;
     const peer = deployment.named(injected.step.command.connection.client.id === 'A' ? 'B' : 'A');

@@ -7,7 +7,7 @@ import {
   type AppFault,
   type AppFaultKind,
   type AppPoint,
-  isSlowPause,
+  isSolePause,
 } from '../../common/protocol/app/cases.ts';
 import { backgroundOperation } from '../../common/protocol/app/evidence.ts';
 import type { PointResult } from '../../common/protocol/injection-results.ts';
@@ -200,7 +200,7 @@ export class CaseMap {
     if (entry.result.outcome !== 'holds' || entry.behind) return;
     if (this.#hasSecondFaults) this.#addSecondFaults(run, entry, followers);
     if (entry.fault.fault === 'crash') this.#equivalent.crash.record(run);
-    if (!this.kinds.includes('pause') || isSlowPause(entry.fault.fault)) return;
+    if (!this.kinds.includes('pause') || isSolePause(entry.fault.fault)) return;
     if (entry.fault.fault === 'pause' && !this.isSmall) this.#equivalent.pause.record(run);
     const snapshots = snapshotReads(stage.trace.steps);
     const matters = (step: Execution): boolean => snapshots.has(step) || this.#canConflict(step);

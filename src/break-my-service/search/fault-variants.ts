@@ -1,8 +1,9 @@
 /** Lists the faults that are worth injecting at a step. */
-import { type AppFault, type AppPoint, isSlowPause } from '../../common/protocol/app/cases.ts';
+import { type AppFault, type AppPoint, isSolePause } from '../../common/protocol/app/cases.ts';
 import { distinctErrors } from '../../common/servers/server-errors.ts';
 import { callEffects } from '../run/call-faults.ts';
 import type { Execution } from '../run/execution.ts';
+import { readsAndCommits } from '../run/slow-commit.ts';
 import type { Follower } from './second-faults.ts';
 
 export type Variant = Omit<AppFault, keyof AppPoint>;
@@ -50,6 +51,7 @@ export function variantsAt(step: Execution, situation: Situation): Variants {
   return {
     before: [
       ...pause,
+      ...when(canBeOvertaken && isDurable && readsAndCommits(command), { fault: 'slow-commit' }),
       ...crash,
       ...errors,
       ...when(call, ...callFaults.filter(({ fault }) => isDurable || fault !== 'bad-gateway')),
@@ -98,6 +100,6 @@ export function isSecondFault({ fault, callee, side }: AppFault, { isRepeat, has
   if (fault === 'pause') return !isRepeat && side === 'after';
   if (fault === 'crash') return !callee && (!isRepeat || (hasEffects && side === 'after'));
   return (
-    !isSlowPause(fault) && !['late-request', 'bad-gateway', 'skip-time', 'redeliver', 'restart-broker'].includes(fault)
+    !isSolePause(fault) && !['late-request', 'bad-gateway', 'skip-time', 'redeliver', 'restart-broker'].includes(fault)
   );
 }

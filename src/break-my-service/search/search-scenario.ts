@@ -131,7 +131,7 @@ export async function searchScenario(
         // These differ only if the service acts between two commands, for example by calling another service.
         () => map.pauses('before'),
         further,
-        () => map.singles('late-message'),
+        () => map.singles('slow-commit', 'late-message'),
         () => map.singles('skip-time'),
         () => map.singles('drop-reply'),
         () => map.singles('unavailable', 'drop-request', 'bad-gateway', 'duplicate'),

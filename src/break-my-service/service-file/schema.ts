@@ -265,8 +265,8 @@ export const appFile = v.strictObject({
   ),
   faults: optional(
     faults,
-    'The faults to inject, from "pause", "long-pause", "crash", "restart-peer", "drop-reply", "skip-time", "server-error" and "drop-request", at calls "unavailable", "bad-gateway", "late-request", "slow-callee" and "duplicate", and at messages "late-message", "redeliver" and "restart-broker". Default: all except "duplicate".',
-    '要注入的故障，可选 "pause"、"long-pause"、"crash"、"restart-peer"、"drop-reply"、"skip-time"、"server-error" 和 "drop-request"，用于调用的 "unavailable"、"bad-gateway"、"late-request"、"slow-callee" 和 "duplicate"，以及用于消息的 "late-message"、"redeliver" 和 "restart-broker"。默认为除 "duplicate" 之外的全部故障。',
+    'The faults to inject, from "pause", "long-pause", "slow-commit", "crash", "restart-peer", "drop-reply", "skip-time", "server-error" and "drop-request", at calls "unavailable", "bad-gateway", "late-request", "slow-callee" and "duplicate", and at messages "late-message", "redeliver" and "restart-broker". Default: all except "duplicate".',
+    '要注入的故障，可选 "pause"、"long-pause"、"slow-commit"、"crash"、"restart-peer"、"drop-reply"、"skip-time"、"server-error" 和 "drop-request"，用于调用的 "unavailable"、"bad-gateway"、"late-request"、"slow-callee" 和 "duplicate"，以及用于消息的 "late-message"、"redeliver" 和 "restart-broker"。默认为除 "duplicate" 之外的全部故障。',
   ),
   secondFaults: optional(
     v.boolean(),

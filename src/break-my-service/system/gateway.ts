@@ -65,6 +65,8 @@ export interface AppCommand extends Omit<Command, 'time' | 'connection'>, Broker
   readonly transaction: AppConnection['transaction'];
   /** Returns the errors that the server could have returned. Set when the reply arrives. */
   possibleErrors?: PossibleErrors | undefined;
+  /** A fault can set this before the command is sent, to delay its implicit commit. */
+  beforeCommit?: () => Promise<void>;
 }
 
 /** Returns whether a connection leads to a server that the Inspector knows. */
@@ -327,7 +329,8 @@ export class Gateway {
         const origin = origins?.originAt(offset, statements);
         const { transaction } = connection;
         const statement = statementOf(decoded, this.#redact);
-        return this.#pass({ ...decoded, connection, origin, transaction, statement }, send);
+        const command: AppCommand = { ...decoded, connection, origin, transaction, statement };
+        return this.#pass(command, () => send(command.beforeCommit));
       },
       unreadable: () => {
         this.unreadable = kind;

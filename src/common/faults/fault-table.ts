@@ -314,6 +314,7 @@ export const faultTable = {
       stop: pause('overtaken', 'is overtaken by other requests', '被其他请求赶超'),
       'stop:long': pause('long-delay', 'is delayed until other work has ended', '被耽搁到其他操作结束'),
       'stop:restart': pause('peer-restart', 'is paused while another instance starts', '暂停期间另一个实例启动'),
+      'stop:commit': pause('slow-commit', 'is paused before a statement commits', '在语句提交前暂停'),
       'stop:callee': pause('slow-callee', 'is paused until its caller gives up', '暂停到调用方放弃'),
     },
     service: {

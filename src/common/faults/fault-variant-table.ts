@@ -21,6 +21,14 @@ export const faultVariantTable = {
         `${who} ${where['zh-cn']}暂停，其间另一个实例重启。`,
       ),
   },
+  'slow-commit': {
+    case: 'stop:commit',
+    describe: ({ who, command, within }) =>
+      text(
+        `${who} sends ${command} ${within.en}. The statement runs, but its commit is delayed.`,
+        `${who} ${within['zh-cn']}发出 ${command}。语句已经执行，但提交被推迟。`,
+      ),
+  },
   'slow-callee': {
     case: 'stop:callee',
     describe: ({ who, where }) =>

@@ -10,7 +10,7 @@ import { statementPhrase } from '../../common/sql/predicates.ts';
 import { type ErrorRewriter, marker, type TakeError } from '../core/error-injector.ts';
 import { FieldReader } from '../instrumentation/wire/field-reader.ts';
 import { lengthPrefixed, MessageRewriter } from '../network/message-rewriter.ts';
-import { framing, headerLength, readError, startupCodes } from './connector/messages.ts';
+import { encode, framing, headerLength, readError, startupCodes, typeOf } from './connector/messages.ts';
 
 const messages: Readonly<Record<string, string>> = {
   '57P01': 'terminating connection due to administrator command',
@@ -20,14 +20,7 @@ const messages: Readonly<Record<string, string>> = {
 };
 const dependencyMessage = 'could not serialize access due to read/write dependencies among transactions';
 
-function encode(type: string, body = ''): Buffer {
-  const bytes = Buffer.from(`${type}\0\0\0\0${body}`);
-  bytes.writeInt32BE(bytes.length - 1, 1);
-  return bytes;
-}
-
 const query = (sql: string): Buffer => encode('Q', `${sql}\0`);
-const typeOf = (message: Buffer): string => message.toString('latin1', 0, 1);
 
 /** Ends the transaction in any state. The syntax error marks the first of the responses to hide from the client. */
 const hiddenRollback = [query(`${marker}rollback`), query('ROLLBACK')];

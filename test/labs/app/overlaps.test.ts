@@ -48,6 +48,16 @@ const bugs = {
     ...{ route: 'optimistic', times: 3, query: counted, by: 'pause,pause' },
     advice: /row count/,
   },
+  statement: {
+    title: 'a check and an insert in one statement',
+    ...{ route: 'book', times: 2, query: 'SELECT * FROM line OFFSET 1', by: 'slow-commit' },
+    advice: /single statement/,
+  },
+  claim: {
+    title: 'a row that a prepared statement claims through a subquery',
+    ...{ route: 'claim', times: 2, query: 'SELECT * FROM line OFFSET 1', by: 'slow-commit' },
+    advice: /SKIP LOCKED/,
+  },
   pool: {
     title: 'a pool that loses a connection with each error',
     ...{ route: 'borrow', query: 'SELECT * FROM item WHERE stock < 0', by: 'server-error' },
@@ -93,6 +103,24 @@ describe('what else happens during a request', function () {
       const trials = result.search.places.flatMap((one) => one.trials);
       assert.equal(trials.filter(({ name }) => name === 'long-delay').length, 1);
     }));
+
+  it('still fails the saved test if the statement is only wrapped in a transaction', async () => {
+    const test = await search(bugs.statement, 'statement', (result) => {
+      assert.match(result.search.verdict.diagnosis.reaction.en, /A resumed and returned 200/);
+      return readTest(folder.path('.'), result.test);
+    });
+    const { verdict } = await search(bugs.statement, 'wrapped', (_, session) => session.replayTest(test));
+    assert.equal(verdict.outcome, 'violated', verdict.sentence.en);
+  });
+
+  it('passes the error of a delayed commit on to the service', () => {
+    const env = { PGOPTIONS: '-c default_transaction_isolation=serializable' };
+    const query = `SELECT count(*) FROM line HAVING count(*) <> ${variable('count.2xx')} OR count(*) <> 1`;
+    return search({ ...bugs.statement, env, query, faults: ['slow-commit'] }, 'serializable', (result) => {
+      assertPassed(result);
+      assert.ok(result.search.places.some(({ trials }) => trials[0].name === 'slow-commit'));
+    });
+  });
 
   it('lets a gateway time out on a slow callee', () =>
     search({ ...bugs.slow, ...callee({ gatewayTimeout: '50ms' }), faults: ['slow-callee'] }, 'slow', assertPassed));

@@ -10,13 +10,13 @@ export const appFaultKinds = Object.keys(serviceFaults) as AppFaultKind[];
 /** The faults that a search injects unless the service file lists its own. */
 export const defaultAppFaults = appFaultKinds.filter((kind) => !serviceFaults[kind].optIn);
 
-/** Returns whether a fault is a pause that lasts until a timeout or a startup has ended. */
-export const isSlowPause = (fault: AppFaultKind | undefined): boolean =>
-  fault === 'long-pause' || fault === 'restart-peer' || fault === 'slow-callee';
+/** Returns whether a fault is a pause that is never combined with another fault. */
+export const isSolePause = (fault: AppFaultKind | undefined): boolean =>
+  fault === 'long-pause' || fault === 'restart-peer' || fault === 'slow-callee' || fault === 'slow-commit';
 
 /** Returns whether a fault holds a request at a command, and then lets it continue. */
 export const isPause = (fault: AppFaultKind | undefined): boolean =>
-  fault === 'pause' || fault === 'skip-time' || isSlowPause(fault);
+  fault === 'pause' || fault === 'skip-time' || isSolePause(fault);
 
 /** Returns whether a fault only selects an order of events, so that nothing fails. */
 export const isInterleaving = (fault: AppFaultKind): boolean => isPause(fault) || fault === 'late-message';

@@ -2,6 +2,7 @@
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { StatementPosition } from '../../../common/protocol/statement-position.ts';
+import type { MessageRewriter } from '../../network/message-rewriter.ts';
 import { type DecodedCommand, type DecodedReply, type Decoder, type DecoderListener, tlsHandshake } from './decoder.ts';
 import type { WireProtocol } from './wire-protocol.ts';
 
@@ -14,12 +15,12 @@ export interface RelayHandler {
   readonly listener: Pick<DecoderListener, 'session' | 'database' | 'loginFailed' | 'watchFired'>;
   /**
    * Handles a command. The server receives the command when `send` is called, and the program receives the reply when
-   * the returned promise settles. `send` rejects if the connection closes first.
+   * the returned promise settles. `send` rejects if the connection closes first. Its argument delays an implicit commit.
    */
   pass(
     command: DecodedCommand,
     position: Pick<Exchange, 'offset' | 'statements'>,
-    send: () => Promise<DecodedReply | undefined>,
+    send: (beforeCommit?: () => Promise<void>) => Promise<DecodedReply | undefined>,
   ): Promise<unknown>;
   /** Reports traffic that cannot be decoded. A TLS connection is closed, and any other traffic is forwarded unchanged. */
   unreadable(reason: 'tls' | 'undecodable'): void;
@@ -39,6 +40,8 @@ interface Exchange {
   statements?: StatementPosition | undefined;
   command?: DecodedCommand | undefined;
   reply?: DecodedReply;
+  /** Hides the commands that delay the commit. */
+  replies?: MessageRewriter | undefined;
 }
 
 /**
@@ -97,7 +100,7 @@ export class RelayConnection {
     this.#server.on('end', () => this.#deliver());
     program.on('data', (bytes) => (this.#isOpen ? this.#toServer(bytes) : this.#reading(() => this.#take(bytes))));
     this.#server.on('data', (chunk: Buffer) => {
-      const bytes = this.#rewriter?.replies.push(chunk) ?? chunk;
+      const bytes = (this.#exchange.replies ?? this.#rewriter?.replies)?.push(chunk) ?? chunk;
       if (this.#isOpen) program.write(bytes);
       else this.#reading(() => this.#receive(bytes));
     });
@@ -170,7 +173,10 @@ export class RelayConnection {
     const isSent = !exchange.command;
     if (isSent) await this.#roundTrip();
     if (!exchange.command) return undefined;
-    return this.#handler.pass(exchange.command, exchange, async () => {
+    return this.#handler.pass(exchange.command, exchange, async (beforeCommit) => {
+      // In the middle of a pipeline, a statement does not commit.
+      if (beforeCommit && !isSent && !this.#requests[0]?.prompt)
+        exchange.replies = this.#handler.wire.holdCommit?.((bytes) => this.#toServer(bytes), beforeCommit);
       if (!isSent) await this.#roundTrip();
       return exchange.reply;
     });

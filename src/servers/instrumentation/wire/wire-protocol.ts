@@ -33,6 +33,11 @@ export interface WireProtocol {
    * that the program sends and receives.
    */
   rewriter?(client: string): Readonly<Record<Direction, MessageRewriter>>;
+  /**
+   * Makes the next request's statement, which must not be in a transaction, wait for `hold` before it commits. Returns
+   * the rewriter for the replies.
+   */
+  holdCommit?(write: (bytes: Buffer) => void, hold: () => Promise<void>): MessageRewriter;
 }
 
 export interface Frame {

@@ -24,6 +24,14 @@ export const framing: Framing = {
   },
 };
 
+export function encode(type: string, body = ''): Buffer {
+  const bytes = Buffer.from(`${type}\0\0\0\0${body}`);
+  bytes.writeInt32BE(bytes.length - 1, 1);
+  return bytes;
+}
+
+export const typeOf = (message: Buffer): string => message.toString('latin1', 0, 1);
+
 export type ServerError = NonNullable<DecodedReply['error']>;
 
 /** Reads an ErrorResponse. After a fatal error, the server closes the connection. */

@@ -1,13 +1,14 @@
 /** Postgres protocol support for the lab relay. */
 import type { WireProtocol } from '../../instrumentation/wire/wire-protocol.ts';
 import { PostgresDecoder } from './decoder.ts';
-import { framing } from './messages.ts';
+import { heldCommit } from './held-commit.ts';
+import { encode, framing } from './messages.ts';
 
 /** The longest message that the relay buffers, in bytes. */
 const maxBuffered = 64 * 2 ** 20;
 /** Type bytes for Parse, Bind, Describe and Close. The relay forwards these messages together with the next message. */
 const preparing = 'PBDC';
-const flush = Buffer.from('H\0\0\0\x04');
+const flush = encode('H');
 
 export const addresses: WireProtocol['addresses'] = (
   { host, port, user = '', password = '', database = '' },
@@ -24,6 +25,8 @@ export const addresses: WireProtocol['addresses'] = (
 
 /** Labs identify a Postgres client by its application name, not by its session. */
 export const decoder: WireProtocol['decoder'] = (listener) => new PostgresDecoder({ ...listener, session: undefined });
+
+export const holdCommit: WireProtocol['holdCommit'] = heldCommit;
 
 export const frameRequest: WireProtocol['frameRequest'] = (bytes) => {
   let hasExecute = false;

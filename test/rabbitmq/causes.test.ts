@@ -128,5 +128,9 @@ describe('the cause of a failure that involves messages', function () {
       await failureOf('send/once', 'drop-request', { env: { STAYS_DISCONNECTED: 1 } }),
       /no longer consumed/,
     );
+    assert.match(
+      await failureOf('persist/once', 'restart-broker', { env: { CONNECTS_ONCE: 1 } }),
+      /no longer consumed/,
+    );
   });
 });

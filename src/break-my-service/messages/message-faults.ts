@@ -1,11 +1,14 @@
 /** The faults at messages. Each is something that a broker or a network can do. */
-import { setImmediate as nextTurn } from 'node:timers/promises';
+import { setTimeout as delay, setImmediate as nextTurn } from 'node:timers/promises';
 import { until } from '../../common/platform/timeouts.ts';
 import type { AppFaultKind } from '../../common/protocol/app/cases.ts';
 import { linkName } from '../run/call-faults.ts';
 import type { Execution } from '../run/execution.ts';
 import type { AppStage, Injected } from '../run/stage.ts';
 import { awaitsBroker } from './message-log.ts';
+
+/** How long a restarting broker refuses connections, in milliseconds. */
+const downtime = 1000;
 
 /** Loses a publish or an acknowledgment. TCP loses data only together with the connection. */
 export function loseCommand(stage: AppStage, step: Execution): undefined {
@@ -36,7 +39,10 @@ async function restartBroker(stage: AppStage): Promise<void> {
   );
   stage.trace.fault('restart-broker', 'rabbitmq')();
   stage.isDamaged = true;
+  const upAt = performance.now() + downtime;
+  for (const { service, gateway } of processes) if (!service?.helper) gateway.brokerDownUntil = upAt;
   stage.losses = await broker?.restart(relays);
+  await delay(Math.max(0, upAt - performance.now()));
   await Promise.all(
     processes.map(
       async (one) => (await subscriptions.untilResumed(one, signal)) && subscriptions.untilReconnected(one, signal),

@@ -116,6 +116,8 @@ export class Gateway {
   unreadable: SandboxKind | undefined;
   /** The `performance.now()` of the latest reply. */
   activeAt = 0;
+  /** The `performance.now()` until which the broker refuses the process's new connections. */
+  brokerDownUntil = 0;
   readonly #options: GatewayOptions;
   readonly #interceptor: Interceptor | undefined;
   readonly #listeners: Server[] = [];
@@ -268,6 +270,10 @@ export class Gateway {
   }
 
   #acceptMessages(server: Endpoint, socket: Socket): void {
+    if (performance.now() < this.brokerDownUntil) {
+      socket.resetAndDestroy();
+      return;
+    }
     const [connection, relayEnd] = this.#connect('rabbitmq', server, socket);
     const origins = this.#track(connection);
     // Each channel can have a command in progress.

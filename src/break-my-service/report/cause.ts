@@ -106,7 +106,8 @@ function interleavingCause(calls: Calls, located: Race | undefined): Cause | und
     return { cited: raceCitations(race), remedy: isUnclaimed ? 'unclaimedWork' : remedy };
   }
   const [conflict, check] = overlap;
-  if (check) return { cited: cite({ conflict, check }), remedy: 'unclaimedWork' };
+  // Two pollers often overlap harmlessly, which does not explain a failure that needs a request's pause.
+  if (check && !paused?.attempt) return { cited: cite({ conflict, check }), remedy: 'unclaimedWork' };
   const later = writes.applied.filter((write) => write.parent === paused?.parent && sentAt(write) >= sentAt(paused));
   const write = writes.likeliest(later).find((one) => conflictOf(one, writes.applied));
   return write && { cited: cite({ conflict: conflictOf(write, writes.applied), write }) };

@@ -159,6 +159,11 @@ export function describeReaction(calls: Calls): Text {
   const failed = injected.flatMap(({ fault: { fault }, step }) =>
     withCallers(step).filter((one) => (isPause(fault) ? calls.hasTimedOut(one) : calls.hasFailed(one))),
   );
+  const arrivedDuringPause = ({ invoke: { index } }: Attempt): boolean =>
+    injected.some(
+      ({ fault, step: { attempt } }) =>
+        isPause(fault.fault) && attempt && attempt.invoke.index < index && index < endOf(attempt),
+    );
   const blocked: Text[] = [];
   const endings = trace.attempts
     .toSorted((a, b) => endOf(a) - endOf(b))
@@ -214,7 +219,8 @@ export function describeReaction(calls: Calls): Text {
           ? ending(`${process} then sent ${later.en}`, `${process} 随后发送了 ${later['zh-cn']}`)
           : text(`${process} ${result.en}.`, `${process} ${result['zh-cn']}。`);
       }
-      if (!sent[0]?.overtakes) return withWrites(`${process} received ${operation}`, `${process} 收到 ${operation}`);
+      if (!sent[0]?.overtakes && !(sent[0] && arrivedDuringPause(attempt)))
+        return withWrites(`${process} received ${operation}`, `${process} 收到 ${operation}`);
       const next = sent.find(({ overtakes }) => !overtakes)?.command.statement.label;
       if (!next)
         return withWrites(`During the pause, ${process} ran ${operation}`, `暂停期间，${process} 执行了 ${operation}`);

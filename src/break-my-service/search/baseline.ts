@@ -6,6 +6,7 @@ import type { Behavior } from '../run/behavior.ts';
 import type { Execution } from '../run/execution.ts';
 import { finalAttempts } from '../run/invariants.ts';
 import type { CaseRun, RunMode } from '../run/run-case.ts';
+import { pointKey } from '../run/trace.ts';
 import { AppFileError } from '../service-file/app-file-error.ts';
 import type { HttpRequest } from '../service-file/config.ts';
 import type { App } from '../service-file/read.ts';
@@ -30,6 +31,20 @@ export function firstEqual(together: readonly HttpRequest[], request: number): n
 }
 
 const hasPoints = ({ stage }: CaseRun): boolean => stage.trace.steps.some(({ after }) => after);
+
+const requestPoints = ({ stage }: CaseRun): string[] =>
+  stage.trace.steps.flatMap(({ after, attempt }) => (after && attempt ? pointKey(after) : []));
+
+/**
+ * Returns whether a library sent a step's statement on its own during the step's request, so that the number of
+ * executions is chance. Redisson's watchdog does so several times a second after a busy scenario.
+ */
+export function dependsOnTimer({ runs }: Baseline, { attempt, command }: Execution): boolean {
+  const same = runs
+    .flatMap(({ stage }) => stage.trace.steps)
+    .filter((one) => one.attempt === attempt && one.command.statement.shape === command.statement.shape);
+  return same.some(({ invoke }) => invoke?.line) && same.some(({ invoke }) => !invoke?.line);
+}
 
 export interface SerialRunner {
   readonly behavior: Behavior;
@@ -80,7 +95,12 @@ export async function runBaseline(
   const runs: CaseRun[] = [];
   const leases = new Map<Execution, number>();
   for (const expected of observed) {
-    const run = await runner.serial(expected.planned.order, 'measure', expected);
+    const measure = (): Promise<CaseRun> => runner.serial(expected.planned.order, 'measure', expected);
+    const first = await measure();
+    // A library's timer, such as a lock's watchdog, can fire during a request. No later run would reach its command.
+    const usual = new Set(requestPoints(expected));
+    const isStray = !first.violation && requestPoints(first).some((one) => !usual.has(one));
+    const run = isStray ? await measure() : first;
     learnPace(behavior, run.stage.trace);
     for (const [step, ms] of learnLeases(behavior, run.stage.trace)) leases.set(step, ms);
     runs.push(run);

@@ -16,6 +16,7 @@ import { maxCallerTimeout } from '../run/call-faults.ts';
 import { activityOf, type Execution, requestOf } from '../run/execution.ts';
 import { type CaseRun, isReached } from '../run/run-case.ts';
 import type { Injected } from '../run/stage.ts';
+import { dependsOnTimer } from './baseline.ts';
 import { CallCoverage } from './call-coverage.ts';
 import { EquivalentCrashes } from './equivalent-crashes.ts';
 import { EquivalentPauses, snapshotReads } from './equivalent-pauses.ts';
@@ -221,11 +222,12 @@ export class CaseMap {
       const [
         {
           fault: { side, request, occurrence },
-          step: { command, attempt, handling, invoke },
+          step,
           planned,
           behind,
         },
       ] = entries;
+      const { command, attempt, handling, invoke } = step;
       const number = request && planned.order.length > 1 ? ` (${request})` : '';
       const task = attempt?.invoke.operation ?? handling?.arrival.command.statement.label;
       return {
@@ -236,7 +238,7 @@ export class CaseMap {
         line: invoke?.line,
         ...(behind && { behind: describeFault(behind) }),
         // Background commands, and the reactions to a fault, can depend on timing that the search cannot repeat.
-        ...((!request || behind) &&
+        ...((!request || behind || dependsOnTimer(this.#runner.baseline, step)) &&
           entries.every(({ result }) => result.outcome === 'unreached') && { incidental: true }),
         trials: entries.map(({ fault, result }) => ({ name: caseName(fault), ...result })),
       };

@@ -57,6 +57,7 @@ const bugs = {
     title: 'a row that a prepared statement claims through a subquery',
     ...{ route: 'claim', times: 2, query: 'SELECT * FROM line OFFSET 1', by: 'slow-commit' },
     advice: /SKIP LOCKED/,
+    reaction: /^During the pause, B ran POST \/claim until it had to wait at UPDATE card/,
   },
   pool: {
     title: 'a pool that loses a connection with each error',
@@ -90,6 +91,7 @@ describe('what else happens during a request', function () {
       search(bug, name, async ({ search: found, test }, session) => {
         assert.equal(found.faults?.map(({ kind }) => kind).join(), bug.by, searchSummary(found).en);
         assert.match(found.verdict.diagnosis.advice.en, bug.advice);
+        if (bug.reaction) assert.match(found.verdict.diagnosis.reaction.en, bug.reaction);
         const { verdict } = await session.replayTest(await readTest(folder.path('.'), test));
         assert.equal(verdict.finding?.invariant, found.verdict.finding.invariant, verdict.sentence.en);
       }));
@@ -120,6 +122,11 @@ describe('what else happens during a request', function () {
       assertPassed(result);
       assert.ok(result.search.places.some(({ trials }) => trials[0].name === 'slow-commit'));
     });
+  });
+
+  it('passes if a stray command lands in one of the serial runs', async () => {
+    const scenario = { route: 'stray', query: 'SELECT * FROM line OFFSET 1', faults: ['drop-reply'] };
+    for (const request of [1, 2, 3, 4]) await search(scenario, request, assertPassed);
   });
 
   it('lets a gateway time out on a slow callee', () =>

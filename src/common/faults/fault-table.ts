@@ -190,7 +190,7 @@ export const faultTable = {
       'hold:discard-once': lostReply('answer-lost', 'misses a response', '丢失响应'),
       'hold:discard-repeatedly': lostReply('answers-lost', 'misses several responses', '连续丢失响应'),
       'hold:discard-late': lostReply('response-lost-late', 'notices a lost response late', '很晚才发现响应丢失'),
-      'hold:gateway': lostReply('bad-gateway', 'gets a 502 for a call that ran', '调用已执行却收到 502'),
+      'hold:gateway': lostReply('gateway-error', 'gets a 502 for a call that ran', '调用已执行却收到 502'),
     },
     severed: { name: 'lose', diagram: text('link drops responses', '链路丢弃响应') },
     service: {
@@ -314,8 +314,8 @@ export const faultTable = {
       stop: pause('overtaken', 'is overtaken by other requests', '被其他请求赶超'),
       'stop:long': pause('long-delay', 'is delayed until other work has ended', '被耽搁到其他操作结束'),
       'stop:restart': pause('peer-restart', 'is paused while another instance starts', '暂停期间另一个实例启动'),
-      'stop:commit': pause('slow-commit', 'is paused before a statement commits', '在语句提交前暂停'),
-      'stop:callee': pause('slow-callee', 'is paused until its caller gives up', '暂停到调用方放弃'),
+      'stop:commit': pause('commit-delay', 'is paused before a statement commits', '在语句提交前暂停'),
+      'stop:callee': pause('callee-delay', 'is paused until its caller gives up', '暂停到调用方放弃'),
     },
     service: {
       name: 'pause',

@@ -75,7 +75,16 @@ describe('faults at calls between services', function () {
       assert.ok(!result.search.found && isComplete(result.search));
       assert.deepEqual(
         trialsAt(result, 'POST /reserve').map(({ name, outcome }) => outcome === 'holds' && name),
-        ['dies', 'requests-lost', 'unavailable', 'bad-gateway', 'late-delivery', 'answer-lost', 'dies', 'callee-crash'],
+        [
+          'dies',
+          'requests-lost',
+          'unavailable',
+          'gateway-error',
+          'late-delivery',
+          'answer-lost',
+          'dies',
+          'callee-crash',
+        ],
       );
       assert.ok(trialsAt(result, 'POST /release').some(({ outcome }) => outcome === 'holds'));
     });

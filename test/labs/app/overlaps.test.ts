@@ -120,7 +120,7 @@ describe('what else happens during a request', function () {
     const query = `SELECT count(*) FROM line HAVING count(*) <> ${variable('count.2xx')} OR count(*) <> 1`;
     return search({ ...bugs.statement, env, query, faults: ['slow-commit'] }, 'serializable', (result) => {
       assertPassed(result);
-      assert.ok(result.search.places.some(({ trials }) => trials[0].name === 'slow-commit'));
+      assert.ok(result.search.places.some(({ trials }) => trials[0].name === 'commit-delay'));
     });
   });
 

@@ -70,8 +70,7 @@ async function measure(runner: ScenarioRunner, direct: DirectServices, series: S
     const began = performance.now();
     const run = await runner.run(planned);
     const measured = performance.now() - began - (kind === 'late-request' ? callTimeout : 0);
-    if (!isReached(run) || run.violation || run.stage.callerKeptWaiting)
-      throw new Error(`"${scenario}" did not pass with ${label} injected.`);
+    if (!isReached(run) || run.violation) throw new Error(`"${scenario}" did not pass with ${label} injected.`);
     times.push({ measured, plain, calls: run.stage.trace.steps.filter(({ command }) => command.call).length });
   }
   await deployment.discardSpares();

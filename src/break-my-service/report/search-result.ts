@@ -24,13 +24,12 @@ export async function searchResultOf(
   const { scenario, warnings, notes, baseline, deployment, effects } = runner;
   const { app, signal, credentials } = deployment.sandbox;
   const serial = serialGaps(app, baseline);
-  const gaps = [...searched, ...serial, ...map.calls.gaps];
+  const gaps = [...searched, ...serial];
   if (!failure && !isPartial && !signal.aborted && searched.length + unconfirmed.length === 0) {
     const untested = effects.requireTested(baseline.runs);
     gaps.push(...effects.mistyped(baseline.runs));
     if (map.withOutcome('holds').length + map.withOutcome('untried').length === 0) throw noFaultApplies(runner);
-    if (gaps.length === 0 && isFullyTested(map.places))
-      notes.push(...untested, ...map.calls.notes, ...(await notesOnPass(runner)));
+    if (gaps.length === 0 && isFullyTested(map.places)) notes.push(...untested, ...(await notesOnPass(runner)));
   }
   // The work that a scenario leaves out can be what violates an invariant.
   if (failure) notes.push(...serial);
@@ -116,8 +115,8 @@ function noFaultApplies({ scenario, deployment: { sandbox } }: ScenarioRunner): 
     ['scenarios', scenario, 'together'],
     text('the scenario tested nothing, because no fault could be injected', '该场景没有起到测试作用：无法注入任何故障'),
     text(
-      'Check "faults" and "ignore". A pause needs a second request or background work, a crash needs a write, a time skip needs a lease or "skipTime", and a server error needs a Postgres, MariaDB or Redis command. The faults at calls need a call to an entry of "services", and a late delivery needs a caller that times out or "gatewayTimeout".',
-      '请检查 "faults" 和 "ignore"。暂停需要第二个请求或后台任务，宕机需要写入操作，时间跳跃需要租约或 "skipTime"，服务器报错需要发往 Postgres、MariaDB 或 Redis 的命令。调用处的故障需要对 "services" 中某一项的调用，延迟送达还需要调用方会超时，或设置了 "gatewayTimeout"。',
+      'Check "faults" and "ignore". A pause needs a second request or background work, a crash needs a write, a time skip needs a lease or "skipTime", and a server error needs a Postgres, MySQL, MariaDB or Redis command. The faults at calls need a call to an entry of "services".',
+      '请检查 "faults" 和 "ignore"。暂停需要第二个请求或后台任务，宕机需要写入操作，时间跳跃需要租约或 "skipTime"，服务器报错需要发往 Postgres、MySQL、MariaDB 或 Redis 的命令。调用处的故障需要对 "services" 中某一项的调用。',
     ),
   );
 }

@@ -62,11 +62,13 @@ export function slowCallee(stage: AppStage, { fault, step }: Injected): Promise<
 
 /**
  * Resolves when the caller has timed out and reacted. The workload ends the hold as it ends a pause. A caller that keeps
- * waiting gets the callee's response, because nothing can overtake its call.
+ * waiting gets a gateway's 504, and gets it at once in later runs.
  */
 function outlastCaller(stage: AppStage, step: Execution, end: () => void): Promise<void> {
-  const { connection, call } = step.command;
-  const { gatewayTimeout } = stage.deployment.config.services[connection.server] ?? {};
+  const { connection, call, statement } = step.command;
+  const { config, patientCalls } = stage.deployment;
+  const name = `${connection.gateway.service} ${connection.server} ${statement.label}`;
+  const limit = config.services[connection.server]?.gatewayTimeout ?? (patientCalls.has(name) ? 0 : maxCallerTimeout);
   const { promise, resolve } = Promise.withResolvers<void>();
   const stopWaiting = (): void => {
     clearTimeout(timer);
@@ -74,22 +76,17 @@ function outlastCaller(stage: AppStage, step: Execution, end: () => void): Promi
     stage.resetProgress();
     stage.wake();
   };
-  const release = (): void => {
+  const timer = setTimeout(() => {
+    if (stage.awaitsTimeout) patientCalls.add(name);
+    stopWaiting();
+    call?.respond(gatewayError(504, 'Gateway Timeout'));
+  }, limit);
+  stage.delayed = step;
+  stage.pauses.push(() => {
     stopWaiting();
     end();
     resolve();
-  };
-  const timer = setTimeout(() => {
-    const isWaiting = stage.awaitsTimeout;
-    stopWaiting();
-    if (gatewayTimeout !== undefined) return call?.respond(gatewayError(504, 'Gateway Timeout'));
-    if (!isWaiting) return;
-    stage.callerKeptWaiting = true;
-    stage.pauses.splice(stage.pauses.indexOf(release), 1);
-    release();
-  }, gatewayTimeout ?? maxCallerTimeout);
-  stage.delayed = step;
-  stage.pauses.push(release);
+  });
   void call?.closed.then(stopWaiting);
   return promise;
 }

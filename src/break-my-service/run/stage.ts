@@ -64,8 +64,6 @@ export class AppStage implements Interceptor {
   isDamaged = false;
   /** The {@link heldCall}, until its caller gives up. */
   delayed: Execution | undefined;
-  /** Whether the hold of that call ended before the caller gave up. */
-  callerKeptWaiting = false;
   /** Until this time, in nanoseconds, a pause goes on although other requests are waiting. */
   pausedUntil = 0;
   /** The latest command of a request that waited during a pause, in a way that its own code can end. */

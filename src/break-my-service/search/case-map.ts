@@ -17,7 +17,6 @@ import { activityOf, type Execution, requestOf } from '../run/execution.ts';
 import { type CaseRun, isReached } from '../run/run-case.ts';
 import type { Injected } from '../run/stage.ts';
 import { dependsOnTimer } from './baseline.ts';
-import { CallCoverage } from './call-coverage.ts';
 import { EquivalentCrashes } from './equivalent-crashes.ts';
 import { EquivalentPauses, snapshotReads } from './equivalent-pauses.ts';
 import { faultRanks } from './fault-ranks.ts';
@@ -68,7 +67,6 @@ export class CaseMap {
   readonly #hasSecondFaults: boolean;
   readonly kinds: readonly AppFaultKind[];
   readonly isSmall: boolean;
-  readonly calls: CallCoverage;
   readonly followers: SecondFaults;
   readonly further: FurtherCases;
 
@@ -82,7 +80,6 @@ export class CaseMap {
     const scenario = runner.deployment.scenario(runner.scenario);
     const hasBackground = runner.behavior.reaction > 0 || runner.behavior.hasMessages;
     this.#runner = runner;
-    this.calls = new CallCoverage(runs);
     this.followers = new SecondFaults(scenario.together, runs);
     this.kinds = kinds ?? scenario.faults;
     this.further = new FurtherCases(this.kinds);
@@ -124,10 +121,8 @@ export class CaseMap {
   isSkipped(planned: AppCase): boolean {
     const entry = this.#entries.get(planned);
     if (!entry || entry.behind) return this.further.isSkipped(planned);
-    const { fault, step, result } = entry;
+    const { fault, result } = entry;
     if (result.outcome !== 'untried') return false;
-    if (fault.fault === 'late-request') return this.calls.isAwaited(step);
-    if (fault.fault === 'slow-callee') return this.calls.isAwaited(step.within?.call ?? step);
     if (fault.fault === 'long-pause') return this.#lockWaits.isSkipped(fault);
     if (this.hasOutsideState || this.#runner.deployment.config.allPauses) return false;
     return this.#equivalent.pause.has(planned) || this.#equivalent.crash.has(planned);
@@ -189,11 +184,10 @@ export class CaseMap {
   record(run: CaseRun): void {
     const { planned, violation, verdict, stage } = run;
     const entry = this.#entries.get(planned);
-    this.calls.record(run);
     this.#lockWaits.record(run);
     if (entry || this.further.faults.has(planned)) this.further.record(run);
     const followers = this.followers.record(run);
-    if (!entry || (stage.callerKeptWaiting && !violation)) return;
+    if (!entry) return;
     entry.result = violation
       ? { outcome: 'broke', sentence: verdict.sentence }
       : { outcome: isReached(run) ? 'holds' : 'unreached' };

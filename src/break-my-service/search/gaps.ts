@@ -58,14 +58,24 @@ export class Gaps {
     this.#usual = config.outcome ? undefined : new Set(responsesIn(runs).map(apparentOutcome));
     const unchecked = missingInvariant(this.#scenario);
     if (unchecked) this.#sentences.set('invariant', unchecked);
+    for (const run of runs) this.record(run);
   }
 
   get sentences(): Text[] {
     return [...this.#sentences.values()];
   }
 
-  /** Notes a request that should have been retried, but whose failure has a 2xx status. */
+  /** Notes calls that got no faults, and a request that should have been retried, but whose failure has a 2xx status. */
   record({ stage }: CaseRun): void {
+    for (const name of stage.deployment.running.flatMap(({ gateway }) => gateway.undecoded)) {
+      this.#sentences.set(
+        `undecoded ${name}`,
+        text(
+          `Traffic to ${name} was not plain HTTP/1, so it received no faults. Call it over plain HTTP, or mark it with "helper": true.`,
+          `发往 ${name} 的流量不是明文 HTTP/1，因此没有被注入故障。请改用明文 HTTP 调用它，或为它设置 "helper": true。`,
+        ),
+      );
+    }
     for (const attempt of finalAttempts(stage)) {
       const { request, response, invoke } = attempt;
       if (!response || !this.#scenario.together[request - 1]?.retry || !stage.hasFailedCommand(attempt)) continue;

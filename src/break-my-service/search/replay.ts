@@ -8,7 +8,6 @@ import { isConfirmed } from '../../common/verdicts/failure-kinds.ts';
 import { notReproduced, unconfirmedFailure } from '../../common/verdicts/scene-evidence.ts';
 import { explain } from '../report/explain.ts';
 import { type CaseRun, isEvident, isReached } from '../run/run-case.ts';
-import { lateDeliveryNotTested } from './call-coverage.ts';
 import { hasInvariant, missingInvariant } from './gaps.ts';
 import type { ScenarioRunner } from './scenario-runner.ts';
 import { searchScenario } from './search-scenario.ts';
@@ -49,8 +48,6 @@ export async function replayCase(runner: ScenarioRunner, planned: AppCase): Prom
     return inconclusive(run, notReproduced, unconfirmedFailure(verdict));
   const unchecked = missingInvariant(runner.deployment.scenario(planned.scenario));
   if (unchecked && !run.violation) return inconclusive(run, noInvariant, unchecked);
-  if (run.stage.heldCall && run.stage.callerKeptWaiting && !run.violation)
-    return inconclusive(run, 'no-timeout', lateDeliveryNotTested([run.stage.heldCall]));
   if (run.violation || isReached(run)) return { run, verdict };
   const sentence = text(
     'The fault was not injected, because the service did not send the expected command.',

@@ -60,8 +60,8 @@ export const service = v.strictObject({
   ),
   gatewayTimeout: optional(
     duration,
-    'The time after which a delayed call to the service gets a 504, as from a gateway. By default, only the caller can give up.',
-    '对该服务的调用被延迟多久之后，像网关那样返回 504。默认只由调用方自行放弃。',
+    'The time after which a delayed call to the service gets a 504, as from a gateway. Default: 6s.',
+    '对该服务的调用被延迟多久之后，像网关那样返回 504。默认为 6s。',
   ),
 });
 

@@ -31,6 +31,8 @@ export class Deployment {
   observer: Interceptor | undefined;
   /** The Lua scripts that the service has sent. Later runs refer to them only by digest. */
   readonly scripts = new Set<string>();
+  /** The calls whose callers did not time out by themselves. */
+  readonly patientCalls = new Set<string>();
   readonly startup = new StartupLog();
   readonly subscriptions = new Subscriptions();
   /** How long instance A took to start, in milliseconds. */

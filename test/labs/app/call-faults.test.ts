@@ -12,7 +12,6 @@ const start = [process.execPath, join(import.meta.dirname, '../../fixtures/app/c
 const agree = 'SELECT * FROM orders LEFT JOIN hold ON true WHERE accepted::int <> coalesce(units, 0)';
 const order = (query, faults?) => ({ together: [{ send: `POST /order?${query}` }], noRows: { agree }, faults });
 const limits = { seconds: 1, extent: 'whole', seed: 1 } as const;
-const notesOf = ({ notes }) => notes.map(({ en }) => en).join('\n');
 const trialsAt = ({ search }, label) =>
   search.places.filter(({ command }) => command === label).flatMap(({ trials }) => trials);
 
@@ -90,16 +89,23 @@ describe('faults at calls between services', function () {
     });
   });
 
-  itInFullSuite('claim no late delivery if the caller never gives up, unless a gateway does', async () => {
-    const scenarios = { waits: order('release', ['late-request', 'unavailable']) };
-    const found = await withServices(scenarios, (one) => one.search('waits', limits), { gatewayTimeout: '50ms' });
-    assert.equal(found.search.faults[0].kind, 'late-request');
-    await withServices(scenarios, async (session) => {
-      const result = await session.search('waits', limits);
-      assert.deepEqual(trialsAt(result, 'POST /reserve'), [{ name: 'unavailable', outcome: 'holds' }]);
-      assert.match(notesOf(result), /Late delivery of POST \/reserve \(stock\) was not tested/);
-      const { verdict } = await session.replayTest(JSON.parse(await readFile(found.test, 'utf8')));
-      assert.equal(verdict.outcome, 'unknown');
+  itInFullSuite('deliver a call late, after a 504, if its caller never gives up', async () => {
+    const scenarios = {
+      waits: order('release', ['late-request']),
+      fenced: order('release&fence', ['late-request', 'slow-callee']),
+    };
+    const found = await withServices(scenarios, async (session) => {
+      const result = await session.search('fenced', limits);
+      assert.ok(!result.search.found && isComplete(result.search));
+      assert.deepEqual(trialsAt(result, 'POST /reserve'), [{ name: 'late-delivery', outcome: 'holds' }]);
+      return session.search('waits', limits);
     });
+    assert.equal(found.search.faults[0].kind, 'late-request');
+    assert.match(found.search.verdict.diagnosis.reaction.en, /504/);
+    for (const stock of [{}, { gatewayTimeout: '50ms' }]) {
+      const saved = JSON.parse(await readFile(found.test, 'utf8'));
+      const { verdict } = await withServices(scenarios, (session) => session.replayTest(saved), stock);
+      assert.equal(verdict.outcome, 'violated');
+    }
   });
 });

@@ -83,8 +83,8 @@ export class Calls {
 
   /** A caller can stop waiting without closing its connection. */
   hasTimedOut(call: Execution): boolean {
-    const { injected, heldCall, callerKeptWaiting } = this.run.stage;
-    if (call === heldCall) return !callerKeptWaiting;
+    const { injected, heldCall } = this.run.stage;
+    if (call === heldCall) return true;
     return call.command.call?.isClosed === true && injected.every(({ fault }) => isPause(fault.fault));
   }
 

@@ -87,7 +87,8 @@ export class Inspector {
     },
     reply: (command, reply) => {
       this.#log.reply(command, reply);
-      this.#earlyReleases.during(command, () => this.#tracker(command.connection.server)?.reply?.(command, reply));
+      this.#tracker(command.connection.server)?.reply?.(command, reply);
+      this.#earlyReleases.reply(command, reply.time);
       this.#blocking.reply(command, reply);
     },
     gap: (connection, reason) => {

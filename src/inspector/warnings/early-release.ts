@@ -28,7 +28,8 @@ interface Release {
   readonly lock: LockRecord;
   readonly holder: Holder;
   readonly time: number;
-  readonly site: CallSite;
+  /** Known once the command that released the lock has its reply. */
+  site?: CallSite;
   /** The statements that ran under the lock. */
   readonly statements: readonly Statement[];
   successor?: Holder | undefined;
@@ -61,19 +62,15 @@ export class EarlyReleases implements TransactionListener {
   readonly #clients = new Map<string, ClientActivity>();
   readonly #releases = new Map<Transaction, Release>();
   #pending: { readonly finding: Finding; readonly due: number; isRefuted(): boolean }[] = [];
-  #command: Command | undefined;
 
   constructor(warn: (finding: Finding) => void) {
     this.#warn = warn;
   }
 
-  /** Attributes the lock changes that `track` publishes to `command`. */
-  during(command: Command, track: () => void): void {
-    this.#command = command;
-    try {
-      track();
-    } finally {
-      this.#command = undefined;
+  /** Call this after the tracker has handled the reply. */
+  reply(command: Command, time: number): void {
+    for (const release of this.#releases.values()) {
+      if (!release.site && isReleasedBy(release, command, time)) release.site = callSiteOf(command.origin);
     }
   }
 
@@ -127,8 +124,7 @@ export class EarlyReleases implements TransactionListener {
     const statements = transaction.statements.filter(
       (one) => ranUnder(holder, one) && !otherHolds.some((other) => ranUnder(other, one)),
     );
-    const site = callSiteOf(this.#command?.connection.client.id === holder.client ? this.#command?.origin : undefined);
-    if (statements.length > 0) this.#releases.set(transaction, { lock, holder, time, site, statements });
+    if (statements.length > 0) this.#releases.set(transaction, { lock, holder, time, statements });
   }
 
   ended(client: string, transaction: Transaction, cause: ChangeCause, time: number): void {
@@ -179,6 +175,14 @@ export class EarlyReleases implements TransactionListener {
   }
 }
 
+/** The next holder's reply can reveal a release before the reply to the command that made it arrives. */
+function isReleasedBy({ lock, holder, time, successor }: Release, command: Command, repliedAt: number): boolean {
+  const { client, server, session } = command.connection;
+  if (client.id !== holder.client || server !== lock.server || command.time > time) return false;
+  if (session !== undefined) return session === holder.session;
+  return successor?.since !== repliedAt && (command.key === undefined || command.args.includes(lock.name));
+}
+
 function findingOf(
   client: string,
   release: Release,
@@ -186,7 +190,7 @@ function findingOf(
   transaction: Transaction,
   time: number,
 ): Finding {
-  const { lock, holder, successor, site } = release;
+  const { lock, holder, successor, site = {} } = release;
   const delay = formatDuration(time - release.time);
   const acquisition = ({ client: who = '?', since, ...acquirer }: Holder): Evidence => ({
     time: since,

@@ -11,10 +11,13 @@ const uuid = '3f2b8c1e-7a4d-4e9b-8c55-0d1e2f3a4b5c';
 describe('the accuracy of Inspector warnings', () => {
   let now: number;
   let inspector: Inspector;
+  /** Whether each connection of 'node' belongs to its own request. */
+  let hasTasks: boolean;
   const connections = new Map<string, Connection>();
 
   beforeEach(() => {
     now = 0;
+    hasTasks = false;
     connections.clear();
     inspector = new Inspector({
       mode: 'sandbox',
@@ -30,18 +33,24 @@ describe('the accuracy of Inspector warnings', () => {
    * Replays a command and its response. 'a' and 'a/2' are two connections of one process. Only the process 'node'
    * reports source lines.
    */
-  function run(kind: Connection['kind'], from: string, [name, ...args]: string[], reply: Omit<Reply, 'time'>): void {
+  function run(kind: Connection['kind'], from: string, words: string[], reply: Omit<Reply, 'time'>): void {
+    send(kind, from, words)(reply);
+  }
+
+  /** Returns a function that replays the response. */
+  function send(kind: Connection['kind'], from: string, [name, ...args]: string[], line = 1) {
     const [id = ''] = from.split('/');
     const session = kind === 'redis' ? undefined : from;
     const known = connections.get(kind + from);
     const connection = known ?? { server: kind, kind, client: { id, pid: 1 }, clientPort: connections.size, session };
     connections.set(kind + from, connection);
     if (!known) inspector.traffic.opened(connection);
-    const origin = id === 'node' ? { line: { file: '/app.mjs', line: 1 } } : {};
+    const origin =
+      id === 'node' ? { line: { file: '/app.mjs', line }, ...(hasTasks && { task: `request:${from}` }) } : {};
     const key = args[name === 'eval' ? 2 : 0];
     const command = { connection, time: ++now, operation: `${kind}.${name}`, key, args, origin };
     inspector.traffic.command(command);
-    inspector.traffic.reply(command, { ...reply, time: ++now });
+    return (reply: Omit<Reply, 'time'>) => inspector.traffic.reply(command, { ...reply, time: ++now });
   }
 
   const redis = (from: string, words: string, value: unknown) => run('redis', from, words.split(' '), { value });
@@ -73,6 +82,30 @@ describe('the accuracy of Inspector warnings', () => {
       run('mariadb', 'a', ['query', 'COMMIT'], { tags: ['COMMIT'], transaction: 'idle' });
       assert.equal(warnings(10_000).length, count);
     });
+  }
+
+  for (const next of ['b', 'node/2']) {
+    for (const [kind, acquire, release, value] of [
+      ['redis', (from) => tryLock(from, 'lock:x', 'OK'), ['del', 'lock:x'], { value: 1 }],
+      [
+        'postgres',
+        (from) => sql(from, 'SELECT pg_advisory_lock(1)'),
+        ['query', 'SELECT pg_advisory_unlock(1)'],
+        { value: [['t']], tags: ['SELECT 1'], transaction: 'open' },
+      ],
+    ] as const) {
+      it(`points at an early release in ${kind} whose reply arrives after ${next} has the lock`, () => {
+        hasTasks = true;
+        acquire('node');
+        sql('node', 'BEGIN', 'UPDATE stock SET n = 1');
+        const reply = send(kind, 'node', [...release], 7);
+        acquire(next);
+        reply(value);
+        sql('node', 'COMMIT');
+        assert.deepEqual(warnings(10_000), ['released-before-commit']);
+        assert.equal(inspector.snapshot().warnings[0]?.line?.line, 7);
+      });
+    }
   }
 
   it('accepts SETNX and EXPIRE of a new key in one MULTI', () => {

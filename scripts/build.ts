@@ -156,7 +156,7 @@ async function copySamples(): Promise<void> {
   await cp(join(root, 'incidents'), join(dist, 'incidents'), { recursive: true, filter: isSampleSource });
 }
 
-/** Runs the generators in child processes, so that watch mode never uses a stale module. */
+/** Also applies the lessons' patches. Runs in child processes, so that watch mode never uses a stale module. */
 async function writeCatalogue(): Promise<void> {
   const run = promisify(execFile);
   await Promise.all([
@@ -185,10 +185,9 @@ async function buildOnce(): Promise<void> {
     [extension, programs, client, nodePreload, webview].map((options) => esbuild.build(options)),
   );
   const others = [
-    copySources(),
+    writeCatalogue().then(copySources),
     copySamples(),
     writeManual(dist),
-    writeCatalogue(),
     writeTypes(join(dist, 'types')),
     writeLibrary(),
   ];
@@ -221,7 +220,9 @@ async function keepBuilding(): Promise<void> {
     if (!file || !/^(labs|patterns|servers|engine|course)$/.test(file.split(sep)[0] ?? '')) return;
     clearTimeout(pending);
     pending = setTimeout(() => {
-      Promise.all([copySources(), writeCatalogue()]).catch((error: Error) => console.error(error.message));
+      writeCatalogue()
+        .then(copySources)
+        .catch((error: Error) => console.error(error.message));
     }, 100);
   });
 }

@@ -11,7 +11,7 @@ import { maskByPosition } from '../common/redaction/credential-patterns.ts';
 import { HumanError } from '../common/text/errors.ts';
 import { text } from '../common/text/text.ts';
 import type { Lab } from '../course/lab.ts';
-import { idOf } from '../course/lookup.ts';
+import { fixedScene, idOf } from '../course/lookup.ts';
 import type { CodeChoice } from '../course/session/choices.ts';
 import { buildLibraryClient, programOfCommand } from '../engine/toolchains/build.ts';
 import { prepareProgram } from '../engine/toolchains/user-program.ts';
@@ -48,7 +48,7 @@ export async function resolveClient(
     const program = await interruptible((signal) => prepareProgram(file, progress.update, signal, python));
     return { client: mine, mine: file, program };
   }
-  if (lab.clients.some(({ id }) => id === client)) return { client };
+  if (lab.clients.some(({ id }) => id === client) || fixedScene(lab, client)) return { client };
   const library = libraryNamed(lab, client);
   return {
     client,

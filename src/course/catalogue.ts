@@ -89,10 +89,12 @@ export async function describeLab(lab: Lab): Promise<LabInfo> {
     ...describeCards(lab, en, zh, folder),
     ...(lab.meanings ? { meanings: lab.meanings } : {}),
     ...(lab.search ? { searched: true } : {}),
-    clients: lab.clients.map((client) => {
-      const { id, title, file, shown } = client;
-      return { id, title, file: shown ?? file, ports: portsOf(lab, client) };
-    }),
+    clients: lab.clients.map(({ id, title, file, shown = file }) => ({
+      id,
+      title,
+      file: shown,
+      ports: portsOf(lab, id),
+    })),
   };
 }
 

@@ -1,7 +1,7 @@
 /** The definition of a lab and its scenes. `planOf` turns a scene into a test plan for the engine. */
 
 import type { Track } from '../common/protocol/catalogue.ts';
-import { solutionClient } from '../common/protocol/client-ids.ts';
+import { fixClient, isFixClient, solutionClient } from '../common/protocol/client-ids.ts';
 import type { HistoryEvent, RunHeader, Verdict } from '../common/protocol/history.ts';
 import type { DataAnnotations } from '../common/protocol/lab-data-annotations.ts';
 import type { Text } from '../common/text/text.ts';
@@ -88,6 +88,8 @@ export function isExpected(
   if (faultless && !((scene.brokenAnyway || scene.faults === false) && outcome === 'violated'))
     return outcome !== 'violated';
   if (outcome === 'violated' && (client === scene.mayFail || (scene.extra && !scene.expect[client]))) return true;
+  // A patch promises nothing about the other scenes.
+  if (outcome === 'violated' && !scene.expect[client] && isFixClient(client)) return client !== fixClient(scene.id);
   return outcome === (scene.expect[client] ?? (scene.beyond ? 'violated' : 'holds'));
 }
 

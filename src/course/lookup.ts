@@ -1,10 +1,10 @@
 /** Looks up labs, scenes and clients by ID, and defines the errors for unknown IDs. */
 
-import { existsSync } from 'node:fs';
-import { isAbsolute, resolve } from 'node:path';
+import { existsSync, readFileSync } from 'node:fs';
+import { basename, isAbsolute, resolve } from 'node:path';
 import { libraryIn } from '../common/course/library-list.ts';
 import { labsFolder } from '../common/platform/package-paths.ts';
-import { mine, reviewPrefix } from '../common/protocol/client-ids.ts';
+import { fixClient, mine, reviewPrefix } from '../common/protocol/client-ids.ts';
 import { HumanError } from '../common/text/errors.ts';
 import { text } from '../common/text/text.ts';
 import type { Lab, Scene } from './lab.ts';
@@ -24,12 +24,37 @@ export function findScene(lab: Lab, id: string): Scene {
   return findById('scene', lab.scenes, id);
 }
 
+interface ClientFiles {
+  readonly id: string;
+  readonly file: string;
+  /** The client's ports have this path, with their own extensions. */
+  readonly ported: string;
+}
+
 /**
- * Finds one of a lab's clients, or the code of one of its reviews.
+ * Finds one of a lab's clients, the code of one of its reviews, or the result of one of its lesson's patches.
  * @throws HumanError 'unknown-client'
  */
-export function findClient(lab: Lab, id: string): Pick<Lab['clients'][number], 'id' | 'file'> {
-  return isReview(lab, id) ? { id, file: `${lab.id}/${id}.ts` } : findById('client', lab.clients, id);
+export function findClient(lab: Lab, id: string): ClientFiles {
+  const scene = fixedScene(lab, id);
+  if (scene) {
+    const { file, ported } = findClient(lab, lessonClient(lab, scene));
+    const folder = `${lab.id}-${id}`;
+    return { id, file: `${folder}/${basename(file)}`, ported: `${folder}/${basename(ported)}` };
+  }
+  const file = isReview(lab, id) ? `${lab.id}/${id}.ts` : findById('client', lab.clients, id).file;
+  return { id, file, ported: id === lab.starter ? lab.exercise.file : file };
+}
+
+/** Returns the ID of the client with which a built-in lab's lesson runs a scene. */
+export function lessonClient(lab: Lab, scene: string): string {
+  return JSON.parse(readFileSync(resolve(labsFolder, lab.id, 'lesson.json'), 'utf8')).scenes[scene].client;
+}
+
+/** If the client is the result of a patch, returns the ID of the scene that the patch fixes. */
+export function fixedScene(lab: Lab, client: string): string | undefined {
+  const scene = lab.folder === undefined ? lab.scenes.find(({ id }) => fixClient(id) === client)?.id : undefined;
+  return scene && existsSync(resolve(labsFolder, lab.id, 'fixes', `${scene}.diff`)) ? scene : undefined;
 }
 
 export function isReview(lab: Pick<Lab, 'id' | 'folder'>, client: string): boolean {

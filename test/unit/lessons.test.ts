@@ -1,25 +1,20 @@
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
-import { fixAt, isSolutionFile, marksAt } from '../../src/common/course/lesson-code.ts';
+import { dirname } from 'node:path';
+import { builtInClient, clientFile } from '../../src/common/course/client-choices.ts';
+import { marksAt } from '../../src/common/course/lesson-code.ts';
 import { answerOf, lessonSteps } from '../../src/common/course/lesson-steps.ts';
-import { labsFolder } from '../../src/common/platform/package-paths.ts';
-import { solutionClient } from '../../src/common/protocol/client-ids.ts';
 import { exerciseLanguageIds } from '../../src/common/protocol/exercise-languages.ts';
 import { describeLab } from '../../src/course/catalogue.ts';
-import { documentPath, readDocument } from '../../src/course/documents/read-document.ts';
+import { readLabFile } from '../../src/course/documents/read-document.ts';
 import { labs } from '../../src/labs/index.ts';
 import { codesOf, runsOf } from '../support/histories/recordings.ts';
 
-/** A longer diff does not fit in the panel. */
-const maxDiffLines = 18;
+/** A learner reads and types a patch, so it adds and removes at most this many lines. */
+const maxChangedLines = 60;
 /** Marks that are further apart do not fit in the editor at a window height of 720 pixels, once long lines wrap. */
 const maxMarkedSpan = 18;
 
-const languagesOf = ({ clients }, client) => [
-  'typescript',
-  ...Object.keys(clients.find(({ id }) => id === client).ports),
-];
+const languagesOf = (info, client) => ['typescript', ...Object.keys(builtInClient(info, client).ports)];
 
 describe('The last lesson on transactions', () => {
   it('asks for each of the six patterns once', async () => {
@@ -67,31 +62,32 @@ for (const lab of labs) {
         if (info.lesson.core || lab.id === 'tcc') assert.ok(languagesOf(info, client).includes('java'), id);
         assert.deepEqual(marks.map(({ language }) => language).sort(), languagesOf(info, client).sort(), id);
         for (const { file, language, ranges } of marks) {
-          if (language !== 'typescript')
-            assert.equal(file, info.clients.find((one) => one.id === client).ports[language]);
+          if (language !== 'typescript') assert.equal(file, builtInClient(info, client).ports[language]);
           const span = Math.max(...ranges.flat()) - Math.min(...ranges.flat()) + 1;
           assert.ok(span > 0 && span <= maxMarkedSpan, `${id} spans ${span} lines of ${file}`);
         }
       }
     });
 
-    it('has something other than the complete solution to show in every scene and fix', async () => {
+    it('shows the code that runs at every scene and fix, which is never the complete solution', async () => {
       const info = await describeLab(lab);
       for (const { id, scene, client } of lessonSteps(info).filter(({ scene }) => scene)) {
-        for (const language of exerciseLanguageIds) {
-          const at = { scene, client };
-          const file = fixAt(info, at, language) ? '' : marksAt(info, at, language).file;
-          assert.ok(!isSolutionFile(file), `${id} in ${language}`);
+        for (const wanted of exerciseLanguageIds) {
+          const { file, language, ranges } = marksAt(info, { scene, client }, wanted);
+          assert.ok(ranges.length > 0 && !/\/solution\.\w+$/.test(file), `${id} in ${language}`);
+          assert.equal(dirname(file), dirname(clientFile(info, client, language)), `${id} in ${language}`);
         }
       }
     });
 
     it('shows its code with comments in one language, on the same lines', async () => {
       const { clients, scenes } = await describeLab(lab);
-      const marked = scenes.flatMap(({ lesson }) => lesson.marks.map(({ file }) => file));
+      const marked = scenes.flatMap(({ lesson }) => [
+        ...lesson.marks.map(({ file }) => file),
+        ...(lesson.fix?.diffs ?? []).map(({ after }) => after),
+      ]);
       for (const file of new Set([...marked, ...clients.flatMap(({ ports }) => Object.values(ports))])) {
-        const read = async (language) =>
-          (await readDocument(dirname(labsFolder), documentPath(file), language)).split('\n');
+        const read = async (language) => (await readLabFile(file, language)).split('\n');
         const [en, zh] = [await read('en'), await read('zh-cn')];
         const isComment = (line) => /^\s*(\/\/|\/?\*+|#) \S/.test(line);
         const hasHan = (line) => /\p{Script=Han}/u.test(line);
@@ -104,35 +100,39 @@ for (const lab of labs) {
       }
     });
 
-    it('shows each failure, with a short fix in every language of the failing client', async () => {
+    it('shows each failure, with a short patch in every language of the failing client', async () => {
       const info = await describeLab(lab);
-      const written = JSON.parse(readFileSync(join(labsFolder, lab.id, 'lesson.json'), 'utf8'));
       for (const [i, { id, lesson, beyond, extra }] of info.scenes.entries()) {
         if (extra && !lesson.fix) continue;
-        const languages = languagesOf(info, lesson.client);
+        const fails = Object.values(lab.scenes[i].expect).includes('violated');
+        assert.equal(recorded(lesson.client, id).outcome, fails ? 'violated' : 'holds', id);
+        const { diffs = [], stillFails } = lesson.fix ?? {};
         assert.deepEqual(
-          Object.keys(written.scenes[id].fix?.changes ?? {}).filter((one) => !languages.includes(one)),
-          [],
+          new Set(diffs.map(({ language }) => language)),
+          new Set(fails && !beyond ? languagesOf(info, lesson.client) : []),
           id,
         );
-        const { expect } = lab.scenes[i];
-        const fails = Object.values(expect).includes('violated');
-        assert.equal(expect[lesson.client], fails ? 'violated' : 'holds', id);
-        const diffs = lesson.fix?.diffs ?? [];
-        assert.deepEqual(
-          diffs.map(({ language }) => language),
-          fails && !beyond ? languages : [],
-          id,
-        );
-        for (const { language, hunks } of diffs) {
-          const lines = hunks.en.flatMap((hunk) => hunk.lines);
-          assert.ok(
-            lines.some((line) => line.startsWith('+')),
-            `${id} adds nothing in ${language}`,
+        if (stillFails) assert.ok(info.scenes.findIndex((scene) => scene.id === stillFails) > i, id);
+        for (const [language, own] of Map.groupBy(diffs, (diff) => diff.language)) {
+          const changed = own.flatMap(({ hunks }) =>
+            hunks.en.flatMap(({ lines }) => lines.filter((line) => line[0] !== ' ')),
           );
-          assert.ok(lines.length <= maxDiffLines, `${id} has ${lines.length} lines in ${language}`);
+          assert.ok(changed.length <= maxChangedLines, `${id} changes ${changed.length} lines in ${language}`);
         }
-        if (lesson.fix) assert.equal(recorded(lesson.fix.client ?? solutionClient, id)?.outcome, 'holds', id);
+      }
+    });
+
+    it('displays patches that turn the displayed code into the code that runs', async () => {
+      const { scenes } = await describeLab(lab);
+      for (const { before, after, hunks } of scenes.flatMap(({ lesson }) => lesson.fix?.diffs ?? [])) {
+        for (const language of ['en', 'zh-cn'] as const) {
+          const typed = (await readLabFile(before, language)).split('\n');
+          for (const { oldStart, lines } of hunks[language].toReversed()) {
+            const without = (sign) => lines.filter((line) => line[0] !== sign).map((line) => line.slice(1));
+            assert.deepEqual(typed.splice(oldStart - 1, without('+').length, ...without('-')), without('+'), before);
+          }
+          assert.equal(typed.join('\n'), await readLabFile(after, language));
+        }
       }
     });
   });

@@ -1,26 +1,24 @@
-/** The lines that fix a scene, as a diff. */
+/** The patch that fixes a scene. */
 import { html, nothing, type TemplateResult } from 'lit';
-import { fixAt } from '../../src/common/course/lesson-code.ts';
+import { diffsAt } from '../../src/common/course/lesson-code.ts';
 import type { LabInfo } from '../../src/common/protocol/catalogue.ts';
-import type { Hunk, SceneLesson } from '../../src/common/protocol/lab-lesson.ts';
-import { fileName } from '../model/format.ts';
+import type { Fix, Hunk } from '../../src/common/protocol/lab-lesson.ts';
 import { link, sourceLink } from '../parts/links.ts';
 import { inline } from '../parts/markdown.ts';
 import { type Frame, localize } from '../state/frame.ts';
 
-export function fixPage(frame: Frame, lab: LabInfo, { text }: NonNullable<SceneLesson['fix']>): TemplateResult {
+export function fixPage(frame: Frame, lab: LabInfo, { text, stillFails }: Fix): TemplateResult {
   const { lesson: t } = frame.t;
-  const diff = fixAt(lab, frame.view, frame.lesson?.language ?? 'typescript');
-  const hunks = diff?.hunks[frame.language].map(
-    (
-      hunk,
-    ) => html`<p class="diff-files dim">${fileName(diff.before)} → ${sourceLink(frame, { file: diff.after, line: hunk.line })}</p>
+  const hunks = diffsAt(lab, frame.view, frame.lesson?.language ?? 'typescript').flatMap(({ before, hunks }) =>
+    hunks[frame.language].map(
+      (hunk) => html`<p class="diff-files dim">${sourceLink(frame, { file: before, line: hunk.oldStart })}</p>
       ${diffLines(frame, hunk)}`,
+    ),
   );
   return html`<section class="lesson fix">
     <h3>${t.fix}</h3><p>${inline(localize(frame, text))}</p>
     <div class="diff">${hunks}</div>
-    <p class="dim">${t.wholeSolution} ${productionLink(frame, lab)}</p>
+    <p class="dim">${t.onlyThisScene} ${stillFails ? t.moreToCome : productionLink(frame, lab)}</p>
   </section>`;
 }
 

@@ -1,5 +1,6 @@
 /** The choice of a programming language, and the reason why some code is in TypeScript regardless. */
 import { html, nothing, type TemplateResult } from 'lit';
+import { builtInClient } from '../../src/common/course/client-choices.ts';
 import { reviewIn } from '../../src/common/course/code-reviews.ts';
 import { languageAt } from '../../src/common/course/lesson-code.ts';
 import type { LabInfo } from '../../src/common/protocol/catalogue.ts';
@@ -20,7 +21,7 @@ export function languageChoice({ t, act, lesson }: Frame): TemplateResult | type
 export function languageNote(frame: Frame, lab: LabInfo): TemplateResult | typeof nothing {
   const { t, act, lesson, view } = frame;
   const language = lesson?.preferred ?? 'typescript';
-  const isBuiltIn = lab.clients.some(({ id }) => id === view.client) || reviewIn(lab, view.client);
+  const isBuiltIn = builtInClient(lab, view.client) || reviewIn(lab, view.client);
   if (!lesson || !isBuiltIn || languageAt(lab, view, lesson.language) === language) return nothing;
   const { name } = exerciseLanguages[language];
   const reason =

@@ -1,9 +1,10 @@
 /** Decides the one action that the panel offers. Taking it every time leads from a lab's idea to the next lab. */
 
+import { builtInClient } from '../../src/common/course/client-choices.ts';
 import { isChecking, isSolved } from '../../src/common/course/exercise-results.ts';
 import { stepAfter } from '../../src/common/course/lesson-steps.ts';
 import type { LabInfo, SceneInfo } from '../../src/common/protocol/catalogue.ts';
-import { mine, solutionClient } from '../../src/common/protocol/client-ids.ts';
+import { mine } from '../../src/common/protocol/client-ids.ts';
 import type { Verdict } from '../../src/common/protocol/history.ts';
 import type { FromPanel, StepRequest } from '../../src/common/protocol/panel-messages.ts';
 import { isSearchScene } from '../../src/common/protocol/search-scenes.ts';
@@ -46,14 +47,9 @@ export function nextAction(state: State, lab: LabInfo, scene: SceneInfo, verdict
     return lab.lesson ? toStep(t.lesson.recap, 'recap') : anotherLab(t.nextLab);
   }
   // A built-in client with an unexpected result has not shown the scene's point.
-  const isBuiltIn = lab.clients.some(({ id }) => id === view.client);
+  const isBuiltIn = builtInClient(lab, view.client);
   if (!verdict || verdict.outcome === 'aborted' || (isBuiltIn && !verdict.expected)) return run(t.run);
-  if (
-    verdict.outcome === 'violated' &&
-    scene.lesson?.fix &&
-    view.client !== (scene.lesson.fix.client ?? solutionClient)
-  )
-    return toStep(t.lesson.showFix, `fix:${scene.id}`);
+  if (verdict.outcome === 'violated' && scene.lesson?.fix) return toStep(t.lesson.showFix, `fix:${scene.id}`);
   const following = stepAfter(lab, { scene: scene.id });
   if (following?.kind === 'challenge') return toStep(t.stepMode.challenge, following.id);
   const next = lab.scenes[lab.scenes.indexOf(scene) + 1];

@@ -1,6 +1,7 @@
 /** Decides when the editor highlights the lines that a lesson's point is about. */
 import { marksAt } from '../../src/common/course/lesson-code.ts';
 import { answerOf } from '../../src/common/course/lesson-steps.ts';
+import { fixClient } from '../../src/common/protocol/client-ids.ts';
 import type { Marks } from '../../src/common/protocol/lab-lesson.ts';
 import type { Frame } from '../state/frame.ts';
 
@@ -10,7 +11,7 @@ type State = Pick<Frame, 'view' | 'model' | 'lesson' | 'practice'>;
 export function shownMarks(state: State): Marks | undefined {
   const { view, lesson, practice } = state;
   if (practice) return practice.marks;
-  if (!view.lab || !lesson || !(view.page === 'fix' || madePoint(state))) return undefined;
+  if (!view.lab || !lesson || !(view.client === fixClient(view.scene) || madePoint(state))) return undefined;
   return marksAt(view.lab, view, lesson.language);
 }
 

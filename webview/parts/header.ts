@@ -1,7 +1,7 @@
 /** The panel's header, with the lab's title, steps and servers. */
 
 import { html, nothing, type TemplateResult } from 'lit';
-import { codeChoices } from '../../src/common/course/client-choices.ts';
+import { builtInClient, codeChoices } from '../../src/common/course/client-choices.ts';
 import { isSolved, type ShownResult, shownResults, staleLabel } from '../../src/common/course/exercise-results.ts';
 import { learnedScenes, lessonSteps, sceneTitle } from '../../src/common/course/lesson-steps.ts';
 import { isAppRun } from '../../src/common/course/service-lab-info.ts';
@@ -54,7 +54,7 @@ function dot(frame: Frame, lab: LabInfo, scene: SceneInfo, index: number): Templ
   const { view, t, act, lesson } = frame;
   const current = scene.id === view.scene && view.page !== 'idea' && view.page !== 'recap' && !isStepMode(view);
   const results = shownResults(view.results, frame.exercise).filter((result) => result.scene === scene.id);
-  const inLesson = lesson && (view.page || lab.clients.some(({ id }) => id === view.client));
+  const inLesson = lesson && (view.page || builtInClient(lab, view.client));
   const isDone = inLesson && learnedScenes(lab, lesson.progress).includes(scene.id);
   const shown = inLesson ? undefined : results.find(({ client }) => client === view.client);
   const summaries = codeChoices(lab).flatMap(({ id, title }) => {

@@ -38,9 +38,10 @@ export const lessonStrings = {
   tryFirst: text('Try to fix it yourself first', '先自己试着修复'),
   fix: text('The fix', '修复'),
   runFix: text('Run with the fix', '运行修复后的代码'),
-  wholeSolution: text(
-    'These lines fix this scene. The run uses the complete file, which opens if you click its name.',
-    '这几行修复了本场景。运行时使用完整的文件，点击文件名即可打开。',
+  onlyThisScene: text('This patch changes only what this scene needs.', '这个补丁只做本场景所需的修改。'),
+  moreToCome: text(
+    'More is to come: the patched code still fails a later scene.',
+    '还没有结束：修改后的代码仍然无法通过后面的某个场景。',
   ),
   added: text('added', '新增'),
   removed: text('removed', '删除'),

@@ -3,7 +3,7 @@
  * libraries.
  */
 import type { LabInfo } from '../protocol/catalogue.ts';
-import { mine, solutionClient } from '../protocol/client-ids.ts';
+import { fixClient, mine, solutionClient } from '../protocol/client-ids.ts';
 import { type ExerciseLanguage, projectLanguages } from '../protocol/exercise-languages.ts';
 import type { History } from '../protocol/history.ts';
 import { type Text, text } from '../text/text.ts';
@@ -13,19 +13,33 @@ import { librariesIn, sourceOf } from './library-list.ts';
 export interface CodeChoice {
   readonly id: string;
   readonly title: Text;
-  readonly whose: 'lab' | 'learner' | 'library' | 'review';
+  readonly whose: 'lab' | 'learner' | 'library' | 'review' | 'fix';
   /** The source file to display, relative to the labs folder. Absent for the learner's code. */
   readonly file?: string;
 }
 
-type Offering = Pick<LabInfo, 'id' | 'clients' | 'reviews'>;
+type Offering = Pick<LabInfo, 'id' | 'clients' | 'reviews' | 'scenes'>;
 
 const reviewTitle = text('code review', '代码评审');
+
+/** Returns the results of the lesson's patches. */
+function fixClients({ scenes }: Offering): LabInfo['clients'] {
+  return scenes.flatMap(({ id, lesson }, i) => {
+    const title = text(`fix for scene ${i + 1}`, `场景 ${i + 1} 的修复`);
+    return lesson?.fix ? { id: fixClient(id), title, file: lesson.fix.file, ports: lesson.fix.ports } : [];
+  });
+}
+
+/** Finds one of the lab's own clients, or the result of one of its lesson's patches. */
+export function builtInClient(lab: Offering, client: string | undefined): LabInfo['clients'][number] | undefined {
+  return [...lab.clients, ...fixClients(lab)].find(({ id }) => id === client);
+}
 
 /** Returns a lab's choices in display order. */
 export function codeChoices(lab: Offering): readonly CodeChoice[] {
   return [
     ...lab.clients.map((client): CodeChoice => ({ ...client, whose: 'lab' })),
+    ...fixClients(lab).map((client): CodeChoice => ({ ...client, whose: 'fix' })),
     { id: mine, title: text('mine', '我的'), whose: 'learner' },
     ...librariesIn(lab.id).map((library): CodeChoice => {
       const [name = ''] = library.title.split(' ');
@@ -37,12 +51,13 @@ export function codeChoices(lab: Offering): readonly CodeChoice[] {
   ];
 }
 
-/** Returns the choices for a picker. A review, or another name for the solution, is listed only while it is selected. */
+/** Returns the choices for a picker. A review, a fix or another name for the solution is listed only while it is selected. */
 export function offeredChoices(lab: Offering, selected?: string): readonly CodeChoice[] {
   const solution = lab.clients.find(({ id }) => id === solutionClient);
   return codeChoices(lab).filter(
     ({ id, file, whose }) =>
-      id === selected || (whose !== 'review' && (!solution || file !== solution.file || id === solution.id)),
+      id === selected ||
+      (whose !== 'review' && whose !== 'fix' && (!solution || file !== solution.file || id === solution.id)),
   );
 }
 
@@ -50,7 +65,7 @@ export function offeredChoices(lab: Offering, selected?: string): readonly CodeC
 export function portOf(lab: LabInfo, client: string, target: ExerciseLanguage): string | undefined {
   if (target === 'typescript') return undefined;
   const reviewed = reviewIn(lab, client)?.marks.find(({ language }) => language === target);
-  return reviewed?.file ?? lab.clients.find(({ id }) => id === client)?.ports?.[target];
+  return reviewed?.file ?? builtInClient(lab, client)?.ports?.[target];
 }
 
 /** Returns the file to display for a client. */

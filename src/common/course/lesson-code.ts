@@ -1,8 +1,8 @@
 /** The code that a lesson shows at a selection: its language, its marked lines and its fix. */
 import type { LabInfo } from '../protocol/catalogue.ts';
-import { solutionClient } from '../protocol/client-ids.ts';
+import { fixClient } from '../protocol/client-ids.ts';
 import type { ExerciseLanguage } from '../protocol/exercise-languages.ts';
-import type { FixDiff, Marks, SceneLesson } from '../protocol/lab-lesson.ts';
+import type { FixDiff, Hunk, Marks, SceneLesson } from '../protocol/lab-lesson.ts';
 import type { RunSelection } from '../protocol/panel-state.ts';
 import { portOf } from './client-choices.ts';
 import { reviewIn } from './code-reviews.ts';
@@ -17,34 +17,28 @@ function partAt(lab: LabInfo, at: LessonPlace): Pick<SceneLesson, 'client' | 'ma
   return challenge && { client: challenge.client, marks: lab.lesson?.challenges?.[challenge.id] };
 }
 
-/** A fix runs in the language of the code that failed, so both need a port in the wanted language. */
+/** All code at one step has one language, so the lesson's own client needs a port too. */
 export function languageAt(lab: LabInfo, at: LessonPlace, wanted: ExerciseLanguage): ExerciseLanguage {
   const clients = [at.client, partAt(lab, at)?.client ?? at.client];
   return clients.every((client) => portOf(lab, client, wanted)) ? wanted : 'typescript';
 }
 
-/** Returns the marked lines if the lesson's own client is selected, or its fix is being read. */
+/** Returns the lines that the scene is about in the lesson's own client, or the lines that its patch added. */
 export function marksAt(lab: LabInfo, at: LessonPlace, wanted: ExerciseLanguage): Marks | undefined {
   const part = partAt(lab, at);
   const language = languageAt(lab, at, wanted);
-  const applies = part?.client === at.client || at.page === 'fix';
-  return applies ? part?.marks?.find((marks) => marks.language === language) : undefined;
+  if (part?.client === at.client || at.page === 'fix') return part?.marks?.find((marks) => marks.language === language);
+  const [diff] = at.client === fixClient(at.scene) ? diffsAt(lab, at, wanted) : [];
+  return diff && { language, file: diff.after, ranges: diff.hunks.en.flatMap(addedLines) };
 }
 
-/** Returns the scene's change if the client that has the fix is selected. A scene about the solution reuses the last one. */
-export function fixAt(lab: LabInfo, at: LessonPlace, wanted: ExerciseLanguage): FixDiff | undefined {
-  const part = partAt(lab, at);
-  const earlier = lab.scenes.slice(
-    0,
-    lab.scenes.findIndex(({ id }) => id === at.scene),
-  );
-  const fix = part?.client === solutionClient ? earlier.findLast(({ lesson }) => lesson?.fix)?.lesson?.fix : part?.fix;
+/** Returns the scene's patch, with a diff for each file that it changes. */
+export function diffsAt(lab: LabInfo, at: LessonPlace, wanted: ExerciseLanguage): FixDiff[] {
   const language = languageAt(lab, at, wanted);
-  const applies = at.client === (fix?.client ?? solutionClient) || at.page === 'fix';
-  return applies ? fix?.diffs.find((diff) => diff.language === language) : undefined;
+  return partAt(lab, at)?.fix?.diffs.filter((diff) => diff.language === language) ?? [];
 }
 
-/** Returns whether a built-in file is an exercise's complete solution, in any language. */
-export function isSolutionFile(file: string): boolean {
-  return /\/solution\.\w+$/.test(file);
+function addedLines({ newStart, lines }: Hunk): Marks['ranges'] {
+  const result = lines.filter((line) => !line.startsWith('-'));
+  return result.flatMap((line, i): Marks['ranges'] => (line.startsWith('+') ? [[newStart + i, newStart + i]] : []));
 }

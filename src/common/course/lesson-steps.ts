@@ -1,6 +1,6 @@
 /** The order of a lesson: the idea, each scene followed by its fix and its challenges, the exercise and the recap. */
 import type { LabInfo, SceneInfo } from '../protocol/catalogue.ts';
-import { mine, solutionClient } from '../protocol/client-ids.ts';
+import { fixClient, mine } from '../protocol/client-ids.ts';
 import type { Verdict } from '../protocol/history.ts';
 import type { SceneLesson } from '../protocol/lab-lesson.ts';
 import type { LessonProgress, Prediction } from '../protocol/lesson-progress.ts';
@@ -25,7 +25,7 @@ export function lessonSteps({ lesson, scenes, challenges = [] }: LabInfo): Lesso
   const last = scenes.findLast((scene) => scene.lesson)?.id;
   for (const { id: scene, lesson: part } of scenes) {
     if (part) steps.push({ id: `scene:${scene}`, kind: 'scene', scene, client: part.client });
-    if (part?.fix) steps.push({ id: `fix:${scene}`, kind: 'fix', scene, client: part.fix.client ?? solutionClient });
+    if (part?.fix) steps.push({ id: `fix:${scene}`, kind: 'fix', scene, client: fixClient(scene) });
     for (const { id: challenge, client, follows = last } of challenges) {
       if (follows === scene) steps.push({ id: stepOfChallenge(challenge), kind: 'challenge', challenge, client });
     }

@@ -3,7 +3,7 @@
 import * as v from 'valibot';
 import { projectLanguages } from './exercise-languages.ts';
 import { meanings } from './lab-data-annotations.ts';
-import { labLesson, sceneLesson } from './lab-lesson.ts';
+import { labLesson, ports, sceneLesson } from './lab-lesson.ts';
 import { reviewInfo } from './practice.ts';
 import { challengeInfo } from './step/step-state.ts';
 import { bilingual } from './text-schema.ts';
@@ -39,10 +39,6 @@ const exerciseVariant = v.object({
   examples: v.optional(v.array(v.nullable(bilingual))),
 });
 export type ExerciseVariant = v.InferOutput<typeof exerciseVariant>;
-
-/** A client's files in languages other than TypeScript. */
-const ports = v.record(v.picklist(projectLanguages), v.string());
-export type Ports = v.InferOutput<typeof ports>;
 
 /** A lab's exercise. File paths are relative to the labs folder and use '/' as the separator. */
 export const exercise = v.object({

@@ -1,6 +1,6 @@
 /** A lab's guided lesson, as the panel shows it. All text is Markdown, limited to `code` and **bold**. */
 import * as v from 'valibot';
-import { exerciseLanguageIds } from './exercise-languages.ts';
+import { exerciseLanguageIds, projectLanguages } from './exercise-languages.ts';
 import { bilingual } from './text-schema.ts';
 
 /** An illustration of a run without faults. A step without `to` is a note on its participant. */
@@ -44,8 +44,8 @@ export const labLesson = v.object({
 });
 export type LabLesson = v.InferOutput<typeof labLesson>;
 
-/** Diff lines, each starting with '+', '-' or a space. `line` is where the hunk starts in the displayed solution. */
-const hunk = v.object({ line: v.number(), lines: v.array(v.string()) });
+/** Diff lines, each starting with '+', '-' or a space. The numbers are those of the hunk's first line. */
+const hunk = v.object({ oldStart: v.number(), newStart: v.number(), lines: v.array(v.string()) });
 export type Hunk = v.InferOutput<typeof hunk>;
 
 const fixDiff = v.object({
@@ -57,8 +57,23 @@ const fixDiff = v.object({
 });
 export type FixDiff = v.InferOutput<typeof fixDiff>;
 
+/** A client's files in languages other than TypeScript. */
+export const ports = v.record(v.picklist(projectLanguages), v.string());
+export type Ports = v.InferOutput<typeof ports>;
+
+/** A patch for the code that fails a scene. `file` and `ports` are the patched client. */
+export const fix = v.object({
+  text: bilingual,
+  /** The ID of a later scene that the patched code fails, if there is one. */
+  stillFails: v.optional(v.string()),
+  file: v.string(),
+  ports,
+  diffs: v.array(fixDiff),
+});
+export type Fix = v.InferOutput<typeof fix>;
+
 export const sceneLesson = v.object({
-  /** The client that shows the scene's point. */
+  /** The client that shows the scene's point. It can be the result of an earlier scene's patch. */
   client: v.string(),
   /** Replaces the scene's title until the prediction is made, if that title gives the answer away. */
   title: v.optional(bilingual),
@@ -70,7 +85,6 @@ export const sceneLesson = v.object({
   /** The general reason for the expected outcome. */
   point: bilingual,
   marks: v.optional(v.array(marks)),
-  /** `client` is the client that has the fix. It defaults to the solution. */
-  fix: v.optional(v.object({ text: bilingual, client: v.optional(v.string()), diffs: v.array(fixDiff) })),
+  fix: v.optional(fix),
 });
 export type SceneLesson = v.InferOutput<typeof sceneLesson>;

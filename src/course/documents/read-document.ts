@@ -1,11 +1,12 @@
 /** Provides the labs' code and guides as read-only documents, such as `distributed-lab:/labs/redis-lock/naive.ts`. */
 
 import { readFile } from 'node:fs/promises';
-import { join, posix } from 'node:path';
+import { dirname, join, posix } from 'node:path';
+import { labsFolder } from '../../common/platform/package-paths.ts';
 import { HumanError } from '../../common/text/errors.ts';
 import { type Language, text } from '../../common/text/text.ts';
 import { solutionCode } from '../exercises/solution-code.ts';
-import { starterProject } from '../exercises/starter-code.ts';
+import { starterCode } from '../exercises/starter-code.ts';
 import { readTranslations, translateComments } from './translate-comments.ts';
 
 /**
@@ -44,8 +45,7 @@ export async function readDocument(dist: string, path: string, language: Languag
     if (normal.endsWith('.md')) return forReader(content);
     if (/^\/labs\/.+\.(go|java|py)$/.test(normal))
       return (
-        starterProject(join(dist, normal), join(dist, 'labs'), language)?.bare ??
-        solutionCode(content, language, normal)
+        starterCode(join(dist, normal), join(dist, 'labs'), language)?.bare ?? solutionCode(content, language, normal)
       );
     return language === 'en'
       ? content
@@ -53,6 +53,11 @@ export async function readDocument(dist: string, path: string, language: Languag
   } catch (error) {
     throw unknownFile(path, { cause: error });
   }
+}
+
+/** @param file a '/'-separated path relative to the labs folder */
+export function readLabFile(file: string, language?: Language): Promise<string> {
+  return readDocument(dirname(labsFolder), documentPath(file), language);
 }
 
 /**

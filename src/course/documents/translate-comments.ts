@@ -5,9 +5,11 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
+export const translationsFile = 'comments.zh-cn.json';
+
 /** Reads a lab's English-to-Chinese comment map. The map is empty if the lab has no `comments.zh-cn.json`. */
 export async function readTranslations(folder: string): Promise<ReadonlyMap<string, string>> {
-  const json = await readFile(join(folder, 'comments.zh-cn.json'), 'utf8').catch(() => '{}');
+  const json = await readFile(join(folder, translationsFile), 'utf8').catch(() => '{}');
   return new Map(Object.entries<string>(JSON.parse(json)));
 }
 

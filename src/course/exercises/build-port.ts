@@ -1,5 +1,5 @@
 /** Builds a built-in lab's client in Java, Python or Go as an exercise project in the cache. */
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { projectLayouts } from '../../common/platform/files/exercise-projects.ts';
 import { portBuildId } from '../../common/platform/files/port-copies.ts';
 import { labsFolder } from '../../common/platform/package-paths.ts';
@@ -9,10 +9,10 @@ import { buildCached } from '../../engine/toolchains/build.ts';
 import type { Build } from '../../engine/toolchains/builders.ts';
 import type { PythonChoice } from '../../engine/toolchains/find-python.ts';
 import { prepareProgram } from '../../engine/toolchains/user-program.ts';
-import { documentPath, readDocument, unknownFile } from '../documents/read-document.ts';
+import { readLabFile, unknownFile } from '../documents/read-document.ts';
 import type { Lab } from '../lab.ts';
 import { findClient } from '../lookup.ts';
-import { findPort } from './describe-languages.ts';
+import { portsOf } from './describe-languages.ts';
 import { starterProject } from './starter-code.ts';
 
 /**
@@ -28,10 +28,9 @@ export async function buildPort(
   signal: AbortSignal,
   python: PythonChoice = {},
 ): Promise<string> {
-  const found = findClient(lab, client);
-  const name = findPort(lab, found, language);
-  if (name === undefined) throw unknownFile(fileIn(language, found.file));
-  const code = await readDocument(dirname(labsFolder), documentPath(name));
+  const name = portsOf(lab, client)[language];
+  if (name === undefined) throw unknownFile(fileIn(language, findClient(lab, client).file));
+  const code = await readLabFile(name);
   const starter = starterProject(join(labsFolder, fileIn(language, lab.exercise.file)), labsFolder, 'en', code);
   const { exercise } = projectLayouts[language];
   const files = new Map(starter?.files ?? [[exercise, code]]);

@@ -4,10 +4,12 @@ import { resolve } from 'node:path';
 import { readUserFile } from '../../common/platform/files/size-limits.ts';
 import { decodeSource } from '../../common/platform/files/text-encoding.ts';
 import { labsFolder } from '../../common/platform/package-paths.ts';
-import type { ExerciseVariant, Ports } from '../../common/protocol/catalogue.ts';
+import type { ExerciseVariant } from '../../common/protocol/catalogue.ts';
 import { fileIn, type ProjectLanguage, projectLanguages } from '../../common/protocol/exercise-languages.ts';
+import type { Ports } from '../../common/protocol/lab-lesson.ts';
 import { type Text, text } from '../../common/text/text.ts';
 import type { Lab } from '../lab.ts';
+import { findClient } from '../lookup.ts';
 import { hintCode } from './solution-code.ts';
 
 /**
@@ -27,19 +29,13 @@ export async function describeLanguages(
   return variants;
 }
 
-/** Returns a built-in client's port. A language without a solution has none, because no fix could follow a failure. */
-export function findPort(
-  lab: Lab,
-  { id, file }: Pick<Lab['clients'][number], 'id' | 'file'>,
-  language: ProjectLanguage,
-): string | undefined {
-  if (lab.folder !== undefined || !existingIn(language, lab.exercise.solution)) return undefined;
-  return existingIn(language, id === lab.starter ? lab.exercise.file : file);
-}
-
-export function portsOf(lab: Lab, client: Lab['clients'][number]): Ports {
-  const ports = projectLanguages.map((language) => [language, findPort(lab, client, language)]);
-  return Object.fromEntries(ports.filter(([, file]) => file));
+/** Returns a built-in client's ports. A language without a solution has none. */
+export function portsOf(lab: Lab, client: string): Ports {
+  const { ported } = findClient(lab, client);
+  const languages = projectLanguages.filter(
+    (one) => lab.folder === undefined && existingIn(one, lab.exercise.solution),
+  );
+  return Object.fromEntries(languages.map((one) => [one, existingIn(one, ported)]).filter(([, file]) => file));
 }
 
 function existingIn(language: ProjectLanguage, file: string): string | undefined {

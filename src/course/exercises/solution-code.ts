@@ -28,7 +28,7 @@ export function hintCode(source: string, hint: number, language: Language, file:
   return regions.length > 0 ? regions.map(dedented).join('\n\n') : undefined;
 }
 
-export function dedented(lines: readonly string[]): string {
+function dedented(lines: readonly string[]): string {
   const spaced = lines.map((line) => line.replace(/^\t+/, (tabs) => '    '.repeat(tabs.length)));
   const indent = Math.min(...spaced.filter((line) => line.trim() !== '').map((line) => line.search(/\S/)));
   return spaced

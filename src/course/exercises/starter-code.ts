@@ -16,6 +16,11 @@ export interface StarterProject {
   readonly language: ProjectLanguage;
   /** The contents of the project's files, by '/'-separated relative path. */
   readonly files: ReadonlyMap<string, string>;
+}
+
+interface StarterCode {
+  readonly language: ProjectLanguage;
+  readonly frames: Fragment;
   /** The learner's file without the task, as a lesson shows and runs it. */
   readonly bare: string;
 }
@@ -36,18 +41,10 @@ export function starterProject(
   comments: Language,
   port?: string,
 ): StarterProject | undefined {
-  const language = languageOfFile(file);
-  if (language === undefined || language === 'typescript') return undefined;
-  const source = readSource(file);
-  const [, names] = useLine.exec(source) ?? [];
-  if (names === undefined) return undefined;
-  const syntax = syntaxes[language];
-  const layout = projectLayouts[language];
-  const frame = (name: string): string =>
-    commentsIn(readSource(join(labs, 'frames', name + extname(file))), comments, file);
-  const frames = fragmentOf(names.split(' ').map(frame), syntax.gap);
-  const own = fragmentOf([commentsIn(source, comments, file).replace(useLine, '')], syntax.gap);
-
+  const starter = starterCode(file, labs, comments);
+  if (!starter) return undefined;
+  const { language, frames, bare } = starter;
+  const [syntax, layout] = [syntaxes[language], projectLayouts[language]];
   const [task, rules] = taskAroundCode(file.replace(/\w+$/, 'ts'), labs, comments);
   const support = parse(layout.support).base;
   const pointer = text(
@@ -59,14 +56,28 @@ export function starterProject(
     '连接和协议代码，无需修改。要恢复此文件，删除它后重新打开练习即可。',
   );
   const header = asComment(`${task}\n\n${pointer[comments]}`, syntax.comment);
-  const bare = syntax.exercise(own, frames);
   const code = new Map([
-    [layout.exercise, port ?? `${header}\n\n${bare}${syntax.gap}${asComment(rules, syntax.comment)}\n`],
+    [layout.exercise, port ?? `${header}\n\n${bare.trimEnd()}${syntax.gap}${asComment(rules, syntax.comment)}\n`],
     [layout.support, `${asComment(notice[comments], syntax.comment)}\n\n${syntax.support(frames)}\n`],
   ]);
   const manifests = projectManifests(language, [bare, ...code.values()].join('\n'), file, labs);
   // The learner's file comes last, so that the project is complete as soon as that file exists.
-  return { language, files: new Map([...manifests, ...[...code].reverse()]), bare: `${bare}\n` };
+  return { language, files: new Map([...manifests, ...[...code].reverse()]) };
+}
+
+/** Splits a lab's exercise file into the learner's code and its frames. Returns undefined if it has no `use` line. */
+export function starterCode(file: string, labs: string, comments: Language): StarterCode | undefined {
+  const language = languageOfFile(file);
+  if (language === undefined || language === 'typescript') return undefined;
+  const source = readSource(file);
+  const [, names] = useLine.exec(source) ?? [];
+  if (names === undefined) return undefined;
+  const syntax = syntaxes[language];
+  const frame = (name: string): string =>
+    commentsIn(readSource(join(labs, 'frames', name + extname(file))), comments, file);
+  const frames = fragmentOf(names.split(' ').map(frame), syntax.gap);
+  const own = fragmentOf([commentsIn(source, comments, file).replace(useLine, '')], syntax.gap);
+  return { language, frames, bare: `${syntax.exercise(own, frames)}\n` };
 }
 
 function fragmentOf(sources: readonly string[], gap: string): Fragment {

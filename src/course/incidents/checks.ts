@@ -5,13 +5,14 @@
 import { existsSync } from 'node:fs';
 import { symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { Files } from '../../common/platform/files/patch-files.ts';
 import { removeFolder, temporaryFolder } from '../../common/platform/processes/owned-resources.ts';
 import { type AppSearchResult, observedFailures } from '../../common/protocol/app/results.ts';
 import { reportOf } from '../../common/text/errors.ts';
 import { type Text, text } from '../../common/text/text.ts';
 import { outcomeOf } from '../../common/verdicts/service-searches.ts';
 import { type Incident, type Rule, readJson, type Scenario } from './incident.ts';
-import { correctFiles, type Files, givenFiles, type Project, writeFiles } from './project.ts';
+import { correctFiles, givenFiles, type Project, writeFiles } from './project.ts';
 
 /** Searches the named scenarios of a service file, and returns the results in that order. */
 export type Search = (file: string, scenarios: string[]) => Promise<AppSearchResult[]>;

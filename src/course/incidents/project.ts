@@ -2,19 +2,17 @@
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { mkdir, rename, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { applyPatch, diffArrays, parsePatch } from 'diff';
+import { diffArrays } from 'diff';
 import { createAtomically } from '../../common/platform/files/create-atomically.ts';
 import { exerciseFolder } from '../../common/platform/files/exercise-paths.ts';
+import { type Files, patched } from '../../common/platform/files/patch-files.ts';
 import { notWritable } from '../../common/text/errors.ts';
 import type { Language } from '../../common/text/text.ts';
 import { commentsIn } from '../exercises/comment-language.ts';
 import { isSampleSource } from '../exercises/sample-files.ts';
 import { checkInside } from '../exercises/workspace-boundary.ts';
-import { rangeOf } from '../lessons/fix-diff.ts';
+import { rangeOf } from '../lessons/line-range.ts';
 import { type Incident, type IncidentLanguage, incidentLanguages, readJson } from './incident.ts';
-
-/** Contents by '/'-separated path. */
-export type Files = ReadonlyMap<string, string>;
 
 export interface Project {
   readonly incident: Incident;
@@ -50,18 +48,6 @@ export function correctFiles({ incident: { home, features }, language }: Omit<Pr
 export function givenFiles(project: Omit<Project, 'folder'>): Files {
   const { incident, language } = project;
   return patched(correctFiles(project), join(incident.home, incident.id, `${language}.diff`));
-}
-
-/** Applies a patch in the format of `git diff`. */
-export function patched(files: Files, patchFile: string): Files {
-  const result = new Map(files);
-  for (const patch of parsePatch(readFileSync(patchFile, 'utf8'))) {
-    const path = patch.newFileName?.replace(/^b\//, '') ?? '';
-    const content = applyPatch(files.get(path) ?? '', patch);
-    if (content === false) throw new Error(`${patchFile} does not apply to ${path}.`);
-    result.set(path, content);
-  }
-  return result;
 }
 
 export async function writeFiles(folder: string, files: Files, comments: Language): Promise<void> {

@@ -1,23 +1,13 @@
 /** The format of a built-in lab's `lesson.json`. See "Writing a lesson" in docs/internals/extending.md. */
 import * as v from 'valibot';
-import { exerciseLanguageIds } from '../../common/protocol/exercise-languages.ts';
-import { labLesson, sceneLesson } from '../../common/protocol/lab-lesson.ts';
-import { bilingual } from '../../common/protocol/text-schema.ts';
+import { fix, labLesson, sceneLesson } from '../../common/protocol/lab-lesson.ts';
 import { HumanError } from '../../common/text/errors.ts';
 import { text } from '../../common/text/text.ts';
 
 /** See `rangeOf`. */
 export const excerpt = v.pipe(v.array(v.string()), v.minLength(1), v.maxLength(3));
-const change = v.strictObject({ before: v.optional(excerpt), after: excerpt });
 
-const fix = v.strictObject({
-  text: bilingual,
-  client: v.optional(v.string()),
-  changes: v.record(v.picklist(exerciseLanguageIds), v.array(change)),
-});
-export type WrittenFix = v.InferOutput<typeof fix>;
-
-/** Excerpts by file, relative to the lab's folder. Each language has one file. */
+/** Excerpts by file, relative to the client's folder. Each language has one file. */
 const marks = v.record(v.string(), v.array(excerpt));
 export type WrittenMarks = v.InferOutput<typeof marks>;
 
@@ -25,7 +15,11 @@ const lessonFile = v.strictObject({
   ...labLesson.entries,
   scenes: v.record(
     v.string(),
-    v.strictObject({ ...sceneLesson.entries, marks: v.optional(marks, {}), fix: v.optional(fix) }),
+    v.strictObject({
+      ...sceneLesson.entries,
+      marks: v.optional(marks, {}),
+      fix: v.optional(v.strictObject({ text: fix.entries.text, stillFails: fix.entries.stillFails })),
+    }),
   ),
   challenges: v.optional(v.record(v.string(), marks)),
 });

@@ -3,23 +3,17 @@ import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { dirname, join, posix } from 'node:path';
 import { labsFolder } from '../../common/platform/package-paths.ts';
-import { solutionClient } from '../../common/protocol/client-ids.ts';
-import {
-  type ExerciseLanguage,
-  exerciseLanguageIds,
-  languageOfFile,
-} from '../../common/protocol/exercise-languages.ts';
-import type { FixDiff, Hunk, LabLesson, Marks, SceneLesson } from '../../common/protocol/lab-lesson.ts';
-import type { Language } from '../../common/text/text.ts';
-import { documentPath, readDocument } from '../documents/read-document.ts';
-import { findPort } from '../exercises/describe-languages.ts';
+import { languageOfFile } from '../../common/protocol/exercise-languages.ts';
+import type { LabLesson, Marks, SceneLesson } from '../../common/protocol/lab-lesson.ts';
+import { readLabFile } from '../documents/read-document.ts';
 import type { Lab } from '../lab.ts';
-import { findById } from '../lookup.ts';
-import { excerptOf, hunkOf, rangeOf } from './fix-diff.ts';
-import { parseLesson, type WrittenFix, type WrittenMarks } from './lesson-file.ts';
+import { findClient, findScene, fixedScene } from '../lookup.ts';
+import { applyFix } from './apply-fix.ts';
+import { parseLesson, type WrittenMarks } from './lesson-file.ts';
+import { rangeOf } from './line-range.ts';
 
 /**
- * Returns undefined if the lab has no lesson.
+ * Generates the results of the lesson's patches if they are out of date. Returns undefined if the lab has no lesson.
  * @throws HumanError if the lesson is invalid, or refers to a scene, client or line that does not exist.
  */
 export async function readLesson(
@@ -30,57 +24,30 @@ export async function readLesson(
   const { scenes: written, challenges: own, ...lesson } = parseLesson(await readFile(file, 'utf8'), file);
   const scenes = new Map<string, SceneLesson>();
   for (const [id, { fix, ...scene }] of Object.entries(written)) {
-    findById('scene', lab.scenes, id);
-    const client = findById('client', lab.clients, scene.client);
-    const marks = await marksOf(lab, scene.marks);
-    scenes.set(id, { ...scene, marks, fix: fix && (await fixOf(lab, client, marks, fix)) });
+    findScene(lab, id);
+    const marks = await marksOf(dirname(findClient(lab, scene.client).file), scene.marks);
+    scenes.set(id, {
+      ...scene,
+      marks,
+      fix: fix && fixedScene(lab, `fix-${id}`) ? { ...fix, ...(await applyFix(lab, id, scene.client)) } : undefined,
+    });
   }
   const challenges: Record<string, Marks[]> = {};
   for (const { id, client, follows = '' } of lab.challenges ?? []) {
     const scene = scenes.get(follows);
     const inherited = scene?.client === client ? scene.marks : undefined;
-    challenges[id] = own?.[id] ? await marksOf(lab, own[id]) : (inherited ?? []);
+    challenges[id] = own?.[id] ? await marksOf(lab.id, own[id]) : (inherited ?? []);
   }
   return { lesson: { ...lesson, challenges }, scenes };
 }
 
-const read = (file: string, comments?: Language): Promise<string> =>
-  readDocument(dirname(labsFolder), documentPath(file), comments);
-
-export function marksOf(lab: Lab, written: WrittenMarks): Promise<Marks[]> {
+export function marksOf(folder: string, written: WrittenMarks): Promise<Marks[]> {
   return Promise.all(
     Object.entries(written).map(async ([name, excerpts]) => {
-      const file = posix.join(lab.id, name);
-      const source = await read(file);
+      const file = posix.join(folder, name);
+      const source = await readLabFile(file);
       const ranges = excerpts.map((parts) => rangeOf(source, parts, file));
       return { language: languageOfFile(file) ?? 'typescript', file, ranges };
     }),
   );
-}
-
-/** A diff starts from the marked file, which is the code that has just failed. */
-async function fixOf(
-  lab: Lab,
-  failing: Lab['clients'][number],
-  marks: readonly Marks[],
-  { changes, ...fix }: WrittenFix,
-): Promise<SceneLesson['fix']> {
-  const fixed = findById('client', lab.clients, fix.client ?? solutionClient);
-  const fileOf = (client: typeof fixed, language: ExerciseLanguage): string | undefined =>
-    language === 'typescript' ? client.file : findPort(lab, client, language);
-  const diffs: FixDiff[] = [];
-  for (const language of exerciseLanguageIds) {
-    const before = marks.find((one) => one.language === language)?.file ?? fileOf(failing, language);
-    const after = fileOf(fixed, language);
-    const list = changes[language];
-    if (!list || !before || !after) continue;
-    const hunksIn = async (comments: Language): Promise<Hunk[]> => {
-      const [from, to] = await Promise.all([read(before, comments), read(after, comments)]);
-      return list.map((change) =>
-        hunkOf(change.before && excerptOf(from, change.before, before), excerptOf(to, change.after, after)),
-      );
-    };
-    diffs.push({ language, before, after, hunks: { en: await hunksIn('en'), 'zh-cn': await hunksIn('zh-cn') } });
-  }
-  return { ...fix, diffs };
 }

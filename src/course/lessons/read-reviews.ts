@@ -28,7 +28,7 @@ export async function readReviews(lab: Lab): Promise<ReviewInfo[] | undefined> {
       const id = reviewPrefix + code;
       if (review.scene) findScene(lab, review.scene);
       const written = { [`${id}.ts`]: marks.typescript, [`${id}.java`]: marks.java };
-      return { ...review, id, requirement, marks: await marksOf(lab, written) };
+      return { ...review, id, requirement, marks: await marksOf(lab.id, written) };
     }),
   );
 }

@@ -114,7 +114,7 @@ export async function selectAndShow(host: Host, wanted: Omit<Choice, 'mine'>): P
   const entersExercise = choice.client === mine && session.state.client !== mine;
   setSelection(host, { ...choice, ...own });
   const { lab } = session.state;
-  if (lab && choice.client) await showCode(host, lab, session.chosen, !step && !wanted.scene && !wanted.page);
+  if (lab && choice.client) await showCode(host, lab, session.chosen);
   if (entersExercise) await host.viewer.closeLabCode();
   if (choice.client === mine) panel.page.show();
 }
@@ -150,9 +150,7 @@ export async function nextScene(host: Host): Promise<void> {
 export async function showLab(host: Host, lab: LabInfo, client = host.session.chosenIn(lab).client): Promise<void> {
   await leaveReplay(host);
   if (!host.session.open && host.session.state.lab?.id !== lab.id) host.session.choose({ lab });
-  const at = { ...host.session.chosenIn(lab), client };
-  // Stepping through code from its start requires that code. Replaying moves on it does not.
-  await showCode(host, lab, at, at.page === 'challenge' && !host.session.position?.played.length);
+  await showCode(host, lab, { ...host.session.chosenIn(lab), client });
   host.panel.page.show();
 }
 

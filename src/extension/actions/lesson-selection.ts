@@ -1,5 +1,6 @@
 /** Translates the steps of a lesson into what the panel selects. */
 import { existsSync } from 'node:fs';
+import { builtInClient } from '../../common/course/client-choices.ts';
 import { type LessonStep, lessonSteps } from '../../common/course/lesson-steps.ts';
 import { exerciseFile } from '../../common/platform/files/exercise-paths.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
@@ -35,7 +36,7 @@ export async function resumeLesson(host: Host, lab: LabInfo): Promise<Choice> {
 
 /** Returns a scene's first step, unless the learner is running their own code or a library through the scenes. */
 export function stepOfScene({ session }: Host, lab: LabInfo, scene: string): LessonStep | undefined {
-  const isBuiltIn = lab.clients.some(({ id }) => id === session.state.client);
+  const isBuiltIn = builtInClient(lab, session.state.client);
   return isBuiltIn || session.state.page ? lessonSteps(lab).find((step) => step.scene === scene) : undefined;
 }
 

@@ -8,13 +8,11 @@ import { serialQueue } from '../../common/platform/serial-queue.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
 import type { ExerciseLanguage } from '../../common/protocol/exercise-languages.ts';
 import type { SourceLine } from '../../common/protocol/history.ts';
-import type { FixDiff } from '../../common/protocol/lab-lesson.ts';
 import type { SharedFile } from '../../common/protocol/shared-run.ts';
 import { documentPath, isDocument, readDocument, unknownFile } from '../../course/documents/read-document.ts';
 import { manualPath } from '../../course/documents/read-manual.ts';
 import { scheme } from '../manifest-ids.ts';
 import { displayLanguage } from '../ui/display-language.ts';
-import { fixExcerpt } from './fix-excerpt.ts';
 import { headingFragment, withAnchors } from './guide-anchors.ts';
 import { implementationLine } from './implementation-line.ts';
 import { LineHighlight } from './line-highlight.ts';
@@ -33,7 +31,6 @@ export class DocumentViewer implements vscode.TextDocumentContentProvider, vscod
   /** The lines that a lesson's point is about. */
   readonly marks = new RangeMarks('distributedLab.markBackground', 'editorWarning.foreground');
   readonly highlight = new LineHighlight(this.marks);
-  readonly #added = new RangeMarks('diffEditor.insertedLineBackground', 'editorGutter.addedBackground');
   /** Runs editor changes in order, so that a slow file cannot replace one that was requested later. */
   readonly enqueue = serialQueue();
   readonly #disposables: vscode.Disposable;
@@ -46,15 +43,13 @@ export class DocumentViewer implements vscode.TextDocumentContentProvider, vscod
       this.#changed,
       this.highlight,
       this.marks,
-      this.#added,
       wrapLabDocuments(),
       registerManualFiles(dist),
       vscode.workspace.registerTextDocumentContentProvider(scheme, this),
     );
   }
 
-  async provideTextDocumentContent({ path, query }: vscode.Uri): Promise<string> {
-    if (query && /\/fix\.(?:ts|java|py|go)$/.test(path)) return query;
+  async provideTextDocumentContent({ path }: vscode.Uri): Promise<string> {
     const content = this.#generated.get(path) ?? (await readDocument(this.#dist, path, displayLanguage()));
     return path.endsWith('.md') ? withAnchors(content) : content;
   }
@@ -73,15 +68,6 @@ export class DocumentViewer implements vscode.TextDocumentContentProvider, vscod
     const isMarked = this.marks.rangesIn(editor.document).length > 0 || this.highlight.rangeIn(editor.document);
     if (line < shortHeaderLines || isScrolled || isMarked) return;
     editor.revealRange(new vscode.Range(line, 0, line, 0), vscode.TextEditorRevealType.AtTop);
-  }
-
-  /** Shows only the lines of a fix, without moving the focus. */
-  async showFix(diff: FixDiff): Promise<void> {
-    const { code, added } = fixExcerpt(diff, displayLanguage());
-    // The code is part of the URI, so that VS Code can restore the tab.
-    const uri = documentUri(diff.after.replace(/[^/]+(?=\.\w+$)/, 'fix')).with({ query: code });
-    this.#added.set(added.map((line) => new vscode.Location(uri, new vscode.Position(line, 0))));
-    await this.#show(uri, { preserveFocus: true });
   }
 
   get showsLabCode(): boolean {

@@ -1,7 +1,6 @@
 /** Shows the source line of the panel's selected event, and the lesson's marks. It never moves the focus or the cursor. */
 import { posix } from 'node:path';
 import * as vscode from 'vscode';
-import { isSolutionFile } from '../../common/course/lesson-code.ts';
 import type { Marks } from '../../common/protocol/lab-lesson.ts';
 import type { FromPanel } from '../../common/protocol/panel-messages.ts';
 import { text } from '../../common/text/text.ts';
@@ -116,10 +115,9 @@ function spanOf(marked: readonly vscode.Location[], selected?: vscode.Location):
   return new vscode.Location(first.uri, both.end.line - both.start.line < visibleLines ? both : own);
 }
 
-/** A run does not open the solution or code in another language, and does not replace the excerpt of a fix. */
+/** A run replaces only lab code, and only with code in the same language. */
 function mayReplace(shown: vscode.Uri | undefined, { path }: vscode.Uri): boolean {
-  if (shown?.scheme !== scheme || shown.query || isSolutionFile(path)) return false;
-  return posix.extname(shown.path) === posix.extname(path);
+  return shown?.scheme === scheme && posix.extname(shown.path) === posix.extname(path);
 }
 
 function columnBesidePanel(): vscode.ViewColumn {

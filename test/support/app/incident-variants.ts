@@ -3,14 +3,8 @@ import { existsSync } from 'node:fs';
 import { symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { root } from '../../../scripts/setup/project-paths.ts';
-import {
-  correctFiles,
-  type Files,
-  givenFiles,
-  type Project,
-  patched,
-  writeFiles,
-} from '../../../src/course/incidents/project.ts';
+import { type Files, patched } from '../../../src/common/platform/files/patch-files.ts';
+import { correctFiles, givenFiles, type Project, writeFiles } from '../../../src/course/incidents/project.ts';
 
 export type Variant = 'given' | 'correct' | 'other-fix' | 'cheat' | 'first-fix';
 

@@ -9,8 +9,10 @@ import { promisify } from 'node:util';
 import { brotliCompress, brotliDecompressSync } from 'node:zlib';
 import { parseHistory } from '../../../src/common/history/read.ts';
 import { labFixturesFolder, labsFolder } from '../../../src/common/platform/package-paths.ts';
+import { isFixClient } from '../../../src/common/protocol/client-ids.ts';
 import type { HistoryEvent, Verdict } from '../../../src/common/protocol/history.ts';
-import { hardestFirst, isInExercise, type Lab, type Scene } from '../../../src/course/lab.ts';
+import { hardestFirst, isExpected, isInExercise, type Lab, type Scene } from '../../../src/course/lab.ts';
+import { findClient, lessonClient } from '../../../src/course/lookup.ts';
 import { answersOf, sourceOf } from '../../../src/course/verification/sample-answers.ts';
 import type { CheckResult } from '../../../src/engine/checkers/core/check-result.ts';
 import { sourceDigest } from './source-digest.ts';
@@ -46,7 +48,13 @@ export function codesOf(lab: Lab): Code[] {
   );
   const scenes = { right: lab.scenes.filter(isInExercise), wrong: hardestFirst(lab) };
   const answers = answersOf(lab).map((answer) => ({ ...answer, scenes: scenes[answer.kind] }));
-  return [...clients, ...answers];
+  // A scene can run the result of an earlier scene's patch.
+  const patched = lab.scenes.flatMap((scene): Code | [] => {
+    const id = lessonClient(lab, scene.id);
+    const file = isFixClient(id) && resolve(labsFolder, findClient(lab, id).file);
+    return file ? { id, kind: 'client', file, scenes: [scene] } : [];
+  });
+  return [...clients, ...patched, ...answers];
 }
 
 /** Returns the folder that contains a lab's recordings. */
@@ -81,7 +89,7 @@ function runOf(lab: Lab, code: Code, scene: Scene): Run {
 
 /** Returns whether an outcome is expected. An incorrect sample solution does not have to fail every scene. */
 export function isAsClaimed({ code, scene }: Run, outcome: Verdict['outcome'] | undefined): boolean {
-  if (code.kind === 'client') return outcome === scene.expect[code.id];
+  if (code.kind === 'client') return outcome !== undefined && isExpected(scene, { client: code.id }, outcome);
   return outcome === 'holds' || (code.kind === 'wrong' && (outcome === 'violated' || outcome === 'aborted'));
 }
 

@@ -13,7 +13,7 @@ import { findFiles } from '../../support/import-graph.ts';
 const exemptions: Record<string, readonly string[]> = {
   'Reads the syntax of Markdown or source code, whatever its words are': [
     'src/course/guides/parse-guide.ts',
-    'src/course/lessons/fix-diff.ts#rangeOf',
+    'src/course/lessons/line-range.ts#rangeOf',
     'webview/descriptions/scene-question.ts',
     'webview/parts/markdown.ts',
     'webview/shared-page/syntax-highlighting.ts',

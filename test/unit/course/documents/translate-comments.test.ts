@@ -9,9 +9,12 @@ import { labs } from '../../../../src/labs/index.ts';
 /**
  * The client source files that the learner sees. Files in src/patterns are excluded because they are never translated.
  */
-const files = (await catalogueOf(labs))
-  .flatMap(({ clients, scenes }) => [...clients, ...scenes.flatMap(({ lesson }) => lesson.marks)])
-  .flatMap(({ file }) => (file.endsWith('.ts') && !file.startsWith('..') ? file : []));
+const filesOf = ({ clients, scenes }): string[] =>
+  [
+    ...[...clients, ...scenes.flatMap(({ lesson }) => lesson.marks)].map(({ file }) => file),
+    ...scenes.flatMap(({ lesson }) => lesson.fix?.diffs.map(({ after }) => after) ?? []),
+  ].filter((file) => file.endsWith('.ts') && !file.startsWith('..'));
+const files = (await catalogueOf(labs)).flatMap(filesOf);
 const comment = /^[ \t]*(?:\/\*\*|\/\/| \*) (.+?)(?: \*\/)?$/gm;
 const comments = (code: string): string[] => [...code.matchAll(comment)].map(([, content = '']) => content);
 
@@ -33,7 +36,7 @@ describe('comment translations for lab clients', () => {
 
   it('have no unused entries', async () => {
     for (const { id } of labs) {
-      const own = files.filter((file) => dirname(file) === id);
+      const own = files.filter((file) => dirname(file) === id || dirname(file).startsWith(`${id}-fix-`));
       const known = own.flatMap((file) => comments(readFileSync(join(labsFolder, file), 'utf8')));
       const translated = [...(await readTranslations(join(labsFolder, id))).keys()];
       assert.deepEqual(

@@ -132,7 +132,7 @@ const webview: BuildOptions = {
 
 /** Copies labs, patterns and library clients without bundling them, because clients run them and users read them. */
 async function copySources(): Promise<void> {
-  const wanted = (file: string): boolean => !basename(file).startsWith('.');
+  const wanted = (file: string): boolean => !/^\.|\.tmp$/.test(basename(file));
   for (const folder of ['labs', 'patterns', 'libraries']) {
     await rm(join(dist, folder), { recursive: true, force: true });
     await cp(join(root, 'src', folder), join(dist, folder), { recursive: true, filter: wanted });

@@ -155,7 +155,7 @@ export const suites: readonly Suite[] = [
     processes: 'per-file',
     except: needIdleMachine,
     exhaustive:
-      'test/labs/*/{starters,ports,solution-client,concurrent-requests,late-fencing-token,call-findings,overlaps,*-extra-scenes}.test.ts',
+      'test/labs/*/{starters,ports,fixes,solution-client,concurrent-requests,late-fencing-token,call-findings,overlaps,*-extra-scenes}.test.ts',
     perTest: '**/course/{javascript-driver,locks,services,transactions}.test.ts',
     // services.test.ts is CPU-intensive. It runs up to eight servers (including five JVMs) and proxies all of their
     // traffic in the test process.

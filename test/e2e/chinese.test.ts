@@ -125,7 +125,7 @@ describe('the core path in Java and Chinese', function () {
   }
 
   for (const lab of catalogue.filter(({ lesson }) => lesson.core)) {
-    const title = `shows no TypeScript and no English in ${lab.id}, and keeps the solution closed`;
+    const title = `shows no TypeScript and no English in ${lab.id}, and shows the code that runs`;
     (lab.id === 'redis-lock' ? it : itInFullSuite)(title, async () => {
       window = await inChinese((await theServer()).folder(`java-${lab.id}`));
       await window.page.setViewportSize({ width: 1280, height: 720 });
@@ -135,6 +135,7 @@ describe('the core path in Java and Chinese', function () {
       await (await panel.button('Java')).click();
       const next = frame.locator('.action-bar .next:not(.stop)');
       const ended = frame.locator('.verdict h3');
+      const untilShown = (path) => window.page.locator(`.monaco-editor[data-uri*="/labs/${path}"]`).waitFor();
       for (const { id, kind, scene } of lessonSteps(lab)) {
         if (kind === 'scene') {
           const { lesson } = lab.scenes.find((one) => one.id === scene);
@@ -151,7 +152,9 @@ describe('the core path in Java and Chinese', function () {
           await assertOneLanguage(`${lab.id}-${id}-diff`);
           await next.click();
           await ended.waitFor();
-          await window.tab('fix.java').waitFor();
+          await frame.locator('.verdict.holds').waitFor();
+          await untilShown(`${lab.id}-fix-${scene}/`);
+          await untilMarked(window, true);
         } else if (kind === 'challenge') {
           await panel.position(0);
           if (isFullSuite) {
@@ -162,12 +165,13 @@ describe('the core path in Java and Chinese', function () {
             await assertOneLanguage(`${lab.id}-${id}-reached`);
             await next.click();
             await frame.locator('.verdict.holds').waitFor();
+            await untilShown(`${lab.id}/solution.java`);
           }
         } else if (kind === 'exercise') await window.tab(/^Exercise\.java/).waitFor();
         else if (kind === 'idea') await window.tab(/\.java/).waitFor();
         else await frame.locator('.recap').waitFor();
         await assertOneLanguage(`${lab.id}-${id}`);
-        assert.equal(await window.tab('solution.').count(), 0, id);
+        if (kind !== 'challenge') assert.equal(await window.tab('solution.').count(), 0, id);
         if (kind === 'exercise') await frame.getByRole('button', { name: '回顾' }).click();
         else if (kind !== 'recap') await next.click();
       }

@@ -29,10 +29,8 @@ describe('a lesson in the panel', () => {
 
   it("shows the fix in the learner's language, one link away from the production pattern", async () => {
     const { panel } = await show({ page: 'fix' });
-    assert.match(
-      await panel.page.locator('.diff').innerText(),
-      /recorded\.java → solution\.java:\d+.*INSERT INTO tcc_fence/s,
-    );
+    assert.match(await panel.page.locator('.diff').innerText(), /^recorded\.java:\d+.*\n\+/s);
+    assert.match(await panel.page.locator('.fix').innerText(), /More is to come/);
     await panel.page.getByRole('link', { name: 'Production version' }).click();
     assert.equal((await panel.posted())[0].line.file, '../patterns/tcc-participant.ts');
   });
@@ -43,7 +41,7 @@ describe('a lesson in the panel', () => {
     assert.equal(await note.count(), 0);
     await panel.send({ ...state, preferred: 'python', language: 'python' });
     assert.match(await note.innerText(), /no Python version/);
-    assert.match(await panel.page.locator('.diff').innerText(), /recorded\.ts → solution\.ts/);
+    assert.match(await panel.page.locator('.diff').innerText(), /^recorded\.ts:\d+/);
     await panel.send({ ...state, language: 'typescript', failure: { en: 'No JDK.', 'zh-cn': '没有 JDK。' } });
     assert.match(await note.innerText(), /Java version cannot be built\. No JDK\./);
   });

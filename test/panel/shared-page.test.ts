@@ -1,6 +1,6 @@
 /** Tests a shared run by opening its HTML file as a recipient would. */
 import assert from 'node:assert/strict';
-import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readdir, readFile, rm, utimes, writeFile } from 'node:fs/promises';
 import { homedir, tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -63,6 +63,8 @@ describe('a shared run page', () => {
    */
   async function share(history: History, own?: string, step?: StepState): Promise<string> {
     const page = join(folder, 'run.html');
+    // The run was recorded before the test wrote these files.
+    for (const name of await readdir(folder)) await utimes(join(folder, name), 0, 0);
     await sharePage(history, page, {
       lab: await describeLab(labOf(history.header.lab)),
       mine: own,
@@ -92,6 +94,16 @@ describe('a shared run page', () => {
 
   const run = recorded('redis-lock/naive/wrong-release');
   const guilty = '.lines .guilty code';
+
+  it('is read back with the lesson that version 0.6.0 embedded', async () => {
+    const page = await share(run);
+    const lesson = JSON.stringify({ fix: { diffs: [{ hunks: { en: [{ line: 1, lines: [] }] } }] } });
+    const html = await readFile(page, 'utf8');
+    const old = html.replace('"scenes":[{', `"scenes":[{"lesson":${lesson},`);
+    assert.notEqual(old, html);
+    await writeFile(page, old);
+    assert.equal((await readShared(page)).files[0].file, 'redis-lock/naive.ts');
+  });
 
   it('shows the goal and the numbered moves of a schedule, finished or not, without controls', async () => {
     const views = await recordedPositions('lock');
@@ -130,6 +142,7 @@ describe('a shared run page', () => {
       service.line = { file: join(folder, name, 'views.py'), line: 1 };
       await mkdir(join(folder, name));
       await writeFile(service.line.file, `read_${name}()`);
+      await utimes(service.line.file, 0, 0);
       service.sql(request, [`SELECT * FROM ${name}`]);
     }
     const finding = { invariant: 'stock', output: hostile, lesson: { lab: 'redis-lock', scene: 'crash' } };

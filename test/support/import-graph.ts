@@ -13,7 +13,7 @@ export interface Import {
 }
 
 export function findFiles(...patterns: string[]): string[] {
-  return globSync(patterns, { cwd: root }).map((file) => file.replaceAll(sep, '/'));
+  return globSync(patterns, { cwd: root, exclude: ['src/labs/*-fix-*'] }).map((file) => file.replaceAll(sep, '/'));
 }
 
 export function importsOf(file: string): Import[] {

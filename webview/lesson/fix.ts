@@ -18,7 +18,7 @@ export function fixPage(frame: Frame, lab: LabInfo, { text, stillFails }: Fix): 
   return html`<section class="lesson fix">
     <h3>${t.fix}</h3><p>${inline(localize(frame, text))}</p>
     <div class="diff">${hunks}</div>
-    <p class="dim">${t.onlyThisScene} ${stillFails ? t.moreToCome : productionLink(frame, lab)}</p>
+    <p class="dim">${t.onlyThisScene} ${stillFails ? t.moreToCome : nothing} ${productionLink(frame, lab)}</p>
   </section>`;
 }
 

@@ -42,7 +42,6 @@ export class CodePane {
         (one) => html`<button role="tab" aria-selected=${one === file} title=${one.file}
           @click=${() => frame.act.post({ type: 'goto', line: { file: one.file, line: firstLine(model, one.file) } })}>${fileName(one.file)}</button>`,
       )}</div>
-      ${file.isNewer ? html`<p class="warn">${localize(frame, strings.isNewer)}</p>` : nothing}
       ${file.isExcerpt ? html`<p class="dim">${localize(frame, strings.isExcerpt)}</p>` : nothing}
       <ol class="lines ${file.isExcerpt ? 'excerpt' : ''}" tabindex="0" ${ref((list) => queueMicrotask(() => this.#scroll(list, line)))}>${highlight(
         file.file,

@@ -5,10 +5,6 @@ export const strings = {
   /** Each language's native name. */
   name: text('English', '中文'),
   code: text('Code', '代码'),
-  isNewer: text(
-    'This file was changed after the run, so line numbers may not match.',
-    '运行之后这个文件又改过，行号可能对不上。',
-  ),
   isExcerpt: text('This page includes only the lines that the run cites.', '本页只包含这次运行引用的代码行。'),
   /** Tooltip for a line that started an operation during the run. */
   toMoment: text('Show what this line did', '看这一行做了什么'),

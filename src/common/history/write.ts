@@ -1,12 +1,14 @@
 /** Streams a run's history to a file. The format is described in `docs/reference/history.md`. */
 import { writeSync } from 'node:fs';
 import { type FileHandle, mkdir, open, rm, stat } from 'node:fs/promises';
-import { dirname } from 'node:path';
+import { dirname, isAbsolute } from 'node:path';
 import type { HistoryEvent, RunHeader } from '../protocol/history.ts';
 import { SourcePaths } from '../redaction/source-paths.ts';
 import { HumanError } from '../text/errors.ts';
 import { text } from '../text/text.ts';
+import { framesOf } from '../verdicts/call-stack.ts';
 import { HistoryBudget } from './size-budget.ts';
+import { keepSources } from './source-copies.ts';
 
 /** Maximum number of buffered characters. Above this limit, `append` writes synchronously. */
 const limit = 4_000_000;
@@ -20,7 +22,10 @@ export class HistoryWriter {
   readonly path: string;
   readonly budget: HistoryBudget = new HistoryBudget();
   readonly #file: FileHandle;
+  readonly #header: RunHeader;
   readonly #paths = new SourcePaths();
+  /** The user's source files that the events cite. Built-in files have relative paths. */
+  readonly #sources = new Set<string>();
   #waiting: string[] = [];
   #waitingLength = 0;
   /** The batch being written and its file offset. */
@@ -29,8 +34,9 @@ export class HistoryWriter {
   #writing: Promise<void> | undefined;
   #failure: unknown;
 
-  private constructor(path: string, file: FileHandle) {
+  private constructor(path: string, file: FileHandle, header: RunHeader) {
     this.path = path;
+    this.#header = header;
     this.#file = file;
   }
 
@@ -41,7 +47,7 @@ export class HistoryWriter {
   static async create(path: string, header: RunHeader): Promise<HistoryWriter> {
     try {
       await mkdir(dirname(path), { recursive: true });
-      const writer = new HistoryWriter(path, await open(path, 'wx'));
+      const writer = new HistoryWriter(path, await open(path, 'wx'), header);
       writer.#add(JSON.stringify(header));
       return writer;
     } catch (error) {
@@ -53,6 +59,7 @@ export class HistoryWriter {
   append(event: HistoryEvent): void {
     const line = this.budget.lineFor(this.#paths.shorten(event));
     if (line !== undefined) this.#add(line);
+    for (const { file } of 'line' in event ? framesOf(event) : []) if (isAbsolute(file)) this.#sources.add(file);
   }
 
   /**
@@ -62,7 +69,7 @@ export class HistoryWriter {
   async close(): Promise<void> {
     while (this.#writing !== undefined) await this.#writing;
     await this.#file.close().catch((error: unknown) => this.#fail(error));
-    if (this.#failure === undefined) return;
+    if (this.#failure === undefined) return keepSources(this.#sources, this.#header);
     if ((await stat(this.path).catch(() => undefined))?.size === 0) await rm(this.path).catch(() => {});
     throw unwritable(this.path, this.#failure);
   }

@@ -1,6 +1,6 @@
 /** The data bundled with a shared run's history, so that a standalone page can display the run. */
 import * as v from 'valibot';
-import { labInfo } from './catalogue.ts';
+import { labInfo, sceneInfo } from './catalogue.ts';
 import { stepState } from './step/step-state.ts';
 import { bilingual } from './text-schema.ts';
 
@@ -9,16 +9,14 @@ const sharedFile = v.object({
   file: v.string(),
   /** The file's content, with its comments in each language. */
   code: bilingual,
-  /** Whether the file changed after the run, in which case line numbers may not match. */
-  isNewer: v.boolean(),
   /** Set if every line that the run does not cite is blank. */
   isExcerpt: v.optional(v.boolean()),
 });
 export type SharedFile = v.InferOutput<typeof sharedFile>;
 
 export const sharedRun = v.object({
-  /** The lab's metadata, limited to the scene that ran. */
-  lab: labInfo,
+  /** The lab's metadata, limited to the scene that ran. A page does not show the scene's lesson, whose format may differ. */
+  lab: v.object({ ...labInfo.entries, scenes: v.array(v.omit(sceneInfo, ['lesson'])) }),
   /** The source files, starting with the code that ran. */
   files: v.array(sharedFile),
   /** The position, if the run is from step mode. The history of an unfinished position has no verdict. */

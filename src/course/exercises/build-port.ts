@@ -1,6 +1,7 @@
 /** Builds a built-in lab's client in Java, Python or Go as an exercise project in the cache. */
+import { symlink } from 'node:fs/promises';
 import { join } from 'node:path';
-import { projectLayouts } from '../../common/platform/files/exercise-projects.ts';
+import { environmentFolder, projectLayouts } from '../../common/platform/files/exercise-projects.ts';
 import { portBuildId } from '../../common/platform/files/port-copies.ts';
 import { labsFolder } from '../../common/platform/package-paths.ts';
 import { fileIn, type ProjectLanguage } from '../../common/protocol/exercise-languages.ts';
@@ -34,11 +35,29 @@ export async function buildPort(
   const starter = starterProject(join(labsFolder, fileIn(language, lab.exercise.file)), labsFolder, 'en', code);
   const { exercise } = projectLayouts[language];
   const files = new Map(starter?.files ?? [[exercise, code]]);
+  const environment = language === 'python' && (await sharedEnvironment(files, report, signal, python));
   const build: Build = async ({ folder }) => {
-    // Python installs its packages into the project, so it must do so before another window can see the folder.
-    if (language === 'python') await prepareProgram(join(folder, exercise), report, signal, python);
+    if (environment) await symlink(environment, join(folder, environmentFolder), 'junction');
     return exercise;
   };
   const file = await buildCached({ id: portBuildId(name), name, files, kept: 3, build }, () => {}, signal);
   return prepareProgram(file, report, signal, python);
+}
+
+/** Returns the virtual environment of all Python ports with the same requirements, so that a fix installs nothing. */
+async function sharedEnvironment(
+  project: ReadonlyMap<string, string>,
+  report: (message: Text) => void,
+  signal: AbortSignal,
+  python: PythonChoice,
+): Promise<string> {
+  const { exercise, manifest, support } = projectLayouts.python;
+  const files = new Map(
+    [manifest, exercise, support].map((one) => [one, (one === manifest && project.get(one)) || '']),
+  );
+  const build: Build = async ({ folder }) => {
+    await prepareProgram(join(folder, exercise), report, signal, python);
+    return environmentFolder;
+  };
+  return buildCached({ id: 'python-environment', name: manifest, files, build }, () => {}, signal);
 }

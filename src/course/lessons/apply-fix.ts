@@ -30,8 +30,7 @@ export async function applyFix(lab: Lab, scene: string, failing: string): Promis
 }
 
 async function filesIn(folder: string): Promise<Files> {
-  const entries = await readdir(join(labsFolder, folder), { withFileTypes: true });
-  const names = entries.filter((entry) => entry.isFile() && !entry.name.startsWith('.')).map(({ name }) => name);
+  const names = (await readdir(join(labsFolder, folder))).filter((name) => /^[^.].*\.(ts|java|py|go|json)$/.test(name));
   const read = async (name: string): Promise<[string, string]> => [
     name,
     await readFile(join(labsFolder, folder, name), 'utf8'),

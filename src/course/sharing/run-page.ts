@@ -1,7 +1,7 @@
 /** Exports a run as a single HTML file that opens offline, without Distributed Lab installed. */
 
 import { isAbsolute, relative } from 'node:path';
-import { clientFile, languageOfRun } from '../../common/course/client-choices.ts';
+import { builtInClient, clientFile, languageOfRun } from '../../common/course/client-choices.ts';
 import { withSceneOf } from '../../common/course/generated-scenes.ts';
 import { historyElement, jsonInPage } from '../../common/history/html-embedding.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
@@ -56,14 +56,15 @@ async function withFiles(history: History, sharing: ShareOptions): Promise<Whole
   const first = main === undefined ? [] : [cited.find((file) => relative(main, file) === '') ?? main];
   const named = [...new Set([...first, ...cited])];
   // The subject of a lab's page is its client, and the built-in files are public.
-  const files = (await readFiles(named, history.header.startedAt, sharing)).map((one) =>
+  const files = (await readFiles(named, history.header, sharing)).map((one) =>
     [...first, sharing.mine].includes(one.file) || !isAbsolute(one.file) ? one : excerptOf(one, lines),
   );
-  const scenes = lab.scenes.filter(({ id }) => id === scene);
+  const scenes = lab.scenes.filter(({ id }) => id === scene).map(({ lesson, ...rest }) => rest);
+  const clients = [...new Set(lab.clients.concat(builtInClient(sharing.lab, client) ?? []))];
   const whole: WholeRun = {
     history,
     shared: {
-      lab: { ...lab, scenes, exercise: { ...exercise, task: undefined, hints: [], languages: [] } },
+      lab: { ...lab, scenes, clients, exercise: { ...exercise, task: undefined, hints: [], languages: [] } },
       files,
       step,
     },

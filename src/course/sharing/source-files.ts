@@ -1,11 +1,10 @@
 /** Collects the source files to include with a shared run. */
 
-import { stat } from 'node:fs/promises';
 import { isAbsolute } from 'node:path';
-import { readUserFile } from '../../common/platform/files/size-limits.ts';
+import { readAsItRan } from '../../common/history/source-copies.ts';
 import { decodeSource } from '../../common/platform/files/text-encoding.ts';
 import { isReadable } from '../../common/platform/programming-languages.ts';
-import type { History, SourceLine } from '../../common/protocol/history.ts';
+import type { History, RunHeader, SourceLine } from '../../common/protocol/history.ts';
 import type { SharedFile } from '../../common/protocol/shared-run.ts';
 import type { Position } from '../../common/protocol/step/step-state.ts';
 import { registerSource } from '../../common/redaction/process-secrets.ts';
@@ -33,47 +32,40 @@ export function citedLines({ events }: History, position?: Position): SourceLine
 }
 
 /** Blanks the lines that are not cited, so that the others keep their numbers. */
-export function excerptOf({ file, code, isNewer }: SharedFile, cited: readonly SourceLine[]): SharedFile {
+export function excerptOf({ file, code }: SharedFile, cited: readonly SourceLine[]): SharedFile {
   const numbers = new Set(cited.filter((one) => one.file === file).map(({ line }) => line));
   const lines = code.en.split(/\r?\n/).map((line, i) => (numbers.has(i + 1) ? line : ''));
   const excerpt = lines.join('\n').trimEnd();
-  return { file, code: text(excerpt, excerpt), isNewer, isExcerpt: true };
+  return { file, code: text(excerpt, excerpt), isExcerpt: true };
 }
 
 /**
- * Reads source files, skipping any that are missing.
+ * Reads source files as they were during a run, skipping any whose text is no longer known.
  * @param files paths as they appear in the history
- * @param startedAt the run's start time in ISO 8601 format
  */
 export async function readFiles(
   files: readonly string[],
-  startedAt: string,
+  run: RunHeader,
   locations: SourceLocations,
 ): Promise<SharedFile[]> {
-  const read = await Promise.all(files.map((file) => readShared(file, Date.parse(startedAt), locations)));
+  const read = await Promise.all(files.map((file) => readShared(file, run, locations)));
   return read.filter((file) => file !== undefined);
 }
 
-/** @param startedAt the run's start time, in milliseconds since the Unix epoch */
-async function readShared(
-  file: string,
-  startedAt: number,
-  locations: SourceLocations,
-): Promise<SharedFile | undefined> {
+async function readShared(file: string, run: RunHeader, locations: SourceLocations): Promise<SharedFile | undefined> {
   try {
     if (!isAbsolute(file)) {
       const read = (language: 'en' | 'zh-cn'): Promise<string> =>
         readDocument(locations.package, documentPath(file), language);
-      return { file, code: text(await read('en'), await read('zh-cn')), isNewer: false };
+      return { file, code: text(await read('en'), await read('zh-cn')) };
     }
     // Read only files that belong to the run, because a malicious history could refer to a file that contains
     // passwords.
     if (!isReadable(file) || !locations.isOwn(file)) return undefined;
-    const [code, { mtimeMs }] = await Promise.all([readUserFile(file).then(decodeSource), stat(file)]);
+    const code = decodeSource(await readAsItRan(file, run));
     registerSource(code);
-    return { file, code: text(code, code), isNewer: mtimeMs > startedAt };
+    return { file, code: text(code, code) };
   } catch {
-    // The file was moved or deleted after the run, so the page omits it.
     return undefined;
   }
 }

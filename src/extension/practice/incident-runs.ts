@@ -61,7 +61,7 @@ export async function runOfOriginal(
   viewer.addSharedFiles(
     files.map(([path, source]) => {
       const code = commentsIn(source, 'en', path);
-      return { file: basename(path), code: text(code, code), isNewer: false };
+      return { file: basename(path), code: text(code, code) };
     }),
   );
   const rename = (cited: string): string =>

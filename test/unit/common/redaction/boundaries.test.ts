@@ -42,12 +42,12 @@ describe('text that leaves a process', () => {
     const file = 'C:/Users/Ann Lee/lock.ts';
     const { header } = recorded('redis-lock/naive/wrong-release');
     const events = [...Object.keys(lines).map(log), { ...command, line: { file, line: 1 } }];
-    const files = [{ file, code: text('f("Old/secret9")', ''), isNewer: false }];
+    const files = [{ file, code: text('f("Old/secret9")', '') }];
     const run = { history: { header, events }, shared: { lab: await describeLab(redisLock), files } };
     const { history, shared } = await redactRun(run, [file]);
     const located = { ...command, line: { file: 'lock.ts', line: 1 } };
     assert.deepEqual(history.events, [...Object.values(lines).map(log), located]);
-    assert.deepEqual(shared.files, [{ file: 'lock.ts', code: text('f("***")', ''), isNewer: false }]);
+    assert.deepEqual(shared.files, [{ file: 'lock.ts', code: text('f("***")', '') }]);
   });
 
   it('is redacted on an Inspector page that includes values', () => {

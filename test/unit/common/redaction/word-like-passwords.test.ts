@@ -34,7 +34,7 @@ describe('a password that is an ordinary word', () => {
     const file = await scratch.write('history.jsonl', lines.join(''));
     const { history } = await readHistory(file);
     const code = text(passwords.map((password) => `redis://:${password}@host`).join('\n'), '');
-    const shared = { lab: await describeLab(redisLock), files: [{ file: '/lock.ts', code, isNewer: false }] };
+    const shared = { lab: await describeLab(redisLock), files: [{ file: '/lock.ts', code }] };
     const page = await redactRun({ history, shared }, [], (words) => maskableWords(redisLock, file, words));
     return [history, page.history];
   }

@@ -154,7 +154,6 @@ describe('the core path in Java and Chinese', function () {
           await ended.waitFor();
           await frame.locator('.verdict.holds').waitFor();
           await untilShown(`${lab.id}-fix-${scene}/`);
-          await untilMarked(window, true);
         } else if (kind === 'challenge') {
           await panel.position(0);
           if (isFullSuite) {

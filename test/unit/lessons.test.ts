@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
 import { dirname } from 'node:path';
-import { builtInClient, clientFile } from '../../src/common/course/client-choices.ts';
+import { builtInClient } from '../../src/common/course/client-choices.ts';
 import { marksAt } from '../../src/common/course/lesson-code.ts';
 import { answerOf, lessonSteps } from '../../src/common/course/lesson-steps.ts';
 import { exerciseLanguageIds } from '../../src/common/protocol/exercise-languages.ts';
 import { describeLab } from '../../src/course/catalogue.ts';
 import { readLabFile } from '../../src/course/documents/read-document.ts';
+import { findClient } from '../../src/course/lookup.ts';
 import { labs } from '../../src/labs/index.ts';
 import { codesOf, runsOf } from '../support/histories/recordings.ts';
 
@@ -75,7 +76,7 @@ for (const lab of labs) {
         for (const wanted of exerciseLanguageIds) {
           const { file, language, ranges } = marksAt(info, { scene, client }, wanted);
           assert.ok(ranges.length > 0 && !/\/solution\.\w+$/.test(file), `${id} in ${language}`);
-          assert.equal(dirname(file), dirname(clientFile(info, client, language)), `${id} in ${language}`);
+          assert.equal(dirname(file), dirname(findClient(lab, client).file), `${id} in ${language}`);
         }
       }
     });

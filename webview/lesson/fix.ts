@@ -18,7 +18,7 @@ export function fixPage(frame: Frame, lab: LabInfo, { text, stillFails }: Fix): 
   return html`<section class="lesson fix">
     <h3>${t.fix}</h3><p>${inline(localize(frame, text))}</p>
     <div class="diff">${hunks}</div>
-    <p class="dim">${t.onlyThisScene} ${stillFails ? t.moreToCome : nothing} ${productionLink(frame, lab)}</p>
+    <p class="dim">${stillFails ? t.moreToCome : t.onlyThisScene} ${productionLink(frame, lab)}</p>
   </section>`;
 }
 
@@ -26,10 +26,11 @@ function diffLines({ t }: Frame, { lines }: Hunk): TemplateResult[] {
   return lines.map((line) => {
     const kind = line.startsWith('+') ? 'added' : line.startsWith('-') ? 'removed' : undefined;
     const code = line.slice(1).trimStart();
-    // The indentation is a margin, so that a wrapped line keeps it.
-    const indent = `margin-left: ${(line.length - 1 - code.length) / 2}ch`;
+    const indent = line.slice(1, line.length - code.length);
+    // The indentation is shown as a margin, so that a wrapped line keeps it.
+    const margin = `margin-left: ${indent.replaceAll('\t', '    ').length / 2}ch`;
     return html`<div class="diff-line ${kind ?? ''}"><span role=${kind ? 'img' : nothing} aria-label=${kind ? t.lesson[kind] : nothing}>${line[0]}</span>
-      <code class=${/^(\/[/*]|\*|#)/.test(code) ? 'diff-comment' : ''} .style=${indent}>${code}</code></div>`;
+      <code class=${/^(\/[/*]|\*|#)/.test(code) ? 'diff-comment' : ''} .style=${margin}><span class="diff-indent">${indent}</span>${code}</code></div>`;
   });
 }
 

@@ -40,8 +40,8 @@ export const lessonStrings = {
   runFix: text('Run with the fix', '运行修复后的代码'),
   onlyThisScene: text('This patch changes only what this scene needs.', '这个补丁只做本场景所需的修改。'),
   moreToCome: text(
-    'More is to come: the patched code still fails a later scene.',
-    '还没有结束：修改后的代码仍然无法通过后面的某个场景。',
+    'This patch fixes this scene. More is to come, because the result still fails a later one.',
+    '这个补丁修复了本场景。后面还有内容：修改后的代码仍然无法通过后面的某个场景。',
   ),
   added: text('added', '新增'),
   removed: text('removed', '删除'),

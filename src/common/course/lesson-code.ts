@@ -29,7 +29,7 @@ export function marksAt(lab: LabInfo, at: LessonPlace, wanted: ExerciseLanguage)
   const language = languageAt(lab, at, wanted);
   if (part?.client === at.client || at.page === 'fix') return part?.marks?.find((marks) => marks.language === language);
   const [diff] = at.client === fixClient(at.scene) ? diffsAt(lab, at, wanted) : [];
-  return diff && { language, file: diff.after, ranges: diff.hunks.en.flatMap(addedLines) };
+  return diff && { language, file: diff.after, ranges: diff.hunks.en.flatMap(addedLines), areAdded: true };
 }
 
 /** Returns the scene's patch, with a diff for each file that it changes. */

@@ -15,6 +15,8 @@ export const marks = v.object({
   language: v.picklist(exerciseLanguageIds),
   file: v.string(),
   ranges: v.array(v.tuple([v.number(), v.number()])),
+  /** Set for the lines that a patch added. */
+  areAdded: v.optional(v.boolean()),
 });
 export type Marks = v.InferOutput<typeof marks>;
 

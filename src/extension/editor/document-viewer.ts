@@ -29,7 +29,7 @@ export class DocumentViewer implements vscode.TextDocumentContentProvider, vscod
   readonly #generated = new Map<string, string>();
   readonly #changed = new vscode.EventEmitter<vscode.Uri>();
   /** The lines that a lesson's point is about. */
-  readonly marks = new RangeMarks('distributedLab.markBackground', 'editorWarning.foreground');
+  readonly marks = new RangeMarks();
   readonly highlight = new LineHighlight(this.marks);
   /** Runs editor changes in order, so that a slow file cannot replace one that was requested later. */
   readonly enqueue = serialQueue();

@@ -1,30 +1,33 @@
 /** Marks whole lines of read-only code, in every editor that shows them. */
 import * as vscode from 'vscode';
 
+/** Both colors are theme color IDs. High-contrast themes define no background, so each line also gets a bar. */
+function decoration(background: string, bar: string): vscode.TextEditorDecorationType {
+  return vscode.window.createTextEditorDecorationType({
+    isWholeLine: true,
+    backgroundColor: new vscode.ThemeColor(background),
+    borderColor: new vscode.ThemeColor(bar),
+    borderStyle: 'solid',
+    borderWidth: '0 0 0 3px',
+    overviewRulerColor: new vscode.ThemeColor(bar),
+    overviewRulerLane: vscode.OverviewRulerLane.Left,
+  });
+}
+
 export class RangeMarks implements vscode.Disposable {
-  readonly #decoration: vscode.TextEditorDecorationType;
-  readonly #disposables: vscode.Disposable;
+  readonly #marked = decoration('distributedLab.markBackground', 'editorWarning.foreground');
+  readonly #added = decoration('diffEditor.insertedLineBackground', 'editorGutter.addedBackground');
+  readonly #disposables = vscode.Disposable.from(
+    this.#marked,
+    this.#added,
+    vscode.window.onDidChangeVisibleTextEditors(() => this.#paint()),
+  );
   #locations: readonly vscode.Location[] = [];
+  #areAdded = false;
 
-  /** Both colors are theme color IDs. High-contrast themes define no background, so each line also gets a bar. */
-  constructor(background: string, bar: string) {
-    this.#decoration = vscode.window.createTextEditorDecorationType({
-      isWholeLine: true,
-      backgroundColor: new vscode.ThemeColor(background),
-      borderColor: new vscode.ThemeColor(bar),
-      borderStyle: 'solid',
-      borderWidth: '0 0 0 3px',
-      overviewRulerColor: new vscode.ThemeColor(bar),
-      overviewRulerLane: vscode.OverviewRulerLane.Left,
-    });
-    this.#disposables = vscode.Disposable.from(
-      this.#decoration,
-      vscode.window.onDidChangeVisibleTextEditors(() => this.#paint()),
-    );
-  }
-
-  set(locations: readonly vscode.Location[]): void {
+  set(locations: readonly vscode.Location[], areAdded = false): void {
     this.#locations = locations;
+    this.#areAdded = areAdded;
     this.#paint();
   }
 
@@ -37,7 +40,10 @@ export class RangeMarks implements vscode.Disposable {
   }
 
   #paint(): void {
-    for (const editor of vscode.window.visibleTextEditors)
-      editor.setDecorations(this.#decoration, this.rangesIn(editor.document));
+    for (const editor of vscode.window.visibleTextEditors) {
+      const ranges = this.rangesIn(editor.document);
+      editor.setDecorations(this.#marked, this.#areAdded ? [] : ranges);
+      editor.setDecorations(this.#added, this.#areAdded ? ranges : []);
+    }
   }
 }

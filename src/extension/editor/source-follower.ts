@@ -43,7 +43,7 @@ export class SourceFollower {
       const location = await this.#locate(request).catch(() => undefined);
       if (request !== this.#latest) return;
       const marked = request.marks ? locationsOf(request.marks) : [];
-      this.#viewer.marks.set(marked);
+      this.#viewer.marks.set(marked, request.marks?.areAdded);
       this.#viewer.highlight.set(location);
       const target = (request.by === 'run' && spanOf(marked, location)) || location;
       if (target) await this.#reveal(target, request.by);

@@ -73,7 +73,7 @@ describe('every patch in the lessons compiles', function () {
     const libraries = javaLibrariesUsedBy(sources.map(({ code }) => code).join('\n'));
     const jars = await fetchJavaLibraries(libraries, () => {}, new AbortController().signal);
     const files = sources.map(({ name, path, code }) =>
-      write(path, code.replace(/^(package|import static) exercise\b/gm, `$1 ${name}`)),
+      write(path, code.replace(/^(package|import|import static) exercise\b/gm, `$1 ${name}`)),
     );
     const options = ['--release', String(oldestJava), '-encoding', 'UTF-8', '-proc:none', '-cp', jars.join(delimiter)];
     await assertSucceeds((await clientJdk('the patches')).path, [

@@ -7,7 +7,7 @@ import { languageOfFile } from '../../common/protocol/exercise-languages.ts';
 import type { LabLesson, Marks, SceneLesson } from '../../common/protocol/lab-lesson.ts';
 import { readLabFile } from '../documents/read-document.ts';
 import type { Lab } from '../lab.ts';
-import { findClient, findScene, fixedScene } from '../lookup.ts';
+import { findClient, findScene } from '../lookup.ts';
 import { applyFix } from './apply-fix.ts';
 import { parseLesson, type WrittenMarks } from './lesson-file.ts';
 import { rangeOf } from './line-range.ts';
@@ -26,11 +26,7 @@ export async function readLesson(
   for (const [id, { fix, ...scene }] of Object.entries(written)) {
     findScene(lab, id);
     const marks = await marksOf(dirname(findClient(lab, scene.client).file), scene.marks);
-    scenes.set(id, {
-      ...scene,
-      marks,
-      fix: fix && fixedScene(lab, `fix-${id}`) ? { ...fix, ...(await applyFix(lab, id, scene.client)) } : undefined,
-    });
+    scenes.set(id, { ...scene, marks, fix: fix && { ...fix, ...(await applyFix(lab, id, scene.client)) } });
   }
   const challenges: Record<string, Marks[]> = {};
   for (const { id, client, follows = '' } of lab.challenges ?? []) {

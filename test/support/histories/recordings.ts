@@ -12,10 +12,15 @@ import { labFixturesFolder, labsFolder } from '../../../src/common/platform/pack
 import { isFixClient } from '../../../src/common/protocol/client-ids.ts';
 import type { HistoryEvent, Verdict } from '../../../src/common/protocol/history.ts';
 import { hardestFirst, isExpected, isInExercise, type Lab, type Scene } from '../../../src/course/lab.ts';
+import { readLesson } from '../../../src/course/lessons/read-lesson.ts';
 import { findClient, lessonClient } from '../../../src/course/lookup.ts';
 import { answersOf, sourceOf } from '../../../src/course/verification/sample-answers.ts';
 import type { CheckResult } from '../../../src/engine/checkers/core/check-result.ts';
+import { labs } from '../../../src/labs/index.ts';
 import { sourceDigest } from './source-digest.ts';
+
+// Some recordings run the result of a patch, which is generated when its lesson is read.
+await Promise.all(labs.map(readLesson));
 
 type Digests = Readonly<Record<string, string | undefined>>;
 

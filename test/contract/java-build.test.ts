@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { globSync } from 'node:fs';
 import { mkdir, mkdtemp, open, readFile, realpath, rm, stat, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -79,6 +80,15 @@ describe('Java builds', function () {
       (await readFile(`${tool}.pids`, 'utf8')).split('\n').filter(Boolean).map(Number);
     return { tool, servers };
   }
+
+  it('prints UTF-8 in any locale, on every installed JDK', async () => {
+    const [, ...args] = await build({ 'Main.java': mainWith('System.out.print("锁"); System.err.print("锁");') });
+    const others = globSync('/usr/lib/jvm/*/bin/java').filter((path) => Number(/\b\d\d\b/.exec(path)) > 17);
+    for (const tool of [java, ...others]) {
+      const { stdout, stderr } = await runCommand(tool, args, { env: { ...process.env, LC_ALL: 'C' } });
+      assert.deepEqual([stdout, stderr], ['锁', '锁'], tool);
+    }
+  });
 
   describe('the compile server', () => {
     it('compiles successive builds in one JVM, and keeps them independent', async () => {

@@ -5,6 +5,7 @@ import type { Text } from '../../common/text/text.ts';
 import { buildCached } from './build.ts';
 import type { Build } from './builders.ts';
 import { compileJava } from './java/compile-java.ts';
+import { programOptions } from './java/jvm-options.ts';
 
 export interface JavaSource {
   /** The file's path in the build folder, which is the root of the class path. */
@@ -48,7 +49,7 @@ export function buildJavaProgram(
     .filter(({ isUserCode }) => isUserCode)
     .map((source) => `${qualified(source.code, basename(source.name), '/')}\t${source.original}\n`);
   const files = new Map([
-    ['jars.txt', jars.concat(host ?? []).join('\n')],
+    ['inputs.txt', jars.concat(host ?? [], programOptions).join('\n')],
     [sourceList, listed.join('')],
     ...sources.map((source): [string, string] => [source.name, source.code]),
   ]);

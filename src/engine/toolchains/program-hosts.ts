@@ -18,7 +18,9 @@ const javaLeaks = [
   // Static setters, such as Locale.setDefault and DriverManager.registerDriver, and assignments to other classes' fields.
   /\b[A-Z]\w*\s*(\.|::)\s*(set|add|remove|insert|(de)?register)(?!Params)[A-Z]|\b[A-Z]\w*\.\w+\s*=[^=]/,
   /\bSystem\s*(\.|::)(?!\s*(in|out|err|getenv|getProperty|nanoTime|currentTimeMillis|exit|arraycopy|lineSeparator)\b)/,
-  /\b(Runtime|ProcessBuilder|ClassLoader|forName|setAccessible|FileDescriptor|intern)\b|\bimport\s+static\s[^;]*\*/,
+  /\b(Runtime|ProcessBuilder|ClassLoader|forName|setAccessible|FileDescriptor|intern)\b/,
+  // A wildcard hides which static methods are called. The project's own classes are checked like this one.
+  /\bimport\s+static\s+(?!\s|exercise\.)[^;]*\*/,
 ];
 
 /** Returns whether Java code keeps its state in its own classes and threads, which `ProgramHost.java` can discard. */

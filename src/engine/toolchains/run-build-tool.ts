@@ -11,6 +11,7 @@ import { HumanError } from '../../common/text/errors.ts';
 import { type Text, text } from '../../common/text/text.ts';
 import type { Run } from './build-context.ts';
 import { buildError } from './build-error.ts';
+import { utf8Options } from './java/jvm-options.ts';
 
 /**
  * Returns a function that runs tools in a folder.
@@ -36,7 +37,7 @@ export function runIn(
     };
     const child = startProcess(program, args, {
       cwd: folder,
-      env: { ...env, ...variables },
+      env: { ...env, MAVEN_OPTS: [...utf8Options, env['MAVEN_OPTS'] ?? ''].join(' '), ...variables },
       signal,
       launch: spawn,
       onLine,

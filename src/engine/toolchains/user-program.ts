@@ -17,6 +17,7 @@ import { buildCached, programOfCommand } from './build.ts';
 import { writeCommand } from './build-context.ts';
 import { type Build, builders, clientJdk } from './builders.ts';
 import { findPython, type PythonChoice } from './find-python.ts';
+import { utf8Options } from './java/jvm-options.ts';
 import { fetchJavaLibraries } from './java-jars.ts';
 import { buildJavaProgram, qualified } from './java-program.ts';
 import { javaLibrariesForStandalone, pinnedFile } from './pinned-libraries.ts';
@@ -64,7 +65,7 @@ async function prepare(
   if (!languages.includes(extension)) return file;
   const project = projectOf(file);
   if (project) return buildProject(project, report, signal, python);
-  if (extension === '.jar') return programOfCommand([await findJava(), '-jar', file], signal);
+  if (extension === '.jar') return programOfCommand([await findJava(), ...utf8Options, '-jar', file], signal);
   const name = basename(file);
   const bytes = await readSourceFile(file);
   const source = decodeSource(bytes);
@@ -93,7 +94,7 @@ async function prepare(
  */
 async function javaLauncher(file: string, bytes: Buffer, signal: AbortSignal): Promise<string> {
   const tool = await clientJdk(basename(file));
-  const launcher = [tool.path, '-Dfile.encoding=UTF-8'];
+  const launcher = [tool.path, ...utf8Options];
   const isPlain = guessEncoding(bytes) === 'utf-8' && !bytes.toString().startsWith('\ufeff');
   if (isPlain && extname(file) === '.java') return programOfCommand([...launcher, file], signal);
   const name = `${basename(file, extname(file))}.java`;

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { labsFolder } from '../../../src/common/platform/package-paths.ts';
+import { starterProject } from '../../../src/course/exercises/starter-code.ts';
 import { canFork, canShareJvm } from '../../../src/engine/toolchains/program-hosts.ts';
 
 const sources = (pattern: string) =>
@@ -14,6 +15,17 @@ describe('the code that can run in a host', () => {
       refused.map(({ path }) => path),
       [],
     );
+  });
+
+  it("includes a learner's generated project, unless it uses ZooKeeper", () => {
+    const refused = sources('*/exercise.java').flatMap(({ path }) =>
+      (['en', 'zh-cn'] as const).flatMap((comments) => {
+        const { files } = starterProject(join(labsFolder, path), labsFolder, comments) ?? assert.fail(path);
+        const java = [...files].flatMap(([name, code]) => (name.endsWith('.java') ? code : []));
+        return java.every(canShareJvm) || java.join().includes('org.apache.') ? [] : `${path} ${comments}`;
+      }),
+    );
+    assert.deepEqual(refused, []);
   });
 
   for (const code of [

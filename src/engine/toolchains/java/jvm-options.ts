@@ -1,5 +1,10 @@
 /** Command-line options for compiling and running Java clients. All of them are valid on JDK 11 and later. */
 
+/** Makes a JVM write UTF-8 in any locale. A pipe follows `file` until JDK 17, `sun.*` in JDK 18 and the others later. */
+export const utf8Options: readonly string[] = ['file', 'sun.stdout', 'sun.stderr', 'stdout', 'stderr'].map(
+  (name) => `-D${name}.encoding=UTF-8`,
+);
+
 /** Options for a JVM that must start quickly and whose standard output carries a protocol. */
 export const quickStartOptions: readonly string[] = [
   '-XX:TieredStopAtLevel=1',
@@ -8,6 +13,7 @@ export const quickStartOptions: readonly string[] = [
   // By default, the JVM prints its warnings, such as one about a stale archive, on standard output.
   '-Xlog:disable',
   '-XX:+DisplayVMOutputToStderr',
+  ...utf8Options,
 ];
 
 /** Options for a client program. */
@@ -16,10 +22,9 @@ export const programOptions: readonly string[] = [
   // A client runs for a few seconds, so compiling methods that are busy only during startup wastes CPU time.
   '-XX:CompileThresholdScaling=5',
   '-Xmx128m',
-  '-Dfile.encoding=UTF-8',
 ];
 
-/** Options for a JVM that runs javac. Messages are in English, because others would use the console's code page. */
+/** Options for a JVM that runs javac. Messages are in English, because they are parsed. */
 export const compilerJvmOptions: readonly string[] = [...quickStartOptions, '-Duser.language=en'];
 
 /** The arguments that make `java` run javac. */

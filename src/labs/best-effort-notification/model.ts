@@ -20,6 +20,9 @@ export const paymentModel: Model<State, Asked> = {
     if (name === 'refund') return state.payment ? [{ state: { payment: 'refunded' } }] : [];
     return [{ result: name === 'payment' ? state.payment : undefined, state }];
   },
+  describeOperation: ({ name }, id) => text(`${name}() for ${id}`, `${name}(${id})`),
+  describeState: ({ payment }) =>
+    payment ? text(`the payment state '${payment}'`, `付款状态为 ${payment}`) : text('no payment', '没有付款'),
   explain: explainUnsaved,
   read: (run) =>
     paymentsIn(run).map(({ id, calls, payment }) => ({ id, initial: { payment: null }, calls, final: { payment } })),

@@ -1,6 +1,8 @@
 /** The task: the first request with a key is charged or declined, and it decides the response to every later one. */
 import type { RunModel } from '../../common/run-model/run-model.ts';
+import { formatMoney } from '../../common/text/money.ts';
 import { text } from '../../common/text/text.ts';
+import { describeShop } from '../../course/workloads/orders/model.ts';
 import { type Model, matches, type Subject } from '../../engine/checkers/core/model/model.ts';
 import { same } from '../../engine/search/workload/script.ts';
 import { pauseFor, type Situation } from '../../engine/search/workload/situations.ts';
@@ -26,6 +28,16 @@ export const paymentModel: Model<State, Request> = {
     const [result, left] = ann < amount ? [{ status: 402 }, ann] : [{ status: 201, charge }, ann - amount];
     return [{ result, state: { ...state, ann: left, keys: { ...keys, [key]: { order, amount, result } } } }];
   },
+  describeOperation(request) {
+    const sum = formatMoney(request.amount);
+    if (!('key' in request)) return text(`top-up of ${sum}`, `充值 ${sum}`);
+    return text(
+      `payment of ${sum} for ${request.order} with ${request.key}`,
+      `用 ${request.key} 为 ${request.order} 支付 ${sum}`,
+    );
+  },
+  describeState: ({ ann, bob, shop }) =>
+    describeShop({ totals: { 'account/ann': ann, 'account/bob': bob, 'account/shop': shop } }),
   read: (run) => [subjectOf(run)],
 };
 

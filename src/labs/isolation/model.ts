@@ -1,6 +1,7 @@
 /** The task: on each database, the requests behave as if they had run one at a time. */
 import { serverName } from '../../common/servers/server-kinds.ts';
 import { type Text, text } from '../../common/text/text.ts';
+import { formatList } from '../../engine/checkers/core/message-formatting.ts';
 import type { Model } from '../../engine/checkers/core/model/model.ts';
 import type { Moment, Situation } from '../../engine/search/workload/situations.ts';
 import type { Input } from '../../engine/search/workload/workload.ts';
@@ -20,6 +21,15 @@ export const bankModel: Model<State, Asked> = {
     if (name !== 'withdraw') return [{ result: { balances: Object.values(balances), total: sumOf(balances) }, state }];
     if (sumOf(balances) < amount) return [{ result: { status: 'refused' }, state }];
     return [{ result: { status: 'paid' }, state: setting((balances[account] ?? 0) - amount) }];
+  },
+  describeOperation({ name, account, amount }) {
+    if (name === 'withdraw')
+      return text(`withdrawal of ${amount} from account ${account}`, `从账户 ${account} 取款 ${amount}`);
+    return name === 'open' ? text(`request to open account ${account}`, `开设账户 ${account}`) : text(name, name);
+  },
+  describeState({ balances }) {
+    const all = formatList(Object.values(balances).map(String));
+    return text(`balances of ${all.en}`, `余额为 ${all['zh-cn']}`);
   },
   read: (run) => databases.map((id) => subjectOf(bankOf(run, id))),
 };

@@ -1,5 +1,5 @@
 /** The task: for each product, the purchases behave as if they had run one at a time. */
-import { text } from '../../common/text/text.ts';
+import { counted, text } from '../../common/text/text.ts';
 import { callOf, type Model } from '../../engine/checkers/core/model/model.ts';
 import { isPaused, pauseFor, type Situation } from '../../engine/search/workload/situations.ts';
 import type { Purchase } from './purchase.ts';
@@ -14,6 +14,9 @@ export const salesModel: Model<State, Purchase> = {
     if (stock < quantity) return [{ result: { status: 'sold-out' }, state: { stock } }];
     return customer === '' ? [] : [{ result: { status: 'sold' }, state: { stock: stock - quantity } }];
   },
+  describeOperation: ({ product, quantity }) =>
+    text(`purchase of ${counted(quantity, product)}`, `购买 ${quantity} 件 ${product}`),
+  describeState: ({ stock }) => text(`a stock of ${stock}`, `库存为 ${stock}`),
   read(run) {
     const { products, orders, requests } = salesOf(run.received);
     // Only an order's last attempt can have stored it, because the customer does not retry a stored order.

@@ -19,6 +19,11 @@ export interface State {
 export const cartModel: Model<State, Asked> = {
   outcomes: (state, { version, quantity, isUnsaved }) =>
     isUnsaved ? [] : [{ state: version > state.version ? { version, quantity } : state }],
+  describeOperation: ({ key, version }) => text(`change ${version} to ${key}`, `${key} 的第 ${version} 次变更`),
+  describeState: ({ quantity }) =>
+    quantity === null
+      ? text('no entry', '不在购物车中')
+      : text(`a quantity of ${JSON.stringify(quantity)}`, `数量为 ${JSON.stringify(quantity)}`),
   explain: explainUnsaved,
   read: (run) =>
     itemsIn(run).map(({ id, calls, quantity }) => ({

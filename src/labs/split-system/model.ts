@@ -1,6 +1,6 @@
 /** The task: a report has the lines of the original join, in any order, except for the fields of silent services. */
 import { isCall } from '../../common/run-model/operations.ts';
-import { text } from '../../common/text/text.ts';
+import { counted, text } from '../../common/text/text.ts';
 import { callOf, type Model } from '../../engine/checkers/core/model/model.ts';
 import type { Situation } from '../../engine/search/workload/situations.ts';
 import type { Input } from '../../engine/search/workload/workload.ts';
@@ -11,13 +11,18 @@ import { columnOwners, type Report, reportsOf } from './report-history.ts';
 /** The result of the join. */
 export type State = readonly Line[];
 
-function known(lines: readonly Line[], { silent }: Report): string[] {
+function known(lines: readonly Line[], { silent }: Report): unknown[] {
   const shown = columns.filter((name) => !silent.includes(columnOwners[name]));
-  return lines.map((line) => JSON.stringify(line, shown)).sort();
+  return lines
+    .map((line) => JSON.stringify(line, shown))
+    .sort()
+    .map((line) => JSON.parse(line));
 }
 
 export const reportModel: Model<State, Report> = {
   outcomes: (state, report) => [{ result: known(state, report), state }],
+  describeOperation: () => text('report (with its lines sorted)', '报表（各行已排序）'),
+  describeState: ({ length }) => text(counted(length, 'order line'), `共 ${length} 个订单行`),
   read: (run) =>
     reportsOf(run.received).map((report) => {
       const call = callOf(report.operation, report);

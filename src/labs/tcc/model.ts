@@ -1,6 +1,7 @@
 /** The task: each Try, Confirm and Cancel takes effect at one moment, however often and however late it arrives. */
+import { formatMoney } from '../../common/text/money.ts';
 import { text } from '../../common/text/text.ts';
-import { adding, disturbedAt, type Shop, shopIn } from '../../course/workloads/orders/model.ts';
+import { adding, describeShop, disturbedAt, type Shop, shopIn } from '../../course/workloads/orders/model.ts';
 import type { ShopOrder } from '../../course/workloads/orders/order-inputs.ts';
 import { limits, sellingOut } from '../../course/workloads/orders/order-situations.ts';
 import { callOf, type Model, type Outcome } from '../../engine/checkers/core/model/model.ts';
@@ -50,6 +51,12 @@ export const accountModel: Model<State, Asked> = {
     // A refusal may stand even if the money has become available since.
     const canRefuse = phase !== 'tried' && (mayRefuse || phase === 'refused' || accepted.length === 0);
     return [...accepted, ...(canRefuse ? become(refusal, 'refused') : []), ...(mayRefuse ? reserve(refusal) : [])];
+  },
+  describeOperation: ({ name, id, amount }) =>
+    text(`'${name}' for ${id} (${formatMoney(amount)})`, `${id}（${formatMoney(amount)}）的 ${name}`),
+  describeState(state, request) {
+    const [shop, phase] = [describeShop(state, request), state.branches[request?.id ?? '']];
+    return phase ? text(`a ${phase} branch with ${shop.en}`, `分支处于 ${phase} 阶段，${shop['zh-cn']}`) : shop;
   },
   explain: ({ request, response }) =>
     request.name === 'try' && Object(response?.value).state !== 'tried' ? { name: 'needless-refusal' } : undefined,

@@ -42,14 +42,17 @@ describe('the model of an order and its message', () => {
     assert.deepEqual(verdicts, [undefined, 'false-success']);
   });
 
-  it('keeps long arguments out of the headline', () => {
+  it('describes the request and the state instead of printing them', () => {
     const script = placed();
     const request = { transaction: 'order-1', reason: 'no commit was received' };
     script.operation([2, 3], 'message-broker', 'prepare', request, { reply: { half: '1-0' } });
     script.operation([20, 21], 'order-service', 'check', request, { reply: { state: 'done' } });
     const { sentence, cause } = checkModel(messageModel, script.events);
-    assert.match(sentence.en, /^order-service's check\(…\) returned {"state":"done"}, but/);
-    assert.equal(cause.en, `The request was ${JSON.stringify(request)}.`);
+    assert.match(sentence.en, /^order-service's status check of order-1 returned {"state":"done"}, but/);
+    assert.equal(
+      cause.en,
+      'Until then, the other responses were consistent with the order row (order-1, ann, book, 1, 2500) and no withdrawal.',
+    );
   });
 
   it("requires a status check to match the order's fate until the message is delivered", () => {

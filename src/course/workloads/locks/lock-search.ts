@@ -22,7 +22,7 @@ import { failovers, faultsOn, faultsOnStore, processes, systematicFaults } from 
 import { lockSituations } from './lock-situations.ts';
 import { type LockSetup, LockTurns } from './lock-turns.ts';
 import { lockWorkload } from './lock-workload.ts';
-import { lockOutcomes } from './model.ts';
+import { lockOutcomes, lockWording } from './model.ts';
 import { sessionInDoubt } from './session-scenarios.ts';
 
 export interface LockSearch {
@@ -96,6 +96,7 @@ export function lockSearch(search: LockSearch): LabSearch {
     ...lockWorkload(lock, leases),
     ...(promises.length > 0 && {
       model: {
+        ...lockWording,
         outcomes: lockOutcomes(promises.includes('release-result')),
         read: (run) => [readLock(run, lock, protects?.store)],
       },

@@ -2,6 +2,7 @@
  * The task of every lock lab. A turn is one acquisition, identified by its `acquire` operation. It holds the lock until
  * it releases or loses it, and may write until the store has accepted a later turn's write.
  */
+import { text } from '../../../common/text/text.ts';
 import type { Model } from '../../../engine/checkers/core/model/model.ts';
 
 export interface State {
@@ -19,6 +20,18 @@ export interface Request {
 }
 
 export const initial: State = { holder: null, writers: [], stored: null };
+
+export const lockWording: Pick<Model<State, Request>, 'describeOperation' | 'describeState'> = {
+  describeOperation: ({ name, value }) =>
+    value ? text(`write of '${value}'`, `写入 ${value}`) : text(`${name}()`, `${name}()`),
+  describeState({ holder, stored }, request) {
+    if (!request) return stored ? text(`the value '${stored}'`, `值为 ${stored}`) : text('no write', '没有写入');
+    if (holder === request.turn) return text('this client holding the lock', '该客户端持有锁');
+    return holder === null
+      ? text('a free lock', '锁空闲')
+      : text('another client holding the lock', '其他客户端持有锁');
+  },
+};
 
 /** @param reportsLoss Whether `release` must return whether the lock was still held. */
 export const lockOutcomes =

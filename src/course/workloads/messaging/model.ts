@@ -38,6 +38,16 @@ export const messageModel: Model<State, Asked> = {
         return ['committed', 'rolled-back', 'unknown'].map((value) => answer(value));
     }
   },
+  describeOperation: ({ name }, id) =>
+    name === 'order' ? text(`request for ${id}`, `提交 ${id}`) : text(`status check of ${id}`, `回查 ${id}`),
+  describeState({ order, withdrawal, isRolledBack }) {
+    if (isRolledBack && !order) return text('a discarded message', '消息已被丢弃');
+    const [row, taken] = [order, withdrawal].map((values) => values && `(${values.join(', ')})`);
+    return text(
+      `${row ? `the order row ${row}` : 'no order row'} and ${taken ? `the withdrawal ${taken}` : 'no withdrawal'}`,
+      `${row ? `订单记录为 ${row}` : '没有订单记录'}，${taken ? `出库记录为 ${taken}` : '没有出库记录'}`,
+    );
+  },
   explain: explainUnsaved,
   read: (run) =>
     ordersIn(run).map(({ id, calls, row, withdrawal }) => ({

@@ -6,6 +6,8 @@ import type { ServerState } from '../../../common/protocol/history.ts';
 import type { FaultInterval, RunOperation } from '../../../common/run-model/model-types.ts';
 import { lastStates } from '../../../common/run-model/row-changes.ts';
 import type { RunModel } from '../../../common/run-model/run-model.ts';
+import { formatMoney } from '../../../common/text/money.ts';
+import { joinTexts, type Text, text } from '../../../common/text/text.ts';
 import { type Call, callOf, type Model, matches } from '../../../engine/checkers/core/model/model.ts';
 import {
   firstNonAtomic,
@@ -44,6 +46,9 @@ export function shopModel(task: OrderTask): Model<Shop, Asked> {
         ...(!after || mayRefuse ? [{ result: refused, state }] : []),
       ];
     },
+    describeOperation: ({ id, amount }) =>
+      text(`${id} for ${formatMoney(amount)}`, `金额为 ${formatMoney(amount)} 的 ${id}`),
+    describeState: describeShop,
     read(run) {
       const outcomes = transactionOutcomes(run.received, task.transactions);
       const committed = new Set(outcomes.flatMap(({ transaction, undone }) => (undone.length > 0 ? [] : transaction)));
@@ -69,6 +74,16 @@ export function shopModel(task: OrderTask): Model<Shop, Asked> {
       return [{ initial: shopIn(run.states), calls, final }];
     },
   };
+}
+
+/** @param order Selects the rows that it takes from. */
+export function describeShop({ totals }: Shop, order?: ShopOrder): Text {
+  const keys = order ? [`account/${order.customer}`, `stock/${order.item}`] : Object.keys(totals).sort();
+  const parts = keys.map((key) => {
+    const total = key.startsWith('stock/') ? totals[key] : formatMoney(totals[key] ?? 0);
+    return totals[key] !== undefined && text(`${key} at ${total}`, `${key} 为 ${total}`);
+  });
+  return joinTexts(parts, ', ', '，');
 }
 
 /** Returns undefined if a total would be negative. A row that the lab does not have, such as stock, sets no limit. */

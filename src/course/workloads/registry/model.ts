@@ -24,6 +24,9 @@ export const registerModel: Model<State, Asked> = {
     const current = service === 'payments' && state.address !== null ? [state.address] : [];
     return [...current, 'unknown'].map((result) => ({ result, state }));
   },
+  describeOperation: ({ service = 'payments' }) => text(`lookup of ${service}`, `查询 ${service}`),
+  describeState: ({ address }) =>
+    address ? text(`the address ${address}`, `地址为 ${address}`) : text('an unregistered service', '服务未注册'),
   read(run) {
     const registrations = run.named('register').map((one) => callOf(one, { address: Object(one.args).address }));
     const lookups = run.named('lookup').map((one) => ({

@@ -2,35 +2,35 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
 import { type RunModel, runModelOf } from '../../../../common/run-model/run-model.ts';
-import { type Text, text } from '../../../../common/text/text.ts';
+import { counted, joinTexts, type Text, text } from '../../../../common/text/text.ts';
 import { blameOperation } from '../blame.ts';
 import { type CheckResult, inconclusive, violated } from '../check-result.ts';
 import { linearize, stateAt } from './linearize.ts';
 import type { Call, Model, Subject } from './model.ts';
 
-export type Mismatch<State, Request> = WrongResponse<State, Request> | WrongState<State>;
+export type Mismatch<State, Request> = (WrongResponse<Request> | WrongState<State>) & {
+  readonly model: Model<State, Request>;
+  /** The subject's ID. */
+  readonly id: string | undefined;
+  /** The state after the other responses until then, if no request with an unknown outcome took effect unnecessarily. */
+  readonly state: State;
+};
 
 /** The earliest response that no order explains. */
-export interface WrongResponse<State, Request> {
+interface WrongResponse<Request> {
   readonly call: Call<Request>;
   /** The results that would have fitted. Empty if the request should not have returned yet. */
   readonly allowed: readonly unknown[];
-  /** The state after the other calls that had returned by then. */
-  readonly state: State;
 }
 
 /** A final state that no order of the responses produces. */
-export interface WrongState<State> {
+interface WrongState<State> {
   readonly call?: undefined;
   readonly final: Partial<State>;
-  /** The state that the responses produce if no request with an unknown outcome took effect unnecessarily. */
-  readonly state: State;
 }
 
-/** The number of characters of a value that a sentence shows. */
+/** The length of the longest JSON that a sentence shows. */
 const maxShown = 160;
-/** Longer arguments would bury the result in a headline, so they follow it. */
-const maxInline = 40;
 
 export const tooManyOrders: CheckResult = inconclusive(
   'too-many-orders',
@@ -54,13 +54,20 @@ export function checkModel<State, Request>(
 }
 
 /** @param name A lab's own name for the violation. */
-export function violationOf<State>(run: RunModel, mismatch: Mismatch<State, unknown>, name?: string): CheckResult {
+export function violationOf<State, Request>(
+  run: RunModel,
+  mismatch: Mismatch<State, Request>,
+  name?: string,
+): CheckResult {
   if (!mismatch.call) return violated(name ?? 'wrong-final-state', describeMismatch(mismatch));
-  const { op, args } = mismatch.call.operation;
-  const shown = show(args);
-  const cause = shown.length > maxInline ? text(`The request was ${shown}.`, `请求是 ${shown}。`) : undefined;
-  const sentence = describeMismatch(mismatch, cause && '…');
-  return violated(name ?? 'invalid-result', sentence, { ...blameOperation(run, op), ...(cause && { cause }) });
+  const { model, call, state } = mismatch;
+  const { en, 'zh-cn': zh } = model.describeState(state, call.request);
+  const cause = text(
+    `Until then, the other responses were consistent with ${en}.`,
+    `此前的其他响应与这一状态相符：${zh}。`,
+  );
+  const blamed = blameOperation(run, call.operation.op);
+  return violated(name ?? 'invalid-result', describeMismatch(mismatch), { ...blamed, cause });
 }
 
 /** Returns the first mismatch in any subject. It ignores those with too many orders, which `checkModel` reports. */
@@ -73,12 +80,12 @@ export function firstMismatch<State, Request>(
 }
 
 export function findMismatch<State, Request>(
-  model: Pick<Model<State, Request>, 'outcomes'>,
+  model: Model<State, Request>,
   subject: Subject<State, Request>,
 ): Mismatch<State, Request> | 'too-many' | undefined {
   const whole = linearize(model, subject);
   if (whole !== 'none') return whole === 'too-many' ? whole : undefined;
-  const { initial, final = {} } = subject;
+  const { id, initial, final = {} } = subject;
   const knownAt = (time: number): Call<Request>[] =>
     subject.calls.flatMap((one) =>
       one.from > time ? [] : one.to > time ? { ...one, response: undefined, tookEffect: false } : one,
@@ -89,11 +96,11 @@ export function findMismatch<State, Request>(
   if (!call) {
     const order = orderOf(subject.calls);
     // The final state is to blame only if the responses are known to fit.
-    return order === 'too-many' ? order : { final, state: stateAt(initial, order) };
+    return order === 'too-many' ? order : { model, id, final, state: stateAt(initial, order) };
   }
   const others = knownAt(call.to).filter((one) => one !== call);
   const offered = new Map<string, unknown>();
-  const recording: typeof model = {
+  const recording: Pick<typeof model, 'outcomes'> = {
     outcomes(state, request) {
       const outcomes = model.outcomes(state, request);
       if (request === call.request) for (const { result } of outcomes) offered.set(JSON.stringify(result), result);
@@ -102,44 +109,60 @@ export function findMismatch<State, Request>(
   };
   linearize(recording, { initial, calls: [...others, call] });
   const fits = (value: unknown): boolean => typeof orderOf([...others, { ...call, response: { value } }]) !== 'string';
-  return { call, allowed: [...offered.values()].filter(fits), state: stateAt(initial, orderOf(others)) };
+  return { model, id, call, allowed: [...offered.values()].filter(fits), state: stateAt(initial, orderOf(others)) };
 }
 
-/** @param args The text to show instead of the call's arguments. */
-export function describeMismatch<State>(mismatch: Mismatch<State, unknown>, args?: string): Text {
+export function describeMismatch<State, Request>(mismatch: Mismatch<State, Request>): Text {
+  const { model, id, state } = mismatch;
   if (!mismatch.call) {
-    const wrong = differences(mismatch.final, mismatch.state);
-    const [found, expected] = [0, 1].map((side) => show(Object.fromEntries(wrong.map(([at, all]) => [at, all[side]]))));
+    const [found, due] = [model.describeState({ ...state, ...mismatch.final }), model.describeState(state)];
     return text(
-      `The final state has ${found}, but the responses imply ${expected}.`,
-      `最终状态是 ${found}，而按各请求的响应应为 ${expected}。`,
+      `The run ended with ${found.en}${id ? ` for ${id}` : ''}, but the responses imply ${due.en}.`,
+      `${id ? `${id} 的` : ''}最终状态是“${found['zh-cn']}”，而按各请求的响应应为“${due['zh-cn']}”。`,
     );
   }
-  const { operation, response } = mismatch.call;
-  const call = `${operation.name}(${args ?? (operation.args == null ? '' : show(operation.args))})`;
-  const [who, returned, allowed] = [operation.process, show(response?.value), mismatch.allowed.slice(0, 3).map(show)];
+  const { operation, request, response } = mismatch.call;
+  const { path, values } = narrow([response?.value, ...mismatch.allowed.slice(0, 3)]);
+  const [call, got] = [model.describeOperation(request, id), describeValue(values[0])];
+  const ending =
+    operation.outcome === 'ok'
+      ? text(
+          `returned ${got.en}${path && ` in result${path}`}`,
+          `${path && `在 result${path} 中`}返回了${got['zh-cn']}`,
+        )
+      : text('failed', '失败了');
+  const more = mismatch.allowed.length > 3 && text('a similar result', '类似的结果');
+  const allowed = joinTexts([...values.slice(1).map(describeValue), more], ' or ', ' 或');
   const instead =
-    allowed.length > 0
-      ? text(`allows only ${allowed.join(' or ')}`, `只允许返回 ${allowed.join(' 或 ')}`)
+    values.length > 1
+      ? text(`allows only ${allowed.en}`, `只允许返回${allowed['zh-cn']}`)
       : text('does not allow it to succeed', '不允许它成功');
-  const more = mismatch.allowed.length > allowed.length ? text(', or a similar result', ' 等结果') : text('', '');
   return text(
-    `${who}'s ${call} returned ${returned}, but at that point the task ${instead.en}${more.en}.`,
-    `${who} 的 ${call} 返回了 ${returned}，但按题目要求，此时${instead['zh-cn']}${more['zh-cn']}。`,
+    `${operation.process}'s ${call.en} ${ending.en}, but at that point the task ${instead.en}.`,
+    `${operation.process} 的“${call['zh-cn']}”${ending['zh-cn']}，但按题目要求，此时${instead['zh-cn']}。`,
   );
 }
 
-/** Returns the observed fields that differ, looking one level into objects. */
-function differences(found: object, expected: unknown, prefix = ''): [string, [unknown, unknown]][] {
-  const fields = new Set(Object.keys(prefix ? { ...found, ...Object(expected) } : found));
-  return [...fields].flatMap((field): [string, [unknown, unknown]][] => {
-    const [a = null, b = null] = [Object(found)[field], Object(expected)[field]];
-    if (isDeepStrictEqual(a, b)) return [];
-    return !prefix && a?.constructor === Object ? differences(a, b, `${field}.`) : [[prefix + field, [a, b]]];
-  });
+const isShort = (value: unknown): boolean => (JSON.stringify(value) ?? '').length <= maxShown;
+
+/** Reduces a response and the allowed results, if one is too long to show, to the first field in which they differ. */
+function narrow(values: readonly unknown[], path = ''): { path: string; values: readonly unknown[] } {
+  if (values.length < 2 || values.every(isShort) || !values.every((one) => one instanceof Object))
+    return { path, values };
+  const [actual, expected] = values.map(Object);
+  const isList = Array.isArray(expected);
+  const fields = Object.keys(isList ? { ...actual, ...expected } : expected);
+  const field = fields.find((one) => !isDeepStrictEqual(actual[one], expected[one]));
+  if (field === undefined) return { path, values };
+  return narrow(
+    values.map((one) => Object(one)[field]),
+    path + (isList ? `[${field}]` : `.${field}`),
+  );
 }
 
-function show(value: unknown): string {
-  const json = JSON.stringify(value) ?? 'nothing';
-  return json.length > maxShown ? `${json.slice(0, maxShown)}…` : json;
+function describeValue(value: unknown): Text {
+  const json = JSON.stringify(value);
+  if (json === undefined) return text('nothing', '空值');
+  if (isShort(value)) return text(json, ` ${json}`);
+  return text(`a value of ${counted(json.length, 'character')}`, `一个长 ${json.length} 个字符的值`);
 }

@@ -2,6 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { RunOperation } from '../../../../common/run-model/model-types.ts';
 import type { RunModel } from '../../../../common/run-model/run-model.ts';
+import type { Text } from '../../../../common/text/text.ts';
 import type { CheckResult } from '../check-result.ts';
 
 /** States and results are JSON values. */
@@ -10,6 +11,10 @@ export interface Model<State = unknown, Request = unknown> {
   outcomes(state: State, request: Request): readonly Outcome<State>[];
   /** Returns the independent parts of a run, such as one for each database, including those without any calls. */
   read(run: RunModel): readonly Subject<State, Request>[];
+  /** Returns a noun phrase without an article, such as 'withdrawal of 30 from account 1'. */
+  describeOperation(request: Request, subject?: string): Text;
+  /** Returns a noun phrase, such as 'a stock of 3', for the part of a state that matters to a request or at the end. */
+  describeState(state: State, request?: Request): Text;
   /** Replaces parts of the verdict for a wrong response, if the task has its own terms for the mistake. */
   explain?(call: Call<Request>, subject?: string): Partial<Pick<CheckResult, 'name' | 'sentence' | 'ids'>> | undefined;
 }

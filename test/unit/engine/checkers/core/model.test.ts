@@ -7,7 +7,7 @@ import { bankModel } from '../../../../../src/labs/isolation/model.ts';
 
 let op = 0;
 const call = (request, from, to, value) => ({
-  operation: { op: op++, process: 'A', name: request.name, args: request.amount },
+  operation: { op: op++, process: 'A', name: request.name, outcome: 'ok' },
   request,
   from,
   to,
@@ -105,7 +105,7 @@ describe('a mismatch with a model', () => {
   it('cites the earliest wrong response and what was allowed instead', () => {
     assert.equal(
       explain(70, withdrawal(0, 1, 'paid'), withdrawal(2, 3, 'refused', 170), report(4, 5, 0)),
-      `A's withdraw(170) returned {"status":"refused"}, but at that point the task allows only {"status":"paid"}.`,
+      `A's withdrawal of 170 from account 1 returned {"status":"refused"}, but at that point the task allows only {"status":"paid"}.`,
     );
   });
 
@@ -113,10 +113,16 @@ describe('a mismatch with a model', () => {
     assert.match(explain(70, withdrawal(0, 9, 'paid'), report(2, 3, 0)), /only .*"total":200} or .*"total":170}\.$/);
   });
 
-  it('cites only the part of the final state that differs', () => {
+  it('reduces a long response to the field that is wrong', () => {
+    const padded = (balances) => call({ name: 'report' }, 0, 1, { balances, total: 200, note: 'x'.repeat(200) });
+    assert.match(explain(100, padded([90, 110])), /returned \[90,110] in result\.balances, .* only \[100,100]\.$/);
+    assert.match(explain(100, padded(Array(99).fill(100))), /returned 100 in result\.balances\[2], .* only nothing\.$/);
+  });
+
+  it('describes the final state', () => {
     assert.equal(
       explain(40, withdrawal(0, 1, 'paid')),
-      'The final state has {"balances.1":40}, but the responses imply {"balances.1":70}.',
+      'The run ended with balances of 40 and 100, but the responses imply balances of 70 and 100.',
     );
   });
 });

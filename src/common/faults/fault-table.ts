@@ -190,6 +190,7 @@ export const faultTable = {
       'hold:discard-once': lostReply('answer-lost', 'misses a response', '丢失响应'),
       'hold:discard-repeatedly': lostReply('answers-lost', 'misses several responses', '连续丢失响应'),
       'hold:discard-late': lostReply('response-lost-late', 'notices a lost response late', '很晚才发现响应丢失'),
+      'hold:slow': caseGroups.lateDelivery('slow-response', 'gets a slow response', '收到的响应较慢'),
       'hold:gateway': lostReply('gateway-error', 'gets a 502 for a call that ran', '调用已执行却收到 502'),
     },
     severed: { name: 'lose', diagram: text('link drops responses', '链路丢弃响应') },

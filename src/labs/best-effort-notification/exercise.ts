@@ -19,8 +19,8 @@ import type { ServiceTools } from 'distributed-lab';
 //
 // Try an unacknowledged notification 5 to 10 times at growing intervals, such as 50, 100, 200 and
 // 400 ms, and then give up and leave no row 'pending'. (A real payment platform retries for about a
-// day.) An attempt may count even if a crash or a database error prevents it. A notification can count
-// as lost after 4 s without progress.
+// day.) Jitter may shrink single intervals. An attempt may count even if a crash or a database error
+// prevents it. A notification can count as lost after 4 s without progress.
 //
 // `call` returns when the other service acknowledges the request. It fails on an error response or on
 // no response, but the request may still have been processed.
@@ -53,8 +53,8 @@ import type { ServiceTools } from 'distributed-lab';
 //zh-cn 通知可能迟到、乱序或重复。
 //zh-cn
 //zh-cn 未确认的通知要尝试 5 到 10 次，间隔逐渐增大，例如 50、100、200 和 400 ms，然后放弃，
-//zh-cn 不要留下 'pending' 的行。（真实的支付平台会重试一天左右。）因宕机或数据库错误而没有发出的尝试
-//zh-cn 也可以计入。连续 4 s 没有进展，通知就可能被判为丢失。
+//zh-cn 不要留下 'pending' 的行。（真实的支付平台会重试一天左右。）个别间隔可以因抖动而缩短。
+//zh-cn 因宕机或数据库错误而没有发出的尝试也可以计入。连续 4 s 没有进展，通知就可能被判为丢失。
 //zh-cn
 //zh-cn `call` 在对方确认请求后返回。对方返回错误或没有响应时，调用失败，但请求仍可能已被处理。
 //zh-cn

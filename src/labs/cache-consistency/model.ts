@@ -19,8 +19,6 @@ export const priceModel: Model<State, Step> = {
     return step.position === prices.length ? [{ state: { prices: [...prices, step.price], settled } }] : [];
   },
   describeOperation: ({ name }, product) => text(`${name}() for ${product}`, `${name}(${product})`),
-  describeState: ({ prices, settled }) =>
-    text(`the prices [${prices.slice(settled)}]`, `价格为 [${prices.slice(settled)}]`),
   read(run) {
     const history = pricesOf(run.received);
     return ['book', 'poster'].map((id) => ({

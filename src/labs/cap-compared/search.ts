@@ -3,6 +3,7 @@
 import { serialQueue } from '../../common/platform/serial-queue.ts';
 import { text } from '../../common/text/text.ts';
 import type { LabSearch } from '../../course/lab-search.ts';
+import { findImpatientLookup } from '../../course/workloads/registry/lookup-checker.ts';
 import {
   type Asked,
   boundaryInputs,
@@ -10,7 +11,7 @@ import {
   type State,
   situations,
 } from '../../course/workloads/registry/model.ts';
-import { lookups, overrides, slowly, withDeployer } from '../../course/workloads/registry/registry-search.ts';
+import { lookups, overrides, withDeployer, withoutPauses } from '../../course/workloads/registry/registry-search.ts';
 import { withServiceFaults } from '../../engine/search/service-faults.ts';
 import type { Workload } from '../../engine/search/workload/workload.ts';
 import { checkEurekaReads, isLookupServed, minTimeout } from './checker.ts';
@@ -18,13 +19,12 @@ import { oldAddress, RegistriesHarness } from './harness.ts';
 import { eureka } from './registries.ts';
 
 const { client, servers, last, registered } = eureka;
-const links = servers.map((server) => `${client}>${server}`);
 
 const workload: Workload<Request, State, Asked> = {
   ...lookups,
   boundaryInputs,
   situations: {
-    slow: situations.slow,
+    slow: situations(minTimeout).slow,
     // A service that has deregistered returns through the other server, and then moves there.
     switched: {
       description: text('Only eureka-2 has the latest address.', '只有 eureka-2 有最新的地址。'),
@@ -51,10 +51,9 @@ const workload: Workload<Request, State, Asked> = {
     };
     await harness.register(eureka, oldAddress, servers);
     return {
-      async send({ address, leaves, isSlow }) {
+      async send({ address, leaves }) {
         if (leaves) await inTurn(() => move(null));
-        if (address) return inTurn(() => move(address));
-        return isSlow ? slowly(stage, links, minTimeout / 1e6, lookUp) : lookUp();
+        return address ? inTurn(() => move(address)) : lookUp();
       },
     };
   },
@@ -62,5 +61,7 @@ const workload: Workload<Request, State, Asked> = {
 
 export function lookupSearch({ processes: all, watch }: Pick<LabSearch, 'processes' | 'watch'>): LabSearch {
   const processes = withDeployer(all.filter(({ name }) => name === client || name === 'payments'));
-  return { ...withServiceFaults({ processes, workload, overrides, silence: 2200 }), watch, check: checkEurekaReads };
+  const check: LabSearch['check'] = (events) =>
+    findImpatientLookup(withoutPauses(events), minTimeout) ?? checkEurekaReads(events);
+  return { ...withServiceFaults({ processes, workload, overrides, silence: 2200 }), watch, check };
 }

@@ -1,7 +1,7 @@
 import type { EurekasTools } from 'distributed-lab';
 
 // Deliver each payment to exactly one live instance of `payments`. Call only instances that a Eureka
-// server has returned. There are only a few instances. They share their record of payments, and
+// server has returned. There are at most 4 instances. They share their record of payments, and
 // recognize a repeated payment only by its `id`.
 //
 //   pay  Receives { id } and sends it to an instance's `charge` operation with `call`, which fails if
@@ -11,7 +11,7 @@ import type { EurekasTools } from 'distributed-lab';
 // that are down. The payment must succeed if either server lists a live instance. If neither server
 // is reachable, it must still succeed as long as the instance that took the last payment is live.
 //zh-cn 把每笔付款恰好送到 `payments` 的一个可用实例。只能调用 Eureka 服务器返回过的实例。
-//zh-cn 实例只有几个。它们共用付款记录，只根据 `id` 识别重复的付款。
+//zh-cn 实例最多有 4 个。它们共用付款记录，只根据 `id` 识别重复的付款。
 //zh-cn
 //zh-cn   pay  参数是 { id }，用 `call` 把它发给某个实例的 `charge` 操作。实例已宕机时调用失败。
 //zh-cn        800 ms 才响应的实例仍然算可用。

@@ -21,8 +21,6 @@ export const paymentModel: Model<State, Attempt> = {
     }));
   },
   describeOperation: () => text('payment', '付款'),
-  describeState: ({ last }) =>
-    last ? text(`${last} taking the last payment`, `上一笔付款由 ${last} 处理`) : text('no payment', '没有付款'),
   read: (run) => [{ initial: {}, calls: attemptsIn(run) }],
 };
 

@@ -8,7 +8,7 @@ import type { RedisTools, ServiceTools, Session } from 'distributed-lab';
 //        201  The payment was charged. `body` contains the charge's ID as { charge }.
 //        402  The balance is too low. It can be topped up between requests.
 //        409  The same payment is in progress.
-//        422  The key was already used with a different amount or order.
+//        422  The key was already used with a different amount or order. No two customers share a key.
 //
 // Five instances run this code behind a load balancer. If an instance crashes, its response is lost or
 // it returns 409, the load balancer tries the next instance after 100 ms. It does not retry an error.
@@ -29,7 +29,7 @@ import type { RedisTools, ServiceTools, Session } from 'distributed-lab';
 //zh-cn        201  扣款成功。`body` 以 { charge } 给出扣款的 ID。
 //zh-cn        402  余额不足。两次请求之间，账户可能被充值。
 //zh-cn        409  同一笔付款正在处理。
-//zh-cn        422  这个 key 已被金额或订单不同的请求用过。
+//zh-cn        422  这个 key 已被金额或订单不同的请求用过。不同的顾客不会使用同一个 key。
 //zh-cn
 //zh-cn 五个实例在负载均衡后面运行这份代码。实例宕机、响应丢失或返回 409 时，负载均衡会在 100 ms 后尝试下一个实例，
 //zh-cn 但不会重试报错的请求。即使有实例宕机，每笔付款也必须在 15 次尝试之内得到最终的状态码。

@@ -1,4 +1,4 @@
-/** The task: the first request with a key is charged or declined, and it decides the response to every later one. */
+/** The task: the first request with a key claims it, and is charged or declined. That decides every later response. */
 import type { RunModel } from '../../common/run-model/run-model.ts';
 import { formatMoney } from '../../common/text/money.ts';
 import { text } from '../../common/text/text.ts';
@@ -14,30 +14,27 @@ export interface State {
   readonly ann: number;
   readonly bob: number;
   readonly shop: number;
-  readonly keys: Readonly<Record<string, { order: string; amount: number; result: object }>>;
+  readonly keys: Readonly<Record<string, { order: string; amount: number; result?: object }>>;
 }
 
 export const paymentModel: Model<State, Request> = {
   outcomes(state, request) {
     const { ann, bob, keys } = state;
     if (!('key' in request)) return [{ state: { ...state, ann: ann + request.amount, bob: bob - request.amount } }];
-    const { key, order, amount, charge } = request;
-    const first = keys[key];
-    if (first)
-      return [{ result: first.order === order && first.amount === amount ? first.result : { status: 422 }, state }];
+    const { key, order, amount, charge, isClaim } = request;
+    const first = keys[key] ?? { order, amount };
+    if (isClaim) return [{ state: { ...state, keys: { ...keys, [key]: first } } }];
+    if (first.order !== order || first.amount !== amount) return [{ result: { status: 422 }, state }];
+    if (first.result) return [{ result: first.result, state }];
     const [result, left] = ann < amount ? [{ status: 402 }, ann] : [{ status: 201, charge }, ann - amount];
     return [{ result, state: { ...state, ann: left, keys: { ...keys, [key]: { order, amount, result } } } }];
   },
   describeOperation(request) {
     const sum = formatMoney(request.amount);
     if (!('key' in request)) return text(`top-up of ${sum}`, `充值 ${sum}`);
-    return text(
-      `payment of ${sum} for ${request.order} with ${request.key}`,
-      `用 ${request.key} 为 ${request.order} 支付 ${sum}`,
-    );
+    return text(`payment of ${sum} with ${request.key}`, `用 ${request.key} 支付 ${sum}`);
   },
-  describeState: ({ ann, bob, shop }) =>
-    describeShop({ totals: { 'account/ann': ann, 'account/bob': bob, 'account/shop': shop } }),
+  describeState: ({ ann, bob, shop }) => describeShop({ totals: { ann, bob, shop } }),
   read: (run) => [subjectOf(run)],
 };
 

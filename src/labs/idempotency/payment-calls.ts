@@ -5,7 +5,9 @@ import type { Answer, Payment } from './charge.ts';
 import { chargeIdOf, chargesOf } from './payment-history.ts';
 
 /** A top-up, or a payment. In a history, `charge` is the ID that the database gave to the order's charge. */
-export type Request = { readonly amount: number } | (Payment & { readonly charge?: string | undefined });
+export type Request =
+  | { readonly amount: number }
+  | (Payment & { readonly charge?: string | undefined; readonly isClaim?: true });
 
 /** An error or a 409 leaves the outcome unknown. */
 export const isFinal = (answer: Answer | undefined): boolean =>
@@ -13,7 +15,7 @@ export const isFinal = (answer: Answer | undefined): boolean =>
 
 export function callsIn(run: RunModel): Call<Request>[] {
   const ids = new Map(chargesOf(run.received).map(({ order, id }) => [order, id]));
-  return run.requests.map((one): Call<Request> => {
+  const calls = run.requests.map((one): Call<Request> => {
     const [request, answer] = [one.args as Payment, one.reply as Answer];
     const charge = answer && chargeIdOf(answer);
     const call = callOf(one, { ...request, charge: ids.get(request.order) ?? charge });
@@ -21,4 +23,14 @@ export function callsIn(run: RunModel): Call<Request>[] {
     if (!isFinal(answer)) return { ...call, to: Infinity, response: undefined };
     return { ...call, response: { value: { status: answer.status, charge } } };
   });
+  // A key can be claimed in a step of its own, by the earliest of several equal requests. Only a 422 reveals that.
+  const reused = new Set(
+    calls.flatMap(({ request, operation }) => (Object(operation.reply).status === 422 ? Object(request).key : [])),
+  );
+  const rivals = calls.filter(({ request }) => 'key' in request && reused.has(request.key)).toReversed();
+  const earliest = new Map(rivals.map((call) => [JSON.stringify(call.operation.args), call]));
+  const claim = { to: Infinity, response: undefined };
+  return calls.concat(
+    [...earliest.values()].map((one) => ({ ...one, ...claim, request: { ...one.request, isClaim: true } })),
+  );
 }

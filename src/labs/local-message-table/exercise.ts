@@ -4,7 +4,7 @@ import type { BrokerTools, ServiceTools } from 'distributed-lab';
 // and in its key's order, no matter how many times it is delivered.
 //
 //   order  Writes the order, whose ID is new, and notifies the stock service.
-//          Its result may report success only if the order is committed.
+//          It may report success only if the order is committed. An empty result is no report.
 //   run    Consumes the stream until the process exits. If it fails or its process crashes, the lab
 //          restarts it. A message can count as lost after 4 s without progress.
 //
@@ -34,7 +34,7 @@ import type { BrokerTools, ServiceTools } from 'distributed-lab';
 //                             PRIMARY KEY (key, number))
 //zh-cn 当且仅当订单提交时，才能发送它的消息。不管投递多少次，每条消息都必须恰好生效一次，同一个 key 的消息按顺序生效。
 //zh-cn
-//zh-cn   order  写入订单（ID 总是新的），并通知库存服务。只有订单已提交，返回值才能表示成功。
+//zh-cn   order  写入订单（ID 总是新的），并通知库存服务。订单已提交才能报告成功，返回空值不算报告。
 //zh-cn   run    持续消费 Stream，直到进程退出。它报错或进程崩溃时，实验会重启它。
 //zh-cn          连续 4 s 没有进展，消息就可能被判为丢失。
 //zh-cn

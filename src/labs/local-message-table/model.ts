@@ -1,7 +1,7 @@
 /** What the outbox adds to the shared model: keys, and messages that always fail. */
 import { isStatement } from '../../common/sql/analyze.ts';
 import { text } from '../../common/text/text.ts';
-import { faultAfter, orderOf, ordinary, type State } from '../../course/workloads/messaging/model.ts';
+import { faultAfter, laterOrder, orderOf, ordinary, type State } from '../../course/workloads/messaging/model.ts';
 import type { Asked } from '../../course/workloads/messaging/order-calls.ts';
 import type { Order } from '../../course/workloads/messaging/stock-withdrawals.ts';
 import { hasEffect } from '../../engine/search/injection-points.ts';
@@ -25,6 +25,7 @@ export const inputs: Workload<Order>['inputs'] = {
 const books = (count: number): string[][] => Array.from({ length: count }, () => ['sameKey']);
 
 export const situations: Record<string, Situation<State, Asked>> = {
+  'later-order': laterOrder,
   'tenth-message': {
     description: text(
       'The consumer crashes while the message numbers of a key reach two digits.',
@@ -53,14 +54,14 @@ export const situations: Record<string, Situation<State, Asked>> = {
       'The consumer crashes while many messages of another key are blocked.',
       '另一个 key 有许多消息被阻塞时，消费者宕机。',
     ),
-    before: [['poison'], ...books(20), 'settle'],
+    before: [['poison'], ...books(100), 'settle'],
     during: [['ordinary'], 'settle'],
     process: 'stock-service',
     faults: [{ id: 'kill', until: { most: 400 } }],
     // The message has been delivered, but nothing is saved yet.
     at: (point) =>
       point.side === 'after' && isStatement(point.operation) && point.effect !== 'none' && !hasEffect(point),
-    occurs: (one, run) => faultAfter('ann', 1)(one, run) && run.named('order').length > 20,
+    occurs: (one, run) => faultAfter('ann', 1)(one, run) && run.named('order').length > 100,
   },
   'almost-parked': {
     description: text(

@@ -4,7 +4,7 @@ import type { ServiceTools } from 'distributed-lab';
 // matter which process crashes or when. Every half message must eventually be delivered or discarded.
 //
 //   order  Writes the order, whose ID is new, and notifies the stock service.
-//          Its result may report success only if the order is committed.
+//          It may report success only if the order is committed. An empty result is no report.
 //   check  Handles the broker's status check for an unresolved half message, which can arrive while
 //          `order` is still running. It receives { transaction } and returns one of:
 //            { state: 'committed' }    The broker delivers the message.
@@ -31,7 +31,7 @@ import type { ServiceTools } from 'distributed-lab';
 //zh-cn 写一个可靠消息的生产者。不管哪个进程在何时宕机，当且仅当订单提交时，才能投递它的消息。
 //zh-cn 每条半消息最终都必须被投递或丢弃。
 //zh-cn
-//zh-cn   order  写入订单（ID 总是新的），并通知库存服务。只有订单已提交，返回值才能表示成功。
+//zh-cn   order  写入订单（ID 总是新的），并通知库存服务。订单已提交才能报告成功，返回空值不算报告。
 //zh-cn   check  处理 broker 对未决半消息的回查，回查可能在 `order` 仍在运行时到达。
 //zh-cn          参数是 { transaction }，返回以下之一：
 //zh-cn            { state: 'committed' }    broker 投递消息。

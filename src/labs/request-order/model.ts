@@ -21,9 +21,7 @@ export const cartModel: Model<State, Asked> = {
     isUnsaved ? [] : [{ state: version > state.version ? { version, quantity } : state }],
   describeOperation: ({ key, version }) => text(`change ${version} to ${key}`, `${key} 的第 ${version} 次变更`),
   describeState: ({ quantity }) =>
-    quantity === null
-      ? text('no entry', '不在购物车中')
-      : text(`a quantity of ${JSON.stringify(quantity)}`, `数量为 ${JSON.stringify(quantity)}`),
+    text(`the quantity ${JSON.stringify(quantity)}`, `数量为 ${JSON.stringify(quantity)}`),
   explain: explainUnsaved,
   read: (run) =>
     itemsIn(run).map(({ id, calls, quantity }) => ({

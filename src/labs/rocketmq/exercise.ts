@@ -4,7 +4,7 @@ import type { RocketMqTools } from 'distributed-lab';
 // message must eventually be committed or rolled back.
 //
 //   orderService.order  Writes the order, whose ID is new, and notifies the stock service.
-//                       Its result may report success only if the order is committed.
+//                       It may report success only if the order is committed. An empty result is no report.
 //   orderService.run    Responds to the broker's status checks with a commit or a rollback. If you
 //                       send neither, the broker checks again, up to 15 times in total. If it gives
 //                       up, an operator resumes the checks later.
@@ -23,7 +23,7 @@ import type { RocketMqTools } from 'distributed-lab';
 //              inbox (key PRIMARY KEY)
 //zh-cn 每笔已提交的订单必须恰好扣减一次库存，未提交的订单绝不能扣减。每条半消息最终都必须被提交或回滚。
 //zh-cn
-//zh-cn   orderService.order  写入订单（ID 总是新的），并通知库存服务。只有订单已提交，返回值才能表示成功。
+//zh-cn   orderService.order  写入订单（ID 总是新的），并通知库存服务。订单已提交才能报告成功，返回空值不算报告。
 //zh-cn   orderService.run    用 commit 或 rollback 响应 broker 的回查。两者都不发送时，broker 会再次回查，
 //zh-cn                       总共最多 15 次。broker 放弃之后，运维人员会重新发起回查。
 //zh-cn   stockService.run    为每笔订单插入一条出库记录。

@@ -16,8 +16,9 @@ import type { ServiceTools } from 'distributed-lab';
 // if you then refund the charge. You may refund a charge after a call has failed.
 //
 // If 10 calls in a row fail, you may leave the saga for an operator. It must then stay in `saga_log`,
-// with a state other than 'approved' or 'rejected'. You may also keep retrying until the service is
-// back. If a query on the log fails, you may fail with an error, and the coordinator is then restarted.
+// with a state other than 'approved' or 'rejected'. `recover` may then stop, because it runs again after
+// the outage. You may also keep retrying until the service is back. If a query on the log fails, you
+// may fail with an error, and the coordinator is then restarted.
 //
 // `call` sends an operation to a service. Always pass the original order. The call returns
 // { state: 'done' }, { state: 'refused', reason } or { state: 'compensated' }. If it fails or times
@@ -46,7 +47,8 @@ import type { ServiceTools } from 'distributed-lab';
 //zh-cn 其他进程随时可能读取店家的余额，所以绝不能为已售罄的商品扣款，即使随后退款也不行。调用失败之后可以退款。
 //zh-cn
 //zh-cn 如果连续 10 次调用都失败，可以把 Saga 留待人工处理。此时它必须留在 `saga_log` 中，
-//zh-cn 且状态不能是 'approved' 或 'rejected'。也可以一直重试到服务恢复。日志查询失败时可以报错，协调者随后会被重启。
+//zh-cn 且状态不能是 'approved' 或 'rejected'。这时 `recover` 可以就此停止，因为故障结束后它会再次运行。
+//zh-cn 也可以一直重试到服务恢复。日志查询失败时可以报错，协调者随后会被重启。
 //zh-cn
 //zh-cn `call` 调用某个服务的操作，每次都要传入原始订单。它返回 { state: 'done' }、{ state: 'refused', reason } 或
 //zh-cn { state: 'compensated' }。调用失败或超时的时候，该步骤可能已经执行，也可能稍后才执行。

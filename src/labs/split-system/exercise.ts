@@ -1,7 +1,7 @@
 import type { ServiceTools } from 'distributed-lab';
 
 // The order report lists every order line, in any order, with its current customer and product details.
-// This version was written for a single shared schema. Make it work after each split:
+// There are up to 120 products. This version assumes one shared schema. Make it work after each split:
 //
 //   roundOne  report  The orders service owns `orders`, `order_line`, `cart` and `price`.
 //   roundTwo  report  `cart` and `price` have moved to their own services.
@@ -20,7 +20,7 @@ import type { ServiceTools } from 'distributed-lab';
 // waiting after 1 s. In that case, still return the report, with only that service's fields set to
 // null. If the service responds but has no record for a product, `inStock` or `arriving` is 0.
 //zh-cn 订单报表列出每一条订单行（顺序不限），以及最新的客户和商品信息。现在这份代码是按共用一个 schema 写的。
-//zh-cn 请让它在每轮拆分之后都能工作：
+//zh-cn 商品最多有 120 件。请让它在每轮拆分之后都能工作：
 //zh-cn
 //zh-cn   roundOne  report  订单服务拥有 `orders`、`order_line`、`cart` 和 `price`。
 //zh-cn   roundTwo  report  `cart` 和 `price` 已经移到各自的服务中。

@@ -1,6 +1,6 @@
 /** The task: a report has the lines of the original join, in any order, except for the fields of silent services. */
 import { isCall } from '../../common/run-model/operations.ts';
-import { counted, text } from '../../common/text/text.ts';
+import { text } from '../../common/text/text.ts';
 import { callOf, type Model } from '../../engine/checkers/core/model/model.ts';
 import type { Situation } from '../../engine/search/workload/situations.ts';
 import type { Input } from '../../engine/search/workload/workload.ts';
@@ -22,7 +22,6 @@ function known(lines: readonly Line[], { silent }: Report): unknown[] {
 export const reportModel: Model<State, Report> = {
   outcomes: (state, report) => [{ result: known(state, report), state }],
   describeOperation: () => text('report (with its lines sorted)', '报表（各行已排序）'),
-  describeState: ({ length }) => text(counted(length, 'order line'), `共 ${length} 个订单行`),
   read: (run) =>
     reportsOf(run.received).map((report) => {
       const call = callOf(report.operation, report);
@@ -66,7 +65,7 @@ export const boundaryInputs = {
     '商店扩大',
     "INSERT INTO customer SELECT id, 'Ann', 'City ' || id FROM generate_series(1000, 1009) id",
     'INSERT INTO orders SELECT id + 500, id FROM customer WHERE id >= 1000',
-    "INSERT INTO product SELECT id, 'Book ' || id / 20 FROM generate_series(200, 309) id",
+    "INSERT INTO product SELECT id, 'Book ' || id / 20 FROM generate_series(200, 315) id",
     'INSERT INTO price SELECT id, id - 200 FROM product WHERE id >= 200',
     'INSERT INTO stock SELECT id, id FROM product WHERE id >= 4',
     'INSERT INTO order_line SELECT 1500 + id % 9, id, 1 FROM product WHERE id >= 200',
@@ -89,7 +88,7 @@ export const situations: Readonly<Record<string, Situation<State, Report>>> = {
   slow: {
     description: text('A service responds slowly, but in time.', '某个服务响应较慢，但没有超时。'),
     during: [['ordinary'], ['roundTwo']],
-    faults: [{ id: 'cut:short', until: { most: 700 } }],
+    faults: [{ id: 'cut:short', until: { most: 850 } }],
     at: ({ process, operation, service }) =>
       operation.startsWith('call ') && service === (process === 'orders' ? 'stock' : 'price'),
     occurs: ({ operation }, run) =>

@@ -1,7 +1,7 @@
 /** The task: each Try, Confirm and Cancel takes effect at one moment, however often and however late it arrives. */
 import { formatMoney } from '../../common/text/money.ts';
 import { text } from '../../common/text/text.ts';
-import { adding, describeShop, disturbedAt, type Shop, shopIn } from '../../course/workloads/orders/model.ts';
+import { adding, disturbedAt, type Shop, shopIn } from '../../course/workloads/orders/model.ts';
 import type { ShopOrder } from '../../course/workloads/orders/order-inputs.ts';
 import { limits, sellingOut } from '../../course/workloads/orders/order-situations.ts';
 import { callOf, type Model, type Outcome } from '../../engine/checkers/core/model/model.ts';
@@ -20,7 +20,7 @@ export interface Asked extends ShopOrder {
   readonly name: string;
   /** The result that counts as a refusal, because a Try may refuse with anything but 'tried'. */
   readonly refusal: unknown;
-  /** Whether a fault may have made a Try refuse, whether or not it reserved the money. */
+  /** Whether a fault or its own Cancel may have made a Try refuse, whether or not it reserved the money. */
   readonly mayRefuse: boolean;
 }
 
@@ -54,20 +54,25 @@ export const accountModel: Model<State, Asked> = {
   },
   describeOperation: ({ name, id, amount }) =>
     text(`'${name}' for ${id} (${formatMoney(amount)})`, `${id}（${formatMoney(amount)}）的 ${name}`),
-  describeState(state, request) {
-    const [shop, phase] = [describeShop(state, request), state.branches[request?.id ?? '']];
-    return phase ? text(`a ${phase} branch with ${shop.en}`, `分支处于 ${phase} 阶段，${shop['zh-cn']}`) : shop;
-  },
   explain: ({ request, response }) =>
     request.name === 'try' && Object(response?.value).state !== 'tried' ? { name: 'needless-refusal' } : undefined,
   read(run) {
-    const faults = run.faults.filter(({ target }) => target !== 'coordinator');
+    // A pause of less than 100 ms only orders the commands of concurrent requests.
+    const real = run.faults.filter(({ kind, from, to }) => kind !== 'stop' || to - from > 100e6);
+    const faults = real.filter(({ target }) => target !== 'coordinator');
     const disturbed = disturbedAt(run, faults);
     const received = [...run.operations.values()].filter((one) => one.process === service && one.service === undefined);
+    const byBranch = Map.groupBy(received, ({ args }) => Object(args).branch);
     const calls = received.map((operation) => {
       const { name, args, outcome, reply, to = Infinity } = operation;
+      const own = byBranch.get(Object(args).branch) ?? [];
       const refusal = outcome === 'ok' && Object(reply).state !== 'tried' ? reply : { state: 'refused' };
-      return callOf<Asked>(operation, { ...Object(args).request, name, refusal, mayRefuse: disturbed <= to });
+      // A Cancel may close its branch in one step and release the money in another.
+      const mayRefuse = disturbed <= to || own.some((one) => one.name === 'cancel' && one.from <= to);
+      const call = callOf<Asked>(operation, { ...Object(args).request, name, refusal, mayRefuse });
+      // An error cancels the order just as a refusal does.
+      const isRefusal = operation === own[0] && outcome === 'info' && !mayRefuse;
+      return isRefusal ? { ...call, to, response: { value: refusal } } : call;
     });
     const branches = Object.fromEntries(calls.map(({ request }) => [request.id, 'new' as const]));
     return [{ initial: { ...shopIn(run.states), branches }, calls }];

@@ -42,17 +42,26 @@ describe('the model of an order and its message', () => {
     assert.deepEqual(verdicts, [undefined, 'false-success']);
   });
 
-  it('describes the request and the state instead of printing them', () => {
+  it('recognizes success in a response that has a counter or a time', () => {
+    const verdicts = [{ at: 1900 }, { at: 0 }, { at: null }, { error: 1900 }].map((reply) => {
+      const script = new ServicesScript();
+      for (const n of [1, 2]) {
+        script.operation([10 * n, 10 * n + 9], 'order-service', 'order', order(n), { reply: { at: 1700 + n } });
+        script.state(10 * n + 8, 'orders', `orders/order-${n}`, order(n));
+      }
+      script.operation([30, 39], 'order-service', 'order', order(3), { reply });
+      return verdictOf(script);
+    });
+    assert.deepEqual(verdicts, ['false-success', undefined, undefined, undefined]);
+  });
+
+  it('describes the request instead of printing it', () => {
     const script = placed();
     const request = { transaction: 'order-1', reason: 'no commit was received' };
     script.operation([2, 3], 'message-broker', 'prepare', request, { reply: { half: '1-0' } });
     script.operation([20, 21], 'order-service', 'check', request, { reply: { state: 'done' } });
-    const { sentence, cause } = checkModel(messageModel, script.events);
+    const { sentence } = checkModel(messageModel, script.events);
     assert.match(sentence.en, /^order-service's status check of order-1 returned {"state":"done"}, but/);
-    assert.equal(
-      cause.en,
-      'Until then, the other responses were consistent with the order row (order-1, ann, book, 1, 2500) and no withdrawal.',
-    );
   });
 
   it("requires a status check to match the order's fate until the message is delivered", () => {

@@ -18,17 +18,17 @@ describe("a model's verdict", () => {
       const [, ...lines] = brotliDecompressSync(readFileSync(file)).toString().trimEnd().split('\n');
       const run = runModelOf(lines.map((line) => JSON.parse(line)));
       for (const subject of model.read(run).filter(({ calls }) => calls.length > 0)) {
+        assert.ok(!subject.final || model.describeState, 'The model must describe its final state.');
         const calls = subject.calls.slice(0, 12);
         const corrupted = calls.flatMap((call, i) =>
           call.response ? { ...subject, calls: calls.with(i, { ...call, response: { value: long } }) } : [],
         );
         const texts = [...corrupted, { ...subject, calls: [] }].flatMap((one) => {
           const mismatch = findMismatch(model, one);
-          const { sentence, cause } = typeof mismatch === 'object' ? violationOf(run, mismatch) : {};
-          return [sentence ?? [], cause ?? []].flat();
+          return typeof mismatch === 'object' ? violationOf(run, mismatch).sentence : [];
         });
         const operations = calls.map(({ request }) => model.describeOperation(request, subject.id));
-        for (const words of [...texts, ...operations, model.describeState(subject.initial)].flatMap(Object.values))
+        for (const words of [...texts, ...operations].flatMap(Object.values))
           assert.doesNotMatch(words, /…|undefined|NaN|\[object|.{400}/);
       }
     });

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { shopModel } from '../../../src/course/workloads/orders/model.ts';
 import { checkModel } from '../../../src/engine/checkers/core/model/check-model.ts';
+import { paymentModel } from '../../../src/labs/idempotency/model.ts';
 import { sagaTask } from '../../../src/labs/saga/checker.ts';
 import { accountModel } from '../../../src/labs/tcc/model.ts';
 import { ServicesScript } from '../engine/checkers/support/service-history-builder.ts';
@@ -43,13 +44,14 @@ describe("the shop's model", () => {
 });
 
 describe("the account service's model", () => {
+  const messageFor = (id: string) => ({ branch: id, request: { id, customer: 'ann', amount: 10 } });
+
   /** Judges requests in sequence, such as 'try a tried'. Each is for the whole balance. */
   function findingFor(...requests: string[]): string | undefined {
     const script = withBalance(10);
     for (const [i, request] of requests.entries()) {
       const [name = '', id, state] = request.split(' ');
-      const message = { branch: id, request: { id, customer: 'ann', amount: 10 } };
-      script.operation([2 * i + 1, 2 * i + 2], 'account-service', name, message, { reply: { state } });
+      script.operation([2 * i + 1, 2 * i + 2], 'account-service', name, messageFor(id), { reply: { state } });
     }
     return checkModel(accountModel, script.events)?.name;
   }
@@ -62,9 +64,49 @@ describe("the account service's model", () => {
     );
   });
 
+  it('lets a Cancel close its branch before it releases the money', () => {
+    const script = withBalance(10);
+    for (const [span, name, id, state] of [
+      [[1, 2], 'try', 'a', 'tried'],
+      [[3, 9], 'cancel', 'a', 'cancelled'],
+      [[4, 5], 'try', 'a', 'cancelled'],
+      [[6, 7], 'try', 'b', 'refused'],
+    ] as const)
+      script.operation(span, 'account-service', name, messageFor(id), { reply: { state } });
+    assert.equal(checkModel(accountModel, script.events), undefined);
+  });
+
+  it('takes an error from the first Try for a refusal', () => {
+    const findings = [10, 9].map((balance) => {
+      const script = withBalance(balance);
+      script.operation([1, 2], 'account-service', 'try', messageFor('a'), { type: 'info', error: 'locked' });
+      return checkModel(accountModel, script.events)?.name;
+    });
+    assert.deepEqual(findings, ['needless-refusal', undefined]);
+  });
+
   it("lets a late Try return 'tried' only if the branch has had a reservation", () => {
     assert.equal(findingFor('try a tried', 'cancel a cancelled', 'try a tried'), undefined);
     assert.equal(findingFor('try a tried', 'confirm a confirmed', 'try a confirmed'), undefined);
     assert.equal(findingFor('cancel a cancelled', 'try a tried'), 'invalid-result');
+  });
+});
+
+describe('the model of an idempotent payment', () => {
+  /** A payment that Ann cannot afford until a top-up meets a request that reuses its key. */
+  function findingFor(rivalAt: number): string | undefined {
+    const script = withBalance(0);
+    const payment = { key: 'key-1', order: 'order-1', customer: 'ann', amount: 10 };
+    const reply = { status: 201, body: { charge: '1' } };
+    script.state(0, 'accounts', 'account/bob', { owner: 'bob', balance: 10 });
+    script.operation([rivalAt, rivalAt + 1], 'balancer', 'pay', { ...payment, amount: 5 }, { reply: { status: 422 } });
+    script.operation([3, 20], 'balancer', 'pay', payment, { reply });
+    script.operation([8, 9], 'bank', 'topUp', { amount: 10 });
+    script.state(9, 'accounts', 'account/bob', { owner: 'bob', balance: 0 });
+    return checkModel(paymentModel, script.events)?.name;
+  }
+
+  it('lets a request claim its key before it is charged, but not before it arrives', () => {
+    assert.deepEqual([5, 1].map(findingFor), [undefined, 'invalid-result']);
   });
 });

@@ -4,10 +4,12 @@ import type { HistoryEvent } from '../../../common/protocol/history.ts';
 import type { CheckResult } from '../../../engine/checkers/core/check-result.ts';
 import { byLeader } from '../../../engine/checkers/core/leader-view.ts';
 import { checkWrites, type WritesOptions } from '../../../engine/checkers/locks/fencing/stale-writes.ts';
+import { checkLeaseValidity } from '../../../engine/checkers/locks/leases/overstated-lease.ts';
 import { checkRenewal } from '../../../engine/checkers/locks/leases/renewal.ts';
 import { checkLeaseLength } from '../../../engine/checkers/locks/leases/wrong-lease.ts';
 import { checkRefusals } from '../../../engine/checkers/locks/lock-refusals.ts';
 import { checkLockUnderFaults } from '../../../engine/checkers/locks/lock-under-faults.ts';
+import { sampledMajority } from '../../../engine/checkers/locks/model/server-grants.ts';
 import { withSettledFailover } from '../../../engine/checkers/locks/model/settled-failover.ts';
 import { checkQuorumUnderFaults } from '../../../engine/checkers/locks/quorum/majority-granted.ts';
 import { checkStoppedWhenSuspended } from '../../../engine/checkers/locks/sessions/stopped-when-suspended.ts';
@@ -155,13 +157,16 @@ function check(events: readonly HistoryEvent[], search: LockSearch, lock: LockSe
     services.length === 1
       ? checkLockUnderFaults(seen, key, { ...(!follower && { toFindItself }), quiet })
       : checkQuorumUnderFaults(events, key, services, { quiet });
+  // Only a pause makes one waiter grant the lock to another, so it does not excuse a wrong lease.
+  const leased = wakes ? seen.filter((event) => event.type !== 'fault' || event.fault !== 'freeze') : seen;
   const all = [
     held,
     written,
     protects && sessionTimeout ? checkStoppedWhenSuspended(events, key, sessionTimeout) : undefined,
     lock.renews ? checkRenewal(events, key) : undefined,
     protects && !follower ? checkStoppedAfterLoss(events, key, sessionTimeout) : undefined,
-    !sessionTimeout && promises.includes('lease-length') ? checkLeaseLength(seen, key) : undefined,
+    !sessionTimeout && promises.includes('lease-length') ? checkLeaseLength(leased, key) : undefined,
+    services.length > 1 ? checkLeaseValidity(sampledMajority(events, key, services), key) : undefined,
   ];
   return (
     all.find((one) => one?.outcome === 'violated') ??

@@ -33,7 +33,7 @@ const losesResponseAfterTurn: Occurs = (one, run) =>
 
 /** @param leases The leases that one client requests in turn, in milliseconds. */
 export function lockSituations(lock: LockSetup, leases: readonly number[]): Record<string, Situation<State, Request>> {
-  const { services, lease, expiry, writes, renews } = lock;
+  const { services, lease, expiry, writes, renews, wakes } = lock;
   const lostResponse = { id: 'hold:discard-once', until: { replies: 1, most: expiry } } as const;
   const minority = services.slice(Math.floor(services.length / 2) + 1);
   return {
@@ -87,6 +87,26 @@ export function lockSituations(lock: LockSetup, leases: readonly number[]): Reco
         faults: [{ id: 'cut:short', servers: () => minority, until: { most: 0.75 * lease } }],
         at: (point) => acquires(point) && hasEffect(point) && point.service === minority.at(-1),
         occurs: meets('acquire', 'cut'),
+      },
+      'two-majorities': {
+        description: text('The holder and a waiter reach different masters.', '持有者和等待者能连上的节点不同。'),
+        during: [['nearMajority', 'farMajority']],
+        occurs: ({ operation }, run) => operation.args === 3 * lease && run.faultsOf('cut').length === 3,
+      },
+    }),
+    ...(wakes && {
+      'shorter-lease': {
+        description: text('A client is handed a shorter lease, and crashes.', '客户端接手较短的租约后宕机。'),
+        during: [['longestLease', 'crashing', 'usualLease']],
+        occurs: (_, run) => run.faultsOf('kill').length > 0 && run.named('acquire')[0]?.args !== lease,
+      },
+      'second-waiter': {
+        description: text('The lock expires while the first waiter is paused.', '第一个等待者停顿期间，锁过期了。'),
+        during: [['slow', 'usualLease', 'tripleLease']],
+        faults: [{ id: 'freeze:short', until: { most: 1.25 * lease } }],
+        at: (point) => point.process === 'B' && hasEffect(point),
+        occurs: (one) =>
+          meets('acquire', 'freeze')(one) && one.meanwhile.some(({ operation }) => operation.args === 3 * lease),
       },
     }),
     ...(renews && {

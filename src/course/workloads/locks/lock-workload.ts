@@ -19,6 +19,10 @@ interface Turn {
   readonly client?: string;
   /** Set if the client's clock is ahead. Only modules have a clock that can be set. */
   readonly skewed?: true;
+  /** The servers that the client cannot reach during the turn. */
+  readonly cutOff?: readonly string[];
+  /** Set if the client crashes as soon as it holds the lock. */
+  readonly crashes?: true;
   /** Set if the client holds the lock for minutes while the others wait. */
   readonly longHold?: true;
   /** Set if the client arrives only after the previous client has finished. */
@@ -35,7 +39,7 @@ const minimumHold = 8000;
 const recoveryDelays = [...probeDelays, 2500];
 
 export function lockWorkload(lock: LockSetup, leases: readonly number[]): Workload<Turn, State, Request> {
-  const { lease, expiry, follower } = lock;
+  const { services, lease, expiry, follower } = lock;
   const input = (en: string, zh: string, turn: Turn) => ({ description: text(en, zh), generate: () => turn });
   return {
     inputs: {
@@ -69,6 +73,17 @@ export function lockWorkload(lock: LockSetup, leases: readonly number[]): Worklo
       again: input('a task on client A', '一个在客户端 A 上执行的任务', { client: 'A' }),
       usualLease: input('a task with the usual lease', '一个租约为常规长度的任务', { lease }),
       tripleLease: input('a task with three times the usual lease', '一个租约为常规三倍的任务', { lease: 3 * lease }),
+      longestLease: input('a task with a very long lease', '一个租约很长的任务', { lease: 15 * lease, ms: longWork }),
+      crashing: input('a task whose client crashes', '一个客户端宕机的任务', { crashes: true }),
+      nearMajority: input('a task that cannot reach the last two masters', '一个连不上最后两个节点的任务', {
+        lease: 3 * lease,
+        until: 1.2 * lease,
+        cutOff: services.slice(-2),
+      }),
+      farMajority: input('a task that cannot reach the first master', '一个连不上第一个节点的任务', {
+        lease: 3 * lease,
+        cutOff: services.slice(0, 1),
+      }),
       expiring: input('a task that ends just after its lease', '一个在租约到期后随即结束的任务', {
         until: 1.35 * lease,
       }),
@@ -84,7 +99,7 @@ export function lockWorkload(lock: LockSetup, leases: readonly number[]): Worklo
   };
 }
 
-function driverFor(lock: LockSetup, { stage, random, faults }: RunContext): Driver<Turn> {
+function driverFor(lock: LockSetup, { stage, tracker, random, faults }: RunContext): Driver<Turn> {
   const { lease, expiry, writes, renews } = lock;
   const turns = new LockTurns(stage, lock);
   const duringStall = writes ? 0.7 * expiry : longWork;
@@ -125,6 +140,10 @@ function driverFor(lock: LockSetup, { stage, random, faults }: RunContext): Driv
 
   async function take(name: string, turn: Turn): Promise<boolean> {
     if (turn.skewed && stage.canSkipTimers) await stage.fault('clock-ahead', name);
+    if (turn.crashes) {
+      tracker.ignore([name]);
+      return turns.take(name, () => stage.fault('kill', name).then(() => 0));
+    }
     if (turn.longHold) {
       const covering = stage.canSkipTimers ? longHold.lease : minimumHold + 1500;
       return turns.take(name, () => turns.stall.except(holdLong()), renews || lease === 0 ? lease : covering);
@@ -135,7 +154,10 @@ function driverFor(lock: LockSetup, { stage, random, faults }: RunContext): Driv
     // Sampling the server lets the checker compare the remaining lease with `validUntil`.
     const sample = async (): Promise<unknown> => turn.lease && stage.refreshState();
     const end = performance.now() + (turn.until ?? 0);
-    return turns.take(name, () => sample().then(() => Math.max(ms, atLeast(name), end - performance.now())), length);
+    const work = (): Promise<number> => sample().then(() => Math.max(ms, atLeast(name), end - performance.now()));
+    const links = (turn.cutOff ?? []).map((server) => `${name}>${server}`);
+    for (const link of links) await stage.fault('cut', link);
+    return turns.take(name, work, length).finally(() => Promise.all(links.map((link) => stage.heal('cut', link))));
   }
 
   /** Gives the turn to C, which has no injection points. A replica that is cut off is reconnected meanwhile. */

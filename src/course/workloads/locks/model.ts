@@ -22,15 +22,9 @@ export interface Request {
 export const initial: State = { holder: null, writers: [], stored: null };
 
 export const lockWording: Pick<Model<State, Request>, 'describeOperation' | 'describeState'> = {
-  describeOperation: ({ name, value }) =>
-    value ? text(`write of '${value}'`, `写入 ${value}`) : text(`${name}()`, `${name}()`),
-  describeState({ holder, stored }, request) {
-    if (!request) return stored ? text(`the value '${stored}'`, `值为 ${stored}`) : text('no write', '没有写入');
-    if (holder === request.turn) return text('this client holding the lock', '该客户端持有锁');
-    return holder === null
-      ? text('a free lock', '锁空闲')
-      : text('another client holding the lock', '其他客户端持有锁');
-  },
+  describeOperation: ({ name, value = '' }) => text(`${name}(${value})`, `${name}(${value})`),
+  describeState: ({ stored }) =>
+    stored ? text(`the value '${stored}'`, `值为 ${stored}`) : text('no write', '没有写入'),
 };
 
 /** @param reportsLoss Whether `release` must return whether the lock was still held. */

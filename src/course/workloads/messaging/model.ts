@@ -4,6 +4,7 @@
  */
 import { text } from '../../../common/text/text.ts';
 import type { Model } from '../../../engine/checkers/core/model/model.ts';
+import { serverErrorCases } from '../../../engine/search/server-error-cases.ts';
 import { hasFaultAfter, type Situation } from '../../../engine/search/workload/situations.ts';
 import type { Input } from '../../../engine/search/workload/workload.ts';
 import { type Asked, ordersIn } from './order-calls.ts';
@@ -40,8 +41,7 @@ export const messageModel: Model<State, Asked> = {
   },
   describeOperation: ({ name }, id) =>
     name === 'order' ? text(`request for ${id}`, `提交 ${id}`) : text(`status check of ${id}`, `回查 ${id}`),
-  describeState({ order, withdrawal, isRolledBack }) {
-    if (isRolledBack && !order) return text('a discarded message', '消息已被丢弃');
+  describeState({ order, withdrawal }) {
     const [row, taken] = [order, withdrawal].map((values) => values && `(${values.join(', ')})`);
     return text(
       `${row ? `the order row ${row}` : 'no order row'} and ${taken ? `the withdrawal ${taken}` : 'no withdrawal'}`,
@@ -73,6 +73,7 @@ export const faultAfter =
     operation === run.named('order').filter(({ args }) => (args as Order).customer === customer)[nth - 1] &&
     hasFaultAfter(run, operation.from);
 
+/** The first and last orders show which parts of a successful response vary. */
 export const laterOrder: Situation<State, Asked> = {
   description: text(
     'A fault occurs during an order that follows a completed one.',
@@ -80,6 +81,6 @@ export const laterOrder: Situation<State, Asked> = {
   ),
   before: [['ordinary'], 'settle'],
   during: [['ordinary'], ['ordinary'], 'settle'],
-  faults: ['kill'],
+  faults: ['kill', ...serverErrorCases(['order-service>orders'])],
   occurs: faultAfter('ann', 2),
 };

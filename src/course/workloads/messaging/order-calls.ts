@@ -19,17 +19,19 @@ interface OrderCalls {
 export function ordersIn(run: RunModel): OrderCalls[] {
   const rows = run.states.flatMap((state) => rowOf<Order & { order_id: string }>('withdrawal', state) ?? []);
   const [withdrawals, checks] = [new Map(rows.map((row) => [row.order_id, row])), checksOf(run)];
-  // The task does not prescribe a response, so success is whatever an undisturbed order returns, unless that is nothing.
+  // The task does not prescribe a response, so success is whatever undisturbed orders return, unless that is nothing.
   const usual = run
     .named('order')
-    .findLast(
+    .filter(
       (one) =>
         one.reply != null && rowFor(run, one) && [one, ...run.childrenOf(one)].every(({ outcome }) => outcome === 'ok'),
-    );
+    )
+    .slice(-2)
+    .map(tokensOf);
   return run.named('order').map((operation) => {
     const [order, row] = [operation.args as Order, rowFor(run, operation)];
     const withdrawal = withdrawals.get(order.id);
-    const isSuccess = operation.outcome === 'ok' && usual !== undefined && responseOf(usual) === responseOf(operation);
+    const isSuccess = operation.outcome === 'ok' && resembles(tokensOf(operation), usual);
     const ordering = callOf<Asked>(operation, { name: 'order', order, isUnsaved: isSuccess && !row });
     const later = { ...ordering, response: undefined, to: Infinity };
     return {
@@ -47,6 +49,15 @@ export function ordersIn(run: RunModel): OrderCalls[] {
 
 const idOf = ({ args }: RunOperation): string => (args as Order).id;
 const responseOf = (one: RunOperation): string => JSON.stringify(one.reply ?? null).replaceAll(idOf(one), '');
+const tokensOf = (one: RunOperation): string[] => responseOf(one).split(/([\w.-]+)/);
+
+/** Where the usual responses have different counters, times or IDs, any such value fits. */
+function resembles(tokens: readonly string[], usual: readonly (readonly string[])[]): boolean {
+  const [last, previous = last] = usual.toReversed();
+  const varies = (i: number): boolean =>
+    last?.[i] !== previous?.[i] && [tokens, ...usual].every((one) => /^(?!-).*[1-9]/.test(one[i] ?? ''));
+  return tokens.length === last?.length && tokens.every((token, i) => token === last[i] || varies(i));
+}
 
 /** Returns the row that an order request committed. */
 function rowFor(run: RunModel, request: RunOperation): Order | undefined {

@@ -76,12 +76,10 @@ export function shopModel(task: OrderTask): Model<Shop, Asked> {
   };
 }
 
-/** @param order Selects the rows that it takes from. */
-export function describeShop({ totals }: Shop, order?: ShopOrder): Text {
-  const keys = order ? [`account/${order.customer}`, `stock/${order.item}`] : Object.keys(totals).sort();
-  const parts = keys.map((key) => {
-    const total = key.startsWith('stock/') ? totals[key] : formatMoney(totals[key] ?? 0);
-    return totals[key] !== undefined && text(`${key} at ${total}`, `${key} 为 ${total}`);
+export function describeShop({ totals }: Shop): Text {
+  const parts = Object.entries(totals).map(([key, total]) => {
+    const shown = key.startsWith('stock/') ? total : formatMoney(total);
+    return total !== undefined && text(`${key} at ${shown}`, `${key} 为 ${shown}`);
   });
   return joinTexts(parts, ', ', '，');
 }

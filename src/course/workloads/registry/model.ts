@@ -8,7 +8,6 @@ import type { Situation } from '../../../engine/search/workload/situations.ts';
 import type { Inputs } from '../../../engine/search/workload/workload.ts';
 import { hasAddress } from './registry.ts';
 
-/** The address of payments, which is the only service that ever registers. */
 export interface State {
   readonly address: string | null;
 }
@@ -19,21 +18,19 @@ export interface Asked extends Partial<State> {
 }
 
 export const registerModel: Model<State, Asked> = {
-  outcomes(state, { address, service = 'payments' }) {
+  outcomes(state, { address }) {
     if (address !== undefined) return [{ state: { address } }];
-    const current = service === 'payments' && state.address !== null ? [state.address] : [];
-    return [...current, 'unknown'].map((result) => ({ result, state }));
+    return [...(state.address === null ? [] : [state.address]), 'unknown'].map((result) => ({ result, state }));
   },
-  describeOperation: ({ service = 'payments' }) => text(`lookup of ${service}`, `查询 ${service}`),
-  describeState: ({ address }) =>
-    address ? text(`the address ${address}`, `地址为 ${address}`) : text('an unregistered service', '服务未注册'),
+  describeOperation: (_, service) => text(`lookup of ${service}`, `查询 ${service}`),
   read(run) {
-    const registrations = run.named('register').map((one) => callOf(one, { address: Object(one.args).address }));
+    const registrations = run.named('register').map((one) => callOf<Asked>(one, Object(one.args)));
     const lookups = run.named('lookup').map((one) => ({
-      ...callOf(one, Object(one.args)),
+      ...callOf<Asked>(one, Object(one.args)),
       ...(one.outcome === 'ok' && { response: { value: hasAddress(one.reply) ? one.reply.address : 'unknown' } }),
     }));
-    return [{ initial: { address: null }, calls: [...registrations, ...lookups] }];
+    const byService = Map.groupBy([...registrations, ...lookups], ({ request }) => request.service ?? 'payments');
+    return Array.from(byService, ([id, calls]) => ({ id, initial: { address: null }, calls }));
   },
 };
 
@@ -43,8 +40,6 @@ export interface Request extends Pick<Asked, 'service'> {
   readonly address?: string;
   /** Whether the service deregisters, and is looked up, before it moves. */
   readonly leaves?: boolean;
-  /** Whether responses are held back for as long as the client must wait. */
-  readonly isSlow?: boolean;
 }
 
 export const moveTo = (n: number): Request => ({ address: `10.0.1.${n}:8080` });
@@ -63,29 +58,28 @@ export const boundaryInputs: Inputs<Request, State> = {
     description: text('a lookup of another service', '对另一个服务的查询'),
     generate: () => ({ service: 'mail' }),
   },
-  slow: {
-    description: text('a lookup with a slow response', '响应较慢的一次查询'),
-    generate: () => ({ isSlow: true }),
+  second: {
+    description: text('a lookup of another service after it registers', '另一个服务注册后对它的查询'),
+    generate: (n) => ({ ...moveTo(n), service: 'mail' }),
   },
 };
 
-export const situations: Readonly<Record<'absent' | 'other' | 'slow', Situation<State, Asked>>> = {
+/** @param limit How long the client must wait for a response, in nanoseconds. */
+export const situations = (limit: number): Record<'absent' | 'other' | 'slow', Situation<State, Asked>> => ({
   absent: {
     description: text('The service is looked up after it has deregistered.', '服务注销之后又被查询。'),
     during: [['ordinary'], ['left']],
-    occurs: ({ operation, state }) => operation.name === 'lookup' && state.address === null,
+    occurs: ({ operation, state }) => Object(operation.args).service === 'payments' && state.address === null,
   },
   other: {
-    description: text(
-      'An unregistered service is looked up together with payments.',
-      '同时查询 payments 和未注册的服务。',
-    ),
-    during: [['ordinary', 'ordinary', 'other']],
-    occurs: ({ request }) => request.service === 'mail',
+    description: text('A second service is looked up before and after it registers.', '另一个服务在注册前后都被查询。'),
+    during: [['ordinary', 'ordinary', 'other'], ['second'], ['ordinary'], ['other', 'ordinary']],
+    occurs: ({ request, state }) => request.service === 'mail' && state.address !== null,
   },
   slow: {
     description: text('A healthy server responds slowly.', '正常的服务器响应较慢。'),
-    during: [['slow']],
-    occurs: ({ operation }, run) => run.faultsDuring(operation).some(({ kind }) => kind === 'hold'),
+    during: [['ordinary']],
+    faults: [{ id: 'hold:slow', until: { most: limit / 1e6 } }],
+    occurs: ({ faults }) => faults.some(({ kind }) => kind === 'hold'),
   },
-};
+});

@@ -1,11 +1,10 @@
 /** The fault search for registry clients. Every client looks up a service whose address keeps changing. */
 
-import { setTimeout as delay } from 'node:timers/promises';
 import { serialQueue } from '../../../common/platform/serial-queue.ts';
+import type { HistoryEvent } from '../../../common/protocol/history.ts';
 import type { Participant } from '../../../engine/processes/process-spec.ts';
 import { withServiceFaults } from '../../../engine/search/service-faults.ts';
 import { twelveHours, type Workload } from '../../../engine/search/workload/workload.ts';
-import type { Stage } from '../../../engine/stage/stage.ts';
 import type { LabSearch } from '../../lab-search.ts';
 import { EnsembleHarness } from './ensemble-harness.ts';
 import { checkLookups, findImpatientLookup, timeout } from './lookup-checker.ts';
@@ -21,22 +20,15 @@ export const lookups = {
   capacity: 4,
 } satisfies Partial<Workload<Request, State, Asked>>;
 
-/** Lets the service deregister. */
+/** Lets the service deregister, and another one register. */
 export function withDeployer(processes: readonly Participant[]): Participant[] {
   const deployer = { file: 'cap/deployer.ts', runs: { part: 'payments', operations: ['register'] } };
   return processes.map((one) => (one.name === 'payments' ? { ...one, ...deployer } : one));
 }
 
-/** Holds back the responses on some links for `ms` milliseconds while the lookups begin. */
-export async function slowly(
-  stage: Stage,
-  links: readonly string[],
-  ms: number,
-  lookUp: () => Promise<unknown>,
-): Promise<void> {
-  await Promise.all(links.map((link) => stage.fault('hold', link)));
-  await Promise.all([lookUp(), ...links.map((link) => delay(ms).then(() => stage.heal('hold', link)))]);
-}
+/** The pause in which a fault is injected does not excuse a lookup that gives up early. */
+export const withoutPauses = (events: readonly HistoryEvent[]): HistoryEvent[] =>
+  events.filter((event) => event.type !== 'fault' || event.fault !== 'stop');
 
 /** No time is skipped during a lookup, because its timeout would hide a stale result. */
 const meanwhile = ['others', 'another'] as const;
@@ -56,26 +48,23 @@ export function registrySearch(registry: Registry, scene: Pick<LabSearch, 'proce
   const workload: Workload<Request, State, Asked> = {
     ...lookups,
     boundaryInputs,
-    situations,
+    situations: situations(timeout),
     // The checker verifies availability, because it depends on elections.
     contract: {},
     async start({ stage, tracker }) {
       const ensemble = await EnsembleHarness.start(stage, registry);
       const inTurn = serialQueue();
-      const links = servers.map((server) => `${clientOf(server)}>${server}`);
       return {
-        async send({ address, service = 'payments', leaves, isSlow }) {
+        async send({ address, service = 'payments', leaves }) {
           const lookUp = (): Promise<unknown> =>
             Promise.all(
               clients.map((one) => tracker.allUp().then(() => stage.client(one).ask('lookup', { service }).done)),
             );
-          if (leaves)
-            await stage
-              .client('payments')
-              .ask('register', { address: null, through: ensemble.leader })
-              .done.then(lookUp);
-          await inTurn(async () => address && ensemble.move(address));
-          await (isSlow ? slowly(stage, links, timeout / 1e6, lookUp) : lookUp());
+          const register = (at: string | null): Promise<unknown> =>
+            stage.client('payments').ask('register', { service, address: at, through: ensemble.leader }).done;
+          if (leaves) await register(null).then(lookUp);
+          await inTurn(async () => address && (service === 'payments' ? ensemble.move(address) : register(address)));
+          await lookUp();
         },
         settle: () => Promise.all(servers.map((server) => ensemble.lookupUntilAnswered(server))),
       };
@@ -100,7 +89,7 @@ export function registrySearch(registry: Registry, scene: Pick<LabSearch, 'proce
     check(events) {
       const result = checkLookups(events, registry, 'retried');
       if (result.outcome === 'violated') return result;
-      return findUnconfirmedLookup(events, registry) ?? findImpatientLookup(events, timeout) ?? result;
+      return findUnconfirmedLookup(events, registry) ?? findImpatientLookup(withoutPauses(events), timeout) ?? result;
     },
   };
 }

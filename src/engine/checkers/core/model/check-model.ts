@@ -59,15 +59,8 @@ export function violationOf<State, Request>(
   mismatch: Mismatch<State, Request>,
   name?: string,
 ): CheckResult {
-  if (!mismatch.call) return violated(name ?? 'wrong-final-state', describeMismatch(mismatch));
-  const { model, call, state } = mismatch;
-  const { en, 'zh-cn': zh } = model.describeState(state, call.request);
-  const cause = text(
-    `Until then, the other responses were consistent with ${en}.`,
-    `此前的其他响应与这一状态相符：${zh}。`,
-  );
-  const blamed = blameOperation(run, call.operation.op);
-  return violated(name ?? 'invalid-result', describeMismatch(mismatch), { ...blamed, cause });
+  const blamed = mismatch.call && blameOperation(run, mismatch.call.operation.op);
+  return violated(name ?? (blamed ? 'invalid-result' : 'wrong-final-state'), describeMismatch(mismatch), blamed);
 }
 
 /** Returns the first mismatch in any subject. It ignores those with too many orders, which `checkModel` reports. */
@@ -115,7 +108,8 @@ export function findMismatch<State, Request>(
 export function describeMismatch<State, Request>(mismatch: Mismatch<State, Request>): Text {
   const { model, id, state } = mismatch;
   if (!mismatch.call) {
-    const [found, due] = [model.describeState({ ...state, ...mismatch.final }), model.describeState(state)];
+    const { describeState = describeValue } = model;
+    const [found, due] = [describeState({ ...state, ...mismatch.final }), describeState(state)];
     return text(
       `The run ended with ${found.en}${id ? ` for ${id}` : ''}, but the responses imply ${due.en}.`,
       `${id ? `${id} 的` : ''}最终状态是“${found['zh-cn']}”，而按各请求的响应应为“${due['zh-cn']}”。`,
@@ -126,10 +120,7 @@ export function describeMismatch<State, Request>(mismatch: Mismatch<State, Reque
   const [call, got] = [model.describeOperation(request, id), describeValue(values[0])];
   const ending =
     operation.outcome === 'ok'
-      ? text(
-          `returned ${got.en}${path && ` in result${path}`}`,
-          `${path && `在 result${path} 中`}返回了${got['zh-cn']}`,
-        )
+      ? text(`returned ${got.en}${path && ` in result${path}`}`, `返回了${got['zh-cn']}${path && `（result${path}）`}`)
       : text('failed', '失败了');
   const more = mismatch.allowed.length > 3 && text('a similar result', '类似的结果');
   const allowed = joinTexts([...values.slice(1).map(describeValue), more], ' or ', ' 或');

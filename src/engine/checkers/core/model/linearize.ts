@@ -30,11 +30,12 @@ export function linearize<State, Request>(
   { initial, calls, final }: Subject<State, Request>,
 ): Order<State, Request> {
   if (calls.length > maxCalls) return 'too-many';
+  const positions = new Map(calls.map((call, i) => [call, i]));
   const visited = new Set<string>();
   const search = (left: readonly Call<Request>[], before: State): Step<State, Request>[] | undefined => {
     const required = left.filter(isRequired);
     if (required.length === 0 && matches(final, before)) return [];
-    const key = JSON.stringify([left.map(({ operation, from }) => `${operation.op} ${from}`), before]);
+    const key = JSON.stringify([left.map((call) => positions.get(call)), before]);
     if (visited.has(key) || visited.size >= maxStates) return undefined;
     visited.add(key);
     const deadline = Math.min(...required.map(({ to }) => to));

@@ -13,8 +13,8 @@ export interface Model<State = unknown, Request = unknown> {
   read(run: RunModel): readonly Subject<State, Request>[];
   /** Returns a noun phrase without an article, such as 'withdrawal of 30 from account 1'. */
   describeOperation(request: Request, subject?: string): Text;
-  /** Returns a noun phrase, such as 'a stock of 3', for the part of a state that matters to a request or at the end. */
-  describeState(state: State, request?: Request): Text;
+  /** Returns a noun phrase, such as 'a stock of 3'. Only a model that reads a final state needs it. */
+  describeState?(state: State): Text;
   /** Replaces parts of the verdict for a wrong response, if the task has its own terms for the mistake. */
   explain?(call: Call<Request>, subject?: string): Partial<Pick<CheckResult, 'name' | 'sentence' | 'ids'>> | undefined;
 }

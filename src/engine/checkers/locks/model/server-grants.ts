@@ -16,6 +16,7 @@ import {
   successfulAcquires,
 } from '../../../../common/run-model/operations.ts';
 import { type RunModel, runModelOf } from '../../../../common/run-model/run-model.ts';
+import { asOneServer } from '../quorum/majority-view.ts';
 
 /** Maximum delay before a grant is observed on a busy machine, in ns. */
 export const maxGrantLag = 700e6;
@@ -133,6 +134,20 @@ export function withGrantedLeases(
     const length = Math.max(0, grant.leaseEnd - from);
     return Number.isFinite(length) ? { ...won, lease: { from, length } } : won;
   });
+}
+
+/** Returns the majority's view with a sample after each acquisition, which shows the latest end that its lease had. */
+export function sampledMajority(all: readonly HistoryEvent[], key: string, servers: readonly string[]): HistoryEvent[] {
+  const events = asOneServer(all, key, servers);
+  const states = runModelOf(events).statesOf(key);
+  const samples = acquisitionsOf(events, key).flatMap(({ grant, completion }): ServerState | [] => {
+    const [from = Infinity, to = Infinity] = [grant?.state.time, grant?.gone?.at];
+    const ends = states.filter(({ time, value }) => value !== null && time >= from && time < to).map(leaseEndOf);
+    const time = Math.max(completion.time, from) + 1;
+    const left = Math.max(...ends) - time;
+    return grant && time < to && left > 0 && left < Infinity ? { ...grant.state, cause: 'seen', time, left } : [];
+  });
+  return [...events, ...samples].sort((a, b) => a.time - b.time);
 }
 
 /** Converts a key's server states into a sequence of grants. */

@@ -18,6 +18,7 @@ export const priceModel: Model<State, Step> = {
     if (step.name === 'settle') return [{ state: { prices, settled: Math.max(settled, step.position) } }];
     return step.position === prices.length ? [{ state: { prices: [...prices, step.price], settled } }] : [];
   },
+  describeOperation: ({ name }, product) => text(`${name}() for ${product}`, `${name}(${product})`),
   read(run) {
     const history = pricesOf(run.received);
     return ['book', 'poster'].map((id) => ({

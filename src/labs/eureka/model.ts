@@ -20,6 +20,7 @@ export const paymentModel: Model<State, Attempt> = {
       state: { last: by ?? state.last },
     }));
   },
+  describeOperation: () => text('payment', '付款'),
   read: (run) => [{ initial: {}, calls: attemptsIn(run) }],
 };
 

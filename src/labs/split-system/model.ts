@@ -11,13 +11,17 @@ import { columnOwners, type Report, reportsOf } from './report-history.ts';
 /** The result of the join. */
 export type State = readonly Line[];
 
-function known(lines: readonly Line[], { silent }: Report): string[] {
+function known(lines: readonly Line[], { silent }: Report): unknown[] {
   const shown = columns.filter((name) => !silent.includes(columnOwners[name]));
-  return lines.map((line) => JSON.stringify(line, shown)).sort();
+  return lines
+    .map((line) => JSON.stringify(line, shown))
+    .sort()
+    .map((line) => JSON.parse(line));
 }
 
 export const reportModel: Model<State, Report> = {
   outcomes: (state, report) => [{ result: known(state, report), state }],
+  describeOperation: () => text('report (with its lines sorted)', '报表（各行已排序）'),
   read: (run) =>
     reportsOf(run.received).map((report) => {
       const call = callOf(report.operation, report);
@@ -61,7 +65,7 @@ export const boundaryInputs = {
     '商店扩大',
     "INSERT INTO customer SELECT id, 'Ann', 'City ' || id FROM generate_series(1000, 1009) id",
     'INSERT INTO orders SELECT id + 500, id FROM customer WHERE id >= 1000',
-    "INSERT INTO product SELECT id, 'Book ' || id / 20 FROM generate_series(200, 309) id",
+    "INSERT INTO product SELECT id, 'Book ' || id / 20 FROM generate_series(200, 315) id",
     'INSERT INTO price SELECT id, id - 200 FROM product WHERE id >= 200',
     'INSERT INTO stock SELECT id, id FROM product WHERE id >= 4',
     'INSERT INTO order_line SELECT 1500 + id % 9, id, 1 FROM product WHERE id >= 200',
@@ -84,7 +88,7 @@ export const situations: Readonly<Record<string, Situation<State, Report>>> = {
   slow: {
     description: text('A service responds slowly, but in time.', '某个服务响应较慢，但没有超时。'),
     during: [['ordinary'], ['roundTwo']],
-    faults: [{ id: 'cut:short', until: { most: 700 } }],
+    faults: [{ id: 'cut:short', until: { most: 850 } }],
     at: ({ process, operation, service }) =>
       operation.startsWith('call ') && service === (process === 'orders' ? 'stock' : 'price'),
     occurs: ({ operation }, run) =>

@@ -4,6 +4,7 @@
  */
 import { text } from '../../../common/text/text.ts';
 import type { Model } from '../../../engine/checkers/core/model/model.ts';
+import { serverErrorCases } from '../../../engine/search/server-error-cases.ts';
 import { hasFaultAfter, type Situation } from '../../../engine/search/workload/situations.ts';
 import type { Input } from '../../../engine/search/workload/workload.ts';
 import { type Asked, ordersIn } from './order-calls.ts';
@@ -38,6 +39,15 @@ export const messageModel: Model<State, Asked> = {
         return ['committed', 'rolled-back', 'unknown'].map((value) => answer(value));
     }
   },
+  describeOperation: ({ name }, id) =>
+    name === 'order' ? text(`request for ${id}`, `提交 ${id}`) : text(`status check of ${id}`, `回查 ${id}`),
+  describeState({ order, withdrawal }) {
+    const [row, taken] = [order, withdrawal].map((values) => values && `(${values.join(', ')})`);
+    return text(
+      `${row ? `the order row ${row}` : 'no order row'} and ${taken ? `the withdrawal ${taken}` : 'no withdrawal'}`,
+      `${row ? `订单记录为 ${row}` : '没有订单记录'}，${taken ? `出库记录为 ${taken}` : '没有出库记录'}`,
+    );
+  },
   explain: explainUnsaved,
   read: (run) =>
     ordersIn(run).map(({ id, calls, row, withdrawal }) => ({
@@ -63,6 +73,7 @@ export const faultAfter =
     operation === run.named('order').filter(({ args }) => (args as Order).customer === customer)[nth - 1] &&
     hasFaultAfter(run, operation.from);
 
+/** The first and last orders show which parts of a successful response vary. */
 export const laterOrder: Situation<State, Asked> = {
   description: text(
     'A fault occurs during an order that follows a completed one.',
@@ -70,6 +81,6 @@ export const laterOrder: Situation<State, Asked> = {
   ),
   before: [['ordinary'], 'settle'],
   during: [['ordinary'], ['ordinary'], 'settle'],
-  faults: ['kill'],
+  faults: ['kill', ...serverErrorCases(['order-service>orders'])],
   occurs: faultAfter('ann', 2),
 };

@@ -6,6 +6,8 @@ import type { ServerState } from '../../../common/protocol/history.ts';
 import type { FaultInterval, RunOperation } from '../../../common/run-model/model-types.ts';
 import { lastStates } from '../../../common/run-model/row-changes.ts';
 import type { RunModel } from '../../../common/run-model/run-model.ts';
+import { formatMoney } from '../../../common/text/money.ts';
+import { joinTexts, type Text, text } from '../../../common/text/text.ts';
 import { type Call, callOf, type Model, matches } from '../../../engine/checkers/core/model/model.ts';
 import {
   firstNonAtomic,
@@ -44,6 +46,9 @@ export function shopModel(task: OrderTask): Model<Shop, Asked> {
         ...(!after || mayRefuse ? [{ result: refused, state }] : []),
       ];
     },
+    describeOperation: ({ id, amount }) =>
+      text(`${id} for ${formatMoney(amount)}`, `金额为 ${formatMoney(amount)} 的 ${id}`),
+    describeState: describeShop,
     read(run) {
       const outcomes = transactionOutcomes(run.received, task.transactions);
       const committed = new Set(outcomes.flatMap(({ transaction, undone }) => (undone.length > 0 ? [] : transaction)));
@@ -69,6 +74,14 @@ export function shopModel(task: OrderTask): Model<Shop, Asked> {
       return [{ initial: shopIn(run.states), calls, final }];
     },
   };
+}
+
+export function describeShop({ totals }: Shop): Text {
+  const parts = Object.entries(totals).map(([key, total]) => {
+    const shown = key.startsWith('stock/') ? total : formatMoney(total);
+    return total !== undefined && text(`${key} at ${shown}`, `${key} 为 ${shown}`);
+  });
+  return joinTexts(parts, ', ', '，');
 }
 
 /** Returns undefined if a total would be negative. A row that the lab does not have, such as stock, sets no limit. */

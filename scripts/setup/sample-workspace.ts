@@ -15,7 +15,7 @@ import { pathToFileURL } from 'node:url';
 import { cacheFolder } from '../../src/common/platform/files/cache-folder.ts';
 import type { Language } from '../../src/common/text/text.ts';
 import { copyInLanguage, sampleServices } from '../../src/extension/app/samples.ts';
-import { language } from './language.ts';
+import { language, locale } from './language.ts';
 import { root } from './project-paths.ts';
 
 const [english, chinese] = ['README.md', 'README.zh-cn.md'].map((name) =>
@@ -32,6 +32,12 @@ function readmes(first: Language): Readonly<Record<string, string>> {
     'README.md': chinese.replaceAll('README.md', 'README.en.md'),
     'README.en.md': english.replaceAll('README.zh-cn.md', 'README.md'),
   };
+}
+
+function removeUneditedReadmes(folder: string, first: Language): void {
+  const files = Object.entries(readmes(first)).map(([name, text]) => [join(folder, name), text] as const);
+  if (!files.every(([file, text]) => existsSync(file) && readFileSync(file, 'utf8') === text)) return;
+  for (const [file] of files) rmSync(file);
 }
 
 /** Recognizes a sample workspace by the first line of its README, in either language. */
@@ -110,6 +116,8 @@ export function sampleWorkspace(
     if (!existsSync(join(folder, name))) copySampleService(name, join(folder, name), first);
   }
   addLauncher(folder);
+  // As in `setLocale`, Chinese stays until another locale is requested explicitly.
+  if (first !== 'en' || locale) removeUneditedReadmes(folder, first === 'en' ? 'zh-cn' : 'en');
   if (existsSync(join(folder, 'README.md'))) return folder;
   for (const [name, text] of Object.entries(readmes(first))) {
     if (!existsSync(join(folder, name))) writeFileSync(join(folder, name), text);

@@ -32,13 +32,20 @@ describe('the sample workspace', () => {
     assert.deepEqual(readdirSync(folder).sort(), ['.vscode', 'README.en.md', 'README.md', ...folders]);
   });
 
+  it('turns an unedited English README.md into a Chinese one', () => {
+    sampleWorkspace(home, cache, 'en');
+    const folder = sampleWorkspace(home, cache, 'zh-cn');
+    assert.deepEqual(readdirSync(folder).sort(), ['.vscode', 'README.en.md', 'README.md', ...folders]);
+    assert.match(readFileSync(join(folder, 'README.md'), 'utf8'), /开始实验/);
+  });
+
   it("preserves the user's edits", () => {
     const folder = sampleWorkspace(home, cache, 'en');
     const readme = join(folder, 'README.md');
     const edited = `${readFileSync(readme, 'utf8')}\nMy notes.\n`;
     writeFileSync(readme, edited);
     writeFileSync(join(folder, 'mine.ts'), 'export {};\n');
-    assert.equal(sampleWorkspace(home, cache, 'en'), folder);
+    for (const language of ['en', 'zh-cn'] as const) assert.equal(sampleWorkspace(home, cache, language), folder);
     assert.equal(readFileSync(readme, 'utf8'), edited);
     assert.equal(readFileSync(join(folder, 'mine.ts'), 'utf8'), 'export {};\n');
   });

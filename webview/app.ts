@@ -6,7 +6,7 @@ import type { FromPanel, ToPanel } from '../src/common/protocol/panel-messages.t
 import type { Position } from '../src/common/protocol/step/step-state.ts';
 import { shownMarks } from './lesson/shown-marks.ts';
 import type { RunModel } from './model/run-model.ts';
-import { focusNext, keepFocus } from './parts/action-bar.ts';
+import { focusNext, ignoreStrayClicks, keepFocus } from './parts/action-bar.ts';
 import { comparedRun } from './parts/run-comparison.ts';
 import { lineAt } from './source/line-at-time.ts';
 import type { Folds } from './state/collapsed-cards.ts';
@@ -84,6 +84,7 @@ export class App {
     this.#page = page;
     this.#folds = folds;
     addEventListener('focus', () => this.#store.practice && focusNext(root));
+    ignoreStrayClicks(root);
     this.#source = new SourceSelection(post);
     this.#store = new Store(() => post({ type: 'ready' }));
     this.#keyboard = new StepKeyboard(root, () => this.schedule());

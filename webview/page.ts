@@ -14,7 +14,7 @@ import { languageNote } from './lesson/language.ts';
 import { answerNote, questionCard } from './lesson/prediction.ts';
 import { actionBar } from './parts/action-bar.ts';
 import { inCard } from './parts/card.ts';
-import { emptyPage, failureNote } from './parts/empty-state.ts';
+import { failureNote, loadingPage } from './parts/empty-state.ts';
 import { exerciseCard } from './parts/exercise.ts';
 import { panelHeader, statusLine } from './parts/header.ts';
 import { interviewCard } from './parts/interview.ts';
@@ -38,7 +38,7 @@ function labPage(frame: Frame): TemplateResult {
   if (model && isAppRun(model)) return appPage(frame, model);
   if (view.lab && isStepMode(view)) return stepPage(frame, view.lab);
   const scene = view.lab?.scenes.find((s) => s.id === view.scene);
-  if (!view.lab || !scene) return emptyPage(frame);
+  if (!view.lab || !scene) return loadingPage(frame);
   // A run is shown only while its scene and client are selected.
   const isChosen = model?.header.scene === scene.id && model.header.client === view.client;
   const shown = model?.header.lab === view.lab.id && isChosen ? model : undefined;

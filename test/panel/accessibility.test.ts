@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { recorded } from '../support/histories/read-recording.ts';
 import { findingsOf } from '../support/panel/axe.ts';
 import { viewOf } from '../support/panel/panel-views.ts';
+import { recordedView } from '../support/panel/recorded-view.ts';
 import { lostReply, wrongRelease } from '../support/panel/redis-lock-histories.ts';
 import { onePanel } from './panel-fixture.ts';
+
+const withServices = await recordedView('saga/naive/late-refusal');
 
 describe('axe', () => {
   const open = onePanel();
@@ -12,7 +14,7 @@ describe('axe', () => {
   for (const [name, view] of Object.entries({
     'a failed run': viewOf(wrongRelease('naive')),
     'a passing run': viewOf(lostReply()),
-    'a run with services': viewOf(recorded('saga/naive/late-refusal')),
+    'a run with services': withServices,
     'a lab that has not been run': viewOf(undefined),
   })) {
     it(`finds no violations in ${name}`, async () => {

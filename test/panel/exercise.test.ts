@@ -84,6 +84,8 @@ describe('the exercise in the panel', () => {
   it('posts the matching action for each button', async () => {
     const shown = await open();
     await shown.snapshot(mine);
+    assert.equal(await shown.page.locator('.check-status').isVisible(), false, 'the progress has not loaded');
+    await shown.send(progress);
     for (const name of ['Check My Code', 'redis-lock.ts', 'Hint', 'Solution', 'Mark as done']) {
       await shown.page.getByRole('button', { name, exact: true }).click();
     }

@@ -42,6 +42,20 @@ describe('the interview card', () => {
     assert.equal(await answer.inputValue(), '');
   });
 
+  it('takes the focus for each new question, but only once', async () => {
+    const focused = (): Promise<string> => shown.page.evaluate('host.focused()');
+    const ask = { type: 'scroll', target: 'interview' } as const;
+    await show({});
+    await shown.send(ask);
+    assert.equal(await focused(), 'Your answer');
+    await shown.page.getByRole('button', { name: 'Next question' }).focus();
+    await show({ revealed: true });
+    assert.equal(await focused(), 'Next question');
+    await show({ question: { ...question, card: undefined, review: 'review-abcd', setup: card.answer } });
+    await shown.send(ask);
+    assert.equal(await focused(), 'Review the code again');
+  });
+
   it("gives a lab's second card its own answer, and keeps its note visible while a scene runs", async () => {
     const sceneNote = text('The scenes do not run Kafka.', '场景没有运行 Kafka。');
     const second = { ...question, card: { ...card, id: 'kafka', sceneNote } };

@@ -54,10 +54,64 @@ describe('a lesson in the panel', () => {
     const marked = async () => (await panel.allPosted()).findLast(({ type }) => type === 'follow')?.marks?.file;
     assert.deepEqual([await title(), await marked()], [lesson.title.en, undefined]);
     await panel.batch([{ type: 'standing', standing: { page: null } }]);
-    assert.deepEqual([await title(), await marked()], [view.lab.scenes[1].title.en, 'tcc/recorded.java']);
+    assert.deepEqual([await title(), await marked()], [view.lab.scenes[1].title.en, 'tcc/recorded.ts']);
     await panel.batch([{ type: 'standing', standing: { page: 'question' } }]);
     const cleared = (await panel.allPosted()).findLast(({ type }) => type === 'follow');
     assert.deepEqual(cleared, { type: 'follow', line: null, by: 'run' }, 'a repeated question shows no line');
+  });
+
+  it('cites only the language of the displayed run after the learner has chosen another', async () => {
+    const { panel } = await show({});
+    assert.deepEqual(
+      [...new Set((await panel.page.locator('main').innerText()).match(/\.(ts|java)(?=:\d)/g))],
+      ['.ts'],
+    );
+  });
+
+  it('does not let the second click of a double click skip the question', async () => {
+    const { panel } = await show({ page: 'idea' });
+    const { mouse } = panel.page;
+    await panel.page.locator('.action-bar .next').click();
+    await panel.batch([{ type: 'standing', standing: { page: 'question' } }]);
+    for (const clickCount of [2, 1]) {
+      await mouse.down({ clickCount });
+      await mouse.up({ clickCount });
+    }
+    assert.deepEqual(
+      (await panel.posted()).map(({ type }) => type),
+      ['step', 'run'],
+    );
+  });
+
+  it('gives no answer away in an exercise that is opened before the scenes', async () => {
+    const { panel, view } = await show({ client: 'mine', run: null, results: [] });
+    await panel.send({ type: 'exercise', lab: 'tcc', scenes: {}, hints: 0, solutionSeen: false });
+    await panel.page.locator('.exercise').waitFor();
+    const { scenes } = view.lab;
+    const answers = [
+      ...scenes.filter(({ lesson }) => lesson.title).map(({ title }) => title.en),
+      scenes[1].text.en.replace(/[`*]/g, '').slice(0, 60),
+      'Many fixes',
+    ];
+    const shown = async () => {
+      const page = await panel.page.locator('main').innerText();
+      return answers.filter((one) => page.includes(one));
+    };
+    assert.deepEqual(await shown(), []);
+    await assertFits(panel, 'exercise-before-scenes');
+    await panel.send(
+      { type: 'hello', language: 'en' },
+      { ...state, progress: { predictions: Object.fromEntries(scenes.map(({ id }) => [id, { chosen: 0 }])) } },
+    );
+    assert.deepEqual(await shown(), answers);
+  });
+
+  it('claims nothing before the lab and the progress have loaded', async () => {
+    assert.equal(await (await open()).page.locator('main').innerText(), 'Loading…');
+    const { panel } = await show({ page: 'recap' });
+    assert.equal(await panel.page.locator('.lesson-score').innerText(), '');
+    await panel.send({ type: 'exercise', lab: 'tcc', scenes: {}, hints: 0, solutionSeen: false });
+    assert.match(await panel.page.locator('.lesson-score').innerText(), /not solved/);
   });
 
   it('ends the transaction lessons with situations, and gives a reason after each choice', async () => {

@@ -33,7 +33,7 @@ export function recapPage(frame: Frame, lab: LabInfo, { recap }: LabLesson): Tem
   return html`<section class="lesson recap">
     ${topic(frame, t.guarantees, recap.guarantees)} ${topic(frame, t.costs, recap.costs)}
     ${topic(frame, t.alternatives, recap.alternatives)}
-    <p class="lesson-score dim">${isSolved(lab, frame.exercise) ? t.solved : t.unsolved}
+    <p class="lesson-score dim">${frame.exercise && (isSolved(lab, frame.exercise) ? t.solved : t.unsolved)}
       ${answered.length > 0 ? t.score(answered.length - wrong, answered.length) : nothing} ${wrong > 0 ? t.comesBack : nothing}</p>
     <p class="lesson-links">${guideLink(frame)}${productionLink(frame, lab)}</p>
     ${sampleOffer(frame, recap)} ${recap.choice && patternChoice(frame, recap.choice)}

@@ -1,4 +1,5 @@
 /** Decides when the editor highlights the lines that a lesson's point is about. */
+import { languageOfRun } from '../../src/common/course/client-choices.ts';
 import { marksAt } from '../../src/common/course/lesson-code.ts';
 import { answerOf } from '../../src/common/course/lesson-steps.ts';
 import type { Marks } from '../../src/common/protocol/lab-lesson.ts';
@@ -11,7 +12,9 @@ export function shownMarks(state: State): Marks | undefined {
   const { view, lesson, practice } = state;
   if (practice) return practice.marks;
   if (!view.lab || !lesson || !(view.page === 'fix' || madePoint(state))) return undefined;
-  return marksAt(view.lab, view, lesson.language);
+  // The run may be older than the learner's choice of language.
+  const run = madePoint(state) && state.model;
+  return marksAt(view.lab, view, run ? languageOfRun(view.lab, run) : lesson.language);
 }
 
 function madePoint({ view, model }: State): boolean {

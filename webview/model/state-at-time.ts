@@ -1,6 +1,6 @@
 /** The client and server state of a run at a given time. */
 
-import type { FaultInterval } from '../../src/common/run-model/model-types.ts';
+import type { FaultInterval, RunOperation } from '../../src/common/run-model/model-types.ts';
 import { lastIndex, latestAt, startTime } from '../../src/common/run-model/sorted-lists.ts';
 import type { RunModel } from './run-model.ts';
 import type { ClientLane, FaultSpan, Hold, KeyLane } from './run-types.ts';
@@ -12,12 +12,15 @@ import type { ClientLane, FaultSpan, Hold, KeyLane } from './run-types.ts';
  * - waiting: trying to acquire the lock
  * - holds: holding the lock within its lease
  * - believes: still acting as the holder after its lease or session has expired
+ * - releasing: waiting for `release` to return
+ * - unreleased: `release` has failed
  * - released: has released the lock
  * - lost: found out on release that it no longer held the lock
  * - done: exited on its own
  * - killed: terminated by force
  */
-export type Belief = 'absent' | 'idle' | 'waiting' | 'holds' | 'believes' | 'released' | 'lost' | 'done' | 'killed';
+export type Belief = 'absent' | 'idle' | 'waiting' | 'holds' | 'believes' | ReleaseBelief | 'done' | 'killed';
+type ReleaseBelief = 'releasing' | 'unreleased' | 'released' | 'lost';
 
 export interface ClientState {
   readonly process: string;
@@ -60,7 +63,7 @@ export function clientAt(model: RunModel, lane: ClientLane, t: number): ClientSt
   else if (lane.exit && t >= lane.exit.time) belief = lane.exit.killed ? 'killed' : 'done';
   else if (hold) belief = hold.leaseEnd !== undefined && t >= hold.leaseEnd ? 'believes' : 'holds';
   else if (waiting) belief = 'waiting';
-  else if (latest) belief = latest.release?.reply === false && t >= (latest.release.to ?? t + 1) ? 'lost' : 'released';
+  else if (latest?.release) belief = releaseAt(latest.release, t);
   else if (lane.ready !== undefined && t >= lane.ready) belief = 'idle';
   return {
     process: lane.process,
@@ -71,6 +74,12 @@ export function clientAt(model: RunModel, lane: ClientLane, t: number): ClientSt
     links: lane.links.filter((s) => covers(s, t)),
     contradicted: hold ? otherOwner(model, hold, t) : undefined,
   };
+}
+
+function releaseAt(release: RunOperation, t: number): ReleaseBelief {
+  if (covers(release, t)) return 'releasing';
+  if (release.outcome !== 'ok') return 'unreleased';
+  return release.reply === false ? 'lost' : 'released';
 }
 
 /** Returns a key's state at `t` nanoseconds, or undefined if the key does not exist at that time. */

@@ -73,6 +73,17 @@ export function keepFocus(root: Element, render: () => void): void {
   (group?.isConnected ? group : nextIn(root))?.focus({ preventScroll: true });
 }
 
+/** Drops the second click of a double click if the first one has put another action under the pointer. */
+export function ignoreStrayClicks(root: HTMLElement): void {
+  let clicked: string | null | undefined;
+  const check = (event: MouseEvent): void => {
+    const label = (event.target as Element).closest('.action-bar > vscode-button')?.textContent;
+    if (event.detail < 2) clicked = label;
+    else if (label && label !== clicked) event.stopPropagation();
+  };
+  root.addEventListener('click', check, { capture: true });
+}
+
 /** Gives the next action the focus if the page has received it without a focused control. */
 export function focusNext(root: Element): void {
   if (document.activeElement === document.body) nextIn(root)?.focus({ preventScroll: true });

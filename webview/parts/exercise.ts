@@ -13,6 +13,7 @@ import {
   shownResults,
   staleLabel,
 } from '../../src/common/course/exercise-results.ts';
+import { isRevealed, sceneTitle } from '../../src/common/course/lesson-steps.ts';
 import type { LabInfo } from '../../src/common/protocol/catalogue.ts';
 import { mine } from '../../src/common/protocol/client-ids.ts';
 import type { FromPanel } from '../../src/common/protocol/panel-messages.ts';
@@ -52,9 +53,11 @@ export function exerciseCard(frame: Frame, lab: LabInfo): TemplateResult | typeo
   const { state, label } = checkStatus(lab, exercise);
   const action = (id: Action, title: string, disabled = false): TemplateResult =>
     html`<button class="quiet" ?disabled=${disabled} @click=${() => act.post({ type: 'exercise', action: id })}>${title}</button>`;
-  const items = exerciseScenes(lab).map(({ id, title }) => resultItem(frame, id, localize(frame, title)));
+  const items = exerciseScenes(lab).map((scene) =>
+    resultItem(frame, scene.id, localize(frame, sceneTitle(scene, view.results, frame.lesson?.progress))),
+  );
   return html`<section class="exercise card" aria-label=${localize(frame, strings.card)}>
-    <div id="exercise-title">
+    <div id="exercise-title" class=${exercise ? nothing : 'is-loading'}>
       <p class="check-status ${state}" role="status" aria-busy=${state === 'checking' && Boolean(exercise?.check?.count?.done)}>${statusSigns[state]}${localize(frame, label)}</p>
       <button class="quiet" title=${t.openFile} @click=${() => act.post({ type: 'exercise', action: 'open' })}>${file}</button>
     </div>
@@ -76,9 +79,12 @@ function isCompact({ model, view, exercise }: Frame): boolean {
   return exercise?.check !== undefined || (model?.header.client === mine && model.header.scene === view.scene);
 }
 
-function taskText(frame: Frame, { exercise: { text, task } }: LabInfo): TemplateResult {
+/** The lab's summary of the task says which scenes fail. */
+function taskText(frame: Frame, lab: LabInfo): TemplateResult {
+  const { text, task } = lab.exercise;
+  const mayTell = exerciseScenes(lab).every((scene) => isRevealed(scene, frame.view.results, frame.lesson?.progress));
   return html`<details ?open=${!isCompact(frame)}><summary>${localize(frame, strings.task)}</summary>
-    <div class="prose">${richText(localize(frame, text))}</div>
+    <div class="prose">${richText(localize(frame, mayTell ? text : strings.neutralTask))}</div>
     ${task ? html`<details class="task"><summary>${localize(frame, fullTask)}</summary><pre tabindex="0">${localize(frame, task)}</pre></details>` : nothing}
   </details>`;
 }

@@ -9,7 +9,7 @@ import { trackTitles } from '../../src/common/course/tracks.ts';
 import type { LabInfo, SceneInfo } from '../../src/common/protocol/catalogue.ts';
 import { mine } from '../../src/common/protocol/client-ids.ts';
 import type { LabServerStatus } from '../../src/common/protocol/panel-state.ts';
-import { fallbackNotices, productLabel } from '../../src/common/servers/server-kinds.ts';
+import { fallbackNotices, productLabel, runtimeLabel } from '../../src/common/servers/server-kinds.ts';
 import { formatDuration } from '../../src/common/text/duration.ts';
 import { shownOutcome } from '../../src/common/verdicts/scene-evidence.ts';
 import { isBusy } from '../lesson/next-action.ts';
@@ -116,7 +116,9 @@ function servicesLine(frame: Frame, lab: LabInfo, run: RunModel | undefined): Te
     ({ id, state, address }) => `${id}: ${[t.serviceStates[state], address].filter(Boolean).join(', ')}`,
   );
   const [first, second] = services;
-  const where = first ? [first.runtime, second ? '' : first.address].filter(Boolean) : [];
+  const where = first
+    ? [localize(frame, runtimeLabel(first.runtime)), second ? '' : first.address].filter(Boolean)
+    : [];
   return html`<span class="services" title=${each.join('\n')}>${kinds.map((alike) => kindOfService(frame, alike))}
     ${where.map((fact) => ` · ${fact}`)}</span>`;
 }

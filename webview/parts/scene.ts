@@ -1,6 +1,6 @@
 /** The selected scene's title and description. */
 import { html, nothing, type TemplateResult } from 'lit';
-import { sceneTitle } from '../../src/common/course/lesson-steps.ts';
+import { isRevealed, sceneTitle } from '../../src/common/course/lesson-steps.ts';
 import type { LabInfo, SceneInfo } from '../../src/common/protocol/catalogue.ts';
 import { mine } from '../../src/common/protocol/client-ids.ts';
 import { questionIn } from '../descriptions/scene-question.ts';
@@ -14,10 +14,10 @@ export function sceneCard(frame: Frame, lab: LabInfo, scene: SceneInfo, hasRun: 
   const { t, act } = frame;
   const number = lab.scenes.indexOf(scene) + 1;
   const busy = isBusy(frame);
-  // A question that is asked again gets its neutral title back. An exercise's task uses the real titles.
-  const { page, client, results } = frame.view;
+  // A question that is asked again gets its neutral title back.
+  const { page, results } = frame.view;
   const inLesson = page === 'question' ? sceneTitle(scene, []) : sceneTitle(scene, results, frame.lesson?.progress);
-  const title = hasRun || client === mine ? scene.title : inLesson;
+  const title = hasRun ? scene.title : inLesson;
   return html`<section class="scene" aria-labelledby="scene-title">
     <div class="scene-line"><h2 id="scene-title"><span class="number">${number}</span>${localize(frame, title)}</h2>
       ${
@@ -34,8 +34,9 @@ export function sceneCard(frame: Frame, lab: LabInfo, scene: SceneInfo, hasRun: 
 
 /** The guide's description may give the outcome away, so the lesson's client has its own. */
 function description(frame: Frame, scene: SceneInfo, hasRun: boolean): TemplateResult | typeof nothing {
-  const { client, page } = frame.view;
-  if (page === 'fix') return nothing;
+  const { client, page, results } = frame.view;
+  if (page === 'fix' || (client === mine && !hasRun && !isRevealed(scene, results, frame.lesson?.progress)))
+    return nothing;
   if (scene.lesson?.client !== client) return prose(frame, scene, hasRun);
   return prose(frame, { ...scene, text: scene.lesson.setup }, hasRun, localize(frame, scene.lesson.question));
 }

@@ -11,6 +11,8 @@ const selectors: Readonly<Record<ScrollTarget, string>> = {
 
 export class RequestedScroll {
   #target: ScrollTarget | undefined;
+  /** The focus moves only once, because the user may have returned to an editor. */
+  #movesFocus = false;
 
   constructor() {
     const cancel = (): void => {
@@ -21,12 +23,16 @@ export class RequestedScroll {
   }
 
   receive(message: ToPanel): void {
+    this.#movesFocus ||= message.type === 'scroll' && message.target === 'interview';
     if (message.type === 'scroll') this.#target = message.target;
     else if (message.type === 'chosen' || message.type === 'reveal' || startsRun(message)) this.#target = undefined;
   }
 
   /** Call after each render. */
   update(root: HTMLElement): void {
+    if (this.#movesFocus)
+      root.querySelector<HTMLElement>('.interview :is(textarea, .actions > *)')?.focus({ preventScroll: true });
+    this.#movesFocus = false;
     const element = this.#target && root.querySelector(selectors[this.#target]);
     if (!element) return;
     if (element instanceof HTMLDetailsElement) element.open = true;

@@ -6,6 +6,7 @@ import type { HistoryEvent, RunHeader } from '../../src/common/protocol/history.
 import type {
   ExerciseProgress,
   Interview,
+  LatestViewData,
   LessonState,
   SearchCoverage,
   StepStatus,
@@ -29,12 +30,7 @@ type Batch = Extract<ViewMessage, { type: 'batch' }>;
 export class Store {
   view: View = emptyView;
   language: Language = 'en';
-  interview: Interview | null = null;
-  stepStatus: StepStatus = { busy: false };
-  #exercise: ExerciseProgress | undefined;
-  #lesson: LessonState | undefined;
-  #practice: PracticePage | undefined;
-  #coverage: SearchCoverage | null = null;
+  #data: LatestViewData = {};
   /** The displayed run: the latest run, or an earlier run of the selected scene and client. */
   model: RunModel | undefined;
   /** The view's current run, which grows while it is live. */
@@ -55,71 +51,48 @@ export class Store {
 
   /** @param here the value of `performance.now()` when the message arrived */
   receive(message: Exclude<ToPanel, { type: 'reveal' | 'scroll' }>, here: number): void {
-    if (message.type === 'hello') {
-      this.language = message.language;
-      return;
-    }
-    if (message.type === 'exercise') {
-      this.#exercise = message;
-      return;
-    }
-    if (message.type === 'learning') {
-      this.#lesson = message;
-      return;
-    }
-    if (message.type === 'interview') {
-      this.interview = message.interview;
-      return;
-    }
-    if (message.type === 'practice') {
-      this.#practice = message.practice;
-      return;
-    }
-    if (message.type === 'step-busy') {
-      this.stepStatus = message;
-      return;
-    }
-    if (message.type === 'coverage') {
-      this.#coverage = message.coverage;
-      return;
-    }
-    if (message.type === 'chosen') {
-      this.#change({ type: 'standing', standing: message.chosen });
-      return;
-    }
-    if (message.type === 'past') {
+    if (message.type === 'hello') this.language = message.language;
+    else if (message.type === 'chosen') this.#change({ type: 'standing', standing: message.chosen });
+    else if (message.type === 'past') {
       this.#past = message.runs.map(({ header, events }) => this.#folded(header, events));
       this.#choose();
-      return;
-    }
-    const { message: inner } = message;
-    if (inner.type === 'snapshot') {
-      this.#seq = inner.seq;
-      this.#asked = false;
-      this.view = inner.view;
-      this.#fold();
-      this.#setClock(inner.now, here);
-      return;
-    }
-    this.#batch(inner, here);
+    } else if (message.type !== 'view') this.#data = { ...this.#data, [message.type]: message };
+    else if (message.message.type === 'batch') this.#batch(message.message, here);
+    else this.#snapshot(message.message, here);
+  }
+
+  #snapshot({ seq, view, now }: Exclude<ViewMessage, Batch>, here: number): void {
+    this.#seq = seq;
+    this.#asked = false;
+    this.view = view;
+    this.#fold();
+    this.#setClock(now, here);
+  }
+
+  get interview(): Interview | null {
+    return this.#data.interview?.interview ?? null;
+  }
+
+  get stepStatus(): StepStatus {
+    return this.#data['step-busy'] ?? { busy: false };
   }
 
   /** The learner's progress in the current lab. */
   get exercise(): ExerciseProgress | undefined {
-    return this.#exercise?.lab === this.view.lab?.id ? this.#exercise : undefined;
+    return this.#data.exercise?.lab === this.view.lab?.id ? this.#data.exercise : undefined;
   }
 
   get lesson(): LessonState | undefined {
-    return this.#lesson?.lab === this.view.lab?.id ? this.#lesson : undefined;
+    return this.#data.learning?.lab === this.view.lab?.id ? this.#data.learning : undefined;
   }
 
   get practice(): PracticePage | undefined {
-    return this.#practice?.client === this.view.client ? this.#practice : undefined;
+    return this.#data.practice?.practice.client === this.view.client ? this.#data.practice.practice : undefined;
   }
 
   /** The code coverage of the last fault search, if that search tested the selected file. */
   get coverage(): SearchCoverage | undefined {
-    return this.#coverage?.mine === this.view.mine ? this.#coverage : undefined;
+    return this.#data.coverage?.coverage?.mine === this.view.mine ? this.#data.coverage.coverage : undefined;
   }
 
   /** Whether a run is in progress. */

@@ -6,6 +6,10 @@ export const fullTask = text('Full task and rules', '完整的任务和规则');
 export const checkStrings = {
   card: text('Your code', '你的代码'),
   task: text('Task', '任务'),
+  neutralTask: text(
+    'Change your file so that it meets the full task and passes every scene in the list.',
+    '修改你的文件，使它满足完整的任务要求，并通过列表中的每个场景。',
+  ),
   running: text('running', '运行中'),
   suggestion: text('Hint: how to fix this', '提示：如何修复'),
   searchDetails: text('What the search tested', '搜索测试了什么'),

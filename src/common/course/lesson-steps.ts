@@ -60,14 +60,16 @@ export function answerOf(
   return index < 0 ? undefined : index;
 }
 
-/** Returns a scene's neutral title until the learner has made its prediction, or has run it with any code. */
-export function sceneTitle(
-  { id, title, lesson }: SceneInfo,
-  results: readonly { readonly scene: string }[],
-  progress?: LessonProgress,
-): Text {
-  const isKnown = progress?.predictions?.[id] !== undefined || results.some(({ scene }) => scene === id);
-  return (!isKnown && lesson?.title) || title;
+type Runs = readonly { readonly scene: string }[];
+
+/** Returns whether a scene's outcome may be told: the learner has made its prediction, or has run it with any code. */
+export function isRevealed({ id, lesson }: SceneInfo, results: Runs, progress?: LessonProgress): boolean {
+  return !lesson || progress?.predictions?.[id] !== undefined || results.some(({ scene }) => scene === id);
+}
+
+/** Returns a scene's neutral title until it is revealed. */
+export function sceneTitle(scene: SceneInfo, results: Runs, progress?: LessonProgress): Text {
+  return (!isRevealed(scene, results, progress) && scene.lesson?.title) || scene.title;
 }
 
 export function isWrong({ chosen, answer }: Prediction): boolean {

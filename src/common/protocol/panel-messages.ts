@@ -207,7 +207,7 @@ export const toPanel = v.variant('type', [
   v.object({ type: v.literal('interview'), interview: v.nullable(interview) }),
   v.object({ type: v.literal('practice'), practice: practicePage }),
   v.object({ type: v.literal('step-busy'), ...stepStatus.entries }),
-  /** Scrolls the latest hint or the interview card into view. */
+  /** Scrolls the latest hint or the interview card into view. The card also takes the focus. */
   v.object({ type: v.literal('scroll'), target: scrollTarget }),
   /** The code coverage of the last fault search, or null if there is none for the current code. */
   v.object({ type: v.literal('coverage'), coverage: v.nullable(searchCoverage) }),
@@ -220,3 +220,6 @@ export const toPanel = v.variant('type', [
   v.object({ type: v.literal('reveal'), line: sourceLine }),
 ]);
 export type ToPanel = v.InferOutput<typeof toPanel>;
+/** The messages that replace the previous one of their type. */
+export type ViewData = Exclude<ToPanel, { type: 'hello' | 'view' | 'chosen' | 'scroll' | 'past' | 'reveal' }>;
+export type LatestViewData = { readonly [Message in ViewData as Message['type']]?: Message };

@@ -99,3 +99,14 @@ export function fallbackNotices(started: readonly StartedServer[]): Text[] {
     ),
   );
 }
+
+const runtimes: Readonly<Record<string, string>> = {
+  containers: '容器',
+  processes: '本机进程',
+  external: '外部服务器',
+};
+
+/** Names the way in which servers run. */
+export function runtimeLabel(runtime: string): Text {
+  return text(runtime, runtimes[runtime] ?? runtime);
+}

@@ -66,6 +66,21 @@ describe('RunModel', () => {
     assert.equal(clientAt(model, laneOf(model, 'B'), 2400 * ms).belief, 'released');
   });
 
+  it('does not call a lock released while `release` hangs, or after it has failed', () => {
+    for (const [end, type, belief] of [
+      [undefined, 'ok', 'releasing'],
+      [300, 'fail', 'unreleased'],
+      [300, 'info', 'unreleased'],
+      [300, 'ok', 'released'],
+    ] as const) {
+      const builder = new HistoryBuilder('one-at-a-time', 'mine', ['A']);
+      builder.operation('A', 'acquire', [100, 110]);
+      builder.operation('A', 'release', [200, end], { type });
+      const model = modelOf(builder.history());
+      assert.deepEqual([beliefs(model, 250), beliefs(model, 400)], ['A releasing', `A ${belief}`]);
+    }
+  });
+
   it('ends the hold of a client that is killed', () => {
     const model = modelOf(crash());
     const a = laneOf(model, 'A');

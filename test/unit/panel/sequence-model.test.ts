@@ -40,6 +40,11 @@ describe('the sequence diagram model', () => {
     assert.doesNotMatch(rows, /lock|release/);
   });
 
+  it('does not call a confirmation a publish', () => {
+    const rows = rowsText(modelOf('local-message-table/resending/broker-loses-data'));
+    assert.deepEqual(rows.match(/^(publish|add to).*order-2$/gm), ['publish order-2', 'add to confirmations: order-2']);
+  });
+
   it('merges a call with its commit, but gives a late commit its own row', () => {
     const rows = rowsText(modelOf('saga/compensating/late-step'));
     assert.match(rows, /^open order-1 \| \+ order-1: pending$/m);

@@ -79,8 +79,12 @@ function streamLabel(run: RunIndex, command: RunOperation, verb: string): Comman
   if (args.some((argument) => run.isHalfMessage(argument))) return { label, ignoresErrors: true };
   if (verb === 'xadd') {
     const payload = args.map((one) => (typeof one === 'string' ? parseRow(one) : undefined)).find(Boolean);
+    // A stream other than the first has entries about the messages, such as confirmations.
+    const { key } = run.model.named(command.name).find((one) => !run.isHalfMessage(one.key)) ?? command;
+    const action =
+      key === command.key ? text('publish', '发布') : text(`add to ${command.key}:`, `写入 ${command.key}：`);
     return {
-      label: phrase(text('publish', '发布'), payload ? messageText(payload) : run.requests.of(command.op)),
+      label: phrase(action, payload ? messageText(payload) : run.requests.of(command.op)),
       weight: weights.message,
     };
   }

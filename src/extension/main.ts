@@ -19,6 +19,7 @@ import { readCatalogue } from './labs/catalogue.ts';
 import { LabStarter } from './labs/lab-starter.ts';
 import { LearningStore } from './labs/learning-store.ts';
 import { trackLessons } from './labs/lesson-tracker.ts';
+import { savedState, savePlace } from './labs/place.ts';
 import { SavedResults } from './labs/saved-results.ts';
 import { WindowSession } from './labs/window-session.ts';
 import { WorkspaceLabs } from './labs/workspace-labs.ts';
@@ -54,6 +55,8 @@ export function activate(context: vscode.ExtensionContext): void {
     (results) => void savedResults.write(results).catch((error) => log.error(error)),
   );
   const panel = new LabPanel(context.extensionUri);
+  const workspaceState = savedState(new SavedResults(storage, `${workspaceId}\nstate`), (error) => log.error(error));
+  for (const on of [session, panel]) on.onChange(() => savePlace(workspaceState, session, panel));
   const code = new DocumentViewer(dist);
   labProcess = new LabProcess(forkFrom(dist), {
     view: (message) => {
@@ -97,7 +100,7 @@ export function activate(context: vscode.ExtensionContext): void {
     resumeChallenge: async () => (await import('./step/step-mode.ts')).stepMode(host).resume(),
     log,
     dist,
-    workspaceState: context.workspaceState,
+    workspaceState,
   };
   inspector = new LazyInspector({
     context,
@@ -141,7 +144,7 @@ export function activate(context: vscode.ExtensionContext): void {
   const stopWaiting = session.onChange(async () => {
     stopWaiting();
     context.subscriptions.push(registerStatusBar(session), host.progress.follow(), host.pastRuns.follow(), {
-      dispose: forgetPlayOnLeaving(session, context.workspaceState),
+      dispose: forgetPlayOnLeaving(session, workspaceState),
     });
     context.subscriptions.push((await import('./editor/verdict-diagnostics.ts')).registerVerdictDiagnostics(session));
   });

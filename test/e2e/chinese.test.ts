@@ -11,7 +11,7 @@ import { isFullSuite, itInFullSuite } from '../support/full-suite.ts';
 const catalogue = await catalogueOf(labs);
 /** Names and identifiers that are allowed to appear untranslated in the Chinese UI. */
 const names = new Set([
-  ...'Distributed Lab SET PX NX DEL processes lock order key naive ts TS us ms'.split(' '),
+  ...'Distributed Lab SET PX NX DEL lock order key naive ts TS us ms'.split(' '),
   ...catalogue.flatMap(({ title, services }) => [
     ...(title['zh-cn'].match(/[A-Z][A-Za-z]+/g) ?? []),
     ...services.flatMap(({ id, kind }) => [kind, ...id.split('-')]),
@@ -96,6 +96,36 @@ describe('the editor in Simplified Chinese', function () {
     await window.screenshot('exercise-chinese');
     await (await panel.button('参考答案')).click();
     await window.tab('你的代码 ↔ 参考答案').waitFor();
+  });
+});
+
+describe('the editor with only the language setting in Chinese', function () {
+  this.timeout(300_000);
+
+  itInFullSuite('finds the outbox lab, has Chinese messages, and opens the exercise on a required scene', async () => {
+    await using stack = new AsyncDisposableStack();
+    const server = await theServer();
+    await server.setSettings({ 'distributedLab.language': 'zh-cn', 'distributedLab.exerciseLanguage': 'typescript' });
+    stack.defer(() => server.setSettings({}));
+    const window = stack.adopt(await open(server.folder('setting'), {}), (one) => one.close());
+    const panel = new PanelPage(window, 'zh-cn');
+    await window.command('Distributed Lab: Start a Lab…');
+    const rows = window.page.locator('.quick-input-list .monaco-list-row');
+    for (const word of ['发件箱', 'outbox']) {
+      await window.page.getByPlaceholder('选择一个实验').fill(word);
+      await rows.filter({ hasText: 'Redis 锁' }).waitFor({ state: 'detached' });
+      await window.row('本地消息表（发件箱）').waitFor();
+    }
+    await window.screenshot('chinese-picker');
+    await window.row('本地消息表（发件箱）').click();
+    await panel.scene(6);
+    const frame = await window.panel();
+    await frame.locator('.named-step').nth(1).click();
+    await frame.locator('.exercise').waitFor();
+    assert.equal(await frame.locator('#scene-title .number').innerText(), '1');
+    await window.screenshot('chinese-exercise-first');
+    await window.command('Distributed Lab: Share This Run…');
+    await window.message('请先运行一个场景').getByRole('button', { name: '查看日志' }).waitFor();
   });
 });
 

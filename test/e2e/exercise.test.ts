@@ -229,7 +229,7 @@ describe('the exercise in VS Code', function () {
     const question = window.treeRow(/How do you implement a distributed lock with Redis/);
     await window.expand(window.treeRow('Interview practice'));
     await question.click();
-    await (await window.panel()).getByRole('textbox', { name: 'Your answer' }).fill('With *SETNX*\nand a lease');
+    await (await window.panel()).locator('.interview textarea:focus').fill('With *SETNX*\nand a lease');
     await (await panel.button('Show model answer')).click();
     await (await panel.button('Review again')).click();
     await (await window.panel()).getByRole('button', { name: 'Review again', pressed: true }).waitFor();
@@ -279,6 +279,7 @@ describe('the exercise in VS Code', function () {
     });
     await window.openExercise();
     await window.command('Distributed Lab: Reset Exercise…');
+    await window.page.locator('.monaco-dialog-box').getByText('backed up in distributed-lab and').waitFor();
     await window.page.locator('.monaco-dialog-box').getByRole('button', { name: 'Reset Exercise' }).click();
     await window.message('redis-lock.1.bak.ts').waitFor();
     await window.screenshot('exercise-again');

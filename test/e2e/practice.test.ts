@@ -25,16 +25,22 @@ describe('interview practice in VS Code', function () {
     await frame.locator('.answer-note .warn').waitFor({ timeout: 120_000 });
     await ask();
     await click('Next question');
-    await frame.getByRole('textbox', { name: 'Your answer' }).fill('With a token');
+    await frame.locator('.interview textarea:focus').waitFor();
+    await window.page.keyboard.type('With a token');
     await click('Show model answer');
     await click('Review again');
     await frame.getByRole('button', { name: 'Review again', pressed: true }).waitFor();
     await window.screenshot('practice-marked');
 
     await window.reload();
-    await ask();
     frame = await window.panel();
+    await frame.getByRole('button', { name: 'Review again', pressed: true }).waitFor();
+    await frame.locator('.answer-note .warn').waitFor();
+    await window.page.keyboard.press('Control+1');
+    await window.page.locator('.monaco-editor.focused').waitFor();
+    await ask();
     await frame.getByText('You marked this question for review').waitFor();
+    await frame.locator('.interview textarea:focus').waitFor();
     assert.equal(await frame.locator('.interview textarea').inputValue(), 'With a token');
     await click('Next question');
     await click('Predict again');

@@ -63,6 +63,8 @@ describe('practice on unseen code in VS Code', function () {
 
   it('settles a code review with a search', async () => {
     await reviewRedisLock('review-nlyl.ts');
+    await window.lab.filter({ hasText: 'Code review · ' }).waitFor();
+    await window.page.locator('.editor-instance .line-numbers', { hasText: /^1$/ }).waitFor();
     await window.screenshot('review-question');
     await click('Reject: mark the faulty line…');
     await mark('redis.del');
@@ -71,6 +73,23 @@ describe('practice on unseen code in VS Code', function () {
     await window.screenshot('review-failure');
     await window.openView();
     await window.treeRow(/Code reviews\s*1\/\d+ right/).waitFor();
+    await window.treeRow('Start here').waitFor();
+  });
+
+  itInFullSuite('returns to the review after a reload, and ends the round with its score', async () => {
+    await window.reload();
+    await shows(/Right\. The code fails/);
+    await window.tab('review-nlyl.ts').waitFor();
+    await window.screenshot('review-reloaded');
+    const frame = await window.panel();
+    const number = Number(/review (\d) of 4/.exec(await frame.locator('h1').innerText())?.[1]);
+    await frame.locator('.action-bar .next').click();
+    for (let next = number + 1; next <= 4; next++) {
+      await shows(`Code review ${next} of 4`);
+      await click('Skip');
+    }
+    await shows('1 of 4 right');
+    await window.screenshot('review-score');
   });
 
   it('leads through an incident, rejects a cheat and accepts two fixes', async () => {

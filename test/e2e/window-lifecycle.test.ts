@@ -106,6 +106,16 @@ describe('the window lifecycle', function () {
     await panel.verdict('Passed');
   });
 
+  itInFullSuite('returns to the exercise when the window reloads during a check', async () => {
+    const window = await begin(endless);
+    await window.openExercise();
+    await new PanelPage(window).next('Check My Code');
+    await (await window.panel()).locator('.check-status', { hasText: 'Checking scenes' }).waitFor();
+    await reloadAndWaitForExit(window, 1);
+    await (await window.panel()).locator('.check-status.unchecked').waitFor();
+    await window.screenshot('reloaded-check');
+  });
+
   // Only the full suite runs this test. In the default suite, `containers/nothing-left.test.ts` tests cleanup outside
   // the editor, and `containers/start.test.ts` tests running two servers of the same type.
   itInFullSuite('isolates two windows, and cleans up after one extension host is killed', async () => {

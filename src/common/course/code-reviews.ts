@@ -3,6 +3,7 @@ import type { LabInfo } from '../protocol/catalogue.ts';
 import type { Marks } from '../protocol/lab-lesson.ts';
 import type { Learning } from '../protocol/lesson-progress.ts';
 import type { ReviewInfo } from '../protocol/practice.ts';
+import { type CallSite, framesOf } from '../verdicts/call-stack.ts';
 
 export interface ReviewItem {
   readonly lab: LabInfo;
@@ -29,10 +30,11 @@ export function studiedLabs(labs: readonly LabInfo[], hasRun: (lab: LabInfo) => 
   return studied.length > 0 ? studied : labs.filter(({ lesson }) => lesson?.core);
 }
 
-/** Takes missed reviews first, then new ones, then the others. Within each group, the labs take turns. */
-export function roundOf(labs: readonly LabInfo[], learning: Learning, random = Math.random): ReviewItem[] {
+/** Takes any lab's missed reviews, then the studied labs' new ones, then their others. In each group, the labs take turns. */
+export function roundOf(labs: readonly LabInfo[], learning: Learning, studied = labs): ReviewItem[] {
   const shuffled = reviewsOf(labs)
-    .map((item) => ({ item, key: random() }))
+    .filter((item) => studied.includes(item.lab) || resultOf(item, learning) === 'missed')
+    .map((item) => ({ item, key: Math.random() }))
     .sort((a, b) => a.key - b.key)
     .map(({ item }) => item);
   const groups = (['missed', undefined, 'right'] as const).map((result) => {
@@ -43,7 +45,20 @@ export function roundOf(labs: readonly LabInfo[], learning: Learning, random = M
   return groups.flat().slice(0, roundLength);
 }
 
-/** @param line the line that the learner marked, or undefined if they approved the code */
-export function isRightAnswer({ safe }: ReviewInfo, { ranges }: Marks, line: number | undefined): boolean {
-  return line === undefined ? safe : !safe && ranges.some(([first, last]) => line >= first && line <= last);
+export function isMarked({ ranges }: Marks, line: number): boolean {
+  return ranges.some(([first, last]) => line >= first && line <= last);
+}
+
+/**
+ * Accepts a faulty line, and any line that the verdict links to.
+ * @param line the line that the learner marked, or undefined if they approved the code
+ */
+export function isRightAnswer(
+  { safe }: ReviewInfo,
+  marks: Marks,
+  line: number | undefined,
+  verdict?: CallSite,
+): boolean {
+  const isLinked = framesOf(verdict).some((frame) => frame.file === marks.file && frame.line === line);
+  return line === undefined ? safe : !safe && (isLinked || isMarked(marks, line));
 }

@@ -23,6 +23,7 @@ import type { LabRequestOptions } from '../processes/lab-process.ts';
 import { readSearchResult } from '../processes/message-validation.ts';
 import { CoverageView } from '../search/coverage-view.ts';
 import { SearchDecorations } from '../search/gutter-decorations.ts';
+import { localize } from '../ui/notifications.ts';
 import type { Host, Target } from './host.ts';
 import { resolveLab } from './lab-actions.ts';
 import { type Check, runCheck } from './run-check.ts';
@@ -146,11 +147,13 @@ export async function runFaultCase(host: Host, argument: unknown): Promise<void>
 async function askSeconds(defaultSeconds: number): Promise<number | undefined> {
   const { max } = searchSeconds;
   const answer = await vscode.window.showInputBox({
-    title: vscode.l10n.t('Break My Code'),
-    prompt: vscode.l10n.t('Time limit for the fault search, in seconds'),
+    title: localize('Break My Code', '攻破我的代码'),
+    prompt: localize('Time limit for the fault search, in seconds', '故障搜索的时间上限（秒）'),
     value: String(defaultSeconds),
     validateInput: (value) =>
-      isDuration(value, max) ? undefined : vscode.l10n.t('Enter a whole number from 1 to {0}.', max),
+      isDuration(value, max)
+        ? undefined
+        : localize(`Enter a whole number from 1 to ${max}.`, `请输入 1 到 ${max} 的整数`),
   });
   return answer === undefined ? undefined : Number(answer);
 }

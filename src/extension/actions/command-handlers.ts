@@ -77,7 +77,8 @@ export function commandHandlers(
     [commands.changeLanguage]: (node) => changeLanguage(host, target(node)),
     [commands.questions]: async () => (await import('./interview-questions.ts')).showQuestions(host),
     [commands.askQuestion]: async (node) => (await import('./interview-questions.ts')).askQuestion(host, target(node)),
-    [commands.reviewCode]: async (node) => (await import('../practice/code-review.ts')).reviewCode(host, target(node)),
+    [commands.reviewCode]: async (node) =>
+      (await import('../practice/code-review.ts')).reviewCode(host, { ...target(node), round: Object(node).round }),
   };
 }
 

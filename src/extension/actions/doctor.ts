@@ -6,13 +6,14 @@ import { HumanError } from '../../common/text/errors.ts';
 import { text } from '../../common/text/text.ts';
 import type { LabStarter } from '../labs/lab-starter.ts';
 import { displayLanguage } from '../ui/display-language.ts';
+import { localize } from '../ui/notifications.ts';
 import { withProgress } from '../ui/progress-indicator.ts';
 import { doctorPage } from './doctor-page.ts';
 import type { Host } from './host.ts';
 
 /** Runs the environment checks in the lab process and shows the report, including any invalid setting. */
 export async function runDoctor({ starter, process, viewer }: Host): Promise<void> {
-  const title = vscode.l10n.t('Checking this machine');
+  const title = localize('Checking this machine', '正在检查环境');
   const findings = await withProgress(title, vscode.ProgressLocation.Notification, async (options) => {
     const wrong = await wrongSetting(starter);
     const found = v.parse(v.array(doctorFinding), await process.request({ method: 'doctor' }, options));

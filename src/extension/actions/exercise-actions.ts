@@ -3,6 +3,7 @@ import { relative } from 'node:path';
 import * as vscode from 'vscode';
 import { noSolutionNotice, solutionFor } from '../../common/course/exercise-hints.ts';
 import { byTrack } from '../../common/course/tracks.ts';
+import { exerciseFolder } from '../../common/platform/files/exercise-paths.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
 import { mine } from '../../common/protocol/client-ids.ts';
 import { documentUri } from '../editor/document-viewer.ts';
@@ -22,8 +23,11 @@ export async function openExercise(host: Host, { lab: id }: Target = {}): Promis
 
 /** Runs the specified or selected scene on the learner's code. */
 export async function runExercise(host: Host, target: Target = {}): Promise<void> {
-  const lab = await openExercise(host, target);
-  if (lab) await runScene(host, { ...target, lab: lab.id, client: mine });
+  const lab = await resolveLab(host, target.lab);
+  if (!lab) return;
+  const { scene } = host.session.chosenIn(lab);
+  await selectExercise(host, lab);
+  await runScene(host, { scene, ...target, lab: lab.id, client: mine });
 }
 
 /** Starts the next lab in the course, or prompts for a lab if the current one is the last. */
@@ -45,10 +49,11 @@ export async function showHint(host: Host, target: Target = {}): Promise<void> {
   });
   host.panel.scrollTo('hint');
   if (!none) return;
-  const all = vscode.l10n.t(
+  const all = localize(
     'All hints are already shown in the panel. If you are still stuck, compare your code with the solution.',
+    '所有提示都已显示在面板中。如果还没有思路，可以对照参考答案。',
   );
-  offerCommand(all, vscode.l10n.t('Show Solution'), commands.showSolution, { lab: lab.id });
+  offerCommand(all, localize('Show Solution', '参考答案'), commands.showSolution, { lab: lab.id });
 }
 
 /** Compares the learner's file with the solution. Shows the TypeScript solution if there is none in their language. */
@@ -63,7 +68,8 @@ export async function showSolution(host: Host, { lab: id }: Target = {}): Promis
     await vscode.window.showTextDocument(documentUri(lab.exercise.solution), options);
     return void vscode.window.showInformationMessage(localize(noSolutionNotice(file.fsPath)));
   }
-  const title = vscode.l10n.t('{0}: your code ↔ solution', localize(lab.title));
+  const name = localize(lab.title);
+  const title = localize(`${name}: your code ↔ solution`, `${name}：你的代码 ↔ 参考答案`);
   await vscode.commands.executeCommand('vscode.diff', file, documentUri(solution), title, options);
 }
 
@@ -81,17 +87,22 @@ export async function resetExercise(host: Host, { lab: id }: Target = {}): Promi
   const lab = await resolveLab(host, id);
   if (!lab) return;
   const file = await host.exercises.ensure(lab);
-  const reset = vscode.l10n.t('Reset Exercise');
-  const question = vscode.l10n.t('Reset the “{0}” exercise?', localize(lab.title));
-  const detail = vscode.l10n.t(
-    'Your file will be backed up in the same folder and replaced with the starter code. Your progress in this lab will be cleared.',
+  const reset = localize('Reset Exercise', '重新开始');
+  const name = localize(lab.title);
+  const question = localize(`Reset the “${name}” exercise?`, `要重新开始练习“${name}”吗？`);
+  const workspace = await host.exercises.workspace(lab);
+  const folder = relative(workspace, exerciseFolder(workspace));
+  const detail = localize(
+    `Your file will be backed up in ${folder} and replaced with the starter code. Your progress in this lab will be cleared.`,
+    `你的文件会先备份到 ${folder}，再替换为初始代码。这个实验的进度会被清空。`,
   );
   if ((await vscode.window.showWarningMessage(question, { modal: true, detail }, reset)) !== reset) return;
   await saveIfDirty(file);
-  const backup = await host.exercises.reset(lab);
+  const backup = relative(workspace, await host.exercises.reset(lab));
   await host.progress.forget(lab);
   if (host.session.state.lab?.id === lab.id) await resetLab(host);
   await openExercise(host, { lab: lab.id });
-  const name = relative(vscode.workspace.getWorkspaceFolder(file)?.uri.fsPath ?? '', backup);
-  void vscode.window.showInformationMessage(vscode.l10n.t('Your file was backed up to {0}.', name));
+  void vscode.window.showInformationMessage(
+    localize(`Your file was backed up to ${backup}.`, `原文件已备份为 ${backup}。`),
+  );
 }

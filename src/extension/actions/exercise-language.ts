@@ -13,7 +13,11 @@ export async function changeLanguage(host: Host, { lab: id }: Target = {}): Prom
   const lab = await resolveLab(host, id);
   if (!lab) return;
   if (languagesOf(lab).length === 1) {
-    const message = vscode.l10n.t('The “{0}” exercise is available only in TypeScript.', localize(lab.title));
+    const name = localize(lab.title);
+    const message = localize(
+      `The “${name}” exercise is available only in TypeScript.`,
+      `“${name}”的练习仅支持 TypeScript。`,
+    );
     return void vscode.window.showInformationMessage(message);
   }
   const language = await pickLanguage(lab, await host.exercises.workspace(lab));

@@ -32,7 +32,7 @@ export interface Host {
   readonly log: vscode.LogOutputChannel;
   /** The package's dist folder. */
   readonly dist: string;
-  /** Storage that preserves the selected lab across window reloads. */
+  /** Storage that preserves the learner's place across window reloads. */
   readonly workspaceState: vscode.Memento;
 }
 

@@ -41,6 +41,7 @@ export async function askQuestion(
     nextQuestion(await host.catalogue(), session.visitedLabs, await learning.read(), { wanted, cardId, asked }),
   );
   await openPanel(host);
+  panel.page.focus();
   panel.scrollTo('interview');
 }
 

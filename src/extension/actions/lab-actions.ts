@@ -7,12 +7,13 @@ import type { Lesson } from '../../common/protocol/lesson.ts';
 import { HumanError } from '../../common/text/errors.ts';
 import { text } from '../../common/text/text.ts';
 import { makeRoomForLesson } from '../editor/make-room.ts';
-import { findLab, lastLabKey } from '../labs/catalogue.ts';
+import { findLab } from '../labs/catalogue.ts';
+import { savedPlace } from '../labs/place.ts';
 import type { Choice } from '../labs/window-session.ts';
 import { localize } from '../ui/notifications.ts';
 import { withProgress } from '../ui/progress-indicator.ts';
 import type { Host, Target } from './host.ts';
-import { enterStep, resumeLesson, stepOfScene } from './lesson-selection.ts';
+import { enterStep, exerciseScene, resumeAt, resumeLesson, stepOfScene } from './lesson-selection.ts';
 import { pickLab } from './quick-picks.ts';
 import { showCode } from './show-code.ts';
 
@@ -51,10 +52,7 @@ export async function startLab(host: Host, id?: string, at?: Choice): Promise<vo
   const labs = await host.catalogue();
   const lab = id === undefined ? await pickLab(labs, session, await host.learning.read()) : findLab(labs, id);
   if (!lab) return;
-  if (!reviewIn(lab, at?.client)) {
-    await host.workspaceState.update(lastLabKey, lab.id);
-    await host.learning.change((all) => ({ ...all, lastLab: lab.id }));
-  }
+  if (!reviewIn(lab, at?.client)) await host.learning.change((all) => ({ ...all, lastLab: lab.id }));
   const choice = at ?? (await resumeLesson(host, lab));
   if (session.state.lab?.id !== lab.id) session.preselect(lab.id, choice);
   else if (session.state.phase !== 'running') setSelection(host, choice);
@@ -91,7 +89,7 @@ export async function startServers({ starter, panel }: Host, lab: LabInfo): Prom
 
 export async function stopServers({ process }: Host): Promise<void> {
   if (!process.running) return;
-  await withProgress(vscode.l10n.t('Stopping the servers'), vscode.ProgressLocation.Window, (options) =>
+  await withProgress(localize('Stopping the servers', '正在停止服务器'), vscode.ProgressLocation.Window, (options) =>
     process.request({ method: 'close' }, options),
   );
 }
@@ -99,7 +97,7 @@ export async function stopServers({ process }: Host): Promise<void> {
 export async function resetLab(host: Host): Promise<void> {
   if (!host.session.live) return;
   if (host.session.open && host.starter.outdated) await startServers(host, currentLab(host));
-  await withProgress(vscode.l10n.t('Resetting the lab'), vscode.ProgressLocation.Window, (options) =>
+  await withProgress(localize('Resetting the lab', '正在重置实验'), vscode.ProgressLocation.Window, (options) =>
     host.process.request({ method: 'reset' }, options),
   );
 }
@@ -135,14 +133,18 @@ export async function selectExercise(host: Host, lab: LabInfo): Promise<void> {
     if (host.session.live) await host.starter.open(lab);
     else host.session.choose({ lab });
   }
-  await selectAndShow(host, { client: mine });
+  const isOpen = host.session.state.client === mine;
+  await selectAndShow(host, { client: mine, ...(!isOpen && { scene: exerciseScene(host, lab) }) });
 }
 
 export async function nextScene(host: Host): Promise<void> {
   const { scenes, title } = currentLab(host);
   const next = scenes[scenes.findIndex(({ id }) => id === host.session.state.scene) + 1];
   if (next) await selectAndShow(host, { scene: next.id });
-  else void vscode.window.showInformationMessage(vscode.l10n.t('This is the last scene in {0}.', localize(title)));
+  else
+    void vscode.window.showInformationMessage(
+      localize(`This is the last scene in ${localize(title)}.`, `这已是 ${localize(title)} 的最后一个场景。`),
+    );
   host.panel.page.show();
 }
 
@@ -178,12 +180,17 @@ export async function leaveReplay(host: Host): Promise<Target> {
   return { lab: view.lab?.id, scene: view.scene, client: view.client };
 }
 
-/** Ensures that a lab is selected. Defaults to the most recently used lab, then to the first lab in the catalog. */
+/** Ensures that a lab is selected. Defaults to the last window's selection, then to a lab that has been started. */
 async function selectLastLab(host: Host): Promise<void> {
-  const { catalogue, session, workspaceState } = host;
+  const { catalogue, session, panel, workspaceState } = host;
+  const { lab: shown, chosen, practice } = savedPlace(workspaceState);
   const labs = session.state.lab ? [] : await catalogue();
-  const lab = labs.find(({ id }) => id === workspaceState.get(lastLabKey)) ?? labs[0];
-  const choice = lab && (await resumeLesson(host, lab));
+  // A review's code is selected only together with its page.
+  const saved = !practice || panel.practice ? labs.find(({ id }) => id === shown) : undefined;
+  const lab = saved ?? labs.find(({ id }) => id === session.visitedLabs.at(-1)) ?? labs[0];
+  const choice = lab && ((saved && chosen && (await resumeAt(host, lab, chosen))) || (await resumeLesson(host, lab)));
   // A lab may have been opened while the catalog was loading.
-  if (lab && !session.state.lab) session.choose({ lab, ...choice });
+  if (!lab || !choice || session.state.lab) return;
+  session.preselect(lab.id, choice);
+  session.choose({ lab });
 }

@@ -1,8 +1,11 @@
 /** Translates the steps of a lesson into what the panel selects. */
 import { existsSync } from 'node:fs';
+import { reviewIn } from '../../common/course/code-reviews.ts';
+import { exerciseScenes } from '../../common/course/exercise-results.ts';
 import { type LessonStep, lessonSteps } from '../../common/course/lesson-steps.ts';
 import { exerciseFile } from '../../common/platform/files/exercise-paths.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
+import { mine } from '../../common/protocol/client-ids.ts';
 import type { LessonProgress } from '../../common/protocol/lesson-progress.ts';
 import type { Choice } from '../labs/window-session.ts';
 import { savedPlay } from '../step/play.ts';
@@ -24,13 +27,33 @@ export async function resumeLesson(host: Host, lab: LabInfo): Promise<Choice> {
   const steps = lessonSteps(lab);
   let step = steps.find(({ id }) => id === progress?.step) ?? steps[0];
   if (step?.kind === 'exercise') {
-    const workspace = await host.exercises.workspace(lab).catch(() => undefined);
-    const mine = workspace && exerciseFile(workspace, lab.id);
-    if (mine && existsSync(mine)) return { client: step.client, mine };
+    const own = await resumeAt(host, lab, choiceAt(host, lab, step));
+    if (own) return own;
     // The exercise was opened in another workspace. Starting a lab must not create files in this one.
     step = steps.findLast(({ scene }) => scene);
   }
   return step ? choiceAt(host, lab, step, progress) : {};
+}
+
+/** Returns a saved selection, or undefined if its exercise is gone or it is a challenge, which resumes with its moves. */
+export async function resumeAt(
+  host: Host,
+  lab: LabInfo,
+  saved: Pick<Choice, 'scene' | 'client' | 'page'>,
+): Promise<Choice | undefined> {
+  const { scene, client, page } = saved;
+  if (reviewIn(lab, client)) return { client };
+  if (page === 'challenge') return undefined;
+  if (client !== mine) return { scene, client, page };
+  const workspace = await host.exercises.workspace(lab).catch(() => undefined);
+  const file = workspace && exerciseFile(workspace, lab.id);
+  return file && existsSync(file) ? { scene, client, page, mine: file } : undefined;
+}
+
+/** Returns the selected scene if the exercise requires it, or else the first scene that it requires. */
+export function exerciseScene({ session }: Host, lab: LabInfo): string | undefined {
+  const required = exerciseScenes(lab);
+  return (required.find(({ id }) => id === session.chosenIn(lab).scene) ?? required[0])?.id;
 }
 
 /** Returns a scene's first step, unless the learner is running their own code or a library through the scenes. */
@@ -40,16 +63,18 @@ export function stepOfScene({ session }: Host, lab: LabInfo, scene: string): Les
 }
 
 function choiceAt(
-  { session }: Host,
+  host: Host,
   lab: LabInfo,
   { kind, scene, client, challenge }: LessonStep,
   progress: LessonProgress = {},
 ): Choice {
-  if (kind === 'exercise') return { client };
+  if (kind === 'exercise') return { client, scene: exerciseScene(host, lab) };
   if (kind === 'challenge') return { client, page: kind, challenge };
   if (kind === 'idea') return { scene: lab.scenes[0]?.id, client: lab.scenes[0]?.lesson?.client, page: kind };
   if (kind !== 'scene') return { scene, client, page: kind };
-  const hasRun = session.resultsOf(lab.id).some((one) => one.scene === scene && one.client === client && one.expected);
+  const hasRun = host.session
+    .resultsOf(lab.id)
+    .some((one) => one.scene === scene && one.client === client && one.expected);
   const isAnswered = progress.predictions?.[scene ?? '']?.answer !== undefined;
   return { scene, client, page: hasRun || isAnswered ? null : 'question' };
 }

@@ -1,6 +1,7 @@
 import * as vscode from 'vscode';
 import type { FromPanel } from '../../common/protocol/panel-messages.ts';
 import { sceneOfChallenge } from '../../common/protocol/step/moves.ts';
+import { savedPlace } from '../labs/place.ts';
 import { appCommands, contexts } from '../manifest-ids.ts';
 import { runPracticeAction } from '../practice/practice-page.ts';
 import { handleStepRequest, startStepMode } from '../step/step-actions.ts';
@@ -11,12 +12,13 @@ import type { Host } from './host.ts';
 import { leaveReplay, openGuide, openLesson, refreshPanel, resetLab, selectAndShow } from './lab-actions.ts';
 import { openStep, predict, setCodeLanguage } from './lesson-actions.ts';
 import { abortScene, runScene } from './run-scene.ts';
+import { showCode } from './show-code.ts';
 
 export async function handlePanelMessage(host: Host, message: FromPanel): Promise<unknown> {
   const { process, viewer, session, progress, pastRuns } = host;
   switch (message.type) {
     case 'ready':
-      await refreshPanel(host);
+      await (session.state.lab ? refreshPanel(host) : restorePlace(host));
       await progress.refresh();
       return pastRuns.refresh();
     case 'choose':
@@ -67,6 +69,19 @@ export async function handlePanelMessage(host: Host, message: FromPanel): Promis
       await viewer.showLine(message.line, session.state.mine);
       return vscode.commands.executeCommand('setContext', contexts.sawLine, true);
   }
+}
+
+/** Only a panel that VS Code has restored loads before a lab is selected. */
+async function restorePlace(host: Host): Promise<void> {
+  const { practice, interview } = savedPlace(host.workspaceState);
+  if (interview && !host.panel.interview) host.panel.setInterview(interview);
+  if (practice) await vscode.commands.executeCommand(practice.command, practice.target);
+  await refreshPanel(host);
+  // VS Code does not restore the tabs of lab code, and leaves their group empty.
+  const { visibleTextEditors, tabGroups } = vscode.window;
+  const { state, chosen } = host.session;
+  const hasRoom = visibleTextEditors.length === 0 && tabGroups.all.length > 1;
+  if (state.lab && hasRoom && !host.panel.replayed) await showCode(host, state.lab, chosen);
 }
 
 /** Runs the displayed scene. A replayed run from step mode has none, so its challenge opens instead. */

@@ -34,14 +34,17 @@ export async function pickLab(
       const { icon, description } = courseLine(lab, session.resultsOf(lab.id), learning?.labs[lab.id]);
       return {
         label: localize(lab.title),
-        description: localize(joined([description, lab.folder !== undefined && text('workspace', '工作区')])),
+        // As in the Command Palette, a translated title can also be found by its English one.
+        description: localize(
+          joined([text('', lab.title.en), description, lab.folder !== undefined && text('workspace', '工作区')]),
+        ),
         detail: plain(lab.card ? joined(cardsOf(lab).map(({ question }) => question)) : lab.summary),
         iconPath: iconOf(icon),
         value: lab,
       };
     }),
   ]);
-  return pick(items, vscode.l10n.t('Choose a lab'));
+  return pick(items, localize('Choose a lab', '选择一个实验'));
 }
 
 /** Prompts the user to choose a scene. The list shows each scene's latest results. */
@@ -63,7 +66,7 @@ export async function pickScene(
       value: scene.id,
     };
   });
-  return pick(items, vscode.l10n.t('Choose a scene to run'));
+  return pick(items, localize('Choose a scene to run', '选择要运行的场景'));
 }
 
 export function pickChallenge(lab: LabInfo, learning: Learning): Promise<ChallengeInfo | undefined> {
@@ -77,7 +80,7 @@ export function pickChallenge(lab: LabInfo, learning: Learning): Promise<Challen
       value: challenge,
     };
   });
-  return pick(items, localize(text('Choose a challenge', '选择挑战')));
+  return pick(items, localize('Choose a challenge', '选择挑战'));
 }
 
 /** Prompts for the code to step through. The code that the challenge was written for comes first. */
@@ -92,7 +95,7 @@ export function pickChallengeCode(lab: LabInfo, { client, fixed }: ChallengeInfo
     description: localize(role),
     value,
   }));
-  return pick(items, vscode.l10n.t('Choose the code that the clients run'));
+  return pick(items, localize('Choose the code that the clients run', '选择客户端运行的代码'));
 }
 
 /** Prompts for the implementation that the lab's clients run. */
@@ -101,18 +104,18 @@ export function pickClient(lab: LabInfo, chosen: string): Promise<string | undef
   const own = relative(workspace, exerciseFile(workspace, lab.id));
   const items = offeredChoices(lab, chosen).map(({ id, title, file }) => ({
     label: localize(title),
-    description: id === chosen ? vscode.l10n.t('selected') : '',
+    description: id === chosen ? localize('selected', '当前选择') : '',
     detail: file ?? own,
     value: id,
   }));
-  return pick(items, vscode.l10n.t('Choose the code that the clients run'));
+  return pick(items, localize('Choose the code that the clients run', '选择客户端运行的代码'));
 }
 
 /** Prompts for the process to debug, unless the scene has only one. */
 export async function pickProcess({ processes }: SceneInfo): Promise<string | undefined> {
   if (processes.length < 2) return processes[0];
   const items = processes.map((process) => ({ label: process, value: process }));
-  return pick(items, vscode.l10n.t('Choose the client to debug'));
+  return pick(items, localize('Choose the client to debug', '选择要调试的客户端'));
 }
 
 export async function pick<T>(items: Item<T>[], placeHolder: string): Promise<T | undefined> {

@@ -20,6 +20,7 @@ import { findLab } from '../labs/catalogue.ts';
 import { currentSettings, localFolders } from '../settings/current-settings.ts';
 import { noPosition } from '../step/step-errors.ts';
 import { displayLanguage } from '../ui/display-language.ts';
+import { localize } from '../ui/notifications.ts';
 import { announcePage, askWhereToSave } from '../ui/save-page-dialogs.ts';
 import type { Host } from './host.ts';
 import { leaveReplay, setSelection } from './lab-actions.ts';
@@ -42,7 +43,10 @@ export async function replayHistory({ catalogue, panel, viewer }: Host): Promise
   const { history, truncated } = await readHistory(file);
   if (truncated) {
     void vscode.window.showInformationMessage(
-      vscode.l10n.t('The file ends in the middle of a line. Only the events before that line are shown.'),
+      localize(
+        'The file ends in the middle of a line. Only the events before that line are shown.',
+        '文件在一行中间截断；以下只显示截断之前的内容。',
+      ),
     );
   }
   const { header, events } = await inEditorPaths(history, localFolders());
@@ -82,17 +86,15 @@ export async function replayFailure(host: Host, scene: string): Promise<void> {
  * if it cannot be saved.
  */
 export async function shareRun({ catalogue, session, process, panel, dist }: Host): Promise<void> {
-  const { state } = session;
-  const selected = state.results.find(({ scene, client }) => scene === state.scene && client === state.client);
-  const isStep = state.page === 'challenge' && !panel.replayed;
+  const isStep = session.state.page === 'challenge' && !panel.replayed;
   const step = isStep ? session.position : undefined;
-  const file = isStep ? step?.end?.file : (panel.replayed?.file ?? selected?.file ?? session.latestHistory);
+  const file = isStep ? step?.end?.file : (panel.replayed?.file ?? session.selectedHistory);
   const history = file ? (await readHistory(file)).history : session.stepHistory;
   if (!history) throw isStep ? noPosition() : noHistory();
   const { lab, scene, client } = history.header;
   const isApp = isAppRun(history);
   const name = isApp ? `${lab}-${scene.slice(0, 60).replace(/[^\p{L}\p{N}]+/gu, '-')}` : `${lab}-${scene}-${client}`;
-  const page = await askWhereToSave(vscode.l10n.t('Share this run'), `${name}.html`);
+  const page = await askWhereToSave(localize('Share this run', '分享本次运行'), `${name}.html`);
   if (!page) return;
   // Older histories may contain unredacted passwords. Register the configured passwords for redaction here, in case no
   // lab has been opened yet.
@@ -124,10 +126,10 @@ async function chooseHistory(): Promise<string | undefined> {
     return uri.fsPath;
   }
   const chosen = await vscode.window.showOpenDialog({
-    title: vscode.l10n.t('Replay a history file'),
+    title: localize('Replay a history file', '回放历史文件'),
     filters: {
-      [vscode.l10n.t('Histories')]: ['jsonl', 'ndjson', 'json', 'txt', 'html', 'htm'],
-      [vscode.l10n.t('All files')]: ['*'],
+      [localize('Histories', '历史文件')]: ['jsonl', 'ndjson', 'json', 'txt', 'html', 'htm'],
+      [localize('All files', '所有文件')]: ['*'],
     },
   });
   return chosen?.[0]?.fsPath;

@@ -1,17 +1,16 @@
 /** Prepares the learner's code for Check My Code and Break My Code, and shows their progress in the panel. */
 import * as vscode from 'vscode';
 import { checkStatus, searchLongerLabel } from '../../common/course/check-status.ts';
-import { exerciseScenes } from '../../common/course/exercise-results.ts';
 import { unlessAborted } from '../../common/platform/timeouts.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
 import { mine } from '../../common/protocol/client-ids.ts';
 import type { ExerciseCheck } from '../../common/protocol/panel-messages.ts';
 import { reportOf } from '../../common/text/errors.ts';
-import { lastLabKey } from '../labs/catalogue.ts';
 import { commands } from '../manifest-ids.ts';
 import { localize } from '../ui/notifications.ts';
 import type { Host } from './host.ts';
 import { selectExercise, setSelection, startServers } from './lab-actions.ts';
+import { exerciseScene } from './lesson-selection.ts';
 import { type Attempt, beginAttempt } from './record-attempt.ts';
 import { prepareExercise } from './run-scene.ts';
 
@@ -30,12 +29,10 @@ export interface Check {
 export async function runCheck(host: Host, lab: LabInfo, work: (check: Check) => Promise<unknown>): Promise<void> {
   const { progress, session } = host;
   await selectExercise(host, lab);
-  await host.workspaceState.update(lastLabKey, lab.id);
   await progress.startCheck(async (signal) => {
     if (signal.aborted || session.state.lab?.id !== lab.id) return;
     // An earlier search's failure must not stay on screen under the new result.
-    const scenes = exerciseScenes(lab).map(({ id }) => id);
-    if (!scenes.includes(session.state.scene)) setSelection(host, { scene: scenes[0] });
+    setSelection(host, { scene: exerciseScene(host, lab) });
     using attempt = await beginAttempt(host, lab);
     let state: ExerciseCheck = { phase: 'preparing' };
     const show = (next: ExerciseCheck): void => {
@@ -68,7 +65,7 @@ function notifyIfHidden({ panel, session }: Host, lab: LabInfo): void {
   if (panel.page.visible && session.state.client === mine && !session.state.page) return;
   const { state, label } = checkStatus(lab, session.progressOf(lab.id));
   const message = `${localize(lab.title)} · ${localize(label)}`;
-  const open = { title: vscode.l10n.t('Open Panel'), command: commands.openExercise, longer: false };
+  const open = { title: localize('Open Panel', '打开面板'), command: commands.openExercise, longer: false };
   const longer = { title: localize(searchLongerLabel), command: commands.breakMyCode, longer: true };
   const buttons = state === 'solved' && lab.searched ? [open, longer] : [open];
   void vscode.window.showInformationMessage(message, ...buttons).then((chosen) => {

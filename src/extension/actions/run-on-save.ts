@@ -29,13 +29,17 @@ export class RunOnSave implements vscode.Disposable {
     await this.#host.exercises.ensure(lab);
     if (this.#watching) return;
     const statusItem = vscode.window.createStatusBarItem('distributedLab.watch', vscode.StatusBarAlignment.Left);
-    statusItem.name = vscode.l10n.t('Distributed Lab: watch');
+    statusItem.name = localize('Distributed Lab: watch', 'Distributed Lab：监视');
     statusItem.command = commands.watch;
-    statusItem.tooltip = vscode.l10n.t('The scene runs whenever you save your file. Click to stop.');
+    statusItem.tooltip = localize(
+      'The scene runs whenever you save your file. Click to stop.',
+      '每次保存文件都会运行场景。点击可停止。',
+    );
     statusItem.backgroundColor = new vscode.ThemeColor('statusBarItem.warningBackground');
     const draw = async (): Promise<void> => {
       const now = await resolveScene(this.#host, { lab: lab.id });
-      statusItem.text = `$(eye) ${vscode.l10n.t('Watching: {0}', localize((now ?? resolved).scene.title))}`;
+      const title = localize((now ?? resolved).scene.title);
+      statusItem.text = `$(eye) ${localize(`Watching: ${title}`, `正在监视：${title}`)}`;
     };
     this.#watching = vscode.Disposable.from(
       statusItem,

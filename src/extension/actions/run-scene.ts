@@ -10,7 +10,6 @@ import { CompileError, reportOf } from '../../common/text/errors.ts';
 import { joinSentences, text } from '../../common/text/text.ts';
 import { headlineOf } from '../../common/verdicts/headline.ts';
 import { codeLanguage, setToolchainFailure } from '../editor/code-language.ts';
-import { lastLabKey } from '../labs/catalogue.ts';
 import { commands, contexts } from '../manifest-ids.ts';
 import type { LabRequest, LabRequestOptions } from '../processes/lab-process.ts';
 import type { RunResponse } from '../processes/message-validation.ts';
@@ -54,7 +53,6 @@ export async function runScene(host: Host, target: Target, options: SceneOptions
   using attempt = client === mine ? await (await import('./record-attempt.ts')).beginAttempt(host, lab) : undefined;
   const code = await (attempt ? prepareExercise(host, attempt) : prepareClient(host, lab, { scene, client }));
   await leaveReplay(host);
-  await host.workspaceState.update(lastLabKey, lab.id);
   if (!quiet && (!panel.page.visible || session.state.lab?.id !== lab.id)) await showLab(host, lab, client);
   const isOtherCode = chosen.page === 'fix' || chosen.scene !== scene || chosen.client !== client;
   if (!attempt && isOtherCode && host.viewer.showsLabCode) await showCode(host, lab, { scene, client });
@@ -68,7 +66,7 @@ export async function runScene(host: Host, target: Target, options: SceneOptions
   await attempt?.recordRun(scene, result.verdict, debug !== undefined);
   await setLatestHistory(host, result.file);
   if (!panel.page.visible && !quiet && session.verdict) {
-    offerCommand(localize(headlineOf(session.verdict)), vscode.l10n.t('Open Panel'), commands.openPanel);
+    offerCommand(localize(headlineOf(session.verdict)), localize('Open Panel', '打开面板'), commands.openPanel);
   }
   return { ...result, revision: attempt?.revision };
 }
@@ -105,7 +103,7 @@ export async function prepareExercise(
 export async function compileExercise(host: Host, file: string, options?: LabRequestOptions): Promise<string> {
   const program = await build(
     host,
-    vscode.l10n.t('Preparing your code'),
+    localize('Preparing your code', '正在准备你的代码'),
     async () => {
       const python = extensionOf(file) === '.py' ? await editorPython(vscode.Uri.file(file)) : undefined;
       return { method: 'compile', mine: file, python };
@@ -135,7 +133,7 @@ export async function prepareClient(
   if (!library) return preparePort(host, lab, at, options);
   const program = await build(
     host,
-    vscode.l10n.t('Preparing the library'),
+    localize('Preparing the library', '正在准备这个库'),
     async () => {
       const python = library.manifest === 'requirements.txt' ? await editorPython() : undefined;
       return { method: 'build', library: client, python };
@@ -159,7 +157,7 @@ async function preparePort(
   if (language === 'typescript') return {};
   const { name } = exerciseLanguages[language];
   try {
-    const title = localize(text(`Preparing the ${name} code`, `正在准备 ${name} 代码`));
+    const title = localize(`Preparing the ${name} code`, `正在准备 ${name} 代码`);
     const program = await build(
       host,
       title,

@@ -6,7 +6,6 @@ import { acceptProposals, describeAcceptance } from '../../break-my-service/serv
 import { editJson } from '../../break-my-service/service-file/edit.ts';
 import { proposalsOf } from '../../break-my-service/service-file/invariant-lists.ts';
 import { type App, parseApp } from '../../break-my-service/service-file/read.ts';
-import { text } from '../../common/text/text.ts';
 import { saveIfDirty } from '../editor/save-documents.ts';
 import { localize } from '../ui/notifications.ts';
 import { chooseServiceFile, type Target } from './service-files.ts';
@@ -44,7 +43,7 @@ async function chooseProposals({ config }: App): Promise<Target[] | undefined> {
     }),
   );
   if (items.length === 0) return [];
-  const placeHolder = localize(text('Choose the invariants that your service must keep', '选择服务必须满足的不变量'));
+  const placeHolder = localize('Choose the invariants that your service must keep', '选择服务必须满足的不变量');
   const chosen = await vscode.window.showQuickPick(items, { canPickMany: true, placeHolder });
   return chosen?.length ? chosen : undefined;
 }

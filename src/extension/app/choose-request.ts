@@ -26,13 +26,13 @@ export async function chooseRequest(): Choice {
   const [copied, files] = await Promise.all([readClipboard(), findWorkspaceFiles('**/*.{http,rest}')]);
   if (!isCurl(copied) && files.length === 0) return pasteCurl();
   const fromClipboard = {
-    label: `$(clippy) ${localize(text('Use the curl command on the clipboard', '使用剪贴板中的 curl 命令'))}`,
+    label: `$(clippy) ${localize('Use the curl command on the clipboard', '使用剪贴板中的 curl 命令')}`,
     description: preview(copied).message,
     value: async (): Choice => readCurl(copied),
   };
   const items = [
     ...(isCurl(copied) ? [fromClipboard] : []),
-    { label: `$(terminal) ${localize(text('Paste a curl command…', '粘贴 curl 命令…'))}`, value: pasteCurl },
+    { label: `$(terminal) ${localize('Paste a curl command…', '粘贴 curl 命令…')}`, value: pasteCurl },
     ...files.map((uri) => ({
       label: `$(file) ${vscode.workspace.asRelativePath(uri)}`,
       value: () => chooseHttpRequest(uri),
@@ -60,19 +60,17 @@ export async function chooseHttpRequest(uri: vscode.Uri): Choice {
   if (environments.length < 2 || !entry.source.includes('{{')) return importHttpRequest(file, entry);
   const environment = await pick(
     environments,
-    localize(text('Choose an environment for the variables', '选择变量所用的环境')),
+    localize('Choose an environment for the variables', '选择变量所用的环境'),
   );
   return environment === undefined ? undefined : importHttpRequest(file, entry, environment);
 }
 
 async function pasteCurl(): Choice {
   const typed = await vscode.window.showInputBox({
-    title: localize(text('Paste a curl command', '粘贴 curl 命令')),
+    title: localize('Paste a curl command', '粘贴 curl 命令'),
     prompt: localize(
-      text(
-        'Copy a request as cURL in your browser or API client. The command is not run, and its host is not contacted.',
-        '请在浏览器或 API 工具中把请求复制为 cURL。不会运行这条命令，也不会访问其中的主机。',
-      ),
+      'Copy a request as cURL in your browser or API client. The command is not run, and its host is not contacted.',
+      '请在浏览器或 API 工具中把请求复制为 cURL。不会运行这条命令，也不会访问其中的主机。',
     ),
     placeHolder: "curl http://localhost:8080/orders -d 'item=1'",
     ignoreFocusOut: true,

@@ -103,7 +103,9 @@ export class AppController {
 
   async #search(service: ServiceFile, wanted?: string): Promise<void> {
     if (this.#isSearching)
-      return void vscode.window.showInformationMessage(vscode.l10n.t('Break My Service is already running.'));
+      return void vscode.window.showInformationMessage(
+        localize('Break My Service is already running.', '“攻破我的服务”已在运行。'),
+      );
     this.#isSearching = true;
     try {
       const app = await readApp(service.root, service.file);

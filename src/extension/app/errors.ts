@@ -31,7 +31,7 @@ export async function showAppError({ viewer, log }: Host, service: ServiceFile, 
   const suggested = app && suggestRoot(app, error);
   // The offer is part of the error, because VS Code hides a notification that closely follows several others.
   const advice = suggested && { next: joinSentences([suggested.advice, error.next]) };
-  const label = localize(text('Add and Run Again', '添加并重新运行'));
+  const label = localize('Add and Run Again', '添加并重新运行');
   const fix = suggested && { label, apply: () => addRoot(app.path, suggested.value) };
   showError(errorOf({ ...error, ...advice, text: text(firstLine(en), firstLine(zhCn)) }), log, fix);
   const location = errorLocation(service, error);

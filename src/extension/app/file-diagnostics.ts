@@ -73,7 +73,7 @@ function diagnosticsOf(document: vscode.TextDocument): vscode.Diagnostic[] {
       `${why['zh-cn']}。${next['zh-cn']}`,
     );
     const diagnostic = new vscode.Diagnostic(range, localize(message));
-    diagnostic.source = vscode.l10n.t('Distributed Lab');
+    diagnostic.source = 'Distributed Lab';
     return [diagnostic];
   }
 }

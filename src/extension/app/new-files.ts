@@ -70,7 +70,7 @@ export async function addSampleService(dist: string, wanted: unknown): Promise<v
     value,
   }));
   const named = sampleServices.find(({ folder }) => folder === wanted);
-  const sample = root && (named ?? (await pick(items, vscode.l10n.t('Choose a sample service'))));
+  const sample = root && (named ?? (await pick(items, localize('Choose a sample service', '选择示例服务'))));
   if (!root || !sample) return;
   const { folder, setup } = sample;
   const path = join(root, folder, 'buggy.app.json');
@@ -120,7 +120,7 @@ function offer(sentences: readonly Text[], button: Text, command: AppCommand, ta
 }
 
 function messageOf(sentences: readonly Text[]): string {
-  return withoutLinks(sentences.map(localize).join(localize(text(' ', ''))));
+  return withoutLinks(sentences.map(localize).join(localize(' ', '')));
 }
 
 async function show(file: string, scenario?: string): Promise<void> {
@@ -139,9 +139,11 @@ async function chooseDestination(): Promise<Destination | undefined> {
     value: async (): Promise<Destination | undefined> => serviceFileAt(uri),
   }));
   if (localFolders().some((root) => !existsSync(join(root, defaultAppFile))))
-    items.push({ label: vscode.l10n.t('Create a Service File'), value: chooseProject });
+    items.push({ label: localize('Create a Service File', '创建服务文件'), value: chooseProject });
   return (
-    items.length > 1 ? await pick(items, vscode.l10n.t('Choose a service file')) : (items[0]?.value ?? chooseProject)
+    items.length > 1
+      ? await pick(items, localize('Choose a service file', '选择服务文件'))
+      : (items[0]?.value ?? chooseProject)
   )?.();
 }
 
@@ -164,5 +166,5 @@ function requireFolders(): string[] {
 
 async function chooseFolder(): Promise<string | undefined> {
   const items = requireFolders().map((value) => ({ label: basename(value), description: value, value }));
-  return items.length === 1 ? items[0]?.value : pick(items, vscode.l10n.t('Choose a workspace folder'));
+  return items.length === 1 ? items[0]?.value : pick(items, localize('Choose a workspace folder', '选择工作区文件夹'));
 }

@@ -40,7 +40,7 @@ export class RegressionTests implements vscode.Disposable {
     this.#results = results;
     this.#controller.refreshHandler = async () => void (await this.refresh());
     this.#controller.createRunProfile(
-      vscode.l10n.t('Replay on my service'),
+      localize('Replay on my service', '在我的服务上重放'),
       vscode.TestRunProfileKind.Run,
       (request, token) => showingErrors(log, () => this.#run(request, token)),
       true,

@@ -28,7 +28,6 @@ import { setLatestHistory } from '../actions/run-scene.ts';
 import { blamedLineOf } from '../editor/blamed-line.ts';
 import { inEditorPaths } from '../editor/editor-paths.ts';
 import { type LineProblem, LineProblems } from '../editor/line-problems.ts';
-import { lastLabKey } from '../labs/catalogue.ts';
 import type { SavedResults } from '../labs/saved-results.ts';
 import { appCommands, contexts } from '../manifest-ids.ts';
 import { SearchDecorations } from '../search/gutter-decorations.ts';
@@ -83,9 +82,9 @@ export class AppResults implements vscode.Disposable {
       const app = await readApp(last.root, last.file).catch(() => undefined);
       if (app) await this.#add(last, app, (file) => hasChanged(file, last.time));
     }
-    const { workspaceState, session } = this.#host;
+    const { session } = this.#host;
     // A lab keeps the panel. A history that has been deleted since is reported only on request.
-    if (this.#last && !session.state.lab && !workspaceState.get(lastLabKey))
+    if (this.#last && !session.state.lab && session.visitedLabs.length === 0)
       await this.#load(this.#last).catch(() => {});
   }
 
@@ -237,7 +236,7 @@ function announceDifferences({ path }: App, searches: readonly AppSearchResult[]
     `${reviewNotice.en} ${names.length === 1 ? 'Scenario' : 'Scenarios'}: ${names.join(', ')}.`,
     `${reviewNotice['zh-cn']}场景：${names.join('、')}。`,
   );
-  const review = localize(text('Review Invariants', '审阅不变量'));
+  const review = localize('Review Invariants', '审阅不变量');
   void vscode.window.showWarningMessage(withoutLinks(localize(message)), review).then((chosen) => {
     if (chosen) void vscode.commands.executeCommand(appCommands.acceptInvariants, { path });
   });

@@ -100,11 +100,7 @@ export class AppRunner {
   async #ask({ question, detail }: AppQuestion): Promise<void> {
     const process = this.#process;
     const options = { modal: true, detail: localize(detail) };
-    const chosen = await vscode.window.showWarningMessage(
-      localize(question),
-      options,
-      localize(text('Continue', '继续')),
-    );
+    const chosen = await vscode.window.showWarningMessage(localize(question), options, localize('Continue', '继续'));
     // If the process has ended, the session's own request reports why.
     if (process?.running) await process.request({ method: 'answer', confirmed: chosen !== undefined }).catch(() => {});
   }

@@ -11,6 +11,7 @@ import { text } from '../../common/text/text.ts';
 import { pick } from '../actions/quick-picks.ts';
 import { appCommands } from '../manifest-ids.ts';
 import { localFolders } from '../settings/current-settings.ts';
+import { localize } from '../ui/notifications.ts';
 import { isServiceFile, serviceFileGlobs, skippedFolders } from './file-names.ts';
 
 export interface ServiceFile {
@@ -48,7 +49,7 @@ export async function chooseServiceFile({ path }: Target): Promise<ServiceFile |
   const found = path === undefined ? await findServiceFiles() : [vscode.Uri.file(path)];
   if (found.length === 0) void offerFirstFile();
   const items = found.map((value) => ({ label: vscode.workspace.asRelativePath(value), value }));
-  const uri = found.length > 1 ? await pick(items, vscode.l10n.t('Choose a service file')) : found[0];
+  const uri = found.length > 1 ? await pick(items, localize('Choose a service file', '选择服务文件')) : found[0];
   return uri && serviceFileAt(uri);
 }
 
@@ -69,7 +70,10 @@ export async function chooseScenarios({ config: { scenarios } }: App, wanted?: s
     description: [...new Set(together.map(({ send }) => requestLabel(send)))].join(', '),
     value: [name],
   }));
-  return pick([{ label: vscode.l10n.t('All scenarios'), value: names }, ...items], vscode.l10n.t('Choose a scenario'));
+  return pick(
+    [{ label: localize('All scenarios', '全部场景'), value: names }, ...items],
+    localize('Choose a scenario', '选择要测试的场景'),
+  );
 }
 
 export async function findServiceFiles(): Promise<vscode.Uri[]> {
@@ -90,9 +94,12 @@ export async function findWorkspaceFiles(glob: string): Promise<vscode.Uri[]> {
 
 async function offerFirstFile(): Promise<void> {
   const chosen = await vscode.window.showInformationMessage(
-    vscode.l10n.t('This workspace has no service file. A service file describes how to start and test your service.'),
-    { title: vscode.l10n.t('Create a Service File'), command: appCommands.createServiceFile },
-    { title: vscode.l10n.t('Add a Sample Service…'), command: appCommands.addSampleService },
+    localize(
+      'This workspace has no service file. A service file describes how to start and test your service.',
+      '此工作区还没有服务文件。服务文件用于说明如何启动和测试你的服务。',
+    ),
+    { title: localize('Create a Service File', '创建服务文件'), command: appCommands.createServiceFile },
+    { title: localize('Add a Sample Service…', '添加示例服务…'), command: appCommands.addSampleService },
   );
   if (chosen) await vscode.commands.executeCommand(chosen.command);
 }

@@ -3,7 +3,6 @@ import * as vscode from 'vscode';
 import { folderName, legacyFolderName } from '../../common/platform/files/exercise-paths.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
 import { exerciseLanguages, languageOfFile } from '../../common/protocol/exercise-languages.ts';
-import { text } from '../../common/text/text.ts';
 import { commands } from '../manifest-ids.ts';
 import { localize } from '../ui/notifications.ts';
 import type { ExerciseFiles } from './exercise-files.ts';
@@ -26,14 +25,15 @@ export function registerLenses(
       const range = new vscode.Range(line, 0, line, 0);
       const lens = (title: string, command: string): vscode.CodeLens =>
         new vscode.CodeLens(range, { title, command, arguments: [{ lab: lab.id }] });
-      const languageTitle = `$(code) ${vscode.l10n.t('Language: {0}', exerciseLanguages[language].name)}`;
+      const name = exerciseLanguages[language].name;
+      const languageTitle = `$(code) ${localize(`Language: ${name}`, `语言：${name}`)}`;
       return [
-        lens(`$(checklist) ${localize(text('Check My Code', '检查我的代码'))}`, commands.checkMyCode),
-        lens(`$(play) ${vscode.l10n.t('Run scene')}`, commands.runExercise),
+        lens(`$(checklist) ${localize('Check My Code', '检查我的代码')}`, commands.checkMyCode),
+        lens(`$(play) ${localize('Run scene', '运行场景')}`, commands.runExercise),
         ...(language === 'typescript'
-          ? [lens(`$(debug-alt) ${vscode.l10n.t('Debug scene')}`, commands.debugScene)]
+          ? [lens(`$(debug-alt) ${localize('Debug scene', '调试场景')}`, commands.debugScene)]
           : []),
-        lens(`$(lightbulb) ${vscode.l10n.t('Hint')}`, commands.hint),
+        lens(`$(lightbulb) ${localize('Hint', '提示')}`, commands.hint),
         ...(languagesOf(lab).length > 1 ? [lens(languageTitle, commands.changeLanguage)] : []),
       ];
     },

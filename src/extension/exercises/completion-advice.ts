@@ -3,7 +3,7 @@ import * as vscode from 'vscode';
 import { environmentPython, type Project } from '../../common/platform/files/exercise-projects.ts';
 import { exerciseLanguages, type ProjectLanguage } from '../../common/protocol/exercise-languages.ts';
 import { selectPython } from '../settings/python-interpreter.ts';
-import { offerCommand } from '../ui/notifications.ts';
+import { localize, offerCommand } from '../ui/notifications.ts';
 
 const extensions: Readonly<Record<ProjectLanguage, string>> = {
   java: 'redhat.java',
@@ -20,13 +20,18 @@ export async function adviseOnCompletion({ language, folder }: Project): Promise
   if (!vscode.extensions.getExtension(id)) {
     if (suggested.has(language)) return;
     suggested.add(language);
-    const message = vscode.l10n.t('For code completion, install the {0} extension.', exerciseLanguages[language].name);
-    offerCommand(message, vscode.l10n.t('Show Extension'), 'workbench.extensions.search', `@id:${id}`);
+    const name = exerciseLanguages[language].name;
+    const message = localize(
+      `For code completion, install the ${name} extension.`,
+      `如需代码补全，请安装 ${name} 扩展。`,
+    );
+    offerCommand(message, localize('Show Extension', '查看扩展'), 'workbench.extensions.search', `@id:${id}`);
   } else if (language === 'python') {
     // The selection applies to the whole workspace, so it is never changed without asking.
-    const select = vscode.l10n.t('Select Environment');
-    const message = vscode.l10n.t(
+    const select = localize('Select Environment', '选择该环境');
+    const message = localize(
       'For code completion, use the virtual environment of this exercise in the workspace.',
+      '如需代码补全，请为此工作区选择练习的虚拟环境。',
     );
     if ((await vscode.window.showInformationMessage(message, select)) !== select) return;
     await selectPython(environmentPython(folder), vscode.Uri.file(folder));

@@ -72,7 +72,7 @@ export class ExerciseFiles {
   }
 
   /**
-   * Restores the starter code, keeping a backup of the learner's file in the same folder.
+   * Restores the starter code, keeping a backup of the learner's file in the exercise folder.
    * @returns the path of the backup
    * @throws HumanError in the same cases as {@link ensure}.
    */

@@ -25,9 +25,12 @@ export async function languageForNewExercise(lab: LabInfo, workspace: string): P
   if (!preferred) return offered.length > 1 ? pickLanguage(lab, workspace) : 'typescript';
   if (offered.includes(preferred)) return preferred;
   const { name } = exerciseLanguages[preferred];
-  const message = vscode.l10n.t('“{0}” has no {1} exercise, so it opens in TypeScript.', localize(lab.title), name);
+  const message = localize(
+    `“${localize(lab.title)}” has no ${name} exercise, so it opens in TypeScript.`,
+    `“${localize(lab.title)}”没有 ${name} 练习，因此以 TypeScript 打开。`,
+  );
   if (offered.length === 1) void vscode.window.showInformationMessage(message);
-  else offerCommand(message, vscode.l10n.t('Change Language'), commands.changeLanguage, { lab: lab.id });
+  else offerCommand(message, localize('Change Language', '切换语言'), commands.changeLanguage, { lab: lab.id });
   return 'typescript';
 }
 
@@ -43,15 +46,21 @@ export async function pickLanguage(lab: LabInfo, workspace: string): Promise<Exe
     const exists = existsSync(file);
     const variant = lab.exercise.languages?.find((each) => each.language === language);
     const notes = [
-      ...(exists && file === current ? [vscode.l10n.t('selected')] : []),
-      ...(variant && !variant.solution ? [vscode.l10n.t('hints and solution in TypeScript')] : []),
+      ...(exists && file === current ? [localize('selected', '当前选择')] : []),
+      ...(variant && !variant.solution
+        ? [localize('hints and solution in TypeScript', '提示和参考答案为 TypeScript')]
+        : []),
     ];
-    const detail = exists ? vscode.l10n.t('Continue with {0}', relative(workspace, file)) : requirementOf(language);
+    const path = relative(workspace, file);
+    const detail = exists ? localize(`Continue with ${path}`, `继续编辑 ${path}`) : requirementOf(language);
     return { label: name, description: notes.join(' · '), detail, language };
   });
   const chosen = await vscode.window.showQuickPick(items, {
     title: localize(lab.title),
-    placeHolder: vscode.l10n.t('Choose a language for the exercise. You can change it later.'),
+    placeHolder: localize(
+      'Choose a language for the exercise. You can change it later.',
+      '请选择练习的编程语言，以后可以更改。',
+    ),
     // The panel takes the focus when it opens.
     ignoreFocusOut: true,
   });
@@ -63,12 +72,15 @@ export async function pickLanguage(lab: LabInfo, workspace: string): Promise<Exe
 function requirementOf(language: ExerciseLanguage): string {
   switch (language) {
     case 'typescript':
-      return vscode.l10n.t('Nothing to install');
+      return localize('Nothing to install', '无需安装任何工具');
     case 'java':
-      return vscode.l10n.t('A Maven project. Requires JDK 17 or later');
+      return localize('A Maven project. Requires JDK 17 or later', 'Maven 项目，需要 JDK 17 或更高版本');
     case 'python':
-      return vscode.l10n.t('A project with its own virtual environment. Requires Python 3.9 or later');
+      return localize(
+        'A project with its own virtual environment. Requires Python 3.9 or later',
+        '带独立虚拟环境的项目，需要 Python 3.9 或更高版本',
+      );
     case 'go':
-      return vscode.l10n.t('A Go module. Requires Go 1.18 or later');
+      return localize('A Go module. Requires Go 1.18 or later', 'Go 模块，需要 Go 1.18 或更高版本');
   }
 }

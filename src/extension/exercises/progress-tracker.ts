@@ -157,6 +157,6 @@ export class ProgressTracker {
     const check = this.#checks.get(saved.lab);
     const progress = { ...saved, check: check?.ended && check.revision !== saved.revision ? undefined : check };
     this.#session.setProgress(progress);
-    if (this.#session.state.lab?.id === saved.lab) this.#panel.setProgress(progress);
+    if (this.#session.state.lab?.id === saved.lab) this.#panel.send({ type: 'exercise', ...progress });
   }
 }

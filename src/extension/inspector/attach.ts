@@ -5,7 +5,6 @@ import { parseServerUrl, withoutPassword, withPassword } from '../../common/insp
 import { serialQueue } from '../../common/platform/serial-queue.ts';
 import { type ServerRecord, serverRecord } from '../../common/protocol/inspector/records.ts';
 import { HumanError } from '../../common/text/errors.ts';
-import { text } from '../../common/text/text.ts';
 import { currentSettings } from '../settings/current-settings.ts';
 import { localize } from '../ui/notifications.ts';
 import { withProgress } from '../ui/progress-indicator.ts';
@@ -65,7 +64,7 @@ export class AttachActions {
     const url = this.#attached.get(id);
     if (!url || !discovery || !(await askToFollow(address, discovery))) return;
     const addresses = discovery.nodes.map((node) => node.address);
-    const title = localize(text('Connecting to the primaries', '正在连接主节点'));
+    const title = localize('Connecting to the primaries', '正在连接主节点');
     let password = await this.#saved.primaryPassword(url);
     while (this.#attached.get(id) === url) {
       const request = { method: 'follow', server: id, addresses, password } as const;
@@ -114,7 +113,7 @@ export class AttachActions {
     // This server is attached but disconnected, possibly because its password has changed. Detach it before connecting
     // again.
     if (existing) await this.stop(existing.id);
-    const title = localize(text(`Connecting to ${address}`, `正在连接 ${address}`));
+    const title = localize(`Connecting to ${address}`, `正在连接 ${address}`);
     const result = await withProgress(title, vscode.ProgressLocation.Notification, (options) =>
       session.live ? session.ask(request, options) : session.start(request, options),
     );

@@ -142,7 +142,7 @@ export class InspectorController {
       case 'action':
         return this.#act(session, request.action);
       case 'fault':
-        return withProgress(localize(text('Injecting the fault', '正在注入故障')), vscode.ProgressLocation.Window, () =>
+        return withProgress(localize('Injecting the fault', '正在注入故障'), vscode.ProgressLocation.Window, () =>
           session.ask({ method: 'fault', fault: request.fault }),
         );
       case 'follow':

@@ -6,7 +6,6 @@ import * as vscode from 'vscode';
 import { labels } from '../../common/inspector/labels.ts';
 import type { SourceLine } from '../../common/protocol/history.ts';
 import type { WarningRecord } from '../../common/protocol/inspector/records.ts';
-import { text } from '../../common/text/text.ts';
 import { editorPath } from '../editor/editor-paths.ts';
 import { lineAfter } from '../editor/line-tracking.ts';
 import { inspectorCommands } from '../manifest-ids.ts';
@@ -120,7 +119,7 @@ export class Annotations implements vscode.Disposable {
       const location = locate(warning.line ?? warning.evidence.findLast(({ line }) => line)?.line);
       if (!location) return [];
       const problem = new vscode.Diagnostic(location.range, problemText(warning), vscode.DiagnosticSeverity.Warning);
-      problem.source = vscode.l10n.t('Distributed Lab');
+      problem.source = 'Distributed Lab';
       problem.code = warning.name;
       problem.relatedInformation = warning.evidence.flatMap((evidence) => {
         const related = locate(evidence.line);
@@ -141,11 +140,11 @@ export class Annotations implements vscode.Disposable {
 
   #showStatus(warnings: number): void {
     const { live } = this.#session;
-    const label = `$(database) ${localize(text('Sandbox', '沙箱'))}${warnings > 0 ? ` $(warning) ${warnings}` : ''}`;
+    const label = `$(database) ${localize('Sandbox', '沙箱')}${warnings > 0 ? ` $(warning) ${warnings}` : ''}`;
     if (!this.#changed(this.#status, [live, label])) return;
-    this.#status.name = localize(text('Distributed Lab Sandbox', 'Distributed Lab 沙箱'));
+    this.#status.name = localize('Distributed Lab Sandbox', 'Distributed Lab 沙箱');
     this.#status.text = label;
-    this.#status.tooltip = localize(text('Open Inspector', '打开检查器'));
+    this.#status.tooltip = localize('Open Inspector', '打开检查器');
     if (live) this.#status.show();
     else this.#status.hide();
   }

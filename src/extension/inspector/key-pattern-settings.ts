@@ -25,7 +25,7 @@ export async function ignoreKey(name: string): Promise<void> {
   await setIgnored(pattern, true);
   const setting = `${patternSettings}.ignoreKeys`;
   const done = text(`The key was added to the setting ${setting}.`, `已将该键加入设置项 ${setting}。`);
-  if (await vscode.window.showInformationMessage(localize(done), localize(text('Undo', '撤销'))))
+  if (await vscode.window.showInformationMessage(localize(done), localize('Undo', '撤销')))
     await setIgnored(pattern, false);
 }
 

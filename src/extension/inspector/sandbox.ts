@@ -38,7 +38,7 @@ export class SandboxActions {
   /** Stops the sandbox after the user agrees to discard its data. */
   async stop(): Promise<void> {
     if (!this.session.active || (this.session.live && !(await confirmStop()))) return;
-    const title = localize(text('Stopping the sandbox', '正在停止沙箱'));
+    const title = localize('Stopping the sandbox', '正在停止沙箱');
     await withProgress(title, vscode.ProgressLocation.Window, () => this.session.stop());
   }
 
@@ -67,7 +67,7 @@ export class SandboxActions {
     );
     vscode.window
       .createTerminal({
-        name: localize(text('Sandbox', '沙箱')),
+        name: localize('Sandbox', '沙箱'),
         iconPath: new vscode.ThemeIcon('database'),
         message: localize(message),
         env,
@@ -104,13 +104,13 @@ export class SandboxActions {
       ...(jdbcUrl ? [{ label: `${serverName(server)} JDBC URL`, value: jdbcUrl }] : []),
     ]);
     const all = {
-      label: localize(text('All environment variables', '全部环境变量')),
-      description: localize(text('NAME=value lines for a .env file', 'NAME=value 格式，可用于 .env 文件')),
+      label: localize('All environment variables', '全部环境变量'),
+      description: localize('NAME=value lines for a .env file', 'NAME=value 格式，可用于 .env 文件'),
       value: Object.entries(variables)
         .map(([name, value]) => `${name}=${value}\n`)
         .join(''),
     };
-    const placeHolder = localize(text('Choose what to copy. Passwords are included.', '选择要复制的内容（包含密码）'));
+    const placeHolder = localize('Choose what to copy. Passwords are included.', '选择要复制的内容（包含密码）');
     return (await vscode.window.showQuickPick([...urls, all], { placeHolder }))?.value;
   }
 
@@ -121,7 +121,7 @@ export class SandboxActions {
 
   async #start(): Promise<SandboxAccess> {
     this.panel.page.show();
-    const title = localize(text('Starting the sandbox', '正在启动沙箱'));
+    const title = localize('Starting the sandbox', '正在启动沙箱');
     const result = await withProgress(title, vscode.ProgressLocation.Notification, async (options) => {
       const settings = currentSettings();
       if (settings['runtime'] !== 'processes') await this.panel.page.loaded();
@@ -141,7 +141,7 @@ async function confirmStop(): Promise<boolean> {
     'All keys, nodes and tables in the sandbox servers will be deleted, and connected programs will be disconnected.',
     '沙箱服务器中的所有键、节点和表都会被删除，已连接的程序会断开。',
   );
-  const stop = localize(text('Stop Sandbox', '停止沙箱'));
+  const stop = localize('Stop Sandbox', '停止沙箱');
   return (
     (await vscode.window.showWarningMessage(localize(question), { modal: true, detail: localize(detail) }, stop)) ===
     stop

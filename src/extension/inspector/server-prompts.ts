@@ -16,11 +16,11 @@ const title = text('Inspect a Server (read-only)', '检查服务器（只读）'
 /** @param draft the URL of the last failed attempt, so that the user can correct it */
 export async function askForServer(saved: SavedServers, draft: string): Promise<string | undefined> {
   if (saved.list().length === 0) return askForUrl(draft);
-  const enter = { label: localize(text('Enter a server URL…', '输入服务器 URL…')), alwaysShow: true };
-  const forget = { label: localize(text('Forget a server…', '移除已保存的服务器…')) };
+  const enter = { label: localize('Enter a server URL…', '输入服务器 URL…'), alwaysShow: true };
+  const forget = { label: localize('Forget a server…', '移除已保存的服务器…') };
   const picker = vscode.window.createQuickPick();
   picker.title = localize(title);
-  picker.placeholder = localize(text('Choose a saved server or type a URL', '选择已保存的服务器，或输入 URL'));
+  picker.placeholder = localize('Choose a saved server or type a URL', '选择已保存的服务器，或输入 URL');
   picker.ignoreFocusOut = true;
   picker.items = [...saved.list().map((label) => ({ label })), enter, forget];
   const picked = await new Promise<vscode.QuickPickItem | undefined>((resolve) => {
@@ -67,7 +67,7 @@ function urlProblem(url: string): string | undefined {
 export function askForPassword(server: string, rejection: Text | undefined): Thenable<string | undefined> {
   const storage = text("The password is kept in VS Code's secret storage.", '密码保存在 VS Code 的机密存储中。');
   return vscode.window.showInputBox({
-    title: localize(text(`Password for ${server}`, `${server} 的密码`)),
+    title: localize(`Password for ${server}`, `${server} 的密码`),
     prompt: withoutLinks(localize(rejection ?? storage)),
     password: true,
     ignoreFocusOut: true,
@@ -83,8 +83,8 @@ export async function askToFollow(address: string, discovery: Discovery): Promis
   );
   const paragraphs = [[discoveryText(discovery)], addressLines(discovery), [terms]];
   const detail = paragraphs.map((lines) => lines.map(localize).join('\n')).join('\n\n');
-  const accept = { title: localize(text('Inspect Primaries', '检查主节点')) };
-  const decline = { title: localize(text('Not Now', '暂不')), isCloseAffordance: true };
+  const accept = { title: localize('Inspect Primaries', '检查主节点') };
+  const decline = { title: localize('Not Now', '暂不'), isCloseAffordance: true };
   return (
     (await vscode.window.showInformationMessage(localize(question), { modal: true, detail }, accept, decline)) ===
     accept
@@ -93,17 +93,15 @@ export async function askToFollow(address: string, discovery: Discovery): Promis
 
 export async function forgetServer(saved: SavedServers): Promise<void> {
   if (saved.list().length === 0) {
-    void vscode.window.showInformationMessage(localize(text('There are no saved servers.', '没有已保存的服务器。')));
+    void vscode.window.showInformationMessage(localize('There are no saved servers.', '没有已保存的服务器。'));
     return;
   }
   const placeHolder = localize(
-    text('Choose a server to forget. Its saved password will also be removed.', '选择要移除的服务器（密码会一并删除）'),
+    'Choose a server to forget. Its saved password will also be removed.',
+    '选择要移除的服务器（密码会一并删除）',
   );
   const url = await vscode.window.showQuickPick(saved.list(), { placeHolder, ignoreFocusOut: true });
   if (url === undefined) return;
   await saved.forget(url);
-  vscode.window.setStatusBarMessage(
-    localize(text('Removed the server and its password', '已移除该服务器及其密码')),
-    5_000,
-  );
+  vscode.window.setStatusBarMessage(localize('Removed the server and its password', '已移除该服务器及其密码'), 5_000);
 }

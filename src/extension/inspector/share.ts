@@ -19,25 +19,21 @@ export async function shareInspection(inspection: Inspection | undefined, dist: 
       text('Run Start Sandbox or Inspect a Server… first.', '请先运行“启动沙箱”或“检查服务器…”。'),
     );
   }
-  const title = localize(text('Share the timeline', '分享时间线'));
+  const title = localize('Share the timeline', '分享时间线');
   const choices = [
     {
-      label: localize(text('Omit application values', '不包含应用数据')),
+      label: localize('Omit application values', '不包含应用数据'),
       detail: localize(
-        text(
-          'The page still includes the names of locks, keys, tables and clients.',
-          '页面仍会显示锁、键、表和客户端的名称。',
-        ),
+        'The page still includes the names of locks, keys, tables and clients.',
+        '页面仍会显示锁、键、表和客户端的名称。',
       ),
       includeValues: false,
     },
     {
-      label: localize(text('Include application values', '包含应用数据')),
+      label: localize('Include application values', '包含应用数据'),
       detail: localize(
-        text(
-          'Adds lock tokens, command arguments, responses and SQL literals.',
-          '额外包含锁令牌、命令参数、响应和 SQL 字面量。',
-        ),
+        'Adds lock tokens, command arguments, responses and SQL literals.',
+        '额外包含锁令牌、命令参数、响应和 SQL 字面量。',
       ),
       includeValues: true,
     },

@@ -85,7 +85,7 @@ export class LabStarter {
   }
 
   async #start(lab: LabInfo, replaced: AbortSignal): Promise<void> {
-    const title = vscode.l10n.t('Starting {0}', localize(lab.title));
+    const title = localize('Starting the lab', '正在启动实验');
     await withProgress(title, vscode.ProgressLocation.Notification, async (options) => {
       const settings = currentSettings();
       const signal = AbortSignal.any([replaced, options.signal ?? replaced]);

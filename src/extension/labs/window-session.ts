@@ -4,6 +4,7 @@
  */
 
 import { codeChoices } from '../../common/course/client-choices.ts';
+import { reviewIn } from '../../common/course/code-reviews.ts';
 import { type ShownResult, shownResults } from '../../common/course/exercise-results.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
 import type { History, HistoryEvent, RunHeader, Verdict } from '../../common/protocol/history.ts';
@@ -83,6 +84,14 @@ export class WindowSession {
   /** The events that led to {@link position}. An unfinished run has no history file. */
   get stepHistory(): History | undefined {
     return this.position && this.#header && this.#stepEvents && { header: this.#header, events: [...this.#stepEvents] };
+  }
+
+  /** The history file of the selected scene and client. The run that illustrates a review has no result. */
+  get selectedHistory(): string | undefined {
+    const { lab, scene, client, results } = this.#state;
+    const isSelected = (run?: Choice): boolean => run?.scene === scene && run.client === client;
+    const isLatest = this.#header?.lab === lab?.id && isSelected(this.#header) && this.#verdict;
+    return results.find(isSelected)?.file ?? (isLatest ? this.latestHistory : undefined);
   }
 
   /** Whether the lab process has a current lab. */
@@ -243,10 +252,10 @@ export class WindowSession {
   }
 
   #changed(): void {
-    const { lab, results } = this.#state;
+    const { lab, client, results } = this.#state;
     if (this.#upcoming?.lab === lab?.id) this.#upcoming = undefined;
-    // The panel displays a default lab before any is started. That does not count as a visit.
-    const isVisited = lab && (this.open || results.length > 0 || this.#results.has(lab.id));
+    // The panel displays a default lab before any is started. Neither that nor a review counts as a visit.
+    const isVisited = lab && !reviewIn(lab, client) && (this.open || results.length > 0 || this.#results.has(lab.id));
     if (isVisited && this.resultsOf(lab.id) !== results) {
       this.#results.set(lab.id, results);
       this.#save(Object.fromEntries(this.#results));

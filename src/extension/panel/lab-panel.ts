@@ -2,11 +2,12 @@
 import * as vscode from 'vscode';
 import type { SourceLine } from '../../common/protocol/history.ts';
 import type {
-  ExerciseProgress,
   FromPanel,
   Interview,
+  LatestViewData,
   ScrollTarget,
   ToPanel,
+  ViewData,
 } from '../../common/protocol/panel-messages.ts';
 import type { RunSelection, View, ViewMessage } from '../../common/protocol/panel-state.ts';
 import type { PracticePage } from '../../common/protocol/practice.ts';
@@ -22,14 +23,15 @@ export class LabPanel implements vscode.WebviewPanelSerializer {
   readonly #messages = new vscode.EventEmitter<FromPanel>();
   /** Fires for each valid message from the page. A 'ready' message requests a snapshot. */
   readonly onMessage: vscode.Event<FromPanel> = this.#messages.event;
+  readonly #changed = new vscode.EventEmitter<void>();
+  /** Fires when the replay or the data that accompanies the view changes. */
+  readonly onChange: vscode.Event<void> = this.#changed.event;
   readonly page: WebviewPage;
   /** Whether the page has received a snapshot, which it needs before it can apply incremental changes. */
   #hasSnapshot = false;
   /** A saved run that is displayed instead of the current lab. */
   #replay: Replay | undefined;
-  #progress: ExerciseProgress | undefined;
-  #interview: Interview | null = null;
-  #practice: PracticePage | undefined;
+  #kept: LatestViewData = {};
   /** A scroll request that is waiting for the page to load. */
   #pendingScroll: ScrollTarget | undefined;
 
@@ -38,7 +40,7 @@ export class LabPanel implements vscode.WebviewPanelSerializer {
       extension,
       viewType: panelType,
       bundle: 'panel',
-      title: () => vscode.l10n.t('Distributed Lab'),
+      title: () => 'Distributed Lab',
       onMessage: (message) => void this.#check(message),
     });
   }
@@ -70,12 +72,14 @@ export class LabPanel implements vscode.WebviewPanelSerializer {
   /** Shows a saved run until {@link endReplay} is called. */
   replay(file: string, view: View): void {
     this.#replay = { file, view };
+    this.#changed.fire();
     if (this.page.listening) this.#postReplay(view);
   }
 
   /** Switches back to the current lab, starting with the next snapshot. */
   endReplay(): void {
     this.#replay = undefined;
+    this.#changed.fire();
   }
 
   /**
@@ -97,26 +101,18 @@ export class LabPanel implements vscode.WebviewPanelSerializer {
     if (this.#inSync) this.#post({ type: 'reveal', line });
   }
 
-  /** Shows the learner's progress, now and whenever the page loads again. */
-  setProgress(progress: ExerciseProgress): void {
-    this.#progress = progress;
-    if (this.page.listening) this.#post({ type: 'exercise', ...progress });
-  }
-
   get interview(): Interview | null {
-    return this.#interview;
+    return this.#kept.interview?.interview ?? null;
   }
 
-  /** Shows the interview card, now and whenever the page loads again. Null closes the card. */
+  /** Null closes the card. */
   setInterview(interview: Interview | null): void {
-    this.#interview = interview;
-    if (this.page.listening) this.#post({ type: 'interview', interview });
+    this.send({ type: 'interview', interview });
   }
 
-  /** Sets the page of a code review or an incident, now and whenever the page loads again. */
-  setPractice(practice: PracticePage): void {
-    this.#practice = practice;
-    if (this.page.listening) this.#post({ type: 'practice', practice });
+  /** The latest page of a code review or an incident. */
+  get practice(): PracticePage | undefined {
+    return this.#kept.practice?.practice;
   }
 
   /** Scrolls a part of the page into view, as soon as the page has loaded. */
@@ -125,12 +121,11 @@ export class LabPanel implements vscode.WebviewPanelSerializer {
     if (this.page.listening) this.#post({ type: 'scroll', target });
   }
 
-  /**
-   * Sends data that accompanies the view to the page. If the page is still loading, the message is dropped and the page
-   * requests the data later.
-   */
-  send(message: Extract<ToPanel, { type: 'coverage' | 'past' | 'learning' | 'step-busy' }>): void {
+  /** Sends data that accompanies the view, now and whenever the page loads again. Past runs need a snapshot first. */
+  send(message: ViewData | Extract<ToPanel, { type: 'past' }>): void {
+    if (message.type !== 'past') this.#kept = { ...this.#kept, [message.type]: message };
     if (this.page.listening) this.#post(message);
+    this.#changed.fire();
   }
 
   async #check(message: unknown): Promise<void> {
@@ -142,9 +137,7 @@ export class LabPanel implements vscode.WebviewPanelSerializer {
       this.#hasSnapshot = false;
       this.page.markReady();
       this.sendLanguage();
-      if (this.#progress) this.setProgress(this.#progress);
-      this.setInterview(this.#interview);
-      if (this.#practice) this.setPractice(this.#practice);
+      for (const kept of Object.values(this.#kept)) this.#post(kept);
       if (this.#pendingScroll) this.scrollTo(this.#pendingScroll);
       if (this.#replay) return this.#postReplay(this.#replay.view);
     }

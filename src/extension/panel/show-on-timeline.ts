@@ -5,6 +5,7 @@ import { mine } from '../../common/protocol/client-ids.ts';
 import type { SourceLine } from '../../common/protocol/history.ts';
 import type { WindowSession } from '../labs/window-session.ts';
 import { scheme } from '../manifest-ids.ts';
+import { localize } from '../ui/notifications.ts';
 import type { LabPanel } from './lab-panel.ts';
 
 /** Handles navigation from source code to the timeline. It supports both the learner's file and built-in lab code. */
@@ -36,7 +37,10 @@ export class ShowOnTimeline implements vscode.Disposable {
     const line = editor && this.#lineAt(editor);
     if (!line) {
       void vscode.window.showInformationMessage(
-        vscode.l10n.t('The latest run did not use this code. Run a scene with it first.'),
+        localize(
+          'The latest run did not use this code. Run a scene with it first.',
+          '这不是最近一次运行的代码。请先用它运行一个场景。',
+        ),
       );
       return;
     }

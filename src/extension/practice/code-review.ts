@@ -1,9 +1,16 @@
 /** A round of code reviews. The learner answers first, and the lab's fault search then settles the question. */
 import * as vscode from 'vscode';
-import { isRightAnswer, type ReviewItem, reviewsOf, roundOf, studiedLabs } from '../../common/course/code-reviews.ts';
+import {
+  isMarked,
+  isRightAnswer,
+  type ReviewItem,
+  reviewsOf,
+  roundOf,
+  studiedLabs,
+} from '../../common/course/code-reviews.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
 import type { Marks } from '../../common/protocol/lab-lesson.ts';
-import type { PracticePage } from '../../common/protocol/practice.ts';
+import type { PracticePage, ReviewInfo } from '../../common/protocol/practice.ts';
 import { reviewSearch, type SearchResult, solvesExercise } from '../../common/protocol/search-result.ts';
 import { joinSentences, type Text, text } from '../../common/text/text.ts';
 import { exerciseSearchSummary, untestedSituations } from '../../common/verdicts/search-summary.ts';
@@ -13,6 +20,7 @@ import { pick } from '../actions/quick-picks.ts';
 import { prepareClient, runScene, setLatestHistory } from '../actions/run-scene.ts';
 import { codeLanguage, onCodeLanguageChange } from '../editor/code-language.ts';
 import { documentUri } from '../editor/document-viewer.ts';
+import { commands } from '../manifest-ids.ts';
 import type { LabRequestOptions } from '../processes/lab-process.ts';
 import { readSearchResult } from '../processes/message-validation.ts';
 import { stepMode } from '../step/step-mode.ts';
@@ -20,38 +28,52 @@ import { localize } from '../ui/notifications.ts';
 import { pickLine } from './pick-line.ts';
 import { type Action, type Offer, type Part, Practice } from './practice-page.ts';
 
+/** A round's whole state, which is saved for a reload. */
+interface Round {
+  /** The IDs of the reviews. */
+  readonly reviews: readonly string[];
+  /** After the last review, this is their number. */
+  readonly index: number;
+  /** The response to each answer, by review ID. */
+  readonly responses: Readonly<Record<string, Part & { readonly line: number | undefined }>>;
+}
+
 /** Starts a round on the studied labs, on one lab, or on one review if the target names its client. */
-export async function reviewCode(host: Host, { lab: wanted, client }: Target = {}): Promise<void> {
+export async function reviewCode(host: Host, target: Target & { readonly round?: Round } = {}): Promise<void> {
   const [labs, learning] = await Promise.all([host.catalogue(), host.learning.read()]);
+  if (target.round) return reviewAt(host, labs, target.round)?.show();
   const hasRun = ({ id, scenes }: LabInfo): boolean =>
     learning.labs[id]?.done?.some((step) => step !== 'idea') ||
     host.session.resultsOf(id).some(({ scene }) => scenes.some((one) => one.id === scene));
-  const own = labs.filter(({ id, reviews }) => id === wanted && reviews);
-  const named = reviewsOf(own).filter(({ review }) => review.id === client);
-  const items = named.length > 0 ? named : roundOf(own.length > 0 ? own : studiedLabs(labs, hasRun), learning);
-  await new Review(host, items, 0).open();
+  const own = labs.filter(({ id, reviews }) => id === target.lab && reviews);
+  const named = reviewsOf(own).filter(({ review }) => review.id === target.client);
+  const mixed = own.length > 0 ? roundOf(own, learning) : roundOf(labs, learning, studiedLabs(labs, hasRun));
+  const reviews = (named.length > 0 ? named : mixed).map(({ review }) => review.id);
+  await reviewAt(host, labs, { reviews, index: 0, responses: {} })?.open();
 }
 
-interface Answer {
-  /** Undefined if the learner approved the code. */
-  readonly line: number | undefined;
-  /** The code that the learner read. */
-  readonly marks: Marks;
+/** Returns undefined if a saved round names a review that no longer exists. */
+function reviewAt(host: Host, labs: readonly LabInfo[], round: Round): Review | undefined {
+  const item = reviewsOf(labs).find(({ review }) => review.id === (round.reviews[round.index] ?? round.reviews.at(-1)));
+  return item && new Review(host, item, round);
 }
 
 class Review extends Practice {
-  readonly #round: readonly ReviewItem[];
-  readonly #index: number;
   readonly #item: ReviewItem;
-  #settled: { readonly answer: Answer; readonly result: SearchResult } | undefined;
+  #round: Round;
   #hasRun = false;
   #listener: vscode.Disposable | undefined;
 
-  constructor(host: Host, round: readonly ReviewItem[], index: number) {
+  constructor(host: Host, item: ReviewItem, round: Round) {
     super(host);
+    this.#item = item;
     this.#round = round;
-    this.#index = index;
-    this.#item = round[index] as ReviewItem;
+  }
+
+  /** Shows the page without starting servers. */
+  show(): void {
+    this.take();
+    this.#listener = onCodeLanguageChange(() => this.update());
   }
 
   async open(): Promise<void> {
@@ -59,8 +81,7 @@ class Review extends Practice {
     const { session, process, panel } = this.host;
     // A run in progress would keep the selection.
     if (session.live) await process.request({ method: 'abort' });
-    this.take();
-    this.#listener = onCodeLanguageChange(() => this.update());
+    this.show();
     await startLab(this.host, lab.id, { client: review.id });
     if (this.isShown) panel.page.focus();
   }
@@ -77,21 +98,29 @@ class Review extends Practice {
 
   protected describe(offer: Offer): PracticePage {
     const { review } = this.#item;
-    const [number, total] = [this.#index + 1, this.#round.length];
-    const hasMore = number < total;
-    const proceed = (label: Text): Action =>
-      offer('next', label, () => (hasMore ? new Review(this.host, this.#round, number).open() : reviewCode(this.host)));
+    const { reviews, index, responses } = this.#round;
+    const [number, total] = [Math.min(index + 1, reviews.length), reviews.length];
+    const proceed = (label: Text): Action => offer('next', label, () => this.#proceed());
     const page = {
       client: review.id,
       kind: text(`Code review ${number} of ${total}`, `代码评审 ${number}/${total}`),
       title: text('Is this safe?', '这段代码安全吗？'),
       steps: [],
+      others: [],
       showsRun: this.#hasRun,
+      reopening: { command: commands.reviewCode, target: { round: this.#round } },
     };
-    if (this.#settled) {
-      const { answer, result } = this.#settled;
-      const next = proceed(hasMore ? text('Next review', '下一题') : text('Another round', '再来一轮'));
-      return { ...page, next, others: [], parts: [this.#verdict(offer, answer, result)], marks: this.#marks };
+    if (index === total) {
+      const next = offer('round', text('Another round', '再来一轮'), () => reviewCode(this.host));
+      return { ...page, title: text('Your score', '你的成绩'), next, parts: [score(this.#round)], showsRun: false };
+    }
+    const response = responses[review.id];
+    if (response) {
+      const { line, ...part } = response;
+      const again =
+        part.tone === 'note' ? [offer('again', text('Search again', '重新搜索'), () => this.#settle(line))] : [];
+      const next = proceed(number < total ? text('Next review', '下一题') : text('Show the score', '查看成绩'));
+      return { ...page, next, parts: [{ ...part, links: [...again, ...this.#links(offer)] }], marks: this.#marks };
     }
     const options = [
       offer('approve', text('Approve: it meets the requirement', '通过：代码满足需求'), () => this.#settle(undefined)),
@@ -110,6 +139,12 @@ class Review extends Practice {
         { heading: text('Your review', '你的评审'), text: instruction, options },
       ],
     };
+  }
+
+  async #proceed(): Promise<void> {
+    const round = { ...this.#round, index: this.#round.index + 1 };
+    const next = reviewAt(this.host, await this.host.catalogue(), round);
+    return round.index < round.reviews.length ? next?.open() : next?.show();
   }
 
   async #step(): Promise<void> {
@@ -131,14 +166,15 @@ class Review extends Practice {
   #settle(line: number | undefined): Promise<void> {
     const { host } = this;
     const { lab, review } = this.#item;
-    const answer = { line, marks: this.#marks };
+    const marks = this.#marks;
     return this.check(text('Searching for a failure', '正在搜索错误'), async (options) => {
       const result = await this.#search(options);
-      this.#settled = { answer, result };
+      const response = { ...responseTo(review, marks, line, result), line };
+      this.#round = { ...this.#round, responses: { ...this.#round.responses, [review.id]: response } };
       this.#hasRun = result.found;
       if (result.found) await setLatestHistory(host, result.file);
-      if (!this.#agrees(result)) return;
-      const mark = isRightAnswer(review, answer.marks, line) ? 'right' : 'missed';
+      if (response.tone === 'note') return;
+      const mark = response.tone === 'right' ? 'right' : 'missed';
       await host.learning.changeLab(lab.id, ({ reviews }) => ({ reviews: { ...reviews, [review.id]: mark } }));
       // The learner may have gone on to something else during the search.
       if (!review.scene || host.session.state.client !== review.id || host.panel.replayed) return;
@@ -156,35 +192,51 @@ class Review extends Practice {
     return readSearchResult(await this.host.process.request(request, options));
   }
 
-  /** An answer counts only if the search confirmed the review's verdict. */
-  #agrees(result: SearchResult): boolean {
-    return this.#item.review.safe ? solvesExercise(result) : result.found;
-  }
-
-  #verdict(offer: Offer, answer: Answer, result: SearchResult): Part {
+  #links(offer: Offer): Action[] {
     const { lab, review } = this.#item;
     const { source } = review;
-    const links = [
+    return [
       offer('lab', text(`Lab: ${lab.title.en}`, `实验：${lab.title['zh-cn']}`), () => startLab(this.host, lab.id)),
       ...(source ? [offer('source', reported, () => vscode.env.openExternal(vscode.Uri.parse(source)))] : []),
     ];
-    if (!this.#agrees(result)) {
-      const again = offer('again', text('Search again', '重新搜索'), () => this.#settle(answer.line));
-      const expected = review.safe ? expectedSafe : expectedFailure;
-      const explanation = joinSentences([!result.found && exerciseSearchSummary(result), expected, review.explanation]);
-      return { tone: 'note', heading: notCounted, text: explanation, links: [again, ...links] };
-    }
-    const isRight = isRightAnswer(review, answer.marks, answer.line);
-    const limits = review.safe ? [noProof(result.tries), untestedSituations(result)] : [];
-    return {
-      tone: isRight ? 'right' : 'wrong',
-      heading: headline(review.safe, isRight, answer.line),
-      text: joinSentences([review.explanation, ...limits, !isRight && comesBack]),
-      links,
-    };
   }
 }
 
+/** An answer counts only if the search confirmed the review's verdict. */
+function responseTo(review: ReviewInfo, marks: Marks, line: number | undefined, result: SearchResult): Part {
+  const { safe, explanation } = review;
+  if (!(safe ? solvesExercise(result) : result.found)) {
+    const details = [
+      !result.found && exerciseSearchSummary(result),
+      safe ? expectedSafe : expectedFailure,
+      explanation,
+    ];
+    return { tone: 'note', heading: notCounted, text: joinSentences(details) };
+  }
+  const isRight = isRightAnswer(review, marks, line, result.found ? result.verdict : undefined);
+  const limits = safe ? [noProof(result.tries), untestedSituations(result)] : [];
+  return {
+    tone: isRight ? 'right' : 'wrong',
+    heading: line && isRight && !isMarked(marks, line) ? showsAt(line) : headline(safe, isRight, line),
+    text: joinSentences([explanation, ...limits, !isRight && comesBack]),
+  };
+}
+
+function score({ reviews: { length }, responses }: Round): Part {
+  const count = (tone: Part['tone']): number => Object.values(responses).filter((one) => one.tone === tone).length;
+  const [right, missed] = [count('right'), count('wrong')];
+  const rest = length - right - missed;
+  return {
+    heading: text(`${right} of ${length} right`, `${length} 题中答对 ${right} 题`),
+    text: text(`Missed: ${missed}. Skipped or not counted: ${rest}.`, `答错 ${missed} 题，跳过或未计入 ${rest} 题。`),
+  };
+}
+
+const showsAt = (line: number): Text =>
+  text(
+    `Right. The failure shows at line ${line}, and its cause is in the highlighted lines.`,
+    `答对了。错误表现在第 ${line} 行，原因在高亮的代码行。`,
+  );
 const reported = text('A public report of this mistake', '这一错误的公开报告');
 const notCounted = text(
   'The search did not confirm this review, so your answer is not counted.',

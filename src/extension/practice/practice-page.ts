@@ -63,7 +63,7 @@ export abstract class Practice {
       page = { ...page, next, others: [], parts, status: this.#check.status };
     }
     offered = actions;
-    this.host.panel.setPractice(page);
+    this.host.panel.send({ type: 'practice', practice: page });
   }
 
   /** Runs a check with its progress on the page, unless one is running. */

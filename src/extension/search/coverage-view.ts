@@ -54,9 +54,6 @@ export class CoverageView implements vscode.Disposable {
       }),
       vscode.window.onDidChangeVisibleTextEditors(() => this.#paint()),
       onLanguageChange(() => this.#paint()),
-      panel.onMessage(({ type }) => {
-        if (type === 'ready') this.#send();
-      }),
     );
   }
 
@@ -75,15 +72,11 @@ export class CoverageView implements vscode.Disposable {
   show(coverage: SearchCoverage | null): void {
     this.#coverage = this.#isStale(coverage) ? null : coverage;
     this.#paint();
-    this.#send();
+    this.#panel.send({ type: 'coverage', coverage: this.#coverage });
   }
 
   #isStale(coverage: SearchCoverage | null): boolean {
     return coverage?.report.files.some(({ file }) => this.#edited.has(file)) ?? false;
-  }
-
-  #send(): void {
-    this.#panel.send({ type: 'coverage', coverage: this.#coverage });
   }
 
   #paint(): void {

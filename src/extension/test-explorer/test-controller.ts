@@ -1,11 +1,12 @@
 /** Registers the labs with the Test Explorer. The code that lists and runs them is loaded on demand. */
 import * as vscode from 'vscode';
 import type { Host } from '../actions/host.ts';
+import { localize } from '../ui/notifications.ts';
 import type { SceneTests } from './scene-tests.ts';
 
 /** @param changed fires when labs may have been added, removed or changed */
 export function registerTests(host: Host, changed: vscode.Event<void>): vscode.Disposable {
-  const controller = vscode.tests.createTestController('distributedLab', vscode.l10n.t('Distributed Lab'));
+  const controller = vscode.tests.createTestController('distributedLab', 'Distributed Lab');
   let loaded: Promise<SceneTests> | undefined;
   const tests = (): Promise<SceneTests> =>
     (loaded ??= import('./scene-tests.ts').then(({ SceneTests }) => new SceneTests(controller, host)));
@@ -15,7 +16,7 @@ export function registerTests(host: Host, changed: vscode.Event<void>): vscode.D
   controller.refreshHandler = async () => (await tests()).resolve();
   const { Run, Debug } = vscode.TestRunProfileKind;
   controller.createRunProfile(
-    vscode.l10n.t('Run on my code'),
+    localize('Run on my code', '用我的代码运行'),
     Run,
     async (request, token) => (await tests()).run(request, token, 'run'),
     true,
@@ -23,7 +24,7 @@ export function registerTests(host: Host, changed: vscode.Event<void>): vscode.D
     true,
   );
   controller.createRunProfile(
-    vscode.l10n.t('Debug my code'),
+    localize('Debug my code', '调试我的代码'),
     Debug,
     async (request, token) => (await tests()).run(request, token, 'debug'),
     true,

@@ -5,13 +5,15 @@
 import * as vscode from 'vscode';
 import { redact } from '../../common/redaction/process-secrets.ts';
 import { type ErrorReport, reportOf } from '../../common/text/errors.ts';
-import type { Text } from '../../common/text/text.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import { commands } from '../manifest-ids.ts';
 import { displayLanguage } from './display-language.ts';
 
-/** Returns the text in the display language. */
-export function localize(text: Text): string {
-  return text[displayLanguage()];
+/** Returns the text in the display language. `vscode.l10n` would ignore the language setting. */
+export function localize(en: string, zhCn: string): string;
+export function localize(message: Text): string;
+export function localize(message: Text | string, zhCn = ''): string {
+  return (typeof message === 'string' ? text(message, zhCn) : message)[displayLanguage()];
 }
 
 /** Error codes that the Doctor command cannot help diagnose. */
@@ -106,13 +108,13 @@ function punctuated(sentence: string): string {
 function buttonsFor({ code, text, next, problems }: ErrorReport): Map<string, [string, ...unknown[]]> {
   const buttons: ReturnType<typeof buttonsFor> = new Map();
   const setting = /distributedLab\.[\w.]+/.exec(`${text.en} ${next?.en ?? ''}`)?.[0].replace(/\.$/, '');
-  if (setting) buttons.set(vscode.l10n.t('Open Settings'), ['workbench.action.openSettings', `@id:${setting}`]);
+  if (setting) buttons.set(localize('Open Settings', '打开设置'), ['workbench.action.openSettings', `@id:${setting}`]);
   const page = /(?<![\w/])docs\/[\w/-]+\.md/.exec(`${next?.en ?? ''} ${text.en}`)?.[0];
-  if (page) buttons.set(vscode.l10n.t('Open Manual'), [commands.openManual, page]);
-  if (problems) buttons.set(vscode.l10n.t('Show Problems'), ['workbench.actions.view.problems']);
-  if (code === 'no-folder') buttons.set(vscode.l10n.t('Open Folder'), ['vscode.openFolder']);
-  if (code === 'untrusted-workspace') buttons.set(vscode.l10n.t('Manage Trust'), ['workbench.trust.manage']);
+  if (page) buttons.set(localize('Open Manual', '打开手册'), [commands.openManual, page]);
+  if (problems) buttons.set(localize('Show Problems', '查看问题'), ['workbench.actions.view.problems']);
+  if (code === 'no-folder') buttons.set(localize('Open Folder', '打开文件夹'), ['vscode.openFolder']);
+  if (code === 'untrusted-workspace') buttons.set(localize('Manage Trust', '管理信任'), ['workbench.trust.manage']);
   if (!errorsWithoutDoctor.has(code) && !/^(history|app-)|schedule/.test(code))
-    buttons.set(vscode.l10n.t('Doctor'), [commands.doctor]);
-  return buttons.set(vscode.l10n.t('Show Log'), [commands.showLog]);
+    buttons.set(localize('Doctor', '环境诊断'), [commands.doctor]);
+  return buttons.set(localize('Show Log', '查看日志'), [commands.showLog]);
 }

@@ -2,7 +2,6 @@
 import { chmod } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
 import * as vscode from 'vscode';
-import { text } from '../../common/text/text.ts';
 import { localize } from './notifications.ts';
 
 export function addCliToTerminalPath({
@@ -12,7 +11,7 @@ export function addCliToTerminalPath({
   const launchers = join(extensionPath, 'bin', 'terminal');
   const isPosix = process.platform !== 'win32';
   const provide = (): void => {
-    variables.description = localize(text('Adds the dlab command', '添加 dlab 命令'));
+    variables.description = localize('Adds the dlab command', '添加 dlab 命令');
     variables.replace('DISTRIBUTED_LAB_NODE', process.execPath);
     // A login shell may reset PATH, so add the directory again when shell integration starts. This second step is
     // skipped on Windows, because it would corrupt PATH in Git Bash.

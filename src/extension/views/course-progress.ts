@@ -1,5 +1,6 @@
 /** Describes a learner's progress in a lab, for the Home view and the lab picker. */
 
+import { exerciseScenes } from '../../common/course/exercise-results.ts';
 import { learnedScenes } from '../../common/course/lesson-steps.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
 import { mine } from '../../common/protocol/client-ids.ts';
@@ -34,21 +35,20 @@ export function challengeLine(
   return { icon: outcomeIcon('holds'), description: joined([solved, shortest]) };
 }
 
-/** Scenes that ran outside a lesson count too. Workspace labs and earlier releases have no other progress. */
+/** Without progress in a lesson, any run completes a scene. Workspace labs and earlier releases have only runs. */
 export function courseLine(lab: LabInfo, results: readonly SceneResult[], progress: LessonProgress = {}): CourseLine {
   const { scenes, minutes } = lab;
   const learned = learnedScenes(lab, progress);
+  const inLesson = (progress.step ?? progress.done) !== undefined;
   // A failure of the learner's own code is not progress.
   const shown = results.filter(({ client, outcome }) =>
-    client === mine ? outcome === 'holds' : outcome !== 'aborted',
+    client === mine ? outcome === 'holds' : !inLesson && outcome !== 'aborted',
   );
   const seen = scenes.filter(({ id }) => learned.includes(id) || shown.some(({ scene }) => scene === id));
-  const inLesson = progress.step !== undefined && learned.length < scenes.length && !progress.done?.includes('recap');
-  const complete =
-    !inLesson && seen.length > 0 && scenes.every((scene) => scene.beyond || scene.extra || seen.includes(scene));
+  const complete = seen.length > 0 && exerciseScenes(lab).every((scene) => seen.includes(scene));
   const count = `${seen.length}/${scenes.length}`;
   const done = complete && text('done', '已学完');
-  const begun = seen.length > 0 || progress.step !== undefined;
+  const begun = seen.length > 0 || inLesson;
   return {
     complete,
     icon: complete ? outcomeIcon('holds') : begun ? { id: 'circle-filled' } : outcomeIcon(undefined),
@@ -57,7 +57,7 @@ export function courseLine(lab: LabInfo, results: readonly SceneResult[], progre
       minutes !== undefined && text(`${minutes} min`, `${minutes} 分钟`),
     ]),
     spoken: joined([
-      done || text(`${seen.length} of ${scenes.length} scenes run`, `已运行 ${count} 个场景`),
+      done || text(`${seen.length} of ${scenes.length} scenes completed`, `已完成 ${count} 个场景`),
       minutes !== undefined && text(`about ${minutes} minutes without the exercise`, `约 ${minutes} 分钟（不含练习）`),
     ]),
   };

@@ -9,6 +9,7 @@ import { byTrack, trackTitles } from '../../common/course/tracks.ts';
 import type { InterviewCard, LabInfo } from '../../common/protocol/catalogue.ts';
 import type { InvalidLab } from '../../common/protocol/lab-process-messages.ts';
 import type { Learning } from '../../common/protocol/lesson-progress.ts';
+import type { PracticePage } from '../../common/protocol/practice.ts';
 import { type Text, text } from '../../common/text/text.ts';
 import type { Incident } from '../../course/incidents/incident.ts';
 import type { WindowSession } from '../labs/window-session.ts';
@@ -26,24 +27,33 @@ export interface HomeState {
   readonly incidents: readonly Incident[];
   readonly learning: Learning;
   readonly session: WindowSession;
+  /** The practice page that this workspace showed last, unless a lesson has replaced it. */
+  readonly practice?: PracticePage['reopening'];
 }
 
 export function homeRows(state: HomeState): Row[] {
   return [...firstRow(state), ...state.broken.map(brokenRow), learn(state), practice(state), inspect, testMyService];
 }
 
-function firstRow({ labs, learning }: HomeState): Row[] {
+function firstRow({ labs, learning, practice }: HomeState): Row[] {
   const last = labs.find(({ id }) => id === learning.lastLab);
   const lab = last ?? labs[0];
   if (!lab) return [];
+  const lesson = {
+    title: lab.title,
+    command: commands.startThisLab,
+    target: { lab: lab.id, ...(!last && { corePath: true }) },
+  };
+  const { title, command, target } = practice?.title ? practice : lesson;
+  const label = last || practice?.title ? text('Continue', '继续学习') : text('Start here', '从这里开始');
   return [
     {
       id: 'first',
-      label: last ? text('Continue', '继续学习') : text('Start here', '从这里开始'),
-      description: lab.title,
+      label,
+      description: title,
       icon: { id: 'play-circle', color: 'textLink.foreground' },
-      command: commands.startThisLab,
-      target: { lab: lab.id, ...(!last && { corePath: true }) },
+      command,
+      target,
     },
   ];
 }
@@ -200,7 +210,7 @@ function exerciseRow({ labs, started, session }: HomeState, lab: LabInfo): Row {
     id: `exercises/${lab.id}`,
     label: numbered(labs.indexOf(lab) + 1, lab.title),
     ...(state !== 'unchecked' || started.includes(lab) ? exerciseStates[state] : { icon: outcomeIcon(undefined) }),
-    tooltip: lab.exercise.text,
+    tooltip: lab.summary,
     menu: 'exercise',
     command: commands.openExercise,
     target: { lab: lab.id },

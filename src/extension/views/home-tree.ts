@@ -4,7 +4,7 @@ import * as vscode from 'vscode';
 import { reportOf } from '../../common/text/errors.ts';
 import { type Incident, readIncidents } from '../../course/incidents/incident.ts';
 import type { Host } from '../actions/host.ts';
-import { lastLabKey } from '../labs/catalogue.ts';
+import { savedPlace } from '../labs/place.ts';
 import { labsWithExercise } from '../labs/started-exercises.ts';
 import type { WorkspaceLabs } from '../labs/workspace-labs.ts';
 import { commands } from '../manifest-ids.ts';
@@ -41,6 +41,7 @@ export class HomeTree implements vscode.TreeDataProvider<Node>, vscode.Disposabl
       this.#changed,
       { dispose: host.session.onChange(() => void this.#refresh()) },
       { dispose: host.learning.onChange(reload) },
+      host.panel.onChange(() => void this.#refresh()),
       workspace.onDidChange(reload),
       host.exercises.onDidSelect(reload),
       // The learner may have continued in another window.
@@ -89,7 +90,9 @@ export class HomeTree implements vscode.TreeDataProvider<Node>, vscode.Disposabl
     const loading = this.#state;
     try {
       const state = await loading;
-      return loading === this.#state ? homeRows(state) : this.#rows();
+      return loading === this.#state
+        ? homeRows({ ...state, practice: savedPlace(this.#host.workspaceState).practice })
+        : this.#rows();
     } catch (error) {
       this.#host.log.error(String(error));
       const { text, next } = reportOf(error);
@@ -98,7 +101,7 @@ export class HomeTree implements vscode.TreeDataProvider<Node>, vscode.Disposabl
   }
 
   async #load(): Promise<HomeState> {
-    const { catalogue, learning, session, progress, workspaceState, log } = this.#host;
+    const { catalogue, learning, session, progress, log } = this.#host;
     const [labs, { broken }, saved] = await Promise.all([catalogue(), this.#workspace.all(), learning.read()]);
     this.#incidents ??= readIncidents(join(this.#host.dist, 'incidents'));
     const started = labsWithExercise(labs);
@@ -107,9 +110,7 @@ export class HomeTree implements vscode.TreeDataProvider<Node>, vscode.Disposabl
         progress.change(lab, (same) => same).catch((error) => log.error(error));
     }
     // Earlier releases saved the last lab only in the workspace, and the saved one may belong to another workspace.
-    const lastLab = [saved.lastLab, workspaceState.get<string>(lastLabKey), session.visitedLabs.at(-1)].find((last) =>
-      labs.some(({ id }) => id === last),
-    );
+    const lastLab = [saved.lastLab, session.visitedLabs.at(-1)].find((last) => labs.some(({ id }) => id === last));
     return { labs, started, broken, incidents: this.#incidents, session, learning: { ...saved, lastLab } };
   }
 

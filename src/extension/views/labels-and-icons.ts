@@ -2,13 +2,14 @@
 
 import { checkStatus } from '../../common/course/check-status.ts';
 import { codeChoices } from '../../common/course/client-choices.ts';
+import { reviewIn } from '../../common/course/code-reviews.ts';
 import { type ShownResult, staleLabel } from '../../common/course/exercise-results.ts';
 import { sceneTitle } from '../../common/course/lesson-steps.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
 import { mine } from '../../common/protocol/client-ids.ts';
 import type { ExerciseProgress } from '../../common/protocol/panel-messages.ts';
 import type { LabServerStatus, LabState } from '../../common/protocol/panel-state.ts';
-import { type Language, type Text, text } from '../../common/text/text.ts';
+import { joinTexts, type Language, type Part, type Text, text } from '../../common/text/text.ts';
 import { shownOutcome } from '../../common/verdicts/scene-evidence.ts';
 import type { SceneResult } from '../labs/window-session.ts';
 
@@ -92,22 +93,26 @@ const phaseLabels: Readonly<Record<LabState['phase'], Text>> = {
   stopping: text('stopping', '正在停止'),
 };
 
+type StatusLine = { icon: string; text: string };
+
 /** Returns the status bar content: the lab, the scene, and the current phase or outcome. */
 export function statusLine(
   labState: LabState,
   language: Language,
   progress?: ExerciseProgress,
-): { icon: string; text: string } | undefined {
+): StatusLine | undefined {
   const { lab, phase } = labState;
   if (!lab) return undefined;
   const check = checkStatus(lab, progress);
   const checkText = `${lab.title[language]} · ${check.label[language]}`;
   if (check.state === 'checking') return { icon: 'sync~spin', text: checkText };
   if (phase === 'closed') return undefined;
-  if (labState.page === 'challenge') {
-    const words = [lab.title, text('Step mode', '单步模式'), phaseLabels[phase]];
-    return { icon: 'debug-step-over', text: words.map((part) => part[language]).join(' · ') };
-  }
+  const named = (icon: string, ...words: Part[]): StatusLine => ({ icon, text: joinTexts(words, ' · ')[language] });
+  // The titles of the lab and its scenes would name the pattern.
+  if (reviewIn(lab, labState.client))
+    return named('git-pull-request', text('Code review', '代码评审'), phaseLabels[phase]);
+  if (labState.page === 'challenge')
+    return named('debug-step-over', lab.title, text('Step mode', '单步模式'), phaseLabels[phase]);
   if (check.state === 'solved' && phase === 'ready' && labState.client === mine)
     return { icon: 'pass', text: checkText };
   const scene = lab.scenes.find(({ id }) => id === labState.scene);
@@ -115,9 +120,6 @@ export function statusLine(
   const settled = phase === 'ready' && result;
   const state = settled ? qualified(outcomes[shownOutcome(result)].label, result) : phaseLabels[phase];
   const icon = settled ? resultIcon(result).id : phase === 'ready' ? 'beaker' : 'sync~spin';
-  const title =
-    scene &&
-    (labState.client === mine ? scene.title : sceneTitle(scene, labState.page === 'question' ? [] : labState.results));
-  const words = [lab.title, title, state].filter((part) => part !== undefined).map((part) => part[language]);
-  return { icon, text: words.join(' · ') };
+  const title = scene && sceneTitle(scene, labState.page === 'question' ? [] : labState.results);
+  return named(icon, lab.title, title, state);
 }

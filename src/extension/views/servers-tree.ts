@@ -2,7 +2,7 @@
 import * as vscode from 'vscode';
 import type { ServerRecord } from '../../common/protocol/inspector/records.ts';
 import type { LabServerStatus } from '../../common/protocol/panel-state.ts';
-import { isDatabase } from '../../common/servers/server-kinds.ts';
+import { isDatabase, runtimeLabel } from '../../common/servers/server-kinds.ts';
 import { text } from '../../common/text/text.ts';
 import type { LazyInspector } from '../inspector/activation.ts';
 import type { Mode } from '../inspector/session.ts';
@@ -125,9 +125,8 @@ function labItem(service: LabServerStatus): vscode.TreeItem {
   item.id = service.id;
   item.contextValue = service.address ? 'service.address' : 'service';
   item.description = [service.version, service.address].filter(Boolean).join(' · ') || localize(state);
-  item.tooltip = [service.id, service.kind, service.version, service.runtime, service.address, localize(state)].join(
-    ' · ',
-  );
+  const runtime = localize(runtimeLabel(service.runtime));
+  item.tooltip = [service.id, service.kind, service.version, runtime, service.address, localize(state)].join(' · ');
   item.iconPath = iconOf(stateIcons[service.state]);
   return item;
 }

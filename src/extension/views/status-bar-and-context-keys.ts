@@ -7,14 +7,15 @@ import { fixPassed } from '../labs/walkthrough.ts';
 import type { WindowSession } from '../labs/window-session.ts';
 import { commands, contexts } from '../manifest-ids.ts';
 import { displayLanguage } from '../ui/display-language.ts';
+import { localize } from '../ui/notifications.ts';
 import { statusLine } from './labels-and-icons.ts';
 
 /** Shows the lab, scene and state in the status bar while a lab is open. Clicking the item opens the panel. */
 export function registerStatusBar(session: WindowSession): vscode.Disposable {
   const item = vscode.window.createStatusBarItem('distributedLab.status', vscode.StatusBarAlignment.Left);
-  item.name = vscode.l10n.t('Distributed Lab');
+  item.name = 'Distributed Lab';
   item.command = commands.openPanel;
-  item.tooltip = vscode.l10n.t('Open the Distributed Lab panel');
+  item.tooltip = localize('Open the Distributed Lab panel', '打开 Distributed Lab 面板');
   const end = session.onChange(() => {
     const lab = session.state.lab?.id ?? '';
     const results = session.shownResultsOf(lab);

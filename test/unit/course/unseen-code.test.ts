@@ -16,6 +16,7 @@ import { starterProject } from '../../../src/course/exercises/starter-code.ts';
 import { checkFix, serviceFileOf } from '../../../src/course/incidents/checks.ts';
 import { incidentLanguages, modelQuery, readIncidents } from '../../../src/course/incidents/incident.ts';
 import { createProject, faultyLines, givenFiles, projectIn, setAside } from '../../../src/course/incidents/project.ts';
+import { implementationLine } from '../../../src/extension/editor/implementation-line.ts';
 import { labs } from '../../../src/labs/index.ts';
 import { filesOf, variantsOf } from '../../support/app/incident-variants.ts';
 import { scratchFolder } from '../../support/scratch-folder.ts';
@@ -63,6 +64,23 @@ describe('code reviews', () => {
     }
   });
 
+  it('accepts the line that its verdict links to, but no line of another file', () => {
+    for (const { review } of reviews.filter((one) => !one.review.safe)) {
+      for (const marks of review.marks) {
+        const marksFirst = (verdict) => isRightAnswer(review, marks, 1, verdict);
+        const line = { file: marks.file, line: 1 };
+        const other = { ...line, file: 'other.ts' };
+        const verdicts = [{ line }, { stack: [other, line] }, { line: other }, { line: { ...line, line: 2 } }];
+        assert.deepEqual(verdicts.map(marksFirst), [true, true, false, false], marks.file);
+      }
+    }
+  });
+
+  it('opens at its first line', () => {
+    for (const marks of reviews.flatMap(({ review }) => review.marks))
+      assert.equal(implementationLine(sourceOf(marks)), 0, marks.file);
+  });
+
   it('stays out of the lessons, and is shown in Java or else in TypeScript', () => {
     for (const { lab, review } of reviews) {
       assert.ok(!offeredChoices(lab).some(({ id }) => id === review.id));
@@ -80,7 +98,8 @@ describe('code reviews', () => {
   });
 
   it('mixes the studied labs in a round, or else those of the core path', () => {
-    const labsOfRound = (hasRun) => roundOf(studiedLabs(catalogue, hasRun), { labs: {} }).map(({ lab }) => lab);
+    const labsOfRound = (hasRun) =>
+      roundOf(catalogue, { labs: {} }, studiedLabs(catalogue, hasRun)).map(({ lab }) => lab);
     const first = labsOfRound(() => false);
     assert.deepEqual([new Set(first).size, first.every(({ lesson }) => lesson.core)], [5, true]);
     const studied = labsOfRound(({ id }) => id === 'redis-lock' || id === 'saga').map(({ id }) => id);
@@ -93,6 +112,12 @@ describe('code reviews', () => {
     const learning = { labs: { [lab.id]: { reviews: { [missed.id]: 'missed', [known.id]: 'right' } } } };
     const round = roundOf([lab], learning).map(({ review }) => review);
     assert.deepEqual([round[0], round.at(-1)], [missed, known]);
+    const [first, ...rest] = roundOf(
+      catalogue,
+      learning,
+      studiedLabs(catalogue, ({ id }) => id === 'saga'),
+    );
+    assert.deepEqual([first.review, [...new Set(rest.map((one) => one.lab.id))]], [missed, ['saga']]);
     assert.equal(nextQuestion(catalogue, [], learning, {}).question.review, missed.id);
   });
 });

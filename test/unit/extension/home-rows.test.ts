@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { lessonSteps } from '../../../src/common/course/lesson-steps.ts';
+import { learnedScenes, lessonSteps } from '../../../src/common/course/lesson-steps.ts';
 import { incidentsFolder } from '../../../src/common/platform/package-paths.ts';
 import type { Learning } from '../../../src/common/protocol/lesson-progress.ts';
 import { catalogueOf } from '../../../src/course/catalogue.ts';
@@ -31,6 +31,23 @@ describe('the rows of the Home view', () => {
     assert.equal(row('first', { lastLab: 'deleted' }).label.en, 'Start here');
     assert.equal(row('core/saga').target?.corePath, true);
     assert.equal(row('transactions/saga').target?.corePath, false);
+  });
+
+  it('continue a practice page that has a title', () => {
+    const first = (practice) =>
+      homeRows({
+        labs,
+        started: [],
+        broken: [],
+        incidents,
+        session: new WindowSession(),
+        learning: { labs: {} },
+        practice,
+      })[0];
+    const reopening = { command: 'reopen', target: { incident: incidents[0].id } };
+    assert.equal(first(reopening).label.en, 'Start here');
+    const { label, command, target } = first({ ...reopening, title: incidents[0].title });
+    assert.deepEqual({ label: label.en, command, target }, { label: 'Continue', ...reopening });
   });
 
   it('end the core path with an incident, and count solved incidents and reviews', () => {
@@ -70,6 +87,10 @@ describe('the rows of the Home view', () => {
     assert.equal(icon(steps, []), 'pass');
     assert.equal(icon(steps.slice(0, -1), scenes), 'circle-filled');
     assert.equal(icon(['recap'], []), 'circle-filled');
+    const failures = [...scenes.map((id) => `scene:${id}`), 'recap'];
+    const { description } = row('core/redis-lock', { labs: { 'redis-lock': { done: failures } } }, scenes);
+    assert.equal(icon(failures, scenes), 'circle-filled');
+    assert.match(description.en, new RegExp(`^${learnedScenes(redisLock, { done: failures }).length}/4 `));
   });
 
   it('list each challenge with its best result', () => {

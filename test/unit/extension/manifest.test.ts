@@ -188,4 +188,13 @@ describe('localized editor strings', () => {
       assert.deepEqual(chinese.match(/\{\d\}/g), english.match(/\{\d\}/g), english);
     }
   });
+
+  it('follow the language setting, which vscode.l10n ignores', () => {
+    const files = globSync('src/extension/{*,!(editor|step)/**/*}.ts', { cwd: root });
+    assert.ok(files.length > 50);
+    assert.deepEqual(
+      files.filter((file) => read(file).includes('l10n.t(')),
+      [],
+    );
+  });
 });

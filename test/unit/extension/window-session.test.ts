@@ -68,6 +68,28 @@ describe('the window session', () => {
     session.onChange(() => changes++);
   });
 
+  it("has a history to share only for the selected scene and client, never another lab's", () => {
+    const header = { run: 'r1', lab: lab.id, scene: 'one', client: 'naive' };
+    session.receive(batch(opened, { type: 'run', header }, { type: 'events', events: [verdict] }));
+    session.latestHistory = '/runs/r1.jsonl';
+    assert.equal(session.selectedHistory, '/runs/r1.jsonl');
+    session.choose({ scene: 'two' });
+    assert.equal(session.selectedHistory, undefined);
+    session.choose({ lab: { ...lab, id: 'other' }, scene: 'one', client: 'naive', page: 'question' });
+    assert.equal(session.selectedHistory, undefined);
+  });
+
+  it('neither counts a review as a visit nor names its lab in the status bar', () => {
+    session.preselect(lab.id, { client: 'review-abcd' });
+    session.receive(
+      batch({ type: 'standing', standing: { lab: { ...lab, reviews: [{ id: 'review-abcd' }] }, phase: 'ready' } }),
+    );
+    assert.deepEqual(session.visitedLabs, []);
+    assert.equal(statusLine(session.state, 'en').text, 'Code review · ready');
+    session.choose({ client: 'naive' });
+    assert.deepEqual(session.visitedLabs, [lab.id]);
+  });
+
   it('tracks the lab state, the run and its verdict', () => {
     session.receive(batch(opened));
     assert.ok(session.open && session.live);

@@ -2,6 +2,7 @@
 import { languageOfRun } from '../../src/common/course/client-choices.ts';
 import { marksAt } from '../../src/common/course/lesson-code.ts';
 import { answerOf } from '../../src/common/course/lesson-steps.ts';
+import { fixClient } from '../../src/common/protocol/client-ids.ts';
 import type { Marks } from '../../src/common/protocol/lab-lesson.ts';
 import type { Frame } from '../state/frame.ts';
 
@@ -11,7 +12,7 @@ type State = Pick<Frame, 'view' | 'model' | 'lesson' | 'practice'>;
 export function shownMarks(state: State): Marks | undefined {
   const { view, lesson, practice } = state;
   if (practice) return practice.marks;
-  if (!view.lab || !lesson || !(view.page === 'fix' || madePoint(state))) return undefined;
+  if (!view.lab || !lesson || !(view.client === fixClient(view.scene) || madePoint(state))) return undefined;
   // The run may be older than the learner's choice of language.
   const run = madePoint(state) && state.model;
   return marksAt(view.lab, view, run ? languageOfRun(view.lab, run) : lesson.language);

@@ -85,7 +85,7 @@ export class LabStarter {
   }
 
   async #start(lab: LabInfo, replaced: AbortSignal): Promise<void> {
-    const title = localize('Starting the lab', '正在启动实验');
+    const title = localize('Preparing the lab', '正在准备实验');
     await withProgress(title, vscode.ProgressLocation.Notification, async (options) => {
       const settings = currentSettings();
       const signal = AbortSignal.any([replaced, options.signal ?? replaced]);

@@ -36,12 +36,15 @@ describe('interview practice in VS Code', function () {
     frame = await window.panel();
     await frame.getByRole('button', { name: 'Review again', pressed: true }).waitFor();
     await frame.locator('.answer-note .warn').waitFor();
-    await window.page.keyboard.press('Control+1');
+    await window.screenshot('practice-reloaded');
+    await window.page.locator('.editor-instance .view-lines').click();
     await window.page.locator('.monaco-editor.focused').waitFor();
     await ask();
     await frame.getByText('You marked this question for review').waitFor();
     await frame.locator('.interview textarea:focus').waitFor();
     assert.equal(await frame.locator('.interview textarea').inputValue(), 'With a token');
+    await window.page.keyboard.type('!');
+    assert.match(await frame.locator('.interview textarea').inputValue(), /!/);
     await click('Next question');
     await click('Predict again');
     await frame.locator('.prediction').waitFor();

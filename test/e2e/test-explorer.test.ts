@@ -83,7 +83,7 @@ describe("the learner's file in the editor", function () {
     }
     assert.deepEqual(server.clients(), []);
     await window.command('Distributed Lab: Run Scene…', '2 A long pause');
-    await window.status("Releasing another client's lock · running").waitFor();
+    await window.status('A long pause · running').waitFor();
     await window.command('Distributed Lab: Stop Scene');
     await new PanelPage(window).verdict('Undecided');
   });

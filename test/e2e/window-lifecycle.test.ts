@@ -101,6 +101,9 @@ describe('the window lifecycle', function () {
     await runEndless(window);
     await reloadAndWaitForExit(window, 3);
     const panel = new PanelPage(window);
+    await panel.chosenClient('mine');
+    await panel.choose('naive');
+    await panel.chosenClient('naive');
     await panel.scene(1);
     await panel.run();
     await panel.verdict('Passed');

@@ -104,6 +104,13 @@ describe('a lesson in the panel', () => {
     assert.deepEqual(await shown(), answers);
   });
 
+  it('translates the way in which the servers run', async () => {
+    const services = [{ id: 'redis', kind: 'redis', state: 'ready', version: '8', runtime: 'processes', address: '' }];
+    const panel = await open({ language: 'zh-cn' });
+    await panel.snapshot({ ...(await recordedView('redis-lock/naive/crash')), services });
+    assert.match(await panel.page.locator('.services').innerText(), /· 本机进程$/);
+  });
+
   it('claims nothing before the lab and the progress have loaded', async () => {
     assert.equal(await (await open()).page.locator('main').innerText(), 'Loading…');
     const { panel } = await show({ page: 'recap' });

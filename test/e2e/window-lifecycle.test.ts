@@ -101,9 +101,22 @@ describe('the window lifecycle', function () {
     await runEndless(window);
     await reloadAndWaitForExit(window, 3);
     const panel = new PanelPage(window);
+    await panel.chosenClient('mine');
+    await panel.choose('naive');
+    await panel.chosenClient('naive');
     await panel.scene(1);
     await panel.run();
     await panel.verdict('Passed');
+  });
+
+  itInFullSuite('returns to the exercise when the window reloads during a check', async () => {
+    const window = await begin(endless);
+    await window.openExercise();
+    await new PanelPage(window).next('Check My Code');
+    await (await window.panel()).locator('.check-status', { hasText: 'Checking scenes' }).waitFor();
+    await reloadAndWaitForExit(window, 1);
+    await (await window.panel()).locator('.check-status.unchecked').waitFor();
+    await window.screenshot('reloaded-check');
   });
 
   // Only the full suite runs this test. In the default suite, `containers/nothing-left.test.ts` tests cleanup outside

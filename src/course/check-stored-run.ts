@@ -45,7 +45,7 @@ export function withSubjects<V extends Unrecorded<Verdict>>(
 }
 
 /** Returns undefined if the checker cannot interpret the events. */
-function checkResultOf(lab: Lab, scene: string, events: History['events']): CheckResult | undefined {
+export function checkResultOf(lab: Lab, scene: string, events: History['events']): CheckResult | undefined {
   try {
     return storedScene(lab, scene).check(events);
   } catch {

@@ -1,4 +1,4 @@
-/** Adds a diagnosis to the verdict on the learner's code, so that every view shows the same report and the same line. */
+/** Completes a verdict with the lab's explanation and the diagnosis, so that every view shows the same report and line. */
 
 import { relative, sep } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
@@ -17,6 +17,7 @@ import { type ObservedRun, PassingRuns } from '../engine/diagnosis/passing-runs.
 import { SourceIndex } from '../engine/diagnosis/source-index.ts';
 import type { Lab, Scene } from './lab.ts';
 import type { Code } from './lookup.ts';
+import { withSummary } from './summarize-run.ts';
 import { withCallers } from './supplied-helpers.ts';
 
 /** What a fault search knows about a failure beyond the history of one run. */
@@ -27,17 +28,18 @@ export interface SearchEvidence {
   readonly original: ObservedRun;
 }
 
-/** Adds the diagnosis, and either the blamed command's call stack or the definition of a blamed operation. */
+/** Adds the summary, the diagnosis, and either the blamed command's call stack or the definition of a blamed operation. */
 export function explainVerdict<Run extends ObservedRun>(
-  lab: Pick<Lab, 'rules'>,
+  lab: Pick<Lab, 'summarize' | 'rules'>,
   recorded: Run,
   scene: Pick<Scene, 'processes'>,
   code: Code,
   search?: SearchEvidence,
 ): Run['verdict'] {
-  const run = code.id === mine && isFailure(recorded.verdict) ? atOwnLines(recorded, code) : recorded;
-  // A search explains a verdict again and may blame another line.
-  const { stack: _, ...verdict } = diagnosed(lab, run, scene, code, search);
+  const explained = { ...recorded, verdict: withSummary(lab.summarize, recorded.events, recorded.verdict) };
+  const run = code.id === mine && isFailure(recorded.verdict) ? atOwnLines(explained, code) : explained;
+  // A search explains a verdict again and may blame another line. Advice is stored only as part of a diagnosis.
+  const { stack: _stack, advice: _advice, ...verdict } = diagnosed(lab, run, scene, code, search);
   const { guilty, line } = verdict;
   const blamed = run.events.find((event) => event.type === 'invoke' && event.op === guilty);
   if (blamed?.type !== 'invoke') return verdict;

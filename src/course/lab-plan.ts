@@ -15,7 +15,6 @@ import { explainVerdict } from './explain-verdict.ts';
 import { isExpected, type Lab, type Scene } from './lab.ts';
 import type { LabSearch } from './lab-search.ts';
 import type { Code } from './lookup.ts';
-import { withSummary } from './summarize-run.ts';
 
 /** @param code runs in every process that has no file of its own */
 function planOf(lab: Lab, scene: Scene, code: Code): TestPlan {
@@ -47,7 +46,7 @@ export function runRequestOf(lab: Lab, scene: Scene, code: Code, faultless?: boo
     label: { lab: lab.id, scene: scene.id, client: code.id },
     scripted: !isSearchScene(scene.id),
     isExpected: (outcome) => isExpected(scene, { client: code.id, faultless }, outcome),
-    explain: (run) => withSummary(lab.summarize, run.events, explainVerdict(lab, run, scene, code)),
+    explain: (run) => explainVerdict(lab, run, scene, code),
     faultless,
   };
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { RunSummary } from '../../src/common/protocol/run-summary.ts';
-import { buildSummary } from '../../src/course/summarize-run.ts';
+import { applySummary } from '../../src/course/summarize-run.ts';
 import { lockSummarizer } from '../../src/course/workloads/locks/summary/lock-summarizer.ts';
 import { checkExclusion } from '../../src/engine/checkers/locks/exclusion/mutual-exclusion.ts';
 import { checkLock } from '../../src/engine/checkers/locks/granted-and-released.ts';
@@ -22,10 +22,7 @@ function summaryOfPass(builder: HistoryBuilder): RunSummary {
   const { events } = builder.history();
   const result = checkLock(events, lockKey, checkExclusion);
   assert.equal(result.outcome, 'holds');
-  const summary = buildSummary(lockSummarizer(), {
-    events,
-    verdict: { ...result, type: 'verdict', time: 3e9, expected: true },
-  });
+  const { summary } = applySummary(lockSummarizer(), events, result);
   assert.ok(summary);
   return summary;
 }

@@ -55,7 +55,7 @@ describe('summaries of the messaging labs', () => {
       run.events.find((event) => event.type === 'invoke' && event.operation === name)?.index;
     assert.match(consequence.en, /luck/);
     assert.match(explanation.en, /rolled back.*late commit.*would have lost the message/);
-    assert.match(verdict.sentence.en, /luck/);
+    assert.equal(verdict.name, 'delivered-after-rollback');
     assert.equal(decisive, indexOf('rocketmq.commit'));
     assert.ok(evidence.includes(indexOf('rocketmq.rollback') ?? -1));
   });
@@ -69,9 +69,9 @@ describe('summaries of the messaging labs', () => {
   });
 
   it('credit an operator only if the message waited for one', () => {
-    assert.match(named('rocketmq/reference/given-up').verdict.sentence.en, /operator/);
+    assert.match(named('rocketmq/reference/given-up').verdict.summary?.explanation.en, /operator/);
     assert.doesNotMatch(
-      named('rocketmq/right/waits-for-the-transaction/slow-transaction').verdict.sentence.en,
+      named('rocketmq/right/waits-for-the-transaction/slow-transaction').verdict.summary?.explanation.en,
       /operator/,
     );
   });

@@ -1,6 +1,6 @@
 /** Checks the summaries of the bookshop labs against the raw events of their recordings. */
 import assert from 'node:assert/strict';
-import { buildSummary } from '../../src/course/summarize-run.ts';
+import { applySummary } from '../../src/course/summarize-run.ts';
 import { labs } from '../../src/labs/index.ts';
 import { rechecked } from '../support/histories/recheck-recording.ts';
 import { summarizedRuns } from '../support/histories/summarized-runs.ts';
@@ -81,7 +81,7 @@ describe('order summaries', () => {
     const { events, verdict } = load('saga/compensating/late-step');
     const replacements = { ann: 'bob', 2500: '1234', 7500: '8766' };
     const changed = JSON.stringify(events.slice(0, -1)).replace(/\b(ann|2500|7500)\b/g, (word) => replacements[word]);
-    const summary = buildSummary(labOf('saga').summarize, { events: JSON.parse(changed), verdict });
+    const { summary } = applySummary(labOf('saga').summarize, JSON.parse(changed), verdict);
     assert.equal(summary.consequence.en, 'Bob paid 12.34 for a rejected order.');
     assert.equal(summary.values.at(-1).after.en, '87.66');
   });
@@ -96,7 +96,7 @@ describe('order summaries', () => {
       );
     const { scenes, summarize } = labOf('saga');
     const verdict = scenes.find(({ id }) => id === 'late-step').check(lost);
-    assert.equal(buildSummary(summarize, { events: lost, verdict }).lucky, true);
+    assert.equal(applySummary(summarize, lost, verdict).summary.lucky, true);
   });
 
   it('show a negative reservation that a late Try hides again', () => {

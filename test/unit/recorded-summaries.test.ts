@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import type { RunSummary } from '../../src/common/protocol/run-summary.ts';
-import { buildSummary } from '../../src/course/summarize-run.ts';
+import { applySummary } from '../../src/course/summarize-run.ts';
 import { labs } from '../../src/labs/index.ts';
 import { golden, keepGolden, sameAsGolden } from '../support/golden.ts';
 import { recordingsOf } from '../support/histories/recordings.ts';
@@ -21,7 +21,7 @@ for (const lab of labs) {
 
     it('exist for every built-in client, and are never lost to an exception', () => {
       for (const { name, isBuiltIn, run, verdict } of runs) {
-        const summary = buildSummary(lab.summarize, { events: run.events.slice(0, -1), verdict });
+        const { summary } = applySummary(lab.summarize, run.events.slice(0, -1), { ...verdict, summary: undefined });
         if (!verdict.incomplete && (isBuiltIn || summary)) assert.ok(verdict.summary, name);
       }
     });

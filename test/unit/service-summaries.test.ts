@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import type { HistoryEvent, ServerState } from '../../src/common/protocol/history.ts';
 import type { RunSummary } from '../../src/common/protocol/run-summary.ts';
-import { buildSummary } from '../../src/course/summarize-run.ts';
+import { findScene } from '../../src/course/lookup.ts';
+import { applySummary } from '../../src/course/summarize-run.ts';
 import { labs } from '../../src/labs/index.ts';
 import { type SummarizedRun, summarizedRuns } from '../support/histories/summarized-runs.ts';
 
@@ -46,9 +47,10 @@ describe('summaries of the service labs', () => {
   });
 
   it('claim neither CP nor AP if the history has no partition', () => {
-    for (const { name, run, events, verdict } of runsOf('cap', 'cap-compared')) {
+    for (const { name, run, events } of runsOf('cap', 'cap-compared')) {
       const lab = labs.find(({ id }) => id === run.header.lab);
-      const summary = buildSummary(lab?.summarize, { events: events.filter(({ type }) => type !== 'fault'), verdict });
+      const faultless = events.filter(({ type }) => type !== 'fault');
+      const { summary } = applySummary(lab?.summarize, faultless, findScene(lab, run.header.scene).check(faultless));
       assert.doesNotMatch(JSON.stringify(summary), /chose [CA]P|\([CA]P\)/, name);
     }
   });
@@ -86,7 +88,7 @@ describe('summaries of the service labs', () => {
   it('blame a stale write that lands before the newer change is acknowledged', () => {
     const { verdict } =
       runsOf('request-order').find(({ name }) => name.endsWith('looks-before-it-writes/standstill')) ?? {};
-    assert.match(verdict?.cause?.en ?? '', /^service-1 overwrote change 2 with change 1/);
+    assert.match(verdict?.cause?.en ?? '', /service-1 wrote change 1 after change 2/);
     assert.ok(verdict?.line);
   });
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import type { HistoryEvent, Verdict } from '../../src/common/protocol/history.ts';
 import { findScene } from '../../src/course/lookup.ts';
-import { buildSummary } from '../../src/course/summarize-run.ts';
+import { applySummary } from '../../src/course/summarize-run.ts';
 import { labs } from '../../src/labs/index.ts';
 import { rechecked } from '../support/histories/recheck-recording.ts';
 
@@ -16,10 +16,7 @@ function summaryText(name: string, edit: Edit = (event) => event, overrides: Par
   const events = edited.map((event, index) => ({ ...event, index }));
   const result = findScene(lab, run.header.scene).check(events);
   assert.equal(result.name, verdict.name, 'The edit must not change the verdict.');
-  const summary = buildSummary(lab.summarize, {
-    events,
-    verdict: { ...verdict, cause: undefined, ...result, ...overrides },
-  });
+  const { summary } = applySummary(lab.summarize, events, { ...result, ...overrides });
   return summary ? `${summary.consequence.en} ${summary.explanation.en}` : '';
 }
 

@@ -9,7 +9,7 @@ import type { Verdict } from '../../src/common/protocol/history.ts';
 import { isSearchScene } from '../../src/common/protocol/search-scenes.ts';
 import { diagnosisRows, withoutAdvice } from '../../src/common/verdicts/diagnosis.ts';
 import { reviewNotice } from '../../src/common/verdicts/finding-text.ts';
-import { headlineOf } from '../../src/common/verdicts/headline.ts';
+import { checkerReportOf, explanationOf, headlineOf } from '../../src/common/verdicts/headline.ts';
 import { isUntested, shownOutcome } from '../../src/common/verdicts/scene-evidence.ts';
 import { findingEvidence, lessonLink, outcomeSign } from '../app-run/finding.ts';
 import { isBusy } from '../lesson/next-action.ts';
@@ -37,7 +37,7 @@ export function verdictCard(frame: Frame, verdict: Verdict | undefined): Templat
   const { summary } = verdict;
   // The verdict of a user's service quotes the user's names and responses, which are not Markdown.
   const format = isAppRun(frame.model) ? String : inline;
-  const cause = summary?.explanation ?? verdict.cause;
+  const cause = explanationOf(verdict);
   const remark = summary?.lucky ? t.luckyPass : remarkOn(frame, verdict);
   const diagnosis = diagnosisOf(frame, verdict);
   const details = [...diagnosis.collapsed, ...detailsOf(frame, verdict)];
@@ -100,13 +100,10 @@ function diagnosisOf(frame: Frame, verdict: Verdict): Record<'shown' | 'collapse
 }
 
 /** Returns the checker's own report, unless the summary repeats it, and the design of a passing reference client. */
-function detailsOf(frame: Frame, { summary, sentence, cause, outcome }: Verdict): Definition[] {
+function detailsOf(frame: Frame, verdict: Verdict): Definition[] {
   const { t, model, view } = frame;
-  const shown = summary && localize(frame, summary.consequence) + localize(frame, summary.explanation);
-  const report = [sentence, cause]
-    .flatMap((part) => (part ? localize(frame, part) : []))
-    .filter((part) => shown && !shown.includes(part));
-  const design = outcome === 'holds' && model?.header.client === 'reference' ? view.lab?.why : undefined;
+  const report = checkerReportOf(verdict).map((part) => localize(frame, part));
+  const design = verdict.outcome === 'holds' && model?.header.client === 'reference' ? view.lab?.why : undefined;
   const all: Definition[] = [
     [t.checkerReport, report.join(' ')],
     [t.referenceDesign, design ? localize(frame, design) : ''],

@@ -63,8 +63,7 @@ export async function checkFile(file: string): Promise<Result> {
   const events = isStepped ? history.events.filter((event) => event !== recorded) : history.events;
   const result = citingMoves(recorded?.moves, () => {
     if (isStepped && !recorded) return unfinishedSchedule;
-    const checked = checkStored(file, () => checkScene(scene ?? { check: checkInvariants }, events, recorded));
-    return withCurrentSummary(lab, events, checked, recorded);
+    return checkStored(file, () => checkScene(lab, scene ?? { check: checkInvariants }, events, recorded));
   });
   const expected = scene ? isExpected(scene, history.header, result.outcome) : result.outcome === 'holds';
   const same = result.outcome === recorded?.outcome ? recorded : undefined;
@@ -102,6 +101,7 @@ export async function checkFile(file: string): Promise<Result> {
 
 /** Rechecks a history. An unfinished or size-limited history is missing events, so it keeps its recorded verdict. So does a failure that replays did not confirm. */
 function checkScene(
+  lab: Lab | undefined,
   scene: Pick<Scene, 'check'>,
   events: readonly HistoryEvent[],
   recorded: Verdict | undefined,
@@ -109,21 +109,12 @@ function checkScene(
   if (recorded?.name === notReproduced) return recorded;
   if (recorded?.outcome === 'aborted' || recorded?.omittedEvents || recorded?.incomplete?.reason === 'cut-short')
     return recorded;
-  const result = scene.check(events);
+  const checked = recorded ? scene.check(events) : checkInterruptedRun(scene.check(events));
+  // As in the panel, a history that was stored without a summary gets none.
+  const { summary, ...explained } = withSummary(lab?.summarize, events, { ...checked, summary: undefined });
+  const result = { ...explained, summary: recorded?.summary && summary };
   // A diagnosis and some lines depend on source files and other runs, so they cannot be derived again from the history.
   if (recorded && recorded.name === result.name && (recorded.diagnosis || (recorded.line && !result.line)))
-    return { ...recorded, ...result, line: recorded.line };
-  return recorded ? result : checkInterruptedRun(result);
-}
-
-/** Derives the summary again from the events. As in the panel, a history that was stored without a summary gets none. */
-function withCurrentSummary(
-  lab: Lab | undefined,
-  events: readonly HistoryEvent[],
-  checked: CheckResult | Verdict,
-  recorded: Verdict | undefined,
-): CheckResult | Verdict {
-  if (!recorded?.summary || checked === recorded) return checked;
-  const { type, index, time, expected } = recorded;
-  return withSummary(lab?.summarize, events, { type, index, time, expected, ...checked, summary: undefined });
+    return { ...recorded, cause: undefined, ...result, line: recorded.line };
+  return result;
 }

@@ -13,10 +13,13 @@ import { nameOf } from './trace.ts';
 
 const maxSentences = 5;
 
-export function describeFaults(run: RunModel): Text {
+/** @param until Later time skips are omitted. Every run of a search ends with some, whether or not its failure needs them. */
+export function describeFaults(run: RunModel, until: number): Text {
   const { faults } = run;
   const clients = clientsOf(run);
-  const shown = faults.filter((fault) => !isTrigger(fault, faults));
+  const shown = faults.filter(
+    (fault) => !isTrigger(fault, faults) && (fault.kind !== 'time-skip' || fault.from <= until),
+  );
   if (shown.length === 0) return text('No fault was injected.', '没有注入故障。');
   const groups = Map.groupBy(
     shown,

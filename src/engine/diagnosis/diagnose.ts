@@ -10,6 +10,7 @@ import { errorReaction } from './error-reaction.ts';
 import {
   type CodeUnderTest,
   type Evidence,
+  effectTime,
   evidenceOf,
   isActor,
   isUnrelated,
@@ -19,7 +20,6 @@ import {
   wasKilled,
 } from './evidence.ts';
 import { expiryReaction } from './expiry-reaction.ts';
-import { foreignKeyReaction } from './lock-key-reactions.ts';
 import {
   citedReaction,
   duplicateReaction,
@@ -31,12 +31,7 @@ import type { ObservedRun, PassingRuns } from './passing-runs.ts';
 import { commandText, listOf, phrase, quote, sentences } from './phrases.ts';
 import { deletedRecordReaction, passedGuardReaction } from './record-reactions.ts';
 import { earlierChange, tokenReaction } from './state-origin.ts';
-import {
-  changedDecisionReaction,
-  loweredFenceReaction,
-  mixedRequestsReaction,
-  undecidedCommitReaction,
-} from './state-reactions.ts';
+import { loweredFenceReaction, mixedRequestsReaction } from './state-reactions.ts';
 import { crashReaction, raceReaction } from './timing-reactions.ts';
 import { hasFailed, isBoundary, isChange } from './trace.ts';
 import {
@@ -76,7 +71,7 @@ export function diagnose(
 ): Diagnosis {
   const evidence = evidenceOf(failing, files, options);
   const { verdict, blamed, index } = evidence;
-  const fault = describeFaults(evidence.run);
+  const fault = describeFaults(evidence.run, blamed && isDecided(evidence) ? blamed.from : evidence.end);
   const checkerLine = ownLine(verdict.line, files) ?? blamed?.line;
   const reactions = reactionsOf(evidence, options.rules);
   const [main] = reactions;
@@ -88,13 +83,7 @@ export function diagnose(
   const isAlike = covered?.command?.signature === main.command?.signature;
   const branches = covered && isAlike ? rareBranches(original, covered, passing) : [];
   const reaction = sentences(
-    ...reactions
-      .toSorted((a, b) => a.time - b.time)
-      .flatMap((one) => [
-        one.reaction,
-        one === main && !main.sequel && !main.isOrigin && missingCommands(evidence, main, passing),
-      ]),
-    !main.isMistake && earlierChange(evidence, main.sequel ?? main.task),
+    ...inOrderOfEffect(evidence, main, reactions, passing),
     branches.length > 0 &&
       phrase(
         'The run reached code that passing runs rarely or never executed: {0}.',
@@ -103,7 +92,7 @@ export function diagnose(
       ),
     evidence.hasMatchedLines && text('(Lines are inferred from the source text.)', '（行号根据源代码文本推断。）'),
   );
-  const report = { fault, reaction, advice: main.advice };
+  const report = { fault, reaction, advice: isDecided(evidence) ? verdict.advice : (main.advice ?? verdict.advice) };
   if (checkerLine && prefersChecker(evidence, main)) return { ...report, line: checkerLine, guilty: verdict.guilty };
   // An operation that answered without asking any server has no command to point to.
   const silent = evidence.cited[0]?.commands.length === 0 && !main.isMistake ? evidence.cited[0] : undefined;
@@ -122,8 +111,29 @@ export function diagnose(
   return { ...report, line, guilty: (main.command ?? main.task).op };
 }
 
+/** Tells the reactions, and the change that the main one relied on, in the order in which they took effect. */
+function inOrderOfEffect(
+  evidence: Evidence,
+  main: Reaction,
+  reactions: readonly Reaction[],
+  passing: PassingRuns,
+): (Text | undefined)[] {
+  const parts = reactions.flatMap((one) => {
+    const { reaction, sequel, command, since } = one;
+    const time = since ?? Math.max(one.time, command && !sequel ? effectTime(evidence, command) : 0);
+    const missing = one === main && !sequel && !one.isOrigin ? missingCommands(evidence, one, passing) : undefined;
+    return [
+      { reaction, time },
+      sequel ? { reaction: sequel.reaction, time: sequel.task.from } : { reaction: missing, time },
+    ];
+  });
+  const earlier = main.isMistake ? undefined : earlierChange(evidence, main);
+  if (earlier && earlier.time < (main.since ?? Infinity)) parts.unshift(earlier);
+  return parts.sort((a, b) => a.time - b.time).map(({ reaction }) => reaction);
+}
+
 /** Returns at most two reactions, starting with the one that says most about what to change. */
-function reactionsOf(evidence: Evidence, { early = [], late = [], replacements }: LabRules = {}): Reaction[] {
+function reactionsOf(evidence: Evidence, { early = [], replacements }: LabRules = {}): Reaction[] {
   const cited = citedReaction(evidence);
   const deleted = deletedRecordReaction(evidence);
   const rank = ({ isMistake, advice }: Reaction): number => (isMistake ? 2 : advice ? 1 : 0);
@@ -131,7 +141,6 @@ function reactionsOf(evidence: Evidence, { early = [], late = [], replacements }
     foreignDeleteReaction,
     queuedTwiceReaction,
     mixedRequestsReaction,
-    changedDecisionReaction,
     resentStatementReaction,
     ...early,
     loweredFenceReaction,
@@ -144,27 +153,27 @@ function reactionsOf(evidence: Evidence, { early = [], late = [], replacements }
     // Deleting the record is what keeps recovery from repairing an earlier error.
     () => deleted,
     errorReaction,
-    undecidedCommitReaction,
     expiryReaction,
     tokenReaction,
     (all: Evidence) => (deleted ? undefined : passedGuardReaction(all)),
     overlookedRowReaction,
     unaskedReaction,
     gaveUpReaction,
-    foreignKeyReaction,
     duplicateReaction,
-    ...late,
   ]
     .flatMap((rule) => (replacements?.get(rule) ?? rule)(evidence) ?? [])
     .sort((a, b) => rank(b) - rank(a))
     .filter((one, i, all) => all.findIndex(({ command }) => command === one.command) === i);
+  // The rule that explained the failure has named the mistake, so only its command remains to be described.
+  if (isDecided(evidence) && cited)
+    return [found.find(({ command }) => command && command === evidence.blamed) ?? cited];
   const [main] = found;
   // Other operations only suffered from a mistake, so describing them would distract from it.
   if (main?.isMistake) return found.filter(({ task }) => task === main.task).slice(0, 2);
   // Errors that other operations survived do not explain why this one never finished.
   if (main && evidence.verdict.reason === 'hung' && main.task === cited?.task)
     return found.filter(({ task, advice }) => task === main.task || advice || wasKilled(evidence, task)).slice(0, 2);
-  if (!cited || found.some(({ task, sequel }) => task === cited.task || sequel === cited.task))
+  if (!cited || found.some(({ task, sequel }) => task === cited.task || sequel?.task === cited.task))
     return found.slice(0, 2);
   if (!main) return [cited];
   // The last operation of a run, or one for another order, adds nothing to a crash and its recovery.
@@ -174,19 +183,19 @@ function reactionsOf(evidence: Evidence, { early = [], late = [], replacements }
   return main.advice || (cited.command && !isNamed) ? [main, cited] : [cited, main];
 }
 
-/**
- * A checker blames the command that did the damage. That line is kept unless the code made an observable mistake, and
- * the checker either cannot explain its choice or blames a command that was sent before the mistake.
- */
-function prefersChecker(evidence: Evidence, { isMistake, isOrigin, time, task, command }: Reaction): boolean {
+/** Returns whether the verdict's own rule gave advice about a command or an operation of the code under test. */
+function isDecided({ verdict, blamed, cited }: Evidence): boolean {
+  return verdict.advice !== undefined && (blamed ?? cited[0])?.op === (verdict.guilty ?? -1);
+}
+
+/** A checker blames the command that did the damage. That line is kept unless the code made an observable mistake. */
+function prefersChecker(evidence: Evidence, { isMistake, isOrigin, task, command }: Reaction): boolean {
   const { verdict, blamed, cited } = evidence;
-  if (verdict.outcome === 'aborted') return true;
+  if (verdict.outcome === 'aborted' || isDecided(evidence)) return true;
   if (isOrigin || (blamed && blamed.task !== task && isUnrelated(evidence, blamed.task))) return false;
   // The end of a transaction, or the call to a handler, says less than a statement inside it.
   const isWrapper = blamed ? isBoundary(blamed) && !hasFailed(blamed) : task === cited[0] && task.parent !== undefined;
-  if (command && isWrapper) return false;
-  if (!isMistake) return true;
-  return verdict.cause !== undefined && blamed !== undefined && !hasFailed(blamed) && blamed.from >= time;
+  return !isMistake && !(command && isWrapper);
 }
 
 /** Describes the changes that the nearest passing execution of the operation made and the failing one did not. */

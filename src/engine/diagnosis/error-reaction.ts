@@ -9,16 +9,7 @@ import { abandoned, type ErrorHandling } from './abandoned-command.ts';
 import { wasRestarted } from './aborted-transactions.ts';
 import { type Evidence, linkFaults, type Reaction, wasKilled } from './evidence.ts';
 import { activityText, exchangeText, phrase, quote, responseText, sentences, taskText } from './phrases.ts';
-import {
-  type Command,
-  following,
-  hasFailed,
-  isBackground,
-  isBoundary,
-  isRead,
-  isSameRequest,
-  parametersOf,
-} from './trace.ts';
+import { type Command, following, hasFailed, isBackground, isBoundary, isRead, isSameRequest } from './trace.ts';
 
 /** The failed attempts at one command, and the attempt that finally got a regular response, if any. */
 interface Attempts {
@@ -128,26 +119,6 @@ function retried(evidence: Evidence, { first, last }: Attempts, retry: Command, 
       !wasKilled(evidence, task) &&
       phrase('The operation then {0}.', '随后该操作{0}。', activityText(task, following(retry))),
   );
-  const rereads = following(first).some(
-    ({ name, invoke }) =>
-      /^X(AUTO)?CLAIM$/.test(name) || (name === first.name && !JSON.stringify(invoke.value).includes('">"')),
-  );
-  const stream = evidence.run.states.findLast(
-    ({ service, key }) => service === first.service && parametersOf(first).includes(key),
-  );
-  if (first.name === 'XREADGROUP' && !rereads && stream?.owner === first.process) {
-    const pending = phrase(
-      'When the run ended, an entry of {0} was still pending at {1}.',
-      '运行结束时，{0} 中仍有消息挂在 {1} 名下等待确认。',
-      quote(stream.key),
-      stream.owner,
-    );
-    const advice = text(
-      'Reading with `>` never returns an entry that was already delivered. After an error, read the pending entries again with ID `0`.',
-      '用 `>` 读不到已经投递过的消息。出错后，请用 ID `0` 重新读取待确认的消息。',
-    );
-    return { reaction: sentences(reaction, pending), advice, isMistake: true, isOrigin: true };
-  }
   const isUnsafe = evidence.blamed === retry || evidence.blamed === first || (executed && retry.outcome !== 'ok');
   if (!isUnsafe || first.outcome !== 'unknown' || first.handled || isRead(first)) return { reaction };
   const advice = text(

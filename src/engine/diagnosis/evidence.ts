@@ -1,8 +1,10 @@
 /** Collects the facts about a failing run that concern the code under test. */
+
 import { isAbsolute } from 'node:path';
 import type { Fault, SourceLine } from '../../common/protocol/history.ts';
 import type { FaultInterval } from '../../common/run-model/model-types.ts';
 import { endOf, isCall, succeeded } from '../../common/run-model/operations.ts';
+import { writtenAt } from '../../common/run-model/row-changes.ts';
 import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
 import type { Text } from '../../common/text/text.ts';
 import type { ObservedRun } from './passing-runs.ts';
@@ -52,8 +54,10 @@ export interface Reaction {
   readonly isMistake?: boolean;
   /** Whether the mistake produced bad state, so that the command that did the damage is itself correct. */
   readonly isOrigin?: boolean;
-  /** A later operation that the reaction also describes. */
-  readonly sequel?: Task | undefined;
+  /** A later operation, and what it did. */
+  readonly sequel?: { readonly task: Task; readonly reaction: Text | undefined } | undefined;
+  /** Set if the reaction tells everything that changed the data from this time on. */
+  readonly since?: number;
 }
 
 export type Rule = (evidence: Evidence) => Reaction | undefined;
@@ -62,8 +66,6 @@ export type Rule = (evidence: Evidence) => Reaction | undefined;
 export interface LabRules {
   /** Tried before the shared rules that interpret errors, crashes and timing. */
   readonly early?: readonly Rule[];
-  /** Tried after all shared rules. */
-  readonly late?: readonly Rule[];
   /** The rules that take the place of shared ones. */
   readonly replacements?: ReadonlyMap<Rule, Rule>;
 }
@@ -168,4 +170,12 @@ export function wasKilled({ run }: Evidence, task: Task | Command): boolean {
 /** Returns the faults of one kind on the link that carried a command. */
 export function linkFaults({ run }: Evidence, { process, service }: Command, kind: Fault['fault']): FaultInterval[] {
   return run.faultsOf(kind).filter(({ target }) => target === `${process}>${service}`);
+}
+
+/** Returns when a command took effect on its server, which a fault can delay long after the command was sent. */
+export function effectTime(evidence: Evidence, command: Command): number {
+  const { from } = command;
+  const [change] = evidence.run.changesBy(command);
+  const outage = linkFaults(evidence, command, 'cut').find((cut) => cut.from <= from && from < cut.to);
+  return Math.min(endOf(command), Math.max(from, change ? writtenAt(change.state) : (outage?.to ?? from)));
 }

@@ -4,6 +4,7 @@ import { endOf, succeeded } from '../../common/run-model/operations.ts';
 import type { RunModel } from '../../common/run-model/run-model.ts';
 import { endsTransaction } from '../../common/sql/predicates.ts';
 import { formatElapsed } from '../../common/text/run-times.ts';
+import type { Text } from '../../common/text/text.ts';
 import { text } from '../../common/text/text.ts';
 import { type Evidence, isActor, isMentioned, linkFaults, mistakeAt, type Reaction } from './evidence.ts';
 import {
@@ -132,6 +133,11 @@ function openTransaction(run: RunModel, task: Task, service: string | undefined)
   return isOpen && succeeded(task) && succeeded(begin) ? begin : undefined;
 }
 
+export const recordWithWrites: Text = text(
+  'Record the request with a unique key or a conditional update in the same transaction as its writes, and skip the writes if that changes no row.',
+  '请在写入所在的事务里，用唯一键或条件更新记录该请求；如果没有修改任何行，就跳过这些写入。',
+);
+
 export function duplicateReaction({ tasks, cited: [task], blamed, verdict }: Evidence): Reaction | undefined {
   if (
     verdict.name === 'stale-read' ||
@@ -160,13 +166,7 @@ export function duplicateReaction({ tasks, cited: [task], blamed, verdict }: Evi
     ),
     guard && phrase('Its {0}.', '其中 {0}。', exchangeText(guard)),
   );
-  const advice =
-    verdict.name === 'duplicate-effect'
-      ? text(
-          'Record the request with a unique key or a conditional update in the same transaction as these writes, and skip the writes if that changes no row.',
-          '请在这些写入所在的事务里，用唯一键或条件更新记录该请求；如果没有修改任何行，就跳过这些写入。',
-        )
-      : undefined;
+  const advice = verdict.name === 'duplicate-effect' ? recordWithWrites : undefined;
   return { reaction, advice, task, command: blamed ?? repeated[0], time: task.from };
 }
 

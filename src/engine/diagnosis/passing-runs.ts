@@ -1,13 +1,15 @@
 /** Summarizes a search's passing runs in bounded memory, so that a failing run can be compared with them. */
+
 import type { HistoryEvent, Unrecorded, Verdict } from '../../common/protocol/history.ts';
 import { runModelOf } from '../../common/run-model/run-model.ts';
+import type { CheckResult } from '../checkers/core/check-result.ts';
 import type { RunCoverage } from '../coverage/run-coverage.ts';
 import { type CommandShape, isBackground, labeledTasks, type Task } from './trace.ts';
 
 /** The parts of a run's result that a diagnosis needs. */
 export interface ObservedRun {
   readonly events: readonly HistoryEvent[];
-  readonly verdict: Unrecorded<Verdict>;
+  readonly verdict: Unrecorded<Verdict> & Pick<CheckResult, 'advice'>;
   readonly coverage?: Pick<RunCoverage, 'branches' | 'hits'> | undefined;
 }
 

@@ -22,14 +22,24 @@ export function sentences(...parts: readonly (Text | undefined | false)[]): Text
   return joinSentences(parts);
 }
 
-/** Formats recorded data as one short line of code. */
+/** Formats recorded data as one short line of code. JSON that does not fit becomes a list of its first values. */
 export function quote(value: unknown, limit = 70): string {
   const line = (typeof value === 'string' && value !== '' ? value : JSON.stringify(value ?? null))
     .replace(/[\s`\p{Cc}]+/gu, ' ')
     // Abbreviate random tokens and hashes.
     .replace(/\b([\da-f]{8})[\da-f-]{24,}/g, '$1…')
     .trim();
-  return `\`${line.length > limit ? `${line.slice(0, limit - 1)}…` : line}\``;
+  if (line.length <= limit) return `\`${line}\``;
+  return `\`${/^[[{]/.test(line) ? firstValues(line, limit) : `${line.slice(0, limit - 1)}…`}\``;
+}
+
+/** Reads the text instead of parsing it, because a history may already have cut it short. */
+function firstValues(json: string, limit: number): string {
+  const values = [...json.replaceAll('\\', '').matchAll(/(?:"(\w+)": ?)?("[^"{[]*"|-?[\w.]+)(?=[,\]}])/g)].map(
+    ([, name, value = '']) => (name ? `${name}: ${value}` : value),
+  );
+  const shown = values.filter((_, i) => values.slice(0, i + 1).join(', ').length <= limit);
+  return [...shown, ...(shown.length < values.length || !/[\]}]$/.test(json) ? ['…'] : [])].join(', ');
 }
 
 export function commandText({ name, line }: Pick<CommandShape, 'name' | 'line'>): Text {

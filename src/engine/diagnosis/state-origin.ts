@@ -1,9 +1,11 @@
 /** Traces a failure back to the earlier operation that produced the state it relied on. */
+
 import { isZnodeCommand } from '../../common/run-model/command-classification.ts';
 import { endOf } from '../../common/run-model/operations.ts';
-import { type Text, text } from '../../common/text/text.ts';
+import { text } from '../../common/text/text.ts';
 import type { Evidence, Reaction } from './evidence.ts';
-import { commandText, exchangeText, phrase, responseText, resultText, sentences, taskText } from './phrases.ts';
+import { effectTime } from './evidence.ts';
+import { commandText, exchangeText, phrase, quote, responseText, resultText, sentences, taskText } from './phrases.ts';
 import {
   type Command,
   isBackground,
@@ -15,29 +17,33 @@ import {
   type Task,
 } from './trace.ts';
 
-/** Describes the last write that another operation made to the first table that `task` used. */
-export function earlierChange({ commands }: Evidence, task: Task): Text | undefined {
+/** Describes the last write that another operation made to the first table that a reaction's operation used. */
+export function earlierChange(
+  evidence: Evidence,
+  { task: told, sequel }: Reaction,
+): Pick<Reaction, 'reaction' | 'time'> | undefined {
+  const task = sequel?.task ?? told;
   const first = task.commands.find((one) => one.key === undefined && subjectOf(one));
   if (!first || !task.completion) return undefined;
   const [id] = parametersOf(first);
-  const change = commands.findLast(
+  const change = evidence.commands.findLast(
     (one) =>
       one.task !== task &&
-      endOf(one) < endOf(first) &&
       isChange(one) &&
       isSameData(one, first) &&
+      effectTime(evidence, one) < effectTime(evidence, first) &&
       (id === undefined || parametersOf(one).includes(id)),
   );
-  if (!change) return undefined;
+  if (!change || change.task === told) return undefined;
+  const isSameKind = change.process === task.process && change.task.name === task.name;
   const refused =
     change.task.completion &&
     change.task.commands.find((one) => one.from > change.from && one.sql.verb === 'UPDATE' && one.outcome === 'empty');
-  return sentences(
+  const reaction = sentences(
     phrase(
-      'Before {0} ran, {1} had sent {2}, which {3}.',
-      '在 {0} 执行之前，{1} 发送过 {2}，{3}。',
-      commandText(first),
-      taskText(change.task),
+      '{0} sent {1}, which {2}.',
+      '{0} 发送了 {1}，{2}。',
+      isSameKind ? phrase('Another {0}', '另一次 {0}', quote(task.name)) : taskText(change.task),
       commandText(change),
       responseText(change),
     ),
@@ -49,6 +55,7 @@ export function earlierChange({ commands }: Evidence, task: Task): Text | undefi
         resultText(change.task),
       ),
   );
+  return { reaction, time: effectTime(evidence, change) };
 }
 
 /** Finds a fencing token that is not greater than one that another process had already received. */

@@ -1,20 +1,11 @@
 /** Describes what the code did around a crash, a pause or a race. */
 
+import { expirationOf } from '../../common/run-model/lease-ends.ts';
 import { endOf } from '../../common/run-model/operations.ts';
 import type { Text } from '../../common/text/text.ts';
 import { isTrigger } from './describe-faults.ts';
-import { type Evidence, isMentioned, isUnrelated, type Reaction, wasKilled } from './evidence.ts';
-import {
-  activityText,
-  commandText,
-  exchangeText,
-  listOf,
-  phrase,
-  quote,
-  resultText,
-  sentences,
-  taskText,
-} from './phrases.ts';
+import { type Evidence, effectTime, isMentioned, isUnrelated, type Reaction, wasKilled } from './evidence.ts';
+import { activityText, commandText, exchangeText, listOf, phrase, quote, resultText, taskText } from './phrases.ts';
 import {
   type Command,
   hasFailed,
@@ -120,7 +111,12 @@ export function crashReaction(evidence: Evidence): Reaction | undefined {
           commandText(blamed),
         )
       : undefined;
-  const found = { reaction: sentences(crash, recovery), task, sequel: next, time: kill.from };
+  const found = {
+    reaction: crash,
+    task,
+    sequel: next && { task: next, reaction: recovery || undefined },
+    time: kill.from,
+  };
   if (
     !advice &&
     verdict.name === 'left-open' &&
@@ -165,7 +161,7 @@ export function raceReaction(evidence: Evidence): Reaction | undefined {
     const then = resumed[0]
       ? phrase('{0}, and the operation {1}', '{0}，该操作{1}', exchangeText(resumed[0]), resultText(task))
       : phrase('the operation sent no further commands and {0}', '该操作没有再发送命令，{0}', resultText(task));
-    return { reaction: gapText(before, changes, then), task, command: before, time: until };
+    return { ...gapAfter(evidence, before, changes, then), task, command: before, time: until };
   });
   // An interleaving pauses every operation, including those that have nothing to do with the damage.
   const isRelevant = ({ task, command }: Reaction): boolean =>
@@ -212,7 +208,8 @@ function raceAt(evidence: Evidence, next: Command, pausedAt?: number): Reaction 
       remedy,
     );
   return {
-    reaction: gapText(
+    ...gapAfter(
+      evidence,
       before,
       changes,
       before.task === task
@@ -242,8 +239,13 @@ function isUnlockedRead({ run }: Evidence, command: Command): boolean {
   return isRead(command) || (isQuery(command) && command.sql.lock === 'update' && !run.transactionOf(command));
 }
 
-function gapText(before: Command, changes: Text, then: Text): Text {
-  return phrase(
+function gapAfter(
+  evidence: Evidence,
+  before: Command,
+  changes: Text,
+  then: Text,
+): Pick<Reaction, 'reaction' | 'since'> {
+  const reaction = phrase(
     'In {0}, {1}. Before it continued, {2}. Then {3}.',
     '在 {0} 中，{1}。它继续执行之前，{2}。随后 {3}。',
     taskText(before.task),
@@ -251,16 +253,18 @@ function gapText(before: Command, changes: Text, then: Text): Text {
     changes,
     then,
   );
+  return { reaction, since: effectTime(evidence, before) };
 }
 
 /** @param sameData Whether to consider only changes to the key or table that `before` used. */
 function changesBetween(
-  { allCommands, commands, run }: Evidence,
+  evidence: Evidence,
   before: Command,
   until: Command | number,
   sameData = false,
 ): Text | undefined {
-  const { time: from, process } = before.invoke;
+  const { allCommands, commands, run } = evidence;
+  const [from, process] = [effectTime(evidence, before), before.process];
   const [to, resumed] = typeof until === 'number' ? [until] : [endOf(until), until.task];
   const subject = subjectOf(before);
   const writes = allCommands.filter(
@@ -269,26 +273,31 @@ function changesBetween(
       one.task !== resumed &&
       !(one.process === process && isBackground(one)) &&
       isChange(one) &&
-      one.from < to &&
+      effectTime(evidence, one) < to &&
       // A read sees a transaction's write only after the commit.
       endOf(isRead(before) ? (run.commitOf(one) ?? one) : one) > from,
   );
   const related = writes.filter((one) => isSameData(one, before));
   const own = new Set(commands);
-  const shown = sameData || related.length > 0 ? related : writes.filter((one) => own.has(one));
-  const expired = run.states
-    .filter(({ cause, time, key }) => cause === 'expired' && time > from && time < to && (!sameData || key === subject))
-    .map(({ key }) => phrase('{0} expired', '{0} 已过期', quote(key)));
-  const others = [...Map.groupBy(shown, ({ task }): Task => task)]
-    .slice(-2)
-    .map(([task, sent]) =>
-      phrase(
-        '{0} sent {1}',
-        '{0} 发送了 {1}',
-        task.process === process ? phrase('a concurrent {0}', '并发的 {0}', quote(task.name)) : taskText(task),
-        listOf(sent.map(commandText), 3),
-      ),
-    );
-  const all = [...expired.slice(0, 1), ...new Map(others.map((one) => [one.en, one])).values()];
-  return all.length > 0 ? all.reduce((a, b) => phrase('{0} and {1}', '{0}，{1}', a, b)) : undefined;
+  const isUsedNext = (one: Command): boolean => !sameData && typeof until !== 'number' && isSameData(one, until);
+  const shown = writes.filter(
+    (one) => isUsedNext(one) || (sameData || related.length > 0 ? related.includes(one) : own.has(one)),
+  );
+  const expiry = run.states.find(
+    ({ cause, time, key }) => cause === 'expired' && time > from && time < to && (!sameData || key === subject),
+  );
+  const inOrder = shown.toSorted((a, b) => effectTime(evidence, a) - effectTime(evidence, b));
+  const events = [...Map.groupBy(inOrder, ({ task }): Task => task)].slice(-2).map(([task, sent]) => ({
+    time: Math.max(...sent.map((one) => effectTime(evidence, one))),
+    clause: phrase(
+      '{0} sent {1}',
+      '{0} 发送了 {1}',
+      task.process === process ? phrase('a concurrent {0}', '并发的 {0}', quote(task.name)) : taskText(task),
+      listOf(sent.map(commandText), 3),
+    ),
+  }));
+  if (expiry)
+    events.push({ time: expirationOf(run, expiry), clause: phrase('{0} expired', '{0} 已过期', quote(expiry.key)) });
+  const all = new Map(events.sort((a, b) => a.time - b.time).map(({ clause }) => [clause.en, clause]));
+  return all.size > 0 ? [...all.values()].reduce((a, b) => phrase('{0} and {1}', '{0}，{1}', a, b)) : undefined;
 }

@@ -18,7 +18,7 @@ export interface Parts<S> {
   readonly count: number;
   /** Returns the schedule with only the requests at these indexes, or undefined if it could not run. */
   keeping(indexes: readonly number[]): S | undefined;
-  /** The same requests without any fault, if a fault adds requests. The failure may need only those. */
+  /** The same requests without any fault, unless they are known to pass. The failure may need only those. */
   readonly faultFree?: S | undefined;
 }
 

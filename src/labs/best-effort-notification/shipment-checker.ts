@@ -3,18 +3,17 @@
  */
 
 import type { HistoryEvent } from '../../common/protocol/history.ts';
-import { changesOf, lastStates, operationOf } from '../../common/run-model/row-changes.ts';
-import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
+import { changesOf, lastStates } from '../../common/run-model/row-changes.ts';
+import { runModelOf } from '../../common/run-model/run-model.ts';
 import { formatInstant } from '../../common/text/run-times.ts';
-import { type Text, text } from '../../common/text/text.ts';
+import { text } from '../../common/text/text.ts';
 import { type CheckResult, passed, violated } from '../../engine/checkers/core/check-result.ts';
-import { findMiscount } from '../../engine/checkers/messaging/exactly-once.ts';
-import { blameEffects, effectsOf, type ObservedEffect } from '../../engine/checkers/messaging/message-effects.ts';
+import { checkExactlyOnce } from '../../engine/checkers/messaging/exactly-once.ts';
+import { blameEffects, type ObservedEffect } from '../../engine/checkers/messaging/message-effects.ts';
 import { receiver } from './harness.ts';
 import { orderIn, paymentIn, shipmentIn } from './tables.ts';
 
 export function checkShipments(events: readonly HistoryEvent[]): CheckResult {
-  const shipped = effectsOf(events, shipmentIn);
   // Every paid order must be shipped. A shipment is optional for a refunded order, because the order may have shipped
   // before the refund notification arrived.
   const wanted = lastStates(events).flatMap((state) => {
@@ -32,57 +31,13 @@ export function checkShipments(events: readonly HistoryEvent[]): CheckResult {
     );
     return violated('shipped-after-refund', sentence, blameEffects(run, late.found));
   }
-  const miscount = findMiscount(shipped, wanted);
-  switch (miscount?.kind) {
-    case 'twice': {
-      const { first, second } = miscount;
-      const [a, b] = [formatInstant(first.state.time), formatInstant(second.state.time)];
-      const sentence = text(
-        `Two books were shipped for ${first.id}: at ${a.en} and at ${b.en}.`,
-        `${first.id} 发了两次货：在${a['zh-cn']}发了一次，在${b['zh-cn']}又发了一次。`,
-      );
-      return {
-        ...violated('duplicate-effect', sentence, blameEffects(run, first, second)),
-        cause: causeOf(run, second),
-      };
-    }
-    case 'unwanted': {
-      const { found } = miscount;
-      const sentence = text(
-        `A book was shipped for ${found.id}, but that order was never paid.`,
-        `${found.id} 没有人付款，却发了货。`,
-      );
-      return violated('unconfirmed-effect', sentence, blameEffects(run, found));
-    }
-    case 'never': {
-      const { id } = miscount.wanted;
-      const sentence = text(`${id} was paid, but no book was shipped for it.`, `${id} 已付款，却没有发货。`);
-      return violated('missing-effect', sentence, { ids: [id] });
-    }
-    default: {
-      const sentence =
-        shipped.length === 1
-          ? text('One book was shipped.', '发货一次。')
-          : text(
-              `${shipped.length === 0 ? 'No' : `In total, ${shipped.length}`} books were shipped.`,
-              shipped.length === 0 ? '没有发货。' : `发货 ${shipped.length} 次。`,
-            );
-      return passed('exactly-once', sentence);
-    }
-  }
-}
-
-function causeOf(run: RunModel, { state }: ObservedEffect): Text {
-  const isReconcile = operationOf(run.operations, state)?.invoke.operation === 'reconcile';
-  return isReconcile
-    ? text(
-        `During reconciliation, ${receiver} reapplied a payment that it had already processed.`,
-        `${receiver} 主动查询时，把已经处理过的付款又处理了一遍。`,
-      )
-    : text(
-        `The notification was delivered again, and ${receiver} did not recognize it as a duplicate.`,
-        `同一条通知又来了一次，${receiver} 当成了新的。`,
-      );
+  const result = checkExactlyOnce(events, { effect: shipmentIn, wanted: () => wanted });
+  if (result.outcome !== 'violated')
+    return passed('exactly-once', text('Each paid order shipped once.', '每笔已付款的订单各发货一次。'));
+  if (result.name !== 'unconfirmed-effect') return result;
+  const id = result.ids?.[0];
+  const sentence = text(`A book was shipped for ${id}, but that order was never paid.`, `${id} 没有人付款，却发了货。`);
+  return { ...result, sentence };
 }
 
 /** Returns the first shipment made after its order was marked as refunded, and the time of that refund. */

@@ -24,12 +24,11 @@ export const summarize: Summarizer = (run) => {
 
 /** Returns undefined unless the verdict is about this payment. */
 function explainFailure(run: CheckedRun, payment: PaymentTrace): Explanation | undefined {
-  const { name, interval } = run.verdict;
-  const { status, recorded, shipments } = payment;
-  if (name === 'services-disagree' && status !== recorded) return explainDisagreement(run, payment);
-  if (name === 'missing-effect' && status === 'paid' && shipments.length === 0) return explainUnshipped(run, payment);
-  if (name !== 'duplicate-effect' || !interval || shipments[1]?.time !== interval.to) return undefined;
-  return explainDuplicate(run, payment);
+  const { name, ids } = run.verdict;
+  if (!ids?.includes(payment.id)) return undefined;
+  if (name === 'services-disagree') return explainDisagreement(run, payment);
+  if (name === 'missing-effect') return explainUnshipped(run, payment);
+  return name === 'duplicate-effect' ? explainDuplicate(run, payment) : undefined;
 }
 
 function summarizePayment(payment: PaymentTrace, explanation: Explanation): Explanation {

@@ -48,7 +48,12 @@ export function explainStaleRead({ model }: Prices, read: Read, update: Update):
       `${writer} committed ${price}${exit ? ' and crashed' : ''}. Neither update() nor relay() invalidated the entry, so the cache kept ${old}.`,
       `${writer} 提交了 ${price}${exit ? '，随后宕机' : ''}。update() 和 relay() 都没有让缓存失效，缓存里一直是 ${old}。`,
     );
-    return { reason, decisive: commit, evidence };
+    const advice = text(
+      'Store the invalidation in the transaction that changes the price, and let relay() complete it.',
+      '请在修改价格的事务里保存失效记录，再由 relay() 完成失效。',
+    );
+    const hasRelay = model.named('relay').some((relay) => model.childrenOf(relay).length > 0);
+    return { reason, advice: exit && !hasRelay ? advice : undefined, decisive: commit, evidence };
   }
   if (fill && last.from < fill.from && fill.from < commit.from) {
     const reason = text(

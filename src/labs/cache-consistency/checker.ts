@@ -106,9 +106,14 @@ function checkReads(prices: Prices): CheckResult | undefined {
     `The price of the ${read.product} changed to ${update.price}, but a later read still returned ${read.price}.`,
     `${read.product} 的价格已改为 ${update.price}，之后的读取却仍然返回 ${read.price}。`,
   );
-  const { reason, decisive } = explainStaleRead(prices, read, update);
+  const { reason, advice, decisive } = explainStaleRead(prices, read, update);
   const operations = [update.call.op, read.call.op];
-  return violated('stale-cache', sentence, { cause: reason, ...blameCommands(prices.model, decisive), operations });
+  return violated('stale-cache', sentence, {
+    cause: reason,
+    advice,
+    ...blameCommands(prices.model, decisive),
+    operations,
+  });
 }
 
 /** Finds a price that was loaded twice within a minute, although nothing could have disturbed its entry. */

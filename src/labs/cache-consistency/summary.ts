@@ -1,7 +1,7 @@
 /** Summarizes which price the readers saw, or how many of them reached the database. */
 
 import { text } from '../../common/text/text.ts';
-import { type CheckedRun, checkerCause, type Explanation, type Summarizer } from '../../course/summarize-run.ts';
+import type { CheckedRun, Explanation, Summarizer } from '../../course/summarize-run.ts';
 import { compared } from '../../course/workloads/summaries/compared-values.ts';
 import { explainFreshRead, explainStaleRead } from './causes.ts';
 import { findWrongRead } from './checker.ts';
@@ -34,7 +34,6 @@ function summarizeRebuild(run: CheckedRun, { model, reads }: Prices): Explanatio
   const values = [compared(text('Readers that queried Postgres', '查询 Postgres 的读请求数'), 0, queries.length, 1)];
   if (run.verdict.outcome === 'violated')
     return {
-      reason: checkerCause(run),
       decisive: model.operations.get(run.verdict.guilty ?? -1),
       evidence: queries,
       values,

@@ -1,7 +1,7 @@
 /** Compares the registries by how each lookup behaved during the partition, not by the product's reputation. */
 
 import { joinSentences, type Text, text } from '../../common/text/text.ts';
-import { type Claim, checkerCause, claim, type Summarizer } from '../../course/summarize-run.ts';
+import { type Claim, claim, type Summarizer } from '../../course/summarize-run.ts';
 import {
   addressRow,
   ap,
@@ -72,7 +72,7 @@ export const summarize: Summarizer = (run) => {
     return lookupRow(label, lookup, wrong);
   });
   const isUnpartitioned = !decisive.wrong && results.every(({ lookup }) => !lookup.partition);
-  const fallback = isUnpartitioned ? noTradeOff : checkerCause(run);
+  const fallback = isUnpartitioned ? noTradeOff : (verdict.cause ?? verdict.sentence);
   return {
     consequence: isExplained ? consequenceOf(results) : verdict.sentence,
     reason: isExplained ? explain(results) : [fallback],

@@ -3,9 +3,7 @@
  * has at least one live, registered instance.
  */
 
-import type { HistoryEvent, ServerState } from '../../common/protocol/history.ts';
-import { activeFaults, statesByService } from '../../common/run-model/history-indexes.ts';
-import { memoized } from '../../common/run-model/interval-index.ts';
+import type { HistoryEvent } from '../../common/protocol/history.ts';
 import type { FaultInterval, Operation, RunOperation } from '../../common/run-model/model-types.ts';
 import { endOf, succeeded } from '../../common/run-model/operations.ts';
 import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
@@ -41,7 +39,6 @@ function checkAttempts(run: RunModel, refused?: number | null): CheckResult {
   const listedAt = firstListings(own);
   const wasListed = ({ invoke }: Operation): boolean =>
     (listedAt.get(invoke.service) ?? Number.POSITIVE_INFINITY) <= invoke.time;
-  const explainFailure = failureExplainer(run.received);
   const checked = own.flatMap(({ invoke: pay, completion }): CheckResult[] => {
     if (pay.operation !== 'pay' || !completion) return [];
     const { id } = pay.value as { id: string };
@@ -69,14 +66,13 @@ function checkAttempts(run: RunModel, refused?: number | null): CheckResult {
       return [broken('duplicate-effect', sentence, renamed)];
     }
     const failed = commands.find((command) => !succeeded(command));
-    const cause = failed && explainFailure(failed).cause;
     if (!charged) {
       if (refused !== undefined && refused !== pay.op) return [];
       const sentence = text(
         `${id} was not paid, although a payments instance was available.`,
         `${id} 付款失败，可 payments 明明有可用的实例。`,
       );
-      return [{ ...broken('needless-refusal', sentence, failed), ...(cause && { cause }) }];
+      return [broken('needless-refusal', sentence, failed)];
     }
     const { service } = charged;
     if (refused === pay.op) {
@@ -86,13 +82,8 @@ function checkAttempts(run: RunModel, refused?: number | null): CheckResult {
       );
       return [broken('needless-refusal', sentence, charged)];
     }
-    const sentence = cause
-      ? text(
-          `${cause.en} Even so, the payment for ${id} reached ${service}.`,
-          `${cause['zh-cn']}${id} 仍然在 ${service} 付款成功。`,
-        )
-      : text('Every payment reached a live instance.', '每笔付款都送到了可用的实例。');
-    return [passed(cause ? 'found-another-way' : 'all-served', sentence)];
+    const sentence = text('Every payment reached a live instance.', '每笔付款都送到了可用的实例。');
+    return [passed(failed ? 'found-another-way' : 'all-served', sentence)];
   });
   const none = text('No payment request completed.', '没有一笔付款走完。');
   return (
@@ -142,58 +133,4 @@ export function restartIn(run: RunModel): Restart | undefined {
 
 export function isDuring({ kill, registration }: Restart, operation: Operation): boolean {
   return endOf(operation) >= kill.from && operation.invoke.time <= registration.from;
-}
-
-/** The reason that a command failed. */
-export interface Failure {
-  readonly kind: 'registry-unreachable' | 'stale-list' | 'expired-lease' | 'restarting' | 'no-response';
-  readonly cause: Text;
-  /** The server state that shows the cause. */
-  readonly state?: ServerState | undefined;
-}
-
-/** Returns a function that explains why a command failed, based on the recorded server state. */
-export function failureExplainer(events: readonly HistoryEvent[]): (failed: Operation) => Failure {
-  const states = memoized((key: string) => statesByService(events, key));
-  const faultAt = activeFaults(events);
-  const restart = restartIn(runModelOf(events));
-  return (failed) => {
-    const { service = '', time } = failed.invoke;
-    if (!isCall(failed))
-      return {
-        kind: 'registry-unreachable',
-        cause: text(`checkout could not reach ${service}.`, `checkout 连不上 ${service}。`),
-      };
-    const stateOf = (server: string, key: string): ServerState | undefined =>
-      states(key)(server).findLast({ to: time });
-    const has = (state: ServerState | undefined): boolean => state?.value?.includes(service) === true;
-    const [peerList, overdue] = [stateOf('eureka-1', 'payments'), stateOf('eureka-2', 'overdue/payments')];
-    if (faultAt('eureka-2', time) && has(stateOf('eureka-2', 'payments')) && !has(peerList)) {
-      const cause = text(
-        `${service} had deregistered, but eureka-2 was isolated and still listed it.`,
-        `${service} 已经下线，可 eureka-2 被断开了，列表里还有它。`,
-      );
-      return { kind: 'stale-list', cause, state: peerList };
-    }
-    if (restart?.kill.target === service && isDuring(restart, failed)) {
-      const state = stateOf('eureka-2', 'payments');
-      const cause = has(state)
-        ? text(
-            `${service} was restarting, but eureka-2 still listed it.`,
-            `${service} 正在重启，可 eureka-2 的列表里还有它。`,
-          )
-        : text(
-            `checkout called ${service} during its restart, although eureka-2 no longer listed it.`,
-            `${service} 正在重启，eureka-2 的列表里也没有它了，checkout 却仍然调用了它。`,
-          );
-      return { kind: 'restarting', cause, state };
-    }
-    if (!has(overdue))
-      return { kind: 'no-response', cause: text(`${service} did not respond.`, `${service} 没有响应。`) };
-    const cause = text(
-      `${service} had crashed and its lease had expired, but Eureka still listed it.`,
-      `${service} 已经宕机，租约也过期了，Eureka 却没有剔除它。`,
-    );
-    return { kind: 'expired-lease', cause, state: overdue };
-  };
 }

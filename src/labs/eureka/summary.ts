@@ -6,18 +6,13 @@ import type { RunOperation } from '../../common/run-model/model-types.ts';
 import { endOf, succeeded } from '../../common/run-model/operations.ts';
 import { formatDuration } from '../../common/text/duration.ts';
 import { type Text, text } from '../../common/text/text.ts';
-import {
-  type CheckedRun,
-  type Claim,
-  checkerCause,
-  claim,
-  type Explanation,
-  type Summarizer,
-} from '../../course/summarize-run.ts';
+import { type CheckedRun, type Claim, claim, type Explanation, type Summarizer } from '../../course/summarize-run.ts';
 import { ap } from '../../course/workloads/registry/lookup-context.ts';
 import { compared, none } from '../../course/workloads/summaries/compared-values.ts';
 import { formatList } from '../../engine/checkers/core/message-formatting.ts';
-import { type Failure, failureExplainer, isCall, isDuring, restartIn, unpaidIn } from './checker.ts';
+import { isCall, isDuring, restartIn, unpaidIn } from './checker.ts';
+import type { Failure } from './failed-commands.ts';
+import { failureOf } from './failed-commands.ts';
 import { instances, servers } from './harness.ts';
 
 interface Payment {
@@ -113,11 +108,11 @@ const tradeOffs: Partial<Record<Failure['kind'], Text>> = {
   ),
 };
 
-function explainFailure({ events }: CheckedRun, { failed, lists }: Payment): (Claim | undefined)[] {
+function explainFailure(run: CheckedRun, { failed, lists }: Payment): (Claim | undefined)[] {
   if (!failed) return [];
-  const { kind, cause, state } = failureExplainer(events)(failed);
+  const { kind, cause, state } = failureOf(run, failed);
   const { process, service = '', time } = failed.invoke;
-  const faultAt = activeFaults(events);
+  const faultAt = activeFaults(run.events);
   const faults = [service, `${process}>${service}`, ...servers].map((target) => faultAt(target, time));
   return [claim(cause, ...faults, state, lists[0], failed), tradeOffs[kind]];
 }
@@ -159,7 +154,7 @@ function explainUnpaid(run: CheckedRun, payment: Payment): Explanation {
       servers.some((server) => listAt(run, server, time)?.includes(one)),
   );
   if (!untried || !failed || (calls.length === 0 && payment.lists.length > 0))
-    return { reason: checkerCause(run), decisive };
+    return { reason: explainFailure(run, payment), decisive };
   const reaction =
     calls.length > 0
       ? text(

@@ -1,14 +1,14 @@
 /** Relates each charge to the requests, commands and faults that involve its idempotency key. */
 
-import type { Fault } from '../../common/protocol/history.ts';
+import type { Fault, ServerState } from '../../common/protocol/history.ts';
 import type { RunOperation } from '../../common/run-model/model-types.ts';
-import { type Operation, succeeded } from '../../common/run-model/operations.ts';
+import { endOf, type Operation, succeeded } from '../../common/run-model/operations.ts';
 import { operationOf } from '../../common/run-model/row-changes.ts';
+import type { RunModel } from '../../common/run-model/run-model.ts';
 import type { CheckedRun } from '../../course/summarize-run.ts';
 import type { Answer } from './charge.ts';
 import { balancerName } from './instances.ts';
 import type { Charge } from './payment-history.ts';
-import { faultsOf, paymentKeyOf, wasInterrupted } from './violation-causes.ts';
 
 /** A charge, together with the other requests that had the same idempotency key. */
 export interface ChargedKey extends CheckedRun {
@@ -39,14 +39,26 @@ export function finalDuplicate({ duplicates }: ChargedKey): Operation | undefine
   return duplicates.findLast((one) => [201, 422].includes(answerOf(one)?.status ?? 0));
 }
 
-export function crashOf({ events, original }: ChargedKey): Fault | undefined {
-  return succeeded(original) ? undefined : faultsOf(events, 'kill').find((kill) => wasInterrupted(original, kill));
+/** Returns the fault that killed an instance during a request. */
+export function crashDuring(model: RunModel, request: Operation): Fault | undefined {
+  const { process, time } = request.invoke;
+  const kill = model
+    .faultsOf('kill')
+    .find(({ target, from }) => target === process && time <= from && from <= endOf(request));
+  return succeeded(request) ? undefined : kill?.begin;
 }
 
-export function dataLossBefore({ events, charge }: ChargedKey, { invoke }: Operation): Fault | undefined {
-  return faultsOf(events, 'restart-empty').find(
-    ({ target, time }) => target === 'redis' && time > charge.made && time < invoke.time,
-  );
+export function dataLossBefore({ model, charge }: ChargedKey, { invoke }: Operation): Fault | undefined {
+  return model
+    .faultsOf('restart-empty')
+    .find(({ target, from }) => target === 'redis' && from > charge.made && from < invoke.time)?.begin;
+}
+
+export const paymentKeyOf = ({ invoke }: Operation): string | undefined => Object(invoke.value).key;
+
+/** Returns the changes to the rows and Redis keys that are named after an idempotency key. */
+export function recordsOf({ states }: RunModel, key: string): ServerState[] {
+  return states.filter((one) => one.cause !== 'seen' && one.key.split(/[^\w-]/).includes(key));
 }
 
 export function keyCommands({ model, key }: ChargedKey, request: Operation): RunOperation[] {

@@ -4,8 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { HistoryEvent } from '../../common/protocol/history.ts';
 import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
 import { formatMoney } from '../../common/text/money.ts';
-import { formatInstant } from '../../common/text/run-times.ts';
-import { joinSentences, type Text, text } from '../../common/text/text.ts';
+import { type Text, text } from '../../common/text/text.ts';
 import { totalOf } from '../../course/workloads/summaries/customer-orders.ts';
 import { blame, blameWrites } from '../../engine/checkers/core/blame.ts';
 import {
@@ -16,7 +15,7 @@ import {
   violated,
 } from '../../engine/checkers/core/check-result.ts';
 import { allOf } from '../../engine/checkers/core/combine-checks.ts';
-import { formatList, formatTimes } from '../../engine/checkers/core/message-formatting.ts';
+import { formatTimes } from '../../engine/checkers/core/message-formatting.ts';
 import { findMismatch, tooManyOrders, violationOf } from '../../engine/checkers/core/model/check-model.ts';
 import { checkMoneyConserved } from '../../engine/checkers/transactions/money-conservation.ts';
 import { paymentModel, subjectOf } from './model.ts';
@@ -30,7 +29,6 @@ import {
   describeResponse,
   moneyIn,
 } from './payment-history.ts';
-import { explainAbandonedKey, explainDoubleCharge } from './violation-causes.ts';
 
 export function checkIdempotency(events: readonly HistoryEvent[]): CheckResult {
   const run = runModelOf(events);
@@ -54,7 +52,7 @@ export function checkIdempotency(events: readonly HistoryEvent[]): CheckResult {
   if (explained) return explained;
   if (mismatch && money.outcome !== 'violated')
     return violationOf(run, mismatch, mismatch.call ? undefined : 'wrong-balance');
-  return allOf(found ? tooManyOrders : holds(requests, charges), money);
+  return allOf(found ? tooManyOrders : idempotent, money);
 }
 
 type FirstCharge = (order: string) => Charge | undefined;
@@ -83,17 +81,9 @@ function findDoubleCharge(
     `Ann was charged ${formatTimes(all.length)} for ${order}: ${paid} instead of ${due}.`,
     `Ann 的 ${order} 被扣了 ${all.length} 次款：应付 ${due}，实扣 ${paid}。`,
   );
-  const [a, b] = [describeCharge(first), describeCharge(second)];
-  const evidence = text(`${a.en}, and then ${b.en}.`, `${a['zh-cn']}，随后 ${b['zh-cn']}。`);
-  const cause = joinSentences([evidence, explainDoubleCharge(run, first, second)]);
   const interval = { from: first.made, to: Math.max(first.made, second.made) };
-  const proof = { cause, ...blameWrites(run, first.state, second.state), ids: [order], interval };
+  const proof = { ...blameWrites(run, first.state, second.state), ids: [order], interval };
   return violated('duplicate-effect', sentence, proof);
-}
-
-function describeCharge({ amount, made, state: { by = '?' } }: Charge): Text {
-  const [sum, at] = [formatMoney(amount), formatInstant(made)];
-  return text(`${by} charged ${sum} at ${at.en}`, `${by} 在${at['zh-cn']}扣了 ${sum}`);
 }
 
 /** Names what is wrong with a response. Returns undefined if the response matches its charge. */
@@ -108,26 +98,35 @@ function explainResponse(
   const [sum, response] = [formatMoney(amount), describeResponse(answer)];
   const by = one.served?.invoke.process ?? 'balancer';
   const wrong = (name: string, sentence: Text, cause?: Text): CheckResult =>
-    violated(name, sentence, { cause, ...blameHandler(run, one), ids: [name === 'reused-key-accepted' ? key : order] });
+    violated(name, sentence, {
+      cause,
+      ...blameHandler(run, one),
+      ids: name === 'reused-key-accepted' ? [key, order] : [order],
+    });
 
   const charge = firstCharge(order);
   const related = requests.filter((other) => other.payment.key === key);
   // A concurrent request can claim the key before the one that arrived first.
   const isCharged = ({ payment }: CompletedRequest): boolean => firstCharge(payment.order)?.amount === payment.amount;
   const first = related.find((other) => other.answer.status === 402) ?? related.find(isCharged) ?? related[0] ?? one;
-  const changed = changeOf(first.payment, payment, charge);
+  const changed = first.payment.amount !== amount || first.payment.order !== order;
   if (changed && answer.status !== 422) {
-    return wrong(
-      'reused-key-accepted',
-      text(
-        `${key} was reused ${changed.how.en}, but ${by} did not detect the mismatch and returned ${response}.`,
-        `${key} 被再次使用时，${changed.how['zh-cn']}，${by} 却没有发现，返回了 ${response}。`,
-      ),
-      text(
-        `An idempotency key identifies exactly one request. ${changed.why.en}`,
-        `一个 key 只能对应一个请求。${changed.why['zh-cn']}`,
-      ),
+    const paid = formatMoney(charge?.amount ?? 0);
+    const sentence =
+      answer.status === 201 && paid !== sum
+        ? text(
+            `Ann's payment of ${sum} for ${order} was confirmed, but she was charged ${paid}.`,
+            `Ann 为 ${order} 支付 ${sum} 的请求返回成功，实际却扣了 ${paid}。`,
+          )
+        : text(
+            `${key} was reused for another payment, which got the response ${response}.`,
+            `另一笔付款复用了 ${key}，得到的响应是 ${response}。`,
+          );
+    const cause = text(
+      `${by} did not detect that the idempotency key belonged to a different request, and returned ${answer.status} instead of 422.`,
+      `${by} 没有发现这个幂等键属于另一个请求，返回了 ${answer.status}，而不是 422。`,
     );
+    return wrong('reused-key-accepted', sentence, cause);
   }
   if (!changed && first.answer.status === 402 && answer.status !== 402) {
     return wrong(
@@ -146,18 +145,14 @@ function explainResponse(
     const sentence =
       answer.status === 201
         ? text(
-            `${by} returned ${response} for ${order}, but nothing was charged.`,
-            `${by} 对 ${order} 返回 ${response}，其实没有扣款。`,
+            `Ann's payment for ${order} was confirmed but never charged.`,
+            `Ann 的 ${order} 显示付款成功，其实没有扣款。`,
           )
         : text(
-            `${order} could not be paid. The last response was ${response}.`,
-            `${order} 付不了款：最后得到的响应是 ${response}。`,
+            `Ann could not pay for ${order}. The last response was ${response}.`,
+            `Ann 的 ${order} 付不了款：最后得到的响应是 ${response}。`,
           );
-    return wrong(
-      answer.status === 201 ? 'false-success' : 'never-succeeded',
-      sentence,
-      explainAbandonedKey(run.received, run.operations, key),
-    );
+    return wrong(answer.status === 201 ? 'false-success' : 'never-succeeded', sentence);
   }
   if (charge.amount !== amount)
     return wrong(
@@ -194,33 +189,6 @@ function explainResponse(
   );
 }
 
-/** Describes how a payment differs from the first payment with the same key. Returns undefined if they match. */
-function changeOf(
-  first: CompletedRequest['payment'],
-  { order, amount }: CompletedRequest['payment'],
-  charge: Charge | undefined,
-): { readonly how: Text; readonly why: Text } | undefined {
-  if (first.amount !== amount) {
-    const [before, sum, charged] = [
-      formatMoney(first.amount),
-      formatMoney(amount),
-      charge && formatMoney(charge.amount),
-    ];
-    return {
-      how: text(`with ${sum} instead of ${before}`, `金额从 ${before} 变成了 ${sum}`),
-      why: text(
-        `Ann was charged ${charged ?? 'nothing'} for ${order}.`,
-        `${order} 实际${charged ? `扣款 ${charged}` : '没有扣款'}。`,
-      ),
-    };
-  }
-  if (first.order === order) return undefined;
-  return {
-    how: text(`for ${order} instead of ${first.order}`, `订单从 ${first.order} 变成了 ${order}`),
-    why: text('Compare every field of the request, not just the amount.', '要比较请求的全部内容，不能只看金额。'),
-  };
-}
-
 function blameHandler(run: RunModel, { op, served }: CompletedRequest): Proof {
   const request = run.operations.get(op);
   const from = (served ?? request)?.invoke.time ?? 0;
@@ -230,18 +198,10 @@ function blameHandler(run: RunModel, { op, served }: CompletedRequest): Proof {
   return { operations: [served?.invoke.op ?? op], ...blamed, interval: { from, to: request?.to ?? from } };
 }
 
-function holds(requests: readonly CompletedRequest[], charges: readonly Charge[]): CheckResult {
-  const paid = formatList(charges.map(({ order, amount }) => `${order} (${formatMoney(amount)})`));
-  const refused = requests.some(({ answer }) => answer.status === 422);
-  const rest = refused
-    ? text(
-        ' A request that reused a key with different parameters was rejected.',
-        '复用幂等键但参数不同的请求被拒绝了。',
-      )
-    : text('', '');
-  const sentence = text(
-    `Ann was charged exactly once ${charges.length > 1 ? 'each ' : ''}for ${paid.en}. Identical requests got the same response.${rest.en}`,
-    `只扣了一次款：${paid['zh-cn']}。同样的请求，得到的都是同一个响应。${rest['zh-cn']}`,
-  );
-  return passed('idempotent', sentence);
-}
+const idempotent = passed(
+  'idempotent',
+  text(
+    'No payment was charged twice, and identical requests got the same response.',
+    '没有重复扣款，同样的请求得到的都是同一个响应。',
+  ),
+);

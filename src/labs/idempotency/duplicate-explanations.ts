@@ -8,9 +8,9 @@ import { text } from '../../common/text/text.ts';
 import { type Claim, claim, type Explanation, lockWaits } from '../../course/summarize-run.ts';
 import { firstSkippedWrite } from '../../course/workloads/summaries/guarding-writes.ts';
 import { formatList } from '../../engine/checkers/core/message-formatting.ts';
+import { recordWithWrites } from '../../engine/diagnosis/operation-reactions.ts';
 import type { Payment } from './charge.ts';
-import { answerOf, type ChargedKey, crashOf, dataLossBefore, keyCommands } from './charged-keys.ts';
-import { recordsOf } from './violation-causes.ts';
+import { answerOf, type ChargedKey, crashDuring, dataLossBefore, keyCommands, recordsOf } from './charged-keys.ts';
 
 function rowsOf({ completion }: Operation): number | undefined {
   return Object(completion?.value).rows?.length;
@@ -43,7 +43,7 @@ export function describeDuplicate(charged: ChargedKey, duplicate: Operation): Cl
       ),
       ...evidence,
     );
-  const crash = crashOf(charged);
+  const crash = crashDuring(model, original);
   if (!call || succeeded(call) || !(crash || succeeded(original)))
     return claim(text('The same payment was sent again.', '同一笔付款又发了一次。'), ...evidence);
   const sentence = crash
@@ -58,20 +58,34 @@ export function describeDuplicate(charged: ChargedKey, duplicate: Operation): Cl
   return claim(sentence, ...evidence, crash ?? call.completion);
 }
 
-/** Explains why the key did not prevent the second charge, or returns undefined if the history does not show why. */
-export function explainSecondCharge(first: ChargedKey, second: ChargedKey): Claim | undefined {
-  if (first.original === second.original || first.key !== second.key) return undefined;
-  const { events, key } = first;
-  const { process, time } = second.original.invoke;
-  const [earlier, later] = [keyCommands(first, first.original), keyCommands(first, second.original)];
-  if (earlier.length + later.length === 0)
-    return text(
+/** Explains why the key did not prevent the second charge. */
+export function explainSecondCharge(first: ChargedKey, second: ChargedKey): Pick<Explanation, 'reason' | 'advice'> {
+  const { process } = second.original.invoke;
+  if (first.original === second.original) {
+    const reason = text(
+      `${process} committed both charges while handling a single request.`,
+      `${process} 在处理同一个请求时提交了两次扣款。`,
+    );
+    return { reason };
+  }
+  const trigger = describeDuplicate(first, second.original);
+  if ([first, second].every(({ original }) => keyCommands(first, original).length === 0)) {
+    const unused = text(
       `No command stored or checked the idempotency key, so ${process} charged again.`,
       `没有任何命令保存或检查幂等键，${process} 就又扣了一次款。`,
     );
-  const records = recordsOf(events, key);
+    return { reason: [trigger, unused], advice: recordWithWrites };
+  }
+  return { reason: [trigger, keyOutsideTransaction(first, second) ?? undetectedKey(first, second)] };
+}
+
+/** Recognizes a key that was not committed together with the first charge. */
+function keyOutsideTransaction(first: ChargedKey, second: ChargedKey): Claim | undefined {
+  const { process, time } = second.original.invoke;
+  const later = keyCommands(first, second.original);
+  const records = recordsOf(first.model, first.key);
   const stored = records.filter((state) => state.value !== null && writtenAt(state) < time);
-  const isOnlyInRedis = stored.length > 0 && stored.every(({ service }) => service === 'redis');
+  const isOnlyInRedis = [...stored, ...later].every(({ service }) => service === 'redis');
   const loss = dataLossBefore(first, second.original);
   if (isOnlyInRedis && loss) {
     const sentence = text(
@@ -89,28 +103,45 @@ export function explainSecondCharge(first: ChargedKey, second: ChargedKey): Clai
     return claim(sentence, stored.at(-1), expired);
   }
   // An unrecognized record could be this key under another name.
-  if (records.length > 0 && stored.length === 0 && crashOf(first)) {
-    const sentence = text(
-      `The idempotency key was not committed in the charge's transaction, so ${process} found no key and charged again.`,
-      `幂等键没有和扣款在同一个事务里提交，${process} 查不到它，就又扣了一次款。`,
-    );
-    return claim(sentence, later[0]);
-  }
+  if (records.length === 0 || stored.length > 0 || !crashDuring(first.model, first.original)) return undefined;
+  const sentence = text(
+    `The idempotency key was not committed in the charge's transaction, so ${process} found no key and charged again.`,
+    `幂等键没有和扣款在同一个事务里提交，${process} 查不到它，就又扣了一次款。`,
+  );
+  return claim(sentence, later[0]);
+}
+
+/** Describes the state of the key when the second request failed to detect it. */
+function undetectedKey(first: ChargedKey, second: ChargedKey): Claim {
+  const { model, key } = first;
+  const { process, time } = second.original.invoke;
+  const records = recordsOf(model, key);
   const storedAt = Math.max(first.charge.made, records[0] ? writtenAt(records[0]) : 0);
+  const [earlier, later] = [first, second].map(({ original }) => keyCommands(first, original)[0]);
   const isMiss = (one: Operation | undefined): boolean =>
     one !== undefined && sqlOf(one)?.kind === 'query' && rowsOf(one) === 0 && one.invoke.time < storedAt;
-  const isSameLookup = String(earlier[0]?.invoke.value) === String(later[0]?.invoke.value);
-  if (!isSameLookup || !isMiss(earlier[0]) || !isMiss(later[0])) return undefined;
-  const sentence = text(
-    'Both looked up the idempotency key before either had stored it (a check-then-act race), so both charged.',
-    '两边都在幂等键写入之前查询（先查后写的竞态），于是都扣了款。',
-  );
-  return claim(sentence, earlier[0], later[0]);
+  if (String(earlier?.args) === String(later?.args) && isMiss(earlier) && isMiss(later)) {
+    const sentence = text(
+      'Both looked up the idempotency key before either had stored it (a check-then-act race), so both charged.',
+      '两边都在幂等键写入之前查询（先查后写的竞态），于是都扣了款。',
+    );
+    return claim(sentence, earlier, later);
+  }
+  if (time < storedAt && time < endOf(first.original))
+    return text('Neither detected the duplicate, so both charged.', '两边都没有发现请求重复，于是都扣了款。');
+  // The second request may store the key itself, so only removals count once it has started.
+  const record = records.findLast((state) => writtenAt(state) < (state.value === null ? second.charge.made : time));
+  const state = !record
+    ? text(`The history shows no record of \`${key}\`, and`, `历史记录显示存储中没有 \`${key}\`，`)
+    : record.value === null
+      ? text(`The record of \`${key}\` had been removed, so`, `\`${key}\` 的记录已被清除，`)
+      : text(`Although \`${key}\` was already stored,`, `尽管 \`${key}\` 已有记录，`);
+  return claim(text(`${state.en} ${process} charged again.`, `${state['zh-cn']}${process} 又扣了一次款。`), record);
 }
 
 /** Explains how a duplicate was answered without a second charge. */
 export function explainDeduplication(charged: ChargedKey, duplicate: Operation): Explanation {
-  const { events, model, key, charge, duplicates } = charged;
+  const { model, key, charge, duplicates } = charged;
   const { process } = duplicate.invoke;
   const call = model.parentOf(duplicate);
   const decisive = call?.completion ?? duplicate.completion;
@@ -126,7 +157,7 @@ export function explainDeduplication(charged: ChargedKey, duplicate: Operation):
   // The load balancer retries after a 409, so the duplicate may have first arrived at another instance.
   const arrival =
     duplicates.find((one) => call && model.parentOf(one)?.invoke.parent === call.invoke.parent) ?? duplicate;
-  const record = recordsOf(events, key).findLast(
+  const record = recordsOf(model, key).findLast(
     ({ transaction }) => transaction && transaction === charge.state.transaction,
   );
   const store = read?.service === 'redis' ? 'Redis' : 'Postgres';

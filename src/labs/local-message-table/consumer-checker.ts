@@ -7,12 +7,12 @@ import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
 import { mentionsId } from '../../common/run-model/run-queries.ts';
 import { text } from '../../common/text/text.ts';
 import { committedOrders, type Order, withdrawalIn } from '../../course/workloads/messaging/stock-withdrawals.ts';
+import { checkWithdrawals } from '../../course/workloads/messaging/withdrawal-checker.ts';
 import { rowOf } from '../../course/workloads/services/table-rows.ts';
 import { blameCommands, blameWrites } from '../../engine/checkers/core/blame.ts';
 import { type CheckResult, violated } from '../../engine/checkers/core/check-result.ts';
 import { checkKeyOrder } from '../../engine/checkers/messaging/per-key-order.ts';
 import { checkPoisonMessage } from '../../engine/checkers/messaging/poison-message.ts';
-import { checkDelivery } from './checker.ts';
 import { orderIdIn, parked, unhandledOrders } from './harness.ts';
 import { isPoison, maxFailures } from './model.ts';
 
@@ -21,7 +21,7 @@ type OutboxRow = { readonly id: number; readonly key: string; readonly number: n
 export function checkConsumer(events: readonly HistoryEvent[]): CheckResult {
   const states = lastStates(events);
   const [first] = unhandledOrders(states);
-  const result = checkDelivery(events, () =>
+  const result = checkWithdrawals(events, () =>
     committedOrders(events).map((one) => ({ ...one, certain: one.id === first?.id })),
   );
   const run = runModelOf(events);

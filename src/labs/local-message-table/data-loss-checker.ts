@@ -2,12 +2,14 @@
 
 import type { Fault, HistoryEvent } from '../../common/protocol/history.ts';
 import type { Operation } from '../../common/run-model/model-types.ts';
+import { endOf, succeeded } from '../../common/run-model/operations.ts';
 import { changesOf } from '../../common/run-model/row-changes.ts';
 import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
+import { mentionsId } from '../../common/run-model/run-queries.ts';
 import { formatDuration } from '../../common/text/duration.ts';
 import { text } from '../../common/text/text.ts';
 import type { CheckResult } from '../../engine/checkers/core/check-result.ts';
-import { checkDelivery, sendsOf } from './checker.ts';
+import { checkDelivery } from './checker.ts';
 import { orderIdIn } from './harness.ts';
 import { stream } from './tables.ts';
 
@@ -30,9 +32,9 @@ export function lossIn(run: RunModel): Loss | undefined {
   );
   if (!gone?.before) return undefined;
   const id = orderIdIn(gone.before);
-  const resent = sendsOf(run, id).find(
-    ({ completion }) => completion?.type === 'ok' && completion.time > gone.state.time,
-  );
+  const resent = run
+    .named('redis.xadd')
+    .find((one) => mentionsId(one, id) && succeeded(one) && endOf(one) > gone.state.time);
   return { id, restart: restart.begin, resent, waited: formatDuration(run.end - gone.state.time) };
 }
 
@@ -45,9 +47,5 @@ export function checkAfterDataLoss(events: readonly HistoryEvent[]): CheckResult
     `${loss.id} was committed, but its stock was still not deducted when the run ended, ${loss.waited} after the broker restarted.`,
     `${loss.id} 下单成功了，但直到运行结束（broker 重启 ${loss.waited} 后），库存仍然没有出库。`,
   );
-  const cause = text(
-    'The broker lost the message in the restart, and the message was not sent again.',
-    'broker 重启时丢失了这条消息，之后也没有重发。',
-  );
-  return { ...result, sentence, ...(!loss.resent && { cause }) };
+  return { ...result, sentence };
 }

@@ -3,8 +3,9 @@
 import type { ComparedValue } from '../../common/protocol/run-summary.ts';
 import { lastStates } from '../../common/run-model/row-changes.ts';
 import { type Text, text } from '../../common/text/text.ts';
-import { checkerCause, type Evidence, type Explanation, type Summarizer } from '../../course/summarize-run.ts';
+import type { Evidence, Explanation, Summarizer } from '../../course/summarize-run.ts';
 import { redisBroker } from '../../course/workloads/messaging/redis-broker.ts';
+import { explainMissing } from '../../course/workloads/messaging/summaries/failures.ts';
 import {
   consumer,
   type OrderTrace,
@@ -38,7 +39,8 @@ export const summarize: Summarizer = (checked) => {
   if (name?.startsWith('poison-') || (outcome === 'holds' && unprocessed.length > 0))
     return poison && summarizePoison(run, poison);
   // A poison message is not expected to deduct stock.
-  if (name === 'missing-effect' && poison?.row?.time === run.verdict.interval?.from) return undefined;
+  if (name === 'missing-effect' && poison && run.verdict.ids?.includes(poison.id))
+    return { ...explainMissing(run, poison, redisBroker.id), values: [deadLetterRow(poison, false)] };
   return summarizeOrders(run, redisBroker.id);
 };
 
@@ -69,7 +71,7 @@ function summarizeLoss(run: TracedRun, order: OrderTrace, { restart, resent, wai
     `${en} was placed, but its stock was still not deducted ${waited} after the broker restarted.`,
     `${zh} 下单成功，但 broker 重启 ${waited} 后，库存仍然没扣。`,
   );
-  if (resent) return { consequence, reason: [lost, checkerCause(run)], decisive: resent, evidence, values };
+  if (resent) return { ...explainMissing(run, order, redisBroker.id), consequence, values };
   const unsent = outbox
     ? text(
         'The outbox row was already marked as sent, so the relay did not send it again.',
@@ -97,12 +99,7 @@ function summarizePoison({ events, orders, verdict }: TracedRun, poison: OrderTr
   const blocked = others.find(({ withdrawals }) => withdrawals.length === 0);
   const [behind, other] = [overtaking ?? same[0], blocked ?? others[0]];
   const values = [
-    compared(
-      orderName(poison),
-      none,
-      deadLetter ? deadLettered : text('not dead-lettered', '未转入死信'),
-      deadLettered,
-    ),
+    deadLetterRow(poison, deadLetter !== undefined),
     progressOf(behind, waiting),
     progressOf(other, deducted),
   ];
@@ -164,6 +161,15 @@ function summarizePoison({ events, orders, verdict }: TracedRun, poison: OrderTr
     `${consumer} 把这条毒消息转入了死信${held['zh-cn']}。`,
   );
   return { consequence, reason: [failed, reaction], decisive: deadLetter, evidence, values };
+}
+
+function deadLetterRow(poison: OrderTrace, isParked: boolean): ComparedValue {
+  return compared(
+    orderName(poison),
+    none,
+    isParked ? deadLettered : text('not dead-lettered', '未转入死信'),
+    deadLettered,
+  );
 }
 
 function progressOf(order: OrderTrace | undefined, expected: Text): ComparedValue | undefined {

@@ -1,4 +1,4 @@
-/** Reads half messages and delivered messages from the broker's state events. */
+/** Reads half messages from the broker's state events. */
 import type { HistoryEvent, ServerState } from '../../common/protocol/history.ts';
 
 export interface HalfMessage {
@@ -34,15 +34,6 @@ export function halfMessagesOf(events: readonly HistoryEvent[]): HalfMessage[] {
     else if (known && event.value === null) halves.set(event.key, { ...known, gone: event.time });
   }
   return [...halves.values()];
-}
-
-/** Returns whether a message for the order was delivered, either directly or by committing a half message. */
-export function isSent(events: readonly HistoryEvent[], order: string): boolean {
-  return events.some((event) => {
-    if (event.type !== 'state' || !event.key.startsWith('messages/') || event.value === null) return false;
-    const { payload } = JSON.parse(event.value) as { payload?: string };
-    return payload !== undefined && orderIn(payload) === order;
-  });
 }
 
 /** Returns the order ID in a payload, or undefined if the learner's code sent a payload that is not an order. */

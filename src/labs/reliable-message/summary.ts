@@ -2,7 +2,7 @@
 
 import type { ComparedValue } from '../../common/protocol/run-summary.ts';
 import { counted, text } from '../../common/text/text.ts';
-import { checkerCause, type Explanation, type Summarizer } from '../../course/summarize-run.ts';
+import type { Explanation, Summarizer } from '../../course/summarize-run.ts';
 import { consumer, type TracedRun, traceOrders } from '../../course/workloads/messaging/summaries/order-traces.ts';
 import { summarizeOrders } from '../../course/workloads/messaging/summaries/summarize-orders.ts';
 import { compared, none } from '../../course/workloads/summaries/compared-values.ts';
@@ -44,7 +44,7 @@ function summarizeFailures(run: TracedRun, failed: readonly FailedOrder[]): Expl
     `${en} cannot be filled, but it was left \`${status}\` and no operator was alerted.`,
     `${zh} 无法履行，却停留在 \`${status}\` 状态，也没有告警。`,
   );
-  return { consequence, reason: [gaveUp, checkerCause(run)], decisive: notices.at(-1) ?? deadLetter, evidence, values };
+  return { consequence, reason: [gaveUp, verdict.cause], decisive: notices.at(-1) ?? deadLetter, evidence, values };
 }
 
 function outcomeOf(order: FailedOrder): ComparedValue {

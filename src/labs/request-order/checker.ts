@@ -4,7 +4,6 @@ import type { HistoryEvent } from '../../common/protocol/history.ts';
 import type { Operation, Operations } from '../../common/run-model/operations.ts';
 import { changesOf, writtenAt } from '../../common/run-model/row-changes.ts';
 import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
-import { formatElapsed } from '../../common/text/run-times.ts';
 import { type Text, text } from '../../common/text/text.ts';
 import { blame } from '../../engine/checkers/core/blame.ts';
 import { type CheckResult, inconclusive, passed, violated } from '../../engine/checkers/core/check-result.ts';
@@ -49,43 +48,32 @@ export function checkCart(events: readonly HistoryEvent[]): CheckResult {
     if (latest && linearize(cartModel, { initial, calls: untimed, final }) === 'none')
       return lostChangeResult(run, latest, final?.quantity);
   }
-  return passed('last-change-kept', successSentence(sent.map(([, changes]) => changes)));
+  return passed(
+    'last-change-kept',
+    text('Each cart item reflects its latest change.', '购物车里每件商品都与最后一次变更一致。'),
+  );
 }
 
-function successSentence(sent: readonly (readonly SentChange[])[]): Text {
-  const [one] = sent;
-  const final = one?.at(-1)?.change;
-  if (sent.length > 1 || !final)
-    return text(
-      `All ${sent.length} cart items reflect their latest changes.`,
-      `${sent.length} 行都与各自的最后一次变更一致。`,
-    );
-  const { key, version, quantity } = final;
-  return quantity === null
-    ? text(
-        `The cart does not contain '${key}', as expected after change ${version}.`,
-        `${key} 不在购物车里，和第 ${version} 次变更一致。`,
-      )
-    : text(
-        `The quantity of '${key}' is ${quantity}, as expected after change ${version}.`,
-        `购物车里有 ${quantity} 个 ${key}，和第 ${version} 次变更一致。`,
-      );
-}
-
-/** Builds the verdict for a lost change, naming the older change that overwrote it, if any. */
-function lostChangeResult(
-  run: RunModel,
-  { change: { key, version, quantity }, sending }: SentChange,
-  actual: unknown,
-): CheckResult {
-  const wanted =
+/** Compares what Ann last asked for with the quantity in her cart. */
+export function consequenceOf({ key, quantity }: Change, actual: unknown): Text {
+  const intent =
     quantity === null
-      ? text(`removed '${key}'`, '已把它删除')
-      : text(`set the quantity of '${key}' to ${quantity}`, `把它改成 ${quantity} 个`);
-  const found =
-    actual === null
-      ? text('the item is not in the cart', '购物车里却没有')
-      : text(`the cart shows a quantity of ${actual}`, `购物车里却有 ${actual} 个`);
+      ? text(`Ann removed '${key}'`, `Ann 删除了 ${key}`)
+      : text(`Ann set the quantity of '${key}' to ${quantity}`, `Ann 把 ${key} 改成了 ${quantity} 个`);
+  const { en, 'zh-cn': zh } = intent;
+  if (actual === null)
+    return quantity === null
+      ? text(`${en}, and it stayed out of her cart.`, `${zh}，它没有再回到购物车里。`)
+      : text(`${en}, but it is not in her cart.`, `${zh}，购物车里却没有它。`);
+  if (actual === quantity) return text(`${en}, and her cart shows that quantity.`, `${zh}，购物车里的数量与之一致。`);
+  if (quantity === null) return text(`${en}, but it ended up in her cart anyway.`, `${zh}，它最后却还在购物车里。`);
+  const shown = JSON.stringify(actual);
+  return text(`${en}, but her cart still contains ${shown}.`, `${zh}，购物车里却还有 ${shown} 个。`);
+}
+
+/** Blames the older change that overwrote a lost one or, failing that, the request that did not store it. */
+function lostChangeResult(run: RunModel, { change, sending }: SentChange, actual: unknown): CheckResult {
+  const { key, quantity } = change;
   const writes = changesOf(run.received).flatMap(({ state }) => (state.key === `entry/${key}` ? state : []));
   const late = writes.at(-1);
   const madeAt = late ? writtenAt(late) : 0;
@@ -103,10 +91,7 @@ function lostChangeResult(
     operations: [sending?.invoke.op, command?.invoke.parent].filter((op) => op !== undefined),
     interval: { from: Math.min(done, madeAt || done), to: Math.max(done, madeAt) },
   };
-  const sentence = text(
-    `Change ${version} ${wanted.en}, but ${found.en}.`,
-    `${key}：第 ${version} 次变更${wanted['zh-cn']}，${found['zh-cn']}。`,
-  );
+  const sentence = consequenceOf(change, actual);
   const older =
     late &&
     sentChanges(run.operations)
@@ -119,10 +104,5 @@ function lostChangeResult(
     );
     return violated('last-change-lost', sentence, { cause, ...proof, ...blame(run.operations, sending?.invoke.op) });
   }
-  const after = formatElapsed('… after', done, madeAt);
-  const cause = text(
-    `${late.by} overwrote change ${version} with change ${older.version}, ${after.en} change ${version} completed. The last write wins, even if it carries an older change.`,
-    `第 ${version} 次变更完成${after['zh-cn']}，${late.by} 又写下了第 ${older.version} 次变更：谁来得晚，谁就被当成最新的。`,
-  );
-  return violated('last-change-lost', sentence, { cause, ...proof, ...blame(run.operations, command?.op) });
+  return violated('last-change-lost', sentence, { ...proof, ...blame(run.operations, command?.op) });
 }

@@ -21,13 +21,18 @@ const deliveriesOf = ({ older, newer }: ChangePair): (Invoke | undefined)[] =>
 export function explainOverwrite(pair: ChangePair): Explanation | undefined {
   const { older, newer } = pair;
   const late = older.write;
-  const handled = newer.write ?? newer.commands.findLast(usesCart)?.invoke;
+  const handled = newer.write ?? newer.commands.findLast(usesCart)?.invoke ?? newer.sends[0]?.invoke;
   if (!late || !handled || (!newer.write && handled.time > writtenAt(late))) return undefined;
   const overwrite = text(
     `${late.by} wrote change ${older.version} after ${newer.name.en}, and no version check rejected the stale write.`,
     `${late.by} 在${newer.name['zh-cn']}之后写入了第 ${older.version} 次变更，没有版本检查拦下这次过时的写入。`,
   );
+  const advice = text(
+    'Store the version of each change, including a removal, and write only if the stored version is older.',
+    '请保存每次变更的版本号（删除也不例外），并且只在已保存的版本更旧时才写入。',
+  );
   return {
+    advice: statesOf(pair.events, late.key).some(versionIn) ? undefined : advice,
     reason: [describeDelay(pair), claim(overwrite, ...deliveriesOf(pair), handled), explainFailedGuard(pair, late)],
     decisive: late,
   };

@@ -1,13 +1,12 @@
 /** Summarizes whether Ann's cart reflects her latest change. */
 
 import { formatDuration } from '../../common/text/duration.ts';
-import { type Text, text } from '../../common/text/text.ts';
-import { type CheckedRun, checkerCause, type Explanation, type Summarizer } from '../../course/summarize-run.ts';
+import { text } from '../../common/text/text.ts';
+import type { CheckedRun, Explanation, Summarizer } from '../../course/summarize-run.ts';
 import { type Cell, compared, none } from '../../course/workloads/summaries/compared-values.ts';
 import { lineIn } from './cart.ts';
 import { pairOf } from './change-pair.ts';
-import { type SentChange, sentChanges } from './checker.ts';
-import type { Change } from './naive.ts';
+import { consequenceOf, type SentChange, sentChanges } from './checker.ts';
 import { explainOverwrite, explainProtection } from './ordering-explanations.ts';
 
 export const summarize: Summarizer = (run) => {
@@ -37,7 +36,12 @@ function summarizeItem(run: CheckedRun, changes: readonly SentChange[]): Explana
   const label = text(`Quantity of '${key}'`, `${key} 的数量`);
   const quantityRow = compared(label, quantityCell(null), quantityCell(actual), quantityCell(quantity), failed);
   if (!pair || !explanation)
-    return { consequence, reason: checkerCause(run), decisive: latest.sending?.completion, values: [quantityRow] };
+    return {
+      consequence,
+      reason: failed ? undefined : verdict.sentence,
+      decisive: latest.sending?.completion,
+      values: [quantityRow],
+    };
   const inEffect = failed ? pair.older : pair.newer;
   const changeRow = compared(text('Change in effect', '生效的变更'), none, inEffect.name, pair.newer.name);
   return { ...explanation, consequence, values: [quantityRow, changeRow] };
@@ -45,22 +49,6 @@ function summarizeItem(run: CheckedRun, changes: readonly SentChange[]): Explana
 
 function quantityCell(quantity: unknown): Cell {
   return quantity === null ? text('not in cart', '不在购物车里') : JSON.stringify(quantity);
-}
-
-function consequenceOf({ key, quantity }: Change, actual: unknown): Text {
-  const intent =
-    quantity === null
-      ? text(`Ann removed '${key}'`, `Ann 删除了 ${key}`)
-      : text(`Ann set the quantity of '${key}' to ${quantity}`, `Ann 把 ${key} 改成了 ${quantity} 个`);
-  const { en, 'zh-cn': zh } = intent;
-  if (actual === null)
-    return quantity === null
-      ? text(`${en}, and it stayed out of her cart.`, `${zh}，它没有再回到购物车里。`)
-      : text(`${en}, but it is not in her cart.`, `${zh}，购物车里却没有它。`);
-  if (actual === quantity) return text(`${en}, and her cart shows that quantity.`, `${zh}，购物车里的数量与之一致。`);
-  if (quantity === null) return text(`${en}, but it ended up in her cart anyway.`, `${zh}，它最后却还在购物车里。`);
-  const shown = JSON.stringify(actual);
-  return text(`${en}, but her cart still contains ${shown}.`, `${zh}，购物车里却还有 ${shown} 个。`);
 }
 
 function summarizeCost({ verdict }: CheckedRun, items: readonly (readonly SentChange[])[]): Explanation {

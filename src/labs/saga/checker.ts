@@ -152,11 +152,7 @@ export function checkOrdersExcept(events: readonly HistoryEvent[], unfinished: R
 
 /** Also checks that order `id` was approved. A coordinator that rejects every order passes all other checks. */
 export function checkOrderCompleted(events: readonly HistoryEvent[], id: string): CheckResult {
-  const sentence = text(
-    `${id} was rejected even though it could have been fulfilled.`,
-    `${id} 本可以完成，却被拒绝了。`,
-  );
-  return requireCompleted(checkOrders(events), transactionOutcomes(events, transactions), id, sentence);
+  return requireCompleted(checkOrders(events), transactionOutcomes(events, transactions), id);
 }
 
 export const isolation: IsolationOptions = {

@@ -3,7 +3,7 @@
 import type { HistoryEvent } from '../../common/protocol/history.ts';
 import { isCall, succeeded } from '../../common/run-model/operations.ts';
 import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
-import { counted, text } from '../../common/text/text.ts';
+import { text } from '../../common/text/text.ts';
 import { blame, intervalOf } from '../../engine/checkers/core/blame.ts';
 import { type CheckResult, inconclusive, passed, violated } from '../../engine/checkers/core/check-result.ts';
 import { allOf } from '../../engine/checkers/core/combine-checks.ts';
@@ -29,19 +29,9 @@ export function checkReports(events: readonly HistoryEvent[]): CheckResult {
     const wrong = findReportFailure(run, report) ?? checkReportLines(run, report);
     if (wrong) return wrong;
   }
-  const [lines, calls] = [last.truth.length, last.commands.filter(isCall).length];
+  const calls = last.commands.filter(isCall).length;
   const statements = last.commands.length - calls;
-  const [statementCount, callCount] = [counted(statements, 'SQL statement'), counted(calls, 'service call')];
-  const sentence =
-    reports.length === 1
-      ? text(
-          `The report is correct. Generating its ${lines} lines took ${statementCount} and ${callCount}.`,
-          `报表正确：共 ${lines} 行，用了 ${statements} 条语句、${calls} 次调用。`,
-        )
-      : text(
-          `${reports.length === 2 ? 'Both' : `All ${reports.length}`} reports are correct. Generating the last one (${lines} lines) took ${statementCount} and ${callCount}.`,
-          `${reports.length} 份报表都正确；最后一份共 ${lines} 行，用了 ${statements} 条语句、${calls} 次调用。`,
-        );
+  const sentence = text('Every report matches the tables.', '每份报表都与表中的数据一致。');
   return { outcome: 'holds', name: 'right-report', sentence, operations: [], figures: { calls, statements } };
 }
 
@@ -90,18 +80,13 @@ function checkCallCount(run: RunModel): CheckResult {
     const busiest = [...Map.groupBy(calls, ({ invoke }) => invoke.service ?? '')].sort(
       ([, a], [, b]) => b.length - a.length,
     );
-    const [owner, ownerCalls] = busiest[0] ?? ['', []];
+    const ownerCalls = busiest[0]?.[1] ?? [];
     const culprit = ownerCalls[1]?.invoke.op ?? operation.invoke.op;
     const sentence = text(
-      `Generating the ${truth.length}-line report took ${calls.length} service calls. One call per service would have been enough.`,
-      `一份 ${truth.length} 行的报表用了 ${calls.length} 次调用；其实每个服务调用一次就够了。`,
-    );
-    const cause = text(
-      `The ${owner} service was called ${ownerCalls.length} times for data that it could have returned in one batch.`,
-      `${owner} 被调用了 ${ownerCalls.length} 次，其实一次批量查询就够了。`,
+      `A ${truth.length}-line order report took ${calls.length} service calls.`,
+      `一份 ${truth.length} 行的订单报表用了 ${calls.length} 次服务调用。`,
     );
     return violated('call-for-each-line', sentence, {
-      cause,
       operations: ownerCalls.map(({ invoke }) => invoke.op),
       ...blame(run.operations, culprit),
       interval: intervalOf(operation),

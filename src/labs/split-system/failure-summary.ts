@@ -2,7 +2,7 @@
 
 import { statesOf } from '../../common/run-model/operations.ts';
 import { text } from '../../common/text/text.ts';
-import { type CheckedRun, checkerCause, claim, type Explanation, type Rule } from '../../course/summarize-run.ts';
+import { type CheckedRun, claim, type Explanation, type Rule } from '../../course/summarize-run.ts';
 import { type Cell, compared, none } from '../../course/workloads/summaries/compared-values.ts';
 import { findWrongCell } from './report-content-checker.ts';
 import { type ComparedReport, callsOf, callsRow, describeOutage, linesRow, splitBefore } from './report-facts.ts';
@@ -20,8 +20,7 @@ function deniedQuery({ events }: CheckedRun, report: ComparedReport): Explanatio
   const query = report.commands.findLast(deniedTable);
   const table = query && deniedTable(query);
   const owner = query && table && ownerOf(events, table, query.invoke.time);
-  const split = splitBefore(events, report);
-  if (!query?.completion || !owner || !split) return undefined;
+  if (!query?.completion || !owner) return undefined;
   const owners = statesOf(events, `owner/${table}`);
   const transfer = owners.find(({ value }) => value === owner);
   // The initial owner is the role that created the shared schema.
@@ -38,11 +37,7 @@ function deniedQuery({ events }: CheckedRun, report: ComparedReport): Explanatio
   };
   const missing = callsOf(report).some(({ service }) => service === owner) ? [] : [call];
   return {
-    consequence: text(
-      `The order report failed: it can no longer read the ${table} table.`,
-      `订单报表生成失败：它已经无权读取 ${table} 表。`,
-    ),
-    reason: claim(sentence, split, transfer, report.operation),
+    reason: claim(sentence, splitBefore(events, report), transfer, report.operation),
     decisive: query.completion,
     missing,
     values: [
@@ -58,16 +53,11 @@ function tooManyCalls({ verdict }: CheckedRun, report: ComparedReport): Explanat
   const repeated = calls.filter(({ op }) => blamed.has(op));
   const owner = repeated[0]?.service;
   const services = new Set(calls.map(({ service }) => service)).size;
-  const lines = report.truth.length;
   const sentence = text(
     `The orders service called ${owner} ${repeated.length} times instead of sending all IDs in one batch (the N+1 problem). One call to each of the ${services} services would have been enough.`,
     `orders 调用了 ${owner} ${repeated.length} 次，而不是把所有 ID 一次批量发出（N+1 问题）。其实 ${services} 个服务各调用一次就够了。`,
   );
   return {
-    consequence: text(
-      `A ${lines}-line order report took ${calls.length} service calls.`,
-      `一份 ${lines} 行的订单报表用了 ${calls.length} 次服务调用。`,
-    ),
     reason: claim(sentence, report.operation, ...repeated.slice(0, 4)),
     decisive: repeated[1],
     values: [callsRow(report, true), linesRow(report)],
@@ -85,6 +75,11 @@ function cascadingFailure({ model, verdict }: CheckedRun, report: ComparedReport
   return { reason, decisive: report.operation.completion ?? report.operation, values: [linesRow(report)] };
 }
 
+const markUnknown = text(
+  'If this call fails, return `null` for its values.',
+  '这次调用失败时，请把它提供的值设为 `null`。',
+);
+
 function wrongValue(run: CheckedRun, report: ComparedReport): Explanation | undefined {
   const cell = findWrongCell(report);
   if (!cell) return undefined;
@@ -97,15 +92,13 @@ function wrongValue(run: CheckedRun, report: ComparedReport): Explanation | unde
         `The value changed in the ${owner} service, but the report reused an old copy instead of calling it.`,
         `${owner} 服务里的值已经变了，报表却没有调用它，而是沿用了旧的副本。`,
       )
-    : checkerCause(run);
+    : run.verdict.cause;
   const show = (value: unknown): Cell => JSON.stringify(value) ?? none;
   const label = text(`${name} (order ${line.order}, ${line.title})`, `${name}（订单 ${line.order}，${line.title}）`);
   return {
-    consequence: text(
-      `The order report shows the wrong ${name} value for order ${line.order}.`,
-      `订单报表里，订单 ${line.order} 的 ${name} 是错的。`,
-    ),
-    reason: [isSilent ? describeOutage(run.model, report, owner) : undefined, claim(reason, call)],
+    reason: [isSilent ? describeOutage(run.model, report, owner) : undefined, reason],
+    evidence: [call],
+    ...(isSilent && { advice: markUnknown, culprit: run.model.operationOf(call) }),
     decisive: report.operation.completion,
     values: [compared(label, show(before), show(actual), show(isSilent ? null : line[name])), linesRow(report)],
   };

@@ -4,8 +4,7 @@ import type { HistoryEvent, ServerState } from '../../common/protocol/history.ts
 import { lastStates } from '../../common/run-model/row-changes.ts';
 import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
 import { formatMoney } from '../../common/text/money.ts';
-import { formatInstant } from '../../common/text/run-times.ts';
-import { joinTexts, type Text, text } from '../../common/text/text.ts';
+import { text } from '../../common/text/text.ts';
 import { shopIn } from '../../course/workloads/orders/model.ts';
 import { requireCompleted } from '../../course/workloads/orders/order-checker.ts';
 import { shopServices } from '../../course/workloads/orders/shop-databases.ts';
@@ -13,7 +12,6 @@ import { rowOf } from '../../course/workloads/services/table-rows.ts';
 import { blameOperation, blameWrites } from '../../engine/checkers/core/blame.ts';
 import { type CheckResult, violated } from '../../engine/checkers/core/check-result.ts';
 import { allOf } from '../../engine/checkers/core/combine-checks.ts';
-import { formatList, formatTimes } from '../../engine/checkers/core/message-formatting.ts';
 import { checkExactlyOnce } from '../../engine/checkers/messaging/exactly-once.ts';
 import { committed } from '../../engine/checkers/messaging/message-effects.ts';
 import {
@@ -22,7 +20,7 @@ import {
   transactionOutcomes,
 } from '../../engine/checkers/transactions/atomicity.ts';
 import { checkMoneyConserved } from '../../engine/checkers/transactions/money-conservation.ts';
-import { branchOf, checkOpenReservations, checkReservations, moneyIn, servedBy } from './reservation-checker.ts';
+import { checkOpenReservations, checkReservations, moneyIn, servedBy } from './reservation-checker.ts';
 
 interface OrderRow {
   readonly id: string;
@@ -87,25 +85,7 @@ function checkPayments(run: RunModel): CheckResult[] {
       return order?.status === 'placed' ? order.id : undefined;
     }),
   });
-  if (result.outcome === 'unknown') return [];
-  const cause = confirms(run, result);
-  return [cause ? { ...result, cause } : result];
-}
-
-/** Explains a duplicate payment by listing the Confirm requests that the service received for the order. */
-function confirms(run: RunModel, { outcome, operations: proof }: CheckResult): Text | undefined {
-  const paid = run.operations.get(proof.at(-1) ?? -1);
-  const branch = paid && branchOf(paid);
-  if (outcome !== 'violated' || !paid || branch === undefined) return undefined;
-  const { process } = paid;
-  const requests = servedBy(process, run, branch).filter(({ invoke }) => invoke.operation === 'confirm');
-  if (requests.length < 2) return undefined;
-  const times = requests.map(({ invoke }) => formatInstant(invoke.time));
-  const [en, zh] = [formatList(times.map((time) => time.en)).en, joinTexts(times, '', '和')['zh-cn']];
-  return text(
-    `${process} applied a duplicate 'confirm' request for ${branch}. The request arrived ${formatTimes(times.length)} (at ${en}), because a coordinator retries when it gets no response.`,
-    `${process} 重复执行了 confirm。它一共收到${times.length === 2 ? '两' : ` ${times.length} `}次对 ${branch} 的 confirm（分别在${zh}到达）：协调者没收到响应就会重试。`,
-  );
+  return result.outcome === 'unknown' ? [] : [result];
 }
 
 /** Finds money that went to the wrong account, which a conserved total does not show. */
@@ -153,9 +133,5 @@ export function checkOrders(events: readonly HistoryEvent[]): CheckResult {
  * by refusing every Try.
  */
 export function checkOrderCompleted(events: readonly HistoryEvent[], id: string): CheckResult {
-  const sentence = text(
-    `${id} was rolled back even though it could have been fulfilled.`,
-    `${id} 本可以完成，却被取消了。`,
-  );
-  return requireCompleted(checkOrders(events), transactionOutcomes(events, transactions), id, sentence);
+  return requireCompleted(checkOrders(events), transactionOutcomes(events, transactions), id);
 }

@@ -11,6 +11,7 @@ import { parseHistory } from '../../../src/common/history/read.ts';
 import { labFixturesFolder, labsFolder } from '../../../src/common/platform/package-paths.ts';
 import type { HistoryEvent, Verdict } from '../../../src/common/protocol/history.ts';
 import { hardestFirst, isInExercise, type Lab, type Scene } from '../../../src/course/lab.ts';
+import { withSummary } from '../../../src/course/summarize-run.ts';
 import { answersOf, sourceOf } from '../../../src/course/verification/sample-answers.ts';
 import type { CheckResult } from '../../../src/engine/checkers/core/check-result.ts';
 import { sourceDigest } from './source-digest.ts';
@@ -36,7 +37,7 @@ export interface Run {
   readonly file: string;
   /** Whether a recording exists and matches the current source code. */
   readonly isCurrent: boolean;
-  /** The current checker's result, or undefined if there is no recording. */
+  /** The current checker's result with the lab's explanation of a failure, or undefined if there is no recording. */
   readonly judgement?: CheckResult | Verdict;
 }
 
@@ -74,7 +75,9 @@ function runOf(lab: Lab, code: Code, scene: Scene): Run {
     .sort((a, b) => a.time - b.time || a.index - b.index);
   const last = events.findLast((event) => event.type === 'verdict');
   // Do not check an aborted run, because its history is incomplete.
-  const result = last?.outcome === 'aborted' ? last : scene.check(events.filter(({ type }) => type !== 'verdict'));
+  const before = events.filter(({ type }) => type !== 'verdict');
+  const checked = last?.outcome === 'aborted' ? last : scene.check(before);
+  const result = checked.outcome === 'violated' ? withSummary(lab.summarize, before, checked) : checked;
   const isCurrent = digestsOf(lab)[keyOf({ code, scene })] === digestOf(lab, code, scene);
   return { code, scene, file, isCurrent, judgement: result };
 }

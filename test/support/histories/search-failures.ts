@@ -4,8 +4,9 @@ import { basename, dirname, join } from 'node:path';
 import { brotliDecompressSync } from 'node:zlib';
 import { root } from '../../../scripts/setup/project-paths.ts';
 import { searchSceneId } from '../../../src/common/protocol/search-scenes.ts';
-import { withSubjects } from '../../../src/course/check-stored-run.ts';
+import { checkResultOf } from '../../../src/course/check-stored-run.ts';
 import type { Lab } from '../../../src/course/lab.ts';
+import { withSummary } from '../../../src/course/summarize-run.ts';
 import { type Diagnosis, diagnose } from '../../../src/engine/diagnosis/diagnose.ts';
 import { type ObservedRun, PassingRuns } from '../../../src/engine/diagnosis/passing-runs.ts';
 import { labs } from '../../../src/labs/index.ts';
@@ -26,7 +27,7 @@ const files = new Map(
 
 export const failureNames: readonly string[] = [...files.keys()].sort();
 
-/** The stored verdicts have no subjects, so they get them in the same way as any older history. */
+/** Checks and explains the run again, because its stored verdict has outdated wording and no subjects. */
 export function recordedFailure(name: string): RecordedFailure {
   const file = files.get(name) ?? name;
   const stored: RecordedFailure = JSON.parse(brotliDecompressSync(readFileSync(join(failuresFolder, file))).toString());
@@ -35,8 +36,11 @@ export function recordedFailure(name: string): RecordedFailure {
   const events = stored.failing.events.toSorted((a, b) => a.time - b.time);
   // A fixture does not name its scene.
   for (const scene of [searchSceneId, ...lab.scenes.map(({ id }) => id)]) {
-    const verdict = withSubjects(lab, scene, events, stored.failing.verdict);
-    if (verdict !== stored.failing.verdict) return { ...stored, lab, failing: { ...stored.failing, verdict } };
+    const result = checkResultOf(lab, scene, events);
+    if (!result || result.name !== stored.failing.verdict.name) continue;
+    const { cause: _cause, summary: _summary, ...kept } = stored.failing.verdict;
+    const verdict = withSummary(lab.summarize, events, { ...kept, ...result });
+    return { ...stored, lab, failing: { ...stored.failing, verdict } };
   }
   return { ...stored, lab };
 }

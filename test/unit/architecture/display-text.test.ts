@@ -27,8 +27,8 @@ const exemptions: Record<string, readonly string[]> = {
   ],
   'Drops or collapses a text that is already shown word for word': [
     'src/cli/commands/verify.ts#formatClaim',
+    'src/common/verdicts/headline.ts#checkerReportOf',
     'src/extension/inspector/editor-annotations.ts#Annotations',
-    'webview/parts/verdict.ts#detailsOf',
     'webview/sequence/model/app/rows.ts#withoutRepeats',
     'webview/sequence/model/merge-rows.ts#mergeFanOut',
     'webview/sequence/model/priorities.ts#prioritiesOf',

@@ -22,8 +22,8 @@ describe('a report with missing titles', () => {
   const untitled = [emma, dune].map((line): Line => ({ ...line, title: null }));
 
   it('passes regardless of the order of its lines', () => {
-    assert.match(verdictOn(untitled), /^The report is correct/);
-    assert.match(verdictOn(untitled.toReversed()), /^The report is correct/);
+    assert.match(verdictOn(untitled), /^Every report matches/);
+    assert.match(verdictOn(untitled.toReversed()), /^Every report matches/);
   });
 
   it('fails when a line has an incorrect value', () => {

@@ -55,13 +55,7 @@ export function orderChecker(databases: readonly string[]): OrderChecker {
   return {
     atomic: (events) => check(events),
     atomicAndUnblocked: (events) => check(events, checkBlockedByPrepared(events)),
-    completed(events, id) {
-      const sentence = text(
-        `${id} was not committed even though it could have been fulfilled.`,
-        `${id} 本可以完成，却没有提交。`,
-      );
-      return requireCompleted(check(events), transactionOutcomes(events, orders), id, sentence);
-    },
+    completed: (events, id) => requireCompleted(check(events), transactionOutcomes(events, orders), id),
   };
 }
 
@@ -73,12 +67,12 @@ export function requireCompleted(
   result: CheckResult,
   outcomes: readonly TransactionOutcome[],
   id: string,
-  sentence: Text,
 ): CheckResult {
   const order = outcomes.find(({ transaction }) => transaction === id);
   const isWorse = result.outcome === 'violated' && result.name !== 'needless-refusal';
   if (isWorse || !order || order.done.length > 0) return result;
   const operations = order.asked.map(({ invoke }) => invoke.op);
+  const sentence = text(`${id} was refused, although it could have been fulfilled.`, `${id} 本可以完成，却被拒绝了。`);
   return violated('needless-refusal', sentence, { operations, ids: [id] });
 }
 

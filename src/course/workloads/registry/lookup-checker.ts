@@ -7,11 +7,9 @@ import type { HistoryEvent } from '../../../common/protocol/history.ts';
 import { endOf, lastCommandOf, succeeded } from '../../../common/run-model/operations.ts';
 import { type RunModel, runModelOf } from '../../../common/run-model/run-model.ts';
 import { formatDuration } from '../../../common/text/duration.ts';
-import { formatElapsed } from '../../../common/text/run-times.ts';
 import { type Text, text } from '../../../common/text/text.ts';
 import { blameOperation } from '../../../engine/checkers/core/blame.ts';
 import { type CheckResult, inconclusive, passed, violated } from '../../../engine/checkers/core/check-result.ts';
-import { formatList } from '../../../engine/checkers/core/message-formatting.ts';
 import { type Cluster, clusterOf, electionOf, type Lookup, lookupsOf } from './lookup-history.ts';
 import { hasAddress, type Registry } from './registry.ts';
 
@@ -51,11 +49,7 @@ export function checkLookups(events: readonly HistoryEvent[], registry: Registry
   if (known === 0)
     return inconclusive('nobody-answered', text('No lookup returned an address.', '没有客户端得到过地址。'));
   const election = electionSentence(events);
-  const refused = refusalSentence(lookups);
-  const sentence = text(
-    `${refused.en}There were no stale reads.${election.en}`,
-    `${refused['zh-cn']}没有读到旧地址。${election['zh-cn']}`,
-  );
+  const sentence = text(`There were no stale reads.${election.en}`, `没有读到旧地址。${election['zh-cn']}`);
   return passed('no-stale-read', sentence);
 }
 
@@ -80,7 +74,6 @@ export function findImpatientLookup(events: readonly HistoryEvent[], limit: numb
 
 function staleReadResult(run: RunModel, lookup: Lookup): CheckResult {
   const { op, client, address = '', outdated = 0, to } = lookup;
-  const age = formatElapsed('… earlier', outdated, to);
   const sentence =
     outdated === 0
       ? text(
@@ -88,16 +81,14 @@ function staleReadResult(run: RunModel, lookup: Lookup): CheckResult {
           `${client} 返回了“${address}”，这个地址从未注册过。`,
         )
       : text(
-          `${client} returned ${address} for payments, but the service had moved ${age.en}.`,
-          `${client} 返回的 payments 地址是 ${address}，可这个地址${age['zh-cn']}就变了。`,
+          `${client} returned the stale address ${address} after payments had moved.`,
+          `payments 已经迁移，${client} 却返回了旧地址 ${address}。`,
         );
-  const cause = outdated === 0 ? undefined : whyOutdated(run, lookup);
   const last = lastCommandOf(run.operations, op);
   // If the lookup sent no commands, it must have used a cached address. Attribute the failure to the earlier read that
   // populated the cache.
   const source = last === op ? lastReadBefore(run, lookup) : last;
   return violated(outdated === 0 ? 'made-up-answer' : 'stale-read', sentence, {
-    cause,
     ...blameOperation(run, op, source),
     interval: { from: outdated, to },
   });
@@ -115,56 +106,6 @@ function lastReadBefore(run: RunModel, { op, client, from, address = '' }: Looku
       one.process === client && succeeded(one) && endOf(one) <= from && JSON.stringify(one.reply ?? '').includes(host),
   );
   return read?.op ?? op;
-}
-
-function whyOutdated(run: RunModel, { op, server, client, from, to }: Lookup): Text {
-  const commands = run.childrenOf(op);
-  const has = (name: string): boolean =>
-    commands.some((one) => one.name.endsWith(`.${name}`) && succeeded(one) && endOf(one) <= to);
-  if (commands.length === 0) {
-    return text(
-      `${client} did not query ${server}. It returned a cached address as if it were current.`,
-      `${client} 根本没有查询 ${server}，把缓存里的地址当成了最新的。`,
-    );
-  }
-  if (!has('get') && !has('exists') && !has('children')) {
-    return text(
-      `${server} did not respond, so the client returned a cached address as if it were current.`,
-      `${server} 没有响应，客户端就把缓存里的地址当成最新的返回了。`,
-    );
-  }
-  const cluster = clusterOf(run.received);
-  const role = cluster.roleAt(server, from);
-  const cut = cluster.faultAt(server, from);
-  const since = cut ? formatDuration(from - cut.time) : undefined;
-  if (role === 'undecided') {
-    return text(
-      `${server} had detected that it had no leader, but this read mode still allows it to return local data.`,
-      `${server} 已经发现没有 Leader，但这种读模式仍允许它返回本地数据。`,
-    );
-  }
-  const cutOff = text(
-    since
-      ? `${server} had been isolated for ${since} without detecting the partition`
-      : `${server} was lagging behind the other servers`,
-    since ? `${server} 与其他服务器断开了 ${since}，自己还不知道` : `${server} 落后于其他服务器`,
-  );
-  const other = electionOf(run.received)?.leader;
-  if (role !== 'leader' || !cut || other === undefined) {
-    return text(
-      `${cutOff.en}. It serves reads from local data and does not check with its peers.`,
-      `${cutOff['zh-cn']}：它直接用本地数据响应读请求，不向其他服务器确认。`,
-    );
-  }
-  return has('sync')
-    ? text(
-        `${cutOff.en}, and ${other} had become the leader. ${client}'s sync did not help, because the old leader handled it without contacting a quorum.`,
-        `${cutOff['zh-cn']} Leader 已经换成了 ${other}。sync 由 Leader 独自处理，而 ${client} 连的正是旧 Leader。`,
-      )
-    : text(
-        `${cutOff.en}, and ${other} had become the leader. The old leader still served the read from local data.`,
-        `${cutOff['zh-cn']} Leader 已经换成了 ${other}：它直接用本地数据响应读请求，不向其他服务器确认。`,
-      );
 }
 
 /**
@@ -239,11 +180,4 @@ function electionSentence(events: readonly HistoryEvent[]): Text {
     ` The majority had no leader for ${length} before electing ${election.leader}.`,
     `多数派有 ${length} 没有 Leader，之后选出了 ${election.leader}。`,
   );
-}
-
-function refusalSentence(lookups: readonly Lookup[]): Text {
-  const clients = new Set(lookups.flatMap(({ address, client }) => (address === undefined ? [client] : [])));
-  if (clients.size === 0) return text('', '');
-  const { en, 'zh-cn': zh } = formatList([...clients].sort());
-  return text(`${en} could not confirm the address and returned 'unknown'. `, `${zh} 无法确认地址，返回了“未知”。`);
 }

@@ -5,7 +5,7 @@ import type { ComparedValue } from '../../../common/protocol/run-summary.ts';
 import type { Operation } from '../../../common/run-model/operations.ts';
 import { type Text, text } from '../../../common/text/text.ts';
 import type { Lab } from '../../lab.ts';
-import { type CheckedRun, type Claim, checkerCause, claim, type Summarizer } from '../../summarize-run.ts';
+import { type CheckedRun, type Claim, claim, type Summarizer } from '../../summarize-run.ts';
 import {
   addressRow,
   ap,
@@ -34,9 +34,9 @@ export function lookupSummarizer({ services, scenes }: Lab): Summarizer {
       ({ client, current, partition, address, outdated }) =>
         !outdated && client !== lookup.client && current === lookup.current && !partition && address,
     );
-    const reason = (failed ? explainStaleRead(run, lookup) : explainPass(run, lookup, lookups)) ?? [checkerCause(run)];
+    const reason = failed ? explainStaleRead(run, lookup) : (explainPass(run, lookup, lookups) ?? run.verdict.sentence);
     return {
-      consequence: consequenceOf(run, lookup),
+      consequence: failed ? undefined : describePass(lookup),
       reason,
       decisive: lookup.operation.completion,
       values: [addressRow(lookup), clientRow(lookup, failed), other && clientRow(other, false)],
@@ -52,13 +52,7 @@ function clientRow(lookup: LookupContext, isRefusalWrong: boolean): ComparedValu
   return lookupRow(label, lookup, isRefusalWrong);
 }
 
-function consequenceOf({ verdict }: CheckedRun, { client, address, outdated }: LookupContext): Text {
-  if (outdated)
-    return text(
-      `${client} returned the stale address ${address} after payments had moved.`,
-      `payments 已经迁移，${client} 却返回了旧地址 ${address}。`,
-    );
-  if (verdict.outcome === 'violated') return verdict.sentence;
+function describePass({ client, address }: LookupContext): Text {
   return address === undefined
     ? text(
         `${client} returned 'unknown' instead of risking a stale address.`,
@@ -94,7 +88,8 @@ const tradeOff = (chosen: Text, other: Text): Text =>
   );
 
 function explainStaleRead(run: CheckedRun, lookup: LookupContext): Claim[] | undefined {
-  if (!lookup.outdated || !lookup.partition) return undefined;
+  if (!lookup.outdated) return undefined;
+  if (!lookup.partition) return [staleSource(run, lookup)];
   return [describePartition(run, lookup), staleSource(run, lookup), tradeOff(ap, cp)];
 }
 
@@ -103,9 +98,19 @@ function staleSource(run: CheckedRun, lookup: LookupContext): Claim {
   const read = readOf(lookup, lookup.address)?.invoke;
   if (!read) {
     const sentence = unanswered[0]
-      ? text(`It did not serve the request, so ${client} used its cache.`, `它没有处理请求，${client} 就用了本地缓存。`)
+      ? text(
+          `${server} did not serve the request, so ${client} used its cache.`,
+          `${server} 没有处理请求，${client} 就用了本地缓存。`,
+        )
       : text(`${client} used its cache without reading the address.`, `${client} 没有读取地址，直接用了本地缓存。`);
     return claim(sentence, unanswered[0]);
+  }
+  if (!lookup.partition) {
+    const lag = text(
+      `${server} lagged behind the other servers, and served the read from its local copy.`,
+      `${server} 落后于其他服务器，却直接用本地副本响应了读请求。`,
+    );
+    return claim(lag, read);
   }
   if (/[?&]stale/.test(JSON.stringify(read.value)))
     return claim(

@@ -12,6 +12,7 @@ export interface Explanation extends Subjects {
   /** The ID of the operation that caused the violation. */
   readonly guilty?: number;
   readonly line?: SourceLine;
+  readonly advice?: Text | undefined;
 }
 
 /** Attributes a violation to an operation. The result includes the operation's source line, if known. */

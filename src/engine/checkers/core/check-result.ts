@@ -11,6 +11,8 @@ export interface CheckResult
   readonly outcome: 'holds' | 'violated' | 'unknown';
   /** Identifier of the finding, such as 'held-by-two'. It is the same in every lab, regardless of the wording. */
   readonly name: string;
+  /** What to change, if the history proves the mistake. The diagnosis then keeps this advice and `line`. */
+  readonly advice?: Text | undefined;
 }
 
 export type LockChecker = (events: readonly HistoryEvent[], key: string) => CheckResult;

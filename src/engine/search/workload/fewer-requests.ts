@@ -14,8 +14,10 @@ export function requestsOf(workload: Workload, schedule: Schedule): Parts<Schedu
   const others = hasOthers ? (script?.others ?? Object.keys(workload.inputs)) : [];
   const id = script?.id ?? baseScriptId;
   const inSequence = { ...scriptOf(workload, [...steps, ...others.map((one) => [one])]), id };
+  // Only the normal workload is known to pass without faults.
+  const ownRequests = hasOthers ? inSequence : script;
   return {
-    faultFree: hasOthers ? { ...schedule, faults: [], script: inSequence } : undefined,
+    faultFree: ownRequests && faults.length > 0 ? { ...schedule, faults: [], script: ownRequests } : undefined,
     count: steps.flat().filter((one) => one !== 'inject').length + others.length,
     keeping(indexes) {
       let next = 0;

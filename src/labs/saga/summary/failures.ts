@@ -48,7 +48,12 @@ const forgottenAfterCrash: SagaRule = (run, order) => {
   const log = usedLog
     ? text('After the restart,', '重启后，')
     : text('It had written no saga log, so after the restart,', '它没有写 Saga 日志，所以重启后，');
+  const advice = text(
+    'Store each saga in a log before its first step, so that `recover` can finish or compensate it.',
+    '请在第一个步骤之前把 Saga 写入日志，让 `recover` 能够完成或补偿它。',
+  );
   return {
+    advice: usedLog ? undefined : advice,
     reason: text(
       `The coordinator crashed after calling \`${nameOf(last)}\`. ${log.en} recovery neither finished ${order.id} nor compensated it.`,
       `协调者调用 \`${nameOf(last)}\` 之后宕机。${log['zh-cn']}恢复流程既没有完成 ${order.id}，也没有补偿它。`,
@@ -71,6 +76,8 @@ const abandonedCompensation: SagaRule = (run, order) => {
   );
   return {
     reason: [order.refusal, sentence],
+    advice: text('Retry a compensation until it succeeds.', '补偿操作要一直重试到成功为止。'),
+    culprit: last,
     decisive: last.completion,
     evidence: [effectOf(run, order, step, 'done'), last, disruptionOf(run, last)],
     missing: missingCompensation(order, last.completion),
@@ -104,6 +111,11 @@ const unacknowledgedStep: SagaRule = (run, order) => {
       `The ${name.en} ${failure.en}, so the coordinator ${reaction.en} and never ${undone.en} it. The ${name.en} ${result.en}.`,
       `${name['zh-cn']}${failure['zh-cn']}，协调者${reaction['zh-cn']}，没有${undone['zh-cn']}。但该操作${result['zh-cn']}。`,
     ),
+    advice: text(
+      'Retry a call until it gets a response, or compensate for it as if it had succeeded.',
+      '没有响应的调用要重试到有响应为止，或者当作已成功来补偿。',
+    ),
+    culprit: attempts.at(-1),
     decisive: effect,
     evidence: [
       callsOf(order, open.name)[0],
@@ -126,8 +138,13 @@ const neverCompensated: SagaRule = (run, order) => {
     `The \`${step.name}\` step had committed in its own database, and the coordinator never sent its compensation, \`${compensation}\`.`,
     `\`${step.name}\` 已在自己的数据库中提交，协调者却没有调用它的补偿操作 \`${compensation}\`。`,
   );
+  const advice = text(
+    'When a step is refused, compensate every earlier step, in reverse order.',
+    '某个步骤被拒绝时，请按相反的顺序补偿之前的每个步骤。',
+  );
   return {
     reason: [refusal, sentence],
+    advice: order.crash ? undefined : advice,
     decisive: effect,
     evidence: [callsOf(order, step.name)[0], order.request.completion],
     missing: missingCompensation(order, refusal.response),

@@ -5,6 +5,7 @@ import { text } from '../../../common/text/text.ts';
 import { disruptionOf, isPaid } from '../../../course/workloads/orders/summary/order-run.ts';
 import { resultField } from '../../../engine/checkers/core/contract.ts';
 import { formatTimes } from '../../../engine/checkers/core/message-formatting.ts';
+import { quote } from '../../../engine/diagnosis/phrases.ts';
 import { explainRepeat, raceEvidence, requestsOf, type TccRule } from './tcc-run.ts';
 
 const appliedTwice =
@@ -73,17 +74,27 @@ const reservedDespiteCancel: TccRule = (run, order) => {
   return { reason, decisive: attempt.effect, evidence: raceEvidence(run, attempt, cancel) };
 };
 
+const incompleteCancel: TccRule = (_, order) => {
+  const cancel = requestsOf(order, 'Cancel').find(succeeded);
+  const reason = text(
+    `The account service acknowledged the Cancel, but money that the Try for ${order.id} reserved was never released.`,
+    `账户服务返回 Cancel 成功，但 ${order.id} 的 Try 预留的钱没有全部释放。`,
+  );
+  return cancel && { reason, decisive: cancel.call.completion, evidence: [requestsOf(order, 'Try')[0]?.effect] };
+};
+
 const keepsFailing =
   (phase: string): TccRule =>
   (_, order) => {
     const requests = requestsOf(order, phase);
     const attempts = requestsOf(order, 'Try');
     const [first] = requests;
-    if (!first || !requests.every(({ call }) => call.completion?.type === 'fail')) return undefined;
+    if (!first || !requests.every(({ call }) => !succeeded(call))) return undefined;
+    const error = quote(requests.findLast(({ completion }) => completion?.error)?.completion?.error ?? '?', 120);
     const nothing = text(`The Try for ${order.id} reserved nothing.`, `${order.id} 的 Try 没有预留任何钱。`);
     const sentence = text(
-      `The account service's ${phase} failed ${formatTimes(requests.length)}. In TCC, ${phase} must eventually succeed, because the coordinator cannot change its decision.`,
-      `账户服务的 ${phase} 失败了 ${requests.length} 次。TCC 要求 ${phase} 最终必须成功，因为协调者不能更改决定。`,
+      `The account service's ${phase} failed ${formatTimes(requests.length)} with ${error}. In TCC, ${phase} must eventually succeed, because the coordinator cannot change its decision.`,
+      `账户服务的 ${phase} 失败了 ${requests.length} 次，报错 ${error}。TCC 要求 ${phase} 最终必须成功，因为协调者不能更改决定。`,
     );
     return {
       reason: attempts.some(({ effect }) => effect) ? [sentence] : [nothing, sentence],
@@ -120,6 +131,12 @@ export const failureRules: Readonly<Record<string, readonly TccRule[]>> = {
   'half-done': [keepsFailing('Confirm'), recordedWithoutPaying],
   'duplicate-effect': [appliedTwice('Confirm')],
   'reservation-overdrawn': [emptyRollback, appliedTwice('Cancel'), appliedTwice('Confirm')],
-  'left-open': [appliedTwice('Try'), reservedDespiteCancel, keepsFailing('Cancel'), keepsFailing('Confirm')],
+  'left-open': [
+    appliedTwice('Try'),
+    reservedDespiteCancel,
+    keepsFailing('Cancel'),
+    keepsFailing('Confirm'),
+    incompleteCancel,
+  ],
   'needless-refusal': [refusedTry],
 };

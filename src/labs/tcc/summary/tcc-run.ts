@@ -23,7 +23,7 @@ export interface Request extends Operation {
   readonly phase: string;
   /** The coordinator's side of the request. */
   readonly call: Operation;
-  /** The change that the request made to the reserved amount, if any. */
+  /** The change that the request made to the reserved amount or, failing that, its payment row. */
   readonly effect: ServerState | undefined;
   /** The last change that the request made to the branch's row in `tcc_fence`, if any. */
   readonly record: ServerState | undefined;
@@ -58,7 +58,9 @@ export function tccOrders(run: CheckedRun): TccOrder[] {
       ...handler,
       phase: handler.name.charAt(0).toUpperCase() + handler.name.slice(1),
       call: model.parentOf(handler) ?? handler,
-      effect: madeBy.get(handler)?.find((change) => isAccountChange(change) && reservedBy(change) !== 0)?.state,
+      effect:
+        madeBy.get(handler)?.find((change) => isAccountChange(change) && reservedBy(change) !== 0)?.state ??
+        madeBy.get(handler)?.find(({ state }) => state.key.startsWith('payment/'))?.state,
       record: madeBy.get(handler)?.findLast(({ state }) => state.key.startsWith('tcc_fence/'))?.state,
       guard: firstWriteTo('tcc_fence', model.childrenOf(handler)),
     })),

@@ -74,6 +74,12 @@ describe('the requests of a schedule', () => {
     assert.equal(requests.keeping([2, 4]), undefined);
   });
 
+  it('can run without their fault, unless they are the normal workload', () => {
+    const faults = [{ kind: 'hold' }];
+    assert.deepEqual(requestsOf(workload, { seed: 1, faults, script }).faultFree, { seed: 1, faults: [], script });
+    assert.equal(requestsOf(workload, { seed: 1, faults }).faultFree, undefined);
+  });
+
   it('can run without the pause', () => {
     const { faults, script: own } = requests.faultFree;
     assert.deepEqual([faults, own.steps.slice(-2)], [[], [['all-mysql'], ['report-mysql']]]);

@@ -41,7 +41,7 @@ function damageOf(run: LockRun, first: RunOperation, last: RunOperation): Histor
         ?.completion;
     case 'thundering-herd': {
       const start = first.invoke.time;
-      const end = run.model.named('release').find((one) => one.from > start)?.from ?? verdict.time;
+      const end = run.model.named('release').find((one) => one.from > start)?.from ?? model.end;
       return events.findLast(({ type, time }) => type === 'watch' && time > start && time < end) ?? first.completion;
     }
     case 'lock-without-lease':
@@ -84,12 +84,9 @@ function causeOf(run: LockRun, first: RunOperation, last: RunOperation): Text | 
     case 'never-granted': {
       const isUngranted = run.holders.some(({ invoke, grant }) => invoke.op === last.op && !grant);
       if (!isUngranted && run.verdict.name === 'held-by-two') return undefined;
-      return (
-        explainResponse(run.model.operations, last.op).cause ??
-        text(
-          `${b}'s acquire returned although no server showed ${b} as the owner.`,
-          `没有服务器显示 ${b} 是持有者，${b} 的 acquire 却返回了成功。`,
-        )
+      return text(
+        `${b}'s acquire returned although no server showed ${b} as the owner.`,
+        `没有服务器显示 ${b} 是持有者，${b} 的 acquire 却返回了成功。`,
       );
     }
     default:
@@ -105,11 +102,10 @@ function staleWrite(run: LockRun, newer: RunOperation, late: RunOperation): Part
   const takeover = run.takeovers.find(
     ({ previous }) => previous.name === a && previous.completion.time <= time && time <= previous.until,
   );
-  if (!takeover) return { consequence };
-  const wasInFlight = run.model.childrenOf(late).every(({ invoke }) => invoke.time < takeover.next.completion.time);
-  const unfenced = text(
-    `${a}'s write ${wasInFlight ? 'was already in flight and ' : ''}carried no fencing token, so the store could not reject it.`,
-    `${a} 的写入${wasInFlight ? '已经发出，又' : ''}没有带隔离令牌，存储无从拒绝。`,
+  const advice = text(
+    'Get an increasing fencing token with the lock, and make the store reject a write whose token is older than the stored one.',
+    '请在加锁时取得递增的隔离令牌，并让存储拒绝令牌比已保存的更旧的写入。',
   );
-  return { consequence, reason: [explainTakeover(run, takeover), isUnfenced(run) ? unfenced : run.verdict.cause] };
+  const reason = [takeover && explainTakeover(run, takeover), run.verdict.cause];
+  return { consequence, reason, ...(isUnfenced(run) && { advice }) };
 }

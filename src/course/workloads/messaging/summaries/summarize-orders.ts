@@ -51,10 +51,10 @@ export function summarizeOrders(run: TracedRun, broker: string): Explanation | u
 
 /** Returns undefined unless the verdict is about this order. */
 function explainFailure(run: TracedRun, order: OrderTrace, broker: string): Explanation | undefined {
-  const { name, interval } = run.verdict;
+  const { name, ids } = run.verdict;
   const { row, withdrawals, unresolved } = order;
   if (name === 'left-open') return unresolved && explainUnresolved(run, order);
-  if (!interval || interval.from !== (withdrawals[0] ?? row)?.time) return undefined;
+  if (!ids?.includes(order.id)) return undefined;
   if (name === 'duplicate-effect' && withdrawals.length > 1) return explainDuplicate(run, order);
   if (name === 'unconfirmed-effect' && !row) return explainUnwanted(run, order);
   return name === 'missing-effect' && withdrawals.length === 0 ? explainMissing(run, order, broker) : undefined;

@@ -52,6 +52,10 @@ export function duplicateOf({ model }: TracedRun, order: OrderTrace): Claim | un
     const zh = `回查和被延迟的下单请求都提交了半消息，RocketMQ 因此投递了 ${deliveries.length} 次。`;
     return because(en, zh, order.fault, asked.event, own.event);
   }
+  if (commits.length > 1) {
+    const en = `RocketMQ delivered the message ${formatTimes(deliveries.length)}, once for each commit.`;
+    return because(en, `每个 commit 都会投递一次，RocketMQ 投递了 ${deliveries.length} 次。`, commits[1]?.event);
+  }
   if (again.time < writtenAt(applied)) return undefined;
   const fault = faultOn(model.faults, consumer, writtenAt(applied), again.time);
   if (!fault || (acknowledgment && acknowledgment.time < again.time))

@@ -28,6 +28,10 @@ interface OrderLab<O extends Order> extends OrderTable<O> {
 }
 
 export function orderSummarizer<O extends Order>(lab: OrderLab<O>): Summarizer {
+  const damageOf = (run: OrderRun<O>, order: O): Claim | undefined =>
+    run.verdict.name === 'needless-refusal'
+      ? run.verdict.sentence
+      : (wrongResponse(run, order) ?? lab.describeDamage(run, order));
   return (checked) => {
     const run = { ...checked, orders: lab.ordersOf(checked) };
     const failed = run.verdict.outcome === 'violated';
@@ -38,11 +42,12 @@ export function orderSummarizer<O extends Order>(lab: OrderLab<O>): Summarizer {
     if (!found) return undefined;
     const order = found.subject;
     const consequence = failed
-      ? (wrongResponse(run, order) ?? lab.describeDamage(run, order))
+      ? damageOf(run, order)
       : (lab.describeSuccess?.(order) ?? correctPayments(run, order, lab.names));
     const values = orderTable(run, order, lab, found);
     // The values disagree with the verdict if, for example, a search accepts an order that is in progress.
-    return consequence && values.some(({ wrong }) => wrong) === failed ? { consequence, ...found, values } : undefined;
+    if (consequence && values.some(({ wrong }) => wrong) === failed) return { consequence, ...found, values };
+    return failed ? found : undefined;
   };
 }
 
@@ -55,7 +60,7 @@ function citedOrder<O extends Order>({ orders, verdict }: OrderRun<O>): O | unde
     : undefined;
 }
 
-/** Uses the checker's explanation for a result that no rule matches. */
+/** Keeps the checker's cause and line for a result that no rule matches. */
 function checkerExplanation({ verdict, model }: OrderRun, order: Order): Explanation {
   const { invoke, completion } = order.request;
   const sentNothing = order.said && model.childrenOf(order.request).length === 0;
@@ -64,7 +69,7 @@ function checkerExplanation({ verdict, model }: OrderRun, order: Order): Explana
         `The coordinator responded to ${order.id} without contacting any participant.`,
         `协调者没有联系任何参与者，就返回了 ${order.id} 的结果。`,
       )
-    : (verdict.cause ?? verdict.sentence);
+    : undefined;
   return {
     reason,
     decisive: model.operations.get(verdict.guilty ?? -1)?.invoke ?? completion ?? invoke,
@@ -84,11 +89,6 @@ export function wrongResponse({ verdict }: OrderRun, { id, buyer }: Order): Text
       return text(
         `${buyer} was told that ${id} failed, but was charged for it.`,
         `${buyer} 被告知 ${id} 已失败，却被扣了款。`,
-      );
-    case 'needless-refusal':
-      return text(
-        `${buyer}'s ${id} was refused, although it could have been fulfilled.`,
-        `${buyer} 的 ${id} 本可以完成，却被拒绝了。`,
       );
     default:
       return undefined;

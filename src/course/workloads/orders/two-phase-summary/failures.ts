@@ -1,11 +1,13 @@
 /** Explains why a two-phase commit stayed in doubt, committed partially or reported the wrong outcome. */
 
-import type { HistoryEvent } from '../../../../common/protocol/history.ts';
+import type { HistoryEvent, ServerState } from '../../../../common/protocol/history.ts';
 import type { MissingCall } from '../../../../common/protocol/run-summary.ts';
 import { endOf, type Operation, succeeded } from '../../../../common/run-model/operations.ts';
+import { writtenAt } from '../../../../common/run-model/row-changes.ts';
 import { sqlOf } from '../../../../common/run-model/sql-commands.ts';
 import { text } from '../../../../common/text/text.ts';
-import { formatList } from '../../../../engine/checkers/core/message-formatting.ts';
+import { formatList, formatProcess } from '../../../../engine/checkers/core/message-formatting.ts';
+import { firstWriteTo } from '../../summaries/guarding-writes.ts';
 import { recoveryAfter } from '../summary/order-run.ts';
 import {
   describeCrash,
@@ -53,19 +55,24 @@ const forgottenAfterCrash: TwoPhaseRule = (run, order) => {
   if (!crash || !recovery?.completion) return undefined;
   const missing = missingEndings(order, recovery.invoke.process, recovery.completion);
   if (missing.length === 0) return undefined;
-  const reaction =
-    run.model.childrenOf(recovery).length === 0
-      ? text(
-          'Recovery read no decision log and never looked for prepared transactions.',
-          '恢复流程既没有读决定日志，也没有查找已准备事务。',
-        )
-      : text('Recovery finished without resolving the order.', '恢复流程没有了结这笔订单就结束了。');
+  const isIdle = run.model.childrenOf(recovery).length === 0;
+  const reaction = isIdle
+    ? text(
+        'Recovery read no decision log and never looked for prepared transactions.',
+        '恢复流程既没有读决定日志，也没有查找已准备事务。',
+      )
+    : text('Recovery finished without resolving the order.', '恢复流程没有了结这笔订单就结束了。');
   const result = text(
     'A prepared database cannot decide on its own, so it keeps its locks and waits.',
     '已准备的库不能自行决定，只能持锁等待。',
   );
+  const advice = text(
+    'Log the decision before the first commit. In `recover`, list the prepared transactions, commit those with a commit decision, and roll back the others.',
+    '请在第一次提交之前记录决定。在 `recover` 中列出已准备事务，提交有提交决定的，回滚其余的。',
+  );
   return {
     reason: [describeCrash(order), reaction, result],
+    ...(isIdle && { advice, culprit: recovery }),
     decisive: blocked?.event ?? crash,
     evidence: [...prepares, ...endings, crash, recovery],
     missing,
@@ -89,6 +96,54 @@ const forgottenAfterVeto: TwoPhaseRule = (_, order) => {
   };
 };
 
+const followFirstDecision = text(
+  'The first decision is final. Insert a decision only if there is none, then read the stored one and follow it.',
+  '最先记录的决定不能更改。请只在还没有决定时写入，再读出已记录的决定并照此执行。',
+);
+
+const logAbort = text(
+  'Before recovery rolls back a branch, it must log an abort decision, unless a decision is already stored.',
+  '恢复流程回滚分支之前，必须先记录回滚决定；如果已有决定，就照已有的执行。',
+);
+
+const changedDecision: TwoPhaseRule = ({ model }, { decision, id, pause }) => {
+  const outcomeOf = ({ value }: ServerState): unknown => JSON.parse(value ?? '{}').outcome;
+  const changed = model
+    .statesOf(decision?.state.key ?? '')
+    .find((one) => one.value && outcomeOf(one) !== decision?.outcome);
+  const culprit = changed && model.writeOf(changed);
+  // REPLACE is reported as a deletion too, so only the commands show whether the row was deleted separately.
+  const wasDeleted = model.commands.some((one) => sqlOf(one)?.verb === 'DELETE' && one.from < (changed?.time ?? 0));
+  if (!decision || !changed || !culprit || wasDeleted) return undefined;
+  const [first, second] = [decision.outcome, outcomeOf(changed)];
+  const reason = text(
+    `The log already contained \`${first}\` for ${id}, but ${formatProcess(culprit.process)} replaced it with \`${second}\`, so the branches followed different decisions.`,
+    `日志里已经记录了 ${id} 的决定 \`${first}\`，${culprit.process} 却把它改成了 \`${second}\`，各分支因此执行了不同的决定。`,
+  );
+  return { reason, advice: followFirstDecision, culprit, decisive: changed, evidence: [pause, decision.state] };
+};
+
+const committedUndecided: TwoPhaseRule = (run, order) => {
+  const { endings, decision, crash, pause } = order;
+  const commit = endings.find((one) => one.action === 'commit' && !one.recovery && succeeded(one));
+  const rollback = endings.find((one) => one.action === 'rollback' && succeeded(one));
+  if (!commit || !rollback || decision?.outcome !== 'abort' || writtenAt(decision.state) < commit.from)
+    return undefined;
+  // The observer can miss a decision that was logged and soon deleted.
+  const sentFirst = run.model.childrenOf(order.request).filter((one) => endOf(one) < commit.from);
+  if (firstWriteTo('decisions', sentFirst)) return undefined;
+  const sentence = text(
+    `The ${commit.service} branch committed before any decision was logged, so recovery logged an abort and rolled back the ${rollback.service} branch.`,
+    `还没有记录任何决定，${commit.service} 分支就提交了，恢复流程于是记录了回滚决定，并回滚了 ${rollback.service} 分支。`,
+  );
+  const advice = text(
+    'Record the decision and wait for the response before committing any branch.',
+    '请先记录决定并等到响应，再提交任何分支。',
+  );
+  const evidence = [commit, crash ?? pause, decision.state];
+  return { reason: [crash && describeCrash(order), sentence], advice, culprit: commit, decisive: rollback, evidence };
+};
+
 const splitBrain: TwoPhaseRule = (run, { endings, decision, said, done, id, pause }) => {
   const rollbacks = endings.filter((one) => one.recovery && one.action === 'rollback' && succeeded(one));
   const commit = endings.find(
@@ -110,6 +165,8 @@ const splitBrain: TwoPhaseRule = (run, { endings, decision, said, done, id, paus
       `While the coordinator was still alive, the standby rolled back ${what.en} ${log.en}. The coordinator ${reaction.en}, and reported success although its \`${commit.verb}\` failed (split brain).`,
       `协调者还活着，备用协调者就回滚了 ${what['zh-cn']}，${log['zh-cn']}。协调者${reaction['zh-cn']}，\`${commit.verb}\` 失败后仍报告成功（脑裂）。`,
     ),
+    advice: decision.outcome === 'abort' ? followFirstDecision : logAbort,
+    culprit: decision.outcome === 'abort' ? undefined : rollbacks[0],
     decisive: said.by.completion,
     evidence: [pause, ...rollbacks, decision.state, commit.completion],
   };
@@ -155,6 +212,8 @@ const neverPrepared: TwoPhaseRule = (run, { crash, request, prepares }) => {
 /** The rules for a failing run, most specific first. */
 export const failureRules: readonly TwoPhaseRule[] = [
   ownedByConnection,
+  changedDecision,
+  committedUndecided,
   splitBrain,
   wrongRecovery,
   forgottenAfterCrash,

@@ -101,7 +101,7 @@ function details(run: TwoPhaseRun, order: TwoPhaseOrder): ComparedValue[] {
   const completed = text('completed', '已完成');
   const bystanders = bystandersOf(run).filter((one) => succeeded(one) || !one.completion);
   const charged = bystanders.filter(succeeded).reduce((sum, one) => sum + amountOf(one), 0);
-  const isResponseWrong = wrongResponse(run, order) !== undefined;
+  const isResponseWrong = run.verdict.name === 'needless-refusal' || wrongResponse(run, order) !== undefined;
   return [
     ...(isResponseWrong && prepared === 0 ? [] : [compared(text('Prepared branches', '已准备的分支'), 0, prepared, 0)]),
     ...bystanders.map((one) =>

@@ -22,14 +22,16 @@ import { commandName } from '../../core/message-formatting.ts';
 import type { Hold } from '../model/hold-intervals.ts';
 
 /**
- * Finds the operation that deleted `key` within the time window. Returns undefined if there is no candidate or more
- * than one.
+ * Finds the operation that deleted `key` within the time window. Returns undefined unless all candidates belong to one
+ * operation, which may have sent the command to several servers.
  */
 export function findRemoval(operations: Operations, key: string, window: Interval): Operation | undefined {
   const possible = [...operations.values()].filter(
     (one) => mayTakeEffectIn(window, one) && removes(operations, one, key),
   );
-  return possible.length === 1 ? possible[0] : undefined;
+  const senders = new Set(possible.map(({ invoke }) => invoke.parent ?? invoke.op));
+  const servers = new Set(possible.map(({ invoke }) => invoke.service));
+  return senders.size === 1 && servers.size === possible.length ? possible[0] : undefined;
 }
 
 /**
@@ -43,6 +45,11 @@ function removes(operations: Operations, operation: Operation, key: string): boo
   if (isWritingScript(invoke.operation)) return parentOf(operations, operation)?.invoke.operation === 'release';
   return invoke.operation === 'release' && childrenOf(operations, invoke.op).length === 0;
 }
+
+const compareAndDelete = text(
+  'Delete the key only if it contains this client’s value, which no other client may use. Compare and delete in one script.',
+  '只有键里是本客户端的值时才能删除，而且这个值不能与其他客户端相同。请在同一个脚本里比较并删除。',
+);
 
 /**
  * Explains an overlap caused by a command that deleted the holder's lock. The explanation also says why the command's
@@ -68,6 +75,7 @@ export function explainRemoval(
       `${process} 在${at['zh-cn']}执行的 ${command} 删掉了${whose['zh-cn']}的锁${why['zh-cn']}。`,
     ),
     ...blame(operations, op),
+    ...(process !== loser.process && operation.startsWith('redis.') && { advice: compareAndDelete }),
   };
 }
 

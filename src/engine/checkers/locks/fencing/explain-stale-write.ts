@@ -1,10 +1,9 @@
 /** Explains why the store accepted a previous holder's write after a newer holder's write. */
 
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
-import { type Operations, wasFrozen } from '../../../../common/run-model/operations.ts';
+import type { Operations } from '../../../../common/run-model/operations.ts';
 import { type RunModel, runModelOf } from '../../../../common/run-model/run-model.ts';
 import { analyze } from '../../../../common/sql/analyze.ts';
-import { formatInstant } from '../../../../common/text/run-times.ts';
 import { type Text, text } from '../../../../common/text/text.ts';
 import { blame, type Explanation } from '../../core/blame.ts';
 import type { AcceptedWrite, StaleWrite } from './store-writes.ts';
@@ -14,7 +13,7 @@ export function explainStale(events: readonly HistoryEvent[], { newer, late }: S
   const sent = sentToken(run, newer, late);
   const compared = sent ? undefined : tokens(run, newer, late);
   return {
-    cause: sent ?? compared ?? noToken(events, late),
+    cause: sent ?? compared ?? noToken(run, newer, late),
     ...(!compared && { actor: { process: late.write.invoke.process, operation: 'write' } }),
     keys: [late.state.key],
     ...blame(run.operations, commandWithValue(run, late) ?? late.write.invoke.op),
@@ -71,20 +70,12 @@ function tokens(run: RunModel, newer: AcceptedWrite, late: AcceptedWrite): Text 
   );
 }
 
-function noToken(events: readonly HistoryEvent[], { write, turn, state }: AcceptedWrite): Text {
+function noToken(run: RunModel, newer: AcceptedWrite, { write }: AcceptedWrite): Text {
   const a = write.invoke.process;
-  const written = formatInstant(state.time);
-  if (!turn || turn.to >= state.time) {
-    return text(
-      `${a}'s write arrived at ${written.en}, and the store had no way to detect that it was stale.`,
-      `${a} 的写入在${written['zh-cn']}到达存储，而存储无从知道它来迟了。`,
-    );
-  }
-  const lostAt = formatInstant(Math.min(turn.told ?? turn.to, state.time));
-  const frozen = wasFrozen(events, a, turn.to) ? text(' while frozen', `，当时 ${a} 卡住了`) : text('', '');
+  const wasInFlight = run.childrenOf(write).every(({ from }) => from < (newer.turn?.from ?? 0));
   return text(
-    `${a}'s write at ${written.en} carried no fencing token, so the store could not reject it. ${a} had lost the lock at ${lostAt.en}${frozen.en}.`,
-    `${a} 在${written['zh-cn']}的写入没有带令牌，存储无从拒绝。${a} 的锁在${lostAt['zh-cn']}就没了${frozen['zh-cn']}。`,
+    `${a}'s write ${wasInFlight ? 'was already in flight and ' : ''}carried no fencing token, so the store could not reject it.`,
+    `${a} 的写入${wasInFlight ? '已经发出，又' : ''}没有带隔离令牌，存储无从拒绝。`,
   );
 }
 

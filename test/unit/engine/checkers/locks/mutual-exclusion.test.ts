@@ -57,8 +57,9 @@ describe('checkExclusion', () => {
   for (const withServer of [true, false]) {
     it(`blames the DEL of a client whose lease had expired, ${withServer ? 'with' : 'without'} server states`, () => {
       const { script, del } = wrongRelease(withServer);
-      const { operations, ...verdict } = withoutMessages(checkExclusion(script.events, key));
+      const { operations, advice, ...verdict } = withoutMessages(checkExclusion(script.events, key));
       assert.equal(operations.length, 2);
+      assert.match(advice?.en ?? '', /Compare and delete/);
       assert.deepEqual(verdict, {
         outcome: 'violated',
         name: 'held-by-two',

@@ -1,10 +1,11 @@
 /** Questions about a run's operations and faults that several checkers ask. */
+
 import type { Fault, HistoryEvent } from '../protocol/history.ts';
 import type { Interval } from './fault-intervals.ts';
 import { faultsByProcess } from './history-indexes.ts';
 import { type GroupedIndex, IntervalIndex, indexByGroup } from './interval-index.ts';
 import type { Operation, RunOperation } from './model-types.ts';
-import { endOf, latestEffect } from './operations.ts';
+import { endOf, latestEffect, succeeded } from './operations.ts';
 import type { RunModel } from './run-model.ts';
 import { sqlOf } from './sql-commands.ts';
 
@@ -41,6 +42,14 @@ export const clientsOf = (run: RunModel): Set<string> =>
 /** Indexes the faults of the given kinds that target a process, its links or any service. */
 export function faultsAffecting(run: RunModel, ...kinds: readonly Fault['fault'][]): GroupedIndex<string, Interval> {
   return faultsByProcess(run.received.filter((event) => event.type !== 'fault' || kinds.includes(event.fault)));
+}
+
+/** Returns the fault that killed a process before it could finish an operation. */
+export function crashDuring(run: RunModel, operation: Operation): Fault | undefined {
+  if (succeeded(operation)) return undefined;
+  const { process, time } = operation.invoke;
+  return run.faultsOf('kill').find(({ target, from }) => target === process && time <= from && from <= endOf(operation))
+    ?.begin;
 }
 
 /** Returns the process that an event pauses or resumes, if any. */

@@ -2,7 +2,7 @@
 import type { Verdict } from '../protocol/history.ts';
 import type { Text } from '../text/text.ts';
 
-export type VerdictText = Pick<Verdict, 'outcome' | 'sentence' | 'cause' | 'summary'>;
+export type VerdictText = Pick<Verdict, 'outcome' | 'sentence' | 'cause' | 'summary' | 'omittedEvents'>;
 
 /** Returns the result in the lab's own terms, or the checker's sentence if the run has no summary. */
 export function headlineOf({ summary, sentence }: Pick<VerdictText, 'summary' | 'sentence'>): Text {
@@ -11,7 +11,9 @@ export function headlineOf({ summary, sentence }: Pick<VerdictText, 'summary' | 
 
 /** Returns why a run failed, or what protected it. */
 export function explanationOf(verdict: VerdictText): Text | undefined {
-  const explanation = verdict.summary?.explanation ?? verdict.cause;
+  const { outcome, summary, cause, omittedEvents } = verdict;
+  // The cause ends with the notice about omitted events, which the summary lacks.
+  const explanation = omittedEvents && outcome !== 'holds' ? cause : (summary?.explanation ?? cause);
   return explanation?.en === headlineOf(verdict).en ? undefined : explanation;
 }
 

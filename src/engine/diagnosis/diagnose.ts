@@ -34,12 +34,7 @@ import { earlierChange, tokenReaction } from './state-origin.ts';
 import { loweredFenceReaction, mixedRequestsReaction } from './state-reactions.ts';
 import { crashReaction, raceReaction } from './timing-reactions.ts';
 import { hasFailed, isBoundary, isChange } from './trace.ts';
-import {
-  ignoredConflictReaction,
-  missingRowReaction,
-  overlookedRowReaction,
-  recordWithoutEffectReaction,
-} from './write-reactions.ts';
+import { ignoredConflictReaction, overlookedRowReaction, recordWithoutEffectReaction } from './write-reactions.ts';
 import { foreignDeleteReaction, queuedTwiceReaction } from './znode-reactions.ts';
 
 export interface Diagnosis extends Omit<VerdictDiagnosis, 'replays'> {
@@ -145,7 +140,6 @@ function reactionsOf(evidence: Evidence, { early = [], replacements }: LabRules 
     ...early,
     loweredFenceReaction,
     ignoredConflictReaction,
-    missingRowReaction,
     recordWithoutEffectReaction,
     crashReaction,
     stuckReaction,

@@ -3,9 +3,10 @@
 import { isAbsolute } from 'node:path';
 import type { Fault, SourceLine } from '../../common/protocol/history.ts';
 import type { FaultInterval } from '../../common/run-model/model-types.ts';
-import { endOf, isCall, succeeded } from '../../common/run-model/operations.ts';
+import { endOf, isCall } from '../../common/run-model/operations.ts';
 import { writtenAt } from '../../common/run-model/row-changes.ts';
 import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
+import { crashDuring } from '../../common/run-model/run-queries.ts';
 import type { Text } from '../../common/text/text.ts';
 import type { ObservedRun } from './passing-runs.ts';
 import { SourceIndex } from './source-index.ts';
@@ -162,9 +163,7 @@ export function isUnrelated(evidence: Evidence, task: Task): boolean {
 
 /** Returns whether a task ended because its process was killed. */
 export function wasKilled({ run }: Evidence, task: Task | Command): boolean {
-  const interrupts = ({ target, from }: FaultInterval): boolean =>
-    target === task.process && task.from <= from && from <= endOf(task);
-  return !succeeded(task) && run.faultsOf('kill').some(interrupts);
+  return crashDuring(run, task) !== undefined;
 }
 
 /** Returns the faults of one kind on the link that carried a command. */

@@ -5,7 +5,7 @@ import { lastStates } from '../../common/run-model/row-changes.ts';
 import { commitsOf } from '../../common/run-model/sql-transactions.ts';
 import { text } from '../../common/text/text.ts';
 import { type Evidence, isMentioned, mentionedIds, mistakeAt, type Reaction } from './evidence.ts';
-import { commandText, exchangeText, phrase, quote, resultText, taskText } from './phrases.ts';
+import { commandText, exchangeText, phrase, quote, taskText } from './phrases.ts';
 import {
   type Command,
   isBoundary,
@@ -72,41 +72,6 @@ export function ignoredConflictReaction(evidence: Evidence): Reaction | undefine
     };
   }
   return undefined;
-}
-
-/** Finds a request that arrived before its row existed, and left nothing to stop the late INSERT. */
-export function missingRowReaction({ commands, blamed }: Evidence): Reaction | undefined {
-  const id = blamed && rowIdsOf(blamed)[0];
-  if (!blamed || !id || !isInsert(blamed) || !isChange(blamed)) return undefined;
-  const earlier = commands.filter(
-    (one) => endOf(one) < endOf(blamed) && isSameData(one, blamed) && rowIdsOf(one).includes(id),
-  );
-  const write = earlier.findLast(
-    (one) =>
-      isWrite(one) &&
-      one.outcome === 'empty' &&
-      succeeded(one.task) &&
-      !isSameRequest(one.task, blamed.task) &&
-      !one.task.commands.some((other) => isInsert(other) || isChange(other)),
-  );
-  if (!write || earlier.some(isChange)) return undefined;
-  return {
-    ...mistakeAt(write),
-    reaction: phrase(
-      'In {0}, {1}. The operation stored nothing and {2}. Later, {3} wrote {4} with {5}.',
-      '在 {0} 中，{1}。该操作没有保存任何内容，就{2}。后来 {3} 用 {5} 写入了 {4}。',
-      taskText(write.task),
-      exchangeText(write),
-      resultText(write.task),
-      taskText(blamed.task),
-      quote(id),
-      commandText(blamed),
-    ),
-    advice: text(
-      'Record this request even if its row does not exist yet, so that an older request that arrives later can be rejected.',
-      '即使这一行还不存在，也要记录这次请求，这样才能拒绝之后才到达的旧请求。',
-    ),
-  };
 }
 
 /** Finds a deduplication row that was committed without its effect, and then stopped a retry. */

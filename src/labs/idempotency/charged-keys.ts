@@ -2,7 +2,7 @@
 
 import type { Fault, ServerState } from '../../common/protocol/history.ts';
 import type { RunOperation } from '../../common/run-model/model-types.ts';
-import { endOf, type Operation, succeeded } from '../../common/run-model/operations.ts';
+import { type Operation, succeeded } from '../../common/run-model/operations.ts';
 import { operationOf } from '../../common/run-model/row-changes.ts';
 import type { RunModel } from '../../common/run-model/run-model.ts';
 import type { CheckedRun } from '../../course/summarize-run.ts';
@@ -37,15 +37,6 @@ export const answerOf = ({ completion }: Operation): Answer | undefined => compl
 /** Finds the last duplicate that was answered with the original charge or rejected as a mismatch. */
 export function finalDuplicate({ duplicates }: ChargedKey): Operation | undefined {
   return duplicates.findLast((one) => [201, 422].includes(answerOf(one)?.status ?? 0));
-}
-
-/** Returns the fault that killed an instance during a request. */
-export function crashDuring(model: RunModel, request: Operation): Fault | undefined {
-  const { process, time } = request.invoke;
-  const kill = model
-    .faultsOf('kill')
-    .find(({ target, from }) => target === process && time <= from && from <= endOf(request));
-  return succeeded(request) ? undefined : kill?.begin;
 }
 
 export function dataLossBefore({ model, charge }: ChargedKey, { invoke }: Operation): Fault | undefined {

@@ -2,6 +2,7 @@
 
 import { endOf, type Operation, succeeded } from '../../common/run-model/operations.ts';
 import { writtenAt } from '../../common/run-model/row-changes.ts';
+import { crashDuring } from '../../common/run-model/run-queries.ts';
 import { sqlOf } from '../../common/run-model/sql-commands.ts';
 import { formatMoney } from '../../common/text/money.ts';
 import { text } from '../../common/text/text.ts';
@@ -10,7 +11,7 @@ import { firstSkippedWrite } from '../../course/workloads/summaries/guarding-wri
 import { formatList } from '../../engine/checkers/core/message-formatting.ts';
 import { recordWithWrites } from '../../engine/diagnosis/operation-reactions.ts';
 import type { Payment } from './charge.ts';
-import { answerOf, type ChargedKey, crashDuring, dataLossBefore, keyCommands, recordsOf } from './charged-keys.ts';
+import { answerOf, type ChargedKey, dataLossBefore, keyCommands, recordsOf } from './charged-keys.ts';
 
 function rowsOf({ completion }: Operation): number | undefined {
   return Object(completion?.value).rows?.length;

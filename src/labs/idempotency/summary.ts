@@ -1,20 +1,13 @@
 /** Summarizes what Ann was charged, and what the idempotency key did about each duplicate. */
 
 import type { RunModel } from '../../common/run-model/run-model.ts';
+import { crashDuring } from '../../common/run-model/run-queries.ts';
 import { formatMoney } from '../../common/text/money.ts';
 import { text } from '../../common/text/text.ts';
 import type { Claim } from '../../course/summarize-run.ts';
 import { type CheckedRun, claim, type Explanation, type Summarizer } from '../../course/summarize-run.ts';
 import { shop } from '../../course/workloads/orders/shop-databases.ts';
-import {
-  answerOf,
-  type ChargedKey,
-  chargedKeys,
-  crashDuring,
-  finalDuplicate,
-  paymentKeyOf,
-  recordsOf,
-} from './charged-keys.ts';
+import { answerOf, type ChargedKey, chargedKeys, finalDuplicate, paymentKeyOf, recordsOf } from './charged-keys.ts';
 import { describeDuplicate, explainDeduplication, explainSecondCharge } from './duplicate-explanations.ts';
 import { type CompletedRequest, chargesOf, completedRequests } from './payment-history.ts';
 import { moneyRows, responseRow } from './payment-values.ts';

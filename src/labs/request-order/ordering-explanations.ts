@@ -9,6 +9,7 @@ import { analyzeCommand } from '../../common/sql/analyze.ts';
 import { mentionsTable } from '../../common/sql/predicates.ts';
 import { text } from '../../common/text/text.ts';
 import { type Claim, claim, type Explanation, lockWaits } from '../../course/summarize-run.ts';
+import { firstSkippedWrite } from '../../course/workloads/summaries/guarding-writes.ts';
 import { commandPhrase } from '../../engine/checkers/core/message-formatting.ts';
 import { type ChangePair, describeDelay, isQueued, resendOf, sentAt, versionIn } from './change-pair.ts';
 
@@ -16,6 +17,11 @@ const isLockCommand = ({ invoke }: Operation): boolean => invoke.key?.startsWith
 const usesCart = ({ invoke }: Operation): boolean => mentionsTable(analyzeCommand(invoke), 'entry');
 const deliveriesOf = ({ older, newer }: ChangePair): (Invoke | undefined)[] =>
   [older, newer].map(({ deliveries }) => deliveries[0]?.invoke);
+
+const storeUnseen = text(
+  'Record a change even if its row does not exist yet, so that an older change that arrives later can be rejected.',
+  '即使这一行还不存在，也要记录这次变更，这样才能拒绝之后才到达的旧变更。',
+);
 
 /** Returns undefined unless the older change was written after the newer change was handled. */
 export function explainOverwrite(pair: ChangePair): Explanation | undefined {
@@ -27,12 +33,16 @@ export function explainOverwrite(pair: ChangePair): Explanation | undefined {
     `${late.by} wrote change ${older.version} after ${newer.name.en}, and no version check rejected the stale write.`,
     `${late.by} 在${newer.name['zh-cn']}之后写入了第 ${older.version} 次变更，没有版本检查拦下这次过时的写入。`,
   );
+  const skipped = newer.write ? undefined : firstSkippedWrite(newer.commands.filter(usesCart));
+  const isFirstRow = skipped && statesOf(pair.events, late.key).every((one) => writtenAt(one) > skipped.invoke.time);
   const advice = text(
     'Store the version of each change, including a removal, and write only if the stored version is older.',
     '请保存每次变更的版本号（删除也不例外），并且只在已保存的版本更旧时才写入。',
   );
   return {
-    advice: statesOf(pair.events, late.key).some(versionIn) ? undefined : advice,
+    ...(statesOf(pair.events, late.key).some(versionIn)
+      ? isFirstRow && { advice: storeUnseen, culprit: skipped }
+      : { advice }),
     reason: [describeDelay(pair), claim(overwrite, ...deliveriesOf(pair), handled), explainFailedGuard(pair, late)],
     decisive: late,
   };

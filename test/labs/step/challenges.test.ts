@@ -18,7 +18,7 @@ const citations: Record<string, [string, string]> = {
   ],
   'past-the-watchdog': [
     "The store accepted A's stale write at move 6, after B's, even though the lock had passed from A to B. B's write was lost.",
-    'A 在第 6 步的写入没有带令牌，存储无从拒绝。A 的锁在第 2 步就没了。',
+    'A 的执行时间超过了租约，于是 A 还没结束，B 就拿到了锁。A 的写入没有带隔离令牌，存储无从拒绝。',
   ],
 };
 

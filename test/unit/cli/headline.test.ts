@@ -124,6 +124,11 @@ describe("a run's headline", () => {
     assert.deepEqual([twice, thrice].map(countsIn), [['twice'], ['3 times']]);
   });
 
+  it('is followed by the notice about omitted events', () => {
+    const cause = text(`${verdict.cause.en} The history file omits the last event.`, '');
+    assert.equal(detailLines({ ...verdict, cause, omittedEvents: 1 }).at(-1), cause);
+  });
+
   it('is followed by the flaw if the run passed only by luck', () => {
     const { lines } = sceneResult({ ...verdict, outcome: 'holds', summary: { ...verdict.summary, lucky: true } });
     assert.equal(lines[2].trim(), verdict.summary.explanation[language]);

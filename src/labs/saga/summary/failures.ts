@@ -3,10 +3,10 @@
 import type { HistoryEvent } from '../../../common/protocol/history.ts';
 import type { MissingCall } from '../../../common/protocol/run-summary.ts';
 import { endOf, succeeded } from '../../../common/run-model/operations.ts';
+import { crashDuring } from '../../../common/run-model/run-queries.ts';
 import { sqlOf } from '../../../common/run-model/sql-commands.ts';
 import { counted, text } from '../../../common/text/text.ts';
 import {
-  crashDuring,
   disruptionOf,
   isPlaced,
   type Order,
@@ -68,7 +68,7 @@ const abandonedCompensation: SagaRule = (run, order) => {
   const step = strandedStep(order);
   const attempts = callsOf(order, step.compensations[0]);
   const last = attempts.at(-1);
-  if (!last?.completion || attempts.some(succeeded) || order.crash || crashDuring(run, last)) return undefined;
+  if (!last?.completion || attempts.some(succeeded) || order.crash || crashDuring(run.model, last)) return undefined;
   const failure = failureOf(last);
   const sentence = text(
     `The compensation, \`${nameOf(last)}\`, ${failure.en}. The coordinator gave up after ${counted(attempts.length, 'attempt')} instead of retrying until it succeeded.`,

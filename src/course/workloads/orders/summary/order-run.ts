@@ -2,6 +2,7 @@
 
 import type { Fault } from '../../../../common/protocol/history.ts';
 import { endOf, type Operation, succeeded } from '../../../../common/run-model/operations.ts';
+import { crashDuring } from '../../../../common/run-model/run-queries.ts';
 import { lastIndex, startTime } from '../../../../common/run-model/sorted-lists.ts';
 import { formatMoney } from '../../../../common/text/money.ts';
 import {
@@ -35,7 +36,7 @@ export function ordersOf(run: CheckedRun, transactions: Transactions): Order[] {
     if (!request) return [];
     const input = request.invoke.value as ShopOrder;
     const [buyer, price] = [customerName(input.customer), formatMoney(input.amount)];
-    const [crash, pause] = [crashDuring(run, request), pauseDuring(run, request)];
+    const [crash, pause] = [crashDuring(run.model, request), pauseDuring(run, request)];
     const { status } = JSON.parse(run.model.statesOf(`orders/${input.id}`).at(-1)?.value ?? '{}');
     return { ...input, ...outcome, request, buyer, price, status, crash, pause };
   });
@@ -54,14 +55,6 @@ export const isPaid = ({ done }: Order): boolean => done.includes('accounts');
 export function faultsDuring({ model }: CheckedRun, operation: Operation): Fault[] {
   const begunBy = (time: number): number => lastIndex(model.faults, time, startTime) + 1;
   return model.faults.slice(begunBy(operation.invoke.time - 1), begunBy(endOf(operation))).map(({ begin }) => begin);
-}
-
-/** Returns the fault that killed a process before it could finish an operation. */
-export function crashDuring(run: CheckedRun, operation: Operation): Fault | undefined {
-  if (succeeded(operation)) return undefined;
-  return faultsDuring(run, operation).find(
-    ({ fault, target }) => fault === 'kill' && target === operation.invoke.process,
-  );
 }
 
 /** Returns the last fault that paused a process during an operation. */

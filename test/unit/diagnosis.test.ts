@@ -53,7 +53,7 @@ describe('the diagnosis of a failure', () => {
     ['marks-in-memory-first', 96, /`notify` returned normally without a response/, /in memory/],
     ['recovers-only-what-is-new', 80, /found 3 rows/, /still unfinished/],
     ['commits-over-tombstone', 45, /changed 0 rows.*still committed `INSERT orders`/, /roll back/],
-    ['no-tombstone-for-unseen-item', 38, /changed 0 rows.*stored nothing/, /does not exist yet/],
+    ['no-tombstone-for-unseen-item', 38, /`UPDATE entry`.*changed 0 rows.*returned normally/, /does not exist yet/],
     ['inbox-row-survives-failure', 46, /failed.*still committed.*`INSERT inbox`/, /deduplication row/],
     ['refusal-stays-in-progress', 56, /changed 0 rows.*"answer":null/, /store the response/],
     ['decision-deleted-too-early', 107, /`DELETE decisions`/, /Keep this row/],

@@ -2,7 +2,9 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { parseHistory } from '../../../../src/common/history/read.ts';
 import type { HistoryEvent } from '../../../../src/common/protocol/history.ts';
+import { withSummary } from '../../../../src/course/summarize-run.ts';
 import { cap } from '../../../../src/labs/cap/lab.ts';
+import { summarize } from '../../../../src/labs/cap/summary.ts';
 
 describe('the lookup checker', () => {
   const checkLookups = cap.scenes[0]?.check ?? assert.fail();
@@ -10,7 +12,7 @@ describe('the lookup checker', () => {
   const recordedEvents = events.filter(({ type }) => type !== 'verdict');
 
   it('reports a stale read and names the server involved', () => {
-    const { name, cause } = checkLookups(recordedEvents);
+    const { name, cause } = withSummary(summarize, recordedEvents, checkLookups(recordedEvents));
     assert.equal(name, 'stale-read');
     // The read was stale because the old leader handled the `sync` request.
     assert.match(cause?.en ?? '', /zookeeper-\d/);

@@ -14,6 +14,7 @@ import type { HistoryEvent, Verdict } from '../../../src/common/protocol/history
 import { hardestFirst, isExpected, isInExercise, type Lab, type Scene } from '../../../src/course/lab.ts';
 import { readLesson } from '../../../src/course/lessons/read-lesson.ts';
 import { findClient, lessonClient } from '../../../src/course/lookup.ts';
+import { withSummary } from '../../../src/course/summarize-run.ts';
 import { answersOf, sourceOf } from '../../../src/course/verification/sample-answers.ts';
 import type { CheckResult } from '../../../src/engine/checkers/core/check-result.ts';
 import { labs } from '../../../src/labs/index.ts';
@@ -43,7 +44,7 @@ export interface Run {
   readonly file: string;
   /** Whether a recording exists and matches the current source code. */
   readonly isCurrent: boolean;
-  /** The current checker's result, or undefined if there is no recording. */
+  /** The current checker's result with the lab's explanation of a failure, or undefined if there is no recording. */
   readonly judgement?: CheckResult | Verdict;
 }
 
@@ -87,7 +88,9 @@ function runOf(lab: Lab, code: Code, scene: Scene): Run {
     .sort((a, b) => a.time - b.time || a.index - b.index);
   const last = events.findLast((event) => event.type === 'verdict');
   // Do not check an aborted run, because its history is incomplete.
-  const result = last?.outcome === 'aborted' ? last : scene.check(events.filter(({ type }) => type !== 'verdict'));
+  const before = events.filter(({ type }) => type !== 'verdict');
+  const checked = last?.outcome === 'aborted' ? last : scene.check(before);
+  const result = checked.outcome === 'violated' ? withSummary(lab.summarize, before, checked) : checked;
   const isCurrent = digestsOf(lab)[keyOf({ code, scene })] === digestOf(lab, code, scene);
   return { code, scene, file, isCurrent, judgement: result };
 }

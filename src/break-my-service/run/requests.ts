@@ -26,6 +26,8 @@ const timing = {
   silent: 1000,
   /** How long a process gets to exit or to answer a readiness request after it has lost a connection. */
   recovery: 1000,
+  /** The least time for a request whose command has failed. Redisson notices a lost reply only at its own timeout. */
+  afterFailure: 15_000,
 } as const;
 
 /** The timeout of a row lock is a server error instead. */
@@ -182,11 +184,15 @@ export class Requests {
 
   #enforceTimeout(running: readonly Attempt[]): void {
     const { trace, warnings, deployment } = this.#stage;
-    const { requestTimeout, requestTimeoutLabel: limit } = deployment.config;
+    const { requestTimeout, requestTimeoutLabel: label } = deployment.config;
     for (const attempt of running) {
       const { invoke, step } = attempt;
       const exchange = this.#open.get(attempt);
-      if (!exchange || trace.now() - Math.max(invoke.time, this.#stage.heldAt) < requestTimeout * 1e6) continue;
+      const isExtended = requestTimeout < timing.afterFailure && this.#stage.hasFailedCommand(attempt);
+      const [ms, limit] = isExtended
+        ? [timing.afterFailure, `${timing.afterFailure / 1000}s`]
+        : [requestTimeout, label];
+      if (!exchange || trace.now() - Math.max(invoke.time, this.#stage.heldAt) < ms * 1e6) continue;
       exchange.cancel('timeout');
       this.stuck.add(exchange.instance);
       const message = text(

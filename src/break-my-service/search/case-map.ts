@@ -287,6 +287,9 @@ export class CaseMap {
       for (const faults of this.#faultsAt(run, step)) {
         const chosen = faults.filter((fault) => isSecondFault(fault, follower));
         this.#add(`after ${state}`, first.planned, step, chosen, rankOf, first);
+        // Unlike a call whose response was lost, a late one is still invisible when its repeat is refused.
+        const refusals = chosen.filter(({ fault }) => fault === 'unavailable' && first.fault.fault === 'late-request');
+        this.#add(`late ${state}`, first.planned, step, refusals, rankOf, first);
       }
     }
   }

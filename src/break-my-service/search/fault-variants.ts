@@ -96,8 +96,9 @@ function variantsAtBroker({ command: { amqp } }: Execution, { isLast, isDelayed 
 }
 
 /** Leaves out the faults that take long, or that would only repeat a case with one fault. */
-export function isSecondFault({ fault, callee, side }: AppFault, { isRepeat, hasEffects }: Follower): boolean {
-  if (fault === 'pause') return !isRepeat && side === 'after';
+export function isSecondFault({ fault, callee, side }: AppFault, follower: Follower): boolean {
+  const { isRepeat, isReaction, hasEffects } = follower;
+  if (fault === 'pause') return !isRepeat && (side === 'after' || isReaction);
   if (fault === 'crash') return !callee && (!isRepeat || (hasEffects && side === 'after'));
   return (
     !isSolePause(fault) && !['late-request', 'bad-gateway', 'skip-time', 'redeliver', 'restart-broker'].includes(fault)

@@ -4,6 +4,7 @@ import { cumulativeAck } from '../run/execution.ts';
 import { type CaseRun, isReached } from '../run/run-case.ts';
 import type { Injected } from '../run/stage.ts';
 import { pointKey, retryOf } from '../run/trace.ts';
+import { keyFamily } from '../system/statements.ts';
 
 /** The faults that keep a command from taking effect. */
 const rejections: readonly AppFaultKind[] = ['unavailable', 'drop-request', 'server-error'];
@@ -44,10 +45,9 @@ export class FurtherCases {
     if (oneInstance)
       this.#serialized.set(first?.queue, wasJoined(run) ? -Infinity : (this.#serialized.get(first?.queue) ?? 0) + 1);
     if (violation || !isReached(run)) return;
-    const options = oneInstance
-      ? [this.#kinds.includes('crash') ? afterEarlyAck(run) : undefined]
-      : [onOneInstance(run), withNextRetry(run), withNextOvertaker(run)];
-    for (const faults of options.filter((one) => one !== undefined)) {
+    const crash = this.#kinds.includes('crash') ? (oneInstance ? afterEarlyAck : beforeRepair)(run) : undefined;
+    const options = oneInstance ? [] : [onOneInstance(run), withNextRetry(run), withNextOvertaker(run)];
+    for (const faults of [...options, crash].filter((one) => one !== undefined)) {
       const further: AppCase = { ...planned, faults: faults.map(({ fault }) => fault) };
       if (faults.length === 1) further.oneInstance = true;
       this.faults.set(further, faults);
@@ -83,6 +83,16 @@ function afterEarlyAck({ stage: { injected, trace } }: CaseRun): Injected[] | un
   return first && !second && step?.after ? [first, { fault: { fault: 'crash', ...step.after }, step }] : undefined;
 }
 
+/** A request that repeats a write to a key, to undo what another stored in between, may crash before the repeat. */
+function beforeRepair({ stage: { injected, trace, behavior } }: CaseRun): Injected[] | undefined {
+  const [first, second] = injected;
+  const key = first?.step.isDurable && first.step.command.key;
+  if (first?.fault.fault !== 'pause' || second || !key || behavior.leaseKeys.has(keyFamily(key))) return undefined;
+  const step = trace.steps.find(({ after }) => after && pointKey(after) === pointKey(retryOf(first.fault)));
+  const isRepair = step?.command.key === key && trace.steps.some((one) => one.overtakes && one.isDurable);
+  return isRepair && step?.before ? [first, { fault: { fault: 'crash', ...step.before }, step }] : undefined;
+}
+
 /** A request that repeats a read after it was overtaken may mishandle being overtaken again. */
 function withNextOvertaker({ planned, stage: { injected, trace, behavior } }: CaseRun): Injected[] | undefined {
   const last = injected.at(-1);
@@ -94,17 +104,17 @@ function withNextOvertaker({ planned, stage: { injected, trace, behavior } }: Ca
   return step && isRetry ? [...injected, { fault, step }] : undefined;
 }
 
-/** A request that has retried after two rejections of one command may mishandle the end of its retries. */
+/** A request that has retried after two rejections of one command, or lost responses to one call, may mishandle the end of its retries. */
 function withNextRetry({ stage: { injected, trace } }: CaseRun): Injected[] | undefined {
   const [first, last] = [injected[0], injected.at(-1)];
   if (!first?.step.attempt || !last || first === last || injected.length >= maxRejections) return undefined;
   const isSame = ({ fault, step }: Injected): boolean =>
-    rejections.includes(fault.fault) &&
+    (rejections.includes(fault.fault) || (fault.fault === 'drop-reply' && step.command.call !== undefined)) &&
     step.attempt === first.step.attempt &&
     fault.statement === first.fault.statement;
   if (!injected.every(isSame)) return undefined;
   const fault = retryOf(last.fault);
-  const step = trace.steps.find(({ before }) => before && pointKey(before) === pointKey(fault));
+  const step = trace.steps.find(({ [fault.side]: point }) => point && pointKey(point) === pointKey(fault));
   const isSoon = step && step.issuedAt - first.step.issuedAt < longestOutage * 1e6;
   return isSoon && isSame({ fault, step }) ? [...injected, { fault, step }] : undefined;
 }

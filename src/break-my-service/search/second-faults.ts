@@ -11,6 +11,8 @@ export interface Follower {
   readonly step: Execution;
   /** Whether a run without faults has an earlier execution of the same command. */
   readonly isRepeat: boolean;
+  /** Whether it is the first reaction to a failed call. */
+  readonly isReaction: boolean;
   /** Whether its request or message had changed anything before. */
   readonly hasEffects: boolean;
   /** Is equal for runs in which the same work had taken effect by then, whichever fault led there. */
@@ -53,7 +55,8 @@ export class SecondFaults {
       );
       const state = [...new Set(effects.map(({ after }) => this.keyOf(after as AppPoint)))].sort().join();
       const hasEffects = effects.some(({ handling }) => handling?.queue === step.handling?.queue);
-      return { step, isRepeat: this.#isRepeat(step), hasEffects, state };
+      const isReaction = first.step.command.call !== undefined && step === all[0];
+      return { step, isRepeat: this.#isRepeat(step), isReaction, hasEffects, state };
     });
   }
 

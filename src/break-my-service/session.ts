@@ -103,7 +103,9 @@ export class AppSession {
           error instanceof OutcomeChanged ? runner.prepare().then(work) : Promise.reject(error),
         );
       };
-      const result = await runner.verified(work, ({ search }) => search.found);
+      // A scenario without faults cannot pass, so there is no pass to verify.
+      const isSerial = (limits.kinds ?? this.#deployment.scenario(scenario).allowedFaults).length === 0;
+      const result = await runner.verified(work, ({ search }) => search.found || isSerial);
       const { search } = result;
       if (!search.found && runner.gap) search.untriedSituations = [...(search.untriedSituations ?? []), runner.gap];
       notes.push(...this.#deployment.sandbox.guard.blocked.newNotes());

@@ -109,6 +109,8 @@ export class TestDouble implements Callee {
 
   #replyTo(call: Routed): Reply {
     const { name, route, path, key } = call;
+    if (Object.entries(route.unavailableFor ?? {}).some(([one, value]) => asText(call.read(one)) === asText(value)))
+      return failure(503, 'Service Unavailable');
     const first = key && this.#records.find((one) => one.key === key && one.name === name && one.path === path);
     if (first) return { ...first.reply, headers: { ...first.reply.headers, [replayHeader]: 'true' } };
     const found = route.list ? this.#lookUp(call) : this.#lookUp(call).at(-1);

@@ -63,7 +63,9 @@ export async function runSetup(deployment: Deployment, scenario: string): Promis
     if (!failure) continue;
     const [rejection] = 'send' in step ? errors.flatMap((one) => one.since(sentAt) ?? []) : [];
     const next = rejection ? explainRejection(rejection) : failure.next;
-    throw new SetupError(app, [...path, ...(failure.field ?? [])], failure.why, next);
+    const { en, 'zh-cn': zh } = failure.why;
+    const why = step.name ? text(`in the step "${step.name}", ${en}`, `在步骤“${step.name}”中，${zh}`) : failure.why;
+    throw new SetupError(app, [...path, ...(failure.field ?? [])], why, next);
   }
   for (const one of errors) one.inSetup = one.since(began);
   return variables;

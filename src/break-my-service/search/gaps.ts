@@ -1,6 +1,6 @@
 /** Collects the reasons why a search without a failure still does not count as a pass. */
 
-import type { TestedCase } from '../../common/protocol/app/cases.ts';
+import type { AppFaultKind, TestedCase } from '../../common/protocol/app/cases.ts';
 import { observedFailures } from '../../common/protocol/app/results.ts';
 import { redact } from '../../common/redaction/process-secrets.ts';
 import { type Text, text } from '../../common/text/text.ts';
@@ -46,6 +46,11 @@ export function serialGaps({ config }: App, { runs }: Baseline): Text[] {
   return [...alwaysRefused(runs), ...(config.allow.includes('message-unhandled') ? [] : unhandledMessages(runs))];
 }
 
+const noFaults = text(
+  '"faults" is empty, so the requests only ran one at a time.',
+  '"faults" 为空，因此只逐个发送了请求。',
+);
+
 export class Gaps {
   readonly #scenario: Scenario;
   /** The outcomes that the bodies show without faults. Undefined if the file has its own rule. */
@@ -53,11 +58,12 @@ export class Gaps {
   /** One sentence for each kind of gap. */
   readonly #sentences = new Map<string, Text>();
 
-  constructor({ config }: App, scenario: string, { runs }: Baseline) {
+  constructor({ config }: App, scenario: string, { runs }: Baseline, kinds?: readonly AppFaultKind[]) {
     this.#scenario = config.scenarios[scenario] as Scenario;
     this.#usual = config.outcome ? undefined : new Set(responsesIn(runs).map(apparentOutcome));
     const unchecked = missingInvariant(this.#scenario);
     if (unchecked) this.#sentences.set('invariant', unchecked);
+    if ((kinds ?? this.#scenario.allowedFaults).length === 0) this.#sentences.set('faults', noFaults);
     for (const run of runs) this.record(run);
   }
 

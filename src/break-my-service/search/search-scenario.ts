@@ -75,7 +75,7 @@ export async function searchScenario(
   const { app, signal, progress } = deployment.sandbox;
   const map = new CaseMap(runner, kinds, secondFaults);
   const failures = new Map<Verdict, CaseRun>();
-  const gaps = new Gaps(app, scenario, baseline);
+  const gaps = new Gaps(app, scenario, baseline, kinds);
   let began = performance.now();
   const elapsed = (): number => performance.now() - began;
   let hasCrashed = false;

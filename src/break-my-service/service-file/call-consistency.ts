@@ -70,6 +70,8 @@ function* routeProblems(routes: Routes, name: string, path: JsonPath): Generator
     yield [[...path, 'where'], text('"where" needs "list" or "find"', '"where" 需要与 "list" 或 "find" 一起使用')];
   yield* headerProblems(headers, path);
   if (typeof idempotencyKey === 'string') yield* selectorProblems(idempotencyKey, name, [...path, 'idempotencyKey']);
+  for (const selector of Object.keys(route.unavailableFor ?? {}))
+    yield* selectorProblems(selector, name, [...path, 'unavailableFor', selector]);
   for (const selector of Object.keys(where))
     yield* selectorProblems(selector, source ?? name, [...path, 'where', selector]);
   for (const [template, at] of stringsIn({ headers, json, body, where }, path)) {

@@ -36,6 +36,7 @@ const processVariables = [
   'port',
   ...sandboxKinds.flatMap((kind) => serverProperties.map((name) => `${kind}.${name}`)),
   'rabbitmq.vhost',
+  'jdk.home',
 ];
 const sandboxAddress = /\.(?:url|jdbcUrl|port|hosts)$/;
 const reference = (name: string): string => `\${${name}}`;

@@ -21,6 +21,11 @@ export const route = v.strictObject({
     'A selector for the idempotency key, or true for the Idempotency-Key header. A call that repeats a key at the same path gets the first response and has no effect.',
     '幂等键的选择器，true 表示 Idempotency-Key 请求头。在同一路径上重复使用某个键的调用会得到第一次的响应，且不会生效。',
   ),
+  unavailableFor: optional(
+    scalars,
+    'Values by selector. A call that has one of them gets status 503 and has no effect.',
+    '以选择器为键的值。带有其中任何一个值的调用都会得到状态码 503，且不会生效。',
+  ),
   list: optional(
     requestLine,
     'Another route, such as "POST /refunds". The result is the list of its earlier responses.',

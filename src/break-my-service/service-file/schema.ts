@@ -162,9 +162,9 @@ const scenario = v.strictObject({
     '待审阅的不变量。违反它们时，场景的结果为未定。留空时，下一次搜索会根据串行运行的结果填写。',
   ),
   faults: optional(
-    faults,
-    'The faults to inject in this scenario. Default: the top-level "faults".',
-    '本场景要注入的故障。默认为顶层的 "faults"。',
+    v.array(faults.item),
+    'The faults to inject in this scenario. With none, it can fail but not pass. Default: the top-level "faults".',
+    '本场景要注入的故障。如果为空，场景可能失败，但不会通过。默认为顶层的 "faults"。',
   ),
 });
 
@@ -300,8 +300,8 @@ export const appFile = v.strictObject({
   ),
   requestTimeout: optional(
     duration,
-    'The time limit for a response. Default: 15s.',
-    '等待响应的时间上限。默认为 15s。',
+    'The time limit for a response. After one of its commands has failed, a request gets at least the default. Default: 15s.',
+    '等待响应的时间上限。如果请求的某条命令失败，它至少会得到默认的时长。默认为 15s。',
   ),
 });
 

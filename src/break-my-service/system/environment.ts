@@ -1,11 +1,12 @@
 /** Builds the command line and the environment that point a user's command at the sandbox. */
 
+import { findJdk, homeOf } from '../../common/platform/executables/find-java.ts';
 import { ownerEnvironment } from '../../common/platform/processes/owned-resources.ts';
 import { connectionVariables } from '../../inspector/sandbox/environment-variables.ts';
 import { connectionUrl, jdbcUrl } from '../../servers/core/connection-url.ts';
 import { type Command, serviceOf } from '../service-file/config.ts';
 import type { App } from '../service-file/read.ts';
-import { expand, type serverProperties, type Variables } from '../service-file/variables.ts';
+import { expand, type serverProperties, type Variables, variablesIn } from '../service-file/variables.ts';
 import { endpointsOf } from './databases.ts';
 import type { Endpoints } from './gateway.ts';
 
@@ -30,6 +31,15 @@ function serverVariables(endpoints: Endpoints): Variables {
     ]);
   });
   return Object.fromEntries(entries);
+}
+
+/**
+ * Finds a JDK only for a file that asks for one. Any other service keeps the user's own `java`.
+ * @throws HumanError 'no-builder'
+ */
+export async function jdkVariables({ json }: App): Promise<Variables> {
+  if (!variablesIn(json).includes('jdk.home')) return {};
+  return { 'jdk.home': await homeOf(await findJdk('Java', { code: 'no-builder' })) };
 }
 
 /** Returns a launch with only the variables that the sandbox and the service file set. */
@@ -60,17 +70,18 @@ export function ownLaunchOf(
 interface Surroundings {
   readonly app: App;
   readonly directory: { variables(): Variables };
+  readonly jdk: Variables;
 }
 
 /** @param service the entry of `services` whose `root` and `env` apply */
 export function launchOf(
-  { app, directory }: Surroundings,
+  { app, directory, jdk }: Surroundings,
   command: Command,
   endpoints: Endpoints,
   own: Variables & { readonly port: number },
   service?: string,
 ): Launch {
-  const launch = ownLaunchOf(app, command, endpoints, { ...directory.variables(), ...own }, service);
+  const launch = ownLaunchOf(app, command, endpoints, { ...directory.variables(), ...jdk, ...own }, service);
   // libpq prefers an inherited PGHOSTADDR or PGSERVICE to PGHOST.
   const { ELECTRON_RUN_AS_NODE, PGHOSTADDR, PGSERVICE, ...inherited } = process.env;
   return { ...launch, env: { ...inherited, ...launch.env, ...ownerEnvironment() } };

@@ -28,6 +28,8 @@ import { AppFileError } from '../service-file/app-file-error.ts';
 import { environmentProblems } from '../service-file/consistency.ts';
 import type { App } from '../service-file/read.ts';
 import { loadSecrets } from '../service-file/secrets-file.ts';
+import type { Variables } from '../service-file/variables.ts';
+import { jdkVariables } from './environment.ts';
 import type { GatewayOptions } from './gateway.ts';
 import { ServerWatch } from './server-watch.ts';
 import { ServiceDirectory } from './service-directory.ts';
@@ -64,6 +66,7 @@ export interface AppSandbox extends AppOptions, GatewayOptions, Pick<RunHeader, 
   readonly files: ProjectCopy;
   readonly serverUse: ServerUse;
   readonly directory: ServiceDirectory;
+  readonly jdk: Variables;
 }
 
 /** Runs `use` with running servers, and stops them afterward. */
@@ -72,6 +75,7 @@ export async function withSandbox<T>(options: AppOptions, use: (sandbox: AppSand
   const credentials = new Credentials(options.app.config);
   const problem = environmentProblems(options.app).next().value;
   if (problem) throw new AppFileError(options.app, ...problem);
+  const jdk = await jdkVariables(options.app);
   const directory = new ServiceDirectory(credentials);
   const sourceLines = await SourceLines.open();
   const files = await ProjectCopy.open(options.app);
@@ -117,6 +121,7 @@ export async function withSandbox<T>(options: AppOptions, use: (sandbox: AppSand
       serverUse: { unconnected: [] },
       credentials,
       directory,
+      jdk,
       callees: directory.callees,
     };
     return await explained(sandbox, () => use(sandbox));

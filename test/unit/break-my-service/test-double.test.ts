@@ -47,6 +47,15 @@ describe('a built-in test double', () => {
     assert.match(headers.location, /^\/a\/\d+$/);
   });
 
+  it('is unavailable for the calls that have a listed value, which take no effect', async () => {
+    await start({ 'POST /a': { unavailableFor: { '$.n': 2 } }, 'GET /a': { list: 'POST /a' } });
+    assert.deepEqual(
+      [(await call('POST /a', '{"n":1}')).status, (await call('POST /a', '{"n":2}')).status],
+      [200, 503],
+    );
+    assert.equal((await json('GET /a')).length, 1);
+  });
+
   it('echoes the nested fields of a form as an object', async () => {
     await start({ 'POST /a': { json: variable('$.metadata') } });
     assert.deepEqual(await json('POST /a', new URLSearchParams('metadata[order]=7&amount=5')), { order: '7' });

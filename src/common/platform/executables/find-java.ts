@@ -1,4 +1,5 @@
 /** Finds Java for servers, libraries and learners' programs. */
+import { existsSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { HumanError } from '../../text/errors.ts';
@@ -55,6 +56,14 @@ async function compilerVersion(java: string): Promise<number> {
   const version = Number(/^jdk\.compiler@(\d+)/m.exec(modules)?.[1] ?? 0);
   versions.set(key, version);
   return version;
+}
+
+/** Asks Java itself, because the executable may be a link or a launcher outside its JDK. */
+export async function homeOf({ path }: Jdk): Promise<string> {
+  const settings = await outputOf(path, ['-XshowSettings:properties', '-version'], 30_000);
+  const home = /^\s*java\.home = (.+)$/m.exec(settings)?.[1];
+  // The output is not UTF-8 on every system, which can garble the path.
+  return home && existsSync(home) ? home : resolve(path, '../..');
 }
 
 interface JdkSearch {

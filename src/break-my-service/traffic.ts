@@ -14,6 +14,7 @@ import { unlessAborted, until } from '../common/platform/timeouts.ts';
 import type { SandboxKind } from '../common/protocol/inspector/records.ts';
 import { errorMessage, HumanError } from '../common/text/errors.ts';
 import { type Text, text } from '../common/text/text.ts';
+import { nameOption } from '../inspector/origins/program-name.ts';
 import type { Endpoint } from '../servers/core/admin.ts';
 import { channelVariable } from '../servers/driver-hooks/channel.ts';
 import { withPostgres } from '../servers/postgres/connection.ts';
@@ -21,7 +22,8 @@ import { TestDouble } from './calls/test-double.ts';
 import type { Command, HttpRequest } from './service-file/config.ts';
 import type { App } from './service-file/read.ts';
 import { expand, expandJson, type Variables } from './service-file/variables.ts';
-import { ownLaunchOf } from './system/environment.ts';
+import { instanceNames } from './system/deployment.ts';
+import { jdkVariables, ownLaunchOf } from './system/environment.ts';
 import { describeResponse, type HttpTarget, readinessObstacle, send } from './system/http.ts';
 import { Program } from './system/program.ts';
 
@@ -50,10 +52,11 @@ export async function sendTraffic(options: TrafficOptions): Promise<void> {
   const { postgres, endpoints } = sandboxEndpoints(process.env);
   const id = randomBytes(3).toString('hex');
   const schema = `incident_${id}`;
+  const jdk = await jdkVariables(app);
   const doubles = await startDoubles(options);
   const programs: Program[] = [];
   const start: Start = (command, port) => {
-    const launch = ownLaunchOf(app, command, endpoints, { ...doubles.variables, port });
+    const launch = ownLaunchOf(app, command, endpoints, { ...doubles.variables, ...jdk, port });
     // Without the hooks, the Inspector shows no source lines, which would give the cause away.
     const { [channelVariable]: _, JAVA_TOOL_OPTIONS, ELECTRON_RUN_AS_NODE, ...inherited } = process.env;
     const own = {
@@ -75,7 +78,7 @@ export async function sendTraffic(options: TrafficOptions): Promise<void> {
       ),
     );
     progress(text('Starting two instances', '正在启动两个实例'));
-    const instances = await Promise.all([startInstance(options, start), startInstance(options, start)]);
+    const instances = await Promise.all(instanceNames.map((name) => startInstance(options, start, name)));
     options.print(text(`The tables are in the schema ${schema}.`, `数据表位于 schema ${schema} 中。`));
     for (let n = 1; n <= rounds; n++) {
       if (await unlessAborted(signal, sendRound(options, instances, n))) continue;
@@ -157,9 +160,13 @@ async function prepare(
   }
 }
 
-async function startInstance({ app: { config }, signal }: TrafficOptions, start: Start): Promise<HttpTarget> {
+async function startInstance(
+  { app: { config }, signal }: TrafficOptions,
+  start: Start,
+  name: string,
+): Promise<HttpTarget> {
   const target = { host: '127.0.0.1', port: await freePort(), agent: new Agent() };
-  const program = start(config.start, target.port);
+  const program = start([...config.start, nameOption + name], target.port);
   const isOver = async (): Promise<boolean> =>
     program.ending !== undefined || !(await readinessObstacle(target, config.ready, timing.response));
   const inTime = await until(isOver, { pause: timing.poll, limit: config.startTimeout, signal });
@@ -189,7 +196,7 @@ async function sendRound(
     const exchanges = requests.map(async (request, i) => {
       const response = await send(instances[i % 2] as HttpTarget, request, timing.response, variables);
       const body = request.json === undefined ? '' : ` ${JSON.stringify(expandJson(request.json, variables))}`;
-      const line = `  ${'AB'[i % 2]}: ${expand(request.send, variables)}${body} → ${describeResponse(response)}`;
+      const line = `  ${instanceNames[i % 2]}: ${expand(request.send, variables)}${body} → ${describeResponse(response)}`;
       if (!printed.has(line)) print(text(line, line));
       printed.add(line);
       isAnswered &&= response.status !== undefined;

@@ -3,6 +3,9 @@
  * executable's name.
  */
 
+/** An argument that starts with this gives the name itself. */
+export const nameOption = '--dlab-name=';
+
 const baseName = (path: string): string => path.split(/[\\/]/).findLast(Boolean) ?? '';
 
 interface Launcher {
@@ -71,6 +74,7 @@ export function programName(argv: readonly string[], exact = true): string {
   const path = args.some(Boolean) || /\.exe$/i.test(first) ? first : (first.split(/:?\s/, 1)[0] ?? '');
   const executable = baseName(path).replace(/\.exe$/i, '');
   const launcher = launchers.find((candidate) => candidate.executable.test(executable));
-  const name = (launcher && launchedProgram(launcher, args, exact)) || executable;
+  const given = args.find((one) => one.startsWith(nameOption))?.slice(nameOption.length);
+  const name = given || (launcher && launchedProgram(launcher, args, exact)) || executable;
   return [...name.replace(/[^\p{L}\p{N}_.+-]+/gu, '_')].slice(0, 48).join('') || 'client';
 }

@@ -97,6 +97,7 @@ describe('client identification', () => {
       'java|-jar|target/shop.jar|secret': 'shop.jar',
       'java|@options|com.acme.Shop': 'Shop',
       'java|@options|secret': 'java',
+      'java|-jar|shop.jar|--dlab-name=B|secret': 'B',
       'gunicorn: worker redis://h/secret||': 'gunicorn',
     };
     for (const [line, name] of Object.entries(cases)) assert.equal(programName(line.split('|')), name, line);

@@ -42,6 +42,12 @@ describe('the Inspector view model', () => {
     assert.deepEqual([playback.range.start, playback.isMoving], [0, false]);
   });
 
+  it('keeps the last span in view while only commands arrive', () => {
+    const shop = new InspectionFixture().acquire('a', 'shop').after(1).release('a');
+    const playback = new Playback(shop.after(60_000).command('shop', 'redis.ping', []).inspection());
+    assert.deepEqual([playback.range.start, playback.at >= 60e9], [0, true]);
+  });
+
   it('bounds live data and drawing, while a paused view keeps evicted events', function () {
     this.timeout(60_000);
     const shop = blockedShop();

@@ -64,8 +64,11 @@ export class Playback {
     return this.#pause?.at ?? this.end;
   }
 
+  /** Events that the timeline does not draw, such as a pool's pings, do not push the latest span out of view. */
   get range(): { readonly start: number; readonly length: number } {
-    return this.#pause ?? { start: Math.max(0, this.end - this.#length), length: this.#length };
+    const { hasOpen, lastEnd = Infinity } = this.source.spans;
+    const end = Math.min(this.end, hasOpen ? Infinity : lastEnd + this.#length / 30);
+    return this.#pause ?? { start: Math.max(0, end - this.#length), length: this.#length };
   }
 
   advance(now: number): void {

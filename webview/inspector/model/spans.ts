@@ -43,6 +43,8 @@ type Actor = Pick<Holder & Waiter, 'client' | 'session' | 'task' | 'token' | 'si
 type Role = readonly [kind: Span['kind'], actor: Actor];
 
 export class SpanIndex {
+  /** When the latest span ended. */
+  lastEnd: number | undefined;
   #spans: Span[] = [];
   /** The spans that have not ended. The outer map is indexed by record key, and the inner map by role. */
   readonly #open = new Map<string, Map<string, Span>>();
@@ -119,7 +121,7 @@ export class SpanIndex {
 
   #close(key: string, time: number, cause: string): void {
     for (const span of this.#open.get(key)?.values() ?? []) {
-      span.to = Math.max(time, span.seenAt);
+      this.#end(span, Math.max(time, span.seenAt));
       span.cause = cause;
     }
     this.#open.delete(key);
@@ -128,7 +130,12 @@ export class SpanIndex {
 
   #instant(subject: Subject, role: Role): void {
     const span = this.#add(subject, role, role[1].since);
-    span.to = span.from;
+    this.#end(span, span.from);
+  }
+
+  #end(span: Span, time: number): void {
+    span.to = time;
+    this.lastEnd = Math.max(time, this.lastEnd ?? 0);
   }
 
   #add(subject: Subject, [kind, { client, since, line, stack }]: Role, seenAt: number): Span {

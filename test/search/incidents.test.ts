@@ -12,8 +12,8 @@ import { incidentsFolder } from '../../src/common/platform/package-paths.ts';
 import { parseSettings } from '../../src/common/protocol/settings.ts';
 import { checkRule } from '../../src/course/incidents/checks.ts';
 import { incidentLanguages, modelRule, readIncidents } from '../../src/course/incidents/incident.ts';
-import { projectIn } from '../../src/course/incidents/project.ts';
-import { variantsOf, writeVariant } from '../support/app/incident-variants.ts';
+import { faultyLines, givenFiles, projectIn } from '../../src/course/incidents/project.ts';
+import { isFix, variantsOf, writeVariant } from '../support/app/incident-variants.ts';
 import { itInFullSuite } from '../support/full-suite.ts';
 import { historyFolder } from '../support/labs/with-labs.ts';
 import { scratchFolder } from '../support/scratch-folder.ts';
@@ -21,52 +21,63 @@ import { scratchFolder } from '../support/scratch-folder.ts';
 const incidents = readIncidents(incidentsFolder);
 const settings = parseSettings({ runtime: 'processes', historyFolder });
 
-async function search(file, [scenario]) {
+async function search(file, scenarios) {
   const [app, { signal }] = [await readApp('', file), new AbortController()];
   const options = { app, settings, signal, owner: { window: `test-${process.pid}` }, progress() {}, log() {} };
-  return [
-    await withAppSession(options, (session) => session.search(scenario, { seed: 1, seconds: 60, extent: 'whole' })),
-  ];
+  return withAppSession(options, async (session) => {
+    const results = [];
+    for (const name of scenarios) results.push(await session.search(name, { seed: 1, seconds: 60, extent: 'whole' }));
+    return results;
+  });
 }
 
 describe('the incident', function () {
-  this.timeout(600_000);
+  this.timeout(1_800_000);
   const scratch = scratchFolder();
 
-  async function outcomeOf(incident, language, rule) {
+  async function check(incident, language, rule) {
     const project = projectIn(scratch.path('.'), incident, language);
     await writeVariant(project, 'given');
-    return (await checkRule(project, { ...rule, name: 'rule' }, { given: search, correct: search })).outcome;
+    return checkRule(project, { ...rule, name: 'rule' }, { given: search, correct: search });
   }
 
   for (const incident of incidents) {
     for (const language of incidentLanguages) {
       for (const variant of variantsOf({ incident, language })) {
-        const isFix = variant === 'correct' || variant === 'other-fix';
+        const passes = isFix(variant);
 
-        itInFullSuite(`${incident.id} in ${language}: ${variant} ${isFix ? 'passes' : 'fails'}`, async () => {
+        itInFullSuite(`${incident.id} in ${language}: ${variant} ${passes ? 'passes' : 'fails'}`, async () => {
           await writeVariant(projectIn(scratch.path('.'), incident, language), variant);
           const args = ['incident', incident.id, '--check', '--json', '--seed', '1', '--runtime', 'processes'];
           const { status, stdout, stderr } = spawnSync(process.execPath, [join(root, 'src/cli/main.ts'), ...args], {
             cwd: scratch.path('.'),
             encoding: 'utf8',
           });
-          assert.equal(status, isFix ? 0 : 1, stdout + stderr);
+          assert.equal(status, passes ? 0 : 1, stdout + stderr);
           assert.ok(stdout, stderr);
           const { solved, scenarios, problem = '' } = JSON.parse(stdout);
-          const isRejected = scenarios.some(({ found }) => found) || /refused every request/.test(problem);
-          assert.deepEqual([solved, isRejected], [isFix, !isFix], stdout);
+          const isRejected = scenarios.some(({ found }) => found) || /refused every request|in the step/.test(problem);
+          assert.deepEqual([solved, isRejected], [passes, !passes], stdout);
         });
       }
 
-      itInFullSuite(`${incident.id} in ${language}: the model rule is accepted`, async () => {
-        assert.equal(await outcomeOf(incident, language, modelRule(incident)), 'accepted');
-      });
+      itInFullSuite(
+        `${incident.id} in ${language}: the model rule is accepted, and its failure links a faulty line`,
+        async () => {
+          const { outcome, result } = await check(incident, language, modelRule(incident));
+          assert.equal(outcome, 'accepted');
+          const { file, line } = result.search.verdict.line;
+          const [path, source] = [...givenFiles({ incident, language })].find(([one]) =>
+            file.replaceAll('\\', '/').endsWith(one),
+          );
+          assert.ok(faultyLines({ incident, language }, path, source).includes(line), `${path}:${line}`);
+        },
+      );
     }
 
     for (const rule of incident.rule.options?.filter((option) => 'noRows' in option) ?? []) {
       itInFullSuite(`${incident.id} in javascript: "${rule.text.en}" is too weak`, async () => {
-        assert.equal(await outcomeOf(incident, 'javascript', rule), 'weak');
+        assert.equal((await check(incident, 'javascript', rule)).outcome, 'weak');
       });
     }
   }
@@ -74,10 +85,15 @@ describe('the incident', function () {
   for (const [noRows, outcome] of [
     ['SELECT 1', 'strict'],
     ['SELECT id FROM guest_pass', 'strict'],
+    ['SELECT * FROM guest_pass WHERE id = 2', 'strict'],
+    // Only the ordinary requests break these on the correct project.
+    ['SELECT * FROM guest_pass WHERE id = 5', 'strict'],
+    ['SELECT member_id FROM guest_pass GROUP BY member_id HAVING count(*) > 1', 'strict'],
     ['SELECT id FROM guest_pass WHERE guest IS NULL', 'weak'],
+    ['SELECT id FROM member WHERE credits < 0', 'weak'],
   ]) {
     itInFullSuite(`${incidents[0].id} in javascript: "${noRows}" is too ${outcome}`, async () => {
-      assert.equal(await outcomeOf(incidents[0], 'javascript', { noRows }), outcome);
+      assert.equal((await check(incidents[0], 'javascript', { noRows })).outcome, outcome);
     });
   }
 });

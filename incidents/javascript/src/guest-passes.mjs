@@ -2,12 +2,13 @@ import { Router } from 'express';
 import { one, pool, transaction } from './db.mjs';
 import { HttpError } from './errors.mjs';
 import { findMemberByEmail } from './members.mjs';
-import { withLock } from './redis.mjs';
 
 export const guestPasses = Router();
 
-async function issuePass(member, guest) {
+async function issuePass(email, guest) {
   return await transaction(async (db) => {
+    const member = await findMemberByEmail(db, email);
+    await db.query('SELECT id FROM member WHERE id = $1 FOR UPDATE', [member.id]);
     const { rowCount } = await db.query(
       "SELECT id FROM guest_pass WHERE member_id = $1 AND month = to_char(now(), 'YYYY-MM')",
       [member.id],
@@ -21,8 +22,7 @@ async function issuePass(member, guest) {
 guestPasses.post('/guest-passes', async (request, response) => {
   const { email, guest } = request.body;
   if (!email || !guest) throw new HttpError(400, 'An email address and a guest are required.');
-  const member = await findMemberByEmail(pool, email);
-  const pass = await withLock(`guest-pass:${member.id}`, () => issuePass(member, guest));
+  const pass = await issuePass(email, guest);
   response.status(201).json(pass);
 });
 

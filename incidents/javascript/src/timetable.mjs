@@ -13,7 +13,8 @@ async function classesOn(branchId, day) {
   const cached = await redis.get(key);
   if (cached) return JSON.parse(cached);
   const { rows } = await pool.query(
-    'SELECT id, title, hour, room FROM gym_class WHERE branch_id = $1 AND day = $2 ORDER BY hour',
+    `SELECT id, title, hour, room FROM gym_class
+      WHERE branch_id = $1 AND day = $2 ORDER BY hour FOR SHARE`,
     [branchId, day],
   );
   await redis.set(key, JSON.stringify(rows), 'EX', CACHE_SECONDS);
@@ -27,14 +28,13 @@ async function notifyAttendees(db, classId, message) {
 }
 
 async function moveClass(id, room) {
-  const moved = await transaction(async (db) => {
+  return await transaction(async (db) => {
     const sql = 'UPDATE gym_class SET room = $1 WHERE id = $2 RETURNING *';
     const gymClass = await one(db, sql, [room, id]);
+    await redis.incr(`timetable:${gymClass.branch_id}:edition`);
     await notifyAttendees(db, id, `${gymClass.title} has moved to room ${room}.`);
     return gymClass;
   });
-  await redis.incr(`timetable:${moved.branch_id}:edition`);
-  return moved;
 }
 
 timetable.get('/branches/:id/timetable/:day', async (request, response) => {

@@ -1,30 +1,22 @@
 import { Router } from 'express';
-import { one, pool, transaction } from './db.mjs';
+import { one, transaction } from './db.mjs';
 import { HttpError } from './errors.mjs';
 import { findMember } from './members.mjs';
-import { withLock } from './redis.mjs';
 
 export const transfers = Router();
 
-async function record(sender, recipient, credits) {
+async function transfer(from, to, credits) {
   return await transaction(async (db) => {
+    await db.query('SELECT id FROM member WHERE id IN ($1, $2) ORDER BY id FOR UPDATE', [from, to]);
+    const sender = await findMember(db, from);
+    if (sender.credits < credits) throw new HttpError(409, 'There are not enough credits.');
+    const recipient = await findMember(db, to);
     const update = 'UPDATE member SET credits = $1 WHERE id = $2';
     await db.query(update, [sender.credits - credits, sender.id]);
     await db.query(update, [recipient.credits + credits, recipient.id]);
     const insert = `INSERT INTO credit_transfer (sender_id, recipient_id, credits)
       VALUES ($1, $2, $3) RETURNING id, credits`;
     return await one(db, insert, [sender.id, recipient.id, credits]);
-  });
-}
-
-async function transfer(from, to, credits) {
-  return await withLock(`credits:${Math.min(from, to)}`, async () => {
-    return await withLock(`credits:${Math.max(from, to)}`, async () => {
-      const sender = await findMember(pool, from);
-      if (sender.credits < credits) throw new HttpError(409, 'There are not enough credits.');
-      const recipient = await findMember(pool, to);
-      return await record(sender, recipient, credits);
-    });
   });
 }
 

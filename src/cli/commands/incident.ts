@@ -88,7 +88,9 @@ async function check(project: Project, created: boolean, values: Values): Promis
     const limits = { seed: values.seed, seconds: settings.search.seconds, extent: 'whole' } as const;
     await interruptible((signal) =>
       runJobs({ ...options, signal }, scenarios, {
-        run: async (session, name) => void results.push(await session.search(name, limits)),
+        async run(session, name) {
+          if (!results.some(({ search }) => search.found)) results.push(await session.search(name, limits));
+        },
         failed(_, error) {
           throw error;
         },

@@ -14,14 +14,29 @@ import { outcomeOf } from '../../common/verdicts/service-searches.ts';
 import { type Incident, type Rule, readJson, type Scenario } from './incident.ts';
 import { correctFiles, givenFiles, type Project, writeFiles } from './project.ts';
 
-/** Searches the named scenarios of a service file, and returns the results in that order. */
+/** Searches the named scenarios of a service file until one fails, and returns the results in that order. */
 export type Search = (file: string, scenarios: string[]) => Promise<AppSearchResult[]>;
 
+/** The scenario that sends the ordinary requests, and then the first scenario's, without faults. No learner sees it pass. */
+const ordinary = 'ordinary requests';
+
 export function serviceFileOf({ incident, language, folder }: Project): Incident['service'] & { root: string } {
-  const { start, build } = readJson<{ start: string; build: string }>(incident.home, `${language}.json`);
+  const { start, build, env } = readJson<{ start: string; build: string; env?: object }>(
+    incident.home,
+    `${language}.json`,
+  );
+  const shared = readJson<{ env: object }>(incident.home, 'service.json');
   const prepare = [{ build }, { sql: 'schema.sql' }, { sql: join(incident.home, 'shared', 'seed.sql') }];
-  const shared = { ...readJson<object>(incident.home, 'service.json'), start, prepare };
-  return { ...shared, root: folder, ...incident.service };
+  const own = { root: folder, start, prepare, env: { ...shared.env, ...env } };
+  const { scenarios } = incident.service;
+  const serial = { ...Object.values(scenarios)[0], before: incident.ordinary, faults: [] };
+  return { ...shared, ...own, ...incident.service, scenarios: { ...scenarios, [ordinary]: serial } };
+}
+
+/** A search without faults is undecided at best. */
+function hasPassed(result: AppSearchResult): boolean {
+  const { scenario, search, interrupted } = result;
+  return scenario === ordinary ? !search.found && !search.unconfirmed && !interrupted : outcomeOf(result) === 'holds';
 }
 
 async function inTemporaryFolder<T>(work: (folder: string) => Promise<T>): Promise<T> {
@@ -41,14 +56,14 @@ function searchFile(service: Incident['service'], search: Search): Promise<AppSe
 export interface FixResult {
   readonly outcome: 'solved' | 'failed' | 'incomplete' | 'unusable';
   readonly searches: readonly AppSearchResult[];
-  /** Why the project is unusable. For example, it does not compile, or it refuses every request. */
+  /** Why the project is unusable. For example, it does not compile, or which ordinary request it answered wrongly. */
   readonly problem?: Text;
 }
 
 export const fixOutcomes: Readonly<Record<FixResult['outcome'], Text>> = {
   solved: text(
-    'Solved. A complete search of the incident’s scenarios found no failure. Other requests and faults were not tested.',
-    '已解决。对这起事故的各个场景做了完整搜索，没有发现错误。其他请求和故障未经测试。',
+    'Solved. A complete search of the incident’s scenarios found no failure, and ordinary requests still work.',
+    '已解决。对这起事故的各个场景做了完整搜索，没有发现错误，普通请求也仍然正常。',
   ),
   failed: text('Not solved. The search found a failure.', '尚未解决。搜索发现了错误。'),
   incomplete: text(
@@ -56,8 +71,8 @@ export const fixOutcomes: Readonly<Record<FixResult['outcome'], Text>> = {
     '尚未解决。搜索没有发现错误，但没有测完全部用例。',
   ),
   unusable: text(
-    'Not solved. The project does not start, or ordinary requests fail.',
-    '尚未解决。项目无法启动，或普通请求失败。',
+    'Not solved. The project does not start, or an ordinary request got the wrong response.',
+    '尚未解决。项目无法启动，或某个普通请求得到了错误的响应。',
   ),
 };
 
@@ -72,51 +87,59 @@ export function problemOf(error: unknown): Text {
 }
 
 export async function checkFix(project: Project, search: Search): Promise<FixResult> {
-  const searches = await searchFile(serviceFileOf(project), search).catch(problemOf);
-  if (!Array.isArray(searches)) return { outcome: 'unusable', searches: [], problem: searches };
-  const passed = searches.filter((one) => outcomeOf(one) === 'holds').length;
-  if (passed === Object.keys(project.incident.service.scenarios).length) return { outcome: 'solved', searches };
+  const service = serviceFileOf(project);
+  const all = await searchFile(service, search).catch(problemOf);
+  if (!Array.isArray(all)) return { outcome: 'unusable', searches: [], problem: all };
+  const searches = all.filter((one) => one.scenario !== ordinary || !hasPassed(one));
+  if (all.filter(hasPassed).length === Object.keys(service.scenarios).length) return { outcome: 'solved', searches };
   return { outcome: searches.some((one) => one.search.found) ? 'failed' : 'incomplete', searches };
 }
 
 type NamedRule = Rule & { readonly name: string };
 
-/** Searches the first scenario in a temporary project. The rule replaces all of the scenario's own requirements. */
+/** These reproduce every incident. Under the others, the original code also breaks rules that the ticket is not about. */
+const ruleFaults = ['pause', 'drop-reply'];
+
+/** Searches the first scenario and the named others in a temporary project. The rule replaces their own requirements. */
 function searchCopy(
   project: Project,
   files: Files,
   search: Search,
   rule: NamedRule,
-): Promise<AppSearchResult | undefined> {
+  others: readonly string[] = [],
+): Promise<AppSearchResult[]> {
   return inTemporaryFolder(async (folder) => {
     await writeFiles(folder, files, 'en');
     const packages = join(project.folder, 'node_modules');
     if (existsSync(packages)) await symlink(packages, join(folder, 'node_modules'), 'junction');
     const service = serviceFileOf({ ...project, folder });
-    const [name = '', scenario = {}] = Object.entries(service.scenarios)[0] ?? [];
+    const chosen = Object.entries(service.scenarios).filter(([name], i) => i === 0 || others.includes(name));
     const failOn: readonly string[] = 'failOn' in rule ? rule.failOn : [];
     const only = {
       ...service,
+      faults: ruleFaults,
       failOn,
       allow: observedFailures.filter((one) => !failOn.includes(one)),
-      scenarios: { [name]: withOnly(rule, scenario) },
+      scenarios: Object.fromEntries(chosen.map(([name, scenario]) => [name, withOnly(rule, scenario)])),
     };
-    return (await searchFile(only, search))[0];
+    return searchFile(only, search);
   });
 }
 
 function withOnly(rule: NamedRule, { before, together, after = [], faults }: Scenario): Scenario {
   const noRows = 'noRows' in rule ? { [rule.name]: rule.noRows } : {};
-  return { before, together, faults, noRows, after: after.map((step) => ({ ...step, expect: undefined })) };
+  // Without another check, a rule about data that no request changes would be an error in the service file.
+  const check = { send: 'GET /health', expect: { status: 200 } };
+  return { before, together, faults, noRows, after: [...after, check] };
 }
 
 /** Searches the code as it was given, whatever the learner has changed since. */
-export function searchOriginal(
+export async function searchOriginal(
   project: Project,
   search: Search,
   rule: NamedRule,
 ): Promise<AppSearchResult | undefined> {
-  return searchCopy(project, givenFiles(project), search, rule);
+  return (await searchCopy(project, givenFiles(project), search, rule))[0];
 }
 
 export interface RuleResult {
@@ -127,7 +150,7 @@ export interface RuleResult {
 }
 
 /**
- * Tests a rule on the original code, and then on the correct project.
+ * Tests a rule on the original code, and then on the correct project, which also gets the ordinary requests.
  * @param rule `name` is what a verdict calls the query
  */
 export async function checkRule(
@@ -138,10 +161,10 @@ export async function checkRule(
   const names = 'failOn' in rule ? rule.failOn : [rule.name];
   const isBroken = (result: AppSearchResult | undefined): boolean =>
     result?.search.found === true && names.includes(result.search.verdict.finding?.invariant ?? '');
-  const holds = (result: AppSearchResult | undefined): boolean => !!result && outcomeOf(result) === 'holds';
   const given = await searchOriginal(project, search.given, rule);
-  if (!isBroken(given)) return { outcome: holds(given) ? 'weak' : 'incomplete', result: given };
-  const correct = await searchCopy(project, correctFiles(project), search.correct, rule);
-  if (holds(correct)) return { outcome: 'accepted', result: given };
-  return { outcome: isBroken(correct) ? 'strict' : 'incomplete', result: correct };
+  if (!isBroken(given)) return { outcome: given && hasPassed(given) ? 'weak' : 'incomplete', result: given };
+  const correct = await searchCopy(project, correctFiles(project), search.correct, rule, [ordinary]);
+  if (correct.filter(hasPassed).length === 2) return { outcome: 'accepted', result: given };
+  const broken = correct.find(isBroken);
+  return { outcome: broken ? 'strict' : 'incomplete', result: broken };
 }

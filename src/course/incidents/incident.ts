@@ -12,6 +12,7 @@ export type Rule = { readonly noRows: string } | { readonly failOn: readonly str
 /** The parts of a service file's scenario that an incident reads. */
 export interface Scenario {
   readonly noRows?: Readonly<Record<string, string>>;
+  readonly before?: readonly object[];
   readonly after?: readonly object[];
   readonly [field: string]: unknown;
 }
@@ -29,6 +30,8 @@ export interface Incident {
   readonly features: readonly string[];
   /** Fields of the service file. The first scenario shows the incident, and its first query is the model rule. */
   readonly service: { readonly scenarios: Readonly<Record<string, Scenario>> };
+  /** Steps of a service file that the correct project passes, one at a time and without faults. */
+  readonly ordinary: readonly object[];
   readonly traffic: {
     readonly steps: readonly (readonly { readonly send: string; readonly json?: unknown }[])[];
     readonly slow?: { readonly service: string; readonly every: number };

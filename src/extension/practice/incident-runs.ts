@@ -6,7 +6,7 @@ import type { JobResult } from '../../common/protocol/app/process-messages.ts';
 import type { History } from '../../common/protocol/history.ts';
 import type { View } from '../../common/protocol/panel-state.ts';
 import { mapFiles } from '../../common/redaction/source-paths.ts';
-import { errorOf } from '../../common/text/errors.ts';
+import { cancelledError, errorOf } from '../../common/text/errors.ts';
 import { joinSentences, type Text, text } from '../../common/text/text.ts';
 import { searchesOf } from '../../common/verdicts/service-searches.ts';
 import { commentsIn } from '../../course/exercises/comment-language.ts';
@@ -25,18 +25,23 @@ export type ShownRun = Pick<View, 'lab' | 'scene' | 'run'> & { readonly file: st
 export function searchWith(runner: AppRunner, { signal, progress }: LabRequestOptions, phase?: Text): Search {
   return async (file, scenarios) => {
     const jobs: JobResult[] = [];
-    await runner.run(
+    const failure = new AbortController();
+    const session = runner.run(
       { root: dirname(file), file: basename(file) },
       scenarios.map((scenario) => ({ kind: 'search', scenario })),
       {
-        signal,
+        signal: AbortSignal.any([failure.signal, ...(signal ? [signal] : [])]),
         progress(message, fraction) {
           const percent = fraction ? `${Math.floor(fraction * 100)}%` : undefined;
           progress?.(phase ? joinSentences([phase, percent && text(percent, percent)]) : message, fraction);
         },
-        finished: (job) => jobs.push(job),
+        finished(job) {
+          if (!failure.signal.aborted) jobs.push(job);
+          if (job.kind !== 'search' || job.result.search.found) failure.abort(cancelledError());
+        },
       },
     );
+    await session.catch((error: unknown) => failure.signal.aborted || Promise.reject(error));
     for (const job of jobs) if (job.kind === 'error') throw errorOf(job.error);
     return searchesOf(scenarios, jobs);
   };

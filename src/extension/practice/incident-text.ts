@@ -46,8 +46,8 @@ export const instructions = {
     '请阅读项目代码，标出导致规则被破坏的一行。先选择它所在的文件。',
   ),
   fix: text(
-    'Change the code or `schema.sql` in any way. The check runs two instances of your project and tries to break the rule. Ordinary requests must still succeed.',
-    '你可以任意修改代码或 `schema.sql`。检查会运行你的项目的两个实例，并寻找违反规则的运行。普通请求必须仍能成功。',
+    'Change the code or `schema.sql` in any way. The check runs two instances of your project, and tests everything that the ticket asks for. Requests overlap, instances crash or stall until their leases expire, and commands and calls fail or lose their replies. Ordinary requests must get the same responses as now.',
+    '你可以任意修改代码或 `schema.sql`。检查会运行你的项目的两个实例，并检验工单提出的所有要求。请求会并发，实例会崩溃或停顿到租约过期，命令和调用会失败或丢失回复。普通请求的响应必须与现在相同。',
   ),
 };
 

@@ -1,21 +1,27 @@
 /** The versions of an incident's project that tests check: a fixture is a patch against the project as it is given. */
-import { existsSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { symlink } from 'node:fs/promises';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { root } from '../../../scripts/setup/project-paths.ts';
 import { type Files, patched } from '../../../src/common/platform/files/patch-files.ts';
 import { correctFiles, givenFiles, type Project, writeFiles } from '../../../src/course/incidents/project.ts';
 
-export type Variant = 'given' | 'correct' | 'other-fix' | 'cheat' | 'first-fix';
+/** 'given', 'correct' or the name of a fixture. */
+export type Variant = string;
 
-const patchOf = ({ incident, language }: Omit<Project, 'folder'>, variant: Variant): string =>
-  join(root, 'test/fixtures/incidents', incident.id, language, `${variant}.diff`);
+const folderOf = ({ incident, language }: Omit<Project, 'folder'>): string =>
+  join(root, 'test/fixtures/incidents', incident.id, language);
+const patchOf = (project: Omit<Project, 'folder'>, variant: Variant): string =>
+  join(folderOf(project), `${variant}.diff`);
 
-/** Not every incident has an obvious first fix that is wrong. */
-export function variantsOf(project: Omit<Project, 'folder'>): Variant[] {
-  const wrong: Variant[] = existsSync(patchOf(project, 'first-fix')) ? ['first-fix'] : [];
-  return ['given', 'correct', 'other-fix', 'cheat', ...wrong];
-}
+export const variantsOf = (project: Omit<Project, 'folder'>): Variant[] => [
+  'given',
+  'correct',
+  ...readdirSync(folderOf(project)).map((name) => basename(name, '.diff')),
+];
+
+/** Any other variant must fail. */
+export const isFix = (variant: Variant): boolean => variant === 'correct' || variant.startsWith('other-fix');
 
 export function filesOf(project: Omit<Project, 'folder'>, variant: Variant): Files {
   if (variant === 'correct') return correctFiles(project);

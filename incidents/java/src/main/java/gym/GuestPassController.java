@@ -15,13 +15,9 @@ public class GuestPassController {
     record PassRequest(String email, String guest) {}
 
     private final GuestPassService passes;
-    private final Members members;
-    private final Locks locks;
 
-    GuestPassController(GuestPassService passes, Members members, Locks locks) {
+    GuestPassController(GuestPassService passes) {
         this.passes = passes;
-        this.members = members;
-        this.locks = locks;
     }
 
     @PostMapping("/guest-passes")
@@ -32,8 +28,7 @@ public class GuestPassController {
         if (email == null || guest == null) {
             throw new ApiException(400, "An email address and a guest are required.");
         }
-        Member member = members.findByEmail(email);
-        return locks.withLock("guest-pass:" + member.id(), () -> passes.issue(member, guest));
+        return passes.issue(email, guest);
     }
 
     @GetMapping("/members/{id}/guest-passes")

@@ -9,13 +9,18 @@ import org.springframework.transaction.annotation.Transactional;
 @Service
 public class GuestPassService {
     private final JdbcClient db;
+    private final Members members;
 
-    GuestPassService(JdbcClient db) {
+    GuestPassService(JdbcClient db, Members members) {
         this.db = db;
+        this.members = members;
     }
 
     @Transactional
-    public Map<String, Object> issue(Member member, String guest) {
+    public Map<String, Object> issue(String email, String guest) {
+        Member member = members.findByEmail(email);
+        db.sql("SELECT id FROM member WHERE id = ? FOR UPDATE")
+                .param(member.id()).query().singleValue();
         var issued = db.sql("""
                 SELECT id FROM guest_pass
                 WHERE member_id = ? AND month = to_char(now(), 'YYYY-MM')""")

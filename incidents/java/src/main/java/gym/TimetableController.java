@@ -33,7 +33,6 @@ public class TimetableController {
             throw new ApiException(400, "A room is required.");
         }
         var moved = timetable.moveClass(id, request.room());
-        timetable.publish(moved.branchId());
         return new Moved(moved.id(), moved.title(), moved.hour(), moved.room());
     }
 }

@@ -38,7 +38,7 @@ public class TimetableService {
         }
         JsonNode classes = json.valueToTree(db.sql("""
                 SELECT id, title, hour, room FROM gym_class
-                WHERE branch_id = ? AND day = ? ORDER BY hour""")
+                WHERE branch_id = ? AND day = ? ORDER BY hour FOR SHARE""")
                 .params(branchId, day).query().listOfRows());
         entry.set(classes.toString(), CACHE_TIME);
         return classes;
@@ -48,12 +48,9 @@ public class TimetableService {
     public GymClass moveClass(int id, int room) {
         var gymClass = db.sql("UPDATE gym_class SET room = ? WHERE id = ? RETURNING *")
                 .params(room, id).query(GymClass.class).single();
+        redis.counter("timetable:" + gymClass.branchId() + ":edition").incrementAndGet();
         notifyAttendees(id, gymClass.title() + " has moved to room " + room + ".");
         return gymClass;
-    }
-
-    public void publish(int branchId) {
-        redis.counter("timetable:" + branchId + ":edition").incrementAndGet();
     }
 
     private void notifyAttendees(int classId, String message) {

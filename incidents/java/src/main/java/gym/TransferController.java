@@ -12,13 +12,9 @@ public class TransferController {
     record TransferRequest(int from, int to, int credits) {}
 
     private final TransferService transfers;
-    private final Members members;
-    private final Locks locks;
 
-    TransferController(TransferService transfers, Members members, Locks locks) {
+    TransferController(TransferService transfers) {
         this.transfers = transfers;
-        this.members = members;
-        this.locks = locks;
     }
 
     @PostMapping("/transfers")
@@ -32,15 +28,6 @@ public class TransferController {
     }
 
     private Map<String, Object> transfer(int from, int to, int credits) {
-        return locks.withLock("credits:" + Math.min(from, to), () -> {
-            return locks.withLock("credits:" + Math.max(from, to), () -> {
-                Member sender = members.find(from);
-                if (sender.credits() < credits) {
-                    throw new ApiException(409, "There are not enough credits.");
-                }
-                Member recipient = members.find(to);
-                return transfers.record(sender, recipient, credits);
-            });
-        });
+        return transfers.record(from, to, credits);
     }
 }

@@ -112,6 +112,16 @@ describe('practice on unseen code in VS Code', function () {
     await window.treeRow(/Incidents\s*1\/6 solved/).waitFor();
   });
 
+  itInFullSuite('returns to the incident’s step after a reload, and offers it as Continue', async () => {
+    await click('Fix it');
+    await (await panel.button('Check my fix')).waitFor();
+    await window.reload();
+    await (await panel.button('Check my fix')).waitFor();
+    await window.openView();
+    await window.treeRow(new RegExp(`Continue\\s*${incident.title.en}`)).waitFor();
+    await window.screenshot('incident-reloaded');
+  });
+
   itInFullSuite('asks before a restart, and keeps the edited project', async () => {
     const source = (folder: string): Promise<string> => readFile(join(folder, 'src/guest-passes.mjs'), 'utf8');
     const edited = await source(project.folder);
@@ -134,7 +144,7 @@ describe('practice on unseen code in VS Code', function () {
     const inspector = await window.inspector('sandbox');
     await inspector.getByRole('tab', { name: 'Timeline' }).click();
     await inspector.getByText('FROM guest_pass').first().waitFor();
-    assert.doesNotMatch(await inspector.locator('main').innerText(), /\.mjs:\d/);
+    assert.doesNotMatch(await inspector.locator('main').innerText(), /\.mjs/);
     await window.screenshot('incident-traffic');
   });
 

@@ -54,6 +54,7 @@ export const learning = v.looseObject({
   lastLab: v.optional(v.string()),
   /** Whether the learner follows the core path, which determines the next lab. */
   corePath: v.optional(v.boolean()),
+  /** By incident ID for `solved`, and by `<id>#<language>` for the rest. See `progressIn`. */
   incidents: v.optional(v.pipe(notArray, v.record(v.string(), v.pipe(notArray, incidentProgress)))),
   /** By lab ID. Each additional interview card has its own entry; see `cardKey`. */
   labs: v.optional(v.pipe(notArray, v.record(v.string(), v.pipe(notArray, lessonProgress))), {}),

@@ -47,5 +47,7 @@ export const practicePage = v.object({
   status: v.optional(bilingual),
   showsRun: v.boolean(),
   marks: v.optional(marks),
+  /** The command that returns to the page after a reload. With a `title`, Continue in the Home view runs it too. */
+  reopening: v.optional(v.object({ command: v.string(), target: v.looseObject({}), title: v.optional(bilingual) })),
 });
 export type PracticePage = v.InferOutput<typeof practicePage>;

@@ -97,18 +97,24 @@ export async function setAside(workspace: string, { folder }: Project): Promise<
   return pathOf(n);
 }
 
-/** Returns the numbers of the faulty lines in a file that the learner may have edited since. */
+/** Returns the numbers of the faulty lines in a file that the learner may have edited since, and of their replacements. */
 export function faultyLines(project: Omit<Project, 'folder'>, path: string, current: string): number[] {
   const given = givenFiles(project).get(path) ?? '';
   const ranges = (project.incident.cause[project.language][path] ?? []).map((parts) => rangeOf(given, parts, path));
   const linesOf = (source: string): string[] => source.split('\n').map((line) => line.trim());
   const found: number[] = [];
   let [before, after] = [0, 0];
+  let replacesFault = false;
   for (const { added, removed, value } of diffArrays(linesOf(given), linesOf(current))) {
+    if (!added) replacesFault = false;
     for (const _ of value) {
       if (!added) before++;
       if (!removed) after++;
-      if (!added && !removed && ranges.some(([first, last]) => before >= first && before <= last)) found.push(after);
+      const isFaulty: boolean = added
+        ? replacesFault
+        : ranges.some(([first, last]) => before >= first && before <= last);
+      if (removed) replacesFault ||= isFaulty;
+      else if (isFaulty) found.push(after);
     }
   }
   return found;

@@ -11,12 +11,14 @@ import { joinTexts, type Text, text } from '../../common/text/text.ts';
 import { outcomeOf, summaryOf } from '../../common/verdicts/service-searches.ts';
 import { checkFix, checkRule, fixOutcomes, problemOf, searchOriginal } from '../../course/incidents/checks.ts';
 import { incidentLanguages, modelRule, type Rule } from '../../course/incidents/incident.ts';
+import { progressIn, withProgress } from '../../course/incidents/progress.ts';
 import { faultyLines, givenFiles, type Project } from '../../course/incidents/project.ts';
 import type { Host } from '../actions/host.ts';
 import { startLab } from '../actions/lab-actions.ts';
 import type { AppRunner } from '../app/runner.ts';
 import { showPage } from '../editor/document-viewer.ts';
 import { saveAllFiles } from '../editor/save-documents.ts';
+import { appCommands } from '../manifest-ids.ts';
 import type { LabRequestOptions } from '../processes/lab-process.ts';
 import { requireTrust } from '../settings/workspace-trust.ts';
 import { displayLanguage } from '../ui/display-language.ts';
@@ -56,15 +58,16 @@ export class IncidentPage extends Practice {
     this.project = project;
   }
 
-  async open(): Promise<void> {
+  /** @param step the step to show, if it is open. Default: the furthest one. */
+  async open(step?: IncidentStep): Promise<void> {
     const { learning, panel } = this.host;
-    this.#progress = (await learning.read()).incidents?.[this.project.incident.id] ?? {};
+    this.#progress = progressIn(await learning.read(), this.project);
     const isNew = !this.isShown;
     this.take();
     await showPage(this.#uri(displayLanguage() === 'en' ? 'README.md' : 'README.zh-cn.md'));
     this.#display();
     panel.page.show();
-    if (isNew) await this.#enter(this.#progress.step ?? 'observe');
+    if (isNew) await this.#enter(step && isOpen(step, this.#progress) ? step : (this.#progress.step ?? 'observe'));
     panel.page.focus();
   }
 
@@ -91,12 +94,9 @@ export class IncidentPage extends Practice {
   }
 
   #save(change: IncidentProgress): Promise<void> {
-    const { id } = this.project.incident;
+    const { project } = this;
     this.#progress = { ...this.#progress, ...change };
-    return this.host.learning.change((all) => ({
-      ...all,
-      incidents: { ...all.incidents, [id]: { ...all.incidents?.[id], ...change } },
-    }));
+    return this.host.learning.change((all) => withProgress(all, project, { ...progressIn(all, project), ...change }));
   }
 
   async #enter(step: IncidentStep, feedback?: Part): Promise<void> {
@@ -131,7 +131,8 @@ export class IncidentPage extends Practice {
       openLab: () => startLab(this.host, project.incident.lab),
       chooseAnother: () => this.#context.chooseAnother(),
     });
-    return { ...page, client };
+    const target = { incident: project.incident.id, folder: project.folder, step: this.#step };
+    return { ...page, client, reopening: { command: appCommands.startIncident, target, title: page.title } };
   }
 
   async #sendTraffic(): Promise<void> {

@@ -2,8 +2,10 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import * as vscode from 'vscode';
+import { type IncidentStep, incidentSteps } from '../../common/protocol/lesson-progress.ts';
 import { text } from '../../common/text/text.ts';
 import { type Incident, incidentLanguages, readIncidents } from '../../course/incidents/incident.ts';
+import { progressIn, withProgress } from '../../course/incidents/progress.ts';
 import { createProject, existingProjects, type Project, projectIn, setAside } from '../../course/incidents/project.ts';
 import { pick } from '../actions/quick-picks.ts';
 import { chooseSampleFolder } from '../app/new-files.ts';
@@ -26,13 +28,14 @@ export class Incidents {
     this.#context = { ...parts, restart: (project) => this.#restart(project), chooseAnother: () => this.start() };
   }
 
-  /** @param argument a command's argument, which may name an incident or ask for the first one */
+  /** @param argument a command's argument, which may ask for the first incident, or name one with its folder and step */
   async start(argument?: unknown): Promise<void> {
-    const { incident: id, isFirst } = Object(argument) as { incident?: unknown; isFirst?: unknown };
+    const { incident: id, isFirst, folder, step } = Object(argument) as Record<string, unknown>;
     const all = readIncidents(join(this.#context.host.dist, 'incidents'), displayLanguage());
     const incident = (isFirst ? all[0] : all.find((one) => one.id === id)) ?? (await this.#pick(all));
-    const project = incident && (await chooseProject(incident));
-    if (project) await this.#open(project);
+    const project = incident && (await chooseProject(incident, folder));
+    const known = incidentSteps.find((one) => one === step);
+    if (project) await this.#open(project, known);
   }
 
   async close(): Promise<void> {
@@ -49,10 +52,18 @@ export class Incidents {
     return pick(items, localize(text('Choose an incident', '选择一起事故')));
   }
 
-  async #open(project: Project): Promise<void> {
-    await createProject(project, displayLanguage());
+  async #open(project: Project, step?: IncidentStep): Promise<void> {
+    const isNew = await createProject(project, displayLanguage());
+    // Progress follows the learner to other workspaces, but their fix does not.
+    if (isNew && progressIn(await this.#context.host.learning.read(), project).step === 'postmortem')
+      await this.#startOver(project);
     if (this.#page?.project.folder !== project.folder) this.#page = new IncidentPage(this.#context, project);
-    await this.#page.open();
+    await this.#page.open(step);
+  }
+
+  #startOver(project: Project): Promise<void> {
+    this.#page = undefined;
+    return this.#context.host.learning.change((all) => withProgress(all, project, {}));
   }
 
   async #restart(project: Project): Promise<void> {
@@ -79,22 +90,18 @@ export class Incidents {
         withoutLinks(localize(text(`Your version is in ${moved}.`, `你的版本位于 ${moved}。`))),
       );
     }
-    const { id } = project.incident;
-    await this.#context.host.learning.change((all) => ({
-      ...all,
-      incidents: { ...all.incidents, [id]: { solved: all.incidents?.[id]?.solved } },
-    }));
-    this.#page = undefined;
+    await this.#startOver(project);
     await this.#open(project);
   }
 }
 
 /** Asks for the language, unless the learner's own language and an existing project leave no doubt. */
-async function chooseProject(incident: Incident): Promise<Project | undefined> {
+async function chooseProject(incident: Incident, last: unknown): Promise<Project | undefined> {
   const existing = localFolders().flatMap((folder) => existingProjects(folder, incident));
   const preferred = preferredLanguage();
   const wanted = incidentLanguages.find((one) => one === (preferred === 'typescript' ? 'javascript' : preferred));
-  const [first, second] = existing.filter(({ language }) => language === (wanted ?? language));
+  const named = existing.find(({ folder }) => folder === last);
+  const [first, second] = named ? [named] : existing.filter(({ language }) => language === (wanted ?? language));
   if (first && !second) {
     requireTrust();
     return first;

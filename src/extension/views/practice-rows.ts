@@ -3,7 +3,8 @@ import { resultOf, reviewsOf } from '../../common/course/code-reviews.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
 import type { Learning } from '../../common/protocol/lesson-progress.ts';
 import { type Text, text } from '../../common/text/text.ts';
-import type { Incident } from '../../course/incidents/incident.ts';
+import { type Incident, incidentLanguages } from '../../course/incidents/incident.ts';
+import { progressIn } from '../../course/incidents/progress.ts';
 import { appCommands, commands } from '../manifest-ids.ts';
 import { joined } from './course-progress.ts';
 import { type Icon, outcomeIcon } from './labels-and-icons.ts';
@@ -38,10 +39,10 @@ export function reviewsRow(labs: readonly LabInfo[], learning: Learning): Row {
   };
 }
 
-export function incidentLine({ id }: Incident, learning: Learning): { icon: Icon; description?: Text } {
-  const { solved, step } = learning.incidents?.[id] ?? {};
-  if (solved) return { icon: outcomeIcon('holds'), description: text('solved', '已解决') };
-  return step
+export function incidentLine(incident: Incident, learning: Learning): { icon: Icon; description?: Text } {
+  if (learning.incidents?.[incident.id]?.solved)
+    return { icon: outcomeIcon('holds'), description: text('solved', '已解决') };
+  return incidentLanguages.some((language) => progressIn(learning, { incident, language }).step)
     ? { icon: { id: 'circle-filled' }, description: text('in progress', '进行中') }
     : { icon: outcomeIcon(undefined) };
 }

@@ -11,10 +11,12 @@ import { nextQuestion } from '../../../src/common/course/interview-questions.ts'
 import { languageAt } from '../../../src/common/course/lesson-code.ts';
 import { incidentsFolder, labsFolder } from '../../../src/common/platform/package-paths.ts';
 import { until } from '../../../src/common/platform/timeouts.ts';
+import { defaultAppFaults } from '../../../src/common/protocol/app/cases.ts';
 import { catalogueOf } from '../../../src/course/catalogue.ts';
 import { starterProject } from '../../../src/course/exercises/starter-code.ts';
 import { checkFix, serviceFileOf } from '../../../src/course/incidents/checks.ts';
 import { incidentLanguages, modelQuery, readIncidents } from '../../../src/course/incidents/incident.ts';
+import { progressIn, withProgress } from '../../../src/course/incidents/progress.ts';
 import { createProject, faultyLines, givenFiles, projectIn, setAside } from '../../../src/course/incidents/project.ts';
 import { labs } from '../../../src/labs/index.ts';
 import { filesOf, variantsOf } from '../../support/app/incident-variants.ts';
@@ -127,7 +129,8 @@ describe('incidents', () => {
   });
 
   it('names every scenario, step and invariant in Chinese', () => {
-    for (const { service } of readIncidents(incidentsFolder, 'zh-cn')) {
+    for (const { service, ordinary } of readIncidents(incidentsFolder, 'zh-cn')) {
+      for (const { name } of ordinary.filter((step) => 'name' in step)) assert.match(name, /[\u4e00-\u9fff]/);
       for (const [name, { noRows, responses = {}, after = [] }] of Object.entries(service.scenarios)) {
         const names = [name, ...Object.keys({ ...noRows, ...responses }), ...after.flatMap((step) => step.name ?? [])];
         for (const one of names) assert.match(one, /[\u4e00-\u9fff]/);
@@ -168,6 +171,37 @@ describe('incidents', () => {
       moved,
       faultyLines(project, path, source).map((line) => line + 2),
     );
+  });
+
+  it('finds a faulty line that the learner has rewritten, but not one that they added elsewhere', () => {
+    const project = projectIn(root, incidents[0], 'javascript');
+    const path = 'src/guest-passes.mjs';
+    const source = givenFiles(project).get(path);
+    const edited = `${source.replace(/guest-pass:\$\{email/, '$&.toLowerCase()')}logError(error);\n`;
+    assert.notEqual(edited.indexOf('toLowerCase'), -1);
+    assert.deepEqual(faultyLines(project, path, edited), faultyLines(project, path, source));
+  });
+
+  it('tests a fix with every default fault, and then with ordinary requests', () => {
+    for (const project of projects) {
+      const { config } = parseApp(root, { file: project.folder, json: JSON.stringify(serviceFileOf(project)) });
+      const faults = Object.values(config.scenarios).map((one) => one.faults);
+      assert.deepEqual(faults, [...faults.slice(1).map(() => defaultAppFaults), []]);
+      assert.ok(config.secondFaults && !config.written.has('skipTime'));
+    }
+  });
+
+  it('keeps the progress of each language apart, also in an entry without a language', () => {
+    const [java, javascript] = projects;
+    const { id } = java.incident;
+    const saved = { step: 'postmortem', solved: true, failure: { history: '/a', language: 'java' } };
+    const released = { labs: {}, incidents: { [id]: saved } };
+    assert.deepEqual([progressIn(released, java), progressIn(released, javascript)], [saved, {}]);
+    const changed = withProgress(withProgress(released, javascript, { step: 'rule' }), java, {});
+    assert.deepEqual([progressIn(changed, java), progressIn(changed, javascript)], [{}, { step: 'rule' }]);
+    assert.equal(changed.incidents[id].solved, true);
+    const solved = withProgress({ labs: {} }, javascript, { step: 'postmortem', solved: true });
+    assert.deepEqual([solved.incidents[id].solved, progressIn(solved, java).step], [true, undefined]);
   });
 
   it('is not solved while a scenario has no result', async () => {

@@ -2,7 +2,7 @@
 import type { LabInfo } from '../protocol/catalogue.ts';
 import { fixClient } from '../protocol/client-ids.ts';
 import type { ExerciseLanguage } from '../protocol/exercise-languages.ts';
-import type { FixDiff, Hunk, Marks, SceneLesson } from '../protocol/lab-lesson.ts';
+import type { FixDiff, Marks, SceneLesson } from '../protocol/lab-lesson.ts';
 import type { RunSelection } from '../protocol/panel-state.ts';
 import { portOf } from './client-choices.ts';
 import { reviewIn } from './code-reviews.ts';
@@ -29,16 +29,11 @@ export function marksAt(lab: LabInfo, at: LessonPlace, wanted: ExerciseLanguage)
   const language = languageAt(lab, at, wanted);
   if (part?.client === at.client || at.page === 'fix') return part?.marks?.find((marks) => marks.language === language);
   const [diff] = at.client === fixClient(at.scene) ? diffsAt(lab, at, wanted) : [];
-  return diff && { language, file: diff.after, ranges: diff.hunks.en.flatMap(addedLines), areAdded: true };
+  return diff && { language, file: diff.after, ranges: diff.added, areAdded: true };
 }
 
 /** Returns the scene's patch, with a diff for each file that it changes. */
 export function diffsAt(lab: LabInfo, at: LessonPlace, wanted: ExerciseLanguage): FixDiff[] {
   const language = languageAt(lab, at, wanted);
   return partAt(lab, at)?.fix?.diffs.filter((diff) => diff.language === language) ?? [];
-}
-
-function addedLines({ newStart, lines }: Hunk): Marks['ranges'] {
-  const result = lines.filter((line) => !line.startsWith('-'));
-  return result.flatMap((line, i): Marks['ranges'] => (line.startsWith('+') ? [[newStart + i, newStart + i]] : []));
 }

@@ -46,14 +46,16 @@ export const labLesson = v.object({
 });
 export type LabLesson = v.InferOutput<typeof labLesson>;
 
-/** Diff lines, each starting with '+', '-' or a space. The numbers are those of the hunk's first line. */
-const hunk = v.object({ oldStart: v.number(), newStart: v.number(), lines: v.array(v.string()) });
+/** Diff lines, each starting with '+', '-' or a space. `oldStart` is the hunk's first line in the failing file. */
+const hunk = v.object({ oldStart: v.number(), lines: v.array(v.string()) });
 export type Hunk = v.InferOutput<typeof hunk>;
 
 const fixDiff = v.object({
   language: v.picklist(exerciseLanguageIds),
   before: v.string(),
   after: v.string(),
+  /** The lines of `after` that the patch added. */
+  added: marks.entries.ranges,
   /** The hunks for each language of the comments. */
   hunks: v.object({ en: v.array(hunk), 'zh-cn': v.array(hunk) }),
 });

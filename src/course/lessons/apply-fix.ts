@@ -1,13 +1,13 @@
 /** Applies a scene's patch to the code that fails the scene. The result is a client in a generated folder of its own. */
 import { mkdir, readdir, readFile, rm } from 'node:fs/promises';
 import { basename, dirname, join, posix } from 'node:path';
-import { structuredPatch } from 'diff';
+import { type StructuredPatchHunk, structuredPatch } from 'diff';
 import { type Files, patched } from '../../common/platform/files/patch-files.ts';
 import { replaceFile } from '../../common/platform/files/write-atomically.ts';
 import { labsFolder } from '../../common/platform/package-paths.ts';
 import { fixClient } from '../../common/protocol/client-ids.ts';
 import { languageOfFile } from '../../common/protocol/exercise-languages.ts';
-import type { Fix, FixDiff, Hunk } from '../../common/protocol/lab-lesson.ts';
+import type { Fix, FixDiff } from '../../common/protocol/lab-lesson.ts';
 import type { Language } from '../../common/text/text.ts';
 import { readLabFile } from '../documents/read-document.ts';
 import { translationsFile } from '../documents/translate-comments.ts';
@@ -57,11 +57,16 @@ async function writeFolder(folder: string, files: Files): Promise<void> {
 
 /** Compares the files as the learner reads them, with sorted imports and with comments in one language. */
 async function diffOf(before: string, after: string): Promise<FixDiff> {
-  const hunksIn = async (comments: Language): Promise<Hunk[]> => {
+  const hunksIn = async (comments: Language): Promise<StructuredPatchHunk[]> => {
     const [old, result] = await Promise.all([readLabFile(before, comments), readLabFile(after, comments)]);
-    const { hunks } = structuredPatch(before, after, old, result, undefined, undefined, { context: 1 });
-    return hunks.map(({ oldStart, newStart, lines }) => ({ oldStart, newStart, lines }));
+    return structuredPatch(before, after, old, result, undefined, undefined, { context: 1 }).hunks;
   };
-  const hunks = { en: await hunksIn('en'), 'zh-cn': await hunksIn('zh-cn') };
-  return { language: languageOfFile(after) ?? 'typescript', before, after, hunks };
+  const [english, chinese] = await Promise.all([hunksIn('en'), hunksIn('zh-cn')]);
+  const hunks = { en: english, 'zh-cn': chinese };
+  return { language: languageOfFile(after) ?? 'typescript', before, after, added: english.flatMap(addedLines), hunks };
+}
+
+function addedLines({ newStart, lines }: StructuredPatchHunk): FixDiff['added'] {
+  const result = lines.filter((line) => !line.startsWith('-'));
+  return result.flatMap((line, i): FixDiff['added'] => (line.startsWith('+') ? [[newStart + i, newStart + i]] : []));
 }

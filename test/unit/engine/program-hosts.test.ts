@@ -6,7 +6,10 @@ import { starterProject } from '../../../src/course/exercises/starter-code.ts';
 import { canFork, canShareJvm } from '../../../src/engine/toolchains/program-hosts.ts';
 
 const sources = (pattern: string) =>
-  globSync(pattern, { cwd: labsFolder }).map((path) => ({ path, code: readFileSync(join(labsFolder, path), 'utf8') }));
+  globSync(pattern, { cwd: labsFolder, exclude: ['*-fix-*'] }).map((path) => ({
+    path,
+    code: readFileSync(join(labsFolder, path), 'utf8'),
+  }));
 
 describe('the code that can run in a host', () => {
   it("includes the labs' Java code, unless it uses ZooKeeper", () => {

@@ -41,7 +41,7 @@ const copies =
   /^(slice|substring|at|charAt|trim\w*|pad\w+|to\w+Case|replace(All)?|join|concat|flat|filter|find|String|stringify)$/;
 const wrappers = /^(TemplateLiteral|SpreadElement|(Conditional|Array|Await|TSAs|TSNonNull)Expression)$/;
 /** Tables that are indexed by a language, but contain source code or facts about programming languages. */
-const otherTables = /^(exerciseLanguages|projectLayouts|projectBuilders|entryPoints|syntaxes|changes|hunks)$/;
+const otherTables = /^(exerciseLanguages|projectLayouts|projectBuilders|entryPoints|syntaxes|ports|hunks)$/;
 
 /** Returns the name of a variable, or the last name in a path such as `frame.language`. */
 function nameOf(node: t.Node | null | undefined): string {

@@ -29,7 +29,8 @@ export async function buildPort(
   signal: AbortSignal,
   python: PythonChoice = {},
 ): Promise<string> {
-  const name = portsOf(lab, client)[language];
+  const ports = portsOf(lab, client);
+  const name = ports[language];
   if (name === undefined) throw unknownFile(fileIn(language, findClient(lab, client).file));
   const code = await readLabFile(name);
   const starter = starterProject(join(labsFolder, fileIn(language, lab.exercise.file)), labsFolder, 'en', code);

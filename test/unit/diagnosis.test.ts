@@ -93,6 +93,13 @@ describe('the diagnosis of a failure', () => {
     sameAsGolden(file, lines.join(''), golden(file));
   });
 
+  it('blames an inbox key that two messages share, and cites no time skip that came later', () => {
+    const failure = recordedFailure('inbox-by-the-consumer');
+    const { fault, line } = diagnosisOf(failure);
+    assert.match(failure.failing.verdict.cause?.en ?? '', /same inbox key as the message for order-1/);
+    assert.deepEqual([fault.en, line?.line], ['No fault was injected.', 28]);
+  });
+
   it('does not attribute a concurrent write to a statement that failed', () => {
     const { reaction } = diagnosisOf(recordedFailure('ships-outside-the-transaction'));
     assert.match(reaction.en, /`UPDATE orders`.*failed/);

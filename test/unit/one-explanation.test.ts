@@ -64,6 +64,17 @@ describe('every recorded failure', () => {
     }
   });
 
+  it('tells both writes if the row is not their first parameter, as in JDBC', () => {
+    const failure = failures.find(({ name }) => name === 'lease-pause/naive/in-flight') ?? assert.fail();
+    const events = failure.failing.events.map((event) =>
+      event.type === 'invoke' && event.operation === 'postgres.query'
+        ? { ...event, value: [event.value[0], ...event.value.slice(1).toReversed()] }
+        : event,
+    );
+    const { reaction } = diagnosisOf({ ...failure, failing: { ...failure.failing, events } });
+    assert.match(reaction.en, /^B's `write` sent `UPDATE.* In A's `write`, `UPDATE/);
+  });
+
   it('quotes no JSON that is cut short', () => {
     for (const failure of failures) assert.doesNotMatch(diagnosisOf(failure).reaction.en, /`[[{][^`]*…`/, failure.name);
   });

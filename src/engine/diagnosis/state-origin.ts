@@ -32,7 +32,7 @@ export function earlierChange(
       isChange(one) &&
       isSameData(one, first) &&
       effectTime(evidence, one) < effectTime(evidence, first) &&
-      (id === undefined || parametersOf(one).includes(id)),
+      (id === undefined || parametersOf(one).includes(id) || (task.key !== undefined && one.task.key === task.key)),
   );
   if (!change || change.task === told) return undefined;
   const isSameKind = change.process === task.process && change.task.name === task.name;

@@ -88,15 +88,11 @@ async function replay(
   );
   /** Diagnoses the run that is shown. Its replay count includes the replays that confirmed the failure. */
   const explain = <Run extends ObservedRun>(shown: Run, of: number, failed: number): Run['verdict'] =>
-    withSummary(
-      lab.summarize,
-      shown.events,
-      explainVerdict(lab, shown, scene, code, {
-        passing,
-        original: run,
-        replays: { of: replays.of + of, failed: replays.failed + failed },
-      }),
-    );
+    explainVerdict(lab, shown, scene, code, {
+      passing,
+      original: run,
+      replays: { of: replays.of + of, failed: replays.failed + failed },
+    });
   const { en, 'zh-cn': zh } = headlineOf(withSummary(lab.summarize, run.events, run.verdict));
   for (let of = 1; of <= times; of++) {
     progress?.(

@@ -67,7 +67,9 @@ export function blamedLineOf(header: Pick<RunHeader, 'client'>, verdict: Verdict
 }
 
 function reasonOf(verdict: Verdict): Text {
-  const { outcome, name, cause, finding } = verdict;
+  const { outcome, name, finding, summary } = verdict;
+  // If a summary compares values, its cause tells a story whose first clause does not name the damage.
+  const cause = summary?.values?.length && !finding ? undefined : verdict.cause;
   if (outcome !== 'violated') return shortOf(headlineOf(verdict), undefined);
   if (cause || !finding || name !== 'invariant-violated')
     return shortOf(cause ?? headlineOf(verdict), /:,? |\. |[：（。]/);

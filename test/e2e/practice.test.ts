@@ -36,6 +36,7 @@ describe('interview practice in VS Code', function () {
     frame = await window.panel();
     await frame.getByRole('button', { name: 'Review again', pressed: true }).waitFor();
     await frame.locator('.answer-note .warn').waitFor();
+    await frame.locator('.interview textarea:focus').waitFor();
     await window.screenshot('practice-reloaded');
     await window.page.locator('.editor-instance .view-lines').click();
     await window.page.locator('.monaco-editor.focused').waitFor();

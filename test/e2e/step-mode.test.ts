@@ -183,10 +183,10 @@ describe('step mode in VS Code', function () {
     await window.screenshot('step-java');
     const file = join(server.workspace, '.distributed-lab/java/redis-lock/src/main/java/exercise/Exercise.java');
     const starter = readFileSync(file, 'utf8');
-    await window.replaceText('Exercise.java', starter.replace('client.del(', 'client.evl('));
+    await window.replaceText(/^Exercise\.java/, starter.replace('client.del(', 'client.evl('));
     await window.save();
     await shows('.failure-note:has-text("evl")');
-    await window.replaceText('Exercise.java', `// Edited\n${starter}`);
+    await window.replaceText(/^Exercise\.java/, `// Edited\n${starter}`);
     await window.save();
     await (await window.panel()).locator('.failure-note').waitFor({ state: 'detached' });
     await panel.position(2);

@@ -75,6 +75,7 @@ export async function handlePanelMessage(host: Host, message: FromPanel): Promis
 async function restorePlace(host: Host): Promise<void> {
   const { practice, interview } = savedPlace(host.workspaceState);
   if (interview && !host.panel.interview) host.panel.setInterview(interview);
+  if (interview && !interview.collapsed) host.panel.scrollTo('interview');
   if (practice) await vscode.commands.executeCommand(practice.command, practice.target);
   await refreshPanel(host);
   // VS Code does not restore the tabs of lab code, and leaves their group empty.

@@ -297,7 +297,7 @@ export class Window {
   }
 
   /** Pastes `text` over the content of an open, nonempty editor without saving it. */
-  async replaceText(name: string, text: string): Promise<void> {
+  async replaceText(name: string | RegExp, text: string): Promise<void> {
     await this.tab(name).click();
     // Wait for the editor to get the focus. Otherwise, another element would receive the key presses.
     await this.page.locator('.monaco-editor.focused').waitFor();

@@ -10,7 +10,7 @@ import { SavedResults } from './saved-results.ts';
 
 const usage = 'prove -- [suite…] [lab…] [--resume] [--keep-passed] [--shard 2/8]';
 const options = { resume: { type: 'boolean' }, 'keep-passed': { type: 'boolean' }, shard: { type: 'string' } } as const;
-const testedCode = ['{bin,l10n,media,sample,scripts,src,test,webview}/**/!(*.pyc)', 'package*.json'];
+const testedCode = ['{bin,media,sample,scripts,src,test,webview}/**/!(*.pyc)', 'package*.json'];
 
 /** Returns the suite names, lab IDs and options, or exits with the usage message. */
 export function parseArguments(args: string[]): PartOptions & { readonly names: readonly string[] } {

@@ -61,7 +61,7 @@ describe('the editor in Simplified Chinese', function () {
     await panel.verdict('失败');
     await window.status(/Redis 锁 · .* · 失败/).waitFor();
     await window.showScenes('Redis 锁');
-    await window.treeRow('✗ 朴素写法').waitFor();
+    await window.treeRow('✗ 场景 2 的修复').waitFor();
     await window.screenshot('chinese');
     assert.deepEqual(await englishIn(window), []);
     await (await panel.button('指南')).click();

@@ -98,7 +98,7 @@ describe('the manual', () => {
     const sample = 'See docs/README.md, docs/README.md#不存在, docs/missing.md and https://example.com/docs/other.md.';
     assert.deepEqual(citedPages('a.ts', sample).map(isBroken), [false, true, true]);
     const files = findFiles(
-      '{src,webview,scripts,bin,l10n,media}/**/*.{ts,mjs,json,md,java,py,go}',
+      '{src,webview,scripts,bin,media}/**/*.{ts,mjs,json,md,java,py,go}',
       'package{,.nls*}.json',
       'sample/*.md',
       'sample/*/*.md',

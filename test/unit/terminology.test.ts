@@ -27,7 +27,6 @@ const files = globSync([
   'docs/reference/labs*.md',
   '{sample,media/walkthrough}/*.md',
   'package.nls*.json',
-  'l10n/*.json',
   'src/{break-my-service,cli,extension,servers/runtimes,engine,course,common/{text,servers,faults,protocol,verdicts,course,inspector}}/**/*.ts',
   'src/labs/*/{guide,guide.zh-cn}.md',
   'src/labs/*/{lab,exercise}.ts',
@@ -57,8 +56,7 @@ describe('user-facing text', () => {
     const known = new Set(
       Object.values(titles).flatMap((all) => Object.values<string>(all).map((title) => title.trim())),
     );
-    const pages = files.filter((file) => !file.startsWith('l10n'));
-    const named = pages.flatMap((file) =>
+    const named = files.flatMap((file) =>
       [...readFileSync(file, 'utf8').matchAll(/(?:["“`]|\*\*)Distributed Lab[:：] ?([^"”`*]+)/g)].map(
         (match) => match[1],
       ),

@@ -133,14 +133,14 @@ async function locate(problem: LineProblem): Promise<Shown[]> {
 function diagnosticOf({ problem: { message, related = [], severity, code }, line, isStale }: Shown): vscode.Diagnostic {
   const start = line.range.start.with({ character: line.firstNonWhitespaceCharacterIndex });
   const diagnostic = new vscode.Diagnostic(line.range.with({ start }), localize(message), severity);
-  diagnostic.source = vscode.l10n.t('Distributed Lab');
+  diagnostic.source = 'Distributed Lab';
   if (isStale) diagnostic.message = `(${localize(staleLabel)}) ${diagnostic.message}`;
   if (code) diagnostic.code = code;
   diagnostic.relatedInformation = related.map(({ process, line: source, label }) => {
     const location = new vscode.Location(vscode.Uri.file(source.file), new vscode.Position(source.line - 1, 0));
     return new vscode.DiagnosticRelatedInformation(
       location,
-      label ? localize(label) : vscode.l10n.t('Executed by {0}', process),
+      label ? localize(label) : localize(`Executed by ${process}`, `由 ${process} 执行`),
     );
   });
   return diagnostic;

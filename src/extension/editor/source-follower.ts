@@ -1,5 +1,4 @@
 /** Shows the source line of the panel's selected event, and the lesson's marks. It never moves the focus or the cursor. */
-import { posix } from 'node:path';
 import * as vscode from 'vscode';
 import type { Marks } from '../../common/protocol/lab-lesson.ts';
 import type { FromPanel } from '../../common/protocol/panel-messages.ts';
@@ -76,7 +75,7 @@ export class SourceFollower {
     // A run can end while the user is typing or reading, so it may scroll or replace only read-only lab code.
     if (by === 'run' && uri.scheme !== scheme) return;
     const column = columnBesidePanel();
-    const mayOpen = by === 'user' || mayReplace(uriIn(groupIn(column)?.activeTab), uri);
+    const mayOpen = by === 'user' || uriIn(groupIn(column)?.activeTab)?.scheme === scheme;
     const visible = vscode.window.visibleTextEditors.find(
       // The solution in a diff editor scrolls together with the learner's file.
       ({ document, viewColumn }) => isSame(document.uri, uri) && isSame(uriIn(groupIn(viewColumn)?.activeTab), uri),
@@ -113,11 +112,6 @@ function spanOf(marked: readonly vscode.Location[], selected?: vscode.Location):
   const own = marked.reduce((all, { range }) => all.union(range), first.range);
   const both = selected && isSame(selected.uri, first.uri) ? own.union(selected.range) : own;
   return new vscode.Location(first.uri, both.end.line - both.start.line < visibleLines ? both : own);
-}
-
-/** A run replaces only lab code, and only with code in the same language. */
-function mayReplace(shown: vscode.Uri | undefined, { path }: vscode.Uri): boolean {
-  return shown?.scheme === scheme && posix.extname(shown.path) === posix.extname(path);
 }
 
 function columnBesidePanel(): vscode.ViewColumn {

@@ -48,7 +48,7 @@ async function chooseSchedule(): Promise<vscode.Uri | undefined> {
   if (active?.scheme === 'file' && active.path.endsWith(scheduleSuffix)) return active;
   const chosen = await vscode.window.showOpenDialog({
     title: localize(text('Open a schedule', '打开调度')),
-    filters: { [localize(fileType)]: ['json', 'html', 'htm'], [vscode.l10n.t('All files')]: ['*'] },
+    filters: { [localize(fileType)]: ['json', 'html', 'htm'], [localize('All files', '所有文件')]: ['*'] },
   });
   return chosen?.[0];
 }

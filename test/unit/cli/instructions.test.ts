@@ -15,7 +15,7 @@ describe('instructions for dlab', function () {
   it('never make a package manager download the unrelated package of that name', () => {
     for (const bad of ['npx dlab list', 'npx -y\ndlab', 'npm exec -- dlab', 'npm i -g dlab'])
       assert.match(bad, download);
-    const patterns = ['*.{md,json}', '{bin,docs,l10n,media,sample,scripts,src,webview,.github,.vscode}/**'];
+    const patterns = ['*.{md,json}', '{bin,docs,media,sample,scripts,src,webview,.github,.vscode}/**'];
     const files = globSync(patterns, { cwd: root }).filter(
       (file) => !/\.(br|png|gif)$/.test(file) && statSync(join(root, file)).isFile(),
     );

@@ -178,19 +178,8 @@ describe('localized editor strings', () => {
     );
   });
 
-  it('cover every l10n.t() call in the Chinese bundle, with no unused entries', () => {
-    const calls = sources.join('\n').match(/l10n\.t\(/g) ?? [];
-    const texts = [...sources.join('\n').matchAll(/l10n\.t\(\s*'((?:[^'\\]|\\.)+)'/g)].map((match) => match[1] ?? '');
-    assert.equal(texts.length, calls.length, 'l10n.t() must be called with a string literal so that it can be checked');
-    const bundle = json<Record<string, string>>('l10n/bundle.l10n.zh-cn.json');
-    assert.deepEqual(Object.keys(bundle).sort(), [...new Set(texts)].sort());
-    for (const [english, chinese] of Object.entries(bundle)) {
-      assert.deepEqual(chinese.match(/\{\d\}/g), english.match(/\{\d\}/g), english);
-    }
-  });
-
   it('follow the language setting, which vscode.l10n ignores', () => {
-    const files = globSync('src/extension/{*,!(editor|step)/**/*}.ts', { cwd: root });
+    const files = globSync('src/extension/**/*.ts', { cwd: root });
     assert.ok(files.length > 50);
     assert.deepEqual(
       files.filter((file) => read(file).includes('l10n.t(')),

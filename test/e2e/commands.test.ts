@@ -16,7 +16,7 @@ describe('commands, trees and messages', function () {
     await new PanelPage(window).scene(4);
     await window.showScenes();
     await window.runFromTree('4 A single client');
-    await window.treeRow(/4 Lost response.*✗ naive/).waitFor();
+    await window.treeRow(/4 Lost response.*✗ fix for scene 2/).waitFor();
     const service = window.treeRow(/^redis.*127\.0\.0\.1:\d+/);
     await service.hover();
     await window.screenshot('trees');

@@ -60,7 +60,6 @@ const extensionId = 'distributed-lab.distributed-lab';
 const commandIds = [commands, inspectorCommands, appCommands].flatMap((ids) => Object.values(ids));
 const english = json<Record<string, string>>('package.nls.json');
 const chinese = json<Record<string, string>>('package.nls.zh-cn.json');
-const sources = globSync('src/extension/**/*.ts', { cwd: root }).map((file) => read(file));
 
 describe('package.json', () => {
   it('keeps the published extension ID', () => {

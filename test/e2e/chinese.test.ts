@@ -11,7 +11,7 @@ import { isFullSuite, itInFullSuite } from '../support/full-suite.ts';
 const catalogue = await catalogueOf(labs);
 /** Names and identifiers that are allowed to appear untranslated in the Chinese UI. */
 const names = new Set([
-  ...'Distributed Lab SET PX NX DEL lock order key naive ts TS us ms'.split(' '),
+  ...'Distributed Lab SET PX NX DEL EVAL lock order key naive ts TS us ms'.split(' '),
   ...catalogue.flatMap(({ title, services }) => [
     ...(title['zh-cn'].match(/[A-Z][A-Za-z]+/g) ?? []),
     ...services.flatMap(({ id, kind }) => [kind, ...id.split('-')]),
@@ -34,7 +34,8 @@ const texts = `[...document.querySelectorAll('.part.titlebar, .part.sidebar, .pa
 async function englishIn(window: Window): Promise<string[]> {
   const frames = [window.page.mainFrame(), await window.panel()];
   const seen = (await Promise.all(frames.map((frame) => frame.evaluate<string[]>(texts)))).flat().join(' ');
-  return [...new Set(seen.match(/[A-Za-z]{2,}/g))].filter((word) => !names.has(word));
+  const withoutTokens = seen.replace(/\b[\da-f]+…[\da-f]+\b/g, '');
+  return [...new Set(withoutTokens.match(/[A-Za-z]{2,}/g))].filter((word) => !names.has(word));
 }
 
 async function inChinese(folder: string | undefined): Promise<Window> {
@@ -148,7 +149,7 @@ describe('the core path in Java and Chinese', function () {
     const found = [
       // One button on the first page offers TypeScript.
       ...seen.filter((one) => /\.ts\b|.TypeScript|TypeScript./.test(one.trim())),
-      ...seen.filter((one) => !quoted.includes(one) && /\b[a-z]+ [a-z]+ [a-z]+\b/.test(one)),
+      ...seen.filter((one) => !quoted.some((line) => line.trim() === one.trim()) && /\b[a-z]+ [a-z]+ [a-z]+\b/.test(one)),
       ...code.split('\n').filter((line) => /\/\/.*\b[a-z]+\s[a-z]+\s[a-z]+\b/.test(line)),
     ];
     assert.deepEqual(found, [], step);

@@ -149,7 +149,9 @@ describe('the core path in Java and Chinese', function () {
     const found = [
       // One button on the first page offers TypeScript.
       ...seen.filter((one) => /\.ts\b|.TypeScript|TypeScript./.test(one.trim())),
-      ...seen.filter((one) => !quoted.some((line) => line.trim() === one.trim()) && /\b[a-z]+ [a-z]+ [a-z]+\b/.test(one)),
+      ...seen.filter(
+        (one) => !quoted.some((line) => line.trim() === one.trim()) && /\b[a-z]+ [a-z]+ [a-z]+\b/.test(one),
+      ),
       ...code.split('\n').filter((line) => /\/\/.*\b[a-z]+\s[a-z]+\s[a-z]+\b/.test(line)),
     ];
     assert.deepEqual(found, [], step);

@@ -87,7 +87,10 @@ describe('the model of the isolation lab', function () {
     const limits = { seconds: 200, seed: 1, extent: 'systematic' };
     const { result } = await withLab(isolation, (bench) => runSearch(bench, isolation, sample, limits));
     assert.ok(result.found);
-    assert.match(result.verdict.sentence.en, /"amount":200}\) returned {"status":"refused"}.* only {"status":"paid"}/);
+    assert.match(
+      result.verdict.sentence.en,
+      /withdrawal of 200 from account \d returned {"status":"refused"}.* only {"status":"paid"}/,
+    );
     assert.match(result.shrunk[0].en, /^The workload is a withdrawal of the whole total[^,]*$/);
     assert.deepEqual(result.faults, []);
   });

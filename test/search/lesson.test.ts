@@ -40,10 +40,10 @@ describe('the redis-lock lesson in VS Code', function () {
     await frame.locator('.diff-line.removed', { hasText: 'redis.del(key)' }).waitFor();
     await panel.next('Run with the fix');
     await panel.verdict('Passed');
-    await window.tab('fix.ts').waitFor();
+    await window.page.locator('.monaco-editor[data-uri$="/redis-lock-fix-wrong-release/naive.ts"]').waitFor();
+    await highlightAt(window, '.eval(');
     assert.equal(await window.tab('solution.ts').count(), 0);
-    await frame.locator('.story button').last().click();
-    await window.tab('solution.ts').dblclick();
+    await window.tab('naive.ts').dblclick();
 
     for (const action of [
       'Challenge',
@@ -57,7 +57,7 @@ describe('the redis-lock lesson in VS Code', function () {
       'Skip challenge',
     ])
       await panel.next(action);
-    await window.tab('solution.ts').waitFor({ state: 'detached' });
+    await window.tab('naive.ts').first().waitFor({ state: 'detached' });
     await window.replaceText('redis-lock.ts', await readFile(join(labsFolder, 'redis-lock', 'solution.ts'), 'utf8'));
     await panel.next('Check My Code');
     await frame.locator('.check-status.checking', { hasText: /\d+ of \d\d/ }).waitFor({ timeout: 120_000 });

@@ -27,8 +27,8 @@ export function callsIn(run: RunModel): Call<Request>[] {
   const reused = new Set(
     calls.flatMap(({ request, operation }) => (Object(operation.reply).status === 422 ? Object(request).key : [])),
   );
-  const rivals = calls.filter(({ request }) => 'key' in request && reused.has(request.key)).toReversed();
-  const earliest = new Map(rivals.map((call) => [JSON.stringify(call.operation.args), call]));
+  const contested = calls.filter(({ request }) => 'key' in request && reused.has(request.key)).toReversed();
+  const earliest = new Map(contested.map((call) => [JSON.stringify(call.operation.args), call]));
   const claim = { to: Infinity, response: undefined };
   return calls.concat(
     [...earliest.values()].map((one) => ({ ...one, ...claim, request: { ...one.request, isClaim: true } })),

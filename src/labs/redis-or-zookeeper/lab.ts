@@ -67,6 +67,29 @@ async function use(
   await workAndRelease(client, key, onAcquired ? task.long : task.short);
 }
 
+const inLine = lockScene({
+  id: 'in-line',
+  processes: clients('lock', 'A', 'B', 'C', 'D'),
+  failing: ['polling'],
+  faults: false,
+  async run(stage) {
+    const [a, b, c, d] = clientsNamed(stage, 'A', 'B', 'C', 'D');
+    for (let round = 0; round < rounds; round++) {
+      await hold(a);
+      // Start each client only after the previous client has received a response. This makes the arrival order
+      // deterministic.
+      const second = acquire(b);
+      await second.asked();
+      const third = acquire(c);
+      await third.asked();
+      await a.invoke('release', key).ok();
+      // Client D requests the lock last, immediately after client A releases it.
+      await Promise.all([use(b, second), use(c, third), use(d)]);
+    }
+  },
+  check: lockCheck(key, checkExclusion, checkFifoOrder),
+});
+
 const waiting = lockScene({
   id: 'waiting',
   processes: clients('lock', 'A', 'B', 'C', 'D', 'E'),
@@ -94,29 +117,6 @@ const waiting = lockScene({
     await Promise.all(runs);
   },
   check: lockCheck(key, checkExclusion, (seen) => checkPollingCost(seen, key, { most: maxCommands, contended })),
-});
-
-const inLine = lockScene({
-  id: 'in-line',
-  processes: clients('lock', 'A', 'B', 'C', 'D'),
-  failing: ['polling'],
-  faults: false,
-  async run(stage) {
-    const [a, b, c, d] = clientsNamed(stage, 'A', 'B', 'C', 'D');
-    for (let round = 0; round < rounds; round++) {
-      await hold(a);
-      // Start each client only after the previous client has received a response. This makes the arrival order
-      // deterministic.
-      const second = acquire(b);
-      await second.asked();
-      const third = acquire(c);
-      await third.asked();
-      await a.invoke('release', key).ok();
-      // Client D requests the lock last, immediately after client A releases it.
-      await Promise.all([use(b, second), use(c, third), use(d)]);
-    }
-  },
-  check: lockCheck(key, checkExclusion, checkFifoOrder),
 });
 
 const crash = lockScene({
@@ -162,7 +162,7 @@ export const redisOrZookeeper: Lab = defineLab({
     { id: 'waking', title: text('Redis, pub/sub', 'Redis 唤醒'), pattern: 'redis-queue-lock.ts' },
   ],
   starter: 'polling',
-  scenes: [waiting, inLine, crash],
+  scenes: [inLine, waiting, crash],
   // The lab's Redis persists each write before responding, so locks survive a restart.
   search: lockSearch({ key, services: ['redis'], survivesRestart: true, wakes: true }),
 });

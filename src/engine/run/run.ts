@@ -281,12 +281,16 @@ export class Run {
    *
    * A server crash takes precedence over the client errors that it causes, but those errors may arrive first. This
    * method therefore probes each server's port. If a port refuses connections, it waits briefly for the server's exit
-   * to be reported.
+   * to be reported, which can take longer on a busy machine.
    */
   async #serviceGone(): Promise<HumanError | undefined> {
     for (const [id, { node }] of this.#servers) {
       if (this.#faults?.isActive('kill', id) || (await isListening(node.endpoint))) continue;
-      return Promise.race([this.#gone.promise, delay(1000, undefined)]);
+      const reported = await Promise.race([this.#gone.promise, delay(1000, undefined)]);
+      const mayBeRestarting = this.#recorder?.sorted().some((event) => event.type === 'fault' && event.target === id);
+      if (reported || mayBeRestarting) return reported;
+      this.#down(id, 'ECONNREFUSED');
+      return this.#gone.promise;
     }
     return undefined;
   }

@@ -1,12 +1,18 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { mock } from 'node:test';
+import { labsFolder } from '../../../src/common/platform/package-paths.ts';
 import type { HistoryEvent, Verdict } from '../../../src/common/protocol/history.ts';
 import { applyChange, emptyView, type View, type ViewMessage } from '../../../src/common/protocol/panel-state.ts';
 import { HumanError } from '../../../src/common/text/errors.ts';
 import { text } from '../../../src/common/text/text.ts';
 import type { Lab } from '../../../src/course/lab.ts';
 import type { LabSession } from '../../../src/course/session/lab-session.ts';
+import { ClientGroup } from '../../../src/engine/processes/client-group.ts';
 import { redisLock } from '../../../src/labs/redis-lock/lab.ts';
+import { ManagedNode } from '../../../src/servers/runtimes/managed-server.ts';
+import { itInFullSuite } from '../../support/full-suite.ts';
 import { testLabSession } from '../../support/labs/lab-session.ts';
 import { stillRunning, treeOf, untilNone } from '../../support/processes.ts';
 
@@ -109,6 +115,20 @@ describe('a run', function () {
     await session.open(lab.id, never, () => {});
     const again = await session.run({ scene: 'one-at-a-time', client: 'reference' }, never);
     assert.equal(again.verdict.outcome, 'holds');
+  });
+
+  itInFullSuite('does not blame the code if a server dies as it starts, and the exit is reported late', async () => {
+    const { start } = ClientGroup.prototype;
+    mock.method(ManagedNode.prototype, 'onDown', () => {});
+    mock.method(ClientGroup.prototype, 'start', function () {
+      const server = treeOf(process.pid).find(({ command }) => command.includes('redis-server'));
+      process.kill(server.pid, 'SIGKILL');
+      return start.call(this);
+    });
+    const mine = join(labsFolder, 'redis-lock/solution.ts');
+    const running = session.run({ scene: 'wrong-release', client: 'mine', mine }, never);
+    const { verdict } = await running.finally(() => mock.restoreAll());
+    assert.deepEqual([verdict.outcome, verdict.reason, verdict.diagnosis], ['aborted', 'service-down', undefined]);
   });
 
   it('is reported as canceled when it is stopped', async () => {

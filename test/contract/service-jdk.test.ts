@@ -10,6 +10,7 @@ import { incidentsFolder } from '../../src/common/platform/package-paths.ts';
 import { serviceFileOf } from '../../src/course/incidents/checks.ts';
 import { readIncidents } from '../../src/course/incidents/incident.ts';
 import { projectIn } from '../../src/course/incidents/project.ts';
+import { utf8Options } from '../../src/engine/toolchains/java/jvm-options.ts';
 import { scratchFolder } from '../support/scratch-folder.ts';
 
 describe('the JDK of a service @posix', function () {
@@ -39,6 +40,7 @@ describe('the JDK of a service @posix', function () {
     for (const { argv, env } of await Promise.all(apps.map(launchOf))) {
       assert.equal(argv[0], `${env.JAVA_HOME}/bin/java`);
       assert.ok(existsSync(join(env.JAVA_HOME, 'bin/javac')));
+      for (const option of utf8Options) assert.ok(argv.includes(option), option);
     }
   });
 

@@ -92,6 +92,21 @@ describe('practice on unseen code in VS Code', function () {
     await window.screenshot('review-score');
   });
 
+  itInFullSuite('keeps the moves on a review’s code through a reload', async () => {
+    await reviewRedisLock('review-h3xv.ts');
+    await click('Try to break it first');
+    await window.page.locator('.quick-input-list .monaco-list-row').first().click();
+    await panel.position(0);
+    await window.page.keyboard.type('1');
+    await panel.position(1);
+    await window.reload();
+    await shows('Code review');
+    await window.screenshot('review-moves-reloaded');
+    await (await window.panel()).locator('.action-bar .next').click();
+    await panel.position(1);
+    await window.tab('review-h3xv.ts').waitFor();
+  });
+
   it('leads through an incident, rejects a cheat and accepts two fixes', async () => {
     await window.command('Distributed Lab: Start an Incident…', incident.title.en);
     await shows(incident.ticket[0].en);

@@ -22,8 +22,8 @@ export async function enterStep(host: Host, lab: LabInfo, step: LessonStep): Pro
 
 /** Returns the selection at which the learner left a lesson. It is empty if the lab has no lesson. */
 export async function resumeLesson(host: Host, lab: LabInfo): Promise<Choice> {
-  const play = savedPlay(host.workspaceState, lab);
-  if (play) return { page: 'challenge', challenge: play.challenge, client: play.client };
+  const challenge = savedChallenge(host, lab);
+  if (challenge) return challenge;
   const progress = (await host.learning.read()).labs[lab.id];
   const steps = lessonSteps(lab);
   let step = steps.find(({ id }) => id === progress?.step) ?? steps[0];
@@ -36,15 +36,20 @@ export async function resumeLesson(host: Host, lab: LabInfo): Promise<Choice> {
   return step ? choiceAt(host, lab, step, progress) : {};
 }
 
-/** Returns a saved selection, or undefined if its exercise is gone or it is a challenge, which resumes with its moves. */
+function savedChallenge(host: Host, lab: LabInfo, client?: string): Choice | undefined {
+  const play = savedPlay(host.workspaceState, lab, client);
+  return play && { page: 'challenge', challenge: play.challenge, client: play.client };
+}
+
+/** Returns a saved selection, or undefined if its exercise or its moves are gone. */
 export async function resumeAt(
   host: Host,
   lab: LabInfo,
   saved: Pick<Choice, 'scene' | 'client' | 'page'>,
 ): Promise<Choice | undefined> {
   const { scene, client, page } = saved;
+  if (page === 'challenge') return savedChallenge(host, lab, client);
   if (reviewIn(lab, client)) return { client };
-  if (page === 'challenge') return undefined;
   if (client !== mine) return { scene, client, page };
   const workspace = await host.exercises.workspace(lab).catch(() => undefined);
   const file = workspace && exerciseFile(workspace, lab.id);

@@ -23,10 +23,11 @@ export function hasChallenge(lab: LabInfo, { challenge, found }: Pick<Play, 'cha
   return found !== undefined || (lab.challenges ?? []).some(({ id }) => id === challenge);
 }
 
-export function savedPlay(storage: vscode.Memento, lab: LabInfo): Play | undefined {
+/** Returns moves on a review's code only if that client is `selected`, so that the lab's lesson never continues with it. */
+export function savedPlay(storage: vscode.Memento, lab: LabInfo, selected?: string): Play | undefined {
   const play = storage.get<Play>(playKey);
-  // A review does not outlast the window, and the lab's lesson must not continue with its code.
-  const canRun = play?.client === mine ? vscode.workspace.isTrusted : !reviewIn(lab, play?.client);
+  const client = play?.client;
+  const canRun = client === mine ? vscode.workspace.isTrusted : client === selected || !reviewIn(lab, client);
   return play?.lab === lab.id && hasChallenge(lab, play) && canRun ? play : undefined;
 }
 

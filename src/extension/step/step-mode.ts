@@ -254,7 +254,7 @@ class StepMode {
   #current(): Play | undefined {
     const { lab, page, challenge, client } = this.#host.session.state;
     if (!lab || page !== 'challenge' || !challenge) return undefined;
-    const play = this.#play ?? savedPlay(this.#host.workspaceState, lab);
+    const play = this.#play ?? savedPlay(this.#host.workspaceState, lab, client);
     return play && this.#isSelected(play) ? play : { lab: lab.id, challenge, client, moves: [] };
   }
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Locator } from 'playwright-core';
-import { begin, theServer } from '../support/editor/editor.ts';
+import { begin, open, theServer } from '../support/editor/editor.ts';
 import { PanelPage } from '../support/editor/panel-page.ts';
 import type { Window } from '../support/editor/vscode.ts';
 import { itInFullSuite } from '../support/full-suite.ts';
@@ -36,9 +36,10 @@ describe("the learner's file in the editor", function () {
     await window.page.locator('.monaco-editor.focused').waitFor();
     await window.page.keyboard.press('Control+Home');
     const rows = await explorer(window);
-    const scene = rows.filter({ hasText: "2 Releasing another client's lock" });
+    const scene = rows.filter({ hasText: /^2 / });
     await window.press(scene, /^Run Test/);
     await scene.locator('.codicon-testing-failed-icon').waitFor();
+    await scene.getByText("Releasing another client's lock").waitFor();
     await window.page.getByText('lock:order-42').first().waitFor();
     await window.screenshot('tests-failed');
     await window.replaceText('redis-lock.ts', rightLock);
@@ -70,6 +71,18 @@ describe("the learner's file in the editor", function () {
     await sign.waitFor({ state: 'detached' });
   });
 
+  itInFullSuite('gives a scene its neutral title until it has run', async () => {
+    const window = await open(`${(await theServer()).workspace}-neutral`, { [file]: wrongLock });
+    try {
+      const scene = (await explorer(window)).filter({ hasText: /^3 / });
+      await scene.getByText('A holder and a waiter').waitFor();
+      await window.press(scene, /^Run Test/);
+      await scene.getByText('Lock holder crash').waitFor();
+    } finally {
+      await window.close();
+    }
+  });
+
   itInFullSuite('stops running when the test run is canceled or Stop Scene is used', async () => {
     const window = await begin({ [file]: endlessLock });
     const server = await theServer();
@@ -78,7 +91,7 @@ describe("the learner's file in the editor", function () {
     await window.press(rows.filter({ hasText: 'Redis lock' }), /^Run Test/);
     await untilNone('clients that have not started', 30_000, () => ['one'].slice(server.clients().length));
     await window.command('Test: Cancel Test Run');
-    for (const scene of ['1 Mutual exclusion', "2 Releasing another client's lock", '4 Lost response']) {
+    for (const scene of [/^1 /, /^2 /, /^4 /]) {
       await rows.filter({ hasText: scene }).locator('.codicon-testing-error-icon').waitFor();
     }
     assert.deepEqual(server.clients(), []);

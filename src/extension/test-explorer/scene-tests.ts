@@ -1,12 +1,14 @@
 /** Presents each scene in the Test Explorer as a test of the learner's code. Loaded on demand. */
 import * as vscode from 'vscode';
 import { isCurrentFailure } from '../../common/course/exercise-results.ts';
+import { sceneTitle } from '../../common/course/lesson-steps.ts';
 import { exerciseFile } from '../../common/platform/files/exercise-paths.ts';
 import { serialQueue } from '../../common/platform/serial-queue.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
 import { mine } from '../../common/protocol/client-ids.ts';
 import { redactedReport } from '../../common/redaction/error-reports.ts';
 import { cancelledError } from '../../common/text/errors.ts';
+import type { Text } from '../../common/text/text.ts';
 import { debugScene } from '../actions/debug-scene.ts';
 import type { Host } from '../actions/host.ts';
 import { onExerciseSaved } from '../actions/run-on-save.ts';
@@ -19,6 +21,8 @@ import { outputOf, testOutcome, undecided } from './test-outcome.ts';
 
 type Kind = 'run' | 'debug';
 
+const labelOf = (index: number, title: Text): string => `${index + 1} ${localize(title)}`;
+
 export class SceneTests {
   readonly #controller: vscode.TestController;
   readonly #host: Host;
@@ -30,7 +34,20 @@ export class SceneTests {
     this.#controller = controller;
     this.#host = host;
     this.#reported = new ReportedResults(controller, (lab) => host.session.progressOf(lab)?.revision);
-    host.session.onChange(() => this.#reported.update());
+    host.session.onChange(() => {
+      this.#reported.update();
+      this.#revealTitles();
+    });
+  }
+
+  /** A scene's title can tell its outcome, so its test has a neutral title until the scene has run. */
+  #revealTitles(): void {
+    const { lab, results } = this.#host.session.state;
+    const tests = lab && this.#controller.items.get(lab.id)?.children;
+    for (const [i, { id, title }] of lab?.scenes.entries() ?? []) {
+      const test = tests?.get(`${lab?.id}/${id}`);
+      if (test && results.some(({ scene }) => scene === id)) test.label = labelOf(i, title);
+    }
   }
 
   /** Lists the scenes of the workspace's own labs and exercises. Other labs have nothing to test here. */
@@ -177,9 +194,11 @@ export class SceneTests {
     item.sortText = String(index).padStart(3, '0');
     // Show the run button in the gutter on the file's first line.
     if (uri) item.range = new vscode.Range(0, 0, 0, 0);
+    const progress = (await this.#host.learning.read()).labs[lab.id];
     const scenes = lab.scenes.flatMap((scene, i) => {
       if (scene.extra) return [];
-      const child = this.#controller.createTestItem(`${lab.id}/${scene.id}`, `${i + 1} ${localize(scene.title)}`, uri);
+      const label = labelOf(i, sceneTitle(scene, this.#host.session.resultsOf(lab.id), progress));
+      const child = this.#controller.createTestItem(`${lab.id}/${scene.id}`, label, uri);
       child.sortText = String(i).padStart(3, '0');
       return child;
     });

@@ -1,8 +1,12 @@
 /** Runs the result of each patch in the lessons. test/e2e/readable-code.test.ts covers one lab in `npm test`. */
 import assert from 'node:assert/strict';
+import { readHistory } from '../../../src/common/history/read.ts';
 import { fixClient } from '../../../src/common/protocol/client-ids.ts';
+import { runModelOf } from '../../../src/common/run-model/run-model.ts';
 import { describeLab } from '../../../src/course/catalogue.ts';
 import { buildPort } from '../../../src/course/exercises/build-port.ts';
+import { balancerName, instances } from '../../../src/labs/idempotency/instances.ts';
+import { idempotency } from '../../../src/labs/idempotency/lab.ts';
 import { labs } from '../../../src/labs/index.ts';
 import { itInFullSuite } from '../../support/full-suite.ts';
 import { retryInfrastructureFailures } from '../../support/labs/infrastructure-retry.ts';
@@ -43,3 +47,39 @@ for (const lab of labs) {
     }
   });
 }
+
+describe('the patch of idempotency that keeps Redis as a cache:', function () {
+  this.timeout(120_000);
+  const client = fixClient('redis-forgets');
+  const payment = { key: 'key-1', order: 'order-1', customer: 'ann', amount: 2500 };
+
+  for (const language of ['typescript', 'java']) {
+    itInFullSuite(`in ${language}, a retry gets its response after another request reused the lost key`, async () => {
+      const scene = {
+        ...idempotency.scenes.find(({ id }) => id === 'redis-forgets'),
+        async run(stage) {
+          const pay = (request) => stage.client(balancerName).ask('pay', request).ok();
+          await pay(payment);
+          const back = instances.map((name) => stage.client(name).connects('redis'));
+          await stage.fault('restart-empty', 'redis');
+          await Promise.all(back);
+          await pay({ ...payment, amount: 5000 });
+          await pay(payment);
+        },
+      };
+      const lab = { ...idempotency, scenes: [scene] };
+      const program = language === 'java' ? await buildPort(lab, client, language, () => {}, signal) : undefined;
+      const run = ({ session }) => session.runInBackground({ scene: scene.id, client, program }, signal);
+      const {
+        history: { events },
+      } = await readHistory((await withLab(lab, run)).file);
+      const replies = runModelOf(events)
+        .named('pay')
+        .filter(({ process }) => process === balancerName);
+      assert.deepEqual(
+        replies.map(({ reply }) => reply.status),
+        [201, 422, 201],
+      );
+    });
+  }
+});

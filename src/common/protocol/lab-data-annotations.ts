@@ -38,7 +38,6 @@ const branchRows = v.object({
   /** Whether the rows describe the global transaction, as in a coordinator's log. */
   whole: v.optional(v.boolean()),
 });
-export type BranchRows = v.InferOutput<typeof branchRows>;
 
 /** A column that holds the amount reserved for transactions. */
 const setAside = v.object({ table: v.string(), column: v.string() });

@@ -111,6 +111,10 @@ describe("a run's headline", () => {
     assert.equal(stepped(true).status, 'failed');
   });
 
+  it('is the reason beside the blamed line, because the cause starts with what led to the damage', () => {
+    assert.equal(blamedLineOf({ client: 'mine' }, verdict).short.en, 'Ann paid 25.00 for a rejected order');
+  });
+
   it('states the number of charges once', () => {
     const payments = labs.find(({ id }) => id === 'idempotency');
     const { run, verdict: twice } = rechecked(payments, 'idempotency/naive/lost-answer');

@@ -1,5 +1,6 @@
 /** Explains violations in which a client mistook a negative response for success. */
 
+import type { Invoke } from '../../../common/protocol/history.ts';
 import { lastCommandOf, type Operations } from '../../../common/run-model/operations.ts';
 import { serverName } from '../../../common/servers/server-kinds.ts';
 import { text } from '../../../common/text/text.ts';
@@ -30,6 +31,21 @@ export function explainResponse(operations: Operations, op: number): Partial<Exp
     `${name} returned ${refusal} for ${process}'s ${phrase}.`,
     `${name} 对 ${process} 的 ${phrase} 返回的是 ${refusal}。`,
   );
+  return { cause, ...blamed };
+}
+
+/** Explains an `acquire` call that reported success although no server showed its client as the owner. */
+export function explainUngrantedAcquire(operations: Operations, { op, process }: Invoke): Explanation {
+  const { cause: response, ...blamed } = explainResponse(operations, op);
+  const cause = response
+    ? text(
+        `${process} never actually acquired the lock: ${response.en}`,
+        `${process} 从未拿到过锁：${response['zh-cn']}`,
+      )
+    : text(
+        `${process}'s acquire returned although no server showed ${process} as the owner.`,
+        `没有服务器显示 ${process} 是持有者，${process} 的 acquire 却返回了成功。`,
+      );
   return { cause, ...blamed };
 }
 

@@ -10,7 +10,7 @@ import { formatElapsed } from '../../../common/text/run-times.ts';
 import { text } from '../../../common/text/text.ts';
 import { blame, intervalOf } from '../core/blame.ts';
 import { type CheckResult, inconclusive, type LockChecker, violated } from '../core/check-result.ts';
-import { explainResponse } from '../core/explain-response.ts';
+import { explainResponse, explainUngrantedAcquire } from '../core/explain-response.ts';
 import { checkMissingLease } from './leases/missing-lease.ts';
 import { withInferredOwners } from './model/infer-owners.ts';
 import { type Acquisition, acquisitionsOf, type Grant, withGrantedLeases } from './model/server-grants.ts';
@@ -34,7 +34,12 @@ export function checkLock(history: readonly HistoryEvent[], key: string, check: 
     const [op] = result.operations.slice(-1);
     // A lock that never appeared on any server exists only in the clients' memory.
     const isLocalOnly = op !== undefined && acquisitions.length > 0 && run.statesOf(key).length === 0;
-    return isLocalOnly ? { ...result, ...explainResponse(run.operations, op) } : result;
+    if (!isLocalOnly) return result;
+    const acquire = acquisitions.find(({ invoke }) => invoke.op === op)?.invoke;
+    return {
+      ...result,
+      ...(acquire ? explainUngrantedAcquire(run.operations, acquire) : explainResponse(run.operations, op)),
+    };
   }
   return (
     checkGranted(run, key, acquisitions) ??
@@ -55,7 +60,11 @@ function checkGranted(run: RunModel, key: string, acquisitions: readonly Acquisi
     `${process} believed it held ${key}, but no server had granted it the lock.`,
     `${process} 以为自己拿到了 ${key}，其实没有哪台服务器给过它。`,
   );
-  const proof = { operations: [op], ...explainResponse(run.operations, op), interval: intervalOf(wrong) };
+  const proof = {
+    operations: [op],
+    ...explainUngrantedAcquire(run.operations, wrong.invoke),
+    interval: intervalOf(wrong),
+  };
   return { ...violated('never-granted', sentence, proof), ...explainSharedToken(run, key, wrong) };
 }
 

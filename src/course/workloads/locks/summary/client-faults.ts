@@ -2,7 +2,6 @@
 
 import { indexStates } from '../../../../common/run-model/history-indexes.ts';
 import { isUnanswered, setsWatch, succeeded } from '../../../../common/run-model/operations.ts';
-import { formatDuration } from '../../../../common/text/duration.ts';
 import { formatElapsed } from '../../../../common/text/run-times.ts';
 import { text } from '../../../../common/text/text.ts';
 import { commandName, formatTimes } from '../../../../engine/checkers/core/message-formatting.ts';
@@ -119,23 +118,10 @@ export function renewedLease(run: LockRun): Explanation | undefined {
   return undefined;
 }
 
-export function stoppedInTime(run: LockRun): Explanation | undefined {
-  const stopped = run.model.named('work').find(({ completion }) => completion?.value === false)?.completion;
-  const next = stopped && run.holders.find(({ completion }) => completion.time > stopped.time);
-  if (run.verdict.name !== 'stopped-in-time' || !stopped || !next) return undefined;
-  const [a, b, margin] = [stopped.process, next.name, formatDuration(next.completion.time - stopped.time)];
-  return {
-    consequence: text(
-      `${a} stopped working ${margin} before ${b} acquired the lock.`,
-      `${a} 在 ${b} 拿到锁之前 ${margin} 就停止了工作。`,
-    ),
-    reason: text(
-      `${a} lost contact with ZooKeeper and treated its lock as lost, without waiting to be told that its session had expired.`,
-      `${a} 与 ZooKeeper 失联后就当作锁已丢失，没有等到收到会话过期的通知。`,
-    ),
-    decisive: stopped,
-    evidence: [next.completion],
-  };
+export function stoppedInTime({ model, verdict }: LockRun): Explanation | undefined {
+  if (verdict.name !== 'stopped-in-time') return undefined;
+  const [stopped, next] = verdict.operations.map((op) => model.operations.get(op)?.completion);
+  return { reason: [verdict.cause], decisive: stopped, evidence: [next] };
 }
 
 export function survivingSession({ model, verdict }: LockRun): Explanation | undefined {
@@ -145,16 +131,5 @@ export function survivingSession({ model, verdict }: LockRun): Explanation | und
   const a = written.process;
   // An update before the drop can only have recorded the fencing token.
   const stored = model.states.find(({ owner, cause, time }) => owner === a && cause === 'update' && time > drop.from);
-  return {
-    consequence: text(
-      `${a} kept the lock through a dropped connection and finished its write.`,
-      `连接中断过，但 ${a} 保住了锁并完成了写入。`,
-    ),
-    reason: text(
-      `A ZooKeeper lock belongs to the session, not the connection. ${a} reconnected before the session timed out, so its znode stayed in place.`,
-      `ZooKeeper 的锁属于会话，而不是连接。${a} 在会话超时之前重连成功，所以它的节点一直都在。`,
-    ),
-    decisive: stored ?? written,
-    evidence: [drop.begin],
-  };
+  return { reason: [verdict.cause], decisive: stored ?? written, evidence: [drop.begin] };
 }

@@ -12,15 +12,7 @@ export function delayedRestart({ verdict, model, holders }: LockRun): Explanatio
   const restart = model.faults.find(({ kind }) => kind === 'restart-empty')?.begin;
   if (verdict.name !== 'delayed-restart' || !restart) return undefined;
   const next = holders.find(({ completion }) => completion.time > restart.time);
-  return {
-    consequence: text(
-      `Delaying ${restart.target}'s restart kept two clients from holding valid leases at once.`,
-      `${restart.target} 延迟重启，避免了两个客户端同时持有有效租约。`,
-    ),
-    reason: [verdict.cause],
-    decisive: next ? acquiredEvent(next) : restart,
-    evidence: [restart],
-  };
+  return { reason: [verdict.cause], decisive: next ? acquiredEvent(next) : restart, evidence: [restart] };
 }
 
 export function noQuorum(run: LockRun): Explanation | undefined {

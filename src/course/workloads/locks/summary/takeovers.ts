@@ -1,13 +1,15 @@
 /** Explains how a client lost the lock without releasing it, and what its late write or release did. */
 
 import { activeFaults, operationsByProcess } from '../../../../common/run-model/history-indexes.ts';
-import { type Operation, observerLag, wasRefused } from '../../../../common/run-model/operations.ts';
-import { sqlOf } from '../../../../common/run-model/sql-commands.ts';
+import { observerLag, wasRefused } from '../../../../common/run-model/operations.ts';
 import { serverName } from '../../../../common/servers/server-kinds.ts';
 import { type Text, text } from '../../../../common/text/text.ts';
-import { fenceBefore } from '../../../../engine/checkers/locks/fencing/describe-ordered-writes.ts';
-import { fenceOfTurn } from '../../../../engine/checkers/locks/fencing/explain-stale-write.ts';
+import {
+  explainPreventedWrite,
+  fenceBefore,
+} from '../../../../engine/checkers/locks/fencing/describe-ordered-writes.ts';
 import { turnsAtOneServer } from '../../../../engine/checkers/locks/fencing/lock-turns.ts';
+import { sentWrite } from '../../../../engine/checkers/locks/fencing/store-writes.ts';
 import { claim, type Explanation } from '../../../summarize-run.ts';
 import { orderServer, orderStore } from '../protected-store.ts';
 import type { Holder, LockRun, Takeover } from './lock-run.ts';
@@ -66,11 +68,6 @@ export function registeredWithStore(run: LockRun, holder: Holder): boolean {
   return run.model.childrenOf(holder).some(({ invoke }) => invoke.service === orderServer.id);
 }
 
-/** Returns whether a `write` call tried to change the protected store, as opposed to only reading it. */
-export function sentWrite(run: LockRun, write: Operation): boolean {
-  return run.model.childrenOf(write).some((one) => sqlOf(one)?.writes.length);
-}
-
 /** Returns whether the history shows no fencing token, either in a client or in the store. */
 export function isUnfenced(run: LockRun): boolean {
   return (
@@ -93,15 +90,14 @@ export function preventedWrite(run: LockRun): Explanation | undefined {
     const decisive = write.completion;
     const cause = claim(explainTakeover(run, takeover), next.completion);
     const skipped = text(`${a} lost the lock and skipped its stale write.`, `${a} 丢了锁，并放弃了过期写入。`);
-    if (run.model.childrenOf(write).some(({ invoke }) => invoke.service === orderServer.id)) {
-      const consequence = sentWrite(run, write)
+    const { name, cause: check } = explainPreventedWrite(run.model, orderStore, write, previous.invoke.op);
+    if (name === 'late-write-refused') {
+      const consequence = sentWrite(run.model, write)
         ? text(`The store rejected ${a}'s stale write.`, `存储拒绝了 ${a} 的过期写入。`)
         : skipped;
-      const reason = [cause, describeCanceledWork(run, previous), compareTokens(run, previous, decisive.time)];
-      return { decisive, consequence, reason };
+      return { decisive, consequence, reason: [cause, describeCanceledWork(run, previous), check] };
     }
     const lucky = isUnfenced(run);
-    const check = text(`${a} detected the loss before sending its write.`, `${a} 在发出写入之前发现锁已丢失。`);
     const flaw = text(
       'With no fencing token, a write already in flight would have been accepted.',
       '但没有隔离令牌，如果写入已经发出，存储仍会接受。',
@@ -116,20 +112,6 @@ function describeCanceledWork({ model, key }: LockRun, { name, completion, until
   const workOf = operationsByProcess(model.operations, 'work', key);
   const canceled = workOf(name).find({ from: completion.time, to: until }, (work) => work.completion?.value === false);
   return canceled && text(`${name}'s \`lost\` signal canceled its work.`, `${name} 的 \`lost\` 信号取消了它的业务。`);
-}
-
-function compareTokens(run: LockRun, holder: Holder, time: number): Text {
-  const a = holder.name;
-  const [own, stored] = [
-    fenceOfTurn(run.model.operations, holder.invoke.op),
-    fenceBefore(run.events, orderStore, time),
-  ];
-  if (own === undefined || stored === undefined || own >= stored)
-    return text(`${a}'s late write left the row unchanged.`, `${a} 迟到的写入没有改动这一行。`);
-  return text(
-    `${a}'s fencing token (${own}) was older than the token in the row (${stored}), so its write changed nothing.`,
-    `${a} 的隔离令牌（${own}）比行里的令牌（${stored}）旧，所以写入没有生效。`,
-  );
 }
 
 /** A former holder called `release` while its successor held the lock. */

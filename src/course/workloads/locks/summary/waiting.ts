@@ -61,10 +61,6 @@ export function orderlyTurns(run: LockRun): Explanation {
       };
     }
     case 'first-come-first-served': {
-      const consequence = text(
-        'The clients acquired the lock in the order they requested it.',
-        '各客户端按请求的先后顺序拿到了锁。',
-      );
       const order = run.model.states.some(({ queue }) => queue === run.key)
         ? text(
             'Each client queued with a sequential znode, and the lock passed to the lowest number.',
@@ -74,7 +70,7 @@ export function orderlyTurns(run: LockRun): Explanation {
             'Each release passed the lock to the longest waiter, so no later request jumped the queue.',
             '每次释放后，锁都交给等得最久的客户端，后来的请求没能插队。',
           );
-      return { consequence, reason: [order, describeWatches(run)], decisive };
+      return { reason: [order, describeWatches(run)], decisive };
     }
     case 'survived-the-moves': {
       const reason = text(

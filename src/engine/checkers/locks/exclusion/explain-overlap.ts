@@ -13,7 +13,7 @@ import { serverName } from '../../../../common/servers/server-kinds.ts';
 import { formatInstant } from '../../../../common/text/run-times.ts';
 import { text } from '../../../../common/text/text.ts';
 import { blame, type Explanation } from '../../core/blame.ts';
-import { explainResponse } from '../../core/explain-response.ts';
+import { explainUngrantedAcquire } from '../../core/explain-response.ts';
 import { commandPhrase } from '../../core/message-formatting.ts';
 import type { Hold, Overlap } from '../model/hold-intervals.ts';
 import { acquisitionsOf } from '../model/server-grants.ts';
@@ -74,24 +74,11 @@ export function explainExclusion(
 
 /** Explains an overlap caused by a client that reported success although no observed server had granted it the lock. */
 function explainUngranted(run: RunModel, key: string, { first, second }: Overlap): Explanation | undefined {
-  const service = run.statesOf(key)[0]?.service;
-  if (service === undefined) return undefined;
+  if (run.statesOf(key).length === 0) return undefined;
   const wrong = acquisitionsOf(run.received, key).findLast(
     ({ invoke: { op }, grant }) => grant === undefined && (op === first.op || op === second.op),
   );
-  if (!wrong) return undefined;
-  const { op, process } = wrong.invoke;
-  const { cause: response, ...blamed } = explainResponse(run.operations, op);
-  const cause = response
-    ? text(
-        `${process} never actually acquired the lock: ${response.en}`,
-        `${process} 从未拿到过锁：${response['zh-cn']}`,
-      )
-    : text(
-        `${serverName(service)} never granted ${key} to ${process}.`,
-        `${serverName(service)} 从未把 ${key} 授予 ${process}。`,
-      );
-  return { cause, ...blamed };
+  return wrong && explainUngrantedAcquire(run.operations, wrong.invoke);
 }
 
 /**

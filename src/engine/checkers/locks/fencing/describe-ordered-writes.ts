@@ -1,10 +1,10 @@
 /** Builds the verdict for a run whose writes followed the lock acquisition order. */
 
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
-import { statesOf } from '../../../../common/run-model/operations.ts';
+import { endOf, type Operation, statesOf } from '../../../../common/run-model/operations.ts';
 import { type RunModel, runModelOf } from '../../../../common/run-model/run-model.ts';
 import { formatElapsed } from '../../../../common/text/run-times.ts';
-import { counted, text } from '../../../../common/text/text.ts';
+import { counted, joinSentences, type Text, text } from '../../../../common/text/text.ts';
 import type { CheckResult } from '../../core/check-result.ts';
 import { analyzeBelievedHolds } from '../model/hold-intervals.ts';
 import { fenceOfTurn } from './explain-stale-write.ts';
@@ -25,9 +25,8 @@ export function describeOrderedWrites(
   events: readonly HistoryEvent[],
   key: string,
   store: Store,
-  writes: Writes,
+  { taken, asked }: Writes,
 ): Pick<CheckResult, 'name' | 'sentence'> {
-  const { taken, asked } = writes;
   if (taken.length === 0) {
     return { name: 'nothing-written', sentence: text('Nothing was written.', '从头到尾没有写入。') };
   }
@@ -42,45 +41,48 @@ export function describeOrderedWrites(
   const { first, second, from, to } = overlap;
   const both = formatElapsed('for …', from, to);
   const belief = text(
-    `${first.process} and ${second.process} both believed they held ${key} ${both.en}`,
-    `${first.process} 和 ${second.process} 同时以为自己持有 ${key}，${both['zh-cn']}`,
+    `${first.process} and ${second.process} both believed they held ${key} ${both.en}.`,
+    `${first.process} 和 ${second.process} 同时以为自己持有 ${key}，${both['zh-cn']}。`,
   );
   const prevented = asked.find(({ write: { invoke, completion }, taken: was }) => {
     const isOne = invoke.process === first.process || invoke.process === second.process;
     return isOne && !was && completion !== undefined && completion.time >= from;
   });
-  const { name, sentence: end } = prevented
-    ? describePreventedWrite(runModelOf(events), store, prevented)
-    : { name: 'no-late-write', sentence: text('there was no stale write.', '没有迟到的写入。') };
-  return { name, sentence: text(`${belief.en}, but ${end.en}`, `${belief['zh-cn']}；${end['zh-cn']}`) };
+  const { name, cause } = prevented
+    ? explainPreventedWrite(runModelOf(events), store, prevented.write, prevented.turn?.op)
+    : { name: 'no-late-write', cause: text('There was no stale write.', '没有迟到的写入。') };
+  return { name, sentence: joinSentences([belief, cause]) };
 }
 
-/** Describes what prevented a write: either the client did not send it or the store rejected it. */
-function describePreventedWrite(
+/**
+ * Explains what prevented a former holder's write: the client's own check, or the store.
+ * @param acquire The `acquire` call whose lock the client had lost.
+ */
+export function explainPreventedWrite(
   run: RunModel,
   store: Store,
-  { write, turn }: RequestedWrite,
-): Pick<CheckResult, 'name' | 'sentence'> {
-  const { op, process } = write.invoke;
+  write: Operation,
+  acquire: number | undefined,
+): { readonly name: 'late-write-withheld' | 'late-write-refused'; readonly cause: Text } {
+  const a = write.invoke.process;
   const server = run.statesOf(store.row)[0]?.service;
   // A client may ask the lock server whether it still holds the lock, and then send nothing to the store.
-  if (run.childrenOf(op).every(({ invoke: { service = server } }) => service !== server)) {
-    const sentence = text(
-      `${process} detected that it had lost the lock and skipped its write.`,
-      `${process} 在写之前发现锁已经丢了，什么也没写。`,
+  if (run.childrenOf(write).every(({ service = server }) => service !== server)) {
+    const cause = text(
+      `${a} detected that it had lost the lock before sending its write.`,
+      `${a} 在发出写入之前发现锁已丢失。`,
     );
-    return { name: 'late-write-withheld', sentence };
+    return { name: 'late-write-withheld', cause };
   }
-  const token = fenceOfTurn(run.operations, turn?.op);
-  const before = fenceBefore(run.received, store, write.completion?.time ?? Number.POSITIVE_INFINITY);
-  const sentence =
-    token === undefined || before === undefined || token >= before
-      ? text(`the store rejected ${process}'s write.`, `存储拒绝了 ${process} 的写入。`)
+  const [own, stored] = [fenceOfTurn(run.operations, acquire), fenceBefore(run.received, store, endOf(write))];
+  const cause =
+    own === undefined || stored === undefined || own >= stored
+      ? text(`${a}'s late write left the row unchanged.`, `${a} 迟到的写入没有改动这一行。`)
       : text(
-          `the store rejected ${process}'s write with fencing token ${token} because it had already accepted token ${before}.`,
-          `存储拒绝了 ${process} 的写入：它的令牌是 ${token}，存储已经见过 ${before}。`,
+          `${a}'s fencing token (${own}) was older than the token in the row (${stored}), so its write changed nothing.`,
+          `${a} 的隔离令牌（${own}）比行里的令牌（${stored}）旧，所以写入没有生效。`,
         );
-  return { name: 'late-write-refused', sentence };
+  return { name: 'late-write-refused', cause };
 }
 
 /** Returns the fencing token stored in the row at `time` (ns). */

@@ -10,6 +10,7 @@ import type { HistoryEvent, ServerState } from '../../../../common/protocol/hist
 import { indexByGroup } from '../../../../common/run-model/interval-index.ts';
 import { endOf, type Operation, successfulAcquires } from '../../../../common/run-model/operations.ts';
 import { type RunModel, runModelOf } from '../../../../common/run-model/run-model.ts';
+import { sqlOf } from '../../../../common/run-model/sql-commands.ts';
 import type { Turn } from './lock-turns.ts';
 
 /** The resource that a lock protects: one row in a store that reports every change in the order it was applied. */
@@ -112,4 +113,9 @@ function turnFinder(run: RunModel, key: string, turns: readonly Turn[]): (write:
     const won = wonBy(invoke.process).findLast({ to: invoke.time });
     return won && turnsByAcquire.get(won.op)?.[0];
   };
+}
+
+/** Returns whether a `write` call tried to change the protected store, as opposed to only reading it. */
+export function sentWrite(run: RunModel, write: Operation): boolean {
+  return run.childrenOf(write).some((one) => sqlOf(one)?.writes.length);
 }

@@ -11,6 +11,7 @@ import { formatDuration } from '../../../../common/text/duration.ts';
 import { type Text, text } from '../../../../common/text/text.ts';
 import { type CheckResult, inconclusive, passed, violated } from '../../core/check-result.ts';
 import { analyzeHolds, type Hold } from '../model/hold-intervals.ts';
+import { neverExpires } from './missing-lease.ts';
 
 /**
  * Describes the recovery after a lock holder crashes. Durations are in ns, and times are in ns since the start of the
@@ -137,8 +138,8 @@ export function checkCrashRecovery(
     }
     const interval = { from: killedAt, to: killedAt + wantedFor };
     const sentence = neverAgain(key, recovery, wantedFor);
-    const name = leaseLeft === undefined ? 'lock-without-lease' : 'never-recovered';
-    return violated(name, sentence, { operations: [op], interval });
+    if (leaseLeft !== undefined) return violated('never-recovered', sentence, { operations: [op], interval });
+    return violated('lock-without-lease', sentence, { cause: neverExpires(recovery.dead), operations: [op], interval });
   }
   const operations = [op, next.op];
   const interval = { from: killedAt, to: next.acquiredAt };

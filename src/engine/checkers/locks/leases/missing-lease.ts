@@ -3,7 +3,7 @@
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
 import { runModelOf } from '../../../../common/run-model/run-model.ts';
 import { formatElapsed } from '../../../../common/text/run-times.ts';
-import { text } from '../../../../common/text/text.ts';
+import { type Text, text } from '../../../../common/text/text.ts';
 import { blameLastCommand } from '../../core/blame.ts';
 import { type CheckResult, violated } from '../../core/check-result.ts';
 import type { Acquisition } from '../model/server-grants.ts';
@@ -41,6 +41,7 @@ export function checkMissingLease(
       `${holder} 加锁 ${key} 时没有设租约：${waiter} 一直在等，${length['zh-cn']}，而且会永远等下去。`,
     );
     return violated('lock-without-lease', sentence, {
+      cause: neverExpires(holder),
       operations: [invoke.op, waiting.op],
       ...blameLastCommand(run, invoke.op),
       interval: { from, to: end },
@@ -48,3 +49,9 @@ export function checkMissingLease(
   }
   return undefined;
 }
+
+export const neverExpires = (holder: string): Text =>
+  text(
+    `${holder}'s lock was never deleted, and a lock without a lease never expires.`,
+    `${holder} 的锁一直没有被删除，而没有租约的锁永远不会过期。`,
+  );

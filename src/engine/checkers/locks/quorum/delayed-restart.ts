@@ -27,7 +27,10 @@ export function checkDelayedRestart(events: readonly HistoryEvent[], key: string
   return {
     ...result,
     name: 'delayed-restart',
-    sentence: text(`${key} never had more than one holder.`, `${key} 从未被两个客户端同时持有。`),
+    sentence: text(
+      `Delaying ${target}'s restart kept two clients from holding valid leases at once.`,
+      `${target} 延迟重启，避免了两个客户端同时持有有效租约。`,
+    ),
     cause: text(
       `${target} lost its record of the lock, but it stayed down for ${downtime}, long enough for the lease to expire.`,
       `${target} 丢失了锁的记录，但它停机了 ${downtime}，恢复时那份租约早已到期。`,

@@ -1,10 +1,9 @@
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
-import { successfulAcquires } from '../../../../common/run-model/operations.ts';
 import { runModelOf } from '../../../../common/run-model/run-model.ts';
 import { formatDuration } from '../../../../common/text/duration.ts';
 import { text } from '../../../../common/text/text.ts';
 import { type CheckResult, inconclusive, passed, violated } from '../../core/check-result.ts';
-import { analyzeHolds } from '../model/hold-intervals.ts';
+import { findRecovery } from '../leases/crash-recovery.ts';
 import { queueOf } from '../model/znode-queue.ts';
 
 /** Options for checking that a crashed holder's lock becomes available when its session expires. */
@@ -30,19 +29,15 @@ export function checkSessionExpiry(
   key: string,
   { dead, timeout, slack }: SessionEndOptions,
 ): CheckResult {
-  const lost = analyzeHolds(events, key).holds.find(({ end, process }) => end === 'death' && process === dead);
+  const lost = findRecovery(events, key, dead);
   if (!lost) {
     const sentence = text(`${dead} did not crash while holding ${key}.`, `${dead} 并没有在持有 ${key} 时宕机。`);
     return inconclusive('nobody-died', sentence);
   }
-  const died = lost.to;
+  const { killedAt: died, next } = lost;
   const node = queueOf(events, key).find(({ owner, to, from }) => owner === dead && from <= died && to > died);
-  const run = runModelOf(events);
-  const next = successfulAcquires(run.operations, key).find(
-    ({ invoke, completion }) => invoke.process !== dead && completion.time > died,
-  )?.completion;
   const limit = (timeout + slack) * 1e6;
-  const end = run.end;
+  const { end } = runModelOf(events);
   if (!next) {
     const tooSoon = end - died < limit;
     return {
@@ -56,8 +51,8 @@ export function checkSessionExpiry(
       interval: { from: died, to: end },
     };
   }
-  const waited = next.time - died;
-  const proof = { operations: [lost.op, next.op], interval: { from: died, to: next.time } };
+  const { waited } = next;
+  const proof = { operations: [lost.op, next.op], interval: { from: died, to: next.acquiredAt } };
   if (waited > limit) {
     const sentence = text(
       `${dead} crashed while holding ${key}. ${next.process} waited ${formatDuration(waited)}, far longer than the session timeout of ${formatDuration(timeout * 1e6)}.`,
@@ -66,7 +61,7 @@ export function checkSessionExpiry(
     return violated('recovered-late', sentence, proof);
   }
   // The node's deletion may be observed slightly later than the acquisition that it unblocked.
-  const gone = formatDuration(Math.min(node?.to ?? next.time, next.time) - died);
+  const gone = formatDuration(Math.min(node?.to ?? next.acquiredAt, next.acquiredAt) - died);
   const sentence = text(
     `${dead} crashed while holding ${key}. Its ZooKeeper session expired ${gone} later (session timeout ${formatDuration(timeout * 1e6)}), and ${next.process} acquired the lock ${formatDuration(waited)} after the crash.`,
     `${dead} 持有 ${key} 时宕机：ZooKeeper ${gone} 后结束了它的会话（会话超时 ${formatDuration(timeout * 1e6)}），${next.process} 在 ${formatDuration(waited)} 后拿到锁。`,

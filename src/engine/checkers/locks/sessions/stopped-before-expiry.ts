@@ -58,8 +58,12 @@ export function checkStoppedBeforeExpiry(events: readonly HistoryEvent[], key: s
   }
   const before = formatDuration(next.time - stopped);
   const sentence = text(
-    `${process} treated its lock as lost and stopped working ${before} before ${next.process} acquired ${key}.`,
-    `${next.process} 获得 ${key} 之前 ${before}，${process} 已判定锁丢失并停止执行业务。`,
+    `${process} stopped working ${before} before ${next.process} acquired the lock.`,
+    `${process} 在 ${next.process} 拿到锁之前 ${before} 就停止了工作。`,
   );
-  return passed('stopped-in-time', sentence);
+  const cause = text(
+    `${process} lost contact with ZooKeeper and treated its lock as lost, without waiting to be told that its session had expired.`,
+    `${process} 与 ZooKeeper 失联后就当作锁已丢失，没有等到收到会话过期的通知。`,
+  );
+  return { ...passed('stopped-in-time', sentence, [work.op, next.op]), cause };
 }

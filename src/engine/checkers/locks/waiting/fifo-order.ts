@@ -5,7 +5,7 @@ import { type Completed, successfulAcquires } from '../../../../common/run-model
 import { type RunModel, runModelOf } from '../../../../common/run-model/run-model.ts';
 import { formatElapsed } from '../../../../common/text/run-times.ts';
 import { text } from '../../../../common/text/text.ts';
-import { blame } from '../../core/blame.ts';
+import { blame, intervalOf } from '../../core/blame.ts';
 import { type CheckResult, inconclusive, passed, violated } from '../../core/check-result.ts';
 import { formatList } from '../../core/message-formatting.ts';
 import { queueNodesByOwner } from '../model/znode-queue.ts';
@@ -64,6 +64,10 @@ function overtaking(run: RunModel, key: string, waiter: Invoke, late: Completed)
     `${process} acquired ${key} ahead of ${waiter.process}, which had requested it ${earlier.en} and was still waiting.`,
     `${process} 抢在 ${waiter.process} 前面拿到了 ${key}，而 ${waiter.process} 早${earlier['zh-cn']}就来了，还在等。`,
   );
-  const interval = { from: late.invoke.time, to: late.completion.time };
-  return violated('overtaken', sentence, { operations: [waiter.op, op], ...blame(run.operations, op), interval });
+  const cause = text(
+    `The lock is not fair: it was not reserved for the longest waiter, so ${process}'s later request succeeded before ${waiter.process}'s. A FIFO queue of waiters prevents this.`,
+    `这把锁不公平：它没有留给等得最久的客户端，所以后来的 ${process} 抢在了 ${waiter.process} 前面。让等待者按先后排队可以避免。`,
+  );
+  const proof = { cause, operations: [waiter.op, op], ...blame(run.operations, op), interval: intervalOf(late) };
+  return violated('overtaken', sentence, proof);
 }

@@ -23,7 +23,7 @@ import { indexByProcess } from '../../../../common/run-model/run-queries.ts';
 import { formatElapsed } from '../../../../common/text/run-times.ts';
 import { type Text, text } from '../../../../common/text/text.ts';
 import { blame } from '../../core/blame.ts';
-import { type CheckResult, inconclusive, passed, violated } from '../../core/check-result.ts';
+import { type CheckResult, inconclusive, type Proof, passed, violated } from '../../core/check-result.ts';
 import { commandName } from '../../core/message-formatting.ts';
 
 /**
@@ -137,10 +137,7 @@ export function checkSelfWait(events: readonly HistoryEvent[], key: string): Che
   const wrong = grants.find(isSelfWait);
   if (wrong !== undefined) return selfWaitViolation(operationsOf(events), key, wrong);
   const right = grants.find(({ completion }) => completion?.type === 'ok');
-  if (right !== undefined) {
-    const sentence = describeRecovery(right, key);
-    return passed('lost-reply-survived', sentence, [right.op]);
-  }
+  if (right !== undefined) return passed('lost-reply-survived', describeRecovery(right, key), [right.op]);
   const sentence = text(
     `No response was lost after a client had been granted ${key}.`,
     `没有出现“服务器已授予 ${key}、响应却丢失”的情况。`,
@@ -160,7 +157,8 @@ export function checkRetriesForOwnLock(events: readonly HistoryEvent[], key: str
   const grants = findUnknownGrants(events, key);
   // The first argument is the key or the script. The token can change between attempts.
   const requestOf = ({ operation, value }: Invoke): string => `${operation} ${[value].flat()[0]}`;
-  for (const { process, op, unanswered, grantedAt, completion, lost } of grants) {
+  for (const grant of grants) {
+    const { process, op, unanswered, grantedAt, completion, lost } = grant;
     if (completion?.type === 'ok' || lost) continue;
     let retries = 0;
     const last = run.childrenOf(op).find((one) => {
@@ -174,11 +172,7 @@ export function checkRetriesForOwnLock(events: readonly HistoryEvent[], key: str
       `The response to ${process}'s ${command} was lost, so ${process} kept retrying for a lock it already held.`,
       `${process} 那条 ${command} 的响应丢了，于是它不断重试，等的却是自己手里的锁。`,
     );
-    return violated('waited-for-itself', sentence, {
-      operations: [op, unanswered.op],
-      ...blame(run.operations, unanswered.op),
-      interval: { from: grantedAt, to: endOf(last) },
-    });
+    return violated('waited-for-itself', sentence, blameUnrecognized(run.operations, grant, endOf(last)));
   }
   const unaware = grants.find(({ completion }) => completion?.type !== 'ok');
   if (!unaware) return undefined;
@@ -197,11 +191,19 @@ export function isSelfWait(grant: UnknownGrant): boolean {
 
 /** Returns the verdict for a grant that satisfies {@link isSelfWait}. */
 export function selfWaitViolation(operations: Operations, key: string, wrong: UnknownGrant): CheckResult {
-  const { op, unanswered, grantedAt } = wrong;
   const name = waitedForItself(wrong) ? 'waited-for-itself' : 'refused-its-own';
   const sentence = waitedForItself(wrong) ? waited(wrong) : refused(wrong, key);
-  const interval = { from: grantedAt, to: waitEnd(wrong) };
-  return violated(name, sentence, { operations: [op, unanswered.op], ...blame(operations, unanswered.op), interval });
+  return violated(name, sentence, blameUnrecognized(operations, wrong, waitEnd(wrong)));
+}
+
+function blameUnrecognized(operations: Operations, grant: UnknownGrant, to: number): Proof {
+  const { process, op, unanswered, grantedAt: from } = grant;
+  const command = commandName(unanswered.operation);
+  const cause = text(
+    `The ${command} took effect on the server, but ${process} did not recognize the lock as its own. A retry must check whether the lock already contains the client's token.`,
+    `${command} 已在服务器上生效，但 ${process} 没有认出这是自己的锁。重试时应先检查锁里是不是自己的令牌。`,
+  );
+  return { cause, operations: [op, unanswered.op], ...blame(operations, unanswered.op), interval: { from, to } };
 }
 
 /**

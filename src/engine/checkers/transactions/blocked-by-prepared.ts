@@ -8,7 +8,8 @@ import { formatElapsed, formatInstant } from '../../../common/text/run-times.ts'
 import { type Text, text } from '../../../common/text/text.ts';
 import { blameCommands, blameRecovery } from '../core/blame.ts';
 import { type CheckResult, passed, violated } from '../core/check-result.ts';
-import { commandPhrase, formatProcess } from '../core/message-formatting.ts';
+import { formatProcess } from '../core/message-formatting.ts';
+import { explainRejection } from './recovery-passes.ts';
 import { longestWait, type Wait, waitsOf } from './row-lock-waits.ts';
 
 /**
@@ -30,7 +31,7 @@ export function checkBlockedByPrepared(events: readonly HistoryEvent[]): CheckRe
       invoke.process === still.process && invoke.service === undefined && completion === undefined,
   );
   const refused = commands.findLast((one) => one.outcome === 'fail' && isResolution(one));
-  const cause = refused ? refusal(refused) : preparing && causeOf(events, preparing);
+  const cause = refused ? explainRejection(refused) : preparing && causeOf(events, preparing);
   const blamed = refused ? blameCommands(run, refused) : blameRecovery(run, preparing);
   const { process, target, gid, from, to } = still;
   const length = formatElapsed('after …', from, to);
@@ -73,22 +74,6 @@ function waitedSentence(waits: readonly Blocked[]): Text {
   return text(
     `${formatProcess(process, 'The')} waited ${length.en} for ${target}, which was locked by a prepared transaction.`,
     `${process} 一直在等 ${target}，${length['zh-cn']}：这一行被已准备事务锁着。`,
-  );
-}
-
-function refusal({ invoke, completion }: Operation): Text {
-  const [phrase, at] = [commandPhrase(invoke), formatInstant(invoke.time)];
-  const { error = '' } = completion ?? {};
-  // The server returns this error if the prepared branch is still owned by a different connection.
-  if (error.includes('Unknown XID')) {
-    return text(
-      `${invoke.process}'s ${phrase} at ${at.en} failed with 'Unknown XID' because the connection that prepared the branch still owns it.`,
-      `${invoke.process} 在${at['zh-cn']}执行 ${phrase}，得到 Unknown XID：分支还被准备它的那个连接占着。`,
-    );
-  }
-  return text(
-    `${invoke.process}'s ${phrase} at ${at.en} failed (${error}), and the transaction is still prepared.`,
-    `${invoke.process} 在${at['zh-cn']}执行的 ${phrase} 被拒绝了（${error}），事务仍处于已准备状态。`,
   );
 }
 

@@ -3,7 +3,7 @@
 import { sourceOf } from '../../../common/faults/faults.ts';
 import type { HistoryEvent, Invoke, ServerState } from '../../../common/protocol/history.ts';
 import { IntervalIndex, indexByTime, indexIntervals, memoized } from '../../../common/run-model/interval-index.ts';
-import type { Operation, RunOperation } from '../../../common/run-model/model-types.ts';
+import type { RunOperation } from '../../../common/run-model/model-types.ts';
 import { mentionsTransaction } from '../../../common/run-model/operations.ts';
 import { rowId } from '../../../common/run-model/row-changes.ts';
 import { type RunModel, runModelOf } from '../../../common/run-model/run-model.ts';
@@ -37,7 +37,7 @@ export function findIncompleteRecovery(events: readonly HistoryEvent[]): CheckRe
     const own = run.childrenOf(op).filter(({ from }) => from <= to);
     const isOverdue = to === deadline;
     if (isOverdue && !own.some(({ from }) => from > to - pollingWindow)) continue;
-    const attemptsAt = (state: ServerState): Operation[] => own.filter((one) => resolves(one, state));
+    const attemptsAt = (state: ServerState): RunOperation[] => own.filter((one) => resolves(one, state));
     // A pass that is still running has no report of its own, so the latest one counts.
     const remains = (state: ServerState): boolean =>
       isOverdue ? end > to && reports.isPreparedAt(state, to) : reports.isPreparedAfter(state, to);
@@ -57,7 +57,7 @@ export function findIncompleteRecovery(events: readonly HistoryEvent[]): CheckRe
       `${process} 的 recover() ${ending['zh-cn']}，${id} 在 ${left.service} 里却仍处于已准备状态，还占着锁。`,
     );
     return violated(isOverdue ? 'recovery-waits' : 'left-by-recovery', sentence, {
-      cause: explain(rejected),
+      cause: rejected ? explainRejection(rejected) : notAttempted,
       ...blameCommands(run, rejected ?? own.at(-1)),
       operations: [op],
       ids: [id],
@@ -116,18 +116,21 @@ function reportsOf(run: RunModel): Reports {
   };
 }
 
-function explain(rejected: Operation | undefined): Text {
-  if (!rejected) {
-    return text(
-      'Recovery did not try to commit it or roll it back. It must not leave that to a coordinator that may never continue.',
-      '恢复没有尝试提交或回滚它。协调者可能再也不会继续，恢复不能把这件事留给它。',
-    );
-  }
-  const [phrase, error = ''] = [commandPhrase(rejected.invoke), rejected.completion?.error];
-  return error.includes('Unknown XID')
+const notAttempted = text(
+  'Recovery did not try to commit it or roll it back. It must not leave that to a coordinator that may never continue.',
+  '恢复没有尝试提交或回滚它。协调者可能再也不会继续，恢复不能把这件事留给它。',
+);
+
+/** Returns whether the server refused to end a branch, which it does while another connection owns the branch. */
+export const isUnknownXid = ({ error = '' }: RunOperation): boolean => /XAER_NOTA|Unknown XID/.test(error);
+
+/** Explains why a command failed to commit or roll back a prepared transaction. */
+export function explainRejection(command: RunOperation): Text {
+  const [{ process, error }, phrase] = [command, commandPhrase(command.invoke)];
+  return isUnknownXid(command)
     ? text(
-        `${phrase} failed with 'Unknown XID' because another connection still owned the branch. Kill that connection, and retry until XA RECOVER no longer lists the branch.`,
-        `${phrase} 得到 Unknown XID，因为分支还被另一个连接占着。请 KILL 那个连接，然后重试，直到 XA RECOVER 不再列出该分支。`,
+        `${process}'s ${phrase} failed with 'Unknown XID' because another connection still owned the branch. Kill that connection, and retry until XA RECOVER no longer lists the branch.`,
+        `${process} 的 ${phrase} 得到 Unknown XID，因为分支还被另一个连接占着。请 KILL 那个连接，然后重试，直到 XA RECOVER 不再列出该分支。`,
       )
-    : text(`${phrase} failed: ${error}.`, `${phrase} 失败：${error}。`);
+    : text(`${process}'s ${phrase} failed: ${error}.`, `${process} 的 ${phrase} 失败：${error}。`);
 }

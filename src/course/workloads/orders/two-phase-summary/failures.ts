@@ -7,13 +7,13 @@ import { writtenAt } from '../../../../common/run-model/row-changes.ts';
 import { sqlOf } from '../../../../common/run-model/sql-commands.ts';
 import { text } from '../../../../common/text/text.ts';
 import { formatList, formatProcess } from '../../../../engine/checkers/core/message-formatting.ts';
+import { isUnknownXid } from '../../../../engine/checkers/transactions/recovery-passes.ts';
 import { firstWriteTo } from '../../summaries/guarding-writes.ts';
 import { recoveryAfter } from '../summary/order-run.ts';
 import {
   describeCrash,
   describeVeto,
   isKill,
-  isUnknownXid,
   type TwoPhaseOrder,
   type TwoPhaseRule,
   type TwoPhaseRun,

@@ -4,15 +4,9 @@ import { endOf, type Operation, succeeded } from '../../../../common/run-model/o
 import { analyzeCommand } from '../../../../common/sql/analyze.ts';
 import { mentionsTable } from '../../../../common/sql/predicates.ts';
 import { text } from '../../../../common/text/text.ts';
+import { isUnknownXid } from '../../../../engine/checkers/transactions/recovery-passes.ts';
 import { faultsDuring, isPlaced, recoveryAfter } from '../summary/order-run.ts';
-import {
-  type BranchCommand,
-  describeCrash,
-  describeVeto,
-  isKill,
-  isUnknownXid,
-  type TwoPhaseRule,
-} from './two-phase-run.ts';
+import { type BranchCommand, describeCrash, describeVeto, isKill, type TwoPhaseRule } from './two-phase-run.ts';
 
 const isRecovered = (command: BranchCommand): boolean => command.recovery !== undefined && succeeded(command);
 

@@ -95,9 +95,6 @@ export function twoPhaseOrders(run: CheckedRun, databases: readonly string[]): T
   });
 }
 
-/** Returns whether the server refused to end a branch, which it does while another connection owns the branch. */
-export const isUnknownXid = ({ error = '' }: RunOperation): boolean => /XAER_NOTA|Unknown XID/.test(error);
-
 export const isKill = (command: Operation): boolean => analyzeCommand(command.invoke).words[0] === 'KILL';
 
 /** Describes how far an order had come when its coordinator crashed. */

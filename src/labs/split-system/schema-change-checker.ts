@@ -7,7 +7,7 @@ import type { HistoryEvent } from '../../common/protocol/history.ts';
 import type { Operation, RunOperation } from '../../common/run-model/model-types.ts';
 import { succeeded } from '../../common/run-model/operations.ts';
 import { runModelOf } from '../../common/run-model/run-model.ts';
-import { text } from '../../common/text/text.ts';
+import { joinSentences, text } from '../../common/text/text.ts';
 import { type CheckResult, inconclusive, passed, violated } from '../../engine/checkers/core/check-result.ts';
 import { monolithOperations, operations, type ServiceOperation } from './operations.ts';
 
@@ -67,47 +67,37 @@ export function checkImpact(events: readonly HistoryEvent[]): CheckResult {
   if (!before || !after || before.broken.length === 0 || after.broken.length === 0) return nothingChanged;
   const [n, all] = [before.broken.length, monolithOperations.length];
   const modules = unique(before.broken.map(({ module }) => module));
-  const foreign = after.broken.filter(({ module }) => module !== 'orders');
-  const figures = { touchedBefore: n, touchedAfter: after.broken.length };
   const baseline = text(
-    `In the shared schema, adding a currency to prices broke queries in ${n} of ${all} operations, across ${modules.length} of 5 modules (${modules.join(', ')})`,
-    `价格加上了货币。在同一个 schema 里，${all} 个操作中有 ${n} 个的语句失效，涉及 5 个模块中的 ${modules.length} 个（${modules.join('、')}）`,
+    `In the shared schema, adding a currency to prices broke queries in ${n} of ${all} operations, across ${modules.length} of 5 modules (${modules.join(', ')}).`,
+    `在同一个 schema 里，给价格加上货币后，${all} 个操作中有 ${n} 个的语句失效，涉及 5 个模块中的 ${modules.length} 个（${modules.join('、')}）。`,
   );
-  if (foreign.length > 0) {
-    const who = unique(foreign.map(({ process }) => process)).join(', ');
-    const sentence = text(
-      `${baseline.en}. After the split, the same change still broke queries outside the service that owns the table: ${who}.`,
-      `${baseline['zh-cn']}；拆分之后，并不拥有价格的 ${who} 也有语句失效。`,
-    );
-    return violated('change-touches-others', sentence, { figures });
-  }
-  const waiting = after.behind.length;
-  const sentence = text(
-    `${baseline.en}. After the split, the same change broke only ${after.broken.length} of those operations, all in the orders service. Another ${waiting} failed while the price API was broken, but needed no code changes.`,
-    `${baseline['zh-cn']}；拆分之后只有 ${after.broken.length} 个，全在 orders 里。另有 ${waiting} 个只是要等价格接口恢复，代码不用改。`,
-  );
-  return { ...passed('change-contained', sentence), figures };
+  const result = checkContained(after, 'orders', 'module');
+  const figures = { touchedBefore: n, touchedAfter: after.broken.length };
+  return { ...result, sentence: joinSentences([baseline, result.sentence]), figures };
 }
 
 /** Checks that a schema change made after the second split breaks only the price service's queries. */
 export function checkSecondImpact(events: readonly HistoryEvent[]): CheckResult {
   const touched = impactOf(events, 0, operations);
   if (!touched || touched.broken.length === 0) return nothingChanged;
-  const { broken, behind } = touched;
-  const who = unique(broken.map(({ process }) => process));
-  const figures = { touchedAgain: broken.length };
-  if (who.some((name) => name !== 'price')) {
+  return { ...checkContained(touched, 'price', 'process'), figures: { touchedAgain: touched.broken.length } };
+}
+
+/** @param unit What counts as a service. Until the second split, a module's processes belong together. */
+function checkContained({ broken, behind }: Impact, owner: string, unit: 'module' | 'process'): CheckResult {
+  const foreign = unique(broken.flatMap((one) => (one[unit] === owner ? [] : one.process)));
+  if (foreign.length > 0) {
     const sentence = text(
-      `Adding a currency to prices broke queries in the following services: ${who.join(', ')}. Only the price service should read the price table.`,
-      `价格加上了货币，${who.join('、')} 的语句随之失效：读这张表的不只是 price。`,
+      `After the split, adding a currency to prices still broke queries in ${foreign.join(', ')}. Only the ${owner} service should read the price table.`,
+      `拆分之后，给价格加上货币仍让 ${foreign.join('、')} 的语句失效。只有 ${owner} 服务才应该读价格表。`,
     );
-    return violated('change-touches-others', sentence, { figures });
+    return violated('change-touches-others', sentence);
   }
   const sentence = text(
-    `Adding a currency to prices broke queries only in the price service (${broken.length} of ${operations.length} operations). Another ${behind.length} will work again as soon as that service is fixed.`,
-    `价格加上了货币：${operations.length} 个操作中只有 ${broken.length} 个的语句失效，就在 price 里。另有 ${behind.length} 个只是要等它恢复。`,
+    `After the split, adding a currency to prices broke queries in only ${broken.length} of ${operations.length} operations, all in the ${owner} service. Another ${behind.length} failed while the price API was broken, but needed no code changes.`,
+    `拆分之后再给价格加上货币，${operations.length} 个操作中只有 ${broken.length} 个的语句失效，全在 ${owner} 里。另有 ${behind.length} 个只是要等价格接口恢复，代码不用改。`,
   );
-  return { ...passed('change-contained', sentence), figures };
+  return passed('change-contained', sentence);
 }
 
 const nothingChanged: CheckResult = inconclusive(

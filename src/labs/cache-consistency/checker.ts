@@ -6,7 +6,6 @@ import { blameCommands, blameOperation } from '../../engine/checkers/core/blame.
 import { type CheckResult, inconclusive, passed, violated } from '../../engine/checkers/core/check-result.ts';
 import { firstMismatch } from '../../engine/checkers/core/model/check-model.ts';
 import { withTimeSkips } from '../../engine/time/checked-history.ts';
-import { explainStaleRead } from './causes.ts';
 import { priceModel } from './model.ts';
 import { endOf, isolatedCalls, type Prices, pricesOf, type Read, type Update } from './price-history.ts';
 
@@ -106,14 +105,7 @@ function checkReads(prices: Prices): CheckResult | undefined {
     `The price of the ${read.product} changed to ${update.price}, but a later read still returned ${read.price}.`,
     `${read.product} 的价格已改为 ${update.price}，之后的读取却仍然返回 ${read.price}。`,
   );
-  const { reason, advice, decisive } = explainStaleRead(prices, read, update);
-  const operations = [update.call.op, read.call.op];
-  return violated('stale-cache', sentence, {
-    cause: reason,
-    advice,
-    ...blameCommands(prices.model, decisive),
-    operations,
-  });
+  return violated('stale-cache', sentence, { operations: [update.call.op, read.call.op] });
 }
 
 /** Finds a price that was loaded twice within a minute, although nothing could have disturbed its entry. */

@@ -21,7 +21,10 @@ export const summarize: Summarizer = (run) => {
     compared(text('Price in Postgres', 'Postgres 中的价格'), initial, current, current),
     compared(text('Price that readers get', '读到的价格'), initial, String(read.price), current),
   ];
-  if (stale) return { ...explainStaleRead(prices, read, update), values };
+  if (stale) {
+    const explanation = explainStaleRead(prices, read, update);
+    return { ...explanation, culprit: explanation.decisive, values };
+  }
   const consequence = text(
     `The last read returned the current price, ${current}.`,
     `最后一次读取返回了当前价格 ${current}。`,

@@ -54,9 +54,7 @@ function chargedOnce({ events }: CheckedRun, keys: readonly ChargedKey[]): Expla
 }
 
 function chargedAgain(run: CheckedRun, keys: readonly ChargedKey[]): Explanation | undefined {
-  const byOrder = Map.groupBy(keys, ({ charge }) => charge.order);
-  const second = keys.find((one) => byOrder.get(one.charge.order)?.[0] !== one);
-  const first = second && byOrder.get(second.charge.order)?.[0];
+  const [first, second] = keys.filter(({ charge }) => run.verdict.ids?.includes(charge.order));
   if (!first || !second) return undefined;
   const { order, amount } = first.charge;
   return {

@@ -134,17 +134,7 @@ function summarizePoison({ events, orders, verdict }: TracedRun, poison: OrderTr
     );
     return { consequence, reason: [failed, reaction], decisive: overtaking.withdrawals[0], evidence, values };
   }
-  if (verdict.name === 'poison-dropped') {
-    const consequence = text(
-      `The message for ${en} was dropped without a record.`,
-      `${zh} 的消息被丢掉了，没有留下记录。`,
-    );
-    const reaction = text(
-      `${consumer} stored no dead letter, so an operator cannot find it.`,
-      `${consumer} 没有把它转入死信，运维人员无从发现。`,
-    );
-    return { consequence, reason: [failed, reaction], decisive: rejections.at(-1), evidence, values };
-  }
+  if (verdict.name === 'poison-dropped') return { reason: failed, decisive: rejections.at(-1), evidence, values };
   if (verdict.outcome !== 'holds' || values.some((value) => value?.wrong)) return undefined;
   const held = behind
     ? text(

@@ -26,19 +26,13 @@ export const summarize: Summarizer = orderSummarizer<SagaOrder>({
   ordersOf: sagaOrders,
   protections,
   failureRules: (run, order) => (run.verdict.name === 'dirty-read' ? [dirtyRead] : failureRules(run, order)),
-  blamedOrder,
+  blamedOrder: ({ orders, verdict: { name, ids } }) =>
+    orders.find(({ id }) => (name === 'dirty-read' || name === 'left-open') && ids?.includes(id)),
   describeDamage,
   unresolved: (_, { status, refusal }) =>
     status === 'pending' ? { state: pending, due: refusal && 'refused' } : undefined,
   details,
 });
-
-function blamedOrder({ events, orders, verdict }: SagaRun): SagaOrder | undefined {
-  if (verdict.name !== 'dirty-read')
-    return orders.find(({ status }) => verdict.name === 'left-open' && status === 'pending');
-  const anomaly = anomaliesOf(events, isolation).find((one) => one.kind === 'dirty read');
-  return orders.find(({ id }) => id === anomaly?.dirty.step?.saga);
-}
 
 const isRejected = (order: Order): boolean => order.status === 'rejected' || order.said?.word === 'refused';
 

@@ -1,7 +1,7 @@
 /** Checks that only reserved money is paid or released, and that every reservation is eventually resolved. */
 
 import type { HistoryEvent, ServerState } from '../../common/protocol/history.ts';
-import type { Operation, Operations } from '../../common/run-model/operations.ts';
+import type { Operation } from '../../common/run-model/operations.ts';
 import { succeeded } from '../../common/run-model/operations.ts';
 import { type Change, changesOf, operationOf } from '../../common/run-model/row-changes.ts';
 import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
@@ -32,8 +32,8 @@ export function moneyIn(state: ServerState): number | undefined {
 
 /** Checks that the amount paid or released never exceeds the amount reserved in any observed server state. */
 export function checkReservations(events: readonly HistoryEvent[]): CheckResult {
-  const changes = changesOf(events).filter(({ state }) => accountIn(state));
-  const short = changes.find(({ state }) => reservedIn(state) < 0);
+  const run = runModelOf(events);
+  const { short, taken } = findOverdraw(run);
   if (!short) {
     return passed(
       'reservations-covered',
@@ -42,43 +42,46 @@ export function checkReservations(events: readonly HistoryEvent[]): CheckResult 
   }
   const { owner, balance, reserved } = accountIn(short.state) as Account;
   const [free, aside, at] = [formatMoney(balance), formatMoney(reserved), formatInstant(short.state.time)];
-  const run = runModelOf(events);
-  const overdraw = firstOverdraw(run.operations, changes);
   const sentence = text(
     `At ${at.en}, account '${owner}' had ${aside} reserved and ${free} available. More money was paid or released than had been reserved.`,
     `在${at['zh-cn']}时，${owner} 的预留成了 ${aside}，可用余额 ${free}：扣减或释放的金额超过了预留的金额。`,
   );
   return violated('reservation-overdrawn', sentence, {
-    ...blameWrites(run, (overdraw?.change ?? short).state),
+    ...blameWrites(run, (taken ?? short).state),
     interval: { from: short.state.time, to: short.state.time },
   });
 }
 
-export interface Overdraw {
-  readonly change: Change;
+/** A change that a branch made to the reserved amount. Money is in cents. */
+interface Move extends Change {
   readonly by: Operation;
-  /** The branch that paid or released the money. */
   readonly branch: string;
-  /** Money is in cents. */
   readonly amount: number;
 }
 
-/**
- * Finds the first time that a branch paid or released more money than it had reserved. Balance changes that cannot be
- * attributed to a branch are skipped.
- */
-export function firstOverdraw(operations: Operations, changes: readonly Change[]): Overdraw | undefined {
-  const held = new Map<string, number>();
-  for (const change of changes) {
-    const by = operationOf(operations, change.state);
+/** Skips the changes that cannot be attributed to a branch. */
+function movesIn(run: RunModel, changes: readonly Change[]): Move[] {
+  return changes.flatMap((change) => {
+    const by = operationOf(run.operations, change.state);
     const branch = by && branchOf(by);
-    if (!by || branch === undefined) continue;
-    const moved = reservedBy(change);
-    const left = (held.get(branch) ?? 0) + moved;
-    if (moved < 0 && left < 0) return { change, by, branch, amount: -moved };
+    return by && branch !== undefined ? { ...change, by, branch, amount: reservedBy(change) } : [];
+  });
+}
+
+/**
+ * Finds the first change that left an account with a negative reserved amount, and the first time that a branch paid or
+ * released more money than it had reserved.
+ */
+export function findOverdraw(run: RunModel): { short: Change | undefined; taken: Move | undefined } {
+  const changes = changesOf(run.received).filter(({ state }) => accountIn(state));
+  const short = changes.find(({ state }) => reservedIn(state) < 0);
+  const held = new Map<string, number>();
+  const taken = movesIn(run, short ? changes : []).find(({ branch, amount }) => {
+    const left = (held.get(branch) ?? 0) + amount;
     held.set(branch, left);
-  }
-  return undefined;
+    return amount < 0 && left < 0;
+  });
+  return { short, taken };
 }
 
 /**
@@ -106,13 +109,10 @@ export function reservedBy({ state, before }: Change): number {
 /** Blames the last reservation of the first branch that still has money reserved after an account's `changes`. */
 function blameLeftover(run: RunModel, changes: readonly Change[]): Proof | undefined {
   const open = new Map<string, { readonly left: number; readonly reservation: ServerState | undefined }>();
-  for (const change of changes) {
-    const by = operationOf(run.operations, change.state);
-    const branch = by && branchOf(by);
-    if (branch === undefined) continue;
-    const [held, moved] = [open.get(branch), reservedBy(change)];
-    const left = (held?.left ?? 0) + moved;
-    if (left > 0) open.set(branch, { left, reservation: moved > 0 ? change.state : held?.reservation });
+  for (const { branch, amount, state } of movesIn(run, changes)) {
+    const held = open.get(branch);
+    const left = (held?.left ?? 0) + amount;
+    if (left > 0) open.set(branch, { left, reservation: amount > 0 ? state : held?.reservation });
     else open.delete(branch);
   }
   const [oldest] = open.values();

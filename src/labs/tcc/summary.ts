@@ -1,7 +1,6 @@
 /** Summarizes a TCC run in terms of orders, payments and reserved money. */
 
 import type { ComparedValue } from '../../common/protocol/run-summary.ts';
-import type { Change } from '../../common/run-model/model-types.ts';
 import { changesOf } from '../../common/run-model/row-changes.ts';
 import { formatMoney } from '../../common/text/money.ts';
 import { text } from '../../common/text/text.ts';
@@ -17,10 +16,10 @@ import {
 } from '../../course/workloads/orders/summary/order-values.ts';
 import { compared, moneyRow } from '../../course/workloads/summaries/compared-values.ts';
 import { formatTimes } from '../../engine/checkers/core/message-formatting.ts';
-import { branchOf, firstOverdraw } from './reservation-checker.ts';
+import { branchOf, findOverdraw } from './reservation-checker.ts';
 import { failureRules } from './summary/failures.ts';
 import { protections } from './summary/protections.ts';
-import { isAccountChange, type TccOrder, type TccRun, tccOrders } from './summary/tcc-run.ts';
+import { type TccOrder, type TccRun, tccOrders } from './summary/tcc-run.ts';
 
 /** The English text avoids "canceled", because it appears next to the stored value `cancelled`. */
 const names: OutcomeNames = { done: text('placed', '已成交'), refused: text('rolled back', '已取消') };
@@ -43,9 +42,6 @@ function blamedOrder({ model, orders, verdict }: TccRun): TccOrder | undefined {
 
 const finalReserved = (run: TccRun, { customer }: Order): number =>
   columnOf(run, `account/${customer}`, 'reserved').after;
-const isOverdrawn = (change: Change): boolean =>
-  isAccountChange(change) && numberIn(change.state.value, 'reserved') < 0;
-
 function describeDamage(run: TccRun, order: TccOrder): Claim | undefined {
   const { id, buyer, price, payments: count } = order;
   if (run.verdict.name === 'reservation-overdrawn') return describeOverdraw(run, order);
@@ -81,7 +77,7 @@ function details(run: TccRun, order: TccOrder): ComparedValue[] {
   const left = finalReserved(run, order);
   const reservedRow = moneyRow(text(`${buyer}'s reserved money`, `${buyer} 的预留金额`), 0, left, 0);
   if (payments.wrong) return [payments, reservedRow];
-  const short = run.verdict.name === 'reservation-overdrawn' ? changesOf(run.events).find(isOverdrawn) : undefined;
+  const short = run.verdict.name === 'reservation-overdrawn' ? findOverdraw(run.model).short : undefined;
   const [reserved, balance] = [numberIn(short?.state.value, 'reserved'), numberIn(short?.state.value, 'balance')];
   if (!short || left === reserved) return [balanceRow(run, order), reservedRow];
   // A later request can hide an overdraw. The table then also shows the account while it was overdrawn.
@@ -93,18 +89,17 @@ function details(run: TccRun, order: TccOrder): ComparedValue[] {
 }
 
 function describeOverdraw({ events, model }: TccRun, order: Order): Claim | undefined {
-  const changes = changesOf(events).filter(isAccountChange);
-  const [taken, short] = [firstOverdraw(model.operations, changes), changes.find(isOverdrawn)];
+  const { short, taken } = findOverdraw(model);
   if (!taken || !short) return undefined;
-  const [amount, negative] = [taken.amount, numberIn(short.state.value, 'reserved')].map(formatMoney);
+  const [amount, negative] = [-taken.amount, numberIn(short.state.value, 'reserved')].map(formatMoney);
   const verb = taken.by.invoke.operation === 'cancel' ? text('got back', '拿回') : text('paid', '支付');
-  const later = short.state.index > taken.change.state.index ? text('later ', '随后') : text('', '');
+  const later = short.state.index > taken.state.index ? text('later ', '随后') : text('', '');
   const consequence = text(
     `${order.buyer} ${verb.en} ${amount} that ${order.id} had not reserved, so the reserved total ${later.en}fell to ${negative}.`,
     `${order.buyer} ${verb['zh-cn']}了 ${order.id} 并未预留的 ${amount}，预留金额${later['zh-cn']}变成了 ${negative}。`,
   );
-  const earlier = changes.findLast(
-    ({ state }) => state.key === short.state.key && state.index < taken.change.state.index,
+  const earlier = changesOf(events).findLast(
+    ({ state }) => state.key === short.state.key && state.index < taken.state.index,
   );
   return claim(consequence, earlier?.state, short.state);
 }

@@ -40,7 +40,7 @@ export interface TccOrder extends Order {
 export type TccRun = OrderRun<TccOrder>;
 export type TccRule = Rule<TccRun, TccOrder>;
 
-export const isAccountChange = ({ state }: Change): boolean => state.key.startsWith('account/');
+const isAccountChange = ({ state }: Change): boolean => state.key.startsWith('account/');
 
 export function tccOrders(run: CheckedRun): TccOrder[] {
   const { events, model } = run;

@@ -2,7 +2,6 @@
 
 import { formatMoney } from '../../../../common/text/money.ts';
 import { counted, type Text, text } from '../../../../common/text/text.ts';
-import { firstNonAtomic } from '../../../../engine/checkers/transactions/atomicity.ts';
 import {
   type CheckedRun,
   type Claim,
@@ -52,12 +51,9 @@ export function orderSummarizer<O extends Order>(lab: OrderLab<O>): Summarizer {
 }
 
 /** Returns the order that failed the atomicity check or was refused needlessly. */
-function citedOrder<O extends Order>({ orders, verdict }: OrderRun<O>): O | undefined {
-  if (verdict.name === 'needless-refusal')
-    return orders.find(({ request }) => verdict.operations.includes(request.invoke.op));
-  return ['half-done', 'false-success', 'false-refusal'].includes(verdict.name ?? '')
-    ? firstNonAtomic(orders)
-    : undefined;
+function citedOrder<O extends Order>({ orders, verdict: { name = '', ids, operations } }: OrderRun<O>): O | undefined {
+  if (name === 'needless-refusal') return orders.find(({ request }) => operations.includes(request.invoke.op));
+  return orders.find(({ id }) => ['half-done', 'false-success', 'false-refusal'].includes(name) && ids?.includes(id));
 }
 
 /** Keeps the checker's cause and line for a result that no rule matches. */

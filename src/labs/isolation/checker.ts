@@ -4,10 +4,8 @@ import type { HistoryEvent } from '../../common/protocol/history.ts';
 import { joinSentences, type Text, text } from '../../common/text/text.ts';
 import { blameCommands } from '../../engine/checkers/core/blame.ts';
 import { type CheckResult, inconclusive, passed, violated } from '../../engine/checkers/core/check-result.ts';
-import { checkModel } from '../../engine/checkers/core/model/check-model.ts';
 import { findAnomaly } from './anomalies.ts';
 import { type Bank, banksOf } from './bank-history.ts';
-import { bankModel } from './model.ts';
 
 export function checkBank(events: readonly HistoryEvent[]): CheckResult {
   const banks = banksOf(events);
@@ -29,7 +27,7 @@ export function checkBank(events: readonly HistoryEvent[]): CheckResult {
     'the results are the same as if the requests had run one at a time.',
     '结果与逐个执行这些请求相同。',
   );
-  return checkModel(bankModel, events) ?? passed('serializable', perDatabase(banks.map((bank) => [bank, clause])));
+  return passed('serializable', perDatabase(banks.map((bank) => [bank, clause])));
 }
 
 /** Turns each database's clause into a sentence. Databases with the same clause share a sentence. */

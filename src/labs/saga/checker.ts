@@ -7,7 +7,7 @@ import { formatMoney } from '../../common/text/money.ts';
 import { formatInstant } from '../../common/text/run-times.ts';
 import { text } from '../../common/text/text.ts';
 import type { OrderTask } from '../../course/workloads/orders/model.ts';
-import { findShopMismatch, requireCompleted } from '../../course/workloads/orders/order-checker.ts';
+import { findShopMismatch, orderRequests, requireCompleted } from '../../course/workloads/orders/order-checker.ts';
 import { rowOf } from '../../course/workloads/services/table-rows.ts';
 import { blame, blameCommands } from '../../engine/checkers/core/blame.ts';
 import { type CheckResult, type Proof, violated } from '../../engine/checkers/core/check-result.ts';
@@ -40,12 +40,7 @@ export const transactions: Transactions = {
     const step = state.service === 'orders' ? undefined : rowOf<StepRow>('saga_step', state);
     return step && { transaction: step.saga, branch: state.service, done: step.state === 'done' };
   },
-  asked: ({ operation, parent, value }) =>
-    operation === 'order' && parent === undefined ? (value as OrderRow).id : undefined,
-  outcomeOf(reply) {
-    const { state } = (reply ?? {}) as { readonly state?: unknown };
-    return state === 'approved' ? 'done' : state === 'rejected' ? 'refused' : undefined;
-  },
+  ...orderRequests('state', 'approved', 'rejected'),
 };
 
 export const sagaTask: OrderTask = {

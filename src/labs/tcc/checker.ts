@@ -6,7 +6,7 @@ import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
 import { formatMoney } from '../../common/text/money.ts';
 import { text } from '../../common/text/text.ts';
 import { shopIn } from '../../course/workloads/orders/model.ts';
-import { requireCompleted } from '../../course/workloads/orders/order-checker.ts';
+import { orderRequests, requireCompleted } from '../../course/workloads/orders/order-checker.ts';
 import { shopServices } from '../../course/workloads/orders/shop-databases.ts';
 import { rowOf } from '../../course/workloads/services/table-rows.ts';
 import { blameOperation, blameWrites } from '../../engine/checkers/core/blame.ts';
@@ -42,12 +42,7 @@ export const transactions: Transactions = {
     const transaction = doneIn(state);
     return transaction === undefined ? undefined : { transaction, branch: state.service, done: true };
   },
-  asked: ({ operation, parent, value }) =>
-    operation === 'order' && parent === undefined ? (value as OrderRow).id : undefined,
-  outcomeOf(reply) {
-    const { state } = (reply ?? {}) as { readonly state?: unknown };
-    return state === 'placed' ? 'done' : state === 'cancelled' ? 'refused' : undefined;
-  },
+  ...orderRequests('state', 'placed', 'cancelled'),
 };
 
 /**

@@ -22,6 +22,18 @@ import { type OrderTask, shopModel } from './model.ts';
 /** For each database, the table whose rows show that an order committed there. */
 const evidence: Readonly<Record<string, string>> = { orders: 'orders', inventory: 'shipments', accounts: 'payments' };
 
+/** Identifies the requests that place orders, and reads each outcome from a field of the response. */
+export function orderRequests(field: string, done: string, refused: string): Pick<Transactions, 'asked' | 'outcomeOf'> {
+  return {
+    asked: ({ operation, parent, value }) =>
+      operation === 'order' && parent === undefined ? Object(value).id : undefined,
+    outcomeOf(reply) {
+      const outcome: unknown = Object(reply)[field];
+      return outcome === done ? 'done' : outcome === refused ? 'refused' : undefined;
+    },
+  };
+}
+
 /** Identifies orders that have a branch in each of these databases. */
 export function orderTransactions(databases: readonly string[]): Transactions {
   return {
@@ -30,12 +42,7 @@ export function orderTransactions(databases: readonly string[]): Transactions {
       const [table = '', transaction = ''] = key.split('/');
       return evidence[service] === table ? { transaction, branch: service, done: true } : undefined;
     },
-    asked: ({ operation, value }) => (operation === 'order' ? (value as { id: string }).id : undefined),
-    outcomeOf(reply) {
-      const { outcome } = (reply ?? {}) as { outcome?: unknown };
-      if (outcome === 'committed') return 'done';
-      return outcome === 'aborted' ? 'refused' : undefined;
-    },
+    ...orderRequests('outcome', 'committed', 'aborted'),
   };
 }
 

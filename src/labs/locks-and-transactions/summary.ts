@@ -16,9 +16,8 @@ export const summarize: Summarizer = ({ events, verdict }) => {
     return { consequence: joinSentences(products.map(describeSales)), ...explainPass(sales), values };
   const violation = findViolation(sales);
   if (!violation?.cause || violation.name !== verdict.name) return undefined;
-  const { sentence, cause, request } = violation;
+  const { cause, request } = violation;
   return {
-    consequence: sentence,
     reason: claim(cause.text, ...cause.evidence),
     decisive: cause.command?.invoke ?? cause.evidence.at(-1),
     values: [...values, request && responseRow(request)],

@@ -47,7 +47,7 @@ export function checkOrphanNode(events: readonly HistoryEvent[], key: string): C
         interval: { from: second.from, to: second.from + overlap },
       });
     }
-    if (acquire.completion?.type === 'ok') return found(acquire, first);
+    if (acquire.completion?.type === 'ok') return second ? replaced(acquire) : found(acquire, first);
   }
   const sentence = text(
     `No response was lost after a client's node joined the queue for ${key}.`,
@@ -123,4 +123,12 @@ function found({ invoke, completion }: Operation, node: QueueNode): CheckResult 
     `${invoke.process} 的 CREATE 的响应丢了；它认出 ${shortNodeName(node)} 就是自己的，节点建好${length['zh-cn']}拿到了锁。`,
   );
   return passed('lost-reply-survived', sentence, [invoke.op]);
+}
+
+function replaced({ invoke: { process, op } }: Operation): CheckResult {
+  const sentence = text(
+    `The response to ${process}'s CREATE was lost, and ${process} created a second node, but the duplicate did not stay in the queue.`,
+    `${process} 的 CREATE 的响应丢了，它又建了一个节点，但重复的节点没有留在队列里。`,
+  );
+  return passed('lost-reply-survived', sentence, [op]);
 }

@@ -251,7 +251,9 @@ describe('checkOrphanNode', () => {
       script.znode(101, 'two', 'A', 'A');
       script.znode(until, 'one', null, 'A');
       script.end(until + 5, op, 'ok');
-      assert.equal(checkOrphanNode(script.events, key).outcome, outcome);
+      const result = checkOrphanNode(script.events, key);
+      assert.equal(result.outcome, outcome);
+      assert.doesNotMatch(result.sentence.en, /recognized/);
     }
   });
 

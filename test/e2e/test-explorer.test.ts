@@ -74,6 +74,7 @@ describe("the learner's file in the editor", function () {
   itInFullSuite('gives a scene its neutral title until it has run', async () => {
     const window = await open(`${(await theServer()).workspace}-neutral`, { [file]: wrongLock });
     try {
+      await window.openExercise();
       const scene = (await explorer(window)).filter({ hasText: /^3 / });
       await scene.getByText('A holder and a waiter').waitFor();
       await window.press(scene, /^Run Test/);

@@ -100,7 +100,7 @@ describe('practice on unseen code in VS Code', function () {
     await window.page.keyboard.type('1');
     await panel.position(1);
     await window.reload();
-    await shows('Code review');
+    await shows('Is this safe?');
     await window.screenshot('review-moves-reloaded');
     await (await window.panel()).locator('.action-bar .next').click();
     await panel.position(1);

@@ -26,7 +26,10 @@ const timing = {
   silent: 1000,
   /** How long a process gets to exit or to answer a readiness request after it has lost a connection. */
   recovery: 1000,
-  /** The least time for a request whose command has failed. Redisson notices a lost reply only at its own timeout. */
+  /**
+   * The least time for every request once a command has failed. Redisson notices a lost reply only at its own timeout,
+   * and the command may have taken a lock that nobody releases.
+   */
   afterFailure: 15_000,
 } as const;
 
@@ -183,15 +186,18 @@ export class Requests {
   }
 
   #enforceTimeout(running: readonly Attempt[]): void {
-    const { trace, warnings, deployment } = this.#stage;
+    const { trace, warnings, deployment, injected } = this.#stage;
     const { requestTimeout, requestTimeoutLabel: label } = deployment.config;
+    // A pause also fails a command if it outlasts the driver's own timeout.
+    const hasFailure = injected.some(
+      ({ step: { attempt } }) =>
+        attempt && (this.#stage.hasFailedCommand(attempt) || (attempt.response?.status ?? 0) >= 500),
+    );
+    const isExtended = hasFailure && requestTimeout < timing.afterFailure;
+    const [ms, limit] = isExtended ? [timing.afterFailure, `${timing.afterFailure / 1000}s`] : [requestTimeout, label];
     for (const attempt of running) {
       const { invoke, step } = attempt;
       const exchange = this.#open.get(attempt);
-      const isExtended = requestTimeout < timing.afterFailure && this.#stage.hasFailedCommand(attempt);
-      const [ms, limit] = isExtended
-        ? [timing.afterFailure, `${timing.afterFailure / 1000}s`]
-        : [requestTimeout, label];
       if (!exchange || trace.now() - Math.max(invoke.time, this.#stage.heldAt) < ms * 1e6) continue;
       exchange.cancel('timeout');
       this.stuck.add(exchange.instance);

@@ -71,13 +71,14 @@ describe('what else happens during a request', function () {
   const folder = scratchFolder();
   after(releaseAll);
 
-  function search({ route, times, query, faults, services, env }, BUG, inspect) {
+  function search({ route, times, query, faults, services, env, failOn }, BUG, inspect) {
     const options = fixtureOptions(folder.path('.'), {
       start,
       env: { DATABASE_URL: variable('postgres.url'), ...env, BUG },
       prepare: [{ sql: fixture('writes.sql') }],
       services,
       requestTimeout: '3s',
+      failOn,
       scenarios: { one: { together: [{ send: `POST /${route}`, times }], noRows: { holds: query }, faults } },
     });
     return withAppSession(options, async (session) =>
@@ -105,6 +106,11 @@ describe('what else happens during a request', function () {
       const trials = result.search.places.flatMap((one) => one.trials);
       assert.equal(trials.filter(({ name }) => name === 'long-delay').length, 1);
     }));
+
+  it('allows a bounded wait for a lock that a command took after it had timed out in a pause', () => {
+    const scenario = { route: 'nested', query: 'SELECT * FROM line OFFSET 2', faults: ['restart-peer'] };
+    return search({ ...bugs.impatient, ...scenario, failOn: ['no-response'] }, 'slow-start', assertPassed);
+  });
 
   it('still fails the saved test if the statement is only wrapped in a transaction', async () => {
     const test = await search(bugs.statement, 'statement', (result) => {

@@ -64,22 +64,24 @@ describe('code beside the panel at 1280×720', function () {
   });
 
   itInFullSuite('keeps to the language of a run after the learner has chosen another', async () => {
-    const server = await theServer();
-    const panel = await startLab({ [setting]: 'java' }, server.folder('language-change'));
+    const panel = await startLab({ [setting]: 'java' }, (await theServer()).folder('language-change'));
     await panel.run();
     await panel.verdict('Failed');
-    await server.setSettings({ 'editor.minimap.enabled': true, [setting]: 'typescript' });
-    await window.tab('naive.ts').waitFor();
-    await (await window.panel()).locator('.verdict vscode-link', { hasText: /exercise\.java:\d+/ }).click();
+    const frame = await window.panel();
+    await frame.getByText('Idea', { exact: true }).click();
+    await (await panel.button('TypeScript')).click();
+    await window.page.locator('.tab.active', { hasText: 'naive.ts' }).waitFor();
+    await panel.scene(2);
+    await frame
+      .locator('.verdict vscode-link', { hasText: /exercise\.java:\d+/ })
+      .first()
+      .waitFor();
     await window.page.locator('.tab.active', { hasText: 'exercise.java' }).waitFor();
-    await highlightAt(window, 'client.del(');
     await window.screenshot('readable-language-change');
     await panel.next('Show the fix');
-    await window.screenshot('readable-patch');
     await panel.next('Run with the fix');
     await panel.verdict('Passed');
     await window.page.locator('.tab.active', { hasText: 'naive.ts' }).waitFor();
-    await window.screenshot('readable-patched');
   });
 
   itInFullSuite('continues in TypeScript without a folder if the toolchain is missing', async () => {

@@ -3,7 +3,7 @@ import { until } from '../../common/platform/timeouts.ts';
 import { text } from '../../common/text/text.ts';
 import { recoveryLimit } from '../messages/subscriptions.ts';
 import type { Attempt } from '../run/execution.ts';
-import { type CaseRun, isReached, withViolation } from '../run/run-case.ts';
+import { type CaseRun, withViolation } from '../run/run-case.ts';
 import { failsCommand } from '../run/stage.ts';
 import { describeResponse } from '../system/http.ts';
 
@@ -75,7 +75,8 @@ export async function withDrainedPool(run: CaseRun, first: CaseRun, repeat: () =
     !connection.socket.destroyed && stage.trace.steps.every(({ command }) => command.connection !== connection);
   for (let [last, errors] = [first, 1]; errors <= largestPool && isKept(last); errors++) {
     last = await repeat();
-    if (isReached(last)) continue;
+    // Only the error counts. The case may also have a second fault that is never reached.
+    if (last.stage.injected.length > 0) continue;
     const failed = last.stage.trace.attempts.find(({ request }) => request === hit.fault.request);
     if (!failed?.response || (failed.response.status ?? 500) < 500) break;
     await deployment.restartAll();

@@ -300,8 +300,8 @@ export const appFile = v.strictObject({
   ),
   requestTimeout: optional(
     duration,
-    'The time limit for a response. After one of its commands has failed, a request gets at least the default. Default: 15s.',
-    '等待响应的时间上限。如果请求的某条命令失败，它至少会得到默认的时长。默认为 15s。',
+    'The time limit for a response. Once a command has failed or timed out, every request of that run gets at least the default. Default: 15s.',
+    '等待响应的时间上限。一旦有命令失败或超时，这次运行的每个请求至少会得到默认的时长。默认为 15s。',
   ),
 });
 

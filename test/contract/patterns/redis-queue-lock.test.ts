@@ -306,16 +306,13 @@ const cases: readonly Case[] = [
       const [a, b] = (await open(pattern, 2)) as Trio;
       const first = await a.acquire();
       b.links.redis.hold('replies');
-      const began = performance.now();
       const acquiring = b.acquire();
       await until(async () => (await control.llen(queue)) === 1, 'the client did not join the queue');
+      const queued = performance.now();
       await pause(ttl / 4);
       await a.locks.release(first);
       const won = await within(acquiring, soon);
-      assert.ok(
-        won.validUntil <= began + ttl + 5,
-        `valid for ${won.validUntil - began} ms, but the lease is ${ttl} ms`,
-      );
+      assert.ok(won.validUntil <= queued + ttl, `valid for ${won.validUntil - queued} ms, but the lease is ${ttl} ms`);
     },
   },
   {

@@ -186,13 +186,9 @@ export class Requests {
   }
 
   #enforceTimeout(running: readonly Attempt[]): void {
-    const { trace, warnings, deployment, injected } = this.#stage;
+    const { trace, warnings, deployment } = this.#stage;
     const { requestTimeout, requestTimeoutLabel: label } = deployment.config;
-    // A pause also fails a command if it outlasts the driver's own timeout.
-    const hasFailure = injected.some(
-      ({ step: { attempt } }) =>
-        attempt && (this.#stage.hasFailedCommand(attempt) || (attempt.response?.status ?? 0) >= 500),
-    );
+    const hasFailure = this.#stage.hasFailedInPause || trace.attempts.some((one) => this.#stage.hasFailedCommand(one));
     const isExtended = hasFailure && requestTimeout < timing.afterFailure;
     const [ms, limit] = isExtended ? [timing.afterFailure, `${timing.afterFailure / 1000}s`] : [requestTimeout, label];
     for (const attempt of running) {

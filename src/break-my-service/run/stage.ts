@@ -106,6 +106,13 @@ export class AppStage implements Interceptor {
     return this.trace.steps.some(({ command }) => command.call?.isClosed);
   }
 
+  /** Whether a paused request failed, as it does if the pause outlasts its driver's timeout. Its command then lands late. */
+  get hasFailedInPause(): boolean {
+    return this.injected.some(
+      ({ fault, step }) => !failsCommand(fault) && (step.attempt?.response?.status ?? 0) >= 500,
+    );
+  }
+
   /** Returns whether a fault made one of an attempt's commands fail. */
   hasFailedCommand(attempt: Attempt): boolean {
     return this.injected.some(({ fault, step }) => failsCommand(fault) && step.attempt === attempt);

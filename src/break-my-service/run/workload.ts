@@ -79,6 +79,7 @@ export class Workload {
     const evaluate = async (): Promise<void> => {
       await this.#wait(0);
       await stage.deployment.untilIdle();
+      if (stage.isDamaged && stage.hasFailedInPause) await stage.expireLeases();
       // A check command may call the service, and those commands are not part of the run.
       stage.deployment.observer = checkObserver(stage);
       this.violation = await evaluateInvariants(stage, name, this.#scenario, this.#variables);

@@ -71,7 +71,7 @@ describe('what else happens during a request', function () {
   const folder = scratchFolder();
   after(releaseAll);
 
-  function search({ route, times, query, faults, services, env, failOn }, BUG, inspect) {
+  function search({ route, times, query, faults, services, env, failOn, after }, BUG, inspect) {
     const options = fixtureOptions(folder.path('.'), {
       start,
       env: { DATABASE_URL: variable('postgres.url'), ...env, BUG },
@@ -79,7 +79,7 @@ describe('what else happens during a request', function () {
       services,
       requestTimeout: '3s',
       failOn,
-      scenarios: { one: { together: [{ send: `POST /${route}`, times }], noRows: { holds: query }, faults } },
+      scenarios: { one: { together: [{ send: `POST /${route}`, times }], after, noRows: { holds: query }, faults } },
     });
     return withAppSession(options, async (session) =>
       inspect(await session.search('one', { seconds: 1, extent: 'whole', seed: 1 }), session),
@@ -110,6 +110,12 @@ describe('what else happens during a request', function () {
   it('allows a bounded wait for a lock that a command took after it had timed out in a pause', () => {
     const scenario = { route: 'nested', query: 'SELECT * FROM line OFFSET 2', faults: ['restart-peer'] };
     return search({ ...bugs.impatient, ...scenario, failOn: ['no-response'] }, 'slow-start', assertPassed);
+  });
+
+  it('lets the lease of such a lock end before the final steps', () => {
+    const scenario = { route: 'nested', query: 'SELECT * FROM line OFFSET 9', faults: ['restart-peer'] };
+    const env = { ...bugs.impatient.env, LEASE: 30_000 };
+    return search({ ...scenario, env, after: [{ send: 'POST /nested' }] }, 'slow-start', assertPassed);
   });
 
   it('still fails the saved test if the statement is only wrapped in a transaction', async () => {

@@ -133,9 +133,9 @@ const webview: BuildOptions = {
 /** Copies labs, patterns and library clients without bundling them, because clients run them and users read them. */
 async function copySources(): Promise<void> {
   const wanted = (file: string): boolean => !/^\.|\.tmp$/.test(basename(file));
-  for (const folder of ['labs', 'patterns', 'libraries']) {
-    await rm(join(dist, folder), { recursive: true, force: true });
-    await cp(join(root, 'src', folder), join(dist, folder), { recursive: true, filter: wanted });
+  for (const folder of ['labs', 'patterns', 'libraries', 'engine/toolchains/hosts']) {
+    await rm(join(dist, basename(folder)), { recursive: true, force: true });
+    await cp(join(root, 'src', folder), join(dist, basename(folder)), { recursive: true, filter: wanted });
   }
   // The Java and Python hooks are installed from their sources.
   const isHookSource = (file: string): boolean => !file.endsWith('.ts') && basename(file) !== '__pycache__';

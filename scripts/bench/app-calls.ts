@@ -1,12 +1,12 @@
 /** Measures runs with each fault at a call, on the fixed order sample: one call to a double, and one to a service. */
 import { join } from 'node:path';
+import type { AppOptions } from '../../src/break-my-service/deploy/sandbox.ts';
 import { isReached } from '../../src/break-my-service/run/run-case.ts';
 import { CaseMap } from '../../src/break-my-service/search/case-map.ts';
 import type { ScenarioRunner } from '../../src/break-my-service/search/scenario-runner.ts';
-import { editJson } from '../../src/break-my-service/service-file/edit.ts';
-import { type App, parseApp, readApp } from '../../src/break-my-service/service-file/read.ts';
 import { withAppSession } from '../../src/break-my-service/session.ts';
-import type { AppOptions } from '../../src/break-my-service/system/sandbox.ts';
+import { editJson } from '../../src/break-my-service/setup/service-file/edit.ts';
+import { type App, parseApp, readApp } from '../../src/break-my-service/setup/service-file/read.ts';
 import type { AppFaultKind } from '../../src/common/protocol/app/cases.ts';
 import { root } from '../setup/project-paths.ts';
 import { DirectServices, rowOf, type Sample } from './app-direct.ts';

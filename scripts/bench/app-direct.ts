@@ -1,11 +1,11 @@
 /** The baseline of a run's cost: the same requests, sent to processes that have no links and no driver hooks. */
 import { Agent } from 'node:http';
+import { launchOf } from '../../src/break-my-service/deploy/processes/environment.ts';
+import { Program } from '../../src/break-my-service/deploy/processes/program.ts';
+import type { AppSandbox } from '../../src/break-my-service/deploy/sandbox.ts';
+import { type HttpTarget, startRequest } from '../../src/break-my-service/deploy/traffic/http.ts';
 import type { ScenarioRunner } from '../../src/break-my-service/search/scenario-runner.ts';
-import type { Command } from '../../src/break-my-service/service-file/config.ts';
-import { launchOf } from '../../src/break-my-service/system/environment.ts';
-import { type HttpTarget, startRequest } from '../../src/break-my-service/system/http.ts';
-import { Program } from '../../src/break-my-service/system/program.ts';
-import type { AppSandbox } from '../../src/break-my-service/system/sandbox.ts';
+import type { Command } from '../../src/break-my-service/setup/service-file/config.ts';
 import { freePort } from '../../src/common/platform/free-port.ts';
 import { retryUntilReady } from '../../src/common/platform/timeouts.ts';
 import { digits, median, timed } from './statistics.ts';

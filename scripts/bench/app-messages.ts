@@ -1,11 +1,11 @@
 /** Compares runs with each fault at a message with runs without one, on the fixed loyalty sample. */
 import { join } from 'node:path';
+import type { AppOptions } from '../../src/break-my-service/deploy/sandbox.ts';
 import { isReached } from '../../src/break-my-service/run/run-case.ts';
 import { CaseMap } from '../../src/break-my-service/search/case-map.ts';
 import type { ScenarioRunner } from '../../src/break-my-service/search/scenario-runner.ts';
-import { readApp } from '../../src/break-my-service/service-file/read.ts';
 import { withAppSession } from '../../src/break-my-service/session.ts';
-import type { AppOptions } from '../../src/break-my-service/system/sandbox.ts';
+import { readApp } from '../../src/break-my-service/setup/service-file/read.ts';
 import type { AppCase, AppFaultKind } from '../../src/common/protocol/app/cases.ts';
 import { root } from '../setup/project-paths.ts';
 import { rowOf, type Sample } from './app-direct.ts';

@@ -2,13 +2,13 @@
 import { cp, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import type { AppOptions } from '../../src/break-my-service/deploy/sandbox.ts';
 import { CaseMap } from '../../src/break-my-service/search/case-map.ts';
 import type { ScenarioRunner } from '../../src/break-my-service/search/scenario-runner.ts';
 import { searchScenario } from '../../src/break-my-service/search/search-scenario.ts';
-import { editJson } from '../../src/break-my-service/service-file/edit.ts';
-import { parseApp, readApp } from '../../src/break-my-service/service-file/read.ts';
 import { withAppSession } from '../../src/break-my-service/session.ts';
-import type { AppOptions } from '../../src/break-my-service/system/sandbox.ts';
+import { editJson } from '../../src/break-my-service/setup/service-file/edit.ts';
+import { parseApp, readApp } from '../../src/break-my-service/setup/service-file/read.ts';
 import { fromNpm } from '../../test/apps/support/install-package.ts';
 import { root } from '../setup/project-paths.ts';
 import { printTable } from './statistics.ts';

@@ -9,7 +9,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { labProcessEntry, labsFolder, typesFolder } from '../../src/common/platform/package-paths.ts';
-import { isModule } from '../../src/common/platform/programming-languages.ts';
 import type { LabInfo } from '../../src/common/protocol/catalogue.ts';
 import { mine } from '../../src/common/protocol/client-ids.ts';
 import {
@@ -17,6 +16,7 @@ import {
   exerciseLanguageIds,
   exerciseLanguages,
 } from '../../src/common/protocol/exercise-languages.ts';
+import { isModule } from '../../src/common/workspace/programming-languages.ts';
 import { catalogueOf } from '../../src/course/catalogue.ts';
 import { ensureExercise } from '../../src/course/exercises/create-exercise.ts';
 import { LabProcess } from '../../src/extension/processes/lab-process.ts';

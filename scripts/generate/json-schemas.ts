@@ -1,7 +1,7 @@
 /** The JSON Schemas that editors use to complete `lab.json` and service files. */
 import { type ConversionConfig, type JsonSchema, toJsonSchema } from '@valibot/to-json-schema';
 import * as v from 'valibot';
-import { appFile } from '../../src/break-my-service/service-file/schema.ts';
+import { appFile } from '../../src/break-my-service/setup/service-file/schema.ts';
 import type { Language, Text } from '../../src/common/text/text.ts';
 import { labFile, stepOptions } from '../../src/course/workspace-labs/schema.ts';
 

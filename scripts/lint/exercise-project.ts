@@ -1,7 +1,7 @@
 /** Checks lab code inside a generated exercise project, and maps the problems back to the source files. */
 import { globSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, dirname, extname, join, parse } from 'node:path';
-import { projectLayouts } from '../../src/common/platform/files/exercise-projects.ts';
+import { projectLayouts } from '../../src/common/workspace/exercise-projects.ts';
 import { starterProject } from '../../src/course/exercises/starter-code.ts';
 import type { CheckContext, Problem } from './check.ts';
 import { isFrame } from './source-files.ts';

@@ -1,7 +1,7 @@
 /** Runs searches and replays one at a time, so that one scenario's error does not skip the others. */
 import { HumanError } from '../common/text/errors.ts';
+import type { AppOptions } from './deploy/sandbox.ts';
 import { type AppSession, withAppSession } from './session.ts';
-import type { AppOptions } from './system/sandbox.ts';
 
 /** The errors that concern only the scenario's own requests, invariants and SQL files. */
 const scenarioErrors: readonly string[] = ['bad-app-file', 'app-blocked', 'file-too-large', 'not-unicode'];

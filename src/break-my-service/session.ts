@@ -8,24 +8,24 @@ import { type Language, type Text, text } from '../common/text/text.ts';
 import { notReproduced } from '../common/verdicts/scene-evidence.ts';
 import { newSeed } from '../engine/search/random.ts';
 import { startsJava } from '../servers/driver-hooks/java-launchers.ts';
-import { requireAnswered } from './calls/double-check.ts';
-import { propose } from './proposals/propose.ts';
-import { searchWithProposals } from './proposals/search.ts';
+import { prepare } from './deploy/data/prepare.ts';
+import { Deployment } from './deploy/deployment.ts';
+import { type AppOptions, explained, withSandbox } from './deploy/sandbox.ts';
+import { requireAnswered } from './deploy/traffic/double-check.ts';
+import { isEmptyReply } from './deploy/traffic/statements.ts';
 import { saveHistory } from './report/explain.ts';
 import { Behavior } from './run/behavior.ts';
 import { runCase } from './run/run-case.ts';
 import type { Trace } from './run/trace.ts';
 import { learnPolls } from './search/learn.ts';
+import { propose } from './search/proposals/propose.ts';
+import { searchWithProposals } from './search/proposals/search.ts';
 import { replayCase, replayTest } from './search/replay.ts';
 import { type Condition, ScenarioRunner } from './search/scenario-runner.ts';
 import type { SearchLimits } from './search/search-scenario.ts';
-import { AppFileError } from './service-file/app-file-error.ts';
-import type { AppConfig } from './service-file/config.ts';
-import { proposalsOf } from './service-file/invariant-lists.ts';
-import { Deployment } from './system/deployment.ts';
-import { prepare } from './system/prepare.ts';
-import { type AppOptions, explained, withSandbox } from './system/sandbox.ts';
-import { isEmptyReply } from './system/statements.ts';
+import { AppFileError } from './setup/service-file/app-file-error.ts';
+import type { AppConfig } from './setup/service-file/config.ts';
+import { proposalsOf } from './setup/service-file/invariant-lists.ts';
 
 /**
  * Starts the servers and the service, calls `use`, and then stops everything.

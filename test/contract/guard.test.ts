@@ -4,7 +4,7 @@ import { chmodSync, cpSync, existsSync, mkdtempSync, readFileSync, rmSync } from
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { root } from '../../scripts/setup/project-paths.ts';
-import { holds } from '../../src/break-my-service/isolation/fence.ts';
+import { holds } from '../../src/break-my-service/deploy/isolation/fence.ts';
 import { findJdk } from '../../src/common/platform/executables/find-java.ts';
 import { runCommand } from '../../src/common/platform/processes/run-command.ts';
 import { runGuarded, startMock } from '../support/app/guarded-program.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { exerciseFolder } from '../../src/common/platform/files/exercise-paths.ts';
 import { labsFolder } from '../../src/common/platform/package-paths.ts';
+import { exerciseFolder } from '../../src/common/workspace/exercise-paths.ts';
 import { withTypes } from '../support/editor/code-server.ts';
 import { begin, theServer } from '../support/editor/editor.ts';
 import { PanelPage } from '../support/editor/panel-page.ts';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
+import { prepare } from '../../src/break-my-service/deploy/data/prepare.ts';
+import { watchTables } from '../../src/break-my-service/deploy/data/table-changes.ts';
+import { withSandbox } from '../../src/break-my-service/deploy/sandbox.ts';
 import { withAppSession } from '../../src/break-my-service/session.ts';
-import { prepare } from '../../src/break-my-service/system/prepare.ts';
-import { withSandbox } from '../../src/break-my-service/system/sandbox.ts';
-import { watchTables } from '../../src/break-my-service/system/table-changes.ts';
 import { releaseAll } from '../../src/servers/runtimes/cleanup/sweep.ts';
 import { fixtureOptions, serviceCommand, variable } from '../support/app/fixture-service.ts';
 import { asService } from '../support/app/sql-sandbox.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { readTest } from '../../src/break-my-service/service-file/saved-tests.ts';
 import { withAppSession } from '../../src/break-my-service/session.ts';
+import { readTest } from '../../src/break-my-service/setup/service-file/saved-tests.ts';
 import { isComplete } from '../../src/common/protocol/search-result.ts';
 import { releaseAll } from '../../src/servers/runtimes/cleanup/sweep.ts';
 import { RunModel } from '../../webview/model/run-model.ts';

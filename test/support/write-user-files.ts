@@ -1,9 +1,9 @@
 /** Attempts every kind of write to a user's files in the current folder, and prints the code of each error. */
 import { resolve } from 'node:path';
-import { editJsonFile } from '../../src/break-my-service/service-file/edit.ts';
-import { saveTest } from '../../src/break-my-service/service-file/saved-tests.ts';
-import { scaffoldApp } from '../../src/break-my-service/service-file/scaffold.ts';
-import { addSecrets } from '../../src/break-my-service/service-file/secrets-file.ts';
+import { scaffoldApp } from '../../src/break-my-service/setup/init/scaffold.ts';
+import { editJsonFile } from '../../src/break-my-service/setup/service-file/edit.ts';
+import { saveTest } from '../../src/break-my-service/setup/service-file/saved-tests.ts';
+import { addSecrets } from '../../src/break-my-service/setup/service-file/secrets-file.ts';
 import { collectResults } from '../../src/cli/output/collect-results.ts';
 import { HistoryWriter } from '../../src/common/history/write.ts';
 import { incidentsFolder } from '../../src/common/platform/package-paths.ts';

@@ -11,10 +11,10 @@ import { findCycles, findFiles, type Import, importsOf } from '../support/import
 const vocabulary = ['common/text', 'common/sql', 'common/commands', 'common/servers', 'common/faults'];
 const formats = [...vocabulary, 'common/protocol'];
 const portable = [...formats, 'common/run-model', 'common/verdicts', 'common/course', 'common/inspector'];
-const base = [...portable, 'common/redaction', 'common/platform'];
+const base = [...portable, 'common/redaction', 'common/platform', 'common/workspace'];
 const tracing = ['servers/network', 'servers/instrumentation'];
 const running = ['servers', 'servers/network', 'servers/runtimes', 'servers/driver-hooks'];
-const labParts = [...portable, 'common/platform', 'engine/checkers', 'engine', 'course'];
+const labParts = [...portable, 'common/platform', 'common/workspace', 'engine/checkers', 'engine', 'course'];
 const labRunner = [
   ...base,
   'servers/runtimes',
@@ -24,7 +24,7 @@ const labRunner = [
   'course/workspace-labs',
   'labs',
 ];
-const serviceFile = 'break-my-service/service-file';
+const serviceFile = 'break-my-service/setup';
 
 /**
  * Maps each module to the folders that it may import from. A module is a folder without the subfolders that are modules
@@ -44,6 +44,7 @@ const mayImport: Record<string, readonly string[]> = {
   'common/learner-api': [],
   'common/redaction': portable,
   'common/platform': [...portable, 'common/redaction'],
+  'common/workspace': [...portable, 'common/platform'],
   'common/history': base,
   patterns: [],
   'servers/network': [],
@@ -83,7 +84,7 @@ const mayImport: Record<string, readonly string[]> = {
   'course/sharing': [...base, 'common/history', 'course/documents'],
   'course/process': labRunner,
   labs: [...labParts, 'course/workloads', 'patterns'],
-  'cli/public-api': ['engine/checkers', 'common/history', 'common/run-model', 'patterns'],
+  'cli/public-api': ['common/text', 'common/verdicts', 'engine/checkers', 'common/history', 'common/run-model', 'patterns'],
   cli: [
     ...labRunner,
     'common/history',

@@ -17,9 +17,9 @@ import { redactedReport } from '../../common/redaction/error-reports.ts';
 import type { Text } from '../../common/text/text.ts';
 import { cleanUpWhenKilled, releaseAll } from '../../servers/runtimes/cleanup/sweep.ts';
 import { runJobs } from '../jobs.ts';
-import { readApp } from '../service-file/read.ts';
-import { withWrittenName } from '../service-file/scenario-names.ts';
 import type { AppSession, SearchOptions } from '../session.ts';
+import { readApp } from '../setup/service-file/read.ts';
+import { withWrittenName } from '../setup/service-file/scenario-names.ts';
 
 async function runJob(session: AppSession, job: AppJob, options: SearchOptions): Promise<JobResult> {
   if (job.kind === 'search') return { kind: 'search', result: await session.search(job.scenario, options) };

@@ -1,13 +1,13 @@
 /** Says what the user can change to make a scenario test more. The limits of every search are in the manual. */
 
 import { isCredential } from '../../common/redaction/http-credentials.ts';
+import { formatList } from '../../common/text/formatting.ts';
 import { type Text, text } from '../../common/text/text.ts';
-import { formatList } from '../../engine/checkers/core/message-formatting.ts';
-import { unreachedLimit } from '../proposals/unreached-limit.ts';
+import type { AppSandbox } from '../deploy/sandbox.ts';
+import { unreachedLimit } from '../search/proposals/unreached-limit.ts';
 import type { ScenarioRunner } from '../search/scenario-runner.ts';
-import type { HttpRequest } from '../service-file/config.ts';
-import { stringifyExact } from '../service-file/exact-json.ts';
-import type { AppSandbox } from '../system/sandbox.ts';
+import type { HttpRequest } from '../setup/service-file/config.ts';
+import { stringifyExact } from '../setup/service-file/exact-json.ts';
 
 const oneUser = text(
   'All requests came from one user, so a lock on that user can hide a race between different users. To test that, add a scenario whose requests have the credentials of two users.',

@@ -1,7 +1,7 @@
 /** Classifies a race by its statements and their values. */
 import { isDisjoint, isSameValue, sqlValues } from '../../common/sql/values.ts';
+import { isEmptyReply } from '../deploy/traffic/statements.ts';
 import type { Execution } from '../run/execution.ts';
-import { isEmptyReply } from '../system/statements.ts';
 import type { Race } from './races.ts';
 import type { RemedyName } from './remedies.ts';
 import { timestamp, valueRead, versionColumn } from './row-values.ts';

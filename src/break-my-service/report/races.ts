@@ -1,8 +1,8 @@
 /** Names the read that a race made stale, the write that it missed, and the write that then broke the invariant. */
 import { nameOf } from '../../common/sql/tables.ts';
 import { isDisjoint, sqlValues, valueText } from '../../common/sql/values.ts';
+import { isEmptyReply } from '../deploy/traffic/statements.ts';
 import type { Execution } from '../run/execution.ts';
-import { isEmptyReply } from '../system/statements.ts';
 import { changedColumns, differsBetweenRuns, selectsRowOf } from './row-values.ts';
 import { alike, isNoOp, isRoutine, sentAt, sqlOf, targetsOf, usesTargetOf, type Writes } from './writes.ts';
 

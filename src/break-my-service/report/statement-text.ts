@@ -6,11 +6,11 @@ import { isCredential, withoutCredentials } from '../../common/redaction/http-cr
 import { isStatement } from '../../common/sql/analyze.ts';
 import { withShortLists } from '../../common/sql/short-lists.ts';
 import { sqlValues, valueText } from '../../common/sql/values.ts';
-import { commandName } from '../../engine/checkers/core/message-formatting.ts';
+import { commandName } from '../../common/verdicts/display-names.ts';
 import { abbreviateText } from '../../inspector/abbreviate.ts';
 import type { DecodedCommand } from '../../servers/instrumentation/wire/decoder.ts';
-import { stringifyExact } from '../service-file/exact-json.ts';
-import type { AppCommand } from '../system/gateway.ts';
+import type { AppCommand } from '../deploy/traffic/gateway.ts';
+import { stringifyExact } from '../setup/service-file/exact-json.ts';
 
 const limits = { value: 60, short: 320, full: 20_000 } as const;
 

@@ -5,10 +5,10 @@ import { isInterleaving } from '../../common/protocol/app/cases.ts';
 import { type Analysis, analyze, analyzeCommand, dialectOf, isStatement } from '../../common/sql/analyze.ts';
 import { mentionsTable } from '../../common/sql/predicates.ts';
 import { sqlValues } from '../../common/sql/values.ts';
+import { isEmptyReply } from '../deploy/traffic/statements.ts';
 import type { Execution } from '../run/execution.ts';
 import type { CaseRun } from '../run/run-case.ts';
 import type { Injected } from '../run/stage.ts';
-import { isEmptyReply } from '../system/statements.ts';
 import { commitsIn } from './commits.ts';
 
 export const isSql = ({ command }: Execution): boolean => isStatement(command.operation);

@@ -1,7 +1,7 @@
 /** What the fault-free runs have shown about a scenario. Later runs use it to attribute commands and to time their waits. */
 import type { Text } from '../../common/text/text.ts';
-import type { AppCommand } from '../system/gateway.ts';
-import type { HttpResponse } from '../system/http.ts';
+import type { AppCommand } from '../deploy/traffic/gateway.ts';
+import type { HttpResponse } from '../deploy/traffic/http.ts';
 
 export class Behavior {
   /** Whether runs also check the scenario's proposed invariants. */

@@ -1,5 +1,5 @@
 /** A worker that waits in a blocking Redis command looks for lost or delayed work only when that command times out. */
-import type { AppCommand } from '../system/gateway.ts';
+import type { AppCommand } from '../deploy/traffic/gateway.ts';
 import type { AppStage } from './stage.ts';
 
 /** The longest timeout that a run waits for, in milliseconds. */

@@ -1,6 +1,6 @@
 /** The faults that decide whether, when and how often a call is delivered. */
-import { type CallResponse, gatewayError } from '../calls/call.ts';
-import { type AppConnection, replyOf } from '../system/gateway.ts';
+import { type CallResponse, gatewayError } from '../deploy/traffic/call.ts';
+import { type AppConnection, replyOf } from '../deploy/traffic/gateway.ts';
 import type { Execution } from './execution.ts';
 import type { AppStage, Injected } from './stage.ts';
 

@@ -3,9 +3,9 @@ import type { AppPoint } from '../../common/protocol/app/cases.ts';
 import type { Invoke } from '../../common/protocol/history.ts';
 import type { DecodedReply } from '../../servers/instrumentation/wire/decoder.ts';
 import type { AmqpDelivery } from '../../servers/rabbitmq/channel.ts';
-import type { CallResponse, Receiver } from '../calls/call.ts';
-import type { AppCommand, Gateway } from '../system/gateway.ts';
-import type { HttpResponse } from '../system/http.ts';
+import type { CallResponse, Receiver } from '../deploy/traffic/call.ts';
+import type { AppCommand, Gateway } from '../deploy/traffic/gateway.ts';
+import type { HttpResponse } from '../deploy/traffic/http.ts';
 import { isRequestTask } from './behavior.ts';
 
 /** A request or the handling of a message, which a run starts and waits for. */

@@ -1,6 +1,6 @@
 /** Keeps a scheduled job from taking the work that a scenario's `before` steps leave for it, until the run begins. */
-import type { Deployment } from '../system/deployment.ts';
-import type { AppCommand, Interceptor } from '../system/gateway.ts';
+import type { Deployment } from '../deploy/deployment.ts';
+import type { AppCommand, Interceptor } from '../deploy/traffic/gateway.ts';
 import { type Behavior, isBackground } from './behavior.ts';
 
 /** A `before` step may itself be waiting for the job, or for its connection. In milliseconds. */

@@ -3,8 +3,8 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { AppFault, AppFaultKind } from '../../common/protocol/app/cases.ts';
 import type { FaultInjector } from '../../engine/plan.ts';
-import { loseCommand, messageEffects } from '../messages/message-faults.ts';
 import { callEffects, linkName, slowCallee } from './call-faults.ts';
+import { loseCommand, messageEffects } from './message-faults.ts';
 import { slowCommit } from './slow-commit.ts';
 import type { AppStage, Injected, PointListener } from './stage.ts';
 import { pointKey } from './trace.ts';

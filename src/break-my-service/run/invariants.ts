@@ -3,21 +3,26 @@
 import type { JsonPath } from '../../common/history/json-position.ts';
 import type { OffendingRows } from '../../common/protocol/app/evidence.ts';
 import { processRedactor } from '../../common/redaction/process-secrets.ts';
+import { formatList } from '../../common/text/formatting.ts';
 import { type Text, text } from '../../common/text/text.ts';
-import { formatList } from '../../engine/checkers/core/message-formatting.ts';
 import type { QueryResult } from '../../servers/core/app-data.ts';
-import { countedCalls } from '../calls/call-counts.ts';
-import { AppFileError } from '../service-file/app-file-error.ts';
-import { callVariablesIn, routesFor } from '../service-file/call-conditions.ts';
-import type { Invariants, Scenario } from '../service-file/config.ts';
-import { stringifyExact } from '../service-file/exact-json.ts';
-import { proposalsOf } from '../service-file/invariant-lists.ts';
-import { matchesStatus, parseCallCondition, parseCondition, type ResponseCondition } from '../service-file/syntax.ts';
-import { countVariable, type Variables, variablesIn } from '../service-file/variables.ts';
-import { describeResponse, type HttpResponse, parsedBody } from '../system/http.ts';
-import { missingOutcome, withOutcome } from '../system/outcome.ts';
-import { runQuery } from '../system/queries.ts';
-import { runScript } from '../system/steps.ts';
+import { runQuery } from '../deploy/data/queries.ts';
+import { runScript } from '../deploy/data/steps.ts';
+import { describeResponse, type HttpResponse, parsedBody } from '../deploy/traffic/http.ts';
+import { missingOutcome, withOutcome } from '../deploy/traffic/outcome.ts';
+import { AppFileError } from '../setup/service-file/app-file-error.ts';
+import { callVariablesIn, routesFor } from '../setup/service-file/call-conditions.ts';
+import type { Invariants, Scenario } from '../setup/service-file/config.ts';
+import { stringifyExact } from '../setup/service-file/exact-json.ts';
+import { proposalsOf } from '../setup/service-file/invariant-lists.ts';
+import {
+  matchesStatus,
+  parseCallCondition,
+  parseCondition,
+  type ResponseCondition,
+} from '../setup/service-file/syntax.ts';
+import { countVariable, type Variables, variablesIn } from '../setup/service-file/variables.ts';
+import { countedCalls } from './call-counts.ts';
 import type { Violation } from './checker.ts';
 import type { Attempt } from './execution.ts';
 import { type RunVariables, runAfter } from './setup.ts';

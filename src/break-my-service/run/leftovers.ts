@@ -1,7 +1,7 @@
 /** Finds the damage that stays in a process after a run, which the invariants cannot see and the next reset would hide. */
 import { text } from '../../common/text/text.ts';
-import { recoveryLimit } from '../messages/subscriptions.ts';
-import type { Gateway } from '../system/gateway.ts';
+import { recoveryLimit } from '../deploy/processes/subscriptions.ts';
+import type { Gateway } from '../deploy/traffic/gateway.ts';
 import { activityOf } from './execution.ts';
 import { type AppStage, failsCommand } from './stage.ts';
 

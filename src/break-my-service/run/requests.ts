@@ -2,13 +2,13 @@
 
 import { text } from '../../common/text/text.ts';
 import { abbreviateText } from '../../inspector/abbreviate.ts';
-import type { Dispatcher } from '../messages/dispatcher.ts';
-import type { HttpRequest } from '../service-file/config.ts';
-import { instanceNames } from '../system/deployment.ts';
-import { isToServer } from '../system/gateway.ts';
-import { describeResponse, type Exchange, type HttpResponse, startRequest } from '../system/http.ts';
-import { withOutcome } from '../system/outcome.ts';
-import type { ServiceProcess } from '../system/service-process.ts';
+import { instanceNames } from '../deploy/deployment.ts';
+import type { ServiceProcess } from '../deploy/processes/service-process.ts';
+import { isToServer } from '../deploy/traffic/gateway.ts';
+import { describeResponse, type Exchange, type HttpResponse, startRequest } from '../deploy/traffic/http.ts';
+import { withOutcome } from '../deploy/traffic/outcome.ts';
+import type { HttpRequest } from '../setup/service-file/config.ts';
+import type { Dispatcher } from './dispatcher.ts';
 import { type Activity, type Attempt, activityOf } from './execution.ts';
 import type { RunVariables } from './setup.ts';
 import type { AppStage } from './stage.ts';

@@ -1,6 +1,6 @@
 /** The fault that lets a request overtake a single statement, between that statement's read and its commit. */
 import { analyze } from '../../common/sql/analyze.ts';
-import type { AppCommand } from '../system/gateway.ts';
+import type { AppCommand } from '../deploy/traffic/gateway.ts';
 import type { AppStage, Injected } from './stage.ts';
 
 const dataVerbs = ['SELECT', 'INSERT', 'UPDATE', 'DELETE', 'MERGE'];

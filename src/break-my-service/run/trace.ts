@@ -8,12 +8,11 @@ import { redact } from '../../common/redaction/process-secrets.ts';
 import { callSiteOf } from '../../common/verdicts/call-stack.ts';
 import { toHistoryValue } from '../../servers/instrumentation/recorded-values.ts';
 import type { DecodedReply } from '../../servers/instrumentation/wire/decoder.ts';
-import { type CallResponse, type Receiver, replayHeader } from '../calls/call.ts';
-import { deliveriesOf, MessageLog } from '../messages/message-log.ts';
-import type { HttpRequest } from '../service-file/config.ts';
-import { type AppCommand, type Gateway, replyOf } from '../system/gateway.ts';
-import { type HttpResponse, parsedBody } from '../system/http.ts';
-import { isEmptyReply } from '../system/statements.ts';
+import { type CallResponse, type Receiver, replayHeader } from '../deploy/traffic/call.ts';
+import { type AppCommand, type Gateway, replyOf } from '../deploy/traffic/gateway.ts';
+import { type HttpResponse, parsedBody } from '../deploy/traffic/http.ts';
+import { isEmptyReply } from '../deploy/traffic/statements.ts';
+import type { HttpRequest } from '../setup/service-file/config.ts';
 import { type Behavior, isBackground, isRequestTask } from './behavior.ts';
 import {
   type Activity,
@@ -24,6 +23,7 @@ import {
   type Handling,
   requestOf,
 } from './execution.ts';
+import { deliveriesOf, MessageLog } from './message-log.ts';
 
 /** A driver can write a request's message this long after the response. In nanoseconds. */
 const lateWrite = 20e6;

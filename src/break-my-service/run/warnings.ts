@@ -7,8 +7,8 @@ import { text } from '../../common/text/text.ts';
 import { Inspector } from '../../inspector/inspector.ts';
 import type { Command, Connection } from '../../inspector/traffic.ts';
 import type { DecodedReply } from '../../servers/instrumentation/wire/decoder.ts';
-import type { Deployment } from '../system/deployment.ts';
-import { type AppCommand, isToServer } from '../system/gateway.ts';
+import type { Deployment } from '../deploy/deployment.ts';
+import { type AppCommand, isToServer } from '../deploy/traffic/gateway.ts';
 
 /** The warnings that any fault can cause in correct code. */
 const restatements: readonly AppWarning['name'][] = [

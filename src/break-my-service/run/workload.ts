@@ -1,11 +1,11 @@
 /** The workload of a service's test plan: sends the requests, waits for background work and evaluates the invariants. */
 
 import type { AppCase } from '../../common/protocol/app/cases.ts';
-import { checkObserver } from '../calls/call-counts.ts';
-import type { Dispatcher } from '../messages/dispatcher.ts';
-import type { AppConfig, Scenario } from '../service-file/config.ts';
+import type { AppConfig, Scenario } from '../setup/service-file/config.ts';
 import { awaitPolls } from './blocking-polls.ts';
+import { checkObserver } from './call-counts.ts';
 import { isFinal, type Violation } from './checker.ts';
+import type { Dispatcher } from './dispatcher.ts';
 import type { Attempt } from './execution.ts';
 import { evaluateInvariants } from './invariants.ts';
 import { Requests } from './requests.ts';

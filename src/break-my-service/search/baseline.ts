@@ -2,16 +2,16 @@
 
 import type { AppCase } from '../../common/protocol/app/cases.ts';
 import { type Text, text } from '../../common/text/text.ts';
+import { describeResponse } from '../deploy/traffic/http.ts';
+import { hasOutcome } from '../deploy/traffic/outcome.ts';
 import type { Behavior } from '../run/behavior.ts';
 import type { Execution } from '../run/execution.ts';
 import { finalAttempts } from '../run/invariants.ts';
 import type { CaseRun, RunMode } from '../run/run-case.ts';
 import { pointKey } from '../run/trace.ts';
-import { AppFileError } from '../service-file/app-file-error.ts';
-import type { HttpRequest } from '../service-file/config.ts';
-import type { App } from '../service-file/read.ts';
-import { describeResponse } from '../system/http.ts';
-import { hasOutcome } from '../system/outcome.ts';
+import { AppFileError } from '../setup/service-file/app-file-error.ts';
+import type { HttpRequest } from '../setup/service-file/config.ts';
+import type { App } from '../setup/service-file/read.ts';
 import { learnBackground, learnLeases, learnPace } from './learn.ts';
 import { adviceAfter, outcomeAdvice, requireSuccess, responsesIn, serialResponses } from './serial-responses.ts';
 

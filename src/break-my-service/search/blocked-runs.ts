@@ -1,6 +1,6 @@
 /** Decides whether a scenario needs something that the sandbox has blocked, or whether the service survives without it. */
 import { refusalMs } from '../../servers/driver-hooks/guard-channel.ts';
-import { type Blocked, type BlockedLog, neededError, siteOf } from '../isolation/blocked-log.ts';
+import { type Blocked, type BlockedLog, neededError, siteOf } from '../deploy/isolation/blocked-log.ts';
 import type { CaseRun } from '../run/run-case.ts';
 import { responsesIn } from './serial-responses.ts';
 

@@ -3,19 +3,19 @@
 import { hasTrait } from '../../common/commands/traits.ts';
 import { isDatabase } from '../../common/servers/server-kinds.ts';
 import { analyzeCommand } from '../../common/sql/analyze.ts';
+import { formatList } from '../../common/text/formatting.ts';
 import { type Text, text } from '../../common/text/text.ts';
-import { formatList } from '../../engine/checkers/core/message-formatting.ts';
+import { namedIn, splitTableName, type TableChanges, tableName } from '../deploy/data/table-changes.ts';
+import { isEmptyReply } from '../deploy/traffic/statements.ts';
 import { commitsIn } from '../report/commits.ts';
 import { countMatches, finalAttempts } from '../run/invariants.ts';
 import type { CaseRun } from '../run/run-case.ts';
-import { AppFileError } from '../service-file/app-file-error.ts';
-import { callVariablesIn, routesFor } from '../service-file/call-conditions.ts';
-import type { Invariants, Query, Scenario } from '../service-file/config.ts';
-import { usesLaterRead } from '../service-file/invariant-lists.ts';
-import type { App } from '../service-file/read.ts';
-import { parseCallCondition, parseCondition } from '../service-file/syntax.ts';
-import { isEmptyReply } from '../system/statements.ts';
-import { namedIn, splitTableName, type TableChanges, tableName } from '../system/table-changes.ts';
+import { AppFileError } from '../setup/service-file/app-file-error.ts';
+import { callVariablesIn, routesFor } from '../setup/service-file/call-conditions.ts';
+import type { Invariants, Query, Scenario } from '../setup/service-file/config.ts';
+import { usesLaterRead } from '../setup/service-file/invariant-lists.ts';
+import type { App } from '../setup/service-file/read.ts';
+import { parseCallCondition, parseCondition } from '../setup/service-file/syntax.ts';
 import { NearMisses } from './near-misses.ts';
 import { adviceAfter, outcomeAdvice, serialResponses } from './serial-responses.ts';
 

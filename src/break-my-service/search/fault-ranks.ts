@@ -4,7 +4,7 @@ import { isInterleaving } from '../../common/protocol/app/cases.ts';
 import { activityOf, type Execution } from '../run/execution.ts';
 import type { CaseRun } from '../run/run-case.ts';
 import type { Injected } from '../run/stage.ts';
-import type { Scenario } from '../service-file/config.ts';
+import type { Scenario } from '../setup/service-file/config.ts';
 import { type Catalogs, conflicts, footprintOf } from './footprint.ts';
 
 const isWrite = ({ command: { statement, operation } }: Execution): boolean =>

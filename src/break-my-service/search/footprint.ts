@@ -1,9 +1,9 @@
 /** Determines the tables and keys that commands may use. When in doubt, a command uses its whole server. */
 import { hasTrait, usesFirstKey } from '../../common/commands/traits.ts';
 import { analyzeCommand, isStatement } from '../../common/sql/analyze.ts';
+import type { Catalog } from '../deploy/data/catalog.ts';
+import type { AppCommand } from '../deploy/traffic/gateway.ts';
 import type { Execution } from '../run/execution.ts';
-import type { Catalog } from '../system/catalog.ts';
-import type { AppCommand } from '../system/gateway.ts';
 
 /** Each item is '<server> <table or key>', or only the server. A lock counts as a write. */
 export interface Footprint {

@@ -1,10 +1,10 @@
 /** Derives harder versions of the cases that have passed. */
 import type { AppCase, AppFaultKind } from '../../common/protocol/app/cases.ts';
+import { keyFamily } from '../deploy/traffic/statements.ts';
 import { cumulativeAck } from '../run/execution.ts';
 import { type CaseRun, isReached } from '../run/run-case.ts';
 import type { Injected } from '../run/stage.ts';
 import { pointKey, retryOf } from '../run/trace.ts';
-import { keyFamily } from '../system/statements.ts';
 
 /** The faults that keep a command from taking effect. */
 const rejections: readonly AppFaultKind[] = ['unavailable', 'drop-request', 'server-error'];

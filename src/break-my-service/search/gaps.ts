@@ -4,16 +4,16 @@ import type { AppFaultKind, TestedCase } from '../../common/protocol/app/cases.t
 import { observedFailures } from '../../common/protocol/app/results.ts';
 import { redact } from '../../common/redaction/process-secrets.ts';
 import { type Text, text } from '../../common/text/text.ts';
-import { unhandledMessages } from '../messages/message-limits.ts';
+import type { Deployment } from '../deploy/deployment.ts';
+import { describeResponse } from '../deploy/traffic/http.ts';
+import { apparentOutcome } from '../deploy/traffic/outcome.ts';
 import { finalAttempts } from '../run/invariants.ts';
+import { unhandledMessages } from '../run/message-limits.ts';
 import type { CaseRun } from '../run/run-case.ts';
 import { nameOf } from '../run/setup.ts';
-import type { Scenario } from '../service-file/config.ts';
-import { proposalsOf } from '../service-file/invariant-lists.ts';
-import type { App } from '../service-file/read.ts';
-import type { Deployment } from '../system/deployment.ts';
-import { describeResponse } from '../system/http.ts';
-import { apparentOutcome } from '../system/outcome.ts';
+import type { Scenario } from '../setup/service-file/config.ts';
+import { proposalsOf } from '../setup/service-file/invariant-lists.ts';
+import type { App } from '../setup/service-file/read.ts';
 import { alwaysRefused, type Baseline } from './baseline.ts';
 import { responsesIn } from './serial-responses.ts';
 

@@ -1,19 +1,19 @@
 /** Looks for background writes that arrive after `settle`. */
 import type { AppCase } from '../../common/protocol/app/cases.ts';
 import { text } from '../../common/text/text.ts';
-import { isBookkeeping } from '../proposals/measures.ts';
+import type { Deployment } from '../deploy/deployment.ts';
+import type { AppCommand, Gateway } from '../deploy/traffic/gateway.ts';
+import { isEmptyReply, keyFamily } from '../deploy/traffic/statements.ts';
 import { originOf } from '../run/behavior.ts';
 import type { Execution } from '../run/execution.ts';
 import type { CaseRun, RunMode } from '../run/run-case.ts';
 import type { Trace } from '../run/trace.ts';
-import { AppFileError } from '../service-file/app-file-error.ts';
-import type { Scenario } from '../service-file/config.ts';
-import { proposalsOf } from '../service-file/invariant-lists.ts';
-import type { Deployment } from '../system/deployment.ts';
-import type { AppCommand, Gateway } from '../system/gateway.ts';
-import { isEmptyReply, keyFamily } from '../system/statements.ts';
+import { AppFileError } from '../setup/service-file/app-file-error.ts';
+import type { Scenario } from '../setup/service-file/config.ts';
+import { proposalsOf } from '../setup/service-file/invariant-lists.ts';
 import type { Effects } from './effects.ts';
 import { backgroundSteps } from './learn.ts';
+import { isBookkeeping } from './proposals/measures.ts';
 import { isNamedIn } from './serial-differences.ts';
 
 /** How long to look, in milliseconds. The times cover the usual intervals of 5 seconds, 10 seconds and a minute. */

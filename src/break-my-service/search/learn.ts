@@ -1,9 +1,10 @@
 /** Derives a scenario's {@link Behavior} from its fault-free runs. */
+
+import { keyFamily } from '../deploy/traffic/statements.ts';
 import { type Behavior, originOf } from '../run/behavior.ts';
 import { activityOf, type Execution } from '../run/execution.ts';
 import { longestLease, pastLease } from '../run/stage.ts';
 import type { Trace } from '../run/trace.ts';
-import { keyFamily } from '../system/statements.ts';
 
 export const backgroundSteps = ({ steps }: Trace): Execution[] =>
   steps.filter(

@@ -1,8 +1,8 @@
 /** Finds out by experiment whether a service's memory changes what later runs test. A reset does not clear it. */
 import type { AppCase } from '../../common/protocol/app/cases.ts';
 import { type Text, text } from '../../common/text/text.ts';
+import type { Deployment } from '../deploy/deployment.ts';
 import type { CaseRun, RunMode } from '../run/run-case.ts';
-import type { Deployment } from '../system/deployment.ts';
 import type { SerialRunner } from './baseline.ts';
 import type { Effects } from './effects.ts';
 import { differences, wasOvertaken, writers } from './serial-differences.ts';

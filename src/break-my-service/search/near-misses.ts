@@ -1,12 +1,12 @@
 /** Finds the conditions that matched nothing although similar calls or responses occurred. They may be mistyped. */
 import { type Text, text } from '../../common/text/text.ts';
-import { isCounted } from '../calls/call-counts.ts';
+import { isCounted } from '../run/call-counts.ts';
 import { finalAttempts } from '../run/invariants.ts';
 import type { AppStage } from '../run/stage.ts';
-import { callVariablesIn, routesFor } from '../service-file/call-conditions.ts';
-import type { AppConfig, Invariants } from '../service-file/config.ts';
-import { matchesStatus, parseCallCondition, parseCondition } from '../service-file/syntax.ts';
-import { countVariable, variablesUnder } from '../service-file/variables.ts';
+import { callVariablesIn, routesFor } from '../setup/service-file/call-conditions.ts';
+import type { AppConfig, Invariants } from '../setup/service-file/config.ts';
+import { matchesStatus, parseCallCondition, parseCondition } from '../setup/service-file/syntax.ts';
+import { countVariable, variablesUnder } from '../setup/service-file/variables.ts';
 
 export class NearMisses {
   readonly #config: AppConfig;

@@ -2,9 +2,9 @@
 import { hasTrait } from '../../common/commands/traits.ts';
 import { analyzeCommand, isStatement, type Statement } from '../../common/sql/analyze.ts';
 import { statementRole } from '../../common/sql/roles.ts';
-import type { Scenario } from '../service-file/config.ts';
-import type { Deployment } from '../system/deployment.ts';
-import type { AppCommand } from '../system/gateway.ts';
+import type { Deployment } from '../deploy/deployment.ts';
+import type { AppCommand } from '../deploy/traffic/gateway.ts';
+import type { Scenario } from '../setup/service-file/config.ts';
 import { type Catalogs, conflicts, type Footprint, footprintOf } from './footprint.ts';
 
 /** The tables in which migration tools keep their history and locks. */

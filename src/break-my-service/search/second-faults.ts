@@ -3,7 +3,7 @@ import { type AppPoint, isInterleaving } from '../../common/protocol/app/cases.t
 import { activityOf, type Execution, requestOf } from '../run/execution.ts';
 import type { CaseRun } from '../run/run-case.ts';
 import { pointKey } from '../run/trace.ts';
-import type { HttpRequest } from '../service-file/config.ts';
+import type { HttpRequest } from '../setup/service-file/config.ts';
 import { firstEqual } from './baseline.ts';
 
 /** A step that no run without faults has. */

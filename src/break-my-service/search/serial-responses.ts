@@ -1,13 +1,13 @@
 /** Describes the responses of a scenario's serial runs, and rejects a scenario in which none succeeds. */
 
 import { joinSentences, type Text, text } from '../../common/text/text.ts';
+import { describeResponse, type HttpResponse } from '../deploy/traffic/http.ts';
+import { apparentOutcome } from '../deploy/traffic/outcome.ts';
+import { explainRejection, type Rejection, rejectionOf } from '../deploy/traffic/server-errors.ts';
 import { finalAttempts } from '../run/invariants.ts';
 import type { CaseRun } from '../run/run-case.ts';
-import { AppFileError } from '../service-file/app-file-error.ts';
-import type { App } from '../service-file/read.ts';
-import { describeResponse, type HttpResponse } from '../system/http.ts';
-import { apparentOutcome } from '../system/outcome.ts';
-import { explainRejection, type Rejection, rejectionOf } from '../system/server-errors.ts';
+import { AppFileError } from '../setup/service-file/app-file-error.ts';
+import type { App } from '../setup/service-file/read.ts';
 
 export const responsesIn = (runs: readonly CaseRun[]): HttpResponse[] =>
   runs.flatMap(({ stage }) => finalAttempts(stage).flatMap(({ response }) => response ?? []));

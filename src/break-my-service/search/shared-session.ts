@@ -1,10 +1,10 @@
 /** Detects a login that only instance A knows. B's refusal would look like the correct refusal of a duplicate. */
 import { text } from '../../common/text/text.ts';
+import { describeResponse } from '../deploy/traffic/http.ts';
+import { looksRefused } from '../deploy/traffic/outcome.ts';
 import type { Attempt } from '../run/execution.ts';
 import type { CaseRun } from '../run/run-case.ts';
-import { AppFileError } from '../service-file/app-file-error.ts';
-import { describeResponse } from '../system/http.ts';
-import { looksRefused } from '../system/outcome.ts';
+import { AppFileError } from '../setup/service-file/app-file-error.ts';
 import type { ScenarioRunner } from './scenario-runner.ts';
 
 function tookEffect({ stage }: CaseRun, attempt: Attempt | undefined): boolean {

@@ -1,11 +1,16 @@
 import { resolve } from 'node:path';
+import type { AppOptions } from '../../break-my-service/deploy/sandbox.ts';
 import { type JobHandlers, runJobs } from '../../break-my-service/jobs.ts';
-import { acceptProposals, describeAcceptance } from '../../break-my-service/service-file/accept.ts';
-import { editJsonFile } from '../../break-my-service/service-file/edit.ts';
-import { type App, readApp, suggestRoot } from '../../break-my-service/service-file/read.ts';
-import { listTests, portablePath, readTest, testsFolder } from '../../break-my-service/service-file/saved-tests.ts';
-import { withWrittenName } from '../../break-my-service/service-file/scenario-names.ts';
-import type { AppOptions } from '../../break-my-service/system/sandbox.ts';
+import { acceptProposals, describeAcceptance } from '../../break-my-service/setup/service-file/accept.ts';
+import { editJsonFile } from '../../break-my-service/setup/service-file/edit.ts';
+import { type App, readApp, suggestRoot } from '../../break-my-service/setup/service-file/read.ts';
+import {
+  listTests,
+  portablePath,
+  readTest,
+  testsFolder,
+} from '../../break-my-service/setup/service-file/saved-tests.ts';
+import { withWrittenName } from '../../break-my-service/setup/service-file/scenario-names.ts';
 import { appLabInfo } from '../../common/course/service-lab-info.ts';
 import type { AppTest } from '../../common/protocol/app/cases.ts';
 import { type AppSearchResult, untestedScenarios } from '../../common/protocol/app/results.ts';

@@ -1,8 +1,8 @@
 import { once } from 'node:events';
 import { relative } from 'node:path';
+import { sendTraffic } from '../../break-my-service/incident-traffic.ts';
 import { runJobs } from '../../break-my-service/jobs.ts';
-import { parseApp, readApp } from '../../break-my-service/service-file/read.ts';
-import { sendTraffic } from '../../break-my-service/traffic.ts';
+import { parseApp, readApp } from '../../break-my-service/setup/service-file/read.ts';
 import { incidentsFolder } from '../../common/platform/package-paths.ts';
 import type { AppSearchResult } from '../../common/protocol/app/results.ts';
 import { type Text, text } from '../../common/text/text.ts';

@@ -4,20 +4,20 @@ import {
   allTopics,
   type Question,
   withAnswers,
-} from '../../break-my-service/service-file/project/choices.ts';
-import { isCurl, readCurl } from '../../break-my-service/service-file/requests/curl.ts';
+} from '../../break-my-service/setup/init/project/choices.ts';
+import { isCurl, readCurl } from '../../break-my-service/setup/init/requests/curl.ts';
 import {
   environmentNames,
   type HttpEntry,
   type HttpFile,
   readHttpFile,
-} from '../../break-my-service/service-file/requests/http-file.ts';
-import { importHttpRequest } from '../../break-my-service/service-file/requests/http-request.ts';
-import { type ImportedRequest, requireShort } from '../../break-my-service/service-file/requests/request.ts';
-import { addScenario, describeAddition } from '../../break-my-service/service-file/requests/scenario.ts';
-import { hasOpenQuote, splitShellCommand } from '../../break-my-service/service-file/requests/shell-words.ts';
-import { scaffoldApp } from '../../break-my-service/service-file/scaffold.ts';
-import { defaultAppFile } from '../../break-my-service/service-file/schema.ts';
+} from '../../break-my-service/setup/init/requests/http-file.ts';
+import { importHttpRequest } from '../../break-my-service/setup/init/requests/http-request.ts';
+import { type ImportedRequest, requireShort } from '../../break-my-service/setup/init/requests/request.ts';
+import { addScenario, describeAddition } from '../../break-my-service/setup/init/requests/scenario.ts';
+import { hasOpenQuote, splitShellCommand } from '../../break-my-service/setup/init/requests/shell-words.ts';
+import { scaffoldApp } from '../../break-my-service/setup/init/scaffold.ts';
+import { defaultAppFile } from '../../break-my-service/setup/service-file/schema.ts';
 import { decodeSource } from '../../common/platform/files/text-encoding.ts';
 import { type Text, text } from '../../common/text/text.ts';
 import type { Arguments } from '../arguments/command-definitions.ts';

@@ -1,7 +1,7 @@
 /** The options that `dlab up` and `dlab inspect` share. */
 import { access, constants, stat } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
-import { registerProjectSecrets } from '../../break-my-service/service-file/project/project-secrets.ts';
+import { registerProjectSecrets } from '../../break-my-service/setup/init/project/project-secrets.ts';
 import { pageFolder } from '../../common/platform/package-paths.ts';
 import type { Settings } from '../../common/protocol/settings.ts';
 import { HumanError } from '../../common/text/errors.ts';

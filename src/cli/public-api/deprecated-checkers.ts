@@ -35,6 +35,8 @@ export {
   wasRefused,
 } from '../../common/run-model/operations.ts';
 export { commandOf, operationOf, rowId as idOf } from '../../common/run-model/row-changes.ts';
+export { formatList as listing } from '../../common/text/formatting.ts';
+export { commandName, commandPhrase } from '../../common/verdicts/display-names.ts';
 export {
   blame,
   type Explanation,
@@ -42,7 +44,6 @@ export {
   sourceLinesOf as placesOf,
 } from '../../engine/checkers/core/blame.ts';
 export { explainResponse as explainAnswer } from '../../engine/checkers/core/explain-response.ts';
-export { commandName, commandPhrase, formatList as listing } from '../../engine/checkers/core/message-formatting.ts';
 export { explainRemoval, findRemoval } from '../../engine/checkers/locks/exclusion/explain-key-removal.ts';
 export { explainExclusion } from '../../engine/checkers/locks/exclusion/explain-overlap.ts';
 export { explainEarlyEntry, explainOldSession } from '../../engine/checkers/locks/exclusion/explain-queue-jump.ts';

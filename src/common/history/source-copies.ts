@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { cacheFolder } from '../platform/files/cache-folder.ts';
 import { readUserFile } from '../platform/files/size-limits.ts';
 import { createFile } from '../platform/files/write-atomically.ts';
-import { isReadable } from '../platform/programming-languages.ts';
 import type { RunHeader } from '../protocol/history.ts';
+import { isReadable } from '../workspace/programming-languages.ts';
 
 type Run = Pick<RunHeader, 'run' | 'startedAt'>;
 

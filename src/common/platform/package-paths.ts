@@ -22,6 +22,8 @@ export const labFixturesFolder: string = join(here, bundled ? '.' : '..', 'test'
 export const incidentsFolder: string = join(here, bundled ? '.' : '..', 'incidents');
 /** The library clients, one subfolder per library. */
 export const librariesFolder: string = join(here, 'libraries');
+/** The Java and Python sources that compile and host exercises, one subfolder per language. */
+export const hostsFolder: string = join(here, bundled ? '.' : 'engine/toolchains', 'hosts');
 /** Generated type declarations, which are installed next to exercises as the `distributed-lab` package. */
 export const typesFolder: string = join(bundled ? here : built, 'types');
 /** The built script and stylesheet for a page that displays a run. */

@@ -1,11 +1,11 @@
 /** Builds a built-in lab's client in Java, Python or Go as an exercise project in the cache. */
 import { symlink } from 'node:fs/promises';
 import { join } from 'node:path';
-import { environmentFolder, projectLayouts } from '../../common/platform/files/exercise-projects.ts';
-import { portBuildId } from '../../common/platform/files/port-copies.ts';
 import { labsFolder } from '../../common/platform/package-paths.ts';
 import { fileIn, type ProjectLanguage } from '../../common/protocol/exercise-languages.ts';
 import type { Text } from '../../common/text/text.ts';
+import { environmentFolder, projectLayouts } from '../../common/workspace/exercise-projects.ts';
+import { portBuildId } from '../../common/workspace/port-copies.ts';
 import { buildCached } from '../../engine/toolchains/build.ts';
 import type { Build } from '../../engine/toolchains/builders.ts';
 import type { PythonChoice } from '../../engine/toolchains/find-python.ts';

@@ -3,19 +3,14 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { mkdir, rm, stat } from 'node:fs/promises';
 import { dirname, extname, join, resolve } from 'node:path';
-import {
-  exerciseFile,
-  exerciseFolder,
-  languageFile,
-  projectFolder,
-} from '../../common/platform/files/exercise-paths.ts';
-import { projectLayouts } from '../../common/platform/files/exercise-projects.ts';
 import { createFile, replaceFile } from '../../common/platform/files/write-atomically.ts';
-import { extensionOf } from '../../common/platform/programming-languages.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
 import { type ExerciseLanguage, exerciseLanguages } from '../../common/protocol/exercise-languages.ts';
 import { HumanError, notWritable } from '../../common/text/errors.ts';
 import { type Language, text } from '../../common/text/text.ts';
+import { exerciseFile, exerciseFolder, languageFile, projectFolder } from '../../common/workspace/exercise-paths.ts';
+import { projectLayouts } from '../../common/workspace/exercise-projects.ts';
+import { extensionOf } from '../../common/workspace/programming-languages.ts';
 import { backUp } from './back-up.ts';
 import { commentsIn } from './comment-language.ts';
 import { refreshTypes } from './install-types.ts';

@@ -1,8 +1,8 @@
 /** Reads and writes a workspace's progress in the exercises. */
 import { join } from 'node:path';
-import { exerciseFolder } from '../../common/platform/files/exercise-paths.ts';
 import { serialQueue } from '../../common/platform/serial-queue.ts';
 import type { HumanError } from '../../common/text/errors.ts';
+import { exerciseFolder } from '../../common/workspace/exercise-paths.ts';
 import { type LabProgress, type Progress, untouched } from './progress.ts';
 import { exerciseFormat } from './progress-formats.ts';
 import { changeProgress } from './stored-progress.ts';

@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { oldestJava } from '../../common/platform/executables/find-java.ts';
-import { environmentFolder } from '../../common/platform/files/exercise-projects.ts';
 import type { ProjectLanguage } from '../../common/protocol/exercise-languages.ts';
+import { environmentFolder } from '../../common/workspace/exercise-projects.ts';
 import { javaLibrariesUsedBy, mavenCoordinates, pinnedFile } from '../../engine/toolchains/pinned-libraries.ts';
 
 /**

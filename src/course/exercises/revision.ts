@@ -2,10 +2,10 @@
 import { createHash } from 'node:crypto';
 import { stat } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
-import { projectInputs, projectOf } from '../../common/platform/files/exercise-projects.ts';
 import { readUserFile } from '../../common/platform/files/size-limits.ts';
 import { decodeSource } from '../../common/platform/files/text-encoding.ts';
-import { isModule, isReadable } from '../../common/platform/programming-languages.ts';
+import { projectInputs, projectOf } from '../../common/workspace/exercise-projects.ts';
+import { isModule, isReadable } from '../../common/workspace/programming-languages.ts';
 
 export interface Revision {
   readonly id: string;

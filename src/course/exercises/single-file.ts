@@ -1,13 +1,13 @@
 /** Writes a project's starter code as one self-contained file, such as `.distributed-lab/redis-lock.py`, for scripts. */
 import { existsSync } from 'node:fs';
 import { extname, join, resolve } from 'node:path';
-import { exerciseFolder } from '../../common/platform/files/exercise-paths.ts';
-import { projectLayouts, projectOf } from '../../common/platform/files/exercise-projects.ts';
-import { withChecksum } from '../../common/platform/files/single-file-starter.ts';
 import { createFile } from '../../common/platform/files/write-atomically.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
 import type { ProjectLanguage } from '../../common/protocol/exercise-languages.ts';
 import { type Language, text } from '../../common/text/text.ts';
+import { exerciseFolder } from '../../common/workspace/exercise-paths.ts';
+import { projectLayouts, projectOf } from '../../common/workspace/exercise-projects.ts';
+import { withChecksum } from '../../common/workspace/single-file-starter.ts';
 import type { ExerciseSources } from './create-exercise.ts';
 import { type StarterProject, starterProject } from './starter-code.ts';
 import { syntaxes } from './starter-syntax.ts';

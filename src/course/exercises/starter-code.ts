@@ -4,9 +4,9 @@
  * implement the protocol. An exercise selects its frames with a line such as `//use redis lock`.
  */
 import { extname, join, parse } from 'node:path';
-import { projectLayouts } from '../../common/platform/files/exercise-projects.ts';
 import { languageOfFile, type ProjectLanguage } from '../../common/protocol/exercise-languages.ts';
 import { type Language, text } from '../../common/text/text.ts';
+import { projectLayouts } from '../../common/workspace/exercise-projects.ts';
 import { commentsIn } from './comment-language.ts';
 import { projectManifests } from './project-manifests.ts';
 import { type Fragment, syntaxes } from './starter-syntax.ts';

@@ -1,7 +1,7 @@
 /** Tracks a session's runs and searches, so that it can cancel them and wait for them to end. */
 
-import { extensionOf, languages } from '../../common/platform/programming-languages.ts';
 import type { HumanError } from '../../common/text/errors.ts';
+import { extensionOf, languages } from '../../common/workspace/programming-languages.ts';
 import type { Code } from '../lookup.ts';
 
 export interface TaskOptions {

@@ -3,13 +3,13 @@
 import { isAbsolute } from 'node:path';
 import { readAsItRan } from '../../common/history/source-copies.ts';
 import { decodeSource } from '../../common/platform/files/text-encoding.ts';
-import { isReadable } from '../../common/platform/programming-languages.ts';
 import type { History, RunHeader, SourceLine } from '../../common/protocol/history.ts';
 import type { SharedFile } from '../../common/protocol/shared-run.ts';
 import type { Position } from '../../common/protocol/step/step-state.ts';
 import { registerSource } from '../../common/redaction/process-secrets.ts';
 import { text } from '../../common/text/text.ts';
 import type { CallSite } from '../../common/verdicts/call-stack.ts';
+import { isReadable } from '../../common/workspace/programming-languages.ts';
 import { documentPath, readDocument } from '../documents/read-document.ts';
 
 /** The locations to search for source files. */

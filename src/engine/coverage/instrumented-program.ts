@@ -6,9 +6,9 @@ import { readUserFileSync } from '../../common/platform/files/size-limits.ts';
 import { decodeSource } from '../../common/platform/files/text-encoding.ts';
 import { clientSourceFile } from '../../common/platform/node/stack-trace.ts';
 import { typeScriptHooks } from '../../common/platform/package-paths.ts';
-import { isModule } from '../../common/platform/programming-languages.ts';
 import type { InstrumentedSource, InstrumentedSources, StripModule } from '../../common/protocol/coverage-probes.ts';
 import type { SourceLine } from '../../common/protocol/history.ts';
+import { isModule } from '../../common/workspace/programming-languages.ts';
 import type { Probe } from './instrument.ts';
 
 /** A branch and its source line. `file` has the same form as in a history. */

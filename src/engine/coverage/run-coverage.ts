@@ -1,5 +1,5 @@
 /** The branches of the code under test that one run executed. */
-import { isModule } from '../../common/platform/programming-languages.ts';
+import { isModule } from '../../common/workspace/programming-languages.ts';
 import { sourceRootOf } from '../processes/client-config.ts';
 import type { ProcessLayout } from '../processes/process-spec.ts';
 import { type Branch, type InstrumentedProgram, instrumentProgram } from './instrumented-program.ts';

@@ -2,8 +2,8 @@
 
 import type { Interval } from '../../common/run-model/fault-intervals.ts';
 import { endOf, isCall } from '../../common/run-model/operations.ts';
+import { formatTimes } from '../../common/text/formatting.ts';
 import { type Text, text } from '../../common/text/text.ts';
-import { formatTimes } from '../checkers/core/message-formatting.ts';
 import { type Evidence, linkFaults, type Reaction, wasKilled } from './evidence.ts';
 import { activityText, commandText, exchangeText, listOf, phrase, quote, sentences } from './phrases.ts';
 import { type Command, following, hasFailed, isBackground, isBoundary, isChange, isRead } from './trace.ts';

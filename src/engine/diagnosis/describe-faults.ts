@@ -6,8 +6,8 @@ import type { RunModel } from '../../common/run-model/run-model.ts';
 import { clientsOf } from '../../common/run-model/run-queries.ts';
 import { serverName } from '../../common/servers/server-kinds.ts';
 import { formatDuration } from '../../common/text/duration.ts';
+import { formatTimes } from '../../common/text/formatting.ts';
 import { type Text, text } from '../../common/text/text.ts';
-import { formatTimes } from '../checkers/core/message-formatting.ts';
 import { phrase, quote, sentences } from './phrases.ts';
 import { nameOf } from './trace.ts';
 

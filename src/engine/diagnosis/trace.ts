@@ -11,7 +11,7 @@ import { rowCountOf } from '../../common/run-model/sql-commands.ts';
 import { type Analysis, analyzeCommand, isStatement } from '../../common/sql/analyze.ts';
 import { countsRows } from '../../common/sql/predicates.ts';
 import { sqlRole } from '../../common/sql/roles.ts';
-import { commandPhrase } from '../checkers/core/message-formatting.ts';
+import { commandPhrase } from '../../common/verdicts/display-names.ts';
 
 /** A command without the data of a particular run. */
 export interface CommandShape {

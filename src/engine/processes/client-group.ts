@@ -1,11 +1,11 @@
 /** Starts and stops a run's client processes as a group, and forwards their messages to the recorder. */
 
 import { randomBytes } from 'node:crypto';
-import { isModule } from '../../common/platform/programming-languages.ts';
 import type { FromClient, HeldCommand } from '../../common/protocol/client-messages.ts';
 import type { SourceLine } from '../../common/protocol/history.ts';
 import { HumanError } from '../../common/text/errors.ts';
 import { text } from '../../common/text/text.ts';
+import { isModule } from '../../common/workspace/programming-languages.ts';
 import type { Address } from '../../servers/network/link.ts';
 import { PendingOperations } from '../recording/pending-operations.ts';
 import type { Recorder } from '../recording/recorder.ts';

@@ -1,7 +1,7 @@
 /** Allocates a run's client processes, and kills them or returns them to a pool afterward. */
 
 import { randomBytes } from 'node:crypto';
-import { isModule } from '../../common/platform/programming-languages.ts';
+import { isModule } from '../../common/workspace/programming-languages.ts';
 import type { LoadOptions } from './client-config.ts';
 import { ClientProcess } from './client-process.ts';
 import { killOrphanProcesses, markVariable } from './orphan-processes.ts';

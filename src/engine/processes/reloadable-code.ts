@@ -2,7 +2,7 @@
 
 import { readUserFile } from '../../common/platform/files/size-limits.ts';
 import { decodeSource } from '../../common/platform/files/text-encoding.ts';
-import { isModule } from '../../common/platform/programming-languages.ts';
+import { isModule } from '../../common/workspace/programming-languages.ts';
 
 /** Built-in Node modules that keep no state between uses. */
 const stateless = /^(node:)?(assert(\/strict)?|crypto|events|os|perf_hooks|timers(\/promises)?|util)$/;

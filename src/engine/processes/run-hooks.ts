@@ -1,8 +1,8 @@
 /** Prepares the driver hooks for a run's programs, and owns the folder in which the programs report source lines. */
 
 import { removeFolder, temporaryFolder } from '../../common/platform/processes/owned-resources.ts';
-import { commandOf, isModule } from '../../common/platform/programming-languages.ts';
 import type { ProgramHooks } from '../../common/protocol/client-messages.ts';
+import { commandOf, isModule } from '../../common/workspace/programming-languages.ts';
 import { installProgramHooks } from '../../servers/driver-hooks/program-hooks.ts';
 import type { ProcessOptions } from './process-allocator.ts';
 import type { ProcessSpec } from './process-spec.ts';

@@ -1,7 +1,7 @@
 /** Expands each of a workload's fault cases into planned faults, one per applicable injection point. */
 
 import { type FaultCaseId, faultCases, faultKindOf } from '../../common/faults/faults.ts';
-import { isModule } from '../../common/platform/programming-languages.ts';
+import { isModule } from '../../common/workspace/programming-languages.ts';
 import type { FaultEnd, PlannedFault } from './fault-schedule.ts';
 import { hasEffect, type InjectionPoint, type PointFilter } from './injection-points.ts';
 import type { Trigger } from './triggers.ts';

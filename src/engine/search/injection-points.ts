@@ -1,6 +1,5 @@
 /** Finds the injection points in a client's code: before an operation's first command, and after each response. */
 
-import { isModule } from '../../common/platform/programming-languages.ts';
 import type { Boundary } from '../../common/protocol/client-messages.ts';
 import type { HistoryEvent, Invoke, SourceLine, Unrecorded } from '../../common/protocol/history.ts';
 import {
@@ -13,7 +12,8 @@ import type { Interval } from '../../common/run-model/fault-intervals.ts';
 import { possibleErrors, type ServerErrorCode } from '../../common/servers/server-errors.ts';
 import { analyzeCommand, isStatement } from '../../common/sql/analyze.ts';
 import { statementPhrase } from '../../common/sql/predicates.ts';
-import { commandName, commandPhrase } from '../checkers/core/message-formatting.ts';
+import { commandName, commandPhrase } from '../../common/verdicts/display-names.ts';
+import { isModule } from '../../common/workspace/programming-languages.ts';
 
 /** The prefix of commands that call another process. */
 const callPrefix = 'call ';

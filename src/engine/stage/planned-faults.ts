@@ -1,7 +1,7 @@
 /** Tracks the faults that a scene can inject only if the code under test sends a particular command. */
 
 import { type Text, text } from '../../common/text/text.ts';
-import { commandName } from '../checkers/core/message-formatting.ts';
+import { commandName } from '../../common/verdicts/display-names.ts';
 import type { CrashPoint, CrashPointFilter } from './crash-point.ts';
 
 export class PlannedFaults {

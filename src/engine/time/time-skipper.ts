@@ -5,9 +5,9 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { readUserFile } from '../../common/platform/files/size-limits.ts';
 import { decodeSource } from '../../common/platform/files/text-encoding.ts';
-import { isModule } from '../../common/platform/programming-languages.ts';
 import { serialQueue } from '../../common/platform/serial-queue.ts';
 import { wholeSystem } from '../../common/protocol/time-skips.ts';
+import { isModule } from '../../common/workspace/programming-languages.ts';
 import { servers as definitions } from '../../servers/registry.ts';
 import { ExternalNode } from '../../servers/runtimes/external/external-runtime.ts';
 import type { ActiveFaults } from '../faults/active-faults.ts';

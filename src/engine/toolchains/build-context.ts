@@ -2,7 +2,7 @@
 
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { commandFile } from '../../common/platform/programming-languages.ts';
+import { commandFile } from '../../common/workspace/programming-languages.ts';
 
 /**
  * Runs a program in the build folder.

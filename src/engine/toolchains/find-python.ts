@@ -4,10 +4,10 @@ import { access, stat } from 'node:fs/promises';
 import { basename, dirname, join, posix, resolve, sep, win32 } from 'node:path';
 import { outputOf } from '../../common/platform/executables/find-executable.ts';
 import { toolchainHint } from '../../common/platform/executables/toolchains.ts';
-import { folderName, legacyFolderName } from '../../common/platform/files/exercise-paths.ts';
 import { userPath } from '../../common/platform/files/user-path.ts';
 import { HumanError } from '../../common/text/errors.ts';
 import { text } from '../../common/text/text.ts';
+import { folderName, legacyFolderName } from '../../common/workspace/exercise-paths.ts';
 
 export interface PythonChoice {
   /** `distributedLab.pythonPath`: an interpreter, a virtual environment or a command on the PATH. */

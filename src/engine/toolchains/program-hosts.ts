@@ -5,7 +5,7 @@
 import { readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { Jdk } from '../../common/platform/executables/find-java.ts';
-import { librariesFolder } from '../../common/platform/package-paths.ts';
+import { hostsFolder } from '../../common/platform/package-paths.ts';
 import { buildCached } from './build.ts';
 import type { Build } from './builders.ts';
 import { compileJava } from './java/compile-java.ts';
@@ -34,12 +34,12 @@ export function canShareJvm(source: string): boolean {
 /** Returns the folder of the compiled `ProgramHost.java`. */
 export async function buildJavaHost(tool: Jdk, signal: AbortSignal): Promise<string> {
   const name = 'ProgramHost.java';
-  const files = new Map([[name, await readFile(join(librariesFolder, 'java', name), 'utf8')]]);
+  const files = new Map([[name, await readFile(join(hostsFolder, 'java', name), 'utf8')]]);
   const build: Build = (context) => compileJava(context, [name], '', []);
   return dirname(await buildCached({ id: 'host', name, files, tool, build }, () => {}, signal));
 }
 
-export const forkServer: string = join(librariesFolder, 'python', 'fork_server.py');
+export const forkServer: string = join(hostsFolder, 'python', 'fork_server.py');
 
 /**
  * Returns whether Python code can run in a forked process. It must not start processes of its own, which could outlive

@@ -5,14 +5,14 @@
  */
 import { basename, extname, join } from 'node:path';
 import { findJava } from '../../common/platform/executables/find-java.ts';
-import { projectOf } from '../../common/platform/files/exercise-projects.ts';
 import { readUserFile } from '../../common/platform/files/size-limits.ts';
 import { decodeSource, encodingOf, guessEncoding, notUtf8 } from '../../common/platform/files/text-encoding.ts';
-import { extensionOf, isReadable, languages } from '../../common/platform/programming-languages.ts';
 import { serialQueue } from '../../common/platform/serial-queue.ts';
 import { registerSource } from '../../common/redaction/process-secrets.ts';
 import { HumanError } from '../../common/text/errors.ts';
 import { type Text, text } from '../../common/text/text.ts';
+import { projectOf } from '../../common/workspace/exercise-projects.ts';
+import { extensionOf, isReadable, languages } from '../../common/workspace/programming-languages.ts';
 import { buildCached, programOfCommand } from './build.ts';
 import { writeCommand } from './build-context.ts';
 import { type Build, builders, clientJdk } from './builders.ts';

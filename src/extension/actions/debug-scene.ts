@@ -2,10 +2,10 @@
  * Runs a scene on the learner's code with the debugger attached to one client. A breakpoint pauses only that client.
  */
 import * as vscode from 'vscode';
-import { isModule } from '../../common/platform/programming-languages.ts';
 import { mine } from '../../common/protocol/client-ids.ts';
 import { HumanError } from '../../common/text/errors.ts';
 import { text } from '../../common/text/text.ts';
+import { isModule } from '../../common/workspace/programming-languages.ts';
 import { localize } from '../ui/notifications.ts';
 import type { Host, Target } from './host.ts';
 import { resolveScene } from './lab-actions.ts';

@@ -1,6 +1,6 @@
 /** Switches an exercise to another programming language, and sets up new projects. */
 import * as vscode from 'vscode';
-import { projectOf } from '../../common/platform/files/exercise-projects.ts';
+import { projectOf } from '../../common/workspace/exercise-projects.ts';
 import { adviseOnCompletion } from '../exercises/completion-advice.ts';
 import { languagesOf, pickLanguage } from '../exercises/language-choice.ts';
 import { localize } from '../ui/notifications.ts';

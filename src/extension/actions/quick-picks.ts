@@ -5,12 +5,12 @@ import { codeChoices, offeredChoices } from '../../common/course/client-choices.
 import { cardsOf } from '../../common/course/lab-cards.ts';
 import { sceneTitle } from '../../common/course/lesson-steps.ts';
 import { byTrack, trackTitles } from '../../common/course/tracks.ts';
-import { exerciseFile } from '../../common/platform/files/exercise-paths.ts';
 import type { LabInfo, SceneInfo } from '../../common/protocol/catalogue.ts';
 import { mine } from '../../common/protocol/client-ids.ts';
 import type { Learning } from '../../common/protocol/lesson-progress.ts';
 import type { ChallengeInfo } from '../../common/protocol/step/step-state.ts';
 import { type Text, text } from '../../common/text/text.ts';
+import { exerciseFile } from '../../common/workspace/exercise-paths.ts';
 import type { WindowSession } from '../labs/window-session.ts';
 import { localize } from '../ui/notifications.ts';
 import { challengeLine, courseLine, joined } from '../views/course-progress.ts';

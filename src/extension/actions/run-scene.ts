@@ -2,13 +2,13 @@
 import * as vscode from 'vscode';
 import { type LessonPlace, languageAt } from '../../common/course/lesson-code.ts';
 import { libraryIn } from '../../common/course/library-list.ts';
-import { extensionOf, isModule } from '../../common/platform/programming-languages.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
 import { mine } from '../../common/protocol/client-ids.ts';
 import { exerciseLanguages } from '../../common/protocol/exercise-languages.ts';
 import { CompileError, reportOf } from '../../common/text/errors.ts';
 import { joinSentences, text } from '../../common/text/text.ts';
 import { headlineOf } from '../../common/verdicts/headline.ts';
+import { extensionOf, isModule } from '../../common/workspace/programming-languages.ts';
 import { codeLanguage, setToolchainFailure } from '../editor/code-language.ts';
 import { commands, contexts } from '../manifest-ids.ts';
 import type { LabRequest, LabRequestOptions } from '../processes/lab-process.ts';

@@ -2,10 +2,10 @@
 
 import { resolve } from 'node:path';
 import * as vscode from 'vscode';
-import { acceptProposals, describeAcceptance } from '../../break-my-service/service-file/accept.ts';
-import { editJson } from '../../break-my-service/service-file/edit.ts';
-import { proposalsOf } from '../../break-my-service/service-file/invariant-lists.ts';
-import { type App, parseApp } from '../../break-my-service/service-file/read.ts';
+import { acceptProposals, describeAcceptance } from '../../break-my-service/setup/service-file/accept.ts';
+import { editJson } from '../../break-my-service/setup/service-file/edit.ts';
+import { proposalsOf } from '../../break-my-service/setup/service-file/invariant-lists.ts';
+import { type App, parseApp } from '../../break-my-service/setup/service-file/read.ts';
 import { saveIfDirty } from '../editor/save-documents.ts';
 import { localize } from '../ui/notifications.ts';
 import { chooseServiceFile, type Target } from './service-files.ts';

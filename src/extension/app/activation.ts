@@ -1,6 +1,6 @@
 /** Registers the entry points of Break My Service. The implementation is loaded on first use. */
 import * as vscode from 'vscode';
-import { folderName } from '../../common/platform/files/exercise-paths.ts';
+import { folderName } from '../../common/workspace/exercise-paths.ts';
 import type { Host } from '../actions/host.ts';
 import type { LazyInspector } from '../inspector/activation.ts';
 import { type AppCommand, appCommands } from '../manifest-ids.ts';

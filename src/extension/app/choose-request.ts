@@ -2,10 +2,10 @@
 
 import { dirname } from 'node:path';
 import * as vscode from 'vscode';
-import { isCurl, readCurl } from '../../break-my-service/service-file/requests/curl.ts';
-import { environmentNames, readHttpFile } from '../../break-my-service/service-file/requests/http-file.ts';
-import { importHttpRequest } from '../../break-my-service/service-file/requests/http-request.ts';
-import { type ImportedRequest, requestLabel } from '../../break-my-service/service-file/requests/request.ts';
+import { isCurl, readCurl } from '../../break-my-service/setup/init/requests/curl.ts';
+import { environmentNames, readHttpFile } from '../../break-my-service/setup/init/requests/http-file.ts';
+import { importHttpRequest } from '../../break-my-service/setup/init/requests/http-request.ts';
+import { type ImportedRequest, requestLabel } from '../../break-my-service/setup/init/requests/request.ts';
 import { within } from '../../common/platform/timeouts.ts';
 import { reportOf } from '../../common/text/errors.ts';
 import { text } from '../../common/text/text.ts';

@@ -1,7 +1,7 @@
 /** The commands of Break My Service. */
 import * as v from 'valibot';
 import * as vscode from 'vscode';
-import { type App, readApp } from '../../break-my-service/service-file/read.ts';
+import { type App, readApp } from '../../break-my-service/setup/service-file/read.ts';
 import { appTitle } from '../../common/course/service-lab-info.ts';
 import { serialQueue } from '../../common/platform/serial-queue.ts';
 import type { AppJob, JobResult } from '../../common/protocol/app/process-messages.ts';

@@ -1,8 +1,8 @@
 /** Shows an error from Break My Service with its position in the service file, or with the program's output. */
 import { resolve } from 'node:path';
 import * as vscode from 'vscode';
-import { editJsonFile } from '../../break-my-service/service-file/edit.ts';
-import { readApp, suggestRoot } from '../../break-my-service/service-file/read.ts';
+import { editJsonFile } from '../../break-my-service/setup/service-file/edit.ts';
+import { readApp, suggestRoot } from '../../break-my-service/setup/service-file/read.ts';
 import { printableLines } from '../../common/redaction/control-characters.ts';
 import { type ErrorReport, errorOf } from '../../common/text/errors.ts';
 import { joinSentences, text } from '../../common/text/text.ts';

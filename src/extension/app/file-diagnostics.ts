@@ -1,7 +1,7 @@
 /** Reports the mistakes in open service files as the user types. */
 import * as vscode from 'vscode';
-import { AppFileError } from '../../break-my-service/service-file/app-file-error.ts';
-import { parseApp } from '../../break-my-service/service-file/read.ts';
+import { AppFileError } from '../../break-my-service/setup/service-file/app-file-error.ts';
+import { parseApp } from '../../break-my-service/setup/service-file/read.ts';
 import { maxBytes } from '../../common/platform/files/size-limits.ts';
 import { text } from '../../common/text/text.ts';
 import { onLanguageChange } from '../ui/display-language.ts';

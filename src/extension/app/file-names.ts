@@ -1,5 +1,5 @@
 /** Recognizes the files of Break My Service. This module is loaded at activation, so it imports no schemas. */
-import { folderName } from '../../common/platform/files/exercise-paths.ts';
+import { folderName } from '../../common/workspace/exercise-paths.ts';
 
 export const testsFolderName = 'app-tests';
 export const testsGlob: string = `**/${folderName}/${testsFolderName}`;

@@ -1,7 +1,7 @@
 /** The actions above the scenarios and the proposed invariants of a service file. */
 import * as vscode from 'vscode';
-import { proposalsOf } from '../../break-my-service/service-file/invariant-lists.ts';
-import { type App, parseApp } from '../../break-my-service/service-file/read.ts';
+import { proposalsOf } from '../../break-my-service/setup/service-file/invariant-lists.ts';
+import { type App, parseApp } from '../../break-my-service/setup/service-file/read.ts';
 import { type JsonPath, offsetOf } from '../../common/history/json-position.ts';
 import { maxBytes } from '../../common/platform/files/size-limits.ts';
 import { type Text, text } from '../../common/text/text.ts';

@@ -2,12 +2,12 @@
 import { existsSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import * as vscode from 'vscode';
-import { toPlainJson } from '../../break-my-service/service-file/json-file.ts';
-import { type Question, withAnswers } from '../../break-my-service/service-file/project/choices.ts';
-import { readAppSource } from '../../break-my-service/service-file/read.ts';
-import { addScenario, describeAddition } from '../../break-my-service/service-file/requests/scenario.ts';
-import { scaffoldApp } from '../../break-my-service/service-file/scaffold.ts';
-import { defaultAppFile } from '../../break-my-service/service-file/schema.ts';
+import { type Question, withAnswers } from '../../break-my-service/setup/init/project/choices.ts';
+import { addScenario, describeAddition } from '../../break-my-service/setup/init/requests/scenario.ts';
+import { scaffoldApp } from '../../break-my-service/setup/init/scaffold.ts';
+import { toPlainJson } from '../../break-my-service/setup/service-file/json-file.ts';
+import { readAppSource } from '../../break-my-service/setup/service-file/read.ts';
+import { defaultAppFile } from '../../break-my-service/setup/service-file/schema.ts';
 import { offsetOf, positionOf } from '../../common/history/json-position.ts';
 import { HumanError } from '../../common/text/errors.ts';
 import { type Text, text } from '../../common/text/text.ts';

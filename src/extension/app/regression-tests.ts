@@ -1,8 +1,8 @@
 /** Lists the saved regression tests in the Test Explorer and replays them. */
 import { basename, resolve } from 'node:path';
 import * as vscode from 'vscode';
-import { readApp } from '../../break-my-service/service-file/read.ts';
-import { listTests, portablePath, readTest } from '../../break-my-service/service-file/saved-tests.ts';
+import { readApp } from '../../break-my-service/setup/service-file/read.ts';
+import { listTests, portablePath, readTest } from '../../break-my-service/setup/service-file/saved-tests.ts';
 import { appTitle } from '../../common/course/service-lab-info.ts';
 import { serialQueue } from '../../common/platform/serial-queue.ts';
 import type { AppTest } from '../../common/protocol/app/cases.ts';

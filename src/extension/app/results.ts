@@ -2,8 +2,8 @@
 import { resolve } from 'node:path';
 import * as v from 'valibot';
 import * as vscode from 'vscode';
-import { type App, readApp } from '../../break-my-service/service-file/read.ts';
-import { storedName } from '../../break-my-service/service-file/scenario-names.ts';
+import { type App, readApp } from '../../break-my-service/setup/service-file/read.ts';
+import { storedName } from '../../break-my-service/setup/service-file/scenario-names.ts';
 import { appLabInfo } from '../../common/course/service-lab-info.ts';
 import { offsetOf, positionOf } from '../../common/history/json-position.ts';
 import { readHistory } from '../../common/history/read.ts';

@@ -1,9 +1,9 @@
 /** Finds the workspace's service files, and prompts for the file and the scenarios to test. */
 import * as v from 'valibot';
 import * as vscode from 'vscode';
-import type { App } from '../../break-my-service/service-file/read.ts';
-import { requestLabel } from '../../break-my-service/service-file/requests/request.ts';
-import { portablePath } from '../../break-my-service/service-file/saved-tests.ts';
+import { requestLabel } from '../../break-my-service/setup/init/requests/request.ts';
+import type { App } from '../../break-my-service/setup/service-file/read.ts';
+import { portablePath } from '../../break-my-service/setup/service-file/saved-tests.ts';
 import { maxBytes, readUserFile } from '../../common/platform/files/size-limits.ts';
 import { decodeSource } from '../../common/platform/files/text-encoding.ts';
 import { HumanError } from '../../common/text/errors.ts';

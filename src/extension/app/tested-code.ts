@@ -2,7 +2,7 @@
 import { statSync } from 'node:fs';
 import { isAbsolute, relative, sep } from 'node:path';
 import type * as vscode from 'vscode';
-import type { App } from '../../break-my-service/service-file/read.ts';
+import type { App } from '../../break-my-service/setup/service-file/read.ts';
 import { onSourceChange, unsavedText } from '../exercises/source-changes.ts';
 
 /** Hidden folders, dependencies, build output, logs, histories, temporary files and other service files. */

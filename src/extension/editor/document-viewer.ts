@@ -3,12 +3,12 @@
 import { isAbsolute, join, resolve } from 'node:path';
 import * as vscode from 'vscode';
 import { clientFile } from '../../common/course/client-choices.ts';
-import { isReadable } from '../../common/platform/programming-languages.ts';
 import { serialQueue } from '../../common/platform/serial-queue.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
 import type { ExerciseLanguage } from '../../common/protocol/exercise-languages.ts';
 import type { SourceLine } from '../../common/protocol/history.ts';
 import type { SharedFile } from '../../common/protocol/shared-run.ts';
+import { isReadable } from '../../common/workspace/programming-languages.ts';
 import { documentPath, isDocument, readDocument, unknownFile } from '../../course/documents/read-document.ts';
 import { manualPath } from '../../course/documents/read-manual.ts';
 import { scheme } from '../manifest-ids.ts';

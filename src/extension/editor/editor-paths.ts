@@ -4,9 +4,9 @@
  */
 import { realpathSync } from 'node:fs';
 import { isAbsolute, join, relative, sep } from 'node:path';
-import { exerciseFolder } from '../../common/platform/files/exercise-paths.ts';
 import type { History } from '../../common/protocol/history.ts';
 import { mapFiles } from '../../common/redaction/source-paths.ts';
+import { exerciseFolder } from '../../common/workspace/exercise-paths.ts';
 import { yieldingMap } from '../../course/sharing/yielding-map.ts';
 
 /**

@@ -1,8 +1,8 @@
 /** The Check, Run, Debug, Hint and Language code lenses in an exercise. */
 import * as vscode from 'vscode';
-import { folderName, legacyFolderName } from '../../common/platform/files/exercise-paths.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
 import { exerciseLanguages, languageOfFile } from '../../common/protocol/exercise-languages.ts';
+import { folderName, legacyFolderName } from '../../common/workspace/exercise-paths.ts';
 import { commands } from '../manifest-ids.ts';
 import { localize } from '../ui/notifications.ts';
 import type { ExerciseFiles } from './exercise-files.ts';

@@ -1,7 +1,7 @@
 /** Suggests what the editor needs to offer completion in a new exercise project. */
 import * as vscode from 'vscode';
-import { environmentPython, type Project } from '../../common/platform/files/exercise-projects.ts';
 import { exerciseLanguages, type ProjectLanguage } from '../../common/protocol/exercise-languages.ts';
+import { environmentPython, type Project } from '../../common/workspace/exercise-projects.ts';
 import { selectPython } from '../settings/python-interpreter.ts';
 import { localize, offerCommand } from '../ui/notifications.ts';
 

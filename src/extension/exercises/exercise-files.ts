@@ -2,13 +2,13 @@
 import { existsSync } from 'node:fs';
 import { sep } from 'node:path';
 import * as vscode from 'vscode';
-import { exerciseFile, labOfPath } from '../../common/platform/files/exercise-paths.ts';
-import { projectOf } from '../../common/platform/files/exercise-projects.ts';
 import { serialQueue } from '../../common/platform/serial-queue.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
 import type { ExerciseLanguage } from '../../common/protocol/exercise-languages.ts';
 import { HumanError } from '../../common/text/errors.ts';
 import { text } from '../../common/text/text.ts';
+import { exerciseFile, labOfPath } from '../../common/workspace/exercise-paths.ts';
+import { projectOf } from '../../common/workspace/exercise-projects.ts';
 import type { EnsuredExercise, ExerciseSources } from '../../course/exercises/create-exercise.ts';
 import { saveIfDirty } from '../editor/save-documents.ts';
 import { localFolders } from '../settings/current-settings.ts';

@@ -2,10 +2,10 @@
 import { existsSync } from 'node:fs';
 import { relative } from 'node:path';
 import * as vscode from 'vscode';
-import { exerciseFile } from '../../common/platform/files/exercise-paths.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
 import { type ExerciseLanguage, exerciseLanguages } from '../../common/protocol/exercise-languages.ts';
 import { cancelledError } from '../../common/text/errors.ts';
+import { exerciseFile } from '../../common/workspace/exercise-paths.ts';
 import { preferLanguage, preferredLanguage } from '../editor/code-language.ts';
 import { commands } from '../manifest-ids.ts';
 import { localize, offerCommand } from '../ui/notifications.ts';

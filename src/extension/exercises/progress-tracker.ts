@@ -1,10 +1,10 @@
 /** Stores the learner's progress in the workspace, and publishes the part that applies to the current code. */
 import * as vscode from 'vscode';
-import { exerciseFile, labOfPath } from '../../common/platform/files/exercise-paths.ts';
 import { serialQueue } from '../../common/platform/serial-queue.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
 import type { ExerciseCheck, ExerciseProgress } from '../../common/protocol/panel-messages.ts';
 import { cancelledError } from '../../common/text/errors.ts';
+import { exerciseFile, labOfPath } from '../../common/workspace/exercise-paths.ts';
 import type { LabProgress } from '../../course/exercises/progress.ts';
 import type { ProgressFile } from '../../course/exercises/progress-file.ts';
 import type { WindowSession } from '../labs/window-session.ts';

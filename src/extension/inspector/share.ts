@@ -1,6 +1,6 @@
 /** Saves an inspection as a page that opens in any browser. */
 import * as vscode from 'vscode';
-import { registerProjectSecrets } from '../../break-my-service/service-file/project/project-secrets.ts';
+import { registerProjectSecrets } from '../../break-my-service/setup/init/project/project-secrets.ts';
 import type { Inspection } from '../../common/protocol/inspector/state.ts';
 import { HumanError } from '../../common/text/errors.ts';
 import { text } from '../../common/text/text.ts';

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
-import { exerciseFile, exerciseFolder } from '../../common/platform/files/exercise-paths.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
+import { exerciseFile, exerciseFolder } from '../../common/workspace/exercise-paths.ts';
 import { localFolders } from '../settings/current-settings.ts';
 
 /** Returns the labs whose exercise exists in a workspace folder. */

@@ -2,9 +2,9 @@
 import { readdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import * as vscode from 'vscode';
-import { folderName } from '../../common/platform/files/exercise-paths.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
 import type { WorkspaceLabs as Found } from '../../common/protocol/lab-process-messages.ts';
+import { folderName } from '../../common/workspace/exercise-paths.ts';
 import { testsFolderName } from '../app/file-names.ts';
 import type { LabProcess } from '../processes/lab-process.ts';
 import { localFolders } from '../settings/current-settings.ts';

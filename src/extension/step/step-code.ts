@@ -1,7 +1,8 @@
 /** Builds the code that runs in step mode, once for each revision. */
-import { exerciseFile } from '../../common/platform/files/exercise-paths.ts';
+
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
 import { mine } from '../../common/protocol/client-ids.ts';
+import { exerciseFile } from '../../common/workspace/exercise-paths.ts';
 import { readRevision } from '../../course/exercises/revision.ts';
 import type { Host } from '../actions/host.ts';
 import { prepareClient, prepareExercise } from '../actions/run-scene.ts';

@@ -2,13 +2,13 @@
 import * as vscode from 'vscode';
 import { isCurrentFailure } from '../../common/course/exercise-results.ts';
 import { sceneTitle } from '../../common/course/lesson-steps.ts';
-import { exerciseFile } from '../../common/platform/files/exercise-paths.ts';
 import { serialQueue } from '../../common/platform/serial-queue.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
 import { mine } from '../../common/protocol/client-ids.ts';
 import { redactedReport } from '../../common/redaction/error-reports.ts';
 import { cancelledError } from '../../common/text/errors.ts';
 import type { Text } from '../../common/text/text.ts';
+import { exerciseFile } from '../../common/workspace/exercise-paths.ts';
 import { debugScene } from '../actions/debug-scene.ts';
 import type { Host } from '../actions/host.ts';
 import { onExerciseSaved } from '../actions/run-on-save.ts';

@@ -1,7 +1,7 @@
 /** Keeps the status bar item and the context keys for `when` clauses in sync with the session. */
 import * as vscode from 'vscode';
 import { isChecking } from '../../common/course/exercise-results.ts';
-import { legacyFolderName } from '../../common/platform/files/exercise-paths.ts';
+import { legacyFolderName } from '../../common/workspace/exercise-paths.ts';
 import type { Host } from '../actions/host.ts';
 import { fixPassed } from '../labs/walkthrough.ts';
 import type { WindowSession } from '../labs/window-session.ts';

@@ -1,8 +1,8 @@
 /** Clients, time units and limits that the Redis and ZooKeeper trackers share. */
 
-import { isModule } from '../../common/platform/programming-languages.ts';
 import type { Waiter } from '../../common/protocol/inspector/records.ts';
 import { callSiteOf } from '../../common/verdicts/call-stack.ts';
+import { isModule } from '../../common/workspace/programming-languages.ts';
 import type { Command, Connection, TrafficSink } from '../traffic.ts';
 
 export const millisecond = 1e6;

@@ -1,11 +1,11 @@
 /** States what a run meant for a customer's payment, order and shipment. */
 
 import type { ComparedValue } from '../../common/protocol/run-summary.ts';
+import { formatTimes } from '../../common/text/formatting.ts';
 import { type Text, text } from '../../common/text/text.ts';
 import { type CheckedRun, type Explanation, firstMatch, type Summarizer } from '../../course/summarize-run.ts';
 import { compared, none } from '../../course/workloads/summaries/compared-values.ts';
 import { orderName } from '../../course/workloads/summaries/customer-orders.ts';
-import { formatTimes } from '../../engine/checkers/core/message-formatting.ts';
 import { maxAttempts } from './retry-checker.ts';
 import { explainDisagreement, explainDuplicate, explainRetries, explainUnshipped } from './summaries/failures.ts';
 import { passRules, unguardedShipment } from './summaries/passes.ts';

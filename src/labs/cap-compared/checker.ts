@@ -4,13 +4,13 @@ import type { HistoryEvent } from '../../common/protocol/history.ts';
 import { cachedByHistory } from '../../common/run-model/history-indexes.ts';
 import type { Completed } from '../../common/run-model/operations.ts';
 import { runModelOf } from '../../common/run-model/run-model.ts';
+import { formatList } from '../../common/text/formatting.ts';
 import { joinSentences, type Text, text } from '../../common/text/text.ts';
 import { findImpatientLookup } from '../../course/workloads/registry/lookup-checker.ts';
 import { type Lookup, lookupsOf } from '../../course/workloads/registry/lookup-history.ts';
 import { hasAddress } from '../../course/workloads/registry/registry.ts';
 import { blameLastCommand } from '../../engine/checkers/core/blame.ts';
 import { type CheckResult, inconclusive, passed, violated } from '../../engine/checkers/core/check-result.ts';
-import { formatList } from '../../engine/checkers/core/message-formatting.ts';
 import { systems as all, eureka, type System } from './registries.ts';
 
 const cachedModel = cachedByHistory(runModelOf);

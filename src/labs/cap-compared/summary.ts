@@ -1,5 +1,6 @@
 /** Compares the registries by how each lookup behaved during the partition, not by the product's reputation. */
 
+import { formatList } from '../../common/text/formatting.ts';
 import { joinSentences, type Text, text } from '../../common/text/text.ts';
 import { type Claim, claim, type Summarizer } from '../../course/summarize-run.ts';
 import {
@@ -12,7 +13,6 @@ import {
   noTradeOff,
   readOf,
 } from '../../course/workloads/registry/lookup-context.ts';
-import { formatList } from '../../engine/checkers/core/message-formatting.ts';
 import { lookupsOn } from './checker.ts';
 import { eureka, type System, systems } from './registries.ts';
 

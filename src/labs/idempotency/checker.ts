@@ -3,6 +3,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { HistoryEvent } from '../../common/protocol/history.ts';
 import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
+import { formatTimes } from '../../common/text/formatting.ts';
 import { formatMoney } from '../../common/text/money.ts';
 import { type Text, text } from '../../common/text/text.ts';
 import { totalOf } from '../../course/workloads/summaries/customer-orders.ts';
@@ -15,7 +16,6 @@ import {
   violated,
 } from '../../engine/checkers/core/check-result.ts';
 import { allOf } from '../../engine/checkers/core/combine-checks.ts';
-import { formatTimes } from '../../engine/checkers/core/message-formatting.ts';
 import { findMismatch, tooManyOrders, violationOf } from '../../engine/checkers/core/model/check-model.ts';
 import { checkMoneyConserved } from '../../engine/checkers/transactions/money-conservation.ts';
 import { paymentModel, subjectOf } from './model.ts';

@@ -4,11 +4,11 @@ import { endOf, type Operation, succeeded } from '../../common/run-model/operati
 import { writtenAt } from '../../common/run-model/row-changes.ts';
 import { crashDuring } from '../../common/run-model/run-queries.ts';
 import { sqlOf } from '../../common/run-model/sql-commands.ts';
+import { formatList } from '../../common/text/formatting.ts';
 import { formatMoney } from '../../common/text/money.ts';
 import { text } from '../../common/text/text.ts';
 import { type Claim, claim, type Explanation, lockWaits } from '../../course/summarize-run.ts';
 import { firstSkippedWrite } from '../../course/workloads/summaries/guarding-writes.ts';
-import { formatList } from '../../engine/checkers/core/message-formatting.ts';
 import { recordWithWrites } from '../../engine/diagnosis/operation-reactions.ts';
 import type { Payment } from './charge.ts';
 import { answerOf, type ChargedKey, dataLossBefore, keyCommands, recordsOf } from './charged-keys.ts';

@@ -1,7 +1,7 @@
 /** The task: on each database, the requests behave as if they had run one at a time. */
 import { serverName } from '../../common/servers/server-kinds.ts';
+import { formatList } from '../../common/text/formatting.ts';
 import { type Text, text } from '../../common/text/text.ts';
-import { formatList } from '../../engine/checkers/core/message-formatting.ts';
 import type { Model } from '../../engine/checkers/core/model/model.ts';
 import type { Moment, Situation } from '../../engine/search/workload/situations.ts';
 import type { Input } from '../../engine/search/workload/workload.ts';

@@ -2,6 +2,7 @@
 
 import type { ComparedValue } from '../../common/protocol/run-summary.ts';
 import { lastStates } from '../../common/run-model/row-changes.ts';
+import { formatTimes } from '../../common/text/formatting.ts';
 import { type Text, text } from '../../common/text/text.ts';
 import type { Evidence, Explanation, Summarizer } from '../../course/summarize-run.ts';
 import { redisBroker } from '../../course/workloads/messaging/redis-broker.ts';
@@ -17,7 +18,6 @@ import { summarizeOrders } from '../../course/workloads/messaging/summaries/summ
 import { rowOf } from '../../course/workloads/services/table-rows.ts';
 import { compared, none } from '../../course/workloads/summaries/compared-values.ts';
 import { orderName } from '../../course/workloads/summaries/customer-orders.ts';
-import { formatTimes } from '../../engine/checkers/core/message-formatting.ts';
 import { type Loss, lossIn } from './data-loss-checker.ts';
 import { parked } from './harness.ts';
 

@@ -6,12 +6,12 @@ import { changesOf } from '../../common/run-model/row-changes.ts';
 import { type RunModel, runModelOf } from '../../common/run-model/run-model.ts';
 import { mentionsId } from '../../common/run-model/run-queries.ts';
 import { formatDuration } from '../../common/text/duration.ts';
+import { formatTimes } from '../../common/text/formatting.ts';
 import { joinSentences, type Text, text } from '../../common/text/text.ts';
 import { committedOrders } from '../../course/workloads/messaging/stock-withdrawals.ts';
 import { rowOf } from '../../course/workloads/services/table-rows.ts';
 import { blameWrites } from '../../engine/checkers/core/blame.ts';
 import { type CheckResult, inconclusive, passed, violated } from '../../engine/checkers/core/check-result.ts';
-import { formatTimes } from '../../engine/checkers/core/message-formatting.ts';
 import { orderIn } from './half-messages.ts';
 
 export interface FailedOrder {

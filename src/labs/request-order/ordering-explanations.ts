@@ -8,9 +8,9 @@ import { rowCountOf, sqlOf } from '../../common/run-model/sql-commands.ts';
 import { analyzeCommand } from '../../common/sql/analyze.ts';
 import { mentionsTable } from '../../common/sql/predicates.ts';
 import { text } from '../../common/text/text.ts';
+import { commandPhrase } from '../../common/verdicts/display-names.ts';
 import { type Claim, claim, type Explanation, lockWaits } from '../../course/summarize-run.ts';
 import { firstSkippedWrite } from '../../course/workloads/summaries/guarding-writes.ts';
-import { commandPhrase } from '../../engine/checkers/core/message-formatting.ts';
 import { type ChangePair, describeDelay, isQueued, resendOf, sentAt, versionIn } from './change-pair.ts';
 
 const isLockCommand = ({ invoke }: Operation): boolean => invoke.key?.startsWith('lock:') === true;

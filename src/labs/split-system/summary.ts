@@ -1,9 +1,9 @@
 /** Summarizes how the order report fared through splits, schema changes and outages. */
 
+import { formatList } from '../../common/text/formatting.ts';
 import { counted, text } from '../../common/text/text.ts';
 import { type CheckedRun, type Claim, claim, type Explanation, type Summarizer } from '../../course/summarize-run.ts';
 import { compared } from '../../course/workloads/summaries/compared-values.ts';
-import { formatList } from '../../engine/checkers/core/message-formatting.ts';
 import { maxCalls } from './checker.ts';
 import { failureRules } from './failure-summary.ts';
 import { monolithOperations, operations } from './operations.ts';

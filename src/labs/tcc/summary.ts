@@ -2,6 +2,7 @@
 
 import type { ComparedValue } from '../../common/protocol/run-summary.ts';
 import { changesOf } from '../../common/run-model/row-changes.ts';
+import { formatTimes } from '../../common/text/formatting.ts';
 import { formatMoney } from '../../common/text/money.ts';
 import { text } from '../../common/text/text.ts';
 import { type Claim, claim, type Summarizer } from '../../course/summarize-run.ts';
@@ -15,7 +16,6 @@ import {
   type Unresolved,
 } from '../../course/workloads/orders/summary/order-values.ts';
 import { compared, moneyRow } from '../../course/workloads/summaries/compared-values.ts';
-import { formatTimes } from '../../engine/checkers/core/message-formatting.ts';
 import { branchOf, findOverdraw } from './reservation-checker.ts';
 import { failureRules } from './summary/failures.ts';
 import { protections } from './summary/protections.ts';

@@ -1,8 +1,8 @@
 /** Bugs that need more than one short pause or one error during a request. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { readTest } from '../../../src/break-my-service/service-file/saved-tests.ts';
 import { withAppSession } from '../../../src/break-my-service/session.ts';
+import { readTest } from '../../../src/break-my-service/setup/service-file/saved-tests.ts';
 import { searchSummary } from '../../../src/common/verdicts/search-summary.ts';
 import { resultOf } from '../../../src/common/verdicts/service-searches.ts';
 import { releaseAll } from '../../../src/servers/runtimes/cleanup/sweep.ts';

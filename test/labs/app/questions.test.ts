@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { unreachedLimit } from '../../../src/break-my-service/proposals/unreached-limit.ts';
-import { acceptProposals } from '../../../src/break-my-service/service-file/accept.ts';
-import { editJson } from '../../../src/break-my-service/service-file/edit.ts';
+import { unreachedLimit } from '../../../src/break-my-service/search/proposals/unreached-limit.ts';
 import { withAppSession } from '../../../src/break-my-service/session.ts';
+import { acceptProposals } from '../../../src/break-my-service/setup/service-file/accept.ts';
+import { editJson } from '../../../src/break-my-service/setup/service-file/edit.ts';
 import { isComplete } from '../../../src/common/protocol/search-result.ts';
 import { searchSummary } from '../../../src/common/verdicts/search-summary.ts';
 import { releaseAll } from '../../../src/servers/runtimes/cleanup/sweep.ts';

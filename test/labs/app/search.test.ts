@@ -1,7 +1,7 @@
 /** Each test needs one mechanism of Break My Service. The full suite also searches the fixed version of every route. */
 import assert from 'node:assert/strict';
-import { readTest } from '../../../src/break-my-service/service-file/saved-tests.ts';
 import { withAppSession } from '../../../src/break-my-service/session.ts';
+import { readTest } from '../../../src/break-my-service/setup/service-file/saved-tests.ts';
 import { formatAppSearch } from '../../../src/cli/output/app-result.ts';
 import { readHistory } from '../../../src/common/history/read.ts';
 import { isComplete } from '../../../src/common/protocol/search-result.ts';

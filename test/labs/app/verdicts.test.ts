@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { runJobs } from '../../../src/break-my-service/jobs.ts';
-import { readTest } from '../../../src/break-my-service/service-file/saved-tests.ts';
+import { readTest } from '../../../src/break-my-service/setup/service-file/saved-tests.ts';
 import { readHistory } from '../../../src/common/history/read.ts';
 import { isComplete } from '../../../src/common/protocol/search-result.ts';
 import { searchSummary } from '../../../src/common/verdicts/search-summary.ts';

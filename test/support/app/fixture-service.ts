@@ -1,9 +1,9 @@
 /** Runs Break My Service on `test/fixtures/app/service.mjs`. */
 import { join } from 'node:path';
-import { type App, parseApp } from '../../../src/break-my-service/service-file/read.ts';
-import { resolveFile } from '../../../src/break-my-service/service-file/resolve.ts';
-import type { AppFile } from '../../../src/break-my-service/service-file/schema.ts';
-import type { AppOptions } from '../../../src/break-my-service/system/sandbox.ts';
+import type { AppOptions } from '../../../src/break-my-service/deploy/sandbox.ts';
+import { type App, parseApp } from '../../../src/break-my-service/setup/service-file/read.ts';
+import { resolveFile } from '../../../src/break-my-service/setup/service-file/resolve.ts';
+import type { AppFile } from '../../../src/break-my-service/setup/service-file/schema.ts';
 import { parseSettings } from '../../../src/common/protocol/settings.ts';
 
 const folder = join(import.meta.dirname, '../../fixtures/app');

@@ -2,9 +2,9 @@
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { createServer } from 'node:net';
-import { Guard } from '../../../src/break-my-service/isolation/guard.ts';
-import { ProjectCopy } from '../../../src/break-my-service/isolation/project-copy.ts';
-import { startProgram } from '../../../src/break-my-service/system/start-program.ts';
+import { Guard } from '../../../src/break-my-service/deploy/isolation/guard.ts';
+import { ProjectCopy } from '../../../src/break-my-service/deploy/isolation/project-copy.ts';
+import { startProgram } from '../../../src/break-my-service/deploy/processes/start-program.ts';
 import { SourceLines } from '../../../src/inspector/origins/source-lines.ts';
 import { listenOnLoopback } from '../../../src/servers/network/listen.ts';
 import { fixtureOptions } from './fixture-service.ts';

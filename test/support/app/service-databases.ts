@@ -3,12 +3,12 @@ import assert from 'node:assert/strict';
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { endpointsOf } from '../../../src/break-my-service/system/databases.ts';
-import { launchOf } from '../../../src/break-my-service/system/environment.ts';
-import { prepare, runSqlFile } from '../../../src/break-my-service/system/prepare.ts';
-import { runQuery } from '../../../src/break-my-service/system/queries.ts';
-import { type AppSandbox, withSandbox } from '../../../src/break-my-service/system/sandbox.ts';
-import { watchTables } from '../../../src/break-my-service/system/table-changes.ts';
+import { endpointsOf } from '../../../src/break-my-service/deploy/data/databases.ts';
+import { prepare, runSqlFile } from '../../../src/break-my-service/deploy/data/prepare.ts';
+import { runQuery } from '../../../src/break-my-service/deploy/data/queries.ts';
+import { watchTables } from '../../../src/break-my-service/deploy/data/table-changes.ts';
+import { launchOf } from '../../../src/break-my-service/deploy/processes/environment.ts';
+import { type AppSandbox, withSandbox } from '../../../src/break-my-service/deploy/sandbox.ts';
 import { fixtureOptions } from './fixture-service.ts';
 import { asService } from './sql-sandbox.ts';
 

@@ -1,10 +1,10 @@
 /** Records a run of Break My Service from scripted commands and replies, without servers. */
 
+import type { AppCommand, AppConnection, Gateway } from '../../../src/break-my-service/deploy/traffic/gateway.ts';
+import { statementOf } from '../../../src/break-my-service/deploy/traffic/statements.ts';
 import type { Execution } from '../../../src/break-my-service/run/execution.ts';
 import type { CaseRun } from '../../../src/break-my-service/run/run-case.ts';
 import { Trace } from '../../../src/break-my-service/run/trace.ts';
-import type { AppCommand, AppConnection, Gateway } from '../../../src/break-my-service/system/gateway.ts';
-import { statementOf } from '../../../src/break-my-service/system/statements.ts';
 import type { DecodedReply } from '../../../src/servers/instrumentation/wire/decoder.ts';
 
 /** A null reply never arrives. */

@@ -1,6 +1,7 @@
 /** A sandbox with one server and no service. */
-import type { AppFile } from '../../../src/break-my-service/service-file/schema.ts';
-import { type AppSandbox, withSandbox } from '../../../src/break-my-service/system/sandbox.ts';
+
+import { type AppSandbox, withSandbox } from '../../../src/break-my-service/deploy/sandbox.ts';
+import type { AppFile } from '../../../src/break-my-service/setup/service-file/schema.ts';
 import type { InspectedKind } from '../../../src/common/protocol/inspector/records.ts';
 import type { Endpoint } from '../../../src/servers/core/admin.ts';
 import { withMariaDb } from '../../../src/servers/mariadb/connection.ts';

@@ -1,7 +1,7 @@
 /** Runs `prepare` steps on one server, which is emptied between tests. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { prepare, runSqlFile } from '../../../src/break-my-service/system/prepare.ts';
+import { prepare, runSqlFile } from '../../../src/break-my-service/deploy/data/prepare.ts';
 import { releaseAll } from '../../../src/servers/runtimes/cleanup/sweep.ts';
 import { resolved } from '../app/fixture-service.ts';
 import { asService, withOneServer } from '../app/sql-sandbox.ts';

@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { libraries } from '../../../src/common/course/library-list.ts';
-import { commandOf } from '../../../src/common/platform/programming-languages.ts';
+import { commandOf } from '../../../src/common/workspace/programming-languages.ts';
 import { buildLibraryClient } from '../../../src/engine/toolchains/build.ts';
 
 export interface LockProgram {

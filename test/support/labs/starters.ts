@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { projectLayouts } from '../../../src/common/platform/files/exercise-projects.ts';
 import { labsFolder } from '../../../src/common/platform/package-paths.ts';
 import type { Language } from '../../../src/common/text/text.ts';
+import { projectLayouts } from '../../../src/common/workspace/exercise-projects.ts';
 import { starterProject } from '../../../src/course/exercises/starter-code.ts';
 
 /**

@@ -3,13 +3,13 @@ import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSy
 import { tmpdir } from 'node:os';
 import { extname, join } from 'node:path';
 import type { SessionContext } from '../../../src/cli/with-lab-session.ts';
-import { extensionOf, languages } from '../../../src/common/platform/programming-languages.ts';
 import { mine } from '../../../src/common/protocol/client-ids.ts';
 import type { Verdict } from '../../../src/common/protocol/history.ts';
 import type { SearchResult } from '../../../src/common/protocol/search-result.ts';
 import type { Text } from '../../../src/common/text/text.ts';
 import { isFailure } from '../../../src/common/verdicts/scene-evidence.ts';
 import { searchSummary } from '../../../src/common/verdicts/search-summary.ts';
+import { extensionOf, languages } from '../../../src/common/workspace/programming-languages.ts';
 import { declaredClients, type Lab } from '../../../src/course/lab.ts';
 import type { SearchLimits } from '../../../src/course/session/break-my-code.ts';
 import type { CodeChoice } from '../../../src/course/session/choices.ts';

@@ -36,7 +36,7 @@ const exemptions: Record<string, readonly string[]> = {
   'Lists texts alphabetically': ['webview/lesson/prediction.ts#questionCard'],
   'Links to the setting or the manual page that a message names': ['src/extension/ui/notifications.ts#buttonsFor'],
   "Numbers a new scenario's name if the service file already has it": [
-    'src/break-my-service/service-file/requests/scenario.ts#addScenario',
+    'src/break-my-service/setup/init/requests/scenario.ts#addScenario',
   ],
 };
 

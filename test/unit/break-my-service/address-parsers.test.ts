@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { parseEnvFile } from '../../../src/break-my-service/service-file/project/env-files.ts';
-import { parseProperties, parseYaml } from '../../../src/break-my-service/service-file/project/spring-settings.ts';
-import { isForbidden, serversIn } from '../../../src/break-my-service/service-file/server-addresses.ts';
+import { parseEnvFile } from '../../../src/break-my-service/setup/init/project/env-files.ts';
+import { parseProperties, parseYaml } from '../../../src/break-my-service/setup/init/project/spring-settings.ts';
+import { isForbidden, serversIn } from '../../../src/break-my-service/setup/service-file/server-addresses.ts';
 import { hostAndPort } from '../../../src/common/inspector/server-url.ts';
 
 describe('the parsers of addresses and settings', () => {

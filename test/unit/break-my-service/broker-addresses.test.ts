@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { ownLaunchOf } from '../../../src/break-my-service/system/environment.ts';
+import { ownLaunchOf } from '../../../src/break-my-service/deploy/processes/environment.ts';
 import { fixtureOptions, variable } from '../../support/app/fixture-service.ts';
 import { scratchFolder } from '../../support/scratch-folder.ts';
 

@@ -5,9 +5,9 @@ import { connect as connectHttp2, createServer as createHttp2Server } from 'node
 import { connect, createServer as createTcpServer } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { gzipSync } from 'node:zlib';
-import { CallRelay } from '../../../src/break-my-service/calls/call-relay.ts';
-import { Credentials } from '../../../src/break-my-service/isolation/credentials.ts';
-import { callStatement } from '../../../src/break-my-service/system/statements.ts';
+import { Credentials } from '../../../src/break-my-service/deploy/isolation/credentials.ts';
+import { CallRelay } from '../../../src/break-my-service/deploy/traffic/call-relay.ts';
+import { callStatement } from '../../../src/break-my-service/deploy/traffic/statements.ts';
 import { Link } from '../../../src/servers/network/link.ts';
 import { listenOnLoopback } from '../../../src/servers/network/listen.ts';
 import { resolved } from '../../support/app/fixture-service.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { parseApp } from '../../../src/break-my-service/service-file/read.ts';
-import { namedIn } from '../../../src/break-my-service/system/table-changes.ts';
+import { namedIn } from '../../../src/break-my-service/deploy/data/table-changes.ts';
+import { parseApp } from '../../../src/break-my-service/setup/service-file/read.ts';
 import { replaceTables } from '../../../src/common/sql/qualified-tables.ts';
 import { resolved } from '../../support/app/fixture-service.ts';
 

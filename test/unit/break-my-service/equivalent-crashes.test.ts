@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
+import type { Catalog } from '../../../src/break-my-service/deploy/data/catalog.ts';
 import type { Execution } from '../../../src/break-my-service/run/execution.ts';
 import type { CaseRun } from '../../../src/break-my-service/run/run-case.ts';
 import { EquivalentCrashes } from '../../../src/break-my-service/search/equivalent-crashes.ts';
-import type { Catalog } from '../../../src/break-my-service/system/catalog.ts';
 import type { AppCase } from '../../../src/common/protocol/app/cases.ts';
 import { ServiceTrace } from '../../support/app/service-trace.ts';
 

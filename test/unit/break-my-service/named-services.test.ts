@@ -1,10 +1,10 @@
 /** The addresses here are only text. Nothing connects to them. */
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { environmentProblems } from '../../../src/break-my-service/service-file/consistency.ts';
-import { parseApp } from '../../../src/break-my-service/service-file/read.ts';
-import { parseServiceUrl } from '../../../src/break-my-service/service-file/server-addresses.ts';
-import { resetRequest } from '../../../src/break-my-service/service-file/services.ts';
+import { environmentProblems } from '../../../src/break-my-service/setup/service-file/consistency.ts';
+import { parseApp } from '../../../src/break-my-service/setup/service-file/read.ts';
+import { parseServiceUrl } from '../../../src/break-my-service/setup/service-file/server-addresses.ts';
+import { resetRequest } from '../../../src/break-my-service/setup/service-file/services.ts';
 import { variable } from '../../support/app/fixture-service.ts';
 import { scratchFolder } from '../../support/scratch-folder.ts';
 

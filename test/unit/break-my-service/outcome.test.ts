@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { parseExact, stringifyExact } from '../../../src/break-my-service/service-file/exact-json.ts';
-import { parseApp } from '../../../src/break-my-service/service-file/read.ts';
-import { expand, expandJson } from '../../../src/break-my-service/service-file/variables.ts';
-import { select } from '../../../src/break-my-service/system/http.ts';
-import { withOutcome } from '../../../src/break-my-service/system/outcome.ts';
+import { select } from '../../../src/break-my-service/deploy/traffic/http.ts';
+import { withOutcome } from '../../../src/break-my-service/deploy/traffic/outcome.ts';
+import { parseExact, stringifyExact } from '../../../src/break-my-service/setup/service-file/exact-json.ts';
+import { parseApp } from '../../../src/break-my-service/setup/service-file/read.ts';
+import { expand, expandJson } from '../../../src/break-my-service/setup/service-file/variables.ts';
 import { variable } from '../../support/app/fixture-service.ts';
 
 const response = (body, status = 200) => ({ status, headers: {}, body });

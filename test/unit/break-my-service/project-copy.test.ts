@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
-import { ProjectCopy } from '../../../src/break-my-service/isolation/project-copy.ts';
+import { ProjectCopy } from '../../../src/break-my-service/deploy/isolation/project-copy.ts';
 import { fixtureOptions } from '../../support/app/fixture-service.ts';
 import { scratchFolder } from '../../support/scratch-folder.ts';
 

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { deriveInvariants } from '../../../src/break-my-service/proposals/derive.ts';
-import { formatAmount, parseAmount } from '../../../src/break-my-service/proposals/measures.ts';
-import { acceptProposals } from '../../../src/break-my-service/service-file/accept.ts';
-import { editJson } from '../../../src/break-my-service/service-file/edit.ts';
-import { inferOutcome, looksRefused } from '../../../src/break-my-service/system/outcome.ts';
+import { inferOutcome, looksRefused } from '../../../src/break-my-service/deploy/traffic/outcome.ts';
+import { deriveInvariants } from '../../../src/break-my-service/search/proposals/derive.ts';
+import { formatAmount, parseAmount } from '../../../src/break-my-service/search/proposals/measures.ts';
+import { acceptProposals } from '../../../src/break-my-service/setup/service-file/accept.ts';
+import { editJson } from '../../../src/break-my-service/setup/service-file/edit.ts';
 
 /** `states` returns a table's rows after 0, 1 and 2 requests, each as 'id=value id=value'. */
 function queriesFor(column, states, { type = 'decimal', most = 2 } = {}) {

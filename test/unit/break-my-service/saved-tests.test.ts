@@ -1,5 +1,10 @@
 import assert from 'node:assert/strict';
-import { listTests, readTest, saveTest, testsFolder } from '../../../src/break-my-service/service-file/saved-tests.ts';
+import {
+  listTests,
+  readTest,
+  saveTest,
+  testsFolder,
+} from '../../../src/break-my-service/setup/service-file/saved-tests.ts';
 import type { AppTest } from '../../../src/common/protocol/app/cases.ts';
 import { text } from '../../../src/common/text/text.ts';
 import { scratchFolder } from '../../support/scratch-folder.ts';

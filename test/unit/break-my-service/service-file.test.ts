@@ -1,18 +1,18 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import fc from 'fast-check';
-import { AppFileError } from '../../../src/break-my-service/service-file/app-file-error.ts';
-import { toPlainJson } from '../../../src/break-my-service/service-file/json-file.ts';
-import { parseApp, readApp } from '../../../src/break-my-service/service-file/read.ts';
-import { listTests, readTest, saveTest } from '../../../src/break-my-service/service-file/saved-tests.ts';
+import { AppFileError } from '../../../src/break-my-service/setup/service-file/app-file-error.ts';
+import { toPlainJson } from '../../../src/break-my-service/setup/service-file/json-file.ts';
+import { parseApp, readApp } from '../../../src/break-my-service/setup/service-file/read.ts';
+import { listTests, readTest, saveTest } from '../../../src/break-my-service/setup/service-file/saved-tests.ts';
 import {
   parseCondition,
   parseDuration,
   shellSyntaxIn,
   splitCommand,
   valueAt,
-} from '../../../src/break-my-service/service-file/syntax.ts';
-import { expand, expandJson, variablesIn } from '../../../src/break-my-service/service-file/variables.ts';
+} from '../../../src/break-my-service/setup/service-file/syntax.ts';
+import { expand, expandJson, variablesIn } from '../../../src/break-my-service/setup/service-file/variables.ts';
 import { variable } from '../../support/app/fixture-service.ts';
 import { scratchFolder } from '../../support/scratch-folder.ts';
 

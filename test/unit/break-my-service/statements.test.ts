@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { list } from '@ioredis/commands';
 import fc from 'fast-check';
+import { statementOf } from '../../../src/break-my-service/deploy/traffic/statements.ts';
 import { pointKey, Trace } from '../../../src/break-my-service/run/trace.ts';
-import { statementOf } from '../../../src/break-my-service/system/statements.ts';
 import { ServiceTrace } from '../../support/app/service-trace.ts';
 import { sqlCases } from '../../support/servers/sql-cases.ts';
 

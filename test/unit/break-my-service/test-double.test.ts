@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { countedCalls } from '../../../src/break-my-service/calls/call-counts.ts';
-import { TestDouble } from '../../../src/break-my-service/calls/test-double.ts';
-import { acceptProposals } from '../../../src/break-my-service/service-file/accept.ts';
-import { parseApp } from '../../../src/break-my-service/service-file/read.ts';
-import { matchRoute, routesOverlap } from '../../../src/break-my-service/service-file/route-patterns.ts';
-import { parseCallCondition, parseCallFilter } from '../../../src/break-my-service/service-file/syntax.ts';
+import { TestDouble } from '../../../src/break-my-service/deploy/traffic/test-double.ts';
+import { countedCalls } from '../../../src/break-my-service/run/call-counts.ts';
+import { acceptProposals } from '../../../src/break-my-service/setup/service-file/accept.ts';
+import { parseApp } from '../../../src/break-my-service/setup/service-file/read.ts';
+import { matchRoute, routesOverlap } from '../../../src/break-my-service/setup/service-file/route-patterns.ts';
+import { parseCallCondition, parseCallFilter } from '../../../src/break-my-service/setup/service-file/syntax.ts';
 import { variable } from '../../support/app/fixture-service.ts';
 
 function fileWith(routes, scenario = {}, others = {}) {

@@ -4,7 +4,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from '../../../scripts/setup/project-paths.ts';
-import { parseApp } from '../../../src/break-my-service/service-file/read.ts';
+import { parseApp } from '../../../src/break-my-service/setup/service-file/read.ts';
 import { offeredChoices } from '../../../src/common/course/client-choices.ts';
 import { isRightAnswer, reviewsOf, roundOf, studiedLabs } from '../../../src/common/course/code-reviews.ts';
 import { nextQuestion } from '../../../src/common/course/interview-questions.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFile, realpath, symlink } from 'node:fs/promises';
-import { testsFolder } from '../../../src/break-my-service/service-file/saved-tests.ts';
-import { defaultAppFile } from '../../../src/break-my-service/service-file/schema.ts';
+import { testsFolder } from '../../../src/break-my-service/setup/service-file/saved-tests.ts';
+import { defaultAppFile } from '../../../src/break-my-service/setup/service-file/schema.ts';
 import type { AppSearchResult } from '../../../src/common/protocol/app/results.ts';
 import type { Verdict } from '../../../src/common/protocol/history.ts';
 import { outcomeOf, searchesOf, summaryOf } from '../../../src/common/verdicts/service-searches.ts';

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { existsSync, globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { listings } from '../../../scripts/generate/lab-listings.ts';
-import { testsFolder } from '../../../src/break-my-service/service-file/saved-tests.ts';
-import { defaultAppFile } from '../../../src/break-my-service/service-file/schema.ts';
-import { folderName, legacyFolderName } from '../../../src/common/platform/files/exercise-paths.ts';
+import { testsFolder } from '../../../src/break-my-service/setup/service-file/saved-tests.ts';
+import { defaultAppFile } from '../../../src/break-my-service/setup/service-file/schema.ts';
 import { parseSettings } from '../../../src/common/protocol/settings.ts';
+import { folderName, legacyFolderName } from '../../../src/common/workspace/exercise-paths.ts';
 import { catalogueOf } from '../../../src/course/catalogue.ts';
 import {
   appCommands,

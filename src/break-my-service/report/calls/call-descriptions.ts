@@ -1,7 +1,7 @@
 /** Describes how a caller reacted to a failed call, and what became of the call. */
 import { isPause } from '../../../common/protocol/app/cases.ts';
+import { formatList } from '../../../common/text/formatting.ts';
 import { type Text, text } from '../../../common/text/text.ts';
-import { formatList } from '../../../engine/checkers/core/message-formatting.ts';
 import type { Execution } from '../../run/execution.ts';
 import { alike } from '../writes.ts';
 import { describeCallResult } from './call-citations.ts';

@@ -1,6 +1,6 @@
 /** Compares two attempts at a call, to find the value by which the callee could have recognized the second. */
 import type { Execution } from '../../run/execution.ts';
-import { LongInteger, stringifyExact } from '../../service-file/exact-json.ts';
+import { LongInteger, stringifyExact } from '../../setup/service-file/exact-json.ts';
 
 const maxDepth = 8;
 const keyName = /idempoten|dedup|(request|req|event|message|msg)[_-]?(id|no|key)$|out_?[a-z]+_?no$/i;

@@ -1,13 +1,13 @@
 /** Determines what each of a run's calls did at its callee, and what its caller saw. */
 
 import { isPause } from '../../../common/protocol/app/cases.ts';
-import { TestDouble } from '../../calls/test-double.ts';
+import { parsedBody } from '../../deploy/traffic/http.ts';
+import { TestDouble } from '../../deploy/traffic/test-double.ts';
 import type { Delivery, Execution } from '../../run/execution.ts';
 import type { CaseRun } from '../../run/run-case.ts';
-import { callVariablesIn } from '../../service-file/call-conditions.ts';
-import { usesLaterRead } from '../../service-file/invariant-lists.ts';
-import { routesOverlap } from '../../service-file/route-patterns.ts';
-import { parsedBody } from '../../system/http.ts';
+import { callVariablesIn } from '../../setup/service-file/call-conditions.ts';
+import { usesLaterRead } from '../../setup/service-file/invariant-lists.ts';
+import { routesOverlap } from '../../setup/service-file/route-patterns.ts';
 import { alike, hasSameArguments, isBookkeeping, Writes } from '../writes.ts';
 import { fieldsOf, keyOf } from './call-keys.ts';
 

@@ -1,7 +1,7 @@
 /** Explains work that a message caused twice, too late, without its data or not at all. */
 import { text } from '../../../common/text/text.ts';
-import { isPublish } from '../../messages/message-log.ts';
 import { type Execution, type Handling, requestOf } from '../../run/execution.ts';
+import { isPublish } from '../../run/message-log.ts';
 import type { Injected } from '../../run/stage.ts';
 import type { Calls } from '../calls/calls.ts';
 import { type Cause, type Citation, cite } from '../citations.ts';

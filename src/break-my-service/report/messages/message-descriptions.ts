@@ -1,6 +1,7 @@
 /** Describes what the consumers did from a run's first fault on. */
+
+import { formatList } from '../../../common/text/formatting.ts';
 import { type Text, text } from '../../../common/text/text.ts';
-import { formatList } from '../../../engine/checkers/core/message-formatting.ts';
 import type { Handling } from '../../run/execution.ts';
 import type { Calls } from '../calls/calls.ts';
 

@@ -4,8 +4,8 @@ import type { Invoke } from '../../../common/protocol/history.ts';
 import { lastCommandOf, type Operations } from '../../../common/run-model/operations.ts';
 import { serverName } from '../../../common/servers/server-kinds.ts';
 import { text } from '../../../common/text/text.ts';
+import { commandPhrase } from '../../../common/verdicts/display-names.ts';
 import { blame, type Explanation } from './blame.ts';
-import { commandPhrase } from './message-formatting.ts';
 
 /**
  * Attributes a violation to an operation's last command. A cause is reported in two cases: the server refused that

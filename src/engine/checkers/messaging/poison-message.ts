@@ -1,11 +1,11 @@
 import type { HistoryEvent, ServerState } from '../../../common/protocol/history.ts';
 import { runModelOf } from '../../../common/run-model/run-model.ts';
 import { mentionsId } from '../../../common/run-model/run-queries.ts';
+import { formatList, formatTimes } from '../../../common/text/formatting.ts';
 import { formatInstant } from '../../../common/text/run-times.ts';
 import { counted, text } from '../../../common/text/text.ts';
 import { blameCommands, blameWrites } from '../core/blame.ts';
 import { type CheckResult, inconclusive, passed, violated } from '../core/check-result.ts';
-import { formatList, formatTimes } from '../core/message-formatting.ts';
 import { type EffectReader, effectsOf } from './message-effects.ts';
 
 /** Options for checking that a poison message is dead-lettered without blocking other keys. */

@@ -9,11 +9,12 @@ import { exitAfter, isCall, type Operation, operationsOf } from '../../../common
 import { lastStates } from '../../../common/run-model/row-changes.ts';
 import { type RunModel, runModelOf } from '../../../common/run-model/run-model.ts';
 import { sqlOf } from '../../../common/run-model/sql-commands.ts';
+import { formatDatabases, formatList, formatProcess } from '../../../common/text/formatting.ts';
 import { formatInstant } from '../../../common/text/run-times.ts';
 import { joinSentences, type Text, text } from '../../../common/text/text.ts';
+import { commandPhrase, formatStore } from '../../../common/verdicts/display-names.ts';
 import { blame } from '../core/blame.ts';
 import { type CheckResult, inconclusive, passed, violated } from '../core/check-result.ts';
-import { commandPhrase, formatDatabases, formatList, formatProcess, formatStore } from '../core/message-formatting.ts';
 
 /** The state of one transaction branch, as recorded in a row. */
 export interface BranchState {

@@ -4,11 +4,11 @@ import { lastStates } from '../../../common/run-model/row-changes.ts';
 import { type RunModel, runModelOf } from '../../../common/run-model/run-model.ts';
 import { isResolution } from '../../../common/run-model/run-queries.ts';
 import { sqlOf } from '../../../common/run-model/sql-commands.ts';
+import { formatProcess } from '../../../common/text/formatting.ts';
 import { formatElapsed, formatInstant } from '../../../common/text/run-times.ts';
 import { type Text, text } from '../../../common/text/text.ts';
 import { blameCommands, blameRecovery } from '../core/blame.ts';
 import { type CheckResult, passed, violated } from '../core/check-result.ts';
-import { formatProcess } from '../core/message-formatting.ts';
 import { explainRejection } from './recovery-passes.ts';
 import { longestWait, type Wait, waitsOf } from './row-lock-waits.ts';
 

@@ -7,9 +7,9 @@ import { runModelOf } from '../../../common/run-model/run-model.ts';
 import { formatMoney } from '../../../common/text/money.ts';
 import { formatInstant } from '../../../common/text/run-times.ts';
 import { type Text, text } from '../../../common/text/text.ts';
+import { commandPhrase } from '../../../common/verdicts/display-names.ts';
 import { blameWrites } from '../core/blame.ts';
 import { type CheckResult, inconclusive, passed, violated } from '../core/check-result.ts';
-import { commandPhrase } from '../core/message-formatting.ts';
 
 /** Lab-specific rules for reading account balances from a history. */
 export interface Money {

@@ -10,9 +10,9 @@ import { type RunModel, runModelOf } from '../../../common/run-model/run-model.t
 import { indexOperations, isResolution } from '../../../common/run-model/run-queries.ts';
 import { formatElapsed } from '../../../common/text/run-times.ts';
 import { type Text, text } from '../../../common/text/text.ts';
+import { commandPhrase, formatStore } from '../../../common/verdicts/display-names.ts';
 import { blameCommands } from '../core/blame.ts';
 import { type CheckResult, violated } from '../core/check-result.ts';
-import { commandPhrase, formatStore } from '../core/message-formatting.ts';
 
 /** How long a pass may take, in milliseconds. */
 export const recoveryLimit = 10_000;

@@ -14,11 +14,11 @@ import {
 import { type Operation, observerLag, operationsOf } from '../../../common/run-model/operations.ts';
 import { changesOf, operationOf, rowId } from '../../../common/run-model/row-changes.ts';
 import { type RunModel, runModelOf } from '../../../common/run-model/run-model.ts';
+import { formatProcess } from '../../../common/text/formatting.ts';
 import { formatInstant } from '../../../common/text/run-times.ts';
 import { type Text, text } from '../../../common/text/text.ts';
 import { blame, blameWrites } from '../core/blame.ts';
 import { type CheckResult, inconclusive, passed, violated } from '../core/check-result.ts';
-import { formatProcess } from '../core/message-formatting.ts';
 
 /** A local transaction that ran as part of a saga. */
 export interface SagaStep {

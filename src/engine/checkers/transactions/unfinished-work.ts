@@ -7,9 +7,9 @@ import { type RunModel, runModelOf } from '../../../common/run-model/run-model.t
 import { serverName } from '../../../common/servers/server-kinds.ts';
 import { formatElapsed } from '../../../common/text/run-times.ts';
 import { type Text, text } from '../../../common/text/text.ts';
+import { formatStore } from '../../../common/verdicts/display-names.ts';
 import { blameCommands, blameRecovery } from '../core/blame.ts';
 import { type CheckResult, passed, violated } from '../core/check-result.ts';
-import { formatStore } from '../core/message-formatting.ts';
 import { longestWait, waitsOf } from './row-lock-waits.ts';
 
 /** An item on a server that still needs to be resolved. */

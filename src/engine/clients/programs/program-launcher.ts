@@ -12,7 +12,7 @@ import type { ChildProcess } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import type { Readable } from 'node:stream';
 import { outputsOf, signalGroup, startProcess } from '../../../common/platform/processes/start-process.ts';
-import { commandOf, hostCommandOf } from '../../../common/platform/programming-languages.ts';
+import { commandOf, hostCommandOf } from '../../../common/workspace/programming-languages.ts';
 import { InvalidClientError } from '../roles/role.ts';
 import { launchers } from './signals.ts';
 

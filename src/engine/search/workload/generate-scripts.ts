@@ -1,8 +1,8 @@
 /** Generates scripts from a workload's inputs. */
 
 import { isDeepStrictEqual } from 'node:util';
+import { formatList } from '../../../common/text/formatting.ts';
 import { joinSentences, joinTexts, type Text, text } from '../../../common/text/text.ts';
-import { formatList } from '../../checkers/core/message-formatting.ts';
 import { pick, type Random } from '../random.ts';
 import { type Script, type ScriptStep, same } from './script.ts';
 import type { Inputs, Workload } from './workload.ts';

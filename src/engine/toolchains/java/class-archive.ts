@@ -10,7 +10,7 @@ import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, readdir, readFile, rename, rm, stat, utimes } from 'node:fs/promises';
 import { basename, delimiter, isAbsolute, join } from 'node:path';
 import { cacheFolder } from '../../../common/platform/files/cache-folder.ts';
-import { librariesFolder } from '../../../common/platform/package-paths.ts';
+import { hostsFolder } from '../../../common/platform/package-paths.ts';
 import { runCommand } from '../../../common/platform/processes/run-command.ts';
 import { compileServer } from './compile-server.ts';
 import { compilerOptions, javacArguments, programOptions } from './jvm-options.ts';
@@ -45,7 +45,7 @@ export async function classArchive(
   // An archive records the paths of its JARs. JARs inside the build folder move when the build finishes.
   if (names.length === 0 || !jars.every((jar) => isAbsolute(jar))) return undefined;
   const sources = ['Training', 'StubServer', ...names].map((name) =>
-    join(librariesFolder, 'java', 'training', `${name}.java`),
+    join(hostsFolder, 'java', 'training', `${name}.java`),
   );
   // The JVM refuses to create an archive while an agent is loaded, and JAVA_TOOL_OPTIONS may name one.
   const { JAVA_TOOL_OPTIONS: _, ...env } = process.env;

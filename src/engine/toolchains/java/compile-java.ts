@@ -1,9 +1,9 @@
 /** Compiles Java sources in a build folder and writes the command that runs them. */
 
 import { delimiter, resolve } from 'node:path';
-import { hostCommandFile } from '../../../common/platform/programming-languages.ts';
 import { redactOutput } from '../../../common/redaction/process-secrets.ts';
 import { CompileError } from '../../../common/text/errors.ts';
+import { hostCommandFile } from '../../../common/workspace/programming-languages.ts';
 import { type BuildContext, writeCommand } from '../build-context.ts';
 import { buildError } from '../build-error.ts';
 import { classArchive } from './class-archive.ts';

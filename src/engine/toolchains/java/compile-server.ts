@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Readable, Writable } from 'node:stream';
-import { librariesFolder } from '../../../common/platform/package-paths.ts';
+import { hostsFolder } from '../../../common/platform/package-paths.ts';
 import { serialQueue } from '../../../common/platform/serial-queue.ts';
 import { compilerJvmOptions } from './jvm-options.ts';
 
@@ -77,7 +77,7 @@ class Jvm {
 
   constructor(java: string) {
     this.java = java;
-    const source = join(librariesFolder, 'java', 'CompileServer.java');
+    const source = join(hostsFolder, 'java', 'CompileServer.java');
     this.#child = spawn(java, [...compilerJvmOptions, '-Xms32m', '-Xmx512m', source], {
       // Windows cannot rename or remove a folder while it is the working directory of a process.
       cwd: tmpdir(),

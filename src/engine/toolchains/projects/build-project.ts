@@ -1,7 +1,7 @@
 /** Builds an exercise project. */
 import { join } from 'node:path';
-import { type Project, projectInputs } from '../../../common/platform/files/exercise-projects.ts';
 import type { Text } from '../../../common/text/text.ts';
+import { type Project, projectInputs } from '../../../common/workspace/exercise-projects.ts';
 import type { PythonChoice } from '../find-python.ts';
 import { readSourceFile } from '../source-files.ts';
 import { buildGoProject } from './go-project.ts';

@@ -1,7 +1,7 @@
 /** Builds a Go exercise project. */
 import { join } from 'node:path';
-import { projectLayouts } from '../../../common/platform/files/exercise-projects.ts';
 import { decodeSource } from '../../../common/platform/files/text-encoding.ts';
+import { projectLayouts } from '../../../common/workspace/exercise-projects.ts';
 import { buildCached } from '../build.ts';
 import { builders } from '../builders.ts';
 import type { ProjectBuild } from './project-build.ts';

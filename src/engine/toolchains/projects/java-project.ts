@@ -1,8 +1,8 @@
 /** Builds a Java exercise project. */
 import { basename, join } from 'node:path';
 import { findJdk } from '../../../common/platform/executables/find-java.ts';
-import { javaResourceRoot, javaSourceRoot, projectLayouts } from '../../../common/platform/files/exercise-projects.ts';
 import { decodeSource } from '../../../common/platform/files/text-encoding.ts';
+import { javaResourceRoot, javaSourceRoot, projectLayouts } from '../../../common/workspace/exercise-projects.ts';
 import { buildJavaProgram, type JavaSource, qualified } from '../java-program.ts';
 import { buildJavaHost, canShareJvm } from '../program-hosts.ts';
 import { classPathOf, pinnedLibrariesOf } from './maven-dependencies.ts';

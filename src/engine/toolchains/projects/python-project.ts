@@ -1,6 +1,6 @@
 /** Prepares a Python exercise project. */
 import { join } from 'node:path';
-import { projectLayouts } from '../../../common/platform/files/exercise-projects.ts';
+import { projectLayouts } from '../../../common/workspace/exercise-projects.ts';
 import { programOfCommand } from '../build.ts';
 import { canFork, forkServer } from '../program-hosts.ts';
 import { runIn } from '../run-build-tool.ts';

@@ -4,13 +4,9 @@ import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { outputOf } from '../../../common/platform/executables/find-executable.ts';
 import { toolchainHint } from '../../../common/platform/executables/toolchains.ts';
-import {
-  environmentFolder,
-  environmentPython,
-  projectLayouts,
-} from '../../../common/platform/files/exercise-projects.ts';
 import { HumanError } from '../../../common/text/errors.ts';
 import { text } from '../../../common/text/text.ts';
+import { environmentFolder, environmentPython, projectLayouts } from '../../../common/workspace/exercise-projects.ts';
 import { findPython } from '../find-python.ts';
 import { runIn } from '../run-build-tool.ts';
 import type { ProjectBuild } from './project-build.ts';

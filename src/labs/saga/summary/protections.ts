@@ -2,10 +2,10 @@
 
 import { endOf, isUnanswered, succeeded } from '../../../common/run-model/operations.ts';
 import { sqlOf } from '../../../common/run-model/sql-commands.ts';
+import { formatList } from '../../../common/text/formatting.ts';
 import { text } from '../../../common/text/text.ts';
 import { disruptionOf, isPlaced, pauseDuring } from '../../../course/workloads/orders/summary/order-run.ts';
 import { resultField } from '../../../engine/checkers/core/contract.ts';
-import { formatList } from '../../../engine/checkers/core/message-formatting.ts';
 import {
   callsOf,
   charge,

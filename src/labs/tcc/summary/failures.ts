@@ -1,10 +1,10 @@
 /** Explains how the account service mishandled a Try, Confirm or Cancel. */
 
 import { endOf, succeeded } from '../../../common/run-model/operations.ts';
+import { formatTimes } from '../../../common/text/formatting.ts';
 import { text } from '../../../common/text/text.ts';
 import { disruptionOf, isPaid } from '../../../course/workloads/orders/summary/order-run.ts';
 import { resultField } from '../../../engine/checkers/core/contract.ts';
-import { formatTimes } from '../../../engine/checkers/core/message-formatting.ts';
 import { quote } from '../../../engine/diagnosis/phrases.ts';
 import { explainRepeat, raceEvidence, requestsOf, type TccRule } from './tcc-run.ts';
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
 import fc from 'fast-check';
-import { acceptProposals } from '../../../../src/break-my-service/service-file/accept.ts';
-import { editJson, editJsonFile } from '../../../../src/break-my-service/service-file/edit.ts';
-import { toPlainJson } from '../../../../src/break-my-service/service-file/json-file.ts';
+import { acceptProposals } from '../../../../src/break-my-service/setup/service-file/accept.ts';
+import { editJson, editJsonFile } from '../../../../src/break-my-service/setup/service-file/edit.ts';
+import { toPlainJson } from '../../../../src/break-my-service/setup/service-file/json-file.ts';
 import { scratchFolder } from '../../../support/scratch-folder.ts';
 
 describe('editing a service file', () => {

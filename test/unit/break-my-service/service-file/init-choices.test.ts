@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
-import { withAnswers } from '../../../../src/break-my-service/service-file/project/choices.ts';
-import { scaffoldApp } from '../../../../src/break-my-service/service-file/scaffold.ts';
+import { withAnswers } from '../../../../src/break-my-service/setup/init/project/choices.ts';
+import { scaffoldApp } from '../../../../src/break-my-service/setup/init/scaffold.ts';
 import { scratchFolder } from '../../../support/scratch-folder.ts';
 import { dump, type Files, initWith, shopModule, springModule, writeProject } from './init-projects.ts';
 import { boot } from './scaffold-projects.ts';

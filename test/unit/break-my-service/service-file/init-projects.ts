@@ -1,9 +1,9 @@
 /** Builds projects with several candidates, and reads the service file that `dlab init` writes for them. */
 import { readFile } from 'node:fs/promises';
 import { parse } from 'jsonc-parser';
-import { readApp } from '../../../../src/break-my-service/service-file/read.ts';
-import { readCurl } from '../../../../src/break-my-service/service-file/requests/curl.ts';
-import { addScenario } from '../../../../src/break-my-service/service-file/requests/scenario.ts';
+import { readCurl } from '../../../../src/break-my-service/setup/init/requests/curl.ts';
+import { addScenario } from '../../../../src/break-my-service/setup/init/requests/scenario.ts';
+import { readApp } from '../../../../src/break-my-service/setup/service-file/read.ts';
 import type { ScratchFolder } from '../../../support/scratch-folder.ts';
 import { dependencies, plugin, pom } from './scaffold-projects.ts';
 

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { variable } from '../../../../src/break-my-service/service-file/project/service.ts';
+import { variable } from '../../../../src/break-my-service/setup/init/project/service.ts';
 import { scratchFolder } from '../../../support/scratch-folder.ts';
 import { dump, type Files, initWith, shopModule, springModule } from './init-projects.ts';
 import { boot } from './scaffold-projects.ts';

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
-import { ProjectFiles } from '../../../../src/break-my-service/service-file/project/project-files.ts';
-import { servicesIn } from '../../../../src/break-my-service/service-file/project/survey.ts';
-import { readApp } from '../../../../src/break-my-service/service-file/read.ts';
-import { scaffoldApp } from '../../../../src/break-my-service/service-file/scaffold.ts';
-import { splitCommand } from '../../../../src/break-my-service/service-file/syntax.ts';
+import { ProjectFiles } from '../../../../src/break-my-service/setup/init/project/project-files.ts';
+import { servicesIn } from '../../../../src/break-my-service/setup/init/project/survey.ts';
+import { scaffoldApp } from '../../../../src/break-my-service/setup/init/scaffold.ts';
+import { readApp } from '../../../../src/break-my-service/setup/service-file/read.ts';
+import { splitCommand } from '../../../../src/break-my-service/setup/service-file/syntax.ts';
 import { maxBytes } from '../../../../src/common/platform/files/size-limits.ts';
 import { scratchFolder } from '../../../support/scratch-folder.ts';
 import { boot, dependencies, plugin, pom, reactor } from './scaffold-projects.ts';

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import fc from 'fast-check';
-import { stringifyExact } from '../../../../src/break-my-service/service-file/exact-json.ts';
-import { readApp } from '../../../../src/break-my-service/service-file/read.ts';
-import { readCurl } from '../../../../src/break-my-service/service-file/requests/curl.ts';
-import { parseHttpFile, readHttpFile } from '../../../../src/break-my-service/service-file/requests/http-file.ts';
-import { importHttpRequest } from '../../../../src/break-my-service/service-file/requests/http-request.ts';
-import { addScenario } from '../../../../src/break-my-service/service-file/requests/scenario.ts';
-import { scaffoldApp } from '../../../../src/break-my-service/service-file/scaffold.ts';
-import { expand, expandJson } from '../../../../src/break-my-service/service-file/variables.ts';
+import { readCurl } from '../../../../src/break-my-service/setup/init/requests/curl.ts';
+import { parseHttpFile, readHttpFile } from '../../../../src/break-my-service/setup/init/requests/http-file.ts';
+import { importHttpRequest } from '../../../../src/break-my-service/setup/init/requests/http-request.ts';
+import { addScenario } from '../../../../src/break-my-service/setup/init/requests/scenario.ts';
+import { scaffoldApp } from '../../../../src/break-my-service/setup/init/scaffold.ts';
+import { stringifyExact } from '../../../../src/break-my-service/setup/service-file/exact-json.ts';
+import { readApp } from '../../../../src/break-my-service/setup/service-file/read.ts';
+import { expand, expandJson } from '../../../../src/break-my-service/setup/service-file/variables.ts';
 import { withCurlValue } from '../../../../src/cli/arguments/curl-argument.ts';
 import { scratchFolder } from '../../../support/scratch-folder.ts';
 

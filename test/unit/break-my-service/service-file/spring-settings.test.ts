@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { rm } from 'node:fs/promises';
 import fc from 'fast-check';
 import { parse, stringify } from 'yaml';
-import { ProjectFiles } from '../../../../src/break-my-service/service-file/project/project-files.ts';
-import { parseYaml, springSettingsOf } from '../../../../src/break-my-service/service-file/project/spring-settings.ts';
+import { ProjectFiles } from '../../../../src/break-my-service/setup/init/project/project-files.ts';
+import { parseYaml, springSettingsOf } from '../../../../src/break-my-service/setup/init/project/spring-settings.ts';
 import { variable } from '../../../support/app/fixture-service.ts';
 import { scratchFolder } from '../../../support/scratch-folder.ts';
 

@@ -15,7 +15,7 @@ describe('killing processes @posix', function () {
   /** Runs code with one of the system's tools replaced. Returns its output, or 'hung' if it does not exit in time. */
   async function runOn(platform: NodeJS.Platform, tool: string, script: string, code: string): Promise<string> {
     await chmod(await scratch.write(tool, `#!/bin/sh\n${script}\n`), 0o755);
-    const main = `const { Program } = ${load('break-my-service/system/program.ts')};
+    const main = `const { Program } = ${load('break-my-service/deploy/processes/program.ts')};
       const { ServerProcess } = ${load('servers/runtimes/processes/server-process.ts')};
       const { killMarked } = ${load('common/platform/processes/marked-processes.ts')};
       const [command, ...args] = ['/bin/sh', '-c', 'while kill -0 $PPID; do /bin/sleep 0.1; done'];

@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { chmod, lstat, mkdir, readdir, readFile, stat, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { root } from '../../../../scripts/setup/project-paths.ts';
-import { addSecrets } from '../../../../src/break-my-service/service-file/secrets-file.ts';
+import { addSecrets } from '../../../../src/break-my-service/setup/service-file/secrets-file.ts';
 import { createFile, replaceFile } from '../../../../src/common/platform/files/write-atomically.ts';
 import { scratchFolder } from '../../../support/scratch-folder.ts';
 

@@ -10,8 +10,8 @@ const regexLiteral = /(?<=[ (!])\/[^/ *\n][^/\n]*\/[a-z]*(?=[.,;)])/g;
 const sqlKeyword = /(?<=\\b|[^\w.])(select|insert|update|begin|into|snapshot|savepoint|prepared|discard all)\b/i;
 
 const exceptions = {
-  'src/break-my-service/service-file/project/spring.ts': 'matches the values of a Hibernate setting',
-  'src/break-my-service/service-file/project/sql-files.ts': 'matches file names',
+  'src/break-my-service/setup/init/project/spring.ts': 'matches the values of a Hibernate setting',
+  'src/break-my-service/setup/init/project/sql-files.ts': 'matches file names',
   'src/common/servers/sql-error-rules.ts': "follows a session's isolation settings",
   'src/engine/coverage/instrument.ts': 'matches JavaScript syntax',
   'src/engine/toolchains/program-hosts.ts': 'matches Java syntax',

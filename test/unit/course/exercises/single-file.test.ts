@@ -3,8 +3,8 @@ import { appendFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSyn
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { root } from '../../../../scripts/setup/project-paths.ts';
-import { exerciseFile, resolveSingleFilePath } from '../../../../src/common/platform/files/exercise-paths.ts';
 import { exerciseLanguages, projectLanguages } from '../../../../src/common/protocol/exercise-languages.ts';
+import { exerciseFile, resolveSingleFilePath } from '../../../../src/common/workspace/exercise-paths.ts';
 import { ensureExercise } from '../../../../src/course/exercises/create-exercise.ts';
 import { ensureSingleFile } from '../../../../src/course/exercises/single-file.ts';
 import { redisLockInfo as lab } from '../../../support/panel/panel-views.ts';

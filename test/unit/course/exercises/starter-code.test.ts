@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { takesPrograms } from '../../../../scripts/generate/operations-table.ts';
-import { projectLayouts } from '../../../../src/common/platform/files/exercise-projects.ts';
 import { labsFolder } from '../../../../src/common/platform/package-paths.ts';
+import { projectLayouts } from '../../../../src/common/workspace/exercise-projects.ts';
 import { starterProject } from '../../../../src/course/exercises/starter-code.ts';
 import { labs } from '../../../../src/labs/index.ts';
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { globSync, readdirSync } from 'node:fs';
 import { extname, join } from 'node:path';
-import { projectLayouts } from '../../../../src/common/platform/files/exercise-projects.ts';
 import { labsFolder } from '../../../../src/common/platform/package-paths.ts';
 import type { Language } from '../../../../src/common/text/text.ts';
+import { projectLayouts } from '../../../../src/common/workspace/exercise-projects.ts';
 import { describeLab } from '../../../../src/course/catalogue.ts';
 import { commentsIn } from '../../../../src/course/exercises/comment-language.ts';
 import { starterProject } from '../../../../src/course/exercises/starter-code.ts';

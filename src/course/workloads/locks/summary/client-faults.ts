@@ -2,9 +2,10 @@
 
 import { indexStates } from '../../../../common/run-model/history-indexes.ts';
 import { isUnanswered, setsWatch, succeeded } from '../../../../common/run-model/operations.ts';
+import { formatTimes } from '../../../../common/text/formatting.ts';
 import { formatElapsed } from '../../../../common/text/run-times.ts';
 import { text } from '../../../../common/text/text.ts';
-import { commandName, formatTimes } from '../../../../engine/checkers/core/message-formatting.ts';
+import { commandName } from '../../../../common/verdicts/display-names.ts';
 import { findRecovery } from '../../../../engine/checkers/locks/leases/crash-recovery.ts';
 import { queueOf } from '../../../../engine/checkers/locks/model/znode-queue.ts';
 import { nodesCreatedBy } from '../../../../engine/checkers/locks/sessions/orphan-znode.ts';

@@ -2,8 +2,8 @@
 
 import { activeFaults } from '../../../../common/run-model/history-indexes.ts';
 import { observerLag } from '../../../../common/run-model/operations.ts';
+import { formatList } from '../../../../common/text/formatting.ts';
 import { text } from '../../../../common/text/text.ts';
-import { formatList } from '../../../../engine/checkers/core/message-formatting.ts';
 import { quorumOf } from '../../../../engine/checkers/locks/quorum/majority-view.ts';
 import type { Explanation } from '../../../summarize-run.ts';
 import { acquiredEvent, type LockRun } from './lock-run.ts';

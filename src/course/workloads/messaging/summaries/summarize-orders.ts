@@ -1,8 +1,8 @@
 /** Summarizes a run in which each committed order must cause exactly one stock deduction. */
 
 import type { ComparedValue } from '../../../../common/protocol/run-summary.ts';
+import { formatTimes } from '../../../../common/text/formatting.ts';
 import { counted, type Text, text } from '../../../../common/text/text.ts';
-import { formatTimes } from '../../../../engine/checkers/core/message-formatting.ts';
 import { type Explanation, firstMatch, type Rule } from '../../../summarize-run.ts';
 import { rowOf } from '../../services/table-rows.ts';
 import { compared, none } from '../../summaries/compared-values.ts';

@@ -1,8 +1,8 @@
 /** Describes what put an order at risk. Passing and failing runs share these sentences. */
 
 import { writtenAt } from '../../../../common/run-model/row-changes.ts';
+import { formatTimes } from '../../../../common/text/formatting.ts';
 import { type Text, text } from '../../../../common/text/text.ts';
-import { formatTimes } from '../../../../engine/checkers/core/message-formatting.ts';
 import { type Claim, claim, type Evidence } from '../../../summarize-run.ts';
 import { faultClause, faultOn, faultSentence } from './faults.ts';
 import { consumer, isBeforeCommit, type OrderTrace, producer, type TracedRun } from './order-traces.ts';

@@ -2,9 +2,9 @@
 
 import type { ComparedValue } from '../../../../common/protocol/run-summary.ts';
 import { type Operation, succeeded } from '../../../../common/run-model/operations.ts';
+import { formatList } from '../../../../common/text/formatting.ts';
 import { formatMoney } from '../../../../common/text/money.ts';
 import { counted, type Text, text } from '../../../../common/text/text.ts';
-import { formatList } from '../../../../engine/checkers/core/message-formatting.ts';
 import { isPartial } from '../../../../engine/checkers/transactions/atomicity.ts';
 import type { Summarizer } from '../../../summarize-run.ts';
 import { compared, none } from '../../summaries/compared-values.ts';

@@ -17,8 +17,8 @@ import { type RunModel, runModelOf } from '../../../../common/run-model/run-mode
 import { mayTakeEffectIn } from '../../../../common/run-model/run-queries.ts';
 import { formatElapsed, formatInstant } from '../../../../common/text/run-times.ts';
 import { type Text, text } from '../../../../common/text/text.ts';
+import { commandName } from '../../../../common/verdicts/display-names.ts';
 import { blame, type Explanation } from '../../core/blame.ts';
-import { commandName } from '../../core/message-formatting.ts';
 import type { Hold } from '../model/hold-intervals.ts';
 
 /**

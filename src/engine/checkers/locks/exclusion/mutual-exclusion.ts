@@ -1,8 +1,8 @@
 import type { HistoryEvent } from '../../../../common/protocol/history.ts';
+import { formatTimes } from '../../../../common/text/formatting.ts';
 import { formatElapsed } from '../../../../common/text/run-times.ts';
 import { counted, type Text, text } from '../../../../common/text/text.ts';
 import { type CheckResult, inconclusive, passed, violated } from '../../core/check-result.ts';
-import { formatTimes } from '../../core/message-formatting.ts';
 import { analyzeHolds, type Exclusion } from '../model/hold-intervals.ts';
 import { explainExclusion } from './explain-overlap.ts';
 

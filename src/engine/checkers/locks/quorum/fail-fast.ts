@@ -2,10 +2,10 @@ import type { HistoryEvent } from '../../../../common/protocol/history.ts';
 import { succeeded } from '../../../../common/run-model/operations.ts';
 import { runModelOf } from '../../../../common/run-model/run-model.ts';
 import { formatDuration } from '../../../../common/text/duration.ts';
+import { formatList } from '../../../../common/text/formatting.ts';
 import { text } from '../../../../common/text/text.ts';
 import { intervalOf } from '../../core/blame.ts';
 import { type CheckResult, inconclusive, passed, violated } from '../../core/check-result.ts';
-import { formatList } from '../../core/message-formatting.ts';
 
 /**
  * Checks that every attempt to acquire `key` fails within `limit` ms when a majority of the servers are down. The

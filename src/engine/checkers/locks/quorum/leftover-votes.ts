@@ -10,10 +10,10 @@ import type { IntervalIndex } from '../../../../common/run-model/interval-index.
 import type { Operation } from '../../../../common/run-model/operations.ts';
 import { type RunModel, runModelOf } from '../../../../common/run-model/run-model.ts';
 import { formatDuration } from '../../../../common/text/duration.ts';
+import { formatList } from '../../../../common/text/formatting.ts';
 import { text } from '../../../../common/text/text.ts';
 import { blameOperation } from '../../core/blame.ts';
 import { type CheckResult, violated } from '../../core/check-result.ts';
-import { formatList } from '../../core/message-formatting.ts';
 
 /**
  * Grace period after an operation completes, in ns. During this period, the observer may still report a deleted key.

@@ -3,11 +3,11 @@ import { isPreparation } from '../../../../common/run-model/command-classificati
 import { IntervalIndex } from '../../../../common/run-model/interval-index.ts';
 import { type Completed, successfulAcquires } from '../../../../common/run-model/operations.ts';
 import { type RunModel, runModelOf } from '../../../../common/run-model/run-model.ts';
+import { formatList } from '../../../../common/text/formatting.ts';
 import { formatElapsed } from '../../../../common/text/run-times.ts';
 import { text } from '../../../../common/text/text.ts';
 import { blame, intervalOf } from '../../core/blame.ts';
 import { type CheckResult, inconclusive, passed, violated } from '../../core/check-result.ts';
-import { formatList } from '../../core/message-formatting.ts';
 import { queueNodesByOwner } from '../model/znode-queue.ts';
 
 /**

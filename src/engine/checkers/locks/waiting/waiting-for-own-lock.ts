@@ -22,9 +22,9 @@ import { type RunModel, runModelOf } from '../../../../common/run-model/run-mode
 import { indexByProcess } from '../../../../common/run-model/run-queries.ts';
 import { formatElapsed } from '../../../../common/text/run-times.ts';
 import { type Text, text } from '../../../../common/text/text.ts';
+import { commandName } from '../../../../common/verdicts/display-names.ts';
 import { blame } from '../../core/blame.ts';
 import { type CheckResult, inconclusive, type Proof, passed, violated } from '../../core/check-result.ts';
-import { commandName } from '../../core/message-formatting.ts';
 
 /**
  * An `acquire` call that obtained the lock on the server but never received the server's response. Times are in ns

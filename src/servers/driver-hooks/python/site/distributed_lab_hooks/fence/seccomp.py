@@ -18,7 +18,7 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Callable, Sequence
 
-# The exit code for a program that does not exist. src/break-my-service/isolation/fence.ts reads it.
+# The exit code for a program that does not exist. src/break-my-service/deploy/isolation/fence.ts reads it.
 _NOT_FOUND = 254
 # The column of each machine in the table below, and its audit architecture.
 _COLUMN, _ARCHITECTURE = {"x86_64": (0, 0xC000003E), "aarch64": (1, 0xC00000B7)}[os.uname().machine]

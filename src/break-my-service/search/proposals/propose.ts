@@ -1,0 +1,225 @@
+/** Repeats a scenario's serial runs to propose its invariants, and writes them to the service file. */
+
+import { quoteName } from '../../../common/sql/qualified-tables.ts';
+import { HumanError } from '../../../common/text/errors.ts';
+import { type Language, type Text, text } from '../../../common/text/text.ts';
+import type { SqlDatabase } from '../../deploy/data/databases.ts';
+import { runQuery } from '../../deploy/data/queries.ts';
+import type { AppSandbox } from '../../deploy/sandbox.ts';
+import { inferOutcome, looksRefused, withOutcome } from '../../deploy/traffic/outcome.ts';
+import { isSql } from '../../report/writes.ts';
+import { countedCalls } from '../../run/call-counts.ts';
+import type { CaseRun } from '../../run/run-case.ts';
+import { AppFileError } from '../../setup/service-file/app-file-error.ts';
+import {
+  type AppConfig,
+  type Invariants,
+  type OutcomeRule,
+  type Query,
+  type Scenario,
+  type SqlTarget,
+  serviceOf,
+} from '../../setup/service-file/config.ts';
+import { editJsonFile, type JsonEdit } from '../../setup/service-file/edit.ts';
+import { proposalsOf } from '../../setup/service-file/invariant-lists.ts';
+import { type App, readApp } from '../../setup/service-file/read.ts';
+import { asWritten } from '../../setup/service-file/resolve.ts';
+import { matchesStatus } from '../../setup/service-file/syntax.ts';
+import type { ScenarioRunner } from '../scenario-runner.ts';
+import { adviceAfter, responsesIn, serialResponses } from '../serial-responses.ts';
+import { requireSharedSession } from '../shared-session.ts';
+import { deriveAllOrNothing, type SampledTable } from './all-or-nothing.ts';
+import { type Derived, deriveInvariants } from './derive.ts';
+import { hasStock, limitOnSuccesses } from './oversales.ts';
+import { belowZero, isCharge, repeatedCharges, withoutRepeats } from './questions.ts';
+import { sample, type Table, tablesOf } from './samples.ts';
+
+/** Repeating a run reveals the values that are random or depend on the time. */
+const repeats = 3;
+
+/**
+ * Fills a scenario's `proposed` field, and sets `outcome` if the responses need it. Returns notes for the user.
+ * @throws AppFileError if the service refused the requests, or they changed nothing.
+ */
+export async function propose(runner: ScenarioRunner, language: Language): Promise<Text[]> {
+  const { scenario: name, deployment, baseline } = runner;
+  const { app, progress } = deployment.sandbox;
+  const { config } = app;
+  const scenario = deployment.scenario(name);
+  if (!scenario.canFailBuild) requireEffect(runner);
+  await requireSharedSession(runner);
+  progress(text(`${name}: proposing invariants`, `${name}：正在生成建议的不变量`));
+  const { writtenTables } = runner.effects;
+  const steps = baseline.runs.flatMap(({ stage }) => stage.trace.steps.filter(isSql));
+  const used = new Set(steps.flatMap(({ command }) => command.statement.subjects.map((one) => one.toLowerCase())));
+  const written = await tablesOf(runner, writtenTables);
+  const onlyRead = [...used].filter((table) => !writtenTables.includes(table));
+  const tables = [...written, ...(await tablesOf(runner, onlyRead)).filter(hasStock)];
+  // The first request runs alone, then the first two, and so on.
+  const orders = baseline.runs.flatMap(({ planned: { order } }) => order.map((_, i) => order.slice(0, i + 1)));
+  const samples = await sample(runner, tables, Array.from({ length: repeats }, () => orders).flat(), 'observe');
+  const runs = samples.map(({ run }) => run);
+  const alone = responsesIn(runs.filter(({ planned }) => planned.order.length === 1));
+  const inferred = config.outcome ? undefined : inferOutcome(alone);
+  // A new rule must not change the results of accepted invariants, or reject the other responses of a login.
+  const isAffected = (one: Scenario): boolean =>
+    one.canFailBuild || (inferred?.success['$'] !== undefined && one.before.some((step) => 'send' in step));
+  const outcome = Object.values(config.scenarios).some(isAffected) ? undefined : inferred;
+  const status = alone.some((response) => matchesStatus('2xx', response.status)) ? '2xx' : '3xx';
+  const successesUnder =
+    (rule: OutcomeRule | undefined) =>
+    (run: CaseRun): number =>
+      responsesIn([run]).filter((response) => matchesStatus(status, withOutcome(response, rule).status)).length;
+  const successesIn = successesUnder(outcome);
+
+  const sampled = tables.map((table, i) => ({
+    ...table,
+    samples: samples.map(({ run, before, after }) => ({
+      order: run.planned.order,
+      successes: successesIn(run),
+      before: before[i] ?? [],
+      after: after[i] ?? [],
+    })),
+  }));
+  const changed = sampled.slice(0, written.length);
+  const forEach = (derive: (table: SampledTable) => Derived[]): (Derived & SqlTarget)[] =>
+    changed.flatMap((table) => derive(table).map((one) => ({ ...one, ...targetOf(app, table.database) })));
+  const charges = forEach((table) => repeatedCharges(table, scenario));
+  const calls = [...callLimits(config, scenario, runs, language)];
+  // After a fix, a repeated request may succeed and change nothing.
+  const mayBeFixed = charges.length > 0 || calls.some(({ isQuestion }) => isQuestion);
+  const count = inferred === outcome && !mayBeFixed ? `\${count.${status}}` : undefined;
+  const derived = forEach(({ name, columns, samples }) => deriveInvariants(name, columns, samples, count));
+  const noRows: Record<string, Query> = {};
+  for (const { name, ...entry } of [
+    ...forEach(belowZero),
+    ...charges,
+    ...derived,
+    ...(await acrossTables(deployment.sandbox, changed)),
+  ])
+    if (deployment.sandbox.credentials.text(entry.query) === entry.query) noRows[name[language]] = entry;
+  const most = Math.max(...[...runs, ...baseline.runs].map(successesIn));
+  const claim = text(`at most ${most} of the requests can succeed`, `最多 ${most} 个请求成功`)[language];
+  const isLimited = most > 0 && most < scenario.together.length && !baseline.runs.some(onlyQueues);
+  const limit = limitOnSuccesses(sampled, runs, scenario, successesUnder(inferred));
+  const responses = {
+    ...(limit && { [deployment.sandbox.credentials.text(limit.name[language])]: `at most ${limit.most} ${status}` }),
+    ...(isLimited && { [claim]: `at most ${most} ${status}` }),
+  };
+  const proposed = { noRows, responses, calls: Object.fromEntries(calls.map(({ name, rule }) => [name, rule])) };
+  if (proposalsOf({ proposed }).length === 0) {
+    return [
+      text(
+        'No invariant could be proposed: the serial runs changed no row count or amount in a repeatable way, and refused no request.',
+        '无法给出建议的不变量：串行运行没有以可重复的方式改变行数或数值，也没有拒绝任何请求。',
+      ),
+    ];
+  }
+  scenario.proposed = proposed;
+  config.outcome ??= outcome;
+  return save(runner, proposed, outcome ? [{ path: ['outcome'], value: outcome, before: 'scenarios' }] : []);
+}
+
+/** The success of such a request promises nothing, because a consumer can still refuse the work. */
+function onlyQueues({ stage: { trace } }: CaseRun): boolean {
+  const writes = trace.steps.filter((step) => isSql(step) && step.command.statement.role === 'write');
+  return writes.length > 0 && writes.every(({ handling }) => handling && !handling.delivery.message.replyTo);
+}
+
+function targetOf(app: App, { kind, service }: SqlDatabase): SqlTarget {
+  const server = kind === serviceOf(app.config, service).sqlServer ? undefined : kind;
+  return { ...(service && { service }), ...(server && { server }) };
+}
+
+/** A query cannot reach every table of another server, so each is tried on the data that the last serial run left. */
+async function acrossTables(sandbox: AppSandbox, tables: (Table & SampledTable)[]): Promise<(Derived & SqlTarget)[]> {
+  const home = (tables.find(({ database }) => database.service === undefined) ?? tables[0])?.database;
+  if (!home) return [];
+  const qualified = tables.map(({ database, columns, ...table }) => {
+    const prefix = database.data === home.data ? '' : `${quoteName(database.name, home.dialect)}.`;
+    return { ...table, columns: columns.map((column) => ({ ...column, table: prefix + column.table })) };
+  });
+  const usable: (Derived & SqlTarget)[] = [];
+  for (const one of deriveAllOrNothing(qualified)) {
+    const entry = { ...one, ...targetOf(sandbox.app, home) };
+    const result = await runQuery(sandbox, entry, [one.name.en], {}).catch((error) => sandbox.log(`${error}`));
+    if (result?.rows.length === 0) usable.push(entry);
+  }
+  return usable;
+}
+
+/** Limits the calls that may not be safe to repeat. HTTP defines the other methods as idempotent. */
+function* callLimits(
+  config: AppConfig,
+  scenario: Scenario,
+  runs: readonly CaseRun[],
+  language: Language,
+): Generator<{ name: string; rule: string; isQuestion: boolean }> {
+  const plans = runs.map(({ planned }) => planned);
+  for (const { name: service, routes = {} } of Object.values(config.services)) {
+    for (const [route, { list, find }] of Object.entries(routes)) {
+      if (!/^(POST|PATCH) \//i.test(route) || list || find) continue;
+      const filter = { route, service, containing: '' };
+      const counts = runs.map((run) => BigInt(countedCalls(run.stage, filter, {}).length));
+      const most = Math.max(...counts.map(Number));
+      const once = isCharge(`${service} ${route}`) && withoutRepeats(counts, plans, scenario);
+      const question = text(
+        `a repeated request does not repeat ${route} to ${service}`,
+        `重复的请求不会再次向 ${service} 发送 ${route}`,
+      );
+      if (once) yield { name: question[language], rule: `at most ${once} ${route} to ${service}`, isQuestion: true };
+      const claim = text(`${service} accepts at most ${most} ${route}`, `${service} 最多接受 ${most} 次 ${route}`);
+      if (most > 0) yield { name: claim[language], rule: `at most ${most} ${route} to ${service}`, isQuestion: false };
+    }
+  }
+}
+
+function requireEffect({ scenario, deployment, baseline, effects }: ScenarioRunner): void {
+  const { app } = deployment.sandbox;
+  if (app.config.outcome || !responsesIn(baseline.runs).every(looksRefused))
+    return void effects.requireTested(baseline.runs);
+  const responses = serialResponses(baseline.runs);
+  throw new AppFileError(
+    app,
+    ['scenarios', scenario, 'together'],
+    text(`every response body reports a failure (${responses})`, `所有响应体都表示失败（${responses}）`),
+    adviceAfter(
+      baseline.runs,
+      text(
+        'Check the seed data. If the request needs a session, log in with a step in "before". If these responses are successes, describe them in "outcome".',
+        '请检查初始数据。如果请求需要会话，请在 "before" 中添加登录步骤。如果这些响应其实表示成功，请用 "outcome" 加以说明。',
+      ),
+    ),
+  );
+}
+
+/** The search can use the proposals even if they cannot be saved. */
+async function save({ scenario, deployment }: ScenarioRunner, proposed: Invariants, more: JsonEdit[]): Promise<Text[]> {
+  const { app } = deployment.sandbox;
+  try {
+    const current = (await readApp(app.root, app.path)).config;
+    const onDisk = current.scenarios[scenario];
+    if (!onDisk?.proposed || proposalsOf(onDisk).length > 0 || (more.length > 0 && current.outcome)) {
+      return [
+        text(
+          `The proposed invariants were not saved, because ${app.file} changed during the search.`,
+          `搜索期间 ${app.file} 发生了变化，因此没有保存建议的不变量。`,
+        ),
+      ];
+    }
+    await editJsonFile(app.path, [{ path: ['scenarios', scenario, 'proposed'], value: asWritten(proposed) }, ...more]);
+    // Later errors must point to the new lines.
+    Object.assign(app, { json: (await readApp(app.root, app.path)).json });
+  } catch (error) {
+    if (!(error instanceof HumanError)) throw error;
+    return [
+      text(`The proposed invariants were not saved. ${error.text.en}`, `未能保存建议的不变量。${error.text['zh-cn']}`),
+    ];
+  }
+  return more.map(({ value }) =>
+    text(
+      `The service reports its outcome in the response body, so "outcome": ${JSON.stringify(value)} was added to ${app.file}.`,
+      `服务在响应体中报告结果，因此已在 ${app.file} 中添加 "outcome": ${JSON.stringify(value)}。`,
+    ),
+  );
+}

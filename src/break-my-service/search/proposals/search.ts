@@ -1,0 +1,54 @@
+/** Searches a scenario that may have proposed invariants, and says what its result rests on. */
+import type { AppSearchResult } from '../../../common/protocol/app/results.ts';
+import { isComplete } from '../../../common/protocol/search-result.ts';
+import { type Text, text } from '../../../common/text/text.ts';
+import { searchResultOf } from '../../report/search-result.ts';
+import { proposalsOf } from '../../setup/service-file/invariant-lists.ts';
+import type { ScenarioRunner } from '../scenario-runner.ts';
+import { type SearchLimits, searchScenario } from '../search-scenario.ts';
+import { requireSharedSession } from '../shared-session.ts';
+import { unaskedQuestions } from './questions.ts';
+
+/** @param beforeCrashes receives the result so far */
+export async function searchWithProposals(
+  runner: ScenarioRunner,
+  limits: SearchLimits,
+  beforeCrashes?: (partial: AppSearchResult) => Promise<void>,
+): Promise<AppSearchResult> {
+  const { signal } = runner.deployment.sandbox;
+  const scenario = runner.deployment.scenario(runner.scenario);
+  runner.behavior.checksProposals = true;
+  const first = await searchScenario(
+    runner,
+    limits,
+    beforeCrashes && (async (partial) => beforeCrashes(await searchResultOf(runner, partial, limits.seed))),
+  );
+  if (!first.failure && !signal.aborted) {
+    await runner.recover();
+    await requireSharedSession(runner);
+  }
+  const result = await searchResultOf(
+    runner,
+    { ...first, gaps: [...first.gaps, ...unaskedQuestions(scenario)] },
+    limits.seed,
+  );
+  const run = first.failure?.run;
+  if (proposalsOf(scenario).length === 0 || (run && !run.violation?.proposed)) return result;
+  result.notes.unshift(reviewNote(runner.deployment.sandbox.app.file));
+  if (!run || !scenario.canFailBuild) return result;
+  // The first search stopped early, so a violation of an accepted invariant may remain to be found.
+  runner.behavior.checksProposals = false;
+  const rest = await searchScenario(runner, limits, beforeCrashes && (() => beforeCrashes(result)));
+  const second = await searchResultOf(runner, rest, limits.seed);
+  const hasPassed = !second.search.found && !second.interrupted && isComplete(second.search);
+  if (!hasPassed) return { ...second, notes: [run.verdict.sentence, ...second.notes] };
+  const others = second.notes.filter(({ en }) => !result.notes.some((note) => note.en === en));
+  return { ...result, notes: [...result.notes, ...others] };
+}
+
+function reviewNote(file: string): Text {
+  return text(
+    `Review "proposed" in ${file}: delete what need not hold, and accept the rest in the editor or with --accept. To get new proposals, set it to {}.`,
+    `请审阅 ${file} 中的 "proposed"：删除无需成立的条目，再在编辑器中或用 --accept 接受其余条目。如需重新生成，请把它设为 {}。`,
+  );
+}

@@ -1,7 +1,7 @@
 /** Compiles the modules of src/cli/public-api/ and their dependencies to JavaScript and type declarations in lib/. */
 import { execFile } from 'node:child_process';
 import { glob, readFile, rm, writeFile } from 'node:fs/promises';
-import { basename, dirname, join, relative, sep } from 'node:path';
+import { dirname, join, relative, sep } from 'node:path';
 import { promisify } from 'node:util';
 import { root } from '../setup/project-paths.ts';
 
@@ -38,11 +38,6 @@ function importPolyfills(code: string, file: string): string {
   return code;
 }
 
-function rewriteDeclarations(code: string, file: string): string {
-  const portable = code.replace(/(from '\.[^']*)\.ts'/g, "$1.js'");
-  if (!basename(file).startsWith('deprecated-')) return portable;
-  // TypeScript ignores a deprecation tag on an export statement, so tag each exported name individually.
-  const tag =
-    '/** @deprecated Internal to Distributed Lab. See docs/reference/package.md for the supported exports. */';
-  return portable.replace(/(?<=^export (?:type )?\{)[^}]+/gm, (names) => names.replace(/\w[^,]*/g, `\n${tag}\n$&`));
+function rewriteDeclarations(code: string): string {
+  return code.replace(/(from '\.[^']*)\.ts'/g, "$1.js'");
 }

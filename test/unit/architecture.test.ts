@@ -84,7 +84,7 @@ const mayImport: Record<string, readonly string[]> = {
   'course/sharing': [...base, 'common/history', 'course/documents'],
   'course/process': labRunner,
   labs: [...labParts, 'course/workloads', 'patterns'],
-  'cli/public-api': ['common/text', 'common/verdicts', 'engine/checkers', 'common/history', 'common/run-model', 'patterns'],
+  'cli/public-api': ['engine/checkers', 'common/history', 'common/run-model', 'patterns'],
   cli: [
     ...labRunner,
     'common/history',

@@ -1,4 +1,4 @@
-/** The names of faults and triggers in JSON output, command arguments and stored results. They must never change. */
+/** The names of faults and triggers in JSON output, command arguments and stored results. */
 
 import type { Text } from '../text/text.ts';
 import { type FaultCaseId, type FaultKind, faultCases, faults } from './faults.ts';

@@ -14,7 +14,7 @@ const transfers: Transactions = {
   branch: ({ key, service }) =>
     key.startsWith('change/') ? { transaction: key.slice('change/'.length), branch: service, done: true } : undefined,
   asked: ({ operation, value }) => (operation === 'transfer' ? (value as { id: string }).id : undefined),
-  said: (reply) => ((reply as { moved?: number } | null)?.moved ? 'done' : undefined),
+  outcomeOf: (reply) => ((reply as { moved?: number } | null)?.moved ? 'done' : undefined),
 };
 const held = ({ key, value }: ServerState): number | undefined =>
   key.startsWith('account/') ? JSON.parse(value ?? '{}').balance : undefined;

@@ -1,7 +1,7 @@
 /** A sample application that depends on the package. Usage: app.ts <Redis address> <history file> */
 
 import type { LockFactory } from 'distributed-lab';
-import { judgeExclusion } from 'distributed-lab/checkers';
+import { checkExclusion } from 'distributed-lab/checkers';
 import { readHistory } from 'distributed-lab/history';
 import { redisLock } from 'distributed-lab/patterns';
 import { acquireRedisLock } from 'distributed-lab/patterns/redis-lock';
@@ -23,5 +23,5 @@ const released = await redisLock.releaseRedisLock(redis, lease);
 redis.disconnect();
 
 const { history } = await readHistory(file);
-const { outcome } = judgeExclusion(history.events, 'lock:order-42');
+const { outcome } = checkExclusion(history.events, 'lock:order-42');
 console.log(JSON.stringify({ held, released, outcome }));

@@ -44,8 +44,6 @@ export interface Transactions {
   asked(invoke: Invoke): string | undefined;
   /** Extracts the transaction outcome from a response. Omit this method if responses never contain an outcome. */
   outcomeOf?(reply: unknown): 'done' | 'refused' | undefined;
-  /** @deprecated Use `outcomeOf`. */
-  said?(reply: unknown): 'done' | 'refused' | undefined;
 }
 
 export interface TransactionOutcome {
@@ -79,10 +77,7 @@ export function transactionOutcomes(events: readonly HistoryEvent[], transaction
   });
 }
 
-function reportedOutcome(
-  operations: readonly Operation[],
-  { said, outcomeOf = said }: Transactions,
-): TransactionOutcome['said'] {
+function reportedOutcome(operations: readonly Operation[], { outcomeOf }: Transactions): TransactionOutcome['said'] {
   const ended = operations.toSorted((a, b) => (a.completion?.time ?? 0) - (b.completion?.time ?? 0));
   const reports = ended.flatMap((by) => {
     const { type, value } = by.completion ?? {};

@@ -194,8 +194,6 @@ function compensatedChanges(versions: readonly Version[]): IntervalIndex<Compens
 export interface IsolationOptions extends Isolation {
   /** Formats a value, for example with `formatMoney` for cents. Defaults to a plain number. */
   format?(value: number): string;
-  /** @deprecated Use `format`. */
-  say?(value: number): string;
 }
 
 /**
@@ -207,7 +205,7 @@ export function checkIsolation(events: readonly HistoryEvent[], options: Isolati
   const [first] = anomaliesOf(events, options);
   const run = runModelOf(events);
   if (first) {
-    const { format = options.say ?? String } = options;
+    const { format = String } = options;
     return first.kind === 'lost update' ? lostUpdate(run, first, format) : dirtyRead(run, first, format);
   }
   const wrote = [...versionsOf(events, options).values()].some((versions) => versions.some(({ step }) => step));

@@ -25,7 +25,7 @@ export function checkExclusion(events: readonly HistoryEvent[], key: string): Ch
 }
 
 /** Returns the verdict sentence for a mutual exclusion analysis. */
-export function exclusionSentence({ key, violation, acquisitions, unknown }: Exclusion): Text {
+function exclusionSentence({ key, violation, acquisitions, unknown }: Exclusion): Text {
   if (violation !== undefined) {
     const { first, second } = violation;
     const length = formatElapsed('for …', violation.from, violation.to);

@@ -19,7 +19,7 @@ const transactions: Transactions = {
     done: value === 'done',
   }),
   asked: ({ value }) => value as string,
-  said: (reply) => (reply === 'done' || reply === 'refused' ? reply : undefined),
+  outcomeOf: (reply) => (reply === 'done' || reply === 'refused' ? reply : undefined),
 };
 
 /**

@@ -13,7 +13,7 @@ const transfers: Transactions = {
     return { transaction, branch: service, done: JSON.parse(value ?? '{}').state === 'done' };
   },
   asked: ({ operation, value }) => (operation === 'transfer' ? (value as { id: string }).id : undefined),
-  said: (reply) => (reply as { outcome?: 'done' | 'refused' } | null)?.outcome,
+  outcomeOf: (reply) => (reply as { outcome?: 'done' | 'refused' } | null)?.outcome,
 };
 
 const check = (script: ServicesScript) => checkAtomicity(script.events, transfers);

@@ -12,7 +12,7 @@ const isolation: IsolationOptions = {
     invoke.operation === 'read'
       ? { service: 'accounts', key: 'accounts/alice', value: completion?.value as number }
       : undefined,
-  say: formatMoney,
+  format: formatMoney,
 };
 
 class Account extends ServicesScript {

@@ -26,31 +26,34 @@ function rerouting(
 export const callEffects = {
   'drop-request': rerouting(async ({ trace }, step) => {
     const link = linkName(step.command.connection);
-    const end = trace.fault('cut', link);
-    trace.fault('sever', link)();
+    const end = trace.fault('cut', link, step);
+    trace.fault('sever', link, step)();
     trace.completed(step, undefined);
     end();
     return undefined;
   }),
-  unavailable: rerouting(async ({ trace }, { command }) => {
-    trace.fault('unavailable', linkName(command.connection))();
+  unavailable: rerouting(async ({ trace }, step) => {
+    trace.fault('unavailable', linkName(step.command.connection), step)();
     return gatewayError(503, 'Service Unavailable');
   }),
-  duplicate: rerouting(async ({ trace }, { command }, send) => {
+  duplicate: rerouting(async ({ trace }, step, send) => {
     const response = await send();
-    trace.fault('duplicate', linkName(command.connection))();
+    trace.fault('duplicate', linkName(step.command.connection), step)();
     await send();
     return response;
   }),
   'bad-gateway': rerouting(async ({ trace }, step, send) => {
     await send();
-    const [end, error] = [trace.fault('hold', linkName(step.command.connection)), gatewayError(502, 'Bad Gateway')];
+    const [end, error] = [
+      trace.fault('hold', linkName(step.command.connection), step),
+      gatewayError(502, 'Bad Gateway'),
+    ];
     trace.completed(step, replyOf(error));
     end();
     return error;
   }),
   'late-request': rerouting(async (stage, step, send) => {
-    await outlastCaller(stage, step, stage.trace.fault('late', linkName(step.command.connection)));
+    await outlastCaller(stage, step, stage.trace.fault('late', linkName(step.command.connection), step));
     return send();
   }),
 } as const;

@@ -229,7 +229,7 @@ export class Dispatcher {
     this.#abandoned.add(handling);
     if (stage.injected.length === 0) stage.behavior.unacknowledged.add(queue);
     if (stage.injected.length === 0 || (previous && this.#abandoned.has(previous))) return;
-    stage.trace.fault('sever', linkName(connection))();
+    stage.trace.fault('sever', linkName(connection), arrival)();
     stage.isDamaged = true;
     connection.link.sever();
   }

@@ -72,7 +72,7 @@ const effects: Readonly<Record<AppFaultKind, Effect>> = {
     const resumed = effects.pause(stage, injected);
     // Correct startup code may wait for a lock that the paused request holds.
     const timer = setTimeout(() => stage.resume(), 2 * deployment.startupTime + startupMargin);
-    await stage.apply(() => stage.crash(peer, false));
+    await stage.apply(() => stage.crash(peer, undefined, false));
     clearTimeout(timer);
     await resumed;
   },
@@ -81,7 +81,7 @@ const effects: Readonly<Record<AppFaultKind, Effect>> = {
     if (fault.callee) {
       return stage.apply(() => {
         const copy = stage.trace.deliveries.findLast(({ call }) => call === step)?.invoke.process;
-        const replaced = stage.crash(stage.deployment.named(copy ?? connection.server));
+        const replaced = stage.crash(stage.deployment.named(copy ?? connection.server), step);
         stage.trace.completed(step, undefined);
         connection.link.sever();
         return replaced;
@@ -91,7 +91,7 @@ const effects: Readonly<Record<AppFaultKind, Effect>> = {
     // A message that the process has already published may still be in its driver's buffer.
     if (connection.gateway.channels.length > 0) await stage.apply(() => delay(bufferTime));
     const victim = stage.deployment.running.find(({ gateway }) => gateway === connection.gateway);
-    if (victim) await stage.apply(() => stage.crash(victim));
+    if (victim) await stage.apply(() => stage.crash(victim, step));
   },
   async 'skip-time'(stage, { fault, step }) {
     const resumed = effects.pause(stage, { fault, step });
@@ -103,8 +103,8 @@ const effects: Readonly<Record<AppFaultKind, Effect>> = {
   },
   async 'drop-reply'(stage, { step }) {
     const { connection } = step.command;
-    const end = stage.trace.fault('hold', linkName(connection));
-    stage.trace.fault('sever', linkName(connection))();
+    const end = stage.trace.fault('hold', linkName(connection), step);
+    stage.trace.fault('sever', linkName(connection), step)();
     stage.trace.completed(step, undefined);
     end();
     stage.isDamaged = true;
@@ -118,7 +118,7 @@ const effects: Readonly<Record<AppFaultKind, Effect>> = {
     if (!error || fault.side !== 'before') return;
     connection.errorInjector?.start({ error }, () => {
       stage.injected.push({ fault, step });
-      stage.trace.fault('reject', linkName(connection), { error })();
+      stage.trace.fault('reject', linkName(connection), step, { error })();
       stage.isDamaged = true;
     });
   },

@@ -15,8 +15,8 @@ export function loseCommand(stage: AppStage, step: Execution): undefined {
   const { trace } = stage;
   const { connection } = step.command;
   trace.sent(step);
-  const end = trace.fault('cut', linkName(connection));
-  trace.fault('sever', linkName(connection))();
+  const end = trace.fault('cut', linkName(connection), step);
+  trace.fault('sever', linkName(connection), step)();
   trace.completed(step, undefined);
   end();
   step.isLost = true;
@@ -25,7 +25,7 @@ export function loseCommand(stage: AppStage, step: Execution): undefined {
 }
 
 /** Later requests start when the processes have reconnected, so that a run does not depend on how fast they do. */
-async function restartBroker(stage: AppStage): Promise<void> {
+async function restartBroker(stage: AppStage, step: Execution): Promise<void> {
   const { processes, subscriptions, sandbox } = stage.deployment;
   const { broker, signal } = sandbox;
   // A publisher that misses its confirmation would send the message again, and hide the loss.
@@ -37,7 +37,7 @@ async function restartBroker(stage: AppStage): Promise<void> {
   const relays = [...(broker?.queues.relays ?? [])].filter(
     (one) => one.isConnected && !one.handler.isStandby() && !spared.some(({ relay }) => relay === one),
   );
-  stage.trace.fault('restart-broker', 'rabbitmq')();
+  stage.trace.fault('restart-broker', 'rabbitmq', step)();
   stage.isDamaged = true;
   const upAt = performance.now() + downtime;
   for (const { service, gateway } of processes) if (!service?.helper) gateway.brokerDownUntil = upAt;
@@ -55,14 +55,14 @@ async function restartBroker(stage: AppStage): Promise<void> {
 export const messageEffects = {
   /** The workload ends the hold as it ends a pause. Later deliveries on the same channel wait behind it. */
   'late-message': (stage, { step }) =>
-    stage.hold(step, stage.trace.fault('hold-message', linkName(step.command.connection))),
+    stage.hold(step, stage.trace.fault('hold-message', linkName(step.command.connection), step)),
   /** The broker gives up on the consumer, as it does after missed heartbeats. The handler notices nothing. */
   async redeliver(stage, { fault, step }) {
     const { arrival, delivery } = step.handling ?? {};
     if (delivery?.state !== 'open' || !arrival) return void stage.injected.pop();
     stage.trace.completed(step, step.reply);
     const resumed = stage.pause(step, fault.side);
-    stage.trace.fault('redeliver', linkName(arrival.command.connection))();
+    stage.trace.fault('redeliver', linkName(arrival.command.connection), arrival)();
     stage.isDamaged = true;
     delivery.channel.relay.failsSilently = true;
     arrival.command.connection.link.sever();
@@ -70,7 +70,7 @@ export const messageEffects = {
   },
   /** A delivery waits for the restart, and returns to its queue. */
   'restart-broker'(stage, { step }) {
-    const restarted = stage.apply(() => restartBroker(stage));
+    const restarted = stage.apply(() => restartBroker(stage, step));
     return step.command.arrival && restarted;
   },
 } satisfies Partial<Record<AppFaultKind, (stage: AppStage, injected: Injected) => Promise<void> | undefined>>;

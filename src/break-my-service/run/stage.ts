@@ -190,7 +190,7 @@ export class AppStage implements Interceptor {
       command: { connection, operation, args },
     } = step;
     const at = { side, operation, service: connection.server, words: commandText(args).slice(0, 200), parent };
-    return this.trace.fault('stop', connection.client.id, { at });
+    return this.trace.fault('stop', connection.client.id, step, { at });
   }
 
   /** Ends the oldest pause. */
@@ -222,8 +222,8 @@ export class AppStage implements Interceptor {
   }
 
   /** Kills a process, and replaces it. */
-  async crash(victim: ServiceProcess, endsLeases = true): Promise<void> {
-    const end = this.trace.fault('kill', victim.name);
+  async crash(victim: ServiceProcess, step: Execution | undefined, endsLeases = true): Promise<void> {
+    const end = this.trace.fault('kill', victim.name, step);
     await this.replace(victim, 'SIGKILL', endsLeases);
     end();
   }
@@ -268,7 +268,7 @@ export class AppStage implements Interceptor {
 
   /** Ages the stored data. Clocks do not change, and SQL rows are aged only if the service file sets `skipTime`. */
   async skipTime(ms: number): Promise<void> {
-    const end = this.trace.fault('time-skip', wholeSystem);
+    const end = this.trace.fault('time-skip', wholeSystem, undefined);
     for (const [kind, server] of this.deployment.sandbox.data) {
       if (this.deployment.config.skipTime.length > 0 || !isDatabase(kind)) await server.age?.(ms);
     }

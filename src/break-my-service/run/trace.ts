@@ -5,6 +5,7 @@ import { backgroundOperation } from '../../common/protocol/app/evidence.ts';
 import type { Fault, HistoryEvent, Invoke, Unrecorded } from '../../common/protocol/history.ts';
 import { withoutCredentials } from '../../common/redaction/http-credentials.ts';
 import { redact } from '../../common/redaction/process-secrets.ts';
+import { type ConnectionFields, ConnectionLog } from '../../common/run-model/connection-log.ts';
 import { callSiteOf } from '../../common/verdicts/call-stack.ts';
 import { toHistoryValue } from '../../servers/instrumentation/recorded-values.ts';
 import type { DecodedReply } from '../../servers/instrumentation/wire/decoder.ts';
@@ -46,6 +47,11 @@ export class Trace {
   readonly #openers = new Map<unknown, Execution>();
   /** The transactions that have read or written a row. */
   readonly #productive = new Set<unknown>();
+  readonly #connections = new ConnectionLog();
+  /** Each command's connection as the server's reply left it. A fault can delay or drop that reply. */
+  readonly #replied = new Map<Invoke, ConnectionFields>();
+  /** The step of each fault event. A fault can precede the invocation of its command. */
+  readonly #hits = new Map<Fault, Execution | undefined>();
 
   constructor(behavior: Behavior, ignored: readonly string[] = []) {
     this.#behavior = behavior;
@@ -68,10 +74,16 @@ export class Trace {
     return numbered;
   }
 
-  /** Records the start of a fault, and returns a function that records its end. */
-  fault(fault: Fault['fault'], target: string, details?: Pick<Fault, 'at' | 'error'>): (length?: number) => void {
+  /** Records the start of a fault that is injected at a step, and returns a function that records its end. */
+  fault(
+    fault: Fault['fault'],
+    target: string,
+    step: Execution | undefined,
+    details?: Pick<Fault, 'at' | 'error'>,
+  ): (length?: number) => void {
     const fields = { type: 'fault', fault, target, id: this.events.length, by: 'scene' } as const;
-    this.record({ ...fields, phase: 'begin', time: this.now(), ...details });
+    const command = step?.invoke?.op;
+    this.#hits.set(this.record({ ...fields, phase: 'begin', time: this.now(), command, ...details }), step);
     return (length) => void this.record({ ...fields, phase: 'end', time: this.now(), length });
   }
 
@@ -165,9 +177,12 @@ export class Trace {
   }
 
   sent(step: Execution): Invoke {
+    if (step.invoke) return step.invoke;
     const { connection, operation, key, args, origin } = step.command;
     const target = { process: connection.client.id, service: connection.server, parent: step.parent };
-    step.invoke ??= this.#invoke({ ...target, operation, key, value: toHistoryValue(args), ...callSiteOf(origin) });
+    step.invoke = this.#invoke({ ...target, operation, key, value: toHistoryValue(args), ...callSiteOf(origin) });
+    Object.assign(step.invoke, this.#connections.sent(connection.socket, step.invoke.op));
+    for (const [fault, hit] of this.#hits) if (hit === step) fault.command = step.invoke.op;
     return step.invoke;
   }
 
@@ -177,7 +192,9 @@ export class Trace {
     const activity = activityOf(step);
     const { statement, connection, transaction } = command;
     const { role, shape } = statement;
-    this.sent(step);
+    const invoke = this.sent(step);
+    const sent = { ...invoke, value: command.args };
+    this.#replied.set(invoke, this.#connections.replied(connection.socket, sent, connection.transaction !== undefined));
     step.reply = reply;
     step.transaction = transaction ?? connection.transaction;
     step.endsTransaction = transaction !== undefined && !connection.transaction;
@@ -324,12 +341,16 @@ export class Trace {
   }
 
   #invoke(fields: Omit<Invoke, 'type' | 'index' | 'time' | 'op'>): Invoke {
-    return this.record({ type: 'invoke', time: this.now(), op: this.events.length, ...fields });
+    const parent = this.events[fields.parent ?? -1] as Invoke | undefined;
+    const request = parent?.request ?? parent?.op;
+    return this.record({ type: 'invoke', time: this.now(), op: this.events.length, request, ...fields });
   }
 
-  #complete({ stack: _stack, ...invoke }: Invoke, type: 'ok' | 'fail' | 'info', value: unknown, error?: string): void {
+  #complete(invoke: Invoke, type: 'ok' | 'fail' | 'info', value: unknown, error?: string): void {
+    const { stack: _stack, ...fields } = invoke;
     this.record({
-      ...invoke,
+      ...fields,
+      transaction: (this.#replied.get(invoke) ?? invoke).transaction,
       type,
       time: this.now(),
       value: value === undefined ? undefined : toHistoryValue(value),

@@ -95,8 +95,17 @@ const operationFields = {
    * operation handles a call from another process, the parent is that call.
    */
   parent: v.optional(index),
+  /** The `op` of the top-level operation that led to this one, through any calls and messages. */
+  request: v.optional(index),
   /** For a command, the `id` of the target server or the name of the called process. */
   service: v.optional(v.string()),
+  /** The connection that carried a command, identified by the `op` of its first command. */
+  connection: v.optional(index),
+  /**
+   * The SQL transaction that the server last reported as open on `connection`, identified by the `op` of its first
+   * command. It is therefore present in the completion of `BEGIN` and in the invocation of `COMMIT`.
+   */
+  transaction: v.optional(index),
   /** The key that the operation acts on. Always present for `acquire` and `release`. */
   key: v.optional(v.string()),
   /**
@@ -196,6 +205,11 @@ export const fault = v.object({
   id: index,
   /** Indicates whether the fault was scripted by the scene or injected manually by the learner. */
   by: v.picklist(['scene', 'learner']),
+  /**
+   * The `op` of the command at which the fault was injected. Absent if the fault was not aimed at a command. A client
+   * that is killed before the command never invokes it.
+   */
+  command: v.optional(index),
   /** The crash point where the client paused. Present only for `stop` faults. */
   at: v.optional(passed),
   /** The time skipped, in nanoseconds. Present only on the `end` event of a `time-skip` fault. */

@@ -19,7 +19,7 @@ export class ServiceTrace {
     const gateway = { client: { id: `P${number}` } } as Gateway;
     this.trace.beginAttempt(number, { send: 'POST /orders' }, gateway);
     return (server) => {
-      const connection = { kind: server, server, client: gateway.client, gateway } as AppConnection;
+      const connection = { kind: server, server, client: gateway.client, gateway, socket: {} } as AppConnection;
       return (command, reply = { value: { rowCount: 1 } }) => this.#send(connection, command, reply);
     };
   }

@@ -43,7 +43,7 @@ describe("an application's statements", () => {
     const client = { id: 'A' };
     for (const { sql, dialect, savedShape } of sqlCases.filter((one) => one.savedShape)) {
       const trace = new Trace({ polls: new Set(), background: new Set(), repetitions: new Map() }, []);
-      const connection = { server: dialect, client, gateway: { client } };
+      const connection = { socket: {}, server: dialect, client, gateway: { client } };
       trace.beginAttempt(1, { send: 'POST /orders' }, connection.gateway);
       const command = { operation: `${dialect}.query`, args: [sql], connection };
       const step = trace.stepOf({ ...command, statement: statementOf(command) }, true);

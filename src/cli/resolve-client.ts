@@ -1,7 +1,7 @@
 /** Resolves `--client` and `--command` to the code under test. */
 import { existsSync } from 'node:fs';
 import { realpath, stat } from 'node:fs/promises';
-import { dirname } from 'node:path';
+import { dirname, resolve } from 'node:path';
 import { libraries } from '../common/course/library-list.ts';
 import { userPath } from '../common/platform/files/user-path.ts';
 import { mine } from '../common/protocol/client-ids.ts';
@@ -9,7 +9,8 @@ import type { Settings } from '../common/protocol/settings.ts';
 import { maskByPosition } from '../common/redaction/credential-patterns.ts';
 import { HumanError } from '../common/text/errors.ts';
 import { text } from '../common/text/text.ts';
-import { exerciseFile, resolveSingleFilePath } from '../common/workspace/exercise-paths.ts';
+import { exerciseFile } from '../common/workspace/exercise-paths.ts';
+import { isForwardingStarter, migrateWorkspace } from '../course/exercises/migrate-workspace.ts';
 import type { Lab } from '../course/lab.ts';
 import { fixedScene, idOf } from '../course/lookup.ts';
 import type { CodeChoice } from '../course/session/choices.ts';
@@ -18,7 +19,7 @@ import { prepareProgram } from '../engine/toolchains/user-program.ts';
 import { usageError } from './arguments/language-and-usage-error.ts';
 import type { clientOptions, ValuesOf } from './arguments/shared-options.ts';
 import { unknownName } from './find-labs.ts';
-import { progress } from './output/output.ts';
+import { progress, warn } from './output/output.ts';
 import { interruptible } from './signals.ts';
 
 type ClientValues = ValuesOf<typeof clientOptions>;
@@ -42,9 +43,10 @@ export async function resolveClient(
   }
   const python = { setting: settings.pythonPath };
   if (client === mine || /[/\\]|\.\w+$/.test(client)) {
-    const file = await existingFile(
-      client === mine ? findExercise(lab.id) : resolveSingleFilePath(userPath(client, '--client')),
-    );
+    const path = client === mine ? await findExercise(lab.id) : userPath(client, '--client');
+    // The caller means the project, so a verdict on the starter code would be wrong.
+    if (await isForwardingStarter(path)) await migrateWorkspace(resolve(path, '..', '..'), warn);
+    const file = await existingFile(path);
     const program = await interruptible((signal) => prepareProgram(file, progress.update, signal, python));
     return { client: mine, mine: file, program };
   }
@@ -57,7 +59,8 @@ export async function resolveClient(
 }
 
 /** Finds the exercise file in `folder` or one of its parents. */
-function findExercise(lab: string, folder: string = process.cwd()): string {
+async function findExercise(lab: string, folder: string = process.cwd()): Promise<string> {
+  await migrateWorkspace(folder, warn);
   const file = exerciseFile(folder, lab);
   if (existsSync(file)) return file;
   if (dirname(folder) !== folder) return findExercise(lab, dirname(folder));

@@ -14,6 +14,7 @@ import { SourceFollower } from './editor/source-follower.ts';
 import { registerLenses } from './exercises/code-lenses.ts';
 import { ExerciseFiles } from './exercises/exercise-files.ts';
 import { ProgressTracker } from './exercises/progress-tracker.ts';
+import { registerMigration } from './exercises/workspace-migration.ts';
 import { LazyInspector } from './inspector/activation.ts';
 import { readCatalogue } from './labs/catalogue.ts';
 import { LabStarter } from './labs/lab-starter.ts';
@@ -135,6 +136,7 @@ export function activate(context: vscode.ExtensionContext): void {
     ),
     registerTests(host, workspace.onDidChange),
     onLanguageChange(() => panel.sendLanguage()),
+    registerMigration(log),
     registerLenses(exercises, catalogue),
     vscode.window.registerTreeDataProvider(views.labs, home),
     vscode.window.registerTreeDataProvider(views.services, new ServersTree(session, inspector)),

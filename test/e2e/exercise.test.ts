@@ -272,18 +272,22 @@ describe('the exercise in VS Code', function () {
     await window.tab('index.d.ts').waitFor();
   });
 
-  it('resets the exercise in its existing folder and keeps a backup', async () => {
-    const window = await begin({
-      'distributed-lab/redis-lock.ts': '// my try\n',
-      'distributed-lab/progress.json': '{"labs":{"redis-lock":{"hints":2},"other":{"hints":1}}}',
-    });
+  it('moves the old folder with its unsaved changes, then resets the exercise and keeps a backup', async () => {
+    // The folder counts as an exercise folder only once it has the progress file.
+    const window = await begin({ 'distributed-lab/redis-lock.ts': '// my try\n' });
+    const stored = '{"labs":{"redis-lock":{"hints":2},"other":{"hints":1}}}';
+    await window.type('distributed-lab/redis-lock.ts');
+    await window.pick('redis-lock.ts');
+    await window.replaceText('redis-lock.ts', '// my unsaved try\n');
+    await writeFile(join((await theServer()).workspace, 'distributed-lab', 'progress.json'), stored);
     await window.openExercise();
+    await window.message('Your exercises moved from').waitFor();
     await window.command('Distributed Lab: Reset Exercise…');
-    await window.page.locator('.monaco-dialog-box').getByText('backed up in distributed-lab and').waitFor();
+    await window.page.locator('.monaco-dialog-box').getByText('backed up in .distributed-lab and').waitFor();
     await window.page.locator('.monaco-dialog-box').getByRole('button', { name: 'Reset Exercise' }).click();
     await window.message('redis-lock.1.bak.ts').waitFor();
     await window.screenshot('exercise-again');
-    assert.equal(await written('redis-lock.1.bak.ts'), '// my try\n');
+    assert.equal(await written('redis-lock.1.bak.ts'), '// my unsaved try\n');
     assert.match(await written('redis-lock.ts'), /Write a lock on a single Redis server/);
     assert.deepEqual(Object.keys((await progress()).labs), ['other']);
   });

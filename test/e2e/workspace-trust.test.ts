@@ -25,6 +25,7 @@ describe('an untrusted workspace', function () {
     window = await open(folder, {
       ...(await orderLab()),
       '.distributed-lab/redis-lock.ts': wrongLock,
+      'distributed-lab/progress.json': '{"labs":{}}',
       '.distributed-lab/app.json': JSON.stringify({
         start: 'touch started',
         servers: ['redis'],
@@ -100,6 +101,7 @@ describe('an untrusted workspace', function () {
     const server = await theServer();
     assert.deepEqual(server.clients(), []);
     assert.deepEqual(await readdir(folder, { recursive: true }), before);
+    assert.ok(before.includes('distributed-lab'));
   });
 
   it('loads workspace labs and settings after trust is granted through the notification', async () => {
@@ -121,6 +123,7 @@ describe('an untrusted workspace', function () {
     await trusted.waitFor({ state: 'hidden' });
     await window.openView();
     await window.treeRow('Order lock').waitFor();
+    await window.message('Your exercises moved from').waitFor();
     await window.command('Distributed Lab: Stop Servers');
     await window.lab.waitFor({ state: 'hidden' });
     await window.command('Distributed Lab: Start Redis Lock');

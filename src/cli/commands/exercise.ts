@@ -3,19 +3,19 @@ import { labsFolder, typesFolder } from '../../common/platform/package-paths.ts'
 import { isExerciseLanguage } from '../../common/protocol/exercise-languages.ts';
 import { text } from '../../common/text/text.ts';
 import { ensureExercise } from '../../course/exercises/create-exercise.ts';
-import { ensureSingleFile } from '../../course/exercises/single-file.ts';
+import { migrateWorkspace } from '../../course/exercises/migrate-workspace.ts';
 import type { Arguments } from '../arguments/command-definitions.ts';
 import { language } from '../arguments/language-and-usage-error.ts';
 import { allLabs, knownLab } from '../find-labs.ts';
-import { printResult } from '../output/output.ts';
+import { printResult, warn } from '../output/output.ts';
 
 /** `dlab exercise <lab>` */
 export async function exercise({ values, positionals: [id = ''] }: Arguments<'exercise'>): Promise<number> {
   const chosen = isExerciseLanguage(values.language) ? values.language : undefined;
   const { info } = knownLab(await allLabs(), id);
   const given = { labs: labsFolder, types: typesFolder, language };
+  await migrateWorkspace(process.cwd(), warn);
   const { file, created } = await ensureExercise(process.cwd(), info, given, chosen);
-  if (chosen) await ensureSingleFile(process.cwd(), info, file, given);
   const path = relative(process.cwd(), file);
   const outcome = created
     ? text(`Created the exercise ${path}.`, `已创建练习 ${path}。`)

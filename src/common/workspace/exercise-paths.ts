@@ -1,6 +1,6 @@
 /** Locates exercises in a workspace. */
 import { existsSync, readdirSync, statSync } from 'node:fs';
-import { dirname, join, parse, relative, resolve, sep } from 'node:path';
+import { join, parse, relative, sep } from 'node:path';
 import { readUserFileSync } from '../platform/files/size-limits.ts';
 import { decodeSource } from '../platform/files/text-encoding.ts';
 import {
@@ -11,7 +11,6 @@ import {
 } from '../protocol/exercise-languages.ts';
 import { projectLayouts } from './exercise-projects.ts';
 import { extensionOf, languages } from './programming-languages.ts';
-import { isUnchangedStarter } from './single-file-starter.ts';
 
 /**
  * The workspace folder for exercises and workspace labs. The name starts with a dot so that TypeScript ignores the
@@ -19,16 +18,10 @@ import { isUnchangedStarter } from './single-file-starter.ts';
  * Source: https://github.com/microsoft/TypeScript/pull/9528
  */
 export const folderName = '.distributed-lab';
-/** The folder name from earlier versions. Workspaces that have this folder continue to use it. */
-export const legacyFolderName = 'distributed-lab';
 
 /** Returns the folder that contains a workspace's exercises and progress. */
 export function exerciseFolder(workspace: string): string {
-  const legacy = join(workspace, legacyFolderName);
-  // If the legacy folder contains `.git`, it is a clone of the Distributed Lab repository rather than an exercise
-  // folder.
-  const isExercises = existsSync(legacy) && !existsSync(join(legacy, '.git'));
-  return isExercises ? legacy : join(workspace, folderName);
+  return join(workspace, folderName);
 }
 
 /** Returns the folder of a lab's exercise project, which may not exist. */
@@ -44,7 +37,7 @@ export function languageFile(workspace: string, lab: string): string {
 /**
  * Returns the path of the learner's file for a lab, which may not exist yet. If there are several files, the recorded
  * language decides. Without a record, other languages take precedence over TypeScript. A single file takes precedence
- * over a project, unless it is an unchanged starter.
+ * over a project.
  * @param extension restricts the search to one language
  */
 export function exerciseFile(workspace: string, lab: string, extension?: string): string {
@@ -57,13 +50,10 @@ export function exerciseFile(workspace: string, lab: string, extension?: string)
     .flatMap((each) => {
       const listed = names.filter((name) => extensionOf(name) === each);
       const standalone = [...listed.sort().reverse(), `${lab}${each}`].map((name) => join(folder, name));
-      return [...standalone.filter((path) => !isUnchangedStarter(path)), ...projectFile(workspace, lab, each)];
+      return [...standalone, ...projectFile(workspace, lab, each)];
     })
     .find((path) => existsSync(path));
-  const single = join(folder, `${lab}${extension ?? '.ts'}`);
-  return (
-    found ?? (isUnchangedStarter(single) ? projectFile(workspace, lab, extensionOf(single))[0] : undefined) ?? single
-  );
+  return found ?? join(folder, `${lab}${extension ?? '.ts'}`);
 }
 
 /** Returns the path of the learner's file in a project, or an empty list if the language has no projects. */
@@ -71,17 +61,6 @@ function projectFile(workspace: string, lab: string, extension: string): string[
   return projectLanguages
     .filter((language) => exerciseLanguages[language].extension === extension)
     .map((language) => join(projectFolder(workspace, lab, language), projectLayouts[language].exercise));
-}
-
-/**
- * Returns the project's file if `path` is an exercise's single-file path, such as `.distributed-lab/redis-lock.py`,
- * and that file is missing or an unchanged starter. Otherwise, returns `path`.
- */
-export function resolveSingleFilePath(path: string): string {
-  const { dir, name } = parse(resolve(path));
-  const workspace = dirname(dir);
-  if (dir !== exerciseFolder(workspace) || (existsSync(path) && !isUnchangedStarter(path))) return path;
-  return projectFile(workspace, name, extensionOf(path)).find((file) => existsSync(file)) ?? path;
 }
 
 /** Returns the ID of the lab that a path in the exercise folder would belong to. The lab may not exist. */

@@ -58,7 +58,6 @@ export class ProgressFile {
 
   #change(update: (before: Progress) => Progress): Promise<Progress> {
     return this.#enqueue(async () => {
-      // The exercise folder may be renamed while the editor is open.
       const file = join(exerciseFolder(this.#workspace), 'progress.json');
       await checkInside(this.#workspace, file);
       return changeProgress(file, exerciseFormat, update, this.#onBackup);

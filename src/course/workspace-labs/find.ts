@@ -5,11 +5,9 @@ import type { LabInfo } from '../../common/protocol/catalogue.ts';
 import type { InvalidLab } from '../../common/protocol/lab-process-messages.ts';
 import { reportOf } from '../../common/text/errors.ts';
 import { text } from '../../common/text/text.ts';
+import { exerciseFolder } from '../../common/workspace/exercise-paths.ts';
 import { LabFileError } from './lab-file-error.ts';
 import { labFileName, type ReadLab, readLab } from './read.ts';
-
-/** The folder that contains a workspace's labs. */
-export const authoringFolder = '.distributed-lab';
 
 export interface FoundLabs {
   readonly labs: readonly ReadLab[];
@@ -54,7 +52,7 @@ export async function findWorkspaceRoot(from: string): Promise<string | undefine
 }
 
 async function labFolders(workspace: string): Promise<{ id: string; folder: string }[]> {
-  const parent = join(workspace, authoringFolder);
+  const parent = exerciseFolder(workspace);
   const names = (await readdir(parent).catch(() => [])).sort();
   const found = await Promise.all(
     names.map(async (id) => {

@@ -7,7 +7,7 @@ import { toolchainHint } from '../../common/platform/executables/toolchains.ts';
 import { userPath } from '../../common/platform/files/user-path.ts';
 import { HumanError } from '../../common/text/errors.ts';
 import { text } from '../../common/text/text.ts';
-import { folderName, legacyFolderName } from '../../common/workspace/exercise-paths.ts';
+import { folderName } from '../../common/workspace/exercise-paths.ts';
 
 export interface PythonChoice {
   /** `distributedLab.pythonPath`: an interpreter, a virtual environment or a command on the PATH. */
@@ -60,7 +60,7 @@ function projectFolders(workspace: string, file: string | undefined): string[] {
   const folders = [dirname(file)];
   for (let folder = dirname(file); folder.startsWith(workspace + sep); folder = dirname(folder))
     folders.push(dirname(folder));
-  if ([folderName, legacyFolderName].includes(basename(dirname(file)))) folders.push(dirname(dirname(file)));
+  if (basename(dirname(file)) === folderName) folders.push(dirname(dirname(file)));
   return [...folders, workspace];
 }
 

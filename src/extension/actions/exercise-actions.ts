@@ -5,7 +5,7 @@ import { noSolutionNotice, solutionFor } from '../../common/course/exercise-hint
 import { byTrack } from '../../common/course/tracks.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
 import { mine } from '../../common/protocol/client-ids.ts';
-import { exerciseFolder } from '../../common/workspace/exercise-paths.ts';
+import { folderName } from '../../common/workspace/exercise-paths.ts';
 import { documentUri } from '../editor/document-viewer.ts';
 import { saveIfDirty } from '../editor/save-documents.ts';
 import { commands } from '../manifest-ids.ts';
@@ -91,10 +91,9 @@ export async function resetExercise(host: Host, { lab: id }: Target = {}): Promi
   const name = localize(lab.title);
   const question = localize(`Reset the “${name}” exercise?`, `要重新开始练习“${name}”吗？`);
   const workspace = await host.exercises.workspace(lab);
-  const folder = relative(workspace, exerciseFolder(workspace));
   const detail = localize(
-    `Your file will be backed up in ${folder} and replaced with the starter code. Your progress in this lab will be cleared.`,
-    `你的文件会先备份到 ${folder}，再替换为初始代码。这个实验的进度会被清空。`,
+    `Your file will be backed up in ${folderName} and replaced with the starter code. Your progress in this lab will be cleared.`,
+    `你的文件会先备份到 ${folderName}，再替换为初始代码。这个实验的进度会被清空。`,
   );
   if ((await vscode.window.showWarningMessage(question, { modal: true, detail }, reset)) !== reset) return;
   await saveIfDirty(file);

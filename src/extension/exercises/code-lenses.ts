@@ -2,7 +2,7 @@
 import * as vscode from 'vscode';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
 import { exerciseLanguages, languageOfFile } from '../../common/protocol/exercise-languages.ts';
-import { folderName, legacyFolderName } from '../../common/workspace/exercise-paths.ts';
+import { folderName } from '../../common/workspace/exercise-paths.ts';
 import { commands } from '../manifest-ids.ts';
 import { localize } from '../ui/notifications.ts';
 import type { ExerciseFiles } from './exercise-files.ts';
@@ -13,7 +13,7 @@ export function registerLenses(
   exercises: ExerciseFiles,
   catalogue: () => Promise<readonly LabInfo[]>,
 ): vscode.Disposable {
-  const selector = { scheme: 'file', pattern: `**/{${folderName},${legacyFolderName}}/**` };
+  const selector = { scheme: 'file', pattern: `**/${folderName}/**` };
   const changed = new vscode.EventEmitter<void>();
   const provider = vscode.languages.registerCodeLensProvider(selector, {
     onDidChangeCodeLenses: changed.event,

@@ -15,6 +15,7 @@ import { localFolders } from '../settings/current-settings.ts';
 import { requireTrust } from '../settings/workspace-trust.ts';
 import { displayLanguage } from '../ui/display-language.ts';
 import { languageForNewExercise } from './language-choice.ts';
+import { migrateFolders } from './workspace-migration.ts';
 
 export class ExerciseFiles {
   /** Whether a file is being saved for a run. That save must not trigger another run. */
@@ -84,13 +85,15 @@ export class ExerciseFiles {
 
   /**
    * Returns the first workspace folder that contains the lab's exercise, or the first folder if none does.
-   * @throws HumanError 'no-folder' or 'untrusted-workspace' if no trusted folder is open.
+   * @throws HumanError 'no-folder' or 'untrusted-workspace' if no trusted folder is open, or the errors of
+   * {@link migrateFolders}.
    */
   async workspace(lab: Pick<LabInfo, 'id'>): Promise<string> {
     const folders = localFolders();
     const [first] = folders;
     if (!first) throw noFolder();
     requireTrust();
+    await migrateFolders();
     return folders.find((folder) => existsSync(exerciseFile(folder, lab.id))) ?? first;
   }
 

@@ -35,6 +35,7 @@ const errorsWithoutDoctor = new Set([
   'outside-workspace',
   'not-a-file',
   'not-writable',
+  'not-migrated',
   'no-file',
   'unsaved-file',
   'no-progress',

@@ -1,7 +1,7 @@
 /** Keeps the status bar item and the context keys for `when` clauses in sync with the session. */
 import * as vscode from 'vscode';
 import { isChecking } from '../../common/course/exercise-results.ts';
-import { legacyFolderName } from '../../common/workspace/exercise-paths.ts';
+import { folderName } from '../../common/workspace/exercise-paths.ts';
 import type { Host } from '../actions/host.ts';
 import { fixPassed } from '../labs/walkthrough.ts';
 import type { WindowSession } from '../labs/window-session.ts';
@@ -59,8 +59,8 @@ export function followActiveExercise({ exercises, catalogue }: Host): vscode.Dis
   let shown = false;
   const update = async (): Promise<void> => {
     const uri = vscode.window.activeTextEditor?.document.uri;
-    // Both names of the exercise folder contain the legacy name. Other files must not load the catalog.
-    const labs = uri?.path.includes(legacyFolderName) ? await catalogue().catch(() => []) : undefined;
+    // Files outside the exercise folder must not load the catalog.
+    const labs = uri?.path.includes(folderName) ? await catalogue().catch(() => []) : undefined;
     const active = Boolean(uri && labs && exercises.labOf(uri, labs, true));
     if (active === shown || uri !== vscode.window.activeTextEditor?.document.uri) return;
     shown = active;

@@ -1,11 +1,10 @@
 /** Tests the Go and Java exercises from a new user's point of view. Also tests starting a program with --command. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { appendFile, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, join, resolve } from 'node:path';
 import { root } from '../../../scripts/setup/project-paths.ts';
-import { itInFullSuite } from '../../support/full-suite.ts';
 import { withDebiansPython } from '../../support/labs/starters.ts';
 
 const compareAndDelete = "if redis.call('GET', KEYS[1]) == ARGV[1] then return redis.call('DEL', KEYS[1]) end return 0";
@@ -53,22 +52,6 @@ describe('the exercise in another language', function () {
       await writeFile(file, given.replace(wrong, 'nothing'));
       assert.match(await run('--client', file), new RegExp(`does not compile: ${basename(file)}:${line}:`));
     });
-  }
-
-  for (const [language, extension] of Object.entries({ python: 'py', java: 'java', go: 'go' })) {
-    itInFullSuite(
-      `${language}: runs the project through the single-file path, and the file itself once it changes`,
-      async () => {
-        const single = join('.distributed-lab', `redis-lock.${extension}`);
-        await rm(join(cwd, '.distributed-lab'), { recursive: true, force: true });
-        const project = basename(await create(language));
-        const blamed = async () => basename(JSON.parse((await run('--client', single)).split('\n')[0] ?? '').line.file);
-        assert.equal(await blamed(), project);
-        await appendFile(join(cwd, single), '\n');
-        assert.equal(await blamed(), basename(single));
-        await rm(join(cwd, single));
-      },
-    );
   }
 
   it('runs with --command, which accepts quoted arguments', async () => {

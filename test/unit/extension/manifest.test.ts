@@ -5,8 +5,9 @@ import { listings } from '../../../scripts/generate/lab-listings.ts';
 import { testsFolder } from '../../../src/break-my-service/setup/service-file/saved-tests.ts';
 import { defaultAppFile } from '../../../src/break-my-service/setup/service-file/schema.ts';
 import { parseSettings } from '../../../src/common/protocol/settings.ts';
-import { folderName, legacyFolderName } from '../../../src/common/workspace/exercise-paths.ts';
+import { folderName } from '../../../src/common/workspace/exercise-paths.ts';
 import { catalogueOf } from '../../../src/course/catalogue.ts';
+import { oldFolderName } from '../../../src/course/exercises/migrate-workspace.ts';
 import {
   appCommands,
   commands,
@@ -127,7 +128,7 @@ describe('package.json', () => {
       ...Object.values(inspectorPanelTypes).map((type) => `onWebviewPanel:${type}`),
       'onDebugResolve',
       `workspaceContains:${folderName}/tsconfig.json`,
-      `workspaceContains:${legacyFolderName}/tsconfig.json`,
+      `workspaceContains:${oldFolderName}/tsconfig.json`,
       'workspaceContains:node_modules/.bin/dlab',
       `workspaceContains:${defaultAppFile}`,
       `workspaceContains:${testsFolder}`,

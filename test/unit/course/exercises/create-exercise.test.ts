@@ -61,15 +61,6 @@ describe('an exercise in a workspace', function () {
     assert.equal(readFileSync(file, 'utf8'), typeScriptStarter(join(labs, lab.exercise.file), labs, 'en'));
   });
 
-  it('stays in the legacy folder, unless that folder is a checkout of Distributed Lab', async () => {
-    const earlier = join(workspace, 'distributed-lab');
-    mkdirSync(earlier);
-    writeFileSync(join(earlier, 'redis-lock.ts'), '// mine\n');
-    assert.deepEqual(await create(), { file: join(earlier, 'redis-lock.ts'), created: false });
-    mkdirSync(join(earlier, '.git'));
-    assert.deepEqual(await create(), { file: at('redis-lock.ts'), created: true });
-  });
-
   it('can be created in Python, and remains in Python when reopened or reset', async () => {
     const language = 'zh-cn';
     const { file, created } = await ensureExercise(workspace, lab, { labs, types, language }, 'python');

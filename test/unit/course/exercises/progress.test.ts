@@ -1,14 +1,5 @@
 import assert from 'node:assert/strict';
-import {
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
@@ -78,15 +69,6 @@ describe('the progress file', () => {
     await file.change('redis-lock', (before) => before);
     await file.forget('redis-lock');
     assert.deepEqual(readdirSync(workspace), []);
-  });
-
-  it('is still found after the legacy folder is renamed', async () => {
-    mkdirSync(join(workspace, 'distributed-lab'));
-    await file.change('redis-lock', (lab) => ({ ...lab, hints: 1 }));
-    renameSync(join(workspace, 'distributed-lab'), folder());
-    await file.change('redis-lock', (lab) => ({ ...lab, hints: lab.hints + 1 }));
-    assert.deepEqual(readdirSync(workspace), ['.distributed-lab']);
-    assert.equal((await file.read('redis-lock')).hints, 2);
   });
 
   it('stores passes, manual marks, hint and solution views, and fields added by the learner', async () => {

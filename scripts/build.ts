@@ -14,11 +14,11 @@ import { sampleProgram, sampleServices } from '../src/extension/app/samples.ts';
 import { preloadBundle } from '../src/servers/driver-hooks/node/bundle-options.ts';
 import {
   keepTestcontainersLazy,
-  lightContainers,
   lightMySql,
   lightPostgres,
   lightRedis,
   mySqlApart,
+  withoutUnusedPackages,
 } from './generate/bundle-plugins.ts';
 import { extensionBundle } from './generate/extension-bundle.ts';
 import { typePackageManifests, writeTypes } from './generate/learner-types.ts';
@@ -66,7 +66,7 @@ const programs: BuildOptions = {
     'client-watchdog': 'src/engine/clients/watchdog.ts',
     'client-typescript': 'src/engine/clients/typescript/compile-hooks.ts',
   },
-  plugins: [lightContainers, lightRedis, lightMySql, keepTestcontainersLazy],
+  plugins: [withoutUnusedPackages, lightRedis, lightMySql, keepTestcontainersLazy],
   outdir: 'dist',
   outExtension: { '.js': '.mjs' },
   format: 'esm',

@@ -4,17 +4,16 @@ import { basename } from 'node:path';
 import type { Metafile, Plugin } from 'esbuild';
 
 /**
- * Excludes two unused Testcontainers dependencies: undici and the optional native addons in ssh2. Testcontainers needs
- * undici only for HTTP wait strategies, and undici fails to load on Node 20.
+ * Excludes unused dependencies: the optional native addons in ssh2, the JavaScript engine that proxy-agent needs only
+ * for PAC files, and undici. Testcontainers needs undici only for HTTP wait strategies, and it fails to load on Node 20.
  */
-export const lightContainers: Plugin = {
-  name: 'light-containers',
+export const withoutUnusedPackages: Plugin = {
+  name: 'without-unused-packages',
   setup(build) {
-    build.onResolve({ filter: /\.node$|^undici$/ }, ({ path }) => ({ path, namespace: 'left-out' }));
-    build.onLoad({ filter: /\.node$/, namespace: 'left-out' }, () => ({
-      contents: "throw new Error('not in the bundle');",
+    build.onResolve({ filter: /\.node$|^(undici|pac-proxy-agent)$/ }, ({ path }) => ({ path, namespace: 'left-out' }));
+    build.onLoad({ filter: /.*/, namespace: 'left-out' }, ({ path }) => ({
+      contents: path.endsWith('.node') ? "throw new Error('not in the bundle');" : 'module.exports = {};',
     }));
-    build.onLoad({ filter: /^undici$/, namespace: 'left-out' }, () => ({ contents: 'module.exports = {};' }));
   },
 };
 

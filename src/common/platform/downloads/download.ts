@@ -1,6 +1,5 @@
 /** HTTP downloads that honor proxies on every supported Node version. Node 20's own `fetch` cannot use a proxy. */
-import type { Agent, IncomingMessage } from 'node:http';
-import { unescape as percentDecode } from 'node:querystring';
+import type { ClientRequest } from 'node:http';
 import { Duplex } from 'node:stream';
 import { HumanError } from '../../text/errors.ts';
 import { type Text, text } from '../../text/text.ts';
@@ -41,26 +40,42 @@ export function configuredUrl(value: string, source: string, protocols: RegExp =
  * @throws HumanError 'not-fetched'
  */
 export async function download(url: URL, signal: AbortSignal, advice: Text): Promise<Buffer> {
-  const credentials = Buffer.from(percentDecode(`${url.username}:${url.password}`)).toString('base64');
-  const authorization = url.username || url.password ? { authorization: `Basic ${credentials}` } : {};
-  let target = new URL(`${url.origin}${url.pathname}${url.search}`);
+  const [{ default: axios }, { default: proxies }] = await Promise.all([import('axios'), import('proxy-agent')]);
+  let target = url;
   let proxy: URL | undefined;
-  try {
-    for (let redirects = 0; redirects <= maxRedirects; redirects++) {
+  const agent = new proxies.ProxyAgent({
+    signal,
+    getProxyForUrl(address: string, request: ClientRequest): string {
+      target = new URL(address);
       proxy = proxyUrl(target);
-      const response = await get(target, proxy, target.origin === url.origin ? authorization : {}, signal);
-      const { statusCode = 0, statusMessage = '', headers } = response;
-      if (statusCode === 200) return await readBody(response);
-      response.destroy();
-      if (statusCode >= 400 || !headers.location) throw new Error(`HTTP ${statusCode} ${statusMessage}`.trim());
-      target = new URL(headers.location, target);
-    }
-    throw new Error(`more than ${maxRedirects} redirects`);
+      if (proxy) usePlainStream(request);
+      return proxy?.href ?? '';
+    },
+  });
+  try {
+    const { status, statusText, data } = await axios.get<Buffer>(url.href, {
+      signal,
+      proxy: false,
+      httpAgent: agent,
+      httpsAgent: agent,
+      // Checksums apply to the bytes as they are stored.
+      headers: { 'user-agent': 'distributed-lab', accept: '*/*', 'accept-encoding': 'identity' },
+      decompress: false,
+      maxRedirects,
+      maxContentLength: maxMebibytes * 2 ** 20,
+      responseType: 'arraybuffer',
+      validateStatus: null,
+    });
+    if (status !== 200) throw new Error(`HTTP ${status} ${statusText}`.trim());
+    return data;
   } catch (error) {
-    if (error instanceof HumanError) throw error;
-    // The original error is not attached, because SOCKS errors contain the proxy's password.
-    const { message, code } = (signal.aborted ? signal.reason : error) as NodeJS.ErrnoException;
-    throw downloadFailed(url, target, proxy, message || String(code), advice);
+    const { message, code = '', cause } = (signal.aborted ? signal.reason : error) as NodeJS.ErrnoException;
+    if (cause instanceof HumanError) throw cause;
+    const reason = (message || code)
+      .replace(/.*Maximum number of redirects.*/, `more than ${maxRedirects} redirects`)
+      .replace(/^maxContentLength.*/, `larger than ${maxMebibytes} MiB`);
+    // The original error is not attached, because it contains the passwords of the URL and the proxy.
+    throw downloadFailed(url, target, proxy, reason, advice);
   }
 }
 
@@ -70,50 +85,22 @@ function proxyUrl(target: URL): URL | undefined {
   return proxy ? configuredUrl(proxy, `${variable} / http.proxy`, /^(https?|socks(4a?|5h?)?):$/) : undefined;
 }
 
-async function get(url: URL, proxy: URL | undefined, headers: object, signal: AbortSignal): Promise<IncomingMessage> {
-  const agent = proxy ? withPlainStreams(await proxyAgent(url, proxy, signal)) : false;
-  const http = process.getBuiltinModule(url.protocol === 'https:' ? 'node:https' : 'node:http');
-  signal.throwIfAborted();
-  const { promise, resolve, reject } = Promise.withResolvers<IncomingMessage>();
-  // Listen to the signal directly, because a request emits no abort error while it is still waiting for the proxy.
-  const abort = (): void => reject(signal.reason);
-  signal.addEventListener('abort', abort);
-  http
-    .get(url, { agent, signal, headers: { 'user-agent': 'distributed-lab', ...headers } }, resolve)
-    .on('error', reject);
-  return promise.finally(() => signal.removeEventListener('abort', abort));
-}
-
-async function proxyAgent(url: URL, proxy: URL, signal: AbortSignal): Promise<Agent> {
-  // The proxy agents are CommonJS packages. In a bundle, their exports are available only under `default`.
-  if (proxy.protocol.startsWith('socks')) return new (await import('socks-proxy-agent')).default.SocksProxyAgent(proxy);
-  if (url.protocol === 'http:') return new (await import('http-proxy-agent')).default.HttpProxyAgent(proxy, { signal });
-  return new (await import('https-proxy-agent')).default.HttpsProxyAgent(proxy, { signal });
-}
-
 /**
- * Makes the agent return a plain stream instead of a TLS socket. When Node 26 assigns a connected socket to a request,
- * it discards the socket if there are unread bytes. A new tunnel to a nearby server can be discarded by mistake,
- * because its TLS handshake bytes have not been read yet.
+ * Gives the request a plain stream instead of a TLS socket. When Node 26 assigns a connected socket to a request, it
+ * discards the socket if there are unread bytes, such as the handshake of a new tunnel to a nearby server.
  */
-function withPlainStreams(agent: Agent): Agent {
-  const createConnection = agent.createConnection.bind(agent);
-  agent.createConnection = (...args) => {
-    const socket = createConnection(...args);
-    return socket && 'encrypted' in socket ? Duplex.from({ readable: socket, writable: socket }) : socket;
+function usePlainStream(request: ClientRequest): void {
+  const assign = request.onSocket.bind(request) as (socket: Duplex | undefined, error?: Error) => void;
+  request.onSocket = (socket: Duplex | undefined, error?: Error): void => {
+    if (!socket || !('encrypted' in socket)) return assign(socket, error);
+    const plain = Duplex.from({ readable: socket, writable: socket });
+    // By default, closing the stream after a redirect would be reported as an error.
+    plain._destroy = (cause, done) => {
+      socket.destroy();
+      done(cause);
+    };
+    assign(plain);
   };
-  return agent;
-}
-
-async function readBody(response: IncomingMessage): Promise<Buffer> {
-  const chunks: Buffer[] = [];
-  let size = 0;
-  for await (const chunk of response as AsyncIterable<Buffer>) {
-    size += chunk.length;
-    if (size > maxMebibytes * 2 ** 20) throw new Error(`larger than ${maxMebibytes} MiB`);
-    chunks.push(chunk);
-  }
-  return Buffer.concat(chunks);
 }
 
 function downloadFailed(url: URL, target: URL, proxy: URL | undefined, reason: string, advice: Text): HumanError {

@@ -1,6 +1,6 @@
 /**
  * The clock of a stepped run. It stops between moves and jumps over waits. Unlike a time skip, it also moves the history's
- * clock, so the checkers see an ordinary run.
+ * clock, so the checkers see an ordinary run. ZooKeeper sessions keep their heartbeats, and expire only by a move.
  */
 import type { TimerMode } from '../../common/protocol/time-skips.ts';
 import type { ClientClocks } from '../processes/client-clocks.ts';

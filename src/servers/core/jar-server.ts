@@ -1,6 +1,8 @@
 /**
  * Runs servers that are distributed as JARs. The JARs are downloaded once and launched by a small Java main class,
- * either on the local JVM or in an image that includes Java.
+ * either on the local JVM or in an image that includes Java. Eureka has no official image, and RocketMQ's own scripts
+ * request gigabytes of memory and listen on every interface. Each `jars.json` lists the Maven dependencies of
+ * `rocketmq-broker` or `spring-cloud-starter-netflix-eureka-server`, without gRPC, TLS, AWS and the dashboard.
  */
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';

@@ -1,6 +1,7 @@
 /**
  * Turns a table into a subquery that contains its rows, so that a query in another database can read it. Nothing is
- * stored, so the service cannot see a copy, and a copy is never out of date.
+ * stored, so the service cannot see a copy, and a copy is never out of date. `postgres_fdw` is optional and would be
+ * visible, and MySQL cannot open a temporary table twice in one query. The two reads are not one snapshot.
  */
 
 import { quoteName } from '../../../common/sql/qualified-tables.ts';

@@ -1,6 +1,7 @@
 /**
  * Checks registry lookups and explains any failures. A lookup must never return a stale address, and it must succeed
- * when a quorum is available.
+ * when a quorum is available. Servers expose only committed data, so a read is stale if any server had reported a newer
+ * address before it began. Each server reports its own role, so two can claim to be the leader.
  */
 
 import type { HistoryEvent } from '../../../common/protocol/history.ts';

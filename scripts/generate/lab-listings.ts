@@ -99,17 +99,16 @@ function short(catalogue: readonly LabInfo[], language: Language): string {
     .join('');
 }
 
-/** Lists the labs in one table per track, with each lab's interview question and scenes. */
+/** Lists the labs in one table per track, with each lab's interview question. */
 function long(catalogue: readonly LabInfo[], language: Language): string {
-  const head = language === 'en' ? '| Lab | Interview question | Scenes |' : '| 实验 | 面试题 | 场景 |';
+  const head = language === 'en' ? '| Lab | Interview question |' : '| 实验 | 面试题 |';
   return byTrack(catalogue)
     .map(({ track, labs: own }) => {
       const rows = own.map((lab) => {
-        const scenes = lab.scenes.map(({ title }) => title[language]).join(' · ');
         const question = lab.card?.question[language] ?? '';
-        return `| [${lab.title[language]}](../../${guideOf(lab, language)}) | ${question} | ${scenes} |`;
+        return `| [${lab.title[language]}](../../${guideOf(lab, language)}) | ${question} |`;
       });
-      return `\n## ${trackTitles[track][language]}\n\n${[head, '| --- | --- | --- |', ...rows].join('\n')}\n`;
+      return `\n## ${trackTitles[track][language]}\n\n${[head, '| --- | --- |', ...rows].join('\n')}\n`;
     })
     .join('');
 }

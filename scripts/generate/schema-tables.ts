@@ -7,7 +7,6 @@ import * as history from '../../src/common/protocol/history.ts';
 import { runSummary } from '../../src/common/protocol/run-summary.ts';
 import type { Text } from '../../src/common/text/text.ts';
 import { judge, labFile, scene, stepOptions } from '../../src/course/workspace-labs/schema.ts';
-import { sceneOnlyMistakes } from '../../test/fixtures/scene-only-mistakes.ts';
 import { root } from '../setup/project-paths.ts';
 import { cliReference } from './cli-reference.ts';
 import { table } from './generated-sections.ts';
@@ -109,12 +108,6 @@ export const schemaTables: Readonly<Record<string, Readonly<Record<string, strin
     runSummary: declared('runSummary', runSummary),
     operationFields: declared('operationFields', history.invoke),
     faults: faultTable(behaviors),
-  },
-  'docs/reference/search-method.md': {
-    'scene-only mistakes': table(
-      ['Lab', 'Mistake', 'Scene', 'Sample solutions'],
-      sceneOnlyMistakes.map((row) => [code(row.lab), row.mistake, code(row.scene), row.answers.map(code).join(' ')]),
-    ),
   },
   'docs/reference/lab-file.md': {
     lab: described(labFile),

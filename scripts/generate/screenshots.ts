@@ -133,11 +133,9 @@ function galleryOf(shown: readonly Shown[], language: Language): string {
 
 function entryOf({ lab, run, verdict }: Shown, language: Language): string {
   const { scene, client } = run.header;
-  const sentence = headlineOf(verdict)[language];
   return [
-    `### ${lab.card?.question[language] ?? lab.title[language]}`,
-    `**${sentence}** ${(verdict.summary?.explanation ?? verdict.cause)?.[language] ?? ''}`.trim(),
-    `![${sentence}](../gallery/${lab.id}${suffix(language)}.webp)`,
+    `### ${lab.title[language]}`,
+    `![${headlineOf(verdict)[language]}](../gallery/${lab.id}${suffix(language)}.webp)`,
     `\`dlab run ${lab.id} --scene ${scene} --client ${client} --html run.html\``,
   ].join('\n\n');
 }

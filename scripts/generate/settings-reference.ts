@@ -7,12 +7,11 @@ import { root } from '../setup/project-paths.ts';
 import { code, codeList, localizedTable } from './markdown.ts';
 
 interface Setting {
-  readonly type: string;
   readonly default: unknown;
   readonly markdownDescription: string;
   readonly enum?: readonly string[];
   readonly enumDescriptions?: readonly string[];
-  readonly items?: Pick<Setting, 'type' | 'enum'>;
+  readonly items?: Pick<Setting, 'enum'>;
   readonly minItems?: number;
   readonly minimum?: number;
   readonly maximum?: number;
@@ -30,7 +29,6 @@ export function settingsReference(language: Language): string {
   const description = text('Description', '说明');
   const rows = settings.map(([id, setting]) => [
     code(id),
-    code(setting.items ? `${setting.items.type}[]` : setting.type),
     code(JSON.stringify(setting.default).replaceAll('","', '", "')),
     translate(setting.markdownDescription) + constraints(setting, language),
   ]);
@@ -42,7 +40,7 @@ export function settingsReference(language: Language): string {
       localizedTable([text('Value', '取值'), description], described, language),
     ];
   });
-  const head = [text('Setting', '设置项'), text('Type', '类型'), text('Default', '默认值'), description];
+  const head = [text('Setting', '设置项'), text('Default', '默认值'), description];
   return [localizedTable(head, rows, language), ...valueTables].join('\n');
 }
 

@@ -11,7 +11,7 @@ interface Setting {
   readonly markdownDescription: string;
   readonly enum?: readonly string[];
   readonly enumDescriptions?: readonly string[];
-  readonly items?: Pick<Setting, 'enum'>;
+  readonly items?: { readonly type: string; readonly enum?: readonly string[] };
   readonly minItems?: number;
   readonly minimum?: number;
   readonly maximum?: number;

@@ -39,4 +39,16 @@ describe('the parsers of addresses and settings', () => {
       assert.doesNotThrow(() => parseYaml('f', content));
     });
   });
+
+  it('read the escapes, continued lines and documents of a properties file', () => {
+    const content = 'path=/\\u5546\\u57CE\na\\:b c\\t\\\n  d\n#---\nfolder=C:\\\\users\\unknown\n';
+    assert.deepEqual(parseProperties('f', content), [
+      [
+        { name: 'path', value: '/商城', place: 'f:1' },
+        { name: 'a:b', value: 'c\td', place: 'f:2' },
+      ],
+      [{ name: 'folder', value: 'C:\\usersunknown', place: 'f:5' }],
+    ]);
+    check(fc.string({ unit: fc.constantFrom(...'\\\\u0a =\n') }), (any) => void parseProperties('f', any));
+  });
 });

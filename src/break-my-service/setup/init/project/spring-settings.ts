@@ -1,5 +1,6 @@
 /** Works out which settings of a Spring Boot project are in effect, given its profiles. */
 import { isAbsolute, posix } from 'node:path';
+import { Properties } from 'properties-file/parser';
 import { isAlias, isMap, isScalar, isSeq, LineCounter, type Pair, parseAllDocuments } from 'yaml';
 import { readManifest } from './manifests.ts';
 import { mentions, type ProjectFiles } from './project-files.ts';
@@ -50,15 +51,12 @@ export function parseYaml(path: string, content: string): Setting[][] {
 /** Returns the settings of each document in a properties file. */
 export function parseProperties(path: string, content: string): Setting[][] {
   const documents: Setting[][] = [[]];
-  const lines = content.split(/\r?\n/);
-  for (let i = 0; i < lines.length; i++) {
-    const place = `${path}:${i + 1}`;
-    let line = lines[i] ?? '';
-    if (/^[#!]---$/.test(line)) documents.push([]);
-    if (/^\s*[#!]/.test(line)) continue;
-    while (/(?<!\\)(?:\\\\)*\\$/.test(line)) line = line.slice(0, -1) + (lines[++i] ?? '').trimStart();
-    const [, name, value = ''] = /^\s*([^\s=:]+)\s*[=:]?\s*(.*)$/.exec(line) ?? [];
-    if (name) documents.at(-1)?.push({ name, value: value.replace(/\\(.)/g, '$1'), place });
+  // The service itself reports a malformed \u escape. The other settings are still useful.
+  const wellFormed = content.replace(/(\\\\)|\\(?=u(?![\da-fA-F]{4}))/g, '$1');
+  for (const node of new Properties(wellFormed).nodes) {
+    if (node.type === 'comment' && /^[#!]---$/.test(node.rawLine)) documents.push([]);
+    if (node.type === 'property' && node.key)
+      documents.at(-1)?.push({ name: node.key, value: node.value, place: `${path}:${node.startingLineNumber}` });
   }
   return documents;
 }

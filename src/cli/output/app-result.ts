@@ -1,6 +1,7 @@
 /** Formats the results of Break My Service. */
 import { basename } from 'node:path';
-import { type CitedStatement, rowLines } from '../../common/protocol/app/evidence.ts';
+import { rowLines } from '../../common/platform/text-table.ts';
+import type { CitedStatement } from '../../common/protocol/app/evidence.ts';
 import type { AppReplayResult, AppSearchResult, AppWarning } from '../../common/protocol/app/results.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
 import type { SourceLine, Verdict } from '../../common/protocol/history.ts';
@@ -18,7 +19,7 @@ import { resultOf } from '../../common/verdicts/service-searches.ts';
 import type { ResultKind } from '../../common/verdicts/three-results.ts';
 import { language } from '../arguments/language-and-usage-error.ts';
 import type { Result } from './collect-results.ts';
-import { indented, type Line, printLines, verbatim, warn } from './output.ts';
+import { formatLine, indented, type Line, printLines, verbatim, warn } from './output.ts';
 import { searchCaveat, searchJson, searchStatus } from './search-result.ts';
 import { explanationLines, resultSigns, verdictJson } from './verdict.ts';
 
@@ -62,7 +63,7 @@ function findingJson(finding: Verdict['finding']): object {
 
 function verdictLines(subject: AppSubject, verdict: Verdict): Line[] {
   const { rows, output, lesson, proposed, statements = [] } = verdict.finding ?? {};
-  const evidence = indented(...rowLines(rows), ...(output ? output.split('\n') : []));
+  const evidence = indented(...rowLines(rows, formatLine), ...(output ? output.split('\n') : []));
   return indented(
     proposed && reviewNotice[language],
     headlineOf(verdict)[language],

@@ -1,5 +1,6 @@
 /** Formats a position in step mode: the moves so far, and then the verdict or the possible moves. */
 import { basename } from 'node:path';
+import { tableLines } from '../../common/platform/text-table.ts';
 import type { Verdict } from '../../common/protocol/history.ts';
 import type { ActorState, NextStep, StepState } from '../../common/protocol/step/step-state.ts';
 import { processRedactor } from '../../common/redaction/process-secrets.ts';
@@ -8,7 +9,7 @@ import { text } from '../../common/text/text.ts';
 import { headlineOf } from '../../common/verdicts/headline.ts';
 import { language } from '../arguments/language-and-usage-error.ts';
 import type { Result } from '../output/collect-results.ts';
-import { indented, verbatim } from '../output/output.ts';
+import { formatLine, indented, verbatim } from '../output/output.ts';
 import { incompleteJson, sceneMarks } from '../output/scene-result.ts';
 import { explanationLines, verdictJson, verdictSigns } from '../output/verdict.ts';
 
@@ -34,7 +35,7 @@ export function formatStep(subject: StepSubject, state: StepState, verdict: Verd
   const problem = problemOf(state, subject.adapted);
   const marks = verdict && !problem ? sceneMarks(verdict) : undefined;
   const headline = verdict && headlineOf(verdict)[language];
-  const width = Math.max(0, ...played.map(({ move }) => move.length));
+  const moves = played.map((one, i) => [`${`${i + 1}.`.padStart(3)} ${one.move}`, describe(one)].map(formatLine));
   // A failure that was the goal still fails the command, but it is no surprise.
   const isSurprise = marks?.status === 'failed' && !end?.reached;
   const remark = isSurprise ? say('  (not the expected result)', '  （与预期不符）') : '';
@@ -60,7 +61,7 @@ export function formatStep(subject: StepSubject, state: StepState, verdict: Verd
       `${marks?.sign ?? verdictSigns.unknown} ${name} · ${challenge.title[language]}${remark}`,
       ...indented(
         end ? undefined : challenge.setup[language],
-        ...played.map((one, i) => `${`${i + 1}.`.padStart(3)} ${one.move.padEnd(width)}  ${describe(one)}`.trimEnd()),
+        ...tableLines(moves),
         subject.adapted && skipped.length > 0 ? say('Skipped: ', '已跳过：') + skipped.join(', ') : undefined,
         problem,
         ...(end ? [] : [...actors.flatMap(actorLines), say('Possible moves: ', '可走的步骤：') + possible.join(', ')]),

@@ -1,5 +1,5 @@
 /** The text that all incidents share. */
-import { rowLines } from '../../common/protocol/app/evidence.ts';
+import { rowLines } from '../../common/platform/text-table.ts';
 import type { IncidentStep } from '../../common/protocol/lesson-progress.ts';
 import { type Text, text } from '../../common/text/text.ts';
 import type { RuleResult } from '../../course/incidents/checks.ts';

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { statementText } from '../../../src/break-my-service/report/statement-text.ts';
 import { formatAppReplay, formatAppSearch } from '../../../src/cli/output/app-result.ts';
 import { junitXml } from '../../../src/cli/output/junit-xml.ts';
+import { formatLines } from '../../../src/cli/output/output.ts';
 import { redactEvent } from '../../../src/common/redaction/events.ts';
 import { isDisjoint, sqlValues } from '../../../src/common/sql/values.ts';
 import { text } from '../../../src/common/text/text.ts';
@@ -126,6 +127,22 @@ describe('the report of a finding', () => {
     assert.deepEqual(
       related.map(({ label }) => label.en),
       ['A read: SELECT 1', '← called from order'],
+    );
+  });
+
+  it('aligns its rows in a terminal, with Chinese text, emoji and escaped characters', () => {
+    const result = resultWith(undefined);
+    const values = [
+      ['张三丰', '1'],
+      ['✅ e\u0301', null],
+      ['a\nb', '3'],
+    ];
+    const finding = { ...result.verdict.finding, rows: { columns: ['客户', 'id'], values, total: 5 } };
+    const search = { ...result.search, verdict: { ...result.verdict, finding } };
+    const printed = formatLines(formatAppSearch(subject, { ...result, search }).lines).split('\n');
+    assert.deepEqual(
+      printed.slice(2, 7).map((line) => line.trim()),
+      ['客户     | id', '张三丰   | 1', '✅ e\u0301     | NULL', 'a\\u000ab | 3', '… (+2)'],
     );
   });
 

@@ -52,17 +52,3 @@ export const appFinding = v.object({
   proposed: v.optional(v.literal(true)),
 });
 export type AppFinding = v.InferOutput<typeof appFinding>;
-
-/** Formats rows as a plain text table, with the column names first. */
-export function rowLines(rows: OffendingRows | undefined): string[] {
-  if (!rows) return [];
-  const table = [rows.columns, ...rows.values.map((row) => row.map((value) => value ?? 'NULL'))];
-  const widths = rows.columns.map((_, i) => Math.max(...table.map((row) => row[i]?.length ?? 0)));
-  const lines = table.map((row) =>
-    row
-      .map((value, i) => value.padEnd(widths[i] ?? 0))
-      .join(' | ')
-      .trimEnd(),
-  );
-  return rows.total > rows.values.length ? [...lines, `… (+${rows.total - rows.values.length})`] : lines;
-}

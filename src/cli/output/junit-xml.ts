@@ -1,4 +1,5 @@
 /** Formats test cases as JUnit XML. */
+import XmlBuilder from 'fast-xml-builder';
 import type { ResultKind } from '../../common/verdicts/three-results.ts';
 import { formatLine, type Line } from './output.ts';
 
@@ -13,45 +14,37 @@ export interface TestCase {
 }
 
 export function junitXml(name: string, cases: readonly TestCase[]): string {
-  const suites = [...Map.groupBy(cases, ({ suite }) => suite)].flatMap(([suite, members]) => [
-    `  <testsuite name="${escaped(suite)}" ${totals(members)}>`,
-    ...members.flatMap(caseLines),
-    '  </testsuite>',
-  ]);
-  const root = `<testsuites name="${escaped(name)}" ${totals(cases)}>`;
-  return ['<?xml version="1.0" encoding="UTF-8"?>', root, ...suites, '</testsuites>', ''].join('\n');
+  const testsuite = [...Map.groupBy(cases, ({ suite }) => suite)].map(([suite, members]) => ({
+    $: totals(suite, members),
+    testcase: members.map(caseElement),
+  }));
+  const options = { format: true, ignoreAttributes: false, attributesGroupName: '$', suppressBooleanAttributes: false };
+  return new XmlBuilder(options).build({
+    '?xml': { $: { version: '1.0', encoding: 'UTF-8' } },
+    testsuites: { $: totals(name, cases), testsuite },
+  });
 }
 
-function caseLines({ suite, name, status, message, lines = [message], ms = 0 }: TestCase): string[] {
-  const body = lines.map(escaped).join('\n');
+function caseElement({ suite, name, status, message, lines = [message], ms = 0 }: TestCase): object {
+  const body = lines.map(xmlText).join('\n');
+  const problem = { $: { message: xmlText(message) }, '#text': body };
   // CI systems show a skipped test as green.
-  const element = status === 'failed' ? 'failure' : 'error';
-  return [
-    `    <testcase classname="${escaped(suite)}" name="${escaped(name)}" time="${seconds(ms)}">`,
-    status === 'passed'
-      ? `      <system-out>${body}</system-out>`
-      : `      <${element} message="${escaped(message)}">${body}</${element}>`,
-    '    </testcase>',
-  ];
+  const results = { passed: { 'system-out': body }, failed: { failure: problem }, undecided: { error: problem } };
+  return { $: { classname: xmlText(suite), name: xmlText(name), time: seconds(ms) }, ...results[status] };
 }
 
-function totals(cases: readonly TestCase[]): string {
-  const count = (wanted: TestCase['status']): number => cases.filter(({ status }) => status === wanted).length;
-  const time = seconds(cases.reduce((sum, { ms = 0 }) => sum + ms, 0));
-  return `tests="${cases.length}" failures="${count('failed')}" errors="${count('undecided')}" skipped="0" time="${time}"`;
+function totals(name: string, cases: readonly TestCase[]): object {
+  const count = (wanted: ResultKind): number => cases.filter(({ status }) => status === wanted).length;
+  const counts = { tests: cases.length, failures: count('failed'), errors: count('undecided'), skipped: 0 };
+  return { name: xmlText(name), ...counts, time: seconds(cases.reduce((sum, { ms = 0 }) => sum + ms, 0)) };
 }
 
 function seconds(ms: number): string {
   return (ms / 1000).toFixed(3);
 }
 
-/**
- * Escapes a line. XML 1.0 forbids most control characters, lone surrogates, U+FFFE and U+FFFF, even as character
- * references.
- */
-function escaped(line: Line): string {
+/** XML 1.0 forbids most control characters, lone surrogates, U+FFFE and U+FFFF, even as character references. */
+function xmlText(line: Line): string {
   // JUnit reports are often published, so redact even the paths that the terminal shows verbatim.
-  return formatLine(typeof line === 'string' ? line : line.verbatim)
-    .replace(/[\p{Cs}\ufffe\uffff]/gu, '\ufffd')
-    .replace(/[<>&"]/g, (character) => `&#${character.charCodeAt(0)};`);
+  return formatLine(typeof line === 'string' ? line : line.verbatim).replace(/[\p{Cs}\ufffe\uffff]/gu, '\ufffd');
 }

@@ -64,7 +64,7 @@ describe('the coverage of a pass in Break My Service', function () {
 
   const search = async (session, name) => {
     const result = formatAppSearch(subject, await session.search(name, { seconds: 1, extent: 'whole', seed: 1 }));
-    return { ...result, report: junitXml('test', [result]).replaceAll('&#34;', '"') };
+    return { ...result, report: junitXml('test', [result]).replaceAll('&quot;', '"') };
   };
 
   const replay = (test) => async (session, scenario) => {

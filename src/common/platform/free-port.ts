@@ -1,6 +1,7 @@
 /** Finds free ports on the loopback interface. */
 import { randomInt } from 'node:crypto';
 import { createServer } from 'node:net';
+import getPort from 'get-port';
 
 /**
  * A range below the operating system's ephemeral ports. A server may take seconds to start listening, and an ephemeral
@@ -10,19 +11,11 @@ import { createServer } from 'node:net';
  */
 const portRange = { from: 20_000, to: 32_768 } as const;
 
-/** Ports that were chosen but may not be bound yet. Servers that start in parallel must not get the same port. */
-const chosen = new Set<number>();
-
-/** Returns a free port on 127.0.0.1 and reserves it within this process for ten seconds. */
-export async function freePort(): Promise<number> {
-  for (;;) {
-    const port = randomInt(portRange.from, portRange.to);
-    if (chosen.has(port)) continue;
-    // Reserve the port before probing it, so that a concurrent call cannot choose it.
-    chosen.add(port);
-    setTimeout(() => chosen.delete(port), 10_000).unref();
-    if (await isFree(port)) return port;
-  }
+/** Returns a free port on 127.0.0.1, and reserves it within this process for at least 15 seconds. */
+export function freePort(): Promise<number> {
+  // Random candidates keep several processes from choosing the same port.
+  const port = Array.from({ length: 100 }, () => randomInt(portRange.from, portRange.to));
+  return getPort({ host: '127.0.0.1', port });
 }
 
 /** Returns whether the port can be bound on 127.0.0.1. */

@@ -1,6 +1,6 @@
 /** Finds executables on the PATH and in common installation folders. */
 import { constants, existsSync } from 'node:fs';
-import { access, readdir } from 'node:fs/promises';
+import { access } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
 import { HumanError } from '../../text/errors.ts';
 import { text } from '../../text/text.ts';
@@ -28,15 +28,14 @@ export async function firstExecutable(
 }
 
 /**
- * Returns the paths that match a pattern, highest version first. One path segment may contain '*' and character classes
- * such as '[0-9]'.
+ * Returns the existing paths that match a pattern, highest version first. A path without '*' is returned as it is, and
+ * the folders before the first '*' are literal.
  */
 export async function expandGlob(pattern: string): Promise<string[]> {
-  const [, folder = '', part, rest = ''] = /^(.*[/\\])([^/\\]*\*[^/\\]*)(.*)$/.exec(pattern) ?? [];
-  if (part === undefined) return [pattern];
-  const matcher = new RegExp(`^${part.replace(/[.+^${}()|]/g, '\\$&').replaceAll('*', '.*')}$`);
-  const names = await readdir(folder).catch(() => []);
-  const found = names.filter((name) => matcher.test(name)).map((name) => `${folder}${name}${rest}`);
+  const [, cwd, rest] = /^([^*]*[/\\])(.*\*.*)$/.exec(pattern) ?? [];
+  if (rest === undefined) return [pattern];
+  const { glob } = await import('glob');
+  const found = await glob(rest, { cwd, absolute: true, dot: true, windowsPathsNoEscape: true });
   return found.filter((path) => existsSync(path)).sort((a, b) => b.localeCompare(a, 'en', { numeric: true }));
 }
 

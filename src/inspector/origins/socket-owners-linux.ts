@@ -1,6 +1,7 @@
 /** Finds the owners of connections on Linux. Source: proc_net(5), proc_pid_fd(5) and proc_pid_stat(5). */
 import { closeSync, openSync, readdirSync, readFileSync, readlinkSync, readSync } from 'node:fs';
 import { setImmediate } from 'node:timers/promises';
+import { readStat, readSystemFile } from '../../common/platform/processes/procfs.ts';
 import { type FindOwners, type OwnerSearch, type ProcessInfo, portPair } from './process-table.ts';
 import { programName } from './program-name.ts';
 
@@ -81,16 +82,15 @@ function* candidates(knownPids: readonly number[]): Generator<number> {
   yield* knownPids;
   const others = highestFirst('/proc').filter((pid) => !knownPids.includes(pid));
   // Search the newest processes first. PIDs wrap around, so count down from the most recently assigned PID.
-  const newest = Number(ifReadable(() => readFileSync('/proc/loadavg', 'latin1').split(' ')[4])) || 0;
+  const newest = Number(readSystemFile('/proc/loadavg').split(' ')[4]) || 0;
   yield* others.filter((pid) => pid <= newest);
   yield* others.filter((pid) => pid > newest);
 }
 
 function describeProcess(pid: number): ProcessInfo {
-  const stat = readFileSync(`/proc/${pid}/stat`, 'latin1');
-  const { 1: parent, 19: started = '' } = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
+  const { parent, startTicks: started = '' } = readStat(pid);
   const commandLine = readFileSync(`/proc/${pid}/cmdline`, 'utf8');
-  return { pid, started, parent: Number(parent), commandLine, name: programName(commandLine.split('\0')) };
+  return { pid, started, parent, commandLine, name: programName(commandLine.split('\0')) };
 }
 
 /**
@@ -98,8 +98,8 @@ function describeProcess(pid: number): ProcessInfo {
  * If both processes have the socket open, the parent is therefore the owner.
  */
 function originalOwner(pid: number, descriptor: number, socket: string): number {
-  const parent = ifReadable(() => /^PPid:\s*(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'latin1'))?.[1]);
-  return ifReadable(() => readlinkSync(`/proc/${parent}/fd/${descriptor}`)) === socket ? Number(parent) : pid;
+  const { parent } = readStat(pid);
+  return ifReadable(() => readlinkSync(`/proc/${parent}/fd/${descriptor}`)) === socket ? parent : pid;
 }
 
 /** Searches for the socket owners, yielding after each step so that the caller can pause the search. */

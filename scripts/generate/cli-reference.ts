@@ -40,17 +40,32 @@ const failures: Readonly<Record<string, Text>> = {
 const description = text('Description', '说明');
 const repeatableNote = text(' Repeatable.', '可重复指定。');
 
+type Entry = [name: string, option: Option];
+
+const entriesOf = (name: CommandName): Entry[] => Object.entries<Option>(commands[name].options);
+const allEntries = commandNames.flatMap(entriesOf);
+const isSame = ([name, { help }]: Entry, [other, option]: Entry): boolean => name === other && help === option.help;
+const isShared = (entry: Entry): boolean => allEntries.filter((other) => isSame(entry, other)).length > 1;
+
+/** The options that several commands describe in the same words. Each command adds its own `requires`. */
+const sharedOptions: Options = Object.fromEntries(
+  allEntries.filter(isShared).map(([name, { requires: _, ...option }]) => [name, option]),
+);
+
 /** Returns the page's generated sections, keyed by name. */
 export function cliReference(language: Language): Record<string, string> {
-  const overview = commandNames.map((name) => [`[${code(`dlab ${name}`)}](#dlab-${name})`, commands[name].summary]);
-  const faultCases = Object.entries(caseLabels).map(([name, label]) => [code(name), label]);
+  const links = commandNames.map((name) => `[${code(name)}](#dlab-${name})`);
+  const isError = (name: string): boolean => name.startsWith('error-');
+  const faultCases = [
+    ...Object.entries(caseLabels).flatMap(([name, label]) => (isError(name) ? [] : [[code(name), label]])),
+    [codeList(Object.keys(caseLabels).filter(isError), language), text('gets that error', '收到相应的错误')],
+  ];
+  const optionTable = (options: Options): string =>
+    localizedTable([text('Option', '选项'), description], optionRows(options, language), language);
   return {
-    overview: localizedTable([text('Command', '命令'), description], overview, language),
-    'global options': localizedTable(
-      [text('Option', '选项'), description],
-      optionRows(globalOptions, language),
-      language,
-    ),
+    overview: text(`Commands: ${links.join(', ')}.\n`, `命令：${links.join('、')}。\n`)[language],
+    'global options': optionTable(globalOptions),
+    'shared options': optionTable(sharedOptions),
     commands: commandNames.map((name) => commandSection(name, language)).join('\n'),
     'exit codes': exitCodeTable(language),
     'fault cases': localizedTable([text('Name', '名称'), text('The process…', '进程遇到的故障')], faultCases, language),
@@ -58,16 +73,33 @@ export function cliReference(language: Language): Record<string, string> {
 }
 
 function commandSection(name: CommandName, language: Language): string {
-  const { summary, details, options, examples }: Command = commands[name];
+  const { summary, details, examples }: Command = commands[name];
+  const options = Object.fromEntries(entriesOf(name).filter((entry) => !isShared(entry)));
   const rows = [...argumentRows(name, language), ...optionRows(options, language)];
   const blocks = [
     `## dlab ${name}\n`,
     ...synopses(name).map((line) => `${line[language].trim().replace(/dlab .*/, code)}\n`),
     `${withCodeSpans([summary[language], details?.[language]].join(language === 'en' ? ' ' : '')).trim()}\n`,
     rows.length > 0 && localizedTable([text('Argument or option', '参数或选项'), description], rows, language),
+    sharedOptionsLine(name, language),
     ['```sh', ...examples.map((args) => `dlab ${name} ${args}`.trimEnd()), '```\n'].join('\n'),
   ];
   return blocks.filter(Boolean).join('\n');
+}
+
+function sharedOptionsLine(name: CommandName, language: Language): string | false {
+  const flags = entriesOf(name)
+    .filter(isShared)
+    .map(([option, { requires }]) => {
+      const others = requires?.map((other) => code(`--${other}`));
+      const note = others && text(` (requires ${others.join(' or ')})`, `（需要 ${others.join(' 或 ')}）`)[language];
+      return code(`--${option}`) + (note ?? '');
+    });
+  const line = text(
+    `[Shared options](#shared-options): ${flags.join(', ')}.`,
+    `[共用选项](#共用选项)：${flags.join('、')}。`,
+  );
+  return flags.length > 0 && `${line[language]}\n`;
 }
 
 function argumentRows(name: CommandName, language: Language): string[][] {

@@ -36,9 +36,11 @@ describe('generated documentation', () => {
     it(`lists every command, argument and option in docs/reference/cli-reference.${extension}`, () => {
       const assertListed = (heading: string, { argument, options }: Pick<Command, 'argument' | 'options'>): void => {
         const section = sectionOf(`docs/reference/cli-reference.${extension}`, heading);
+        const rows = section.matchAll(/^\| [^|]*`(--[\w-]+|<\w+>)/gm);
+        const shared = /^\[.*\]\(#.*\)[:：].*/m.exec(section)?.[0].replace(/ \(.*?\)|（.*?）/g, '') ?? '';
         assert.deepEqual(
-          Array.from(section.matchAll(/^\| [^|]*`(--[\w-]+|<\w+>)/gm), ([, name]) => name),
-          [...(argument ? [`<${argument.name}>`] : []), ...Object.keys(options).map((name) => `--${name}`)],
+          [...rows, ...shared.matchAll(/`(--[\w-]+)`/g)].map(([, name]) => name).sort(),
+          [...(argument ? [`<${argument.name}>`] : []), ...Object.keys(options).map((name) => `--${name}`)].sort(),
         );
       };
       assertListed(globalHeading, { options: globalOptions });

@@ -116,8 +116,7 @@ function readOptions(
   const values: Values = {};
   for (const token of tokens) {
     if (token.kind !== 'option') continue;
-    const { value, inlineValue, index } = token;
-    const name = Object.keys(options).find((each) => options[each]?.alias === token.name) ?? token.name;
+    const { name, value, inlineValue, index } = token;
     const option = Object.hasOwn(options, name) ? options[name] : undefined;
     if (!option) {
       if (!command && commandNames.some((each) => Object.hasOwn(commands[each].options, name))) {

@@ -11,8 +11,6 @@ export interface Option {
    */
   readonly value?: string;
   readonly short?: string;
-  /** Another long name for a boolean flag. */
-  readonly alias?: string;
   /** The permitted values, in lower case. */
   readonly choices?: readonly string[];
   /** The inclusive range of an integer option. */
@@ -104,10 +102,9 @@ export const searchOptions = {
     ),
   },
   strict: {
-    alias: 'require-complete',
     help: text(
-      'Fail on advisory warnings too. Only the tests of a service have them. Alias: --require-complete.',
-      '提示性警告也算失败。只有针对服务的测试才有这类警告。别名：--require-complete。',
+      'Fail on advisory warnings too. Only the tests of a service have them.',
+      '提示性警告也算失败。只有针对服务的测试才有这类警告。',
     ),
   },
 } as const satisfies Options;

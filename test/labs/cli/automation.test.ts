@@ -164,7 +164,7 @@ describe('dlab in scripts and CI', function () {
     const alone = await dlab(`break ${search} --progress`);
     assert.deepEqual([alone.code, await statuses()], [1, ['error']]);
     assert.partialDeepStrictEqual(records(alone.err), [{ type: 'progress' }]);
-    const afterScene = await dlab(`run ${search} --scene one-at-a-time --places --require-complete`);
+    const afterScene = await dlab(`run ${search} --scene one-at-a-time --places`);
     assert.deepEqual([afterScene.code, await statuses()], [1, ['passed', 'error']]);
     for (const { out } of [alone, afterScene])
       assert.partialDeepStrictEqual(records(out).at(-1), {

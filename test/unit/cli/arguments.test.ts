@@ -58,6 +58,7 @@ describe('the command line', () => {
     ['exercise x --language pyhton', /Did you mean 'python'/],
     ['exercise x --language constructor', /Choose from: typescript/],
     ['run x --scene --json', /Missing value: --scene/],
+    ['break x --client a --require-complete', /Unknown option/],
     ['run x --json=false', /takes no value/],
     ['run x --seed 1', /--seed requires --places/],
     ['run x --client a --command b', /not both/],

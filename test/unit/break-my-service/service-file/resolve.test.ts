@@ -80,12 +80,12 @@ describe('a resolved service file', () => {
     assert.deepEqual(path, ['scenarios', 'one', 'together', 1, 'send']);
   });
 
-  it('is the only form that code outside its folder uses', () => {
+  it('is the only form that the later phases use', () => {
     const raw =
       /\b(?:parseDuration|splitCommand|writtenFile)\b|import (?!\{ defaultAppFile \})[^;]*service-file\/(?:services|[\w-]*schema[\w-]*)\.ts/;
     const users = findFiles('src/**/*.ts').filter((file) => {
       const code = readFileSync(join(root, file), 'utf8');
-      return code.includes('service-file/') && !file.includes('/service-file/') && raw.test(code);
+      return code.includes('service-file/') && !file.includes('/setup/') && raw.test(code);
     });
     assert.deepEqual(users, []);
   });

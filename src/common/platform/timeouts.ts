@@ -1,6 +1,5 @@
 /** Timeouts, cancellation, polling and retries for promises. */
 import { setTimeout as delay } from 'node:timers/promises';
-import pTimeout from 'p-timeout';
 
 /** Thrown when a server does not respond in time. It has the same name as the error from `AbortSignal.timeout`. */
 export class NoResponseError extends Error {
@@ -16,19 +15,33 @@ export class NoResponseError extends Error {
  * the call rejects with the abort reason. The underlying work is not canceled, and any error that it throws later is
  * ignored.
  */
-export function within<T>(
+export async function within<T>(
   ms: number,
   promise: Promise<T>,
   timeoutError: () => Error = () => new NoResponseError(),
   signal?: AbortSignal,
 ): Promise<T> {
-  const fallback = (): Promise<never> => Promise.reject(timeoutError());
-  return pTimeout(promise, { milliseconds: Math.max(1, ms), fallback, signal });
+  const deadline = new AbortController();
+  const timer = setTimeout(() => deadline.abort(timeoutError()), ms);
+  try {
+    return await unlessAborted(signal ? AbortSignal.any([deadline.signal, signal]) : deadline.signal, promise);
+  } finally {
+    clearTimeout(timer);
+  }
 }
 
 /** Waits for the promise, but rejects with the signal's reason as soon as the signal is aborted. */
-export function unlessAborted<T>(signal: AbortSignal, promise: Promise<T>): Promise<T> {
-  return pTimeout(promise, { milliseconds: Number.POSITIVE_INFINITY, signal });
+export async function unlessAborted<T>(signal: AbortSignal, promise: Promise<T>): Promise<T> {
+  const { promise: aborted, reject } = Promise.withResolvers<never>();
+  const abort = (): void => reject(signal.reason);
+  signal.addEventListener('abort', abort, { once: true });
+  promise.catch(() => {});
+  try {
+    signal.throwIfAborted();
+    return await Promise.race([promise, aborted]);
+  } finally {
+    signal.removeEventListener('abort', abort);
+  }
 }
 
 /** All times are in milliseconds. */

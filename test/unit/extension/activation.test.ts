@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { importsOf } from '../../support/import-graph.ts';
 
 describe('activation', () => {
-  it('loads only two small promise libraries, because building schemas is slow', () => {
+  it('loads no library, because building schemas is slow', () => {
     const chains = new Map([['src/extension/main.ts', 'main.ts']]);
     for (const [file, chain] of chains) {
       for (const { target, isPackage } of importsOf(file).filter(({ eager }) => eager)) {

@@ -6,6 +6,7 @@ import { labsFolder } from '../../common/platform/package-paths.ts';
 import { HumanError } from '../../common/text/errors.ts';
 import { type Language, text } from '../../common/text/text.ts';
 import { solutionCode } from '../exercises/solution-code.ts';
+import { withClientCode } from '../exercises/starter-client.ts';
 import { starterCode } from '../exercises/starter-code.ts';
 import { readTranslations, translateComments } from './translate-comments.ts';
 
@@ -47,9 +48,10 @@ export async function readDocument(dist: string, path: string, language: Languag
       return (
         starterCode(join(dist, normal), join(dist, 'labs'), language)?.bare ?? solutionCode(content, language, normal)
       );
+    if (normal.endsWith('/exercise.ts')) return withClientCode(join(dist, normal));
     return language === 'en'
       ? content
-      : translateComments(content, await readTranslations(join(dist, posix.dirname(normal))));
+      : translateComments(content, readTranslations(join(dist, posix.dirname(normal))));
   } catch (error) {
     throw unknownFile(path, { cause: error });
   }

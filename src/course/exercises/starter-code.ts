@@ -9,8 +9,9 @@ import { type Language, text } from '../../common/text/text.ts';
 import { projectLayouts } from '../../common/workspace/exercise-projects.ts';
 import { commentsIn } from './comment-language.ts';
 import { projectManifests } from './project-manifests.ts';
+import { readSource } from './starter-client.ts';
 import { type Fragment, syntaxes } from './starter-syntax.ts';
-import { asComment, readSource, taskAroundCode } from './task.ts';
+import { asComment, taskAroundCode } from './task.ts';
 
 export interface StarterProject {
   readonly language: ProjectLanguage;

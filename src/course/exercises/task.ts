@@ -3,15 +3,13 @@
  * the lab's `exercise.ts`. Its last line, such as `//rules lock general`, names the files in `frames/rules/` that hold
  * the rules that it shares with other labs. Later comments describe only the TypeScript API.
  */
-import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Language, text } from '../../common/text/text.ts';
 import { commentsIn } from './comment-language.ts';
+import { readSource, withClientCode } from './starter-client.ts';
 
 const firstComment = /(?:^\/\/.*\n)+/m;
 const rulesLine = /^\/\/rules (.+)\n/m;
-
-export const readSource = (file: string): string => readFileSync(file, 'utf8').replaceAll('\r\n', '\n');
 
 /** Returns the lab's own part of its task and the shared rules, as plain text. */
 function partsOf(file: string, labs: string, language: Language): [own: string, shared: string] {
@@ -51,6 +49,6 @@ export function typeScriptStarter(file: string, labs: string, language: Language
     'A process that blocks its event loop for 5 s counts as hung.',
     '进程阻塞事件循环达到 5 s，就会被判为卡死。',
   );
-  const code = commentsIn(readSource(file), language).replace(firstComment, () => `${asComment(above, '//')}\n`);
+  const code = commentsIn(withClientCode(file), language).replace(firstComment, () => `${asComment(above, '//')}\n`);
   return `${code}\n${asComment(`${below}\n\n${note[language]}`, '//')}\n`;
 }

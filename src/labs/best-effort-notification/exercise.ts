@@ -1,5 +1,3 @@
-import type { ServiceTools } from 'distributed-lab';
-
 // Each order must end up in the same state as its payment, and each paid order must ship exactly one
 // book. Never ship an unpaid order, or one that you have already recorded as refunded.
 //
@@ -79,58 +77,6 @@ import type { ServiceTools } from 'distributed-lab';
 //zh-cn `database` 是这个服务自己的 Postgres，有 `query`、`transaction`、`session`。`pause(ms)` 用来等待。
 //zh-cn `call(进程, 操作, 请求)` 返回响应，调用失败时抛出异常。
 
-interface Payment {
-  readonly order: string;
-  readonly customer: string;
-  readonly amount: number;
-}
-
-interface Notice {
-  readonly key: string;
-  readonly version: number;
-  readonly body: 'paid' | 'refunded';
-}
-
-export const accountService = ({ database, call }: ServiceTools) => {
-  async function sendNotification(notice: Notice): Promise<void> {
-    await call('order-service', 'notify', notice).catch(() => {});
-  }
-
-  return {
-    async pay({ order, customer, amount }: Payment) {
-      await database.query("INSERT INTO payment VALUES ($1, $2, $3, 'paid', 1)", [order, customer, amount]);
-      await sendNotification({ key: order, version: 1, body: 'paid' });
-      return { order, state: 'paid' };
-    },
-
-    async refund({ order }: { order: string }) {
-      const { rows } = await database.query<{ version: number }>(
-        "UPDATE payment SET state = 'refunded', version = version + 1 WHERE order_id = $1 RETURNING version",
-        [order],
-      );
-      await sendNotification({ key: order, version: rows[0]?.version ?? 0, body: 'refunded' });
-      return { order, state: 'refunded' };
-    },
-
-    async run() {},
-
-    async payment({ order }: { order: string }) {
-      const { rows } = await database.query<Notice>(
-        'SELECT order_id AS key, version, state AS body FROM payment WHERE order_id = $1',
-        [order],
-      );
-      return rows[0] ?? null;
-    },
-  };
-};
-
-export const orderService = ({ database }: ServiceTools) => ({
-  async notify({ key, body }: Notice) {
-    await database.transaction(async ({ query }) => {
-      await query('UPDATE orders SET status = $2 WHERE id = $1', [key, body]);
-      if (body === 'paid') await query('INSERT INTO shipment (order_id) VALUES ($1)', [key]);
-    });
-  },
-
-  async reconcile() {},
-});
+//omit The payment succeeds
+//omit Returns the current state
+export * from './naive.ts';

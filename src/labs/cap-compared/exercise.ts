@@ -1,5 +1,3 @@
-import type { ConsulPartTools, EurekasTools, Tools, ZooKeeperPartTools } from 'distributed-lab';
-
 // Each `lookup` finds the payments service and returns { address } or { unknown: reason }. None of
 // the three clients may return a stale address, even during a partition. Only `onEureka` needs to
 // change, because the other two are queried only after their servers have detected the partition.
@@ -15,30 +13,5 @@ import type { ConsulPartTools, EurekasTools, Tools, ZooKeeperPartTools } from 'd
 //zh-cn 集群正常时，每个客户端都必须返回地址，除非某个响应超过 300 ms 还没到达。
 //rules general
 
-type Answer = { address: string } | { unknown: string };
-
-async function within(pause: Tools['pause'], reading: Promise<string | undefined>): Promise<Answer> {
-  const address = await Promise.race([reading.catch(() => undefined), pause(1000)]);
-  return address ? { address } : { unknown: 'The lookup failed or timed out.' };
-}
-
-export const onZooKeeper = ({ zookeeper, pause }: ZooKeeperPartTools) => {
-  const read = async () => (await zookeeper.get('/services/payments')).data;
-  return { lookup: () => within(pause, read()) };
-};
-
-export const onConsul = ({ consul, pause }: ConsulPartTools) => {
-  async function read() {
-    const { body } = await consul.get<Record<string, unknown>[]>('/v1/catalog/service/payments');
-    return body[0] && `${body[0].ServiceAddress}:${body[0].ServicePort}`;
-  }
-  return { lookup: () => within(pause, read()) };
-};
-
-export const onEureka = ({ eurekas, pause }: EurekasTools) => {
-  async function read() {
-    const [near] = await eurekas['eureka-2'].instances('payments');
-    return near;
-  }
-  return { lookup: () => within(pause, read()) };
-};
+//omit Returns 'unknown'
+export * from './naive.ts';

@@ -1,5 +1,3 @@
-import type { ConsulPartTools } from 'distributed-lab';
-
 // Look up a service. Return an address only if it was current at some point during the lookup. If you
 // cannot confirm that, for example on the minority side of a partition, report it as unknown.
 //
@@ -25,15 +23,5 @@ import type { ConsulPartTools } from 'distributed-lab';
 // `pause(ms)` sleeps for `ms` milliseconds.
 //zh-cn `pause(ms)` 用来等待。
 
-type Registered = { ServiceAddress: string; ServicePort: number };
-type Answer = { address: string } | { unknown: string };
-
-export const discovery = ({ consul }: ConsulPartTools) => ({
-  async lookup({ service }: { service: string }): Promise<Answer> {
-    const { body } = await consul.get<Registered[]>(`/v1/catalog/service/${service}?stale`);
-    const [found] = body;
-    return found
-      ? { address: `${found.ServiceAddress}:${found.ServicePort}` }
-      : { unknown: 'The service is not registered.' };
-  },
-});
+//omit The service's address
+export * from './naive.ts';

@@ -1,5 +1,3 @@
-import type { ZooKeeperPartTools } from 'distributed-lab';
-
 // Look up a service. Return an address only if it was current at some point during the lookup. If you
 // cannot confirm that, for example on the minority side of a partition, report it as unknown.
 //
@@ -27,21 +25,5 @@ import type { ZooKeeperPartTools } from 'distributed-lab';
 // `pause(ms)` sleeps for `ms` milliseconds.
 //zh-cn `pause(ms)` 用来等待。
 
-type Answer = { address: string } | { unknown: string };
-
-export const discovery = ({ zookeeper }: ZooKeeperPartTools) => {
-  const known = new Map<string, string>();
-
-  return {
-    async lookup({ service }: { service: string }): Promise<Answer> {
-      try {
-        const { data } = await zookeeper.get(`/services/${service}`);
-        known.set(service, data);
-      } catch {
-        // Fall back to the cached address.
-        //zh-cn 读取失败就用缓存的地址。
-      }
-      return { address: known.get(service) ?? '' };
-    },
-  };
-};
+//omit The service's address
+export * from './naive.ts';

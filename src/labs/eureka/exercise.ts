@@ -1,5 +1,3 @@
-import type { EurekasTools } from 'distributed-lab';
-
 // Deliver each payment to exactly one live instance of `payments`. Call only instances that a Eureka
 // server has returned. There are at most 4 instances. They share their record of payments, and
 // recognize a repeated payment only by its `id`.
@@ -26,10 +24,4 @@ import type { EurekasTools } from 'distributed-lab';
 //zh-cn `call(进程, 操作, 请求)` 返回响应，调用失败时抛出异常。
 //zh-cn `eurekas['eureka-1'].instances('payments')` 返回这台服务器的列表，2 s 内没有响应就抛出异常。
 
-export const checkout = ({ eurekas, call }: EurekasTools) => ({
-  async pay(payment: { id: string }) {
-    const [instance] = await eurekas['eureka-2'].instances('payments');
-    if (!instance) throw new Error('No instance of payments is registered.');
-    return call(instance, 'charge', payment);
-  },
-});
+export * from './naive.ts';

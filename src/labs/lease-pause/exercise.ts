@@ -1,6 +1,3 @@
-import { randomBytes } from 'node:crypto';
-import type { WritingLockFactory } from 'distributed-lab';
-
 // The `release` operation is already correct. Make the store reject late writes, and hold the lock
 // until the work is finished.
 //
@@ -35,30 +32,4 @@ import type { WritingLockFactory } from 'distributed-lab';
 //zh-cn `acquire` 可以返回 { token, fence, validUntil, lost }：`validUntil` 是租约到期时 performance.now() 的值。
 //zh-cn `lost` 是一个 AbortSignal，中止它即发出 `lost` 信号。
 
-const compareAndDelete = `
-if redis.call('get', KEYS[1]) == ARGV[1] then
-  return redis.call('del', KEYS[1])
-end
-return 0`;
-
-const lock: WritingLockFactory = ({ redis, postgres, pause }) => {
-  let token = '';
-  return {
-    async acquire(key, ttl) {
-      token = randomBytes(20).toString('hex');
-      while ((await redis.set(key, token, 'PX', ttl, 'NX')) !== 'OK') await pause(50);
-      return { token };
-    },
-
-    async write(key, value) {
-      await postgres.query('UPDATE orders SET status = $2 WHERE id = $1', [key, value]);
-      return true;
-    },
-
-    async release(key) {
-      return (await redis.eval(compareAndDelete, 1, key, token)) === 1;
-    },
-  };
-};
-
-export default lock;
+export { default } from './naive.ts';

@@ -1,5 +1,3 @@
-import type { BrokerTools, ServiceTools } from 'distributed-lab';
-
 // A message must be sent if and only if its order commits. Each message must take effect exactly once
 // and in its key's order, no matter how many times it is delivered.
 //
@@ -65,57 +63,4 @@ import type { BrokerTools, ServiceTools } from 'distributed-lab';
 // `broker` is an ioredis connection.
 //zh-cn `database` 是这个服务自己的 Postgres，有 `query`、`transaction`、`session`。`broker` 是一个 ioredis 连接。
 
-interface Order {
-  readonly id: string;
-  readonly customer: string;
-  readonly item: string;
-  readonly quantity: number;
-  readonly amount: number;
-}
-
-type Entries = readonly (readonly [id: string, fields: readonly string[]])[];
-
-export const orderService = ({ database, broker }: ServiceTools & BrokerTools) => ({
-  async order(order: Order) {
-    const { id, customer, item, quantity, amount } = order;
-    await database.transaction(async ({ query }) => {
-      await query("INSERT INTO orders VALUES ($1, $2, $3, $4, $5, 'placed')", [id, customer, item, quantity, amount]);
-    });
-    await broker.xadd('messages', '*', 'key', customer, 'payload', JSON.stringify(order));
-    return { id };
-  },
-});
-
-export const stockService = ({ database, broker, pause }: ServiceTools & BrokerTools) => {
-  async function handle({ id, item, quantity }: Order): Promise<void> {
-    await database.transaction(async ({ query }) => {
-      await query('INSERT INTO withdrawal (order_id, item, quantity) VALUES ($1, $2, $3)', [id, item, quantity]);
-    });
-  }
-
-  return {
-    async run() {
-      await broker.xgroup('CREATE', 'messages', 'stock', '0', 'MKSTREAM').catch(() => {});
-      // Read this consumer's pending (unacknowledged) messages first, then new messages.
-      //zh-cn 先读以前投递给这个消费者、还没确认的，再读新的。
-      let from = '0';
-      for (;;) {
-        const asked = ['COUNT', 10, 'BLOCK', 1000, 'STREAMS', 'messages', from] as const;
-        const answer = (await broker.xreadgroup('GROUP', 'stock', 'stock', ...asked)) as [string, Entries][] | null;
-        const entries = answer?.[0]?.[1] ?? [];
-        if (entries.length === 0) from = '>';
-        for (const [id, fields] of entries) {
-          const order: Order = JSON.parse(fields[fields.indexOf('payload') + 1] ?? '');
-          while (
-            !(await handle(order).then(
-              () => true,
-              () => false,
-            ))
-          )
-            await pause(50);
-          await broker.xack('messages', 'stock', id);
-        }
-      }
-    },
-  };
-};
+export * from './naive.ts';

@@ -1,6 +1,3 @@
-import { randomBytes } from 'node:crypto';
-import type { WritingLockFactory } from 'distributed-lab';
-
 // This lock runs on a replicated Redis and protects writes to a store. Keep the stored data correct
 // when the primary crashes.
 //
@@ -34,45 +31,4 @@ import type { WritingLockFactory } from 'distributed-lab';
 //zh-cn `postgres.query(语句, 参数)` 返回 { rows, rowCount }。
 //zh-cn `acquire` 可以返回 { token, fence }。
 
-const takeAndCount = `
-if redis.call('set', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2]) then
-  return redis.call('incr', KEYS[2])
-end
-return 0`;
-
-const compareAndDelete = `
-if redis.call('get', KEYS[1]) == ARGV[1] then
-  return redis.call('del', KEYS[1])
-end
-return 0`;
-
-const lock: WritingLockFactory = ({ redis, postgres, pause }) => {
-  let token = '';
-  let fence = 0;
-  return {
-    async acquire(key, ttl) {
-      token = randomBytes(20).toString('hex');
-      for (;;) {
-        // The connection drops when the primary crashes. A retry reaches the new primary.
-        //zh-cn 主库宕机时连接会断开，重试会连到新的主库。
-        fence = Number(await redis.eval(takeAndCount, 2, key, `fence:${key}`, token, ttl).catch(() => 0));
-        if (fence > 0) return { token, fence };
-        await pause(50);
-      }
-    },
-
-    async write(key, value) {
-      const { rowCount } = await postgres.query(
-        'UPDATE orders SET status = $2, fence = $3 WHERE id = $1 AND fence <= $3',
-        [key, value, fence],
-      );
-      return rowCount === 1;
-    },
-
-    async release(key) {
-      return (await redis.eval(compareAndDelete, 1, key, token)) === 1;
-    },
-  };
-};
-
-export default lock;
+export { default } from './naive.ts';

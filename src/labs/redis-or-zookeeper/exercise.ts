@@ -1,6 +1,3 @@
-import { randomBytes } from 'node:crypto';
-import type { LockFactory } from 'distributed-lab';
-
 // Write a lock on a single Redis server that wakes its waiters instead of making them poll. Waiters
 // that no fault affects must acquire it in arrival order.
 //
@@ -24,25 +21,4 @@ import type { LockFactory } from 'distributed-lab';
 // `redis` is an ioredis connection. `redis.duplicate()` opens a second connection.
 //zh-cn `redis` 是一个 ioredis 连接，`redis.duplicate()` 是第二个。
 
-const compareAndDelete = `
-if redis.call('get', KEYS[1]) == ARGV[1] then
-  return redis.call('del', KEYS[1])
-end
-return 0`;
-
-const lock: LockFactory = ({ redis, pause }) => {
-  let token = '';
-  return {
-    async acquire(key, ttl) {
-      token = randomBytes(20).toString('hex');
-      while ((await redis.set(key, token, 'PX', ttl, 'NX')) !== 'OK') await pause(100);
-      return { token };
-    },
-
-    async release(key) {
-      return (await redis.eval(compareAndDelete, 1, key, token)) === 1;
-    },
-  };
-};
-
-export default lock;
+export { default } from './polling.ts';

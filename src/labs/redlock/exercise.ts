@@ -1,6 +1,3 @@
-import { randomBytes } from 'node:crypto';
-import type { LockFactory, Redis, RedisMastersTools } from 'distributed-lab';
-
 // Write a lock on five independent Redis masters. A client holds the lock only while it has unexpired
 // votes from a majority.
 //
@@ -28,41 +25,4 @@ import type { LockFactory, Redis, RedisMastersTools } from 'distributed-lab';
 //zh-cn `acquire` 可以返回 { token, validUntil }：你写进 key 的值，以及多数票到什么时候为止，
 //zh-cn 按 performance.now() 的时钟算。
 
-const compareAndDelete = `
-if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('del', KEYS[1]) end
-return 0`;
-
-const lock: LockFactory<RedisMastersTools> = ({ masters, pause, refusal }) => {
-  let token = '';
-  let granted: Redis[] = [];
-
-  async function releaseVotes(key: string): Promise<boolean> {
-    await Promise.all(granted.map((redis) => redis.eval(compareAndDelete, 1, key, token).catch(() => 0)));
-    return true;
-  }
-
-  return {
-    async acquire(key, ttl) {
-      token = randomBytes(20).toString('hex');
-      for (;;) {
-        granted = [];
-        let failed = 0;
-        for (const redis of masters) {
-          try {
-            if ((await redis.set(key, token, 'PX', ttl, 'NX')) === 'OK') granted.push(redis);
-          } catch {
-            failed += 1;
-          }
-        }
-        if (granted.length >= 3) return { token };
-        if (failed >= 3) throw refusal(`${failed} of ${masters.length} masters did not respond`);
-        await releaseVotes(key);
-        await pause(30 + Math.random() * 40);
-      }
-    },
-
-    release: releaseVotes,
-  };
-};
-
-export default lock;
+export { default } from './naive.ts';

@@ -1,5 +1,3 @@
-import type { ServiceTools, Session } from 'distributed-lab';
-
 // Write the account service for a TCC transaction. A confirmed order must be paid exactly once, and a
 // rolled-back order must cost nothing and leave no money reserved.
 //
@@ -50,56 +48,4 @@ import type { ServiceTools, Session } from 'distributed-lab';
 //zh-cn `database.transaction(async (session) => …)` 提交 `session.query(语句, 参数)` 做的改动，抛异常就回滚；
 //zh-cn `database.query` 自己就是一个事务。两种 query 都返回 { rows, rowCount }。
 
-interface Order {
-  readonly id: string;
-  readonly customer: string;
-  readonly amount: number;
-}
-
-interface Message {
-  readonly branch: string;
-  readonly request: Order;
-}
-
-/** Reserves the order's amount. Returns false if the balance is too low. */
-/**zh-cn 预留钱。不够就返回 false。 */
-async function reserve({ query }: Session, { customer, amount }: Order): Promise<boolean> {
-  const { rowCount } = await query(
-    'UPDATE account SET balance = balance - $2, reserved = reserved + $2 WHERE owner = $1 AND balance >= $2',
-    [customer, amount],
-  );
-  return rowCount === 1;
-}
-
-/** Pays the shop with the reserved money. */
-/**zh-cn 用预留的钱付款。 */
-async function pay({ query }: Session, { id, customer, amount }: Order): Promise<void> {
-  await query('UPDATE account SET reserved = reserved - $2 WHERE owner = $1', [customer, amount]);
-  await query(`UPDATE account SET balance = balance + $1 WHERE owner = 'shop'`, [amount]);
-  await query('INSERT INTO payment (order_id, customer, amount) VALUES ($1, $2, $3)', [id, customer, amount]);
-}
-
-/** Releases the reserved money back to the customer's balance. */
-/**zh-cn 退回预留的钱。 */
-async function unreserve({ query }: Session, { customer, amount }: Order): Promise<void> {
-  await query('UPDATE account SET balance = balance + $2, reserved = reserved - $2 WHERE owner = $1', [
-    customer,
-    amount,
-  ]);
-}
-
-export const accountService = ({ database }: ServiceTools) => ({
-  async try({ request }: Message) {
-    return (await reserve(database, request)) ? { state: 'tried' } : { state: 'refused', reason: 'not enough money' };
-  },
-
-  async confirm({ request }: Message) {
-    await database.transaction((session) => pay(session, request));
-    return { state: 'confirmed' };
-  },
-
-  async cancel({ request }: Message) {
-    await unreserve(database, request);
-    return { state: 'cancelled' };
-  },
-});
+export * from './naive.ts';

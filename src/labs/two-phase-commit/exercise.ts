@@ -1,5 +1,3 @@
-import type { DatabasesTools } from 'distributed-lab';
-
 // This coordinator runs two-phase commit across three databases, but keeps its decision only in
 // memory. Make the decision survive a coordinator crash.
 //
@@ -25,79 +23,4 @@ import type { DatabasesTools } from 'distributed-lab';
 // error's `code` is the SQLSTATE.
 //zh-cn `databases.orders.query(sql, 参数)` 返回 { rows, rowCount }。错误的 `code` 是 SQLSTATE。
 
-type Name = 'orders' | 'inventory' | 'accounts';
-type Statement = readonly [sql: string, values: readonly unknown[]];
-
-interface Order {
-  readonly id: string;
-  readonly customer: string;
-  readonly item: string;
-  readonly quantity: number;
-  readonly amount: number;
-}
-
-/** Returns the statements that an order runs in each database. */
-/**zh-cn 一笔订单在各个库里要做的事。 */
-const branches = ({ id, customer, item, quantity, amount }: Order): [Name, Statement[]][] => [
-  ['orders', [[`INSERT INTO orders VALUES ($1, $2, $3, $4, $5, 'placed')`, [id, customer, item, quantity, amount]]]],
-  [
-    'inventory',
-    [
-      ['UPDATE stock SET quantity = quantity - $2 WHERE item = $1', [item, quantity]],
-      ['INSERT INTO shipments VALUES ($1, $2, $3)', [id, item, quantity]],
-    ],
-  ],
-  [
-    'accounts',
-    [
-      ['UPDATE account SET balance = balance - $2 WHERE owner = $1', [customer, amount]],
-      [`UPDATE account SET balance = balance + $1 WHERE owner = 'shop'`, [amount]],
-      ['INSERT INTO payments VALUES ($1, $2, $3)', [id, customer, amount]],
-    ],
-  ],
-];
-
-export const coordinator = ({ databases }: DatabasesTools<Name>) => {
-  /** For each decided order, the databases that have not committed yet. */
-  /**zh-cn 已经拍板的订单，以及还没通知到的库。 */
-  const uncommitted = new Map<string, Name[]>();
-
-  async function prepare(id: string, name: Name, statements: Statement[]): Promise<void> {
-    await databases[name].session(async ({ query }) => {
-      await query('BEGIN');
-      for (const [sql, values] of statements) await query(sql, values);
-      await query(`PREPARE TRANSACTION '${id}:${name}'`);
-    });
-  }
-
-  async function commit(id: string): Promise<void> {
-    const names = uncommitted.get(id) ?? [];
-    for (const name of [...names]) {
-      await databases[name].query(`COMMIT PREPARED '${id}:${name}'`);
-      names.shift();
-    }
-    uncommitted.delete(id);
-  }
-
-  return {
-    async order(order: Order) {
-      const prepared: Name[] = [];
-      try {
-        for (const [name, statements] of branches(order)) {
-          await prepare(order.id, name, statements);
-          prepared.push(name);
-        }
-      } catch {
-        for (const name of prepared) await databases[name].query(`ROLLBACK PREPARED '${order.id}:${name}'`);
-        return { outcome: 'aborted' };
-      }
-      uncommitted.set(order.id, prepared);
-      await commit(order.id);
-      return { outcome: 'committed' };
-    },
-
-    async recover() {
-      for (const id of [...uncommitted.keys()]) await commit(id);
-    },
-  };
-};
+export * from './naive.ts';

@@ -1,5 +1,3 @@
-import type { LockFactory, ZooKeeperTools } from 'distributed-lab';
-
 // Write a ZooKeeper lock that wakes only the next waiter each time it is released.
 //
 //   acquire  Waits until you hold the lock on the znode `key`.
@@ -27,34 +25,4 @@ import type { LockFactory, ZooKeeperTools } from 'distributed-lab';
 //zh-cn 节点的类型是 'persistent'、'ephemeral'、'persistent-sequential' 或 'ephemeral-sequential'。
 //zh-cn `acquire` 可以返回 { token }：你的节点的路径。
 
-const lock: LockFactory<ZooKeeperTools> = ({ zookeeper, name, pause }) => {
-  /** Resolves when the node is gone. */
-  /**zh-cn 等到节点消失。 */
-  function gone(path: string): Promise<void> {
-    return new Promise((resolve, reject) => {
-      const look = zookeeper.exists(path, () => resolve());
-      look.then((stat) => stat ?? resolve(), reject);
-    });
-  }
-
-  return {
-    async acquire(key) {
-      for (;;) {
-        try {
-          await zookeeper.create(key, name, 'ephemeral');
-          return undefined;
-        } catch (error) {
-          if ((error as { code?: string }).code === 'NodeExists') await gone(key);
-          else await pause(50);
-        }
-      }
-    },
-
-    async release(key) {
-      await zookeeper.delete(key);
-      return true;
-    },
-  };
-};
-
-export default lock;
+export { default } from './naive.ts';

@@ -1,5 +1,3 @@
-import type { LockFactory, ZooKeeperTools } from 'distributed-lab';
-
 // Write a fair ZooKeeper lock. Waiters that no fault affects must acquire it in arrival order.
 //
 //   acquire  Waits until you are first in the queue under the znode `key`. A dropped connection must
@@ -26,41 +24,6 @@ import type { LockFactory, ZooKeeperTools } from 'distributed-lab';
 //zh-cn `zookeeper.state` 不是 'connected' 的时候，所有请求都会失败。
 //zh-cn `acquire` 可以返回 { token }：你的节点的路径。
 
-const lock: LockFactory<ZooKeeperTools> = ({ zookeeper, name, pause }) => {
-  let mine = '';
-
-  async function joinQueue(queue: string): Promise<string> {
-    for (;;) {
-      try {
-        await zookeeper.create(queue, '', 'persistent').catch(() => {});
-        return await zookeeper.create(`${queue}/lock-`, name, 'ephemeral-sequential');
-      } catch {
-        await pause(50);
-      }
-    }
-  }
-
-  function gone(path: string): Promise<void> {
-    return new Promise((resolve, reject) => {
-      const look = zookeeper.exists(path, () => resolve());
-      look.then((stat) => stat ?? resolve(), reject);
-    });
-  }
-
-  return {
-    async acquire(key) {
-      mine = await joinQueue(key);
-      const names = (await zookeeper.children(key)).sort();
-      const before = names[names.indexOf(mine.slice(key.length + 1)) - 1];
-      if (before) await gone(`${key}/${before}`);
-      return { token: mine };
-    },
-
-    async release() {
-      await zookeeper.delete(mine);
-      return true;
-    },
-  };
-};
-
-export default lock;
+//omit Joins the queue
+//omit Resolves when
+export { default } from './naive.ts';

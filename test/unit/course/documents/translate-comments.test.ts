@@ -23,7 +23,7 @@ describe('comment translations for lab clients', () => {
     assert.ok(files.length > 30);
     for (const file of files) {
       const code = readFileSync(join(labsFolder, file), 'utf8');
-      const shown = translateComments(code, await readTranslations(join(labsFolder, dirname(file))));
+      const shown = translateComments(code, readTranslations(join(labsFolder, dirname(file))));
       assert.deepEqual(
         comments(shown).filter((comment) => !/\p{Script=Han}/u.test(comment)),
         [],
@@ -38,7 +38,7 @@ describe('comment translations for lab clients', () => {
     for (const { id } of labs) {
       const own = files.filter((file) => dirname(file) === id || dirname(file).startsWith(`${id}-fix-`));
       const known = own.flatMap((file) => comments(readFileSync(join(labsFolder, file), 'utf8')));
-      const translated = [...(await readTranslations(join(labsFolder, id))).keys()];
+      const translated = [...readTranslations(join(labsFolder, id)).keys()];
       assert.deepEqual(
         translated.filter((comment) => !known.includes(comment)),
         [],

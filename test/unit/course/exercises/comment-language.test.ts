@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { labsFolder } from '../../../../src/common/platform/package-paths.ts';
 import { commentsIn } from '../../../../src/course/exercises/comment-language.ts';
+import { withClientCode } from '../../../../src/course/exercises/starter-client.ts';
 import { labs } from '../../../../src/labs/index.ts';
 
 const both = `import 'x';
@@ -47,7 +47,7 @@ describe('exercise comments', () => {
 
   for (const { id, exercise } of labs) {
     it(`exist in both languages for ${id}, with identical code`, () => {
-      const source = readFileSync(join(labsFolder, exercise.file), 'utf8');
+      const source = withClientCode(join(labsFolder, exercise.file));
       const [english, chinese] = [commentsIn(source, 'en'), commentsIn(source, 'zh-cn')];
       assert.doesNotMatch(english, /zh-cn|\p{Script=Han}/u);
       assert.doesNotMatch(chinese, /zh-cn/);

@@ -5,9 +5,11 @@ import { labsFolder } from '../../../../src/common/platform/package-paths.ts';
 import type { Language } from '../../../../src/common/text/text.ts';
 import { projectLayouts } from '../../../../src/common/workspace/exercise-projects.ts';
 import { describeLab } from '../../../../src/course/catalogue.ts';
+import { readLabFile } from '../../../../src/course/documents/read-document.ts';
 import { commentsIn } from '../../../../src/course/exercises/comment-language.ts';
+import { readSource, withClientCode } from '../../../../src/course/exercises/starter-client.ts';
 import { starterProject } from '../../../../src/course/exercises/starter-code.ts';
-import { asComment, readSource, taskOf, typeScriptStarter } from '../../../../src/course/exercises/task.ts';
+import { asComment, taskOf, typeScriptStarter } from '../../../../src/course/exercises/task.ts';
 import { labs } from '../../../../src/labs/index.ts';
 
 const languages = ['en', 'zh-cn'] as const;
@@ -60,13 +62,36 @@ describe("a lab's task", () => {
     it(`has no rule in a comment that only one programming language gets: ${lab.id}`, () => {
       for (const source of sources) {
         for (const language of languages) {
-          const code = commentsIn(readSource(source), language, source).replace(/(?:^\/\/.*\n)+\/\/rules .*/m, '');
+          const own = source === file ? withClientCode(file) : readSource(source);
+          const code = commentsIn(own, language, source).replace(/(?:^\/\/.*\n)+\/\/rules .*/m, '');
           for (const comment of code.match(/^\s*(?:\/\/|\/\*\*|\*|#) .*/gm) ?? [])
             assert.doesNotMatch(comment, ruleTerms, `Move this rule from ${source} to the task: ${comment}`);
         }
       }
     });
   }
+
+  it("comes with its starter client's code, without the comments that describe the flaw", async () => {
+    const statements = (code: string): string[] => code.match(/(?<=^ *(?:export )?)(?!export |\/[/*])\S.*/gm) ?? [];
+    const generated = labs.flatMap((lab) => {
+      const [, client] = /^export .* from '\.\/(.+)\.ts'/m.exec(readSource(join(labsFolder, lab.exercise.file))) ?? [];
+      return client ? { lab, client } : [];
+    });
+    assert.ok(generated.length > 0);
+    for (const { lab, client } of generated) {
+      assert.equal(client, lab.starter ?? 'naive');
+      const file = join(labsFolder, lab.exercise.file);
+      const code = readSource(join(labsFolder, lab.id, `${client}.ts`));
+      for (const words of readSource(file).match(/(?<=^\/\/omit ).+/gm) ?? []) assert.ok(code.includes(words), words);
+      // Stored histories cite the lines of the complete file.
+      assert.deepEqual(statements(await readLabFile(lab.exercise.file)), statements(code));
+      for (const language of languages) {
+        const starter = typeScriptStarter(file, labsFolder, language);
+        assert.deepEqual(statements(starter), statements(code));
+        assert.doesNotMatch(starter, /\/\/omit|from '\.|\*\/\n(export|const lock)/);
+      }
+    }
+  });
 
   it('ends with the general rules, and every file of shared rules is used', () => {
     const used = labs.map(({ exercise }) =>

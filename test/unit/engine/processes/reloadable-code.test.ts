@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { labsFolder } from '../../../../src/common/platform/package-paths.ts';
+import { typeScriptStarter } from '../../../../src/course/exercises/task.ts';
 import { isReloadable, isReloadableFile } from '../../../../src/engine/processes/reloadable-code.ts';
 import { labs } from '../../../../src/labs/index.ts';
 
@@ -33,8 +34,9 @@ describe('the check for reloadable code', () => {
     it(`rejects ${JSON.stringify(source)}`, () => assert.equal(isReloadable(source), false));
   }
 
-  it('accepts the starter code of every exercise', async () => {
-    for (const { exercise } of labs) assert.ok(await isReloadableFile(join(labsFolder, exercise.file)), exercise.file);
+  it('accepts the starter code of every exercise', () => {
+    for (const { exercise } of labs)
+      assert.ok(isReloadable(typeScriptStarter(join(labsFolder, exercise.file), labsFolder, 'en')), exercise.file);
   });
 
   it('rejects a file that is missing', async () => {

@@ -154,6 +154,11 @@ describe('toolchains', function () {
     assert.equal(await outputOf(file), '锁');
   });
 
+  it('reports a compile error in a standalone Go file at its own path and line', async () => {
+    const file = await save('my_test.GO', 'package main\n\nfunc main() { nothing() }\n');
+    await assert.rejects(outputOf(file), { problems: [{ file, line: 3, message: 'undefined: nothing' }] });
+  });
+
   it('finds exercises with upper-case extensions', async () => {
     for (const extension of ['TS', 'PY', 'Java', 'GO']) {
       const file = await save(`.distributed-lab/saga.${extension}`, '');

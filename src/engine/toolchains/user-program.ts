@@ -3,7 +3,7 @@
  * standalone file, this module selects the Python or Java runtime, and compiles Go and Java against the pinned client
  * libraries. Each version of a file is compiled only once.
  */
-import { basename, extname, join } from 'node:path';
+import { basename, dirname, extname, join } from 'node:path';
 import { findJava } from '../../common/platform/executables/find-java.ts';
 import { readUserFile } from '../../common/platform/files/size-limits.ts';
 import { decodeSource, encodingOf, guessEncoding, notUtf8 } from '../../common/platform/files/text-encoding.ts';
@@ -11,17 +11,18 @@ import { serialQueue } from '../../common/platform/serial-queue.ts';
 import { registerSource } from '../../common/redaction/process-secrets.ts';
 import { HumanError } from '../../common/text/errors.ts';
 import { type Text, text } from '../../common/text/text.ts';
-import { projectOf } from '../../common/workspace/exercise-projects.ts';
+import { projectLayouts, projectOf } from '../../common/workspace/exercise-projects.ts';
 import { extensionOf, isReadable, languages } from '../../common/workspace/programming-languages.ts';
 import { buildCached, programOfCommand } from './build.ts';
 import { writeCommand } from './build-context.ts';
-import { type Build, builders, clientJdk } from './builders.ts';
+import { type Build, clientJdk } from './builders.ts';
 import { findPython, type PythonChoice } from './find-python.ts';
 import { utf8Options } from './java/jvm-options.ts';
 import { fetchJavaLibraries } from './java-jars.ts';
 import { buildJavaProgram, qualified } from './java-program.ts';
 import { javaLibrariesForStandalone, pinnedFile } from './pinned-libraries.ts';
 import { buildProject } from './projects/build-project.ts';
+import { buildGoProject } from './projects/go-project.ts';
 import { checkPythonEncoding, readSourceFile } from './source-files.ts';
 
 type ProgressListener = (message: Text) => void;
@@ -71,8 +72,11 @@ async function prepare(
   const source = decodeSource(bytes);
   if (extension === '.java')
     return (await buildJava(file, source, report, signal)) ?? javaLauncher(file, bytes, signal);
-  const compiled = extension === '.go' && buildGo(file, source, report, signal);
-  if (compiled) return compiled;
+  if (extension === '.go' && usesPinnedModules(source)) {
+    const files = new Map<string, Buffer>(['go.mod', 'go.sum'].map((one) => [one, Buffer.from(pinnedFile(one))]));
+    files.set(projectLayouts.go.exercise, bytes);
+    return buildGoProject({ folder: dirname(file), files, report, signal, python }, file);
+  }
 
   // All other files are run without being converted to UTF-8, so reject encodings that the interpreter cannot read.
   if (encodingOf(bytes) !== 'utf-8') throw notUtf8(name);
@@ -102,24 +106,10 @@ async function javaLauncher(file: string, bytes: Buffer, signal: AbortSignal): P
   return buildCached({ id: 'own', name, files: new Map([[name, decodeSource(bytes)]]), tool, build }, () => {}, signal);
 }
 
-function buildGo(
-  file: string,
-  source: string,
-  report: ProgressListener,
-  signal: AbortSignal,
-): Promise<string> | undefined {
-  // If the file imports a library that is not in the bundled go.mod, assume that the learner has their own Go module.
-  const libraries = [...source.matchAll(/^\s*(?:import\s+)?(?:\w+\s+)?"(\w+\.\w+\/[^"]+)"\s*$/gm)].map(
-    ([, path]) => path,
-  );
-  if (libraries.some((path) => !pinnedFile('go.mod').includes(`${path} v`))) return undefined;
-  const files = new Map([
-    ['go.mod', pinnedFile('go.mod')],
-    ['go.sum', pinnedFile('go.sum')],
-    ['lock.go', source],
-  ]);
-  const originals = new Map([['lock.go', file]]);
-  return buildCached({ id: 'own', name: basename(file), files, originals, build: builders['go.mod'] }, report, signal);
+/** If the file imports a library that is not in the bundled go.mod, the learner probably has their own Go module. */
+function usesPinnedModules(source: string): boolean {
+  const imports = [...source.matchAll(/^\s*(?:import\s+)?(?:\w+\s+)?"(\w+\.\w+\/[^"]+)"\s*$/gm)];
+  return imports.every(([, path]) => pinnedFile('go.mod').includes(`${path} v`));
 }
 
 async function buildJava(

@@ -1,6 +1,15 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
@@ -45,6 +54,14 @@ describe('dlab exercise', function () {
     assert.equal(code, 0);
     assert.match(out, /已经存在，内容没有改动/);
     assert.equal(readFileSync(file, 'utf8'), '// mine\n');
+  });
+
+  it('moves the old folder before it looks for the exercise', () => {
+    dlab(['exercise', 'redis-lock']);
+    renameSync(join(folder, '.distributed-lab'), join(folder, 'distributed-lab'));
+    const { code, out, err } = dlab(['exercise', 'redis-lock']);
+    assert.deepEqual([code, readdirSync(folder)], [0, ['.distributed-lab']]);
+    assert.match(err + out, /Your exercises moved from.*already exists/s);
   });
 
   it("writes the task in the terminal's language without changing the code", () => {

@@ -106,11 +106,14 @@ export class AppStage implements Interceptor {
     return this.trace.steps.some(({ command }) => command.call?.isClosed);
   }
 
-  /** Whether a paused request failed, as it does if the pause outlasts its driver's timeout. Its command then lands late. */
+  /**
+   * Whether a request failed in a long pause, which can outlast its driver's timeout. Its command then takes effect
+   * late. A pause that only selects an interleaving excuses no failure.
+   */
   get hasFailedInPause(): boolean {
-    return this.injected.some(
-      ({ fault, step }) => !failsCommand(fault) && (step.attempt?.response?.status ?? 0) >= 500,
-    );
+    const hasFailed = ({ fault, step }: Injected): boolean =>
+      !failsCommand(fault) && (step.attempt?.response?.status ?? 0) >= 500;
+    return this.isDisrupted && this.injected.some(hasFailed);
   }
 
   /** Returns whether a fault made one of an attempt's commands fail. */

@@ -112,7 +112,14 @@ describe('what else happens during a request', function () {
     return search({ ...bugs.impatient, ...scenario, failOn: ['no-response'] }, 'slow-start', assertPassed);
   });
 
-  it('lets the lease of such a lock end before the final steps', () => {
+  it('keeps the request timeout if an overlap alone made the holder fail', () => {
+    const scenario = { route: 'leaky', query: 'SELECT * FROM line', faults: ['pause'], failOn: ['no-response'] };
+    return search({ ...bugs.impatient, ...scenario }, 'none', ({ search: found }) =>
+      assert.equal(found.verdict?.finding.invariant, 'no-response', searchSummary(found).en),
+    );
+  });
+
+  it('lets the lease of a command that timed out in a pause end before the final steps', () => {
     const scenario = { route: 'nested', query: 'SELECT * FROM line OFFSET 9', faults: ['restart-peer'] };
     const env = { ...bugs.impatient.env, LEASE: 30_000 };
     return search({ ...scenario, env, after: [{ send: 'POST /nested' }] }, 'slow-start', assertPassed);

@@ -1,6 +1,5 @@
 /** Describes a run's faults and what the service did afterward. */
 
-import { serviceFaults } from '../../common/faults/faults.ts';
 import { isPause } from '../../common/protocol/app/cases.ts';
 import { runModelOf } from '../../common/run-model/run-model.ts';
 import { isStatement } from '../../common/sql/analyze.ts';
@@ -15,44 +14,6 @@ import { describeArrivals, describeFailedCall } from './calls/call-descriptions.
 import { type Calls, withCallers } from './calls/calls.ts';
 import { describeHandlings } from './messages/message-descriptions.ts';
 import { sqlOf } from './writes.ts';
-
-export function describeFault({
-  fault: { fault, side, occurrence, error, ms = 0, callee },
-  step: { command, attempt, outlives, handling, invoke, within: delivery },
-}: Injected): Text {
-  const who = invoke?.process ?? command.connection.client.id;
-  const name = command.statement.label + (occurrence > 1 ? ` #${occurrence}` : '');
-  const request = (delivery ?? attempt ?? outlives)?.invoke.operation;
-  const caller = delivery?.call.invoke?.process;
-  const within = caller
-    ? text(`while handling ${caller}'s ${request}`, `处理来自 ${caller} 的 ${request} 时`)
-    : request
-      ? text(`while handling ${request}`, `处理 ${request} 时`)
-      : handling
-        ? text(`while handling a message from ${handling.queue}`, `处理来自 ${handling.queue} 的消息时`)
-        : text('in background work', '执行后台任务时');
-  if (callee) {
-    const { server } = command.connection;
-    return text(
-      `${who} sends ${name} ${within.en}. The call reaches ${server}, which runs it but crashes before it responds.`,
-      `${who} ${within['zh-cn']}发出 ${name}。${server} 执行了它，但在响应之前宕机。`,
-    );
-  }
-  const where = text(
-    `${side} ${name} ${within.en}`,
-    `${within['zh-cn']}，在 ${name} ${side === 'before' ? '之前' : '之后'}`,
-  );
-  return serviceFaults[fault].describe({
-    who,
-    command: name,
-    within,
-    where,
-    error,
-    callee: command.call && command.connection.server,
-    queue: command.arrival ? handling?.queue : command.amqp && command.key,
-    length: ms * 1e6,
-  });
-}
 
 /** Returns whether a request or a driver sent the command with the dropped reply again. */
 function wasResent({

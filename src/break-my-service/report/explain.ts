@@ -13,6 +13,7 @@ import { framesOf } from '../../common/verdicts/call-stack.ts';
 import type { Replays } from '../../common/verdicts/diagnosis.ts';
 import { instanceNames } from '../deploy/deployment.ts';
 import type { Execution } from '../run/execution.ts';
+import { describeFault } from '../run/faults/service-faults.ts';
 import type { CaseRun } from '../run/run-case.ts';
 import { locateRace } from '../search/locate-race.ts';
 import type { ScenarioRunner } from '../search/scenario-runner.ts';
@@ -21,7 +22,7 @@ import { storedName } from '../setup/service-file/scenario-names.ts';
 import { Calls, calleeOf } from './calls/calls.ts';
 import { addedCause, causeOf } from './cause.ts';
 import { type Cause, citedStatements } from './citations.ts';
-import { describeFault, describeFaultFree, describeReaction } from './descriptions.ts';
+import { describeFaultFree, describeReaction } from './descriptions.ts';
 import { adviceByFailure, adviceByWarning, type Remedy, remedies } from './remedies.ts';
 import { modelOf } from './writes.ts';
 

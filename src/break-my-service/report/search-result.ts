@@ -4,6 +4,7 @@ import { type AppSearchResult, isObservedFailure } from '../../common/protocol/a
 import { isFullyTested, withoutFailures } from '../../common/protocol/injection-results.ts';
 import { errorMessage } from '../../common/text/errors.ts';
 import { text } from '../../common/text/text.ts';
+import { describeFault } from '../run/faults/service-faults.ts';
 import type { CaseRun } from '../run/run-case.ts';
 import { hasInvariant, serialGaps } from '../search/gaps.ts';
 import type { ScenarioRunner } from '../search/scenario-runner.ts';
@@ -11,7 +12,6 @@ import type { ScenarioSearch } from '../search/search-scenario.ts';
 import { AppFileError } from '../setup/service-file/app-file-error.ts';
 import { portablePath, saveTest } from '../setup/service-file/saved-tests.ts';
 import { storedName } from '../setup/service-file/scenario-names.ts';
-import { describeFault } from './descriptions.ts';
 import { explain, saveHistory } from './explain.ts';
 import { notesOnPass, notesOnSandbox } from './notes.ts';
 

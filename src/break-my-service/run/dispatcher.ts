@@ -7,8 +7,7 @@ import type { RabbitMqData } from '../../servers/rabbitmq/app-data.ts';
 import { isScheduled } from '../../servers/rabbitmq/celery.ts';
 import { directReplies, stableName } from '../../servers/rabbitmq/queues.ts';
 import type { ServiceProcess } from '../deploy/processes/service-process.ts';
-import { linkName } from './call-faults.ts';
-import type { Execution, Handling } from './execution.ts';
+import { type Execution, type Handling, linkOf } from './execution.ts';
 import { taskNotDue } from './message-limits.ts';
 import { awaitsBroker, isPublish, isSameMessage } from './message-log.ts';
 import type { AppStage } from './stage.ts';
@@ -229,7 +228,7 @@ export class Dispatcher {
     this.#abandoned.add(handling);
     if (stage.injected.length === 0) stage.behavior.unacknowledged.add(queue);
     if (stage.injected.length === 0 || (previous && this.#abandoned.has(previous))) return;
-    stage.trace.fault('sever', linkName(connection), arrival)();
+    stage.trace.fault('sever', linkOf(arrival), arrival)();
     stage.isDamaged = true;
     connection.link.sever();
   }

@@ -130,3 +130,6 @@ export function cumulativeAck(steps: readonly Execution[], paused: Execution | u
     steps.find(({ command: { amqp }, overtakes }) => overtakes && amqp?.multiple && amqp.delivery?.channel === channel)
   );
 }
+
+export const linkOf = ({ command: { connection } }: Execution): string =>
+  `${connection.client.id}>${connection.server}`;

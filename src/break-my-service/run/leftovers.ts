@@ -1,9 +1,11 @@
 /** Finds the damage that stays in a process after a run, which the invariants cannot see and the next reset would hide. */
+
+import { failsCommand } from '../../common/protocol/app/cases.ts';
 import { text } from '../../common/text/text.ts';
 import { recoveryLimit } from '../deploy/processes/subscriptions.ts';
 import type { Gateway } from '../deploy/traffic/gateway.ts';
 import { activityOf } from './execution.ts';
-import { type AppStage, failsCommand } from './stage.ts';
+import type { AppStage } from './stage.ts';
 
 /** The next request on that connection would commit the transaction, and others would wait for its locks. */
 export function reportOpenTransaction({ trace, warnings }: AppStage): void {

@@ -1,6 +1,6 @@
 /** Controls the service during one run: observes its commands, pauses and kills its processes, and skips time. */
 
-import { type AppFault, type AppPoint, isInterleaving } from '../../common/protocol/app/cases.ts';
+import { type AppFault, type AppPoint, failsCommand } from '../../common/protocol/app/cases.ts';
 import { wholeSystem } from '../../common/protocol/time-skips.ts';
 import { isDatabase } from '../../common/servers/server-kinds.ts';
 import { text } from '../../common/text/text.ts';
@@ -21,12 +21,6 @@ export interface Injected {
   readonly fault: AppFault;
   readonly step: Execution;
 }
-
-/** Returns whether a fault makes the driver report an error for a command or a call. */
-export const failsCommand = ({ fault, callee, service }: AppFault): boolean =>
-  fault === 'crash'
-    ? Boolean(callee ?? service)
-    : !isInterleaving(fault) && fault !== 'duplicate' && fault !== 'redeliver';
 
 /** Called at each injection point. The command or its reply waits for the returned promise. */
 export type PointListener = (point: AppPoint, step: Execution) => Promise<void> | undefined;

@@ -22,6 +22,7 @@ import {
   type Delivery,
   type Execution,
   type Handling,
+  linkOf,
   requestOf,
 } from './execution.ts';
 import { deliveriesOf, MessageLog } from './message-log.ts';
@@ -85,6 +86,14 @@ export class Trace {
     const command = step?.invoke?.op;
     this.#hits.set(this.record({ ...fields, phase: 'begin', time: this.now(), command, ...details }), step);
     return (length) => void this.record({ ...fields, phase: 'end', time: this.now(), length });
+  }
+
+  /** Records that a step's command ('cut') or its reply ('hold') was lost with the connection. */
+  lose(fault: 'cut' | 'hold', step: Execution): void {
+    const end = this.fault(fault, linkOf(step), step);
+    this.fault('sever', linkOf(step), step)();
+    this.completed(step, undefined);
+    end();
   }
 
   /** Headers are not recorded, because they often contain credentials. */

@@ -1,6 +1,6 @@
 /** The workload of a service's test plan: sends the requests, waits for background work and evaluates the invariants. */
 
-import type { AppCase } from '../../common/protocol/app/cases.ts';
+import { type AppCase, failsCommand } from '../../common/protocol/app/cases.ts';
 import type { AppConfig, Scenario } from '../setup/service-file/config.ts';
 import { awaitPolls } from './blocking-polls.ts';
 import { checkObserver } from './call-counts.ts';
@@ -10,7 +10,7 @@ import type { Attempt } from './execution.ts';
 import { evaluateInvariants } from './invariants.ts';
 import { Requests } from './requests.ts';
 import type { RunVariables } from './setup.ts';
-import { type AppStage, failsCommand, type Injected } from './stage.ts';
+import type { AppStage, Injected } from './stage.ts';
 import { pointKey, retryOf, type Trace } from './trace.ts';
 
 /** The time between the requests of an observed run, in which a request's last commands arrive. In milliseconds. */

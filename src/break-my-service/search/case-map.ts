@@ -1,7 +1,6 @@
 /** Plans the fault cases at a scenario's injection points, and tracks their outcomes for the gutter map. */
 
-import { type FaultCaseId, faultCaseIds, faultCases, faultKindOf, serviceFaults } from '../../common/faults/faults.ts';
-import type { PublishedCaseName } from '../../common/faults/published-faults.ts';
+import { faultCases } from '../../common/faults/faults.ts';
 import {
   type AppCase,
   type AppFault,
@@ -11,29 +10,21 @@ import {
 } from '../../common/protocol/app/cases.ts';
 import { backgroundOperation } from '../../common/protocol/app/evidence.ts';
 import type { PointResult } from '../../common/protocol/injection-results.ts';
-import { describeFault } from '../report/descriptions.ts';
-import { maxCallerTimeout } from '../run/call-faults.ts';
 import { activityOf, type Execution, requestOf } from '../run/execution.ts';
+import type { Follower } from '../run/faults/fault.ts';
+import { describeFault, faultsAt, serviceFaults } from '../run/faults/service-faults.ts';
 import { type CaseRun, isReached } from '../run/run-case.ts';
 import type { Injected } from '../run/stage.ts';
 import { dependsOnTimer } from './baseline.ts';
 import { EquivalentCrashes } from './equivalent-crashes.ts';
 import { EquivalentPauses, snapshotReads } from './equivalent-pauses.ts';
 import { faultRanks } from './fault-ranks.ts';
-import { isSecondFault, variantsAt } from './fault-variants.ts';
 import { conflicts, type Footprint, footprintOf } from './footprint.ts';
 import { FurtherCases } from './further-cases.ts';
 import { LockWaits } from './lock-waits.ts';
 import { startupUses } from './real-startup.ts';
 import type { ScenarioRunner } from './scenario-runner.ts';
-import { type Follower, SecondFaults } from './second-faults.ts';
-
-/** Returns the name that labs use for the same fault case. */
-function caseName({ fault, error, callee }: AppFault): PublishedCaseName {
-  if (callee) return faultCases['kill:callee'].name;
-  const first = serviceFaults[fault].case ?? faultCaseIds.find((id) => faultKindOf(id) === serviceFaults[fault].kind);
-  return faultCases[error ? (`reject:${error}` as const) : (first as FaultCaseId)].name;
-}
+import { SecondFaults } from './second-faults.ts';
 
 /** Background work repeats the same commands, so only their first executions are tested. */
 const maxBackgroundOccurrence = 2;
@@ -234,7 +225,10 @@ export class CaseMap {
         // Background commands, and the reactions to a fault, can depend on timing that the search cannot repeat.
         ...((!request || behind || dependsOnTimer(this.#runner.baseline, step)) &&
           entries.every(({ result }) => result.outcome === 'unreached') && { incidental: true }),
-        trials: entries.map(({ fault, result }) => ({ name: caseName(fault), ...result })),
+        trials: entries.map(({ fault, result }) => ({
+          name: faultCases[serviceFaults[fault.fault].case(fault)].name,
+          ...result,
+        })),
       };
     });
   }
@@ -255,28 +249,20 @@ export class CaseMap {
   #faultsAt(run: CaseRun, step: Execution): AppFault[][] {
     const { deployment, behavior, baseline } = this.#runner;
     const { config } = deployment;
-    const { command, handling, after, time = 0 } = step;
+    const { command, after } = step;
     if (!after && !command.arrival) return [];
     const own = config.services[command.call ? command.connection.server : (after?.service ?? '')]?.faults;
     const allowed = own?.filter((kind) => this.#selectable.includes(kind)) ?? this.kinds;
-    const isOpen = handling !== undefined && time < (handling.settledAt ?? Number.POSITIVE_INFINITY);
-    const variants = variantsAt(step, {
+    const situation = {
       canBeOvertaken: behavior.reaction > 0 || behavior.hasMessages || after?.request !== run.planned.order.at(-1),
-      skips: config.written.has('skipTime') ? config.skipTime : [baseline.leases.get(step) ?? []].flat(),
+      skipTime: config.written.has('skipTime') ? config.skipTime : undefined,
+      lease: baseline.leases.get(step),
       isVisible: this.#isVisible(step),
-      canBeRedelivered: isOpen && !step.within && handling.hasOtherConsumer,
-      isLast: activityOf(step)?.step === step,
-      isDelayed: run.stage.trace.messages.wasRerouted(step),
-      longestPause: Math.min(
-        maxCallerTimeout,
-        config.written.has('skipTime') ? Math.max(1, ...config.skipTime) : Infinity,
-      ),
       hasStartupWork: this.#hasStartupWork,
-      steps: run.stage.trace.steps,
-    });
-    return [step.before, after].map((point) =>
-      point ? variants[point.side].flatMap((one) => (allowed.includes(one.fault) ? { ...one, ...point } : [])) : [],
-    );
+      trace: run.stage.trace,
+    };
+    const sides = ['before', 'after'] as const;
+    return sides.map((side) => faultsAt(step, side, situation).filter(({ fault }) => allowed.includes(fault)));
   }
 
   /** Plans faults for what followed from a fault that the service survived. */
@@ -285,7 +271,7 @@ export class CaseMap {
       const { step, state, isRepeat } = follower;
       const rankOf = (): number => Number(isRepeat) + (step.command.statement.role === 'read' ? 2 : 0);
       for (const faults of this.#faultsAt(run, step)) {
-        const chosen = faults.filter((fault) => isSecondFault(fault, follower));
+        const chosen = faults.filter((fault) => serviceFaults[fault.fault].canFollow?.(follower, fault));
         this.#add(`after ${state}`, first.planned, step, chosen, rankOf, first);
         // Unlike a call whose response was lost, a late one is still invisible when its repeat is refused.
         const refusals = chosen.filter(({ fault }) => fault === 'unavailable' && first.fault.fault === 'late-request');
@@ -320,7 +306,7 @@ export class CaseMap {
     for (const entry of [first, ...others]) this.#entries.set(entry.planned, entry);
   }
 
-  /** Returns whether a call's callee keeps its data in the sandbox. A crash would erase the memory of a test double. */
+  /** Returns whether a call's callee keeps its data in the sandbox. */
   #isVisible({ command }: Execution): boolean {
     const { server } = command.connection;
     return this.#runner.baseline.runs.some(({ stage }) =>

@@ -1,11 +1,11 @@
 /** Finds a service that goes on failing after one fault has passed, although it looks healthy to a supervisor. */
 import { until } from '../../common/platform/timeouts.ts';
+import { failsCommand } from '../../common/protocol/app/cases.ts';
 import { text } from '../../common/text/text.ts';
 import { recoveryLimit } from '../deploy/processes/subscriptions.ts';
 import { describeResponse } from '../deploy/traffic/http.ts';
 import type { Attempt } from '../run/execution.ts';
 import { type CaseRun, withViolation } from '../run/run-case.ts';
-import { failsCommand } from '../run/stage.ts';
 
 /** In milliseconds. */
 const timing = { betweenRuns: 100, ready: 1000 } as const;

@@ -1,5 +1,5 @@
 /** Runs a scenario's cases on long-lived processes, and keeps one run's damage from affecting the next. */
-import type { AppCase } from '../../common/protocol/app/cases.ts';
+import { type AppCase, failsCommand } from '../../common/protocol/app/cases.ts';
 import type { AppWarning } from '../../common/protocol/app/results.ts';
 import type { Text } from '../../common/text/text.ts';
 import { readCatalogs } from '../deploy/data/catalog.ts';
@@ -9,7 +9,6 @@ import type { Behavior } from '../run/behavior.ts';
 import { isFinal } from '../run/checker.ts';
 import { type CaseRun, isReached, type RunMode, runCase } from '../run/run-case.ts';
 import { SetupError } from '../run/setup.ts';
-import { failsCommand } from '../run/stage.ts';
 import { warningKey } from '../run/warnings.ts';
 import { AppFileError } from '../setup/service-file/app-file-error.ts';
 import { type Baseline, baselineNotes, rehearse, runBaseline, type SerialRunner } from './baseline.ts';

@@ -1,15 +1,14 @@
 /** Searches one scenario with the engine's search loop, and minimizes the failure that it finds. */
 
-import type { AppCase, AppFaultKind } from '../../common/protocol/app/cases.ts';
+import { type AppCase, type AppFaultKind, failsCommand } from '../../common/protocol/app/cases.ts';
 import type { Verdict } from '../../common/protocol/history.ts';
 import { type Text, text } from '../../common/text/text.ts';
 import type { Replays } from '../../common/verdicts/diagnosis.ts';
 import { randomFrom, shuffled } from '../../engine/search/random.ts';
 import { searchLoop } from '../../engine/search/search-loop.ts';
 import { shrink } from '../../engine/search/shrink.ts';
-import { describeFault } from '../report/descriptions.ts';
+import { describeFault } from '../run/faults/service-faults.ts';
 import { type CaseRun, isEvident, isReached } from '../run/run-case.ts';
-import { failsCommand } from '../run/stage.ts';
 import { hasTimedOut } from '../run/unsettled.ts';
 import { CaseMap } from './case-map.ts';
 import { maxRejections } from './further-cases.ts';

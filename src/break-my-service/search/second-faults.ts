@@ -1,23 +1,11 @@
 /** Finds the retries, compensations and redeliveries that only a fault leads to. */
 import { type AppPoint, isInterleaving } from '../../common/protocol/app/cases.ts';
 import { activityOf, type Execution, requestOf } from '../run/execution.ts';
+import type { Follower } from '../run/faults/fault.ts';
 import type { CaseRun } from '../run/run-case.ts';
 import { pointKey } from '../run/trace.ts';
 import type { HttpRequest } from '../setup/service-file/config.ts';
 import { firstEqual } from './baseline.ts';
-
-/** A step that no run without faults has. */
-export interface Follower {
-  readonly step: Execution;
-  /** Whether a run without faults has an earlier execution of the same command. */
-  readonly isRepeat: boolean;
-  /** Whether it is the first reaction to a failed call. */
-  readonly isReaction: boolean;
-  /** Whether its request or message had changed anything before. */
-  readonly hasEffects: boolean;
-  /** Is equal for runs in which the same work had taken effect by then, whichever fault led there. */
-  readonly state: string;
-}
 
 export class SecondFaults {
   readonly #together: readonly HttpRequest[];

@@ -16,14 +16,6 @@ export const callFaultTable = {
       describe: ({ who, to }) => text(`${who} gets a 503 for a call to ${to}`, `${who} 调用 ${to} 时收到 503`),
     },
     cases: { unavailable: unavailable('unavailable', 'gets a 503', '收到 503') },
-    service: {
-      name: 'unavailable',
-      describe: ({ who, command, within, callee }) =>
-        text(
-          `${who} gets a 503 for ${command} ${within.en}. The call does not reach ${callee}.`,
-          `${who} ${within['zh-cn']}发出 ${command}，收到 503，调用没有到达 ${callee}。`,
-        ),
-    },
   },
   late: {
     action: (t) => text(`Deliver a call on ${t.en} late`, `延迟送达${t['zh-cn']}上的调用`),
@@ -36,14 +28,6 @@ export const callFaultTable = {
       describe: ({ who, to }) => text(`A call from ${who} reaches ${to} late`, `${who} 的调用延迟到达 ${to}`),
     },
     cases: { late: lateDelivery('late-delivery', 'has its call delivered late', '发出的调用延迟送达') },
-    service: {
-      name: 'late-request',
-      describe: ({ who, command, within, callee }) =>
-        text(
-          `${who} sends ${command} ${within.en}. The call reaches ${callee} late.`,
-          `${who} ${within['zh-cn']}发出 ${command}。调用很晚才到达 ${callee}。`,
-        ),
-    },
   },
   duplicate: {
     action: (t) => text(`Deliver a call on ${t.en} twice`, `重复送达${t['zh-cn']}上的调用`),
@@ -56,15 +40,6 @@ export const callFaultTable = {
     },
     cases: {
       duplicate: duplicateDelivery('duplicate-delivery', 'has its call delivered twice', '发出的调用被送达两次'),
-    },
-    service: {
-      name: 'duplicate',
-      optIn: true,
-      describe: ({ who, command, within, callee }) =>
-        text(
-          `${who} sends ${command} ${within.en}. The call reaches ${callee} twice.`,
-          `${who} ${within['zh-cn']}发出 ${command}。调用两次到达 ${callee}。`,
-        ),
     },
   },
 } as const satisfies Readonly<Record<string, FaultDefinition>>;

@@ -94,28 +94,13 @@ export const caseGroups = {
   duplicateDelivery: caseGroup({ on: 'link', group: text('duplicate deliveries', '重复送达') }),
 };
 
-/** The parts of a sentence about a fault in the user's service. */
-export interface ServiceNames extends Pick<TargetNames, 'who' | 'length' | 'error'> {
-  readonly command: string;
-  /** The called service, if the command is an HTTP call. */
-  readonly callee?: string | undefined;
-  /** The queue or exchange, if the command is a delivery or goes to the broker. */
-  readonly queue?: string | undefined;
-  /** The command's request, such as 'while handling POST /orders'. */
-  readonly within: Text;
-  /** The injection point, such as 'before COMMIT while handling POST /orders'. */
-  readonly where: Text;
-}
-
 export interface FaultDefinition extends Partial<Readonly<Record<TargetKind, FaultBehavior>>> {
   /** Describes the fault for search output, as an imperative such as 'Freeze A'. */
   action(target: Text): Text;
-  /** Each key is the fault kind with an optional qualifier. Break My Service reports the fault as its first case. */
+  /** Each key is the fault kind with an optional qualifier. */
   readonly cases?: Readonly<Record<string, FaultCaseDefinition>>;
   /** The fault's name in JSON output and its diagram label, if it ends by severing the connection. */
   readonly severed?: { readonly name: string; readonly diagram?: Text };
   /** The Inspector's control. `label` appears on the timeline, and on the button unless that has its own text. */
   readonly inspector?: { readonly name: string; readonly label: Text; readonly button?: Text; readonly hint?: Text };
-  /** The fault in Break My Service. An `optIn` fault is injected only if the service file lists its name. */
-  readonly service?: { readonly name: string; readonly optIn?: true; describe(names: ServiceNames): Text };
 }

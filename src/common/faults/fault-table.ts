@@ -1,5 +1,5 @@
 /**
- * Defines every fault of the labs, the Inspector and Break My Service. Histories store the keys, and every `name` is a
+ * Defines every fault that a history or the Inspector can show. Histories store the keys, and every `name` is a
  * published alias, so neither may change. `src/engine/faults/effects.ts` implements the faults.
  */
 
@@ -35,7 +35,7 @@ function clockSkew(en: string, zh: string): Required<Pick<FaultDefinition, 'acti
   };
 }
 
-const errorText = (code: ServerErrorCode | undefined): Text =>
+export const errorText = (code: ServerErrorCode | undefined): Text =>
   code ? text(`error ${serverErrorName(code).en}`, `错误 ${serverErrorName(code)['zh-cn']}`) : text('an error', '错误');
 
 const resumes = text('resumes', '恢复运行');
@@ -119,10 +119,6 @@ export const faultTable = {
       button: text('Expire', '强制过期'),
       hint: text('End the holder’s lease or session now.', '立即结束持有者的租约或会话。'),
     },
-    service: {
-      name: 'crash',
-      describe: ({ who, where }) => text(`${who} crashes ${where.en}.`, `${who} ${where['zh-cn']}宕机。`),
-    },
   },
   cut: {
     action: (t) => text(`Cut off ${t.en}`, `切断${t['zh-cn']}`),
@@ -161,14 +157,6 @@ export const faultTable = {
       'cut:server': partition('cut-off', 'uses a partitioned server', '请求的节点与其他节点断开'),
     },
     severed: { name: 'drop' },
-    service: {
-      name: 'drop-request',
-      describe: ({ who, command, within }) =>
-        text(
-          `${who} sends ${command} ${within.en}, but it never arrives.`,
-          `${who} ${within['zh-cn']}发出的 ${command} 在途中丢失。`,
-        ),
-    },
     inspector: {
       name: 'cut',
       label: text('Network cut', '网络切断'),
@@ -194,20 +182,6 @@ export const faultTable = {
       'hold:gateway': lostReply('gateway-error', 'gets a 502 for a call that ran', '调用已执行却收到 502'),
     },
     severed: { name: 'lose', diagram: text('link drops responses', '链路丢弃响应') },
-    service: {
-      name: 'drop-reply',
-      describe: ({ who, command, within, callee, queue }) => {
-        const { en, 'zh-cn': zh } = queue
-          ? text('The broker accepts it, but the confirmation', '消息代理已经接收，但确认')
-          : callee
-            ? text(`The call reaches ${callee}, but the reply`, `调用到达了 ${callee}，但响应`)
-            : text('The server runs the command, but the reply', '服务器执行了该命令，但响应');
-        return text(
-          `${who} sends ${command} ${within.en}. ${en} is lost.`,
-          `${who} ${within['zh-cn']}发出 ${command}。${zh}丢失。`,
-        );
-      },
-    },
   },
   delay: {
     action: (t) => text(`Slow down ${t.en}`, `拖慢${t['zh-cn']}`),
@@ -278,14 +252,6 @@ export const faultTable = {
       ...errorCases,
       'reject:repeatedly': serverError('repeated-errors', 'gets an error on every retry', '每次重试都收到错误'),
     },
-    service: {
-      name: 'server-error',
-      describe: ({ who, command, within, error }) =>
-        text(
-          `${who} gets ${errorText(error).en} for ${command} ${within.en}.`,
-          `${who} ${within['zh-cn']}发出 ${command}，收到${errorText(error)['zh-cn']}。`,
-        ),
-    },
   },
   promote: {
     action: (t) => text(`Promote ${t.en}`, `把${t['zh-cn']}提升为主节点`),
@@ -318,10 +284,6 @@ export const faultTable = {
       'stop:commit': pause('commit-delay', 'is paused before a statement commits', '在语句提交前暂停'),
       'stop:callee': pause('callee-delay', 'is paused until its caller gives up', '暂停到调用方放弃'),
     },
-    service: {
-      name: 'pause',
-      describe: ({ who, where }) => text(`${who} pauses ${where.en}.`, `${who} ${where['zh-cn']}暂停。`),
-    },
   },
   'clock-ahead': {
     ...clockSkew('ahead', '快'),
@@ -341,13 +303,6 @@ export const faultTable = {
       describe: ({ length }) => describeTimeSkip(length),
     },
     cases: { 'time-skip': timeSkip('time-skip', 'pauses while time passes', '暂停期间时间流逝') },
-    service: {
-      name: 'skip-time',
-      describe: ({ who, where, length }) => {
-        const { en, 'zh-cn': zh } = describeTimeSkip(length);
-        return text(`${who} pauses ${where.en}. Meanwhile, ${en}.`, `${who} ${where['zh-cn']}暂停，其间${zh}。`);
-      },
-    },
   },
   'expire-session': {
     action: (t) => text(`Expire the session on ${t.en}`, `让${t['zh-cn']}上的会话过期`),

@@ -9,7 +9,6 @@ import {
   type TargetKind,
 } from './fault-definition.ts';
 import { faultTable } from './fault-table.ts';
-import { faultVariantTable } from './fault-variant-table.ts';
 
 export const targetKinds: readonly TargetKind[] = ['client', 'server', 'link'];
 
@@ -39,20 +38,13 @@ export const faultCaseIds = Object.keys(faultCases) as FaultCaseId[];
 
 export const faultKindOf = (id: FaultCaseId): FaultKind => id.split(':')[0] as FaultKind;
 
-type Product = 'inspector' | 'service';
-type Aliases<P extends Product> = Readonly<Record<NameOf<Column<P>>, FaultDefinition[P] & { kind: FaultKind }>>;
-
-function aliasesIn<P extends Product>(product: P): Aliases<P> {
-  const supported = faultKinds.filter((kind) => faults[kind][product]);
-  return Object.fromEntries(supported.map((kind) => [faults[kind][product]?.name, { ...faults[kind][product], kind }]));
-}
-
 /** The faults of the Inspector, by the names of its controls. */
-export const inspectorFaults = aliasesIn('inspector');
-/** The faults of Break My Service, by their names in the service file. */
-export const serviceFaults: Readonly<Record<NameOf<Column<'service'>> | keyof typeof faultVariantTable, ServiceFault>> =
-  { ...aliasesIn('service'), ...faultVariantTable };
-type ServiceFault = Omit<NonNullable<FaultDefinition['service']>, 'name'> & { kind?: FaultKind; case?: FaultCaseId };
+export const inspectorFaults = Object.fromEntries(
+  faultKinds.flatMap((kind) => {
+    const { inspector } = faults[kind];
+    return inspector ? [[inspector.name, { ...inspector, kind }]] : [];
+  }),
+) as Readonly<Record<NameOf<Column<'inspector'>>, FaultDefinition['inspector'] & { kind: FaultKind }>>;
 
 export function appliesTo<V extends TargetKind>(kind: FaultKind, targetKind: V): kind is FaultOn<V> {
   return faults[kind][targetKind] !== undefined;

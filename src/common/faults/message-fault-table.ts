@@ -18,11 +18,6 @@ export const messageFaultTable = {
       describe: ({ who }) => text(`A message reaches ${who} late`, `消息延迟到达 ${who}`),
     },
     cases: { 'hold-message': lateDelivery('held-message', 'receives a message late', '延迟收到消息') },
-    service: {
-      name: 'late-message',
-      describe: ({ who, queue }) =>
-        text(`A message from ${queue} reaches ${who} late.`, `来自 ${queue} 的一条消息很晚才到达 ${who}。`),
-    },
   },
   redeliver: {
     action: (t) => text(`Redeliver the messages on ${t.en}`, `重新投递${t['zh-cn']}上的消息`),
@@ -41,14 +36,6 @@ export const messageFaultTable = {
         '暂停期间消息被重新投递',
       ),
     },
-    service: {
-      name: 'redeliver',
-      describe: ({ who, where }) =>
-        text(
-          `${who} pauses ${where.en}. Meanwhile, the broker gives up on ${who} and redelivers the message.`,
-          `${who} ${where['zh-cn']}暂停，其间消息代理断开 ${who}，并重新投递这条消息。`,
-        ),
-    },
   },
   'restart-broker': {
     action: (t) => text(`Restart ${t.en}`, `重启${t['zh-cn']}`),
@@ -66,14 +53,6 @@ export const messageFaultTable = {
         'has a message waiting when the broker restarts',
         '的消息等待期间消息代理重启',
       ),
-    },
-    service: {
-      name: 'restart-broker',
-      describe: ({ queue }) =>
-        text(
-          `RabbitMQ restarts while a message for ${queue} is waiting.`,
-          `发往 ${queue} 的一条消息还在等待时，RabbitMQ 重启。`,
-        ),
     },
   },
 } as const satisfies Readonly<Record<string, FaultDefinition>>;

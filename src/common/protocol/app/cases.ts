@@ -1,25 +1,49 @@
 /** A run of a scenario in the form of data, so that it can be saved as a regression test and replayed. */
 
 import * as v from 'valibot';
-import { serviceFaults } from '../../faults/faults.ts';
 import { serverErrorCodes } from '../../servers/server-errors.ts';
 import { bilingual } from '../text-schema.ts';
 
-export type AppFaultKind = keyof typeof serviceFaults;
-export const appFaultKinds = Object.keys(serviceFaults) as AppFaultKind[];
+/**
+ * The faults, by their names in a service file, and what the service sees of each. A 'pause' holds a request at a command,
+ * and a 'sole pause' is one that is never combined with another fault. `src/break-my-service/run/faults/` defines them.
+ */
+const natures = {
+  crash: 'crash',
+  'drop-request': 'error',
+  'drop-reply': 'error',
+  'server-error': 'error',
+  pause: 'pause',
+  'skip-time': 'pause',
+  unavailable: 'error',
+  'late-request': 'error',
+  duplicate: 'repeat',
+  'late-message': 'delay',
+  redeliver: 'repeat',
+  'restart-broker': 'error',
+  'long-pause': 'sole pause',
+  'restart-peer': 'sole pause',
+  'slow-commit': 'sole pause',
+  'slow-callee': 'sole pause',
+  'bad-gateway': 'error',
+} as const;
+
+export type AppFaultKind = keyof typeof natures;
+export const appFaultKinds = Object.keys(natures) as AppFaultKind[];
 /** The faults that a search injects unless the service file lists its own. */
-export const defaultAppFaults = appFaultKinds.filter((kind) => !serviceFaults[kind].optIn);
+export const defaultAppFaults: AppFaultKind[] = appFaultKinds.filter((kind) => kind !== 'duplicate');
 
-/** Returns whether a fault is a pause that is never combined with another fault. */
-export const isSolePause = (fault: AppFaultKind | undefined): boolean =>
-  fault === 'long-pause' || fault === 'restart-peer' || fault === 'slow-callee' || fault === 'slow-commit';
+export const isSolePause = (fault: AppFaultKind): boolean => natures[fault] === 'sole pause';
 
-/** Returns whether a fault holds a request at a command, and then lets it continue. */
 export const isPause = (fault: AppFaultKind | undefined): boolean =>
-  fault === 'pause' || fault === 'skip-time' || isSolePause(fault);
+  fault !== undefined && (natures[fault] === 'pause' || isSolePause(fault));
 
 /** Returns whether a fault only selects an order of events, so that nothing fails. */
-export const isInterleaving = (fault: AppFaultKind): boolean => isPause(fault) || fault === 'late-message';
+export const isInterleaving = (fault: AppFaultKind): boolean => isPause(fault) || natures[fault] === 'delay';
+
+/** Returns whether a fault makes the driver report an error for a command or a call. */
+export const failsCommand = ({ fault, callee, service }: AppFault): boolean =>
+  natures[fault] === 'error' || (natures[fault] === 'crash' && Boolean(callee ?? service));
 
 const ordinal = v.pipe(v.number(), v.integer(), v.minValue(1));
 

@@ -4,7 +4,7 @@ import type { AppOptions } from '../../src/break-my-service/deploy/sandbox.ts';
 import { isReached } from '../../src/break-my-service/run/run-case.ts';
 import { CaseMap } from '../../src/break-my-service/search/case-map.ts';
 import type { ScenarioRunner } from '../../src/break-my-service/search/scenario-runner.ts';
-import { withAppSession } from '../../src/break-my-service/session.ts';
+import { withAppSession } from '../../src/break-my-service/session/session.ts';
 import { readApp } from '../../src/break-my-service/setup/service-file/read.ts';
 import type { AppCase, AppFaultKind } from '../../src/common/protocol/app/cases.ts';
 import { root } from '../setup/project-paths.ts';

@@ -6,7 +6,7 @@ import type { AppOptions } from '../../src/break-my-service/deploy/sandbox.ts';
 import { CaseMap } from '../../src/break-my-service/search/case-map.ts';
 import type { ScenarioRunner } from '../../src/break-my-service/search/scenario-runner.ts';
 import { searchScenario } from '../../src/break-my-service/search/search-scenario.ts';
-import { withAppSession } from '../../src/break-my-service/session.ts';
+import { withAppSession } from '../../src/break-my-service/session/session.ts';
 import { editJson } from '../../src/break-my-service/setup/service-file/edit.ts';
 import { parseApp, readApp } from '../../src/break-my-service/setup/service-file/read.ts';
 import { fromNpm } from '../../test/apps/support/install-package.ts';

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import type { CaseRun } from '../../src/break-my-service/run/run-case.ts';
 import { CaseMap } from '../../src/break-my-service/search/case-map.ts';
 import type { ScenarioRunner } from '../../src/break-my-service/search/scenario-runner.ts';
-import { type AppSession, withAppSession } from '../../src/break-my-service/session.ts';
+import { type AppSession, withAppSession } from '../../src/break-my-service/session/session.ts';
 import { readApp } from '../../src/break-my-service/setup/service-file/read.ts';
 import { parseSettings } from '../../src/common/protocol/settings.ts';
 import { releaseAll } from '../../src/servers/runtimes/cleanup/sweep.ts';

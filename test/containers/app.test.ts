@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { withAppSession } from '../../src/break-my-service/session.ts';
+import { withAppSession } from '../../src/break-my-service/session/session.ts';
 import { releaseAll } from '../../src/servers/runtimes/cleanup/sweep.ts';
 import { containersOf } from '../contract/support/system-probes.ts';
 import { fixtureOptions } from '../support/app/fixture-service.ts';

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { withAppSession } from '../../src/break-my-service/session.ts';
+import { withAppSession } from '../../src/break-my-service/session/session.ts';
 import { retryUntilReady } from '../../src/common/platform/timeouts.ts';
 import { isComplete } from '../../src/common/protocol/search-result.ts';
 import { searchSummary } from '../../src/common/verdicts/search-summary.ts';

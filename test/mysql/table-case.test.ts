@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { prepare } from '../../src/break-my-service/deploy/data/prepare.ts';
 import { watchTables } from '../../src/break-my-service/deploy/data/table-changes.ts';
 import { withSandbox } from '../../src/break-my-service/deploy/sandbox.ts';
-import { withAppSession } from '../../src/break-my-service/session.ts';
+import { withAppSession } from '../../src/break-my-service/session/session.ts';
 import { releaseAll } from '../../src/servers/runtimes/cleanup/sweep.ts';
 import { fixtureOptions, serviceCommand, variable } from '../support/app/fixture-service.ts';
 import { asService } from '../support/app/sql-sandbox.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { explain } from '../../src/break-my-service/report/explain.ts';
 import { remedies } from '../../src/break-my-service/report/remedies.ts';
 import { CaseMap } from '../../src/break-my-service/search/case-map.ts';
-import { withAppSession } from '../../src/break-my-service/session.ts';
+import { withAppSession } from '../../src/break-my-service/session/session.ts';
 import { searchSummary } from '../../src/common/verdicts/search-summary.ts';
 import { releaseAll } from '../../src/servers/runtimes/cleanup/sweep.ts';
 import { scratchFolder } from '../support/scratch-folder.ts';

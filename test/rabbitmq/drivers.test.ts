@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { cp, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { withAppSession } from '../../src/break-my-service/session.ts';
+import { withAppSession } from '../../src/break-my-service/session/session.ts';
 import { releaseAll } from '../../src/servers/runtimes/cleanup/sweep.ts';
 import { scratchFolder } from '../support/scratch-folder.ts';
 import { pythonPackages } from '../support/servers/python-packages.ts';

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { withAppSession } from '../../src/break-my-service/session.ts';
+import { withAppSession } from '../../src/break-my-service/session/session.ts';
 import { readTest } from '../../src/break-my-service/setup/service-file/saved-tests.ts';
 import { isComplete } from '../../src/common/protocol/search-result.ts';
 import { releaseAll } from '../../src/servers/runtimes/cleanup/sweep.ts';

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { root } from '../../scripts/setup/project-paths.ts';
-import { withAppSession } from '../../src/break-my-service/session.ts';
+import { withAppSession } from '../../src/break-my-service/session/session.ts';
 import { readApp } from '../../src/break-my-service/setup/service-file/read.ts';
 import { incidentsFolder } from '../../src/common/platform/package-paths.ts';
 import { parseSettings } from '../../src/common/protocol/settings.ts';

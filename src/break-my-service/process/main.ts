@@ -16,8 +16,8 @@ import { parseSettings } from '../../common/protocol/settings.ts';
 import { redactedReport } from '../../common/redaction/error-reports.ts';
 import type { Text } from '../../common/text/text.ts';
 import { cleanUpWhenKilled, releaseAll } from '../../servers/runtimes/cleanup/sweep.ts';
-import { runJobs } from '../jobs.ts';
-import type { AppSession, SearchOptions } from '../session.ts';
+import { runJobs } from '../session/jobs.ts';
+import type { AppSession, SearchOptions } from '../session/session.ts';
 import { readApp } from '../setup/service-file/read.ts';
 import { withWrittenName } from '../setup/service-file/scenario-names.ts';
 

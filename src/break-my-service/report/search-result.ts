@@ -7,13 +7,13 @@ import { text } from '../../common/text/text.ts';
 import { describeFault } from '../run/faults/service-faults.ts';
 import type { CaseRun } from '../run/run-case.ts';
 import { hasInvariant, serialGaps } from '../search/gaps.ts';
+import { notesOnPass, notesOnSandbox } from '../search/notes.ts';
 import type { ScenarioRunner } from '../search/scenario-runner.ts';
 import type { ScenarioSearch } from '../search/search-scenario.ts';
 import { AppFileError } from '../setup/service-file/app-file-error.ts';
 import { portablePath, saveTest } from '../setup/service-file/saved-tests.ts';
 import { storedName } from '../setup/service-file/scenario-names.ts';
 import { explain, saveHistory } from './explain.ts';
-import { notesOnPass, notesOnSandbox } from './notes.ts';
 
 /** @throws AppFileError if the search found no failure because it tested nothing. */
 export async function searchResultOf(

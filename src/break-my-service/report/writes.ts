@@ -7,9 +7,9 @@ import { mentionsTable } from '../../common/sql/predicates.ts';
 import { sqlValues } from '../../common/sql/values.ts';
 import { isEmptyReply } from '../deploy/traffic/statements.ts';
 import type { Execution } from '../run/execution.ts';
+import { commitsIn } from '../run/record/commits.ts';
 import type { CaseRun } from '../run/run-case.ts';
 import type { Injected } from '../run/stage.ts';
-import { commitsIn } from './commits.ts';
 
 export const isSql = ({ command }: Execution): boolean => isStatement(command.operation);
 

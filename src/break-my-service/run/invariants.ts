@@ -23,8 +23,8 @@ import {
 } from '../setup/service-file/syntax.ts';
 import { countVariable, type Variables, variablesIn } from '../setup/service-file/variables.ts';
 import { countedCalls } from './call-counts.ts';
-import type { Violation } from './checker.ts';
 import type { Attempt } from './execution.ts';
+import type { Violation } from './record/checker.ts';
 import { type RunVariables, runAfter } from './setup.ts';
 import type { AppStage } from './stage.ts';
 

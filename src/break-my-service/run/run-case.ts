@@ -9,11 +9,11 @@ import { type TableChanges, watchTables } from '../deploy/data/table-changes.ts'
 import type { Deployment } from '../deploy/deployment.ts';
 import { requireAnswered } from '../deploy/traffic/double-check.ts';
 import type { Behavior } from './behavior.ts';
-import { checkInvariants, type Violation, violationEvent } from './checker.ts';
 import { Dispatcher } from './dispatcher.ts';
 import { holdPolls } from './held-polls.ts';
 import { injectFaults, measureLeases } from './injectors.ts';
 import { reportOpenTransaction, reportStoppedJob } from './leftovers.ts';
+import { checkInvariants, type Violation, violationEvent } from './record/checker.ts';
 import { runSetup } from './setup.ts';
 import { AppStage } from './stage.ts';
 import type { Trace } from './trace.ts';

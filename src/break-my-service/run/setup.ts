@@ -15,7 +15,7 @@ import { AppFileError } from '../setup/service-file/app-file-error.ts';
 import type { HttpRequest, Step } from '../setup/service-file/config.ts';
 import { stringifyExact } from '../setup/service-file/exact-json.ts';
 import { expandJson } from '../setup/service-file/variables.ts';
-import type { Violation } from './checker.ts';
+import type { Violation } from './record/checker.ts';
 import type { AppStage } from './stage.ts';
 
 /** A `before` step failed. After a fault, the cause may be a connection that the service has not reopened. */

@@ -1,7 +1,7 @@
 /** Recognizes the violations that a slow service can cause. */
 import { isObservedFailure } from '../../common/protocol/app/results.ts';
-import { backgroundRace } from './background-race.ts';
-import { isFinal, type Violation } from './checker.ts';
+import { backgroundRace } from './record/background-race.ts';
+import { isFinal, type Violation } from './record/checker.ts';
 import type { AppStage } from './stage.ts';
 
 export const hasTimedOut = ({ trace }: AppStage): boolean =>

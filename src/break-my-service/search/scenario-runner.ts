@@ -6,7 +6,7 @@ import { readCatalogs } from '../deploy/data/catalog.ts';
 import type { Deployment } from '../deploy/deployment.ts';
 import { requireTraffic } from '../deploy/processes/connection-check.ts';
 import type { Behavior } from '../run/behavior.ts';
-import { isFinal } from '../run/checker.ts';
+import { isFinal } from '../run/record/checker.ts';
 import { type CaseRun, isReached, type RunMode, runCase } from '../run/run-case.ts';
 import { SetupError } from '../run/setup.ts';
 import { warningKey } from '../run/warnings.ts';

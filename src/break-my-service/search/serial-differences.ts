@@ -1,10 +1,10 @@
 /** Compares two serial runs, and tells a check or an effect that has disappeared from work that is needed only once. */
 
 import type { AppCommand } from '../deploy/traffic/gateway.ts';
-import { backgroundRace } from '../run/background-race.ts';
 import { originOf } from '../run/behavior.ts';
 import type { Attempt, Execution } from '../run/execution.ts';
 import { finalAttempts } from '../run/invariants.ts';
+import { backgroundRace } from '../run/record/background-race.ts';
 import type { CaseRun } from '../run/run-case.ts';
 import type { Scenario } from '../setup/service-file/config.ts';
 import { asWritten } from '../setup/service-file/resolve.ts';

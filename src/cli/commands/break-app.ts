@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import type { AppOptions } from '../../break-my-service/deploy/sandbox.ts';
-import { type JobHandlers, runJobs } from '../../break-my-service/jobs.ts';
+import { type JobHandlers, runJobs } from '../../break-my-service/session/jobs.ts';
 import { acceptProposals, describeAcceptance } from '../../break-my-service/setup/service-file/accept.ts';
 import { editJsonFile } from '../../break-my-service/setup/service-file/edit.ts';
 import { type App, readApp, suggestRoot } from '../../break-my-service/setup/service-file/read.ts';

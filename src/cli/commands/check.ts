@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import { checkInvariants } from '../../break-my-service/run/checker.ts';
+import { checkInvariants } from '../../break-my-service/run/record/checker.ts';
 import { checkStored } from '../../common/history/damaged-history.ts';
 import { readHistory } from '../../common/history/read.ts';
 import { userPath } from '../../common/platform/files/user-path.ts';

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { relative } from 'node:path';
-import { sendTraffic } from '../../break-my-service/incident-traffic.ts';
-import { runJobs } from '../../break-my-service/jobs.ts';
+import { sendTraffic } from '../../break-my-service/deploy/incident-traffic.ts';
+import { runJobs } from '../../break-my-service/session/jobs.ts';
 import { parseApp, readApp } from '../../break-my-service/setup/service-file/read.ts';
 import { incidentsFolder } from '../../common/platform/package-paths.ts';
 import type { AppSearchResult } from '../../common/protocol/app/results.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { withAppSession } from '../../../src/break-my-service/session.ts';
+import { withAppSession } from '../../../src/break-my-service/session/session.ts';
 import { isComplete } from '../../../src/common/protocol/search-result.ts';
 import { releaseAll } from '../../../src/servers/runtimes/cleanup/sweep.ts';
 import { fixtureOptions, variable } from '../../support/app/fixture-service.ts';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { explain } from '../../../src/break-my-service/report/explain.ts';
 import { remedies } from '../../../src/break-my-service/report/remedies.ts';
 import { CaseMap } from '../../../src/break-my-service/search/case-map.ts';
-import { withAppSession } from '../../../src/break-my-service/session.ts';
+import { withAppSession } from '../../../src/break-my-service/session/session.ts';
 import { text } from '../../../src/common/text/text.ts';
 import { releaseAll } from '../../../src/servers/runtimes/cleanup/sweep.ts';
 import { fixtureOptions, variable } from '../../support/app/fixture-service.ts';

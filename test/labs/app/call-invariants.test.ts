@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { runJobs } from '../../../src/break-my-service/jobs.ts';
+import { runJobs } from '../../../src/break-my-service/session/jobs.ts';
 import { isComplete } from '../../../src/common/protocol/search-result.ts';
 import { releaseAll } from '../../../src/servers/runtimes/cleanup/sweep.ts';
 import { fixtureOptions, variable } from '../../support/app/fixture-service.ts';

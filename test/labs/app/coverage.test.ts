@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { runJobs } from '../../../src/break-my-service/jobs.ts';
+import { runJobs } from '../../../src/break-my-service/session/jobs.ts';
 import { acceptProposals } from '../../../src/break-my-service/setup/service-file/accept.ts';
 import { editJson } from '../../../src/break-my-service/setup/service-file/edit.ts';
 import { formatAppReplay, formatAppSearch } from '../../../src/cli/output/app-result.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { copyFileSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from '../../../scripts/setup/project-paths.ts';
-import { withAppSession } from '../../../src/break-my-service/session.ts';
+import { withAppSession } from '../../../src/break-my-service/session/session.ts';
 import { readTest } from '../../../src/break-my-service/setup/service-file/saved-tests.ts';
 import { withWrittenName } from '../../../src/break-my-service/setup/service-file/scenario-names.ts';
 import { appLabInfo } from '../../../src/common/course/service-lab-info.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { send } from '../../../src/break-my-service/deploy/traffic/http.ts';
 import { CaseMap } from '../../../src/break-my-service/search/case-map.ts';
-import { withAppSession } from '../../../src/break-my-service/session.ts';
+import { withAppSession } from '../../../src/break-my-service/session/session.ts';
 import { readHistory } from '../../../src/common/history/read.ts';
 import { freePort } from '../../../src/common/platform/free-port.ts';
 import { releaseAll } from '../../../src/servers/runtimes/cleanup/sweep.ts';

@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { remedies } from '../../../src/break-my-service/report/remedies.ts';
-import { withAppSession } from '../../../src/break-my-service/session.ts';
+import { withAppSession } from '../../../src/break-my-service/session/session.ts';
 import { listenOnLoopback } from '../../../src/servers/network/listen.ts';
 import { releaseAll } from '../../../src/servers/runtimes/cleanup/sweep.ts';
 import { fixtureOptions, variable } from '../../support/app/fixture-service.ts';

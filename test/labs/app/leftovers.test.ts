@@ -1,7 +1,7 @@
 /** Bugs that no single fault shows in the data, because they stay in a process or need a longer outage. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { withAppSession } from '../../../src/break-my-service/session.ts';
+import { withAppSession } from '../../../src/break-my-service/session/session.ts';
 import { readTest } from '../../../src/break-my-service/setup/service-file/saved-tests.ts';
 import { searchSummary } from '../../../src/common/verdicts/search-summary.ts';
 import { resultOf } from '../../../src/common/verdicts/service-searches.ts';

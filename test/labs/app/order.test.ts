@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { CaseMap } from '../../../src/break-my-service/search/case-map.ts';
-import { withAppSession } from '../../../src/break-my-service/session.ts';
+import { withAppSession } from '../../../src/break-my-service/session/session.ts';
 import { isComplete } from '../../../src/common/protocol/search-result.ts';
 import { searchSummary } from '../../../src/common/verdicts/search-summary.ts';
 import { releaseAll } from '../../../src/servers/runtimes/cleanup/sweep.ts';

@@ -1,7 +1,7 @@
 /** Bugs that need more than one short pause or one error during a request. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { withAppSession } from '../../../src/break-my-service/session.ts';
+import { withAppSession } from '../../../src/break-my-service/session/session.ts';
 import { readTest } from '../../../src/break-my-service/setup/service-file/saved-tests.ts';
 import { searchSummary } from '../../../src/common/verdicts/search-summary.ts';
 import { resultOf } from '../../../src/common/verdicts/service-searches.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { unreachedLimit } from '../../../src/break-my-service/search/proposals/unreached-limit.ts';
-import { withAppSession } from '../../../src/break-my-service/session.ts';
+import { withAppSession } from '../../../src/break-my-service/session/session.ts';
 import { acceptProposals } from '../../../src/break-my-service/setup/service-file/accept.ts';
 import { editJson } from '../../../src/break-my-service/setup/service-file/edit.ts';
 import { isComplete } from '../../../src/common/protocol/search-result.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
-import { withAppSession } from '../../../src/break-my-service/session.ts';
+import { withAppSession } from '../../../src/break-my-service/session/session.ts';
 import { releaseAll } from '../../../src/servers/runtimes/cleanup/sweep.ts';
 import { fixtureOptions } from '../../support/app/fixture-service.ts';
 import { recordsFolder } from '../../support/app/records-folder.ts';

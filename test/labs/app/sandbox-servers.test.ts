@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { withSandbox } from '../../../src/break-my-service/deploy/sandbox.ts';
-import { runJobs } from '../../../src/break-my-service/jobs.ts';
+import { runJobs } from '../../../src/break-my-service/session/jobs.ts';
 import type { Text } from '../../../src/common/text/text.ts';
 import { findMySql } from '../../../src/servers/mysql/executable.ts';
 import { releaseAll } from '../../../src/servers/runtimes/cleanup/sweep.ts';

@@ -1,7 +1,7 @@
 /** A pass must have tested something, and a violation is a finding even if it needs no fault. */
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
-import { runJobs } from '../../../src/break-my-service/jobs.ts';
+import { runJobs } from '../../../src/break-my-service/session/jobs.ts';
 import { readTest } from '../../../src/break-my-service/setup/service-file/saved-tests.ts';
 import { readHistory } from '../../../src/common/history/read.ts';
 import { isComplete } from '../../../src/common/protocol/search-result.ts';

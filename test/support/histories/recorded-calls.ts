@@ -42,7 +42,7 @@ export function recordedCalls(): Record<keyof typeof cases, History> {
 }
 
 if (process.argv[1] === import.meta.filename) {
-  const { withAppSession } = await import('../../../src/break-my-service/session.ts');
+  const { withAppSession } = await import('../../../src/break-my-service/session/session.ts');
   await using histories = await mkdtempDisposable(join(tmpdir(), 'calls-'));
   const invariants = {
     calls: { 'charged once': 'at most one POST /charges' },

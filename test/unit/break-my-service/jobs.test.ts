@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { AppOptions } from '../../../src/break-my-service/deploy/sandbox.ts';
-import { type GiveWay, runJobs } from '../../../src/break-my-service/jobs.ts';
-import type { AppSession } from '../../../src/break-my-service/session.ts';
+import { type GiveWay, runJobs } from '../../../src/break-my-service/session/jobs.ts';
+import type { AppSession } from '../../../src/break-my-service/session/session.ts';
 import { HumanError } from '../../../src/common/text/errors.ts';
 import { text } from '../../../src/common/text/text.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { hasOneUser } from '../../../src/break-my-service/report/notes.ts';
+import { hasOneUser } from '../../../src/break-my-service/search/notes.ts';
 import { variable } from '../../support/app/fixture-service.ts';
 
 const send = 'POST /redeem';

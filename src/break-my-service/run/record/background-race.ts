@@ -1,7 +1,7 @@
 /** Recognizes background work that raced, which even a run with serial requests cannot prevent. */
 
-import type { Execution } from './execution.ts';
-import type { Trace } from './trace.ts';
+import type { Execution } from '../execution.ts';
+import type { Trace } from '../trace.ts';
 
 /** Returns two background reads in different processes that got the same data before either process wrote. */
 export function backgroundRace({ steps }: Trace): [Execution, Execution] | undefined {

@@ -1,6 +1,6 @@
 /** Runs searches and replays one at a time, so that one scenario's error does not skip the others. */
-import { HumanError } from '../common/text/errors.ts';
-import type { AppOptions } from './deploy/sandbox.ts';
+import { HumanError } from '../../common/text/errors.ts';
+import type { AppOptions } from '../deploy/sandbox.ts';
 import { type AppSession, withAppSession } from './session.ts';
 
 /** The errors that concern only the scenario's own requests, invariants and SQL files. */

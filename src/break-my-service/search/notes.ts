@@ -4,10 +4,10 @@ import { isCredential } from '../../common/redaction/http-credentials.ts';
 import { formatList } from '../../common/text/formatting.ts';
 import { type Text, text } from '../../common/text/text.ts';
 import type { AppSandbox } from '../deploy/sandbox.ts';
-import { unreachedLimit } from '../search/proposals/unreached-limit.ts';
-import type { ScenarioRunner } from '../search/scenario-runner.ts';
 import type { HttpRequest } from '../setup/service-file/config.ts';
 import { stringifyExact } from '../setup/service-file/exact-json.ts';
+import { unreachedLimit } from './proposals/unreached-limit.ts';
+import type { ScenarioRunner } from './scenario-runner.ts';
 
 const oneUser = text(
   'All requests came from one user, so a lock on that user can hide a race between different users. To test that, add a scenario whose requests have the credentials of two users.',

@@ -1,10 +1,10 @@
 /** The checker of a service's test plan. A run records its evaluated invariants, so a saved history can be rechecked. */
 import * as v from 'valibot';
-import type { AppFinding } from '../../common/protocol/app/evidence.ts';
-import type { HistoryEvent, ServerState, Unrecorded } from '../../common/protocol/history.ts';
-import { bilingual } from '../../common/protocol/text-schema.ts';
-import { type Text, text } from '../../common/text/text.ts';
-import { type CheckResult, passed } from '../../engine/checkers/core/check-result.ts';
+import type { AppFinding } from '../../../common/protocol/app/evidence.ts';
+import type { HistoryEvent, ServerState, Unrecorded } from '../../../common/protocol/history.ts';
+import { bilingual } from '../../../common/protocol/text-schema.ts';
+import { type Text, text } from '../../../common/text/text.ts';
+import { type CheckResult, passed } from '../../../engine/checkers/core/check-result.ts';
 
 export interface Violation extends Omit<AppFinding, 'lesson'> {
   /** The field of the service file that states the requirement. */

@@ -1,11 +1,11 @@
 /** Finds the command that committed each write. It uses the servers' replies, including those that a fault dropped. */
-import { memoized } from '../../common/run-model/interval-index.ts';
-import { runModelOf } from '../../common/run-model/run-model.ts';
-import { asCommand } from '../../common/run-model/sql-commands.ts';
-import { commitsOf, SqlTransactions } from '../../common/run-model/sql-transactions.ts';
-import { analyzeCommand } from '../../common/sql/analyze.ts';
-import type { Execution } from '../run/execution.ts';
-import type { Trace } from '../run/trace.ts';
+import { memoized } from '../../../common/run-model/interval-index.ts';
+import { runModelOf } from '../../../common/run-model/run-model.ts';
+import { asCommand } from '../../../common/run-model/sql-commands.ts';
+import { commitsOf, SqlTransactions } from '../../../common/run-model/sql-transactions.ts';
+import { analyzeCommand } from '../../../common/sql/analyze.ts';
+import type { Execution } from '../execution.ts';
+import type { Trace } from '../trace.ts';
 
 /** Returns a function that finds a write's commit. In autocommit mode, that is the write itself. */
 export function commitsIn({ events, steps }: Trace): (write: Execution) => Execution | undefined {

@@ -1,31 +1,31 @@
 /** The entry point of Break My Service: starts the user's service, searches its scenarios and replays saved cases. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { unlessAborted } from '../common/platform/timeouts.ts';
-import type { AppCase, AppTest, TestedCase } from '../common/protocol/app/cases.ts';
-import type { AppReplayResult, AppSearchResult } from '../common/protocol/app/results.ts';
-import { type Language, type Text, text } from '../common/text/text.ts';
-import { notReproduced } from '../common/verdicts/scene-evidence.ts';
-import { newSeed } from '../engine/search/random.ts';
-import { startsJava } from '../servers/driver-hooks/java-launchers.ts';
-import { prepare } from './deploy/data/prepare.ts';
-import { Deployment } from './deploy/deployment.ts';
-import { type AppOptions, explained, withSandbox } from './deploy/sandbox.ts';
-import { requireAnswered } from './deploy/traffic/double-check.ts';
-import { isEmptyReply } from './deploy/traffic/statements.ts';
-import { saveHistory } from './report/explain.ts';
-import { Behavior } from './run/behavior.ts';
-import { runCase } from './run/run-case.ts';
-import type { Trace } from './run/trace.ts';
-import { learnPolls } from './search/learn.ts';
-import { propose } from './search/proposals/propose.ts';
-import { searchWithProposals } from './search/proposals/search.ts';
-import { replayCase, replayTest } from './search/replay.ts';
-import { type Condition, ScenarioRunner } from './search/scenario-runner.ts';
-import type { SearchLimits } from './search/search-scenario.ts';
-import { AppFileError } from './setup/service-file/app-file-error.ts';
-import type { AppConfig } from './setup/service-file/config.ts';
-import { proposalsOf } from './setup/service-file/invariant-lists.ts';
+import { unlessAborted } from '../../common/platform/timeouts.ts';
+import type { AppCase, AppTest, TestedCase } from '../../common/protocol/app/cases.ts';
+import type { AppReplayResult, AppSearchResult } from '../../common/protocol/app/results.ts';
+import { type Language, type Text, text } from '../../common/text/text.ts';
+import { notReproduced } from '../../common/verdicts/scene-evidence.ts';
+import { newSeed } from '../../engine/search/random.ts';
+import { startsJava } from '../../servers/driver-hooks/java-launchers.ts';
+import { prepare } from '../deploy/data/prepare.ts';
+import { Deployment } from '../deploy/deployment.ts';
+import { type AppOptions, explained, withSandbox } from '../deploy/sandbox.ts';
+import { requireAnswered } from '../deploy/traffic/double-check.ts';
+import { isEmptyReply } from '../deploy/traffic/statements.ts';
+import { saveHistory } from '../report/explain.ts';
+import { Behavior } from '../run/behavior.ts';
+import { runCase } from '../run/run-case.ts';
+import type { Trace } from '../run/trace.ts';
+import { learnPolls } from '../search/learn.ts';
+import { propose } from '../search/proposals/propose.ts';
+import { replayCase, replayTest } from '../search/replay.ts';
+import { type Condition, ScenarioRunner } from '../search/scenario-runner.ts';
+import type { SearchLimits } from '../search/search-scenario.ts';
+import { AppFileError } from '../setup/service-file/app-file-error.ts';
+import type { AppConfig } from '../setup/service-file/config.ts';
+import { proposalsOf } from '../setup/service-file/invariant-lists.ts';
+import { searchWithProposals } from './search-with-proposals.ts';
 
 /**
  * Starts the servers and the service, calls `use`, and then stops everything.

@@ -1,13 +1,13 @@
 /** Searches a scenario that may have proposed invariants, and says what its result rests on. */
-import type { AppSearchResult } from '../../../common/protocol/app/results.ts';
-import { isComplete } from '../../../common/protocol/search-result.ts';
-import { type Text, text } from '../../../common/text/text.ts';
-import { searchResultOf } from '../../report/search-result.ts';
-import { proposalsOf } from '../../setup/service-file/invariant-lists.ts';
-import type { ScenarioRunner } from '../scenario-runner.ts';
-import { type SearchLimits, searchScenario } from '../search-scenario.ts';
-import { requireSharedSession } from '../shared-session.ts';
-import { unaskedQuestions } from './questions.ts';
+import type { AppSearchResult } from '../../common/protocol/app/results.ts';
+import { isComplete } from '../../common/protocol/search-result.ts';
+import { type Text, text } from '../../common/text/text.ts';
+import { searchResultOf } from '../report/search-result.ts';
+import { unaskedQuestions } from '../search/proposals/questions.ts';
+import type { ScenarioRunner } from '../search/scenario-runner.ts';
+import { type SearchLimits, searchScenario } from '../search/search-scenario.ts';
+import { requireSharedSession } from '../search/shared-session.ts';
+import { proposalsOf } from '../setup/service-file/invariant-lists.ts';
 
 /** @param beforeCrashes receives the result so far */
 export async function searchWithProposals(

@@ -1,55 +1,21 @@
 import assert from 'node:assert/strict';
-import { explain } from '../../src/break-my-service/report/explain.ts';
 import { remedies } from '../../src/break-my-service/report/remedies.ts';
 import { CaseMap } from '../../src/break-my-service/search/case-map.ts';
 import { withAppSession } from '../../src/break-my-service/session/session.ts';
 import { searchSummary } from '../../src/common/verdicts/search-summary.ts';
 import { releaseAll } from '../../src/servers/runtimes/cleanup/sweep.ts';
+import { checkReports, recordRuns } from '../support/app/report-cases/group.ts';
+import { messageCases } from '../support/app/report-cases/messages.ts';
 import { scratchFolder } from '../support/scratch-folder.ts';
-import { atLeastOnce, atMostOnce, limits, messageOptions, oncePerOrder, oncePerSuccess, scenario } from './support.ts';
+import { atLeastOnce, atMostOnce, limits, messageOptions, oncePerSuccess, scenario } from './support.ts';
 
 describe('the cause of a failure that involves messages', function () {
   this.timeout(600_000);
   const folder = scratchFolder();
   after(releaseAll);
 
-  const cases = [
-    ['commitFirst/once', oncePerOrder, 'drop-request drop-reply crash', 'lostMessage'],
-    ['publishFirst/once', oncePerOrder, 'drop-reply crash', 'earlyPublish'],
-    ['publishFirst/needsOrder', oncePerOrder, 'pause', 'earlyJob'],
-    ['send/plain', atMostOnce, 'drop-request crash redeliver', 'redelivered'],
-    ['resend/plain', atMostOnce, 'drop-reply', 'redelivered republished'],
-    ['send/checkFirst', atMostOnce, 'drop-request drop-reply redeliver', 'concurrentRedelivery'],
-    ['send/noAck', oncePerSuccess, 'drop-reply crash', 'earlyAck'],
-    ['send/ackFirst', oncePerSuccess, 'drop-reply crash', 'earlyAck'],
-    ['send/swallows', oncePerSuccess, 'drop-reply', 'droppedMessage'],
-    ['send/markFirst', oncePerSuccess, 'drop-reply crash', 'earlyMark'],
-    ['send/exclusive', oncePerSuccess, 'crash', 'deletedQueue'],
-    ['send/forwards', oncePerSuccess, 'drop-request', 'unconfirmedPublish'],
-  ];
-
-  it('has the same remedy under every fault that exposes it', () => {
-    const scenarios = Object.fromEntries(cases.map((one) => [one[0], scenario(...one)]));
-    return withAppSession(messageOptions(folder.path('.'), { scenarios }), async (session) => {
-      const found = [];
-      for (const [name, { faults }] of Object.entries(scenarios)) {
-        const runner = await session.runnerFor(name);
-        const names = new Set();
-        for (const planned of new CaseMap(runner).singles(...faults)) {
-          const run = await runner.run(planned);
-          if (!run.violation) continue;
-          const { advice } = (await explain(runner, run, { of: 0, failed: 0 })).diagnosis;
-          const remedy = Object.keys(remedies).find((one) => remedies[one].advice.en === advice?.en);
-          names.add(remedy ?? JSON.stringify(planned.faults));
-        }
-        found.push(`${name}: ${[...names].sort().join(' ')}`);
-      }
-      assert.deepEqual(
-        found,
-        cases.map((one) => `${one[0]}: ${one[3]}`),
-      );
-    });
-  });
+  for (const group of messageCases)
+    it(group.title, async () => checkReports(group, await recordRuns(group, folder.path('.'))));
 
   it('is an acknowledgment that also settles a message that is still being handled', () => {
     const twice = (path) => ({

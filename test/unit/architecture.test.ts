@@ -24,7 +24,10 @@ const labRunner = [
   'course/workspace-labs',
   'labs',
 ];
-const serviceFile = 'break-my-service/setup';
+const inService = (...paths: string[]): string[] => paths.map((path) => `break-my-service/${path}`);
+const liveService = [...base, ...running, ...tracing, 'common/history', 'engine', 'engine/checkers/core', 'inspector'];
+/** The files of the earlier phases that only describe and read plain data. */
+const recordedService = inService('setup/service-file', 'deploy/traffic/statements', 'deploy/traffic/response', 'run/record', 'search/findings');
 
 /**
  * Maps each module to the folders that it may import from. A module is a folder without the subfolders that are modules
@@ -58,18 +61,14 @@ const mayImport: Record<string, readonly string[]> = {
   engine: [...base, ...running, 'engine/checkers/core'],
   inspector: [...base, ...running, ...tracing, 'engine/servers'],
   'inspector/process': [...base, 'servers/runtimes', 'inspector'],
-  [serviceFile]: [...base, 'common/history'],
-  'break-my-service': [
-    ...base,
-    ...running,
-    ...tracing,
-    serviceFile,
-    'common/history',
-    'engine',
-    'engine/checkers/core',
-    'inspector',
-  ],
-  'break-my-service/process': [...base, 'servers/runtimes', serviceFile, 'break-my-service'],
+  // Each phase of Break My Service sees only the earlier ones.
+  'break-my-service/setup': [...base, 'common/history'],
+  'break-my-service/deploy': [...liveService, ...inService('setup')],
+  'break-my-service/run': [...liveService, ...inService('setup', 'deploy')],
+  'break-my-service/search': [...liveService, ...inService('setup', 'deploy', 'run')],
+  'break-my-service/report': [...portable, 'common/redaction', ...recordedService],
+  'break-my-service/session': [...liveService, ...inService('setup', 'deploy', 'run', 'search', 'report')],
+  'break-my-service/process': [...base, 'servers/runtimes', ...inService('setup', 'deploy', 'session')],
   course: [
     ...base,
     'common/history',
@@ -92,12 +91,11 @@ const mayImport: Record<string, readonly string[]> = {
     'engine/checkers/core',
     'course/sharing',
     'inspector',
-    serviceFile,
-    'break-my-service',
+    ...inService('setup', 'deploy', 'run/record', 'session'),
   ],
   extension: [
     ...base,
-    serviceFile,
+    'break-my-service/setup',
     'common/history',
     'course/sharing',
     'course/documents',
@@ -128,6 +126,7 @@ function moduleOf(path: string): string {
   return `${folder}/${subfolder}` in mayImport ? `${folder}/${subfolder}` : folder;
 }
 
+const isIn = (file: string, path: string): boolean => file.startsWith(`src/${path}/`) || file === `src/${path}.ts`;
 const read = (file: string): string => readFileSync(join(root, file), 'utf8');
 const codeOf = (file: string): string => read(file).replace(/\/\*[\s\S]*?\*\/|\/\/.*/g, '');
 const assertNone = (found: readonly string[]): void => assert.deepEqual(found, []);
@@ -156,7 +155,7 @@ describe('architecture', () => {
     forbidImports(({ file, target, isPackage }) => {
       if (isPackage || moduleOf(file) === moduleOf(target)) return false;
       return !mayImport[moduleOf(file)]?.some(
-        (folder) => moduleOf(folder) === moduleOf(target) && target.startsWith(`src/${folder}/`),
+        (folder) => moduleOf(folder) === moduleOf(target) && isIn(target, folder),
       );
     });
   });
@@ -170,6 +169,12 @@ describe('architecture', () => {
   it('has no import cycle between modules, or between the layers of the engine', () => {
     assertNone(cyclesBetween(moduleOf));
     assertNone(cyclesBetween((file) => /^src\/engine\/[^/]+/.exec(file)?.[0] ?? file));
+  });
+
+  it('reports on a service from recorded runs, without files, processes or the clock', () => {
+    const pure = files.filter((file) => inService('report', 'run/record').some((path) => isIn(file, path)));
+    assert.ok(pure.length > 20, `${pure.length} files`);
+    assertNone(pure.filter((file) => /\b(await|async|Date\.now|performance|Math\.random)\b|'node:/.test(codeOf(file))));
   });
 
   it('keeps the course out of the engine', () => {

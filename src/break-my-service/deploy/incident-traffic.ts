@@ -24,7 +24,8 @@ import { expand, expandJson, type Variables } from '../setup/service-file/variab
 import { instanceNames } from './deployment.ts';
 import { jdkVariables, ownLaunchOf } from './processes/environment.ts';
 import { Program } from './processes/program.ts';
-import { describeResponse, type HttpTarget, readinessObstacle, send } from './traffic/http.ts';
+import { type HttpTarget, readinessObstacle, send } from './traffic/http.ts';
+import { describeResponse } from './traffic/response.ts';
 import { TestDouble } from './traffic/test-double.ts';
 
 const rounds = 20;

@@ -4,9 +4,10 @@ import { hasTrait } from '../../common/commands/traits.ts';
 import { isPause } from '../../common/protocol/app/cases.ts';
 import type { AppWarning } from '../../common/protocol/app/results.ts';
 import { isDisjoint, sqlValues } from '../../common/sql/values.ts';
-import { activityOf, cumulativeAck, type Execution, isCallback } from '../run/execution.ts';
 import { backgroundRace } from '../run/record/background-race.ts';
-import type { CaseRun } from '../run/run-case.ts';
+import type { RecordedRun, RecordedStep } from '../run/record/recorded-run.ts';
+import { activityOf, cumulativeAck, isCallback, isSql } from '../run/record/steps.ts';
+import type { RaceWindow } from '../search/findings.ts';
 import { withCalls } from './calls/call-cause.ts';
 import { citeCall } from './calls/call-citations.ts';
 import { fieldsOf } from './calls/call-keys.ts';
@@ -16,12 +17,12 @@ import { type Cause, type Citation, cite, mayCheckOutside } from './citations.ts
 import { interruptionCause, withSkippedRetry } from './interruptions.ts';
 import { messageCause } from './messages/message-cause.ts';
 import { raceRemedy } from './race-remedy.ts';
-import { affects, findRace, type Race, type RaceWindow } from './races.ts';
+import { affects, findRace, type Race } from './races.ts';
 import { adviceByWarning } from './remedies.ts';
-import { decisiveFault, isBookkeeping, isSql, sentAt, sharesStore } from './writes.ts';
+import { decisiveFault, isBookkeeping, sentAt, sharesStore } from './writes.ts';
 
 export function causeOf(calls: Calls, window: RaceWindow | undefined): Cause {
-  const race = window && findRace(window, calls.run.stage.trace.steps, calls.writes);
+  const race = window && findRace(window, calls.run.steps, calls.writes);
   const local = commandCause(calls, race);
   const fault = decisiveFault(calls.run);
   const isRace = isPause(fault?.fault.fault);
@@ -30,14 +31,14 @@ export function causeOf(calls: Calls, window: RaceWindow | undefined): Cause {
 }
 
 /** Returns the cause of a failure that a plain pause does not show, which is what the case adds to that pause. */
-export function addedCause({ run: { planned, stage }, writes }: Calls): Cause | undefined {
-  const [first] = stage.injected;
+export function addedCause({ run, writes }: Calls): Cause | undefined {
+  const [first] = run.injected;
   const fault = first?.step;
-  const settled = cumulativeAck(stage.trace.steps, fault);
-  if (planned.oneInstance)
+  const settled = cumulativeAck(run.steps, fault);
+  if (run.planned.oneInstance)
     return { cited: cite({ fault, settled }), blamed: settled, remedy: settled ? 'cumulativeAck' : 'sharedMemory' };
   const [write] = writes.likeliest(writes.applied.filter(({ overtakes }) => overtakes));
-  const started = stage.trace.steps.find((step) => step.isStartup && step.isDurable);
+  const started = run.steps.find((step) => step.isStartup && step.isDurable);
   if (first?.fault.fault === 'restart-peer' && started)
     return { cited: cite({ fault, write: started }), blamed: started, remedy: 'startupWork' };
   if (first?.fault.fault === 'slow-commit')
@@ -49,7 +50,7 @@ export function addedCause({ run: { planned, stage }, writes }: Calls): Cause | 
 
 function commandCause(calls: Calls, race: Race | undefined): Cause {
   const { run, writes } = calls;
-  const { violation, warnings, stage } = run;
+  const { violation, warnings } = run;
   const first = decisiveFault(run);
   const kind = first?.fault.fault;
   const isInterleaving = isPause(kind);
@@ -63,17 +64,17 @@ function commandCause(calls: Calls, race: Race | undefined): Cause {
   if (kind === 'server-error')
     return { cited, remedy: first?.step.command.transaction ? 'abortedTransaction' : 'rejectedCommand' };
   if (first && !isInterleaving) return interruptionCause(calls, first) ?? { cited };
-  if (!first && !backgroundRace(stage.trace)) return { cited };
+  if (!first && !backgroundRace(run)) return { cited };
   const cause = interleavingCause(calls, race);
   if (first && kind === 'skip-time' && cause && !cause.cited.some(({ step }) => wasDelayed(step, first.step)))
     return { ...cause, remedy: 'lease' };
   if (first?.step.outlives) return { cited, ...cause, remedy: 'earlyResponse' };
-  const failed = forbidden && stage.trace.steps.find(({ attempt, after, reply }) => attempt && after && reply?.error);
-  return cause ?? { cited: failed ? cite({ conflict: conflictOf(failed, stage.trace.steps), failed }) : cited };
+  const failed = forbidden && run.steps.find(({ attempt, after, reply }) => attempt && after && reply?.error);
+  return cause ?? { cited: failed ? cite({ conflict: conflictOf(failed, run.steps), failed }) : cited };
 }
 
 /** Returns whether a command handles a message that was sent before a time skip, but that only the skip released. */
-function wasDelayed({ handling }: Execution, { issuedAt }: Execution): boolean {
+function wasDelayed({ handling }: RecordedStep, { issuedAt }: RecordedStep): boolean {
   return handling !== undefined && (handling.publish?.issuedAt ?? 0) < issuedAt && handling.arrival.issuedAt > issuedAt;
 }
 
@@ -87,18 +88,18 @@ function raceCitations({ snapshot, check, missed, dependent, damage }: Race): Ci
 
 function interleavingCause(calls: Calls, located: Race | undefined): Cause | undefined {
   const { run, writes } = calls;
-  const { trace, injected } = run.stage;
+  const { injected } = run;
   const paused = injected[0]?.step;
   const early = paused?.attempt && earlyJob(paused, calls);
   if (early) return early;
   // No pause can repeat an overlap of background work that happened by chance, so the trace is its only evidence.
-  const overlap = backgroundRace(trace) ?? [];
+  const overlap = backgroundRace(run) ?? [];
   const race =
     located ??
-    overlap.map((read) => findRace({ read, failed: [] }, trace.steps, writes)).findLast((one) => one?.dependent);
+    overlap.map((read) => findRace({ read, failed: [] }, run.steps, writes)).findLast((one) => one?.dependent);
   if (race) {
     const { check, missed, dependent } = race;
-    const remedy = raceRemedy(race, trace.steps);
+    const remedy = raceRemedy(race, run.steps);
     const isSameWork = missed && dependent?.command.statement.shape === missed.command.statement.shape;
     const isUnclaimed =
       isSameWork &&
@@ -114,9 +115,9 @@ function interleavingCause(calls: Calls, located: Race | undefined): Cause | und
 }
 
 /** Recognizes background work or a callback that a request started before it committed the data that the work uses. */
-function earlyJob({ parent }: Execution, calls: Calls): Cause | undefined {
+function earlyJob({ parent }: RecordedStep, calls: Calls): Cause | undefined {
   const { writes } = calls;
-  const { steps } = calls.run.stage.trace;
+  const { steps } = calls.run;
   const own = writes.applied.filter((write) => write.parent === parent);
   for (const check of steps.filter((step) => !step.attempt && step.after && step.overtakes && isSql(step))) {
     const published = own.findLast(
@@ -133,14 +134,14 @@ function earlyJob({ parent }: Execution, calls: Calls): Cause | undefined {
 }
 
 /** Only the Node hooks identify requests. Elsewhere, a callback is work that looks up a value that a call has sent. */
-function mayCallBack(calls: Calls, call: Execution, { command }: Execution): boolean {
-  if (calls.isBuiltIn(call) || calls.run.stage.behavior.polls.has(command.statement.shape)) return false;
+function mayCallBack(calls: Calls, call: RecordedStep, { command }: RecordedStep): boolean {
+  if (calls.isBuiltIn(call) || calls.run.polls.includes(command.statement.shape)) return false;
   const sent = [...fieldsOf(call.command.args).values()].flatMap((value) => value.split(/[/?&=]/));
   return [...sqlValues(command).required.values()].some((value) => sent.includes(value));
 }
 
 /** Returns the latest earlier command with which another request wrote or locked the same rows or key. */
-function conflictOf(step: Execution, steps: readonly Execution[]): Execution | undefined {
+function conflictOf(step: RecordedStep, steps: readonly RecordedStep[]): RecordedStep | undefined {
   return steps
     .filter((one) => sharesStore(one, step))
     .findLast(
@@ -154,11 +155,11 @@ function conflictOf(step: Execution, steps: readonly Execution[]): Execution | u
 }
 
 function warningCitations(
-  { stage }: CaseRun,
+  run: RecordedRun,
   { name, line }: AppWarning,
   race: Race | undefined,
 ): Citation[] | undefined {
-  const { steps } = stage.trace;
+  const { steps } = run;
   const failed = name === 'deadlock' && steps.find(({ reply }) => /deadlock/i.test(reply?.error?.message ?? ''));
   if (failed) return cite({ conflict: conflictOf(failed, steps), failed });
   if (!name.startsWith('released-')) return undefined;
@@ -169,7 +170,7 @@ function warningCitations(
       invoke?.line?.line === line?.line &&
       (hasTrait(command.operation, 'deletes', 'script') || /unlock|release_lock/i.test(command.statement.label)),
   );
-  const release = releases.findLast(({ parent }) => parent === stage.injected[0]?.step.parent) ?? releases[0];
+  const release = releases.findLast(({ parent }) => parent === run.injected[0]?.step.parent) ?? releases[0];
   if (name === 'released-before-commit' && race) return [...cite({ release }), ...raceCitations(race)];
   return release && cite({ conflict: conflictOf(release, steps), release });
 }

@@ -4,8 +4,8 @@ import type { AppWarning } from '../../common/protocol/app/results.ts';
 import { redact } from '../../common/redaction/process-secrets.ts';
 import { type Text, text } from '../../common/text/text.ts';
 import { callSiteOf } from '../../common/verdicts/call-stack.ts';
-import { type Execution, isCallback } from '../run/execution.ts';
-import type { CaseRun } from '../run/run-case.ts';
+import type { RecordedRun, RecordedStep } from '../run/record/recorded-run.ts';
+import { isCallback } from '../run/record/steps.ts';
 import type { RemedyName } from './remedies.ts';
 import { changedColumns } from './row-values.ts';
 import { statementText } from './statement-text.ts';
@@ -49,7 +49,7 @@ type Role = keyof typeof captions;
 
 export interface Citation {
   readonly role: Role;
-  readonly step: Execution;
+  readonly step: RecordedStep;
   /** Replaces the role's usual caption. */
   readonly caption?: Text;
 }
@@ -57,26 +57,28 @@ export interface Citation {
 export interface Cause {
   readonly cited: readonly Citation[];
   /** The step whose code must change, if it is not the first cited one. */
-  readonly blamed?: Execution | undefined;
+  readonly blamed?: RecordedStep | undefined;
   readonly remedy?: RemedyName | undefined;
   /** The warning that identifies the mistake. */
   readonly warning?: AppWarning | undefined;
 }
 
 /** Lists the given steps in the order of their keys. */
-export function cite(steps: { readonly [R in Role]?: Execution | undefined }): Citation[] {
+export function cite(steps: { readonly [R in Role]?: RecordedStep | undefined }): Citation[] {
   return Object.entries(steps).flatMap(([role, step]) => (step ? { role: role as Role, step } : []));
 }
 
 /** Returns whether the violated invariant can concern a call that the trace does not contain. */
-export const mayCheckOutside = ({ violation, stage }: CaseRun): boolean =>
-  violation?.kind === 'commands' && stage.deployment.sandbox.guard.mayCallOut;
+export const mayCheckOutside = ({ violation, mayCallOut }: RecordedRun): boolean =>
+  violation?.kind === 'commands' && mayCallOut;
 
-export function citedStatements({ stage }: CaseRun, cited: readonly Citation[]): CitedStatement[] {
-  const { credentials } = stage.deployment.sandbox;
+/** Removes the credentials that a session has seen. */
+export type Mask = (text: string) => string;
+
+export function citedStatements(run: RecordedRun, cited: readonly Citation[], mask: Mask): CitedStatement[] {
   // The name of a request helps only if the requests differ.
-  const namesRequests = new Set(stage.trace.attempts.map(({ invoke }) => invoke.operation)).size > 1;
-  const changed = cited.flatMap(({ step }) => changedColumns(step, stage.trace.steps));
+  const namesRequests = new Set(run.attempts.map(({ invoke }) => invoke.operation)).size > 1;
+  const changed = cited.flatMap(({ step }) => changedColumns(step, run.steps));
   return cited.map(({ role, step, caption: own }) => {
     // A missing write comes from another run, in which another process may have sent it.
     const { invoke, attempt, outlives, within, handling, command } =
@@ -106,7 +108,7 @@ export function citedStatements({ stage }: CaseRun, cited: readonly Citation[]):
       process,
       request,
       caption: text(`${who.en}${caption.en}:`, `${who['zh-cn']}${caption['zh-cn']}：`),
-      ...statementText(step.command, (value) => redact(credentials.text(value)), changed),
+      ...statementText(step.command, (value) => redact(mask(value)), changed),
       ...callSiteOf(step.command.origin),
     };
   });

@@ -5,43 +5,32 @@ import { runModelOf } from '../../common/run-model/run-model.ts';
 import { isStatement } from '../../common/sql/analyze.ts';
 import { formatList } from '../../common/text/formatting.ts';
 import { joinSentences, type Text, text } from '../../common/text/text.ts';
-import type { HttpResponse } from '../deploy/traffic/http.ts';
-import type { Attempt, Execution } from '../run/execution.ts';
+import type { HttpResponse } from '../deploy/traffic/response.ts';
 import { backgroundRace } from '../run/record/background-race.ts';
-import type { CaseRun } from '../run/run-case.ts';
-import type { Injected } from '../run/stage.ts';
+import type { RecordedAttempt, RecordedFault, RecordedRun, RecordedStep } from '../run/record/recorded-run.ts';
+import { faultTime, sqlOf } from '../run/record/steps.ts';
 import { describeArrivals, describeFailedCall } from './calls/call-descriptions.ts';
 import { type Calls, withCallers } from './calls/calls.ts';
 import { describeHandlings } from './messages/message-descriptions.ts';
-import { sqlOf } from './writes.ts';
 
 /** Returns whether a request or a driver sent the command with the dropped reply again. */
-function wasResent({
-  stage: {
-    injected: [first],
-    trace,
-  },
-}: CaseRun): boolean {
+function wasResent({ injected: [first], steps }: RecordedRun): boolean {
   if (first?.fault.fault !== 'drop-reply') return false;
   const { step } = first;
   const isRepeat = (args: unknown): boolean => JSON.stringify(args) === JSON.stringify(step.command.args);
-  return trace.steps.some(
+  return steps.some(
     ({ parent, time = 0, command }) => parent === step.parent && time > (step.time ?? 0) && isRepeat(command.args),
   );
 }
 
-/** Returns when a fault began, in nanoseconds. */
-export const faultTime = ({ fault, step }: Injected): number =>
-  fault.side === 'before' && !fault.error && !step.command.beforeCommit ? step.issuedAt : (step.time ?? 0);
-
 const maxListed = 3;
 
-function labelOf(step: Execution): string {
+function labelOf(step: RecordedStep): string {
   const { verb, calls } = sqlOf(step);
   return verb === 'CALL' && calls[0] ? `CALL ${calls[0]}` : step.command.statement.label;
 }
 
-function labelsOf(steps: readonly Execution[]): Text | undefined {
+function labelsOf(steps: readonly RecordedStep[]): Text | undefined {
   const labels = [...new Set(steps.map(labelOf))];
   return labels.length > 0 ? formatList(labels.slice(0, maxListed)) : undefined;
 }
@@ -52,9 +41,9 @@ function labelsOf(steps: readonly Execution[]): Text | undefined {
  * usually a queue's bookkeeping.
  */
 function writesAfter(
-  injected: Injected,
-  steps: readonly Execution[],
-  suspects: readonly Execution[],
+  injected: RecordedFault,
+  steps: readonly RecordedStep[],
+  suspects: readonly RecordedStep[],
 ): Text | undefined {
   const { subjects } = injected.step.command.statement;
   const writes = steps.filter(
@@ -80,8 +69,8 @@ function describeResult({ status, failure }: Partial<HttpResponse> = {}): Text {
 }
 
 /** Explains a violation in a run without faults. */
-export function describeFaultFree({ planned, stage }: CaseRun): Text {
-  const [first, second] = backgroundRace(stage.trace) ?? [];
+export function describeFaultFree(run: RecordedRun): Text {
+  const [first, second] = backgroundRace(run) ?? [];
   if (first && second) {
     const [one, other] = [first, second].map(({ invoke }) => invoke?.process);
     const { label } = first.command.statement;
@@ -90,7 +79,7 @@ export function describeFaultFree({ planned, stage }: CaseRun): Text {
       `没有注入故障。${one} 和 ${other} 的后台任务在任何一方写入之前，都从 ${label} 得到了相同的结果，两者发生了竞争。`,
     );
   }
-  const { order } = planned;
+  const { order } = run.planned;
   const how =
     order.length > 1
       ? text(
@@ -107,11 +96,11 @@ export function describeFaultFree({ planned, stage }: CaseRun): Text {
 /** Describes what the requests did during a pause, how each attempt ended, and what background work did after a fault. */
 export function describeReaction(calls: Calls): Text {
   const { run, writes: all } = calls;
-  const { trace, injected } = run.stage;
-  const stepsOf = (attempt?: Attempt): Execution[] =>
-    trace.steps.filter((step) => step.attempt === attempt && !step.within && !step.handling);
-  const { operations } = runModelOf(trace.events);
-  const endOf = ({ invoke }: Attempt): number => (operations.get(invoke.op)?.completion ?? invoke).index;
+  const { injected } = run;
+  const stepsOf = (attempt?: RecordedAttempt): RecordedStep[] =>
+    run.steps.filter((step) => step.attempt === attempt && !step.within && !step.handling);
+  const { operations } = runModelOf(run.events);
+  const endOf = ({ invoke }: RecordedAttempt): number => (operations.get(invoke.op)?.completion ?? invoke).index;
   const suspects = [
     ...all.applied.filter((write) => all.isSuspect(write)),
     ...calls.all.filter((call) => calls.mayBeChecked(call)),
@@ -120,13 +109,13 @@ export function describeReaction(calls: Calls): Text {
   const failed = injected.flatMap(({ fault: { fault }, step }) =>
     withCallers(step).filter((one) => (isPause(fault) ? calls.hasTimedOut(one) : calls.hasFailed(one))),
   );
-  const arrivedDuringPause = ({ invoke: { index } }: Attempt): boolean =>
+  const arrivedDuringPause = ({ invoke: { index } }: RecordedAttempt): boolean =>
     injected.some(
       ({ fault, step: { attempt } }) =>
         isPause(fault.fault) && attempt && attempt.invoke.index < index && index < endOf(attempt),
     );
   const blocked: Text[] = [];
-  const endings = trace.attempts
+  const endings = run.attempts
     .toSorted((a, b) => endOf(a) - endOf(b))
     .map((attempt) => {
       const {
@@ -141,7 +130,7 @@ export function describeReaction(calls: Calls): Text {
       const wrote = labelsOf(steps.filter((step) => suspects.includes(step)));
       const withWrites = (en: string, zh: string): Text =>
         wrote ? ending(`${en}, sent ${wrote.en},`, `${zh}，发送了 ${wrote['zh-cn']}`) : ending(en, zh);
-      if (trace.attempts.find((one) => one.request === request) !== attempt)
+      if (run.attempts.find((one) => one.request === request) !== attempt)
         return withWrites(`${process} received a retry of ${operation}`, `${process} 收到 ${operation} 的重试`);
       const call = failed.find((one) => one.parent === attempt.invoke.op);
       if (call) return describeFailedCall(calls, call, result);
@@ -170,7 +159,7 @@ export function describeReaction(calls: Calls): Text {
           : ending(`${process} resumed`, `${process} 恢复运行`);
       }
       // A call waits where its callee does.
-      const sent = trace.steps.filter(
+      const sent = run.steps.filter(
         (step) => step.attempt === attempt && step.after && calls.stepsIn(calls.deliveryOf(step)).length === 0,
       );
       if (own && !sent[0]?.overtakes) {
@@ -194,7 +183,7 @@ export function describeReaction(calls: Calls): Text {
       return withWrites(`${process} continued`, `${process} 继续执行`);
     });
   const [first] = injected;
-  const last = trace.steps.findLast(({ command }) => command.transaction === first?.step.command.transaction);
+  const last = run.steps.findLast(({ command }) => command.transaction === first?.step.command.transaction);
   if (first?.fault.error && last?.command.statement.role === 'commit' && last.reply?.tags?.includes('ROLLBACK'))
     endings.push(text('The server turned the COMMIT into a rollback.', '服务器把这次 COMMIT 变成了回滚。'));
   const inner = failed.filter(({ within, attempt }) => within ?? !attempt);

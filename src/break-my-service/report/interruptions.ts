@@ -2,28 +2,28 @@
 
 import { hasTrait } from '../../common/commands/traits.ts';
 import { text } from '../../common/text/text.ts';
-import { type Execution, isCallback } from '../run/execution.ts';
-import type { Injected } from '../run/stage.ts';
+import type { RecordedFault, RecordedStep } from '../run/record/recorded-run.ts';
+import { isCallback, isSql } from '../run/record/steps.ts';
 import type { Calls } from './calls/calls.ts';
 import { reportedSuccess } from './calls/reactions.ts';
 import { type Cause, cite, mayCheckOutside } from './citations.ts';
 import type { RemedyName } from './remedies.ts';
-import { accumulates, alike, hasSameArguments, isBookkeeping, isSql, usesTargetOf } from './writes.ts';
+import { accumulates, alike, hasSameArguments, isBookkeeping, usesTargetOf } from './writes.ts';
 
-export function interruptionCause(calls: Calls, { step: faulted }: Injected): Cause | undefined {
+export function interruptionCause(calls: Calls, { step: faulted }: RecordedFault): Cause | undefined {
   const { run, writes } = calls;
-  const { attempts, steps } = run.stage.trace;
+  const { attempts, steps } = run;
   const { attempt, outlives, command, time = 0 } = faulted;
   if (outlives) {
     const [lost] = writes.likeliest(writes.all.filter(({ transaction }) => transaction === command.transaction));
     if (lost && !writes.applied.includes(lost))
       return { cited: cite({ uncommitted: lost, fault: faulted }), remedy: 'earlyResponse' };
   }
-  const matters = (write: Execution): boolean => writes.isSuspect(write) || !isBookkeeping(write);
-  const isOwn = (step: Execution): boolean =>
+  const matters = (write: RecordedStep): boolean => writes.isSuspect(write) || !isBookkeeping(write);
+  const isOwn = (step: RecordedStep): boolean =>
     step.attempt?.request === attempt?.request &&
     step.command.connection.gateway.service === command.connection.gateway.service;
-  const explains = (...some: Execution[]): boolean =>
+  const explains = (...some: RecordedStep[]): boolean =>
     !run.violation?.query || some.some((one) => writes.isSuspect(one));
   const own = writes.applied.filter((write) => isOwn(write) && matters(write));
   const before = own.filter((write) => write.parent === faulted.parent && writes.visibleAt(write) <= time);
@@ -31,7 +31,7 @@ export function interruptionCause(calls: Calls, { step: faulted }: Injected): Ca
   const normal = calls.normal.writes.applied;
   const expected = normal.filter((write) => isOwn(write) && matters(write));
 
-  const originalOf = (write: Execution): Execution | undefined => {
+  const originalOf = (write: RecordedStep): RecordedStep | undefined => {
     const same = alike(write, before).find((one) => hasSameArguments(one, write));
     return same ? (accumulates(write) ? same : undefined) : alike(write, before)[0];
   };
@@ -70,7 +70,7 @@ export function withSkippedRetry({ run, writes, effects }: Calls, cause: Cause):
   const mark = cause.cited.find(({ role }) => role === 'applied')?.step;
   if ((cause.remedy !== 'lostCall' && cause.remedy !== 'twoServers') || !mark || writes.isSuspect(mark)) return cause;
   // The driver, the service or its caller may have retried.
-  const later = run.stage.trace.steps.filter(
+  const later = run.steps.filter(
     ({ attempt, issuedAt }) => attempt?.request === mark.attempt?.request && issuedAt > mark.issuedAt,
   );
   const step = later.findLast((one) => usesTargetOf(one, mark));
@@ -79,7 +79,7 @@ export function withSkippedRetry({ run, writes, effects }: Calls, cause: Cause):
   return { cited: [...cause.cited, { role: 'retried', step, caption }], blamed: mark, remedy: 'earlyMark' };
 }
 
-function partialRemedy(applied: Execution, missing: Execution, startsWork: boolean): RemedyName | undefined {
+function partialRemedy(applied: RecordedStep, missing: RecordedStep, startsWork: boolean): RemedyName | undefined {
   const takesJob = hasTrait(applied.command.operation, 'takes') || applied.command.statement.label.startsWith('DELETE');
   if (!applied.attempt && takesJob) return 'consumer';
   if (applied.command.connection.server === missing.command.connection.server)

@@ -1,11 +1,12 @@
 /** Classifies a race by its statements and their values. */
 import { isDisjoint, isSameValue, sqlValues } from '../../common/sql/values.ts';
 import { isEmptyReply } from '../deploy/traffic/statements.ts';
-import type { Execution } from '../run/execution.ts';
+import type { RecordedStep } from '../run/record/recorded-run.ts';
+import { isSql, sqlOf } from '../run/record/steps.ts';
 import type { Race } from './races.ts';
 import type { RemedyName } from './remedies.ts';
 import { timestamp, valueRead, versionColumn } from './row-values.ts';
-import { alike, hasSameArguments, isNoOp, isSql, sqlOf, usesLockKey } from './writes.ts';
+import { alike, hasSameArguments, isNoOp, usesLockKey } from './writes.ts';
 
 /** An UPDATE of this many columns probably saves a whole object. */
 const manyColumns = 5;
@@ -13,7 +14,7 @@ const manyColumns = 5;
 const aggregate = /^(count|sum|min|max|avg|exists)$/;
 
 /** Returns undefined unless the statements show which mistake was made. */
-export function raceRemedy(race: Race, steps: readonly Execution[]): RemedyName | undefined {
+export function raceRemedy(race: Race, steps: readonly RecordedStep[]): RemedyName | undefined {
   const { check, missed, snapshot, dependent, damage, isGuarded } = race;
   const { kind } = check.command.connection;
   if (!missed) return undefined;
@@ -40,14 +41,14 @@ export function raceRemedy(race: Race, steps: readonly Execution[]): RemedyName 
 }
 
 /** A request that repeats a write has not ignored its row count. */
-const isRetried = (write: Execution, steps: readonly Execution[]): boolean =>
+const isRetried = (write: RecordedStep, steps: readonly RecordedStep[]): boolean =>
   alike(write, steps).some((one) => one !== write && one.parent === write.parent && hasSameArguments(one, write));
 
 /** Postgres reports SQLSTATE 23505, and MySQL error 1062. */
-const isDuplicateKey = ({ reply }: Execution): boolean => /^(23505|1062)$/.test(reply?.error?.code ?? '');
+const isDuplicateKey = ({ reply }: RecordedStep): boolean => /^(23505|1062)$/.test(reply?.error?.code ?? '');
 
 /** Returns whether a command takes a lock that the request of `write` also takes. */
-function isSharedLock(step: Execution, write: Execution, steps: readonly Execution[]): boolean {
+function isSharedLock(step: RecordedStep, write: RecordedStep, steps: readonly RecordedStep[]): boolean {
   const { statement, key } = step.command;
   if (statement.role !== 'lock' && !usesLockKey(step)) return false;
   return alike(step, steps).some(
@@ -55,7 +56,7 @@ function isSharedLock(step: Execution, write: Execution, steps: readonly Executi
   );
 }
 
-function updateRemedy(check: Execution, missed: Execution, update: Execution): RemedyName | undefined {
+function updateRemedy(check: RecordedStep, missed: RecordedStep, update: RecordedStep): RemedyName | undefined {
   const [own, other] = [sqlValues(update.command), sqlValues(missed.command)];
   // A statement that seems to set a password is recorded without its values.
   if (own.stored.size === 0 || other.stored.size === 0) return undefined;

@@ -2,54 +2,43 @@
 import { nameOf } from '../../common/sql/tables.ts';
 import { isDisjoint, sqlValues, valueText } from '../../common/sql/values.ts';
 import { isEmptyReply } from '../deploy/traffic/statements.ts';
-import type { Execution } from '../run/execution.ts';
+import type { RecordedStep } from '../run/record/recorded-run.ts';
+import { isRead, sqlOf } from '../run/record/steps.ts';
+import type { RaceWindow } from '../search/findings.ts';
 import { changedColumns, differsBetweenRuns, selectsRowOf } from './row-values.ts';
-import { alike, isNoOp, isRoutine, sentAt, sqlOf, targetsOf, usesTargetOf, type Writes } from './writes.ts';
-
-/** The evidence that a race begins at a read. */
-export interface RaceWindow {
-  /** The read, in the run that the finding describes. */
-  readonly read: Execution;
-  /** The request's commands from that read on, in a run that paused after it and failed. */
-  readonly failed: readonly Execution[];
-  /** The same for a run that paused before the read and passed. Undefined for a poll. */
-  readonly passed?: readonly Execution[] | undefined;
-}
+import { alike, isNoOp, isRoutine, sentAt, targetsOf, usesTargetOf, type Writes } from './writes.ts';
 
 export interface Race {
-  readonly check: Execution;
+  readonly check: RecordedStep;
   /** The other request's write, which the check did not see. Undefined if a view or a trigger hides its table. */
-  readonly missed: Execution | undefined;
+  readonly missed: RecordedStep | undefined;
   /** The earlier read that fixed the transaction's snapshot. */
-  readonly snapshot: Execution | undefined;
+  readonly snapshot: RecordedStep | undefined;
   /** The checking request's own write to the same table or key. It may have failed or changed nothing. */
-  readonly dependent: Execution | undefined;
+  readonly dependent: RecordedStep | undefined;
   /** Whether the request does not send that write if its check sees current data. */
   readonly isGuarded: boolean;
   /** The checking request's write that matters most to the invariant. */
-  readonly damage: Execution | undefined;
+  readonly damage: RecordedStep | undefined;
 }
 
-export const isRead = ({ command: { statement, call }, after, reply }: Execution): boolean =>
-  !call && (statement.role === 'read' || statement.role === 'lock') && after !== undefined && !reply?.error;
-
 /** Returns the same command among those of another request or another run. */
-const counterpart = (step: Execution, steps: readonly Execution[] = []): Execution | undefined =>
+const counterpart = (step: RecordedStep, steps: readonly RecordedStep[] = []): RecordedStep | undefined =>
   alike(step, steps).find(({ after }) => after && after.occurrence === step.after?.occurrence);
 
 /** Returns the steps that pass a test, or all of them if none does. */
-function preferring(steps: readonly Execution[], test: (step: Execution) => boolean): readonly Execution[] {
+function preferring(steps: readonly RecordedStep[], test: (step: RecordedStep) => boolean): readonly RecordedStep[] {
   return steps.some(test) ? steps.filter(test) : steps;
 }
 
-export function findRace(window: RaceWindow, steps: readonly Execution[], writes: Writes): Race | undefined {
+export function findRace(window: RaceWindow, steps: readonly RecordedStep[], writes: Writes): Race | undefined {
   // If two requests run the same code, the one that was not paused can be the one that acted on stale data.
   const others = steps.filter((step) => step !== window.read && counterpart(window.read, [step]));
   const races = [window.read, ...others].map((read) => raceAt({ ...window, read }, steps, writes));
   return races.find((race) => race?.dependent) ?? races[0];
 }
 
-function raceAt(window: RaceWindow, steps: readonly Execution[], writes: Writes): Race | undefined {
+function raceAt(window: RaceWindow, steps: readonly RecordedStep[], writes: Writes): Race | undefined {
   const { read, passed } = window;
   const stale = staleRead(window);
   const own = steps.filter(({ parent }) => parent === read.parent);
@@ -91,7 +80,7 @@ function raceAt(window: RaceWindow, steps: readonly Execution[], writes: Writes)
  * transaction share the snapshot of the first, so no pause can separate them. The check is then the read that precedes
  * the first difference in the request's behavior.
  */
-function staleRead({ failed, passed }: RaceWindow): Execution | undefined {
+function staleRead({ failed, passed }: RaceWindow): RecordedStep | undefined {
   const [first] = failed;
   const stale = failed.filter((step) => {
     const { transaction, command, reply } = step;
@@ -117,10 +106,10 @@ function staleRead({ failed, passed }: RaceWindow): Execution | undefined {
 
 /** A request can write a row several times, and only some of those writes change what the other request relies on. */
 function missedWrite(
-  candidates: readonly Execution[],
-  own: readonly Execution[],
-  steps: readonly Execution[],
-): Execution | undefined {
+  candidates: readonly RecordedStep[],
+  own: readonly RecordedStep[],
+  steps: readonly RecordedStep[],
+): RecordedStep | undefined {
   const stored = own.flatMap(({ command }) => [...sqlValues(command).stored.keys()]);
   const changing = preferring(
     candidates,
@@ -132,14 +121,14 @@ function missedWrite(
 }
 
 /** A call can race with its own resend. */
-function isSameRequest(one: Execution, other: Execution): boolean {
-  const requestOf = ({ attempt, outlives, parent }: Execution): number | string =>
+function isSameRequest(one: RecordedStep, other: RecordedStep): boolean {
+  const requestOf = ({ attempt, outlives, parent }: RecordedStep): number | string =>
     (attempt ?? outlives)?.request ?? `background ${parent}`;
   return one.within && other.within ? one.within === other.within : requestOf(one) === requestOf(other);
 }
 
 /** Returns whether a write can change a read's result. */
-export function affects(write: Execution, read: Execution, writes: Writes): boolean {
+export function affects(write: RecordedStep, read: RecordedStep, writes: Writes): boolean {
   const { subjects } = read.command.statement;
   if (isRoutine(write)) return writes.isChecked(read, subjects);
   if (!usesTargetOf(read, write) || (subjects.length === 1 && isDisjoint(read.command, write.command))) return false;

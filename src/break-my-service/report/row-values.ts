@@ -1,15 +1,16 @@
 /** Compares the values that a run's statements read and store. */
 import { asRow } from '../../common/run-model/json-rows.ts';
 import { isDisjoint, isSameValue, sqlValues, valueText } from '../../common/sql/values.ts';
-import type { Execution } from '../run/execution.ts';
-import { sentAt, sqlOf, usesTargetOf } from './writes.ts';
+import type { RecordedStep } from '../run/record/recorded-run.ts';
+import { sqlOf } from '../run/record/steps.ts';
+import { sentAt, usesTargetOf } from './writes.ts';
 
 export const versionColumn =
   /(^|_|lock|row)(version|ver|revision)$|(updat|modif)\w*(time|at|date|on)$|modified$|stamp$/;
 export const timestamp = /^\d{4}-\d\d-\d\d[T ]\d/;
 
 /** Returns a column of a query's only row. The recorded row may be truncated, and an ORM may have renamed the column. */
-export function valueRead({ reply, command }: Execution, column: string): string | undefined {
+export function valueRead({ reply, command }: RecordedStep, column: string): string | undefined {
   const rows = asRow(reply?.value)?.['rows'];
   if (!Array.isArray(rows) || rows.length !== 1) return undefined;
   const words = sqlValues(command).tokens.flatMap(({ kind, text }) =>
@@ -24,7 +25,7 @@ export function valueRead({ reply, command }: Execution, column: string): string
 }
 
 /** Returns whether a statement selects the row of a write by a key, or returned that row. */
-export function selectsRowOf(step: Execution, write: Execution): boolean {
+export function selectsRowOf(step: RecordedStep, write: RecordedStep): boolean {
   if (!usesTargetOf(step, write) || isDisjoint(step.command, write.command)) return false;
   const { stored, required } = sqlValues(write.command);
   const matches = [...(sqlOf(write).verb === 'INSERT' ? stored : required)].flatMap(([column, value]) => {
@@ -39,7 +40,7 @@ export function selectsRowOf(step: Execution, write: Execution): boolean {
  * Returns the columns that an UPDATE set to a value other than the latest one in the trace. Versions and times are
  * excluded, because an ORM changes them whenever it saves a row.
  */
-export function changedColumns(write: Execution, steps: readonly Execution[]): string[] {
+export function changedColumns(write: RecordedStep, steps: readonly RecordedStep[]): string[] {
   if (sqlOf(write).verb !== 'UPDATE') return [];
   const earlier = steps.filter((step) => (step.time ?? 0) < sentAt(write) && selectsRowOf(step, write));
   return [...sqlValues(write.command).stored].flatMap(([column, value]) => {

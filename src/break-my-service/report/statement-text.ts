@@ -9,7 +9,7 @@ import { sqlValues, valueText } from '../../common/sql/values.ts';
 import { commandName } from '../../common/verdicts/display-names.ts';
 import { abbreviateText } from '../../inspector/abbreviate.ts';
 import type { DecodedCommand } from '../../servers/instrumentation/wire/decoder.ts';
-import type { AppCommand } from '../deploy/traffic/gateway.ts';
+import type { RecordedCommand } from '../run/record/recorded-run.ts';
 import { stringifyExact } from '../setup/service-file/exact-json.ts';
 
 const limits = { value: 60, short: 320, full: 20_000 } as const;
@@ -19,7 +19,7 @@ const limits = { value: 60, short: 320, full: 20_000 } as const;
  * @param changed the columns that a shortened UPDATE shows first
  */
 export function statementText(
-  command: DecodedCommand & Pick<AppCommand, 'call'>,
+  command: DecodedCommand & Pick<RecordedCommand, 'call'>,
   redact: (text: string) => string,
   changed: readonly string[] = [],
 ): Pick<CitedStatement, 'text' | 'fullText'> {

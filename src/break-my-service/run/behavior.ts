@@ -1,7 +1,8 @@
 /** What the fault-free runs have shown about a scenario. Later runs use it to attribute commands and to time their waits. */
 import type { Text } from '../../common/text/text.ts';
 import type { AppCommand } from '../deploy/traffic/gateway.ts';
-import type { HttpResponse } from '../deploy/traffic/http.ts';
+import type { HttpResponse } from '../deploy/traffic/response.ts';
+import { isRequestTask } from './record/steps.ts';
 
 export class Behavior {
   /** Whether runs also check the scenario's proposed invariants. */
@@ -41,9 +42,6 @@ export class Behavior {
   /** How long background work takes to react to a request, in milliseconds. It is 0 if there is no background work. */
   reaction = 0;
 }
-
-/** Returns whether the driver hooks report a task that handles exactly one HTTP request. */
-export const isRequestTask = (task: string | undefined): boolean => task?.startsWith('request:') === true;
 
 export function isBackground({ background }: Behavior, command: AppCommand): boolean {
   return !isRequestTask(command.origin?.task) && background.has(originOf(command));

@@ -9,7 +9,8 @@ import { directReplies, stableName } from '../../servers/rabbitmq/queues.ts';
 import type { ServiceProcess } from '../deploy/processes/service-process.ts';
 import { type Execution, type Handling, linkOf } from './execution.ts';
 import { taskNotDue } from './message-limits.ts';
-import { awaitsBroker, isPublish, isSameMessage } from './message-log.ts';
+import { awaitsBroker, isSameMessage } from './message-log.ts';
+import { isPublish, settlementOf } from './record/steps.ts';
 import type { AppStage } from './stage.ts';
 
 /** All times are in milliseconds. */
@@ -197,7 +198,7 @@ export class Dispatcher {
     if (isWaiting && silence < requestTimeout) return true;
     const pace = 3 * behavior.longestStep;
     if (delivery.state === 'lost')
-      return !trace.messages.settlementOf(handling) && silence < pace + timing.observedSilence;
+      return !settlementOf(trace.steps, handling) && silence < pace + timing.observedSilence;
     if (delivery.state === 'open' && !behavior.unacknowledged.has(queue)) {
       // A correct handler can wait for seconds before it tries again.
       if (silence < pace + Math.max(settle, requestTimeout) || pauses.length > 0) return true;

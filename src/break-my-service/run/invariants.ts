@@ -8,11 +8,12 @@ import { type Text, text } from '../../common/text/text.ts';
 import type { QueryResult } from '../../servers/core/app-data.ts';
 import { runQuery } from '../deploy/data/queries.ts';
 import { runScript } from '../deploy/data/steps.ts';
-import { describeResponse, type HttpResponse, parsedBody } from '../deploy/traffic/http.ts';
 import { missingOutcome, withOutcome } from '../deploy/traffic/outcome.ts';
+import { describeResponse, type HttpResponse, parsedBody } from '../deploy/traffic/response.ts';
 import { AppFileError } from '../setup/service-file/app-file-error.ts';
 import { callVariablesIn, routesFor } from '../setup/service-file/call-conditions.ts';
 import type { Invariants, Scenario } from '../setup/service-file/config.ts';
+import { firstEqual } from '../setup/service-file/equal-requests.ts';
 import { stringifyExact } from '../setup/service-file/exact-json.ts';
 import { proposalsOf } from '../setup/service-file/invariant-lists.ts';
 import {
@@ -240,7 +241,7 @@ function conditions({ stage: { isDisrupted }, scenario, attempts }: Context): Vi
 
 /** A request that a fault made fail owes no call. One call is still owed if an identical request reported success. */
 function owesCalls({ stage, scenario: { together }, attempts }: Context, min: number): boolean {
-  const contentOf = ({ request }: Attempt): string => JSON.stringify({ ...together[request - 1], name: undefined });
+  const contentOf = ({ request }: Attempt): number => firstEqual(together, request);
   const successes = attempts.filter(({ response }) => (response?.status ?? 500) < 400);
   if (!stage.isDisrupted || successes.length === attempts.length) return true;
   return min === 1 && attempts.every((one) => successes.map(contentOf).includes(contentOf(one)));

@@ -4,7 +4,7 @@ import { failsCommand } from '../../common/protocol/app/cases.ts';
 import { text } from '../../common/text/text.ts';
 import { recoveryLimit } from '../deploy/processes/subscriptions.ts';
 import type { Gateway } from '../deploy/traffic/gateway.ts';
-import { activityOf } from './execution.ts';
+import { activityOf } from './record/steps.ts';
 import type { AppStage } from './stage.ts';
 
 /** The next request on that connection would commit the transaction, and others would wait for its locks. */

@@ -1,7 +1,8 @@
 /** States what became of the messages that no consumer handled. */
 import { type Text, text } from '../../common/text/text.ts';
 import type { Execution } from './execution.ts';
-import { isPublish, isSameMessage } from './message-log.ts';
+import { isSameMessage } from './message-log.ts';
+import { isPublish } from './record/steps.ts';
 import type { AppStage } from './stage.ts';
 
 type Run = { readonly stage: AppStage };

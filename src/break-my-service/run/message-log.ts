@@ -3,8 +3,9 @@ import type { AmqpDelivery } from '../../servers/rabbitmq/channel.ts';
 import { type Message, readTable } from '../../servers/rabbitmq/commands.ts';
 import { stableName } from '../../servers/rabbitmq/queues.ts';
 import type { AppCommand } from '../deploy/traffic/gateway.ts';
-import { type Behavior, isBackground, isRequestTask } from './behavior.ts';
-import { type Execution, type Handling, requestOf } from './execution.ts';
+import { type Behavior, isBackground } from './behavior.ts';
+import type { Execution, Handling } from './execution.ts';
+import { isPublish, isRequestTask, requestOf, wasRejected } from './record/steps.ts';
 
 /** A request or a call that a process is handling at the same time. */
 interface ConcurrentWork {
@@ -12,8 +13,6 @@ interface ConcurrentWork {
   readonly invoke: { readonly time: number };
   readonly resumed?: Promise<void> | undefined;
 }
-
-export const isPublish = ({ command }: Execution): boolean => command.amqp?.message !== undefined;
 
 export const awaitsBroker = ({ command }: Execution): boolean =>
   command.amqp !== undefined && command.connection.pending === command;
@@ -48,7 +47,7 @@ export class MessageLog {
     const earlier = this.handlings.filter((one) => one.delivery.queue === delivery.queue);
     const isReturned = (one: Handling): boolean =>
       isSameMessage(one.delivery.message, message) &&
-      (one.delivery.state === 'lost' || this.rejectionOf(one) !== undefined) &&
+      (one.delivery.state === 'lost' || wasRejected(this.#steps, one)) &&
       !earlier.some(({ previous }) => previous === one);
     const publishes = this.#steps.filter((step) => step.invoke && !step.isLost && isPublish(step));
     const equal = publishes.filter((step) => isSameMessage(step.command.amqp?.message, message));
@@ -78,16 +77,6 @@ export class MessageLog {
     return this.handlings.some(
       ({ publish, delivery }) => publish === step && readTable(delivery.message.headers).has('x-death'),
     );
-  }
-
-  /** Returns the command with which the consumer acknowledged or rejected a delivery. */
-  settlementOf({ delivery }: Handling): Execution | undefined {
-    return this.#steps.find(({ command }) => command.amqp?.delivery === delivery);
-  }
-
-  rejectionOf(handling: Handling): Execution | undefined {
-    const settlement = this.settlementOf(handling);
-    return settlement?.command.operation === 'rabbitmq.reject' ? settlement : undefined;
   }
 
   /**

@@ -5,11 +5,13 @@ import { abbreviateText } from '../../inspector/abbreviate.ts';
 import { instanceNames } from '../deploy/deployment.ts';
 import type { ServiceProcess } from '../deploy/processes/service-process.ts';
 import { isToServer } from '../deploy/traffic/gateway.ts';
-import { describeResponse, type Exchange, type HttpResponse, startRequest } from '../deploy/traffic/http.ts';
+import { type Exchange, startRequest } from '../deploy/traffic/http.ts';
 import { withOutcome } from '../deploy/traffic/outcome.ts';
+import { describeResponse, type HttpResponse } from '../deploy/traffic/response.ts';
 import type { HttpRequest } from '../setup/service-file/config.ts';
 import type { Dispatcher } from './dispatcher.ts';
-import { type Activity, type Attempt, activityOf } from './execution.ts';
+import type { Activity, Attempt } from './execution.ts';
+import { activityOf } from './record/steps.ts';
 import type { RunVariables } from './setup.ts';
 import type { AppStage } from './stage.ts';
 

@@ -14,21 +14,17 @@ import { holdPolls } from './held-polls.ts';
 import { injectFaults, measureLeases } from './injectors.ts';
 import { reportOpenTransaction, reportStoppedJob } from './leftovers.ts';
 import { checkInvariants, type Violation, violationEvent } from './record/checker.ts';
+import type { RunResult } from './record/recorded-run.ts';
 import { runSetup } from './setup.ts';
 import { AppStage } from './stage.ts';
 import type { Trace } from './trace.ts';
 import { mayBeUnsettled } from './unsettled.ts';
 import { Workload } from './workload.ts';
 
-export interface CaseRun {
-  readonly planned: AppCase;
+export interface CaseRun extends RunResult {
   readonly stage: AppStage;
-  readonly startedAt: Date;
   /** Whether instance A took all requests. */
   readonly wasAlone: boolean;
-  readonly verdict: Verdict;
-  readonly violation: Violation | undefined;
-  readonly warnings: readonly AppWarning[];
   /** What the requests and background work changed. Only runs with the purpose 'observe' have it. */
   readonly tableChanges?: TableChanges | undefined;
 }

@@ -13,7 +13,8 @@ import type { Call } from '../deploy/traffic/call.ts';
 import { type AppCommand, type AppConnection, type Interceptor, isToServer } from '../deploy/traffic/gateway.ts';
 import { keyFamily } from '../deploy/traffic/statements.ts';
 import type { Behavior } from './behavior.ts';
-import { type Attempt, activityOf, type Delivery, type Execution, type Handling } from './execution.ts';
+import type { Attempt, Delivery, Execution, Handling } from './execution.ts';
+import { activityOf } from './record/steps.ts';
 import { Trace } from './trace.ts';
 import { RunWarnings } from './warnings.ts';
 

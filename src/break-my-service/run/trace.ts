@@ -11,21 +11,13 @@ import { toHistoryValue } from '../../servers/instrumentation/recorded-values.ts
 import type { DecodedReply } from '../../servers/instrumentation/wire/decoder.ts';
 import { type CallResponse, type Receiver, replayHeader } from '../deploy/traffic/call.ts';
 import { type AppCommand, type Gateway, replyOf } from '../deploy/traffic/gateway.ts';
-import { type HttpResponse, parsedBody } from '../deploy/traffic/http.ts';
+import { type HttpResponse, parsedBody } from '../deploy/traffic/response.ts';
 import { isEmptyReply } from '../deploy/traffic/statements.ts';
 import type { HttpRequest } from '../setup/service-file/config.ts';
-import { type Behavior, isBackground, isRequestTask } from './behavior.ts';
-import {
-  type Activity,
-  type Attempt,
-  activityOf,
-  type Delivery,
-  type Execution,
-  type Handling,
-  linkOf,
-  requestOf,
-} from './execution.ts';
+import { type Behavior, isBackground } from './behavior.ts';
+import { type Activity, type Attempt, type Delivery, type Execution, type Handling, linkOf } from './execution.ts';
 import { deliveriesOf, MessageLog } from './message-log.ts';
+import { activityOf, isRequestTask, requestOf } from './record/steps.ts';
 
 /** A driver can write a request's message this long after the response. In nanoseconds. */
 const lateWrite = 20e6;

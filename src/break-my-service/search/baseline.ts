@@ -2,15 +2,15 @@
 
 import type { AppCase } from '../../common/protocol/app/cases.ts';
 import { type Text, text } from '../../common/text/text.ts';
-import { describeResponse } from '../deploy/traffic/http.ts';
 import { hasOutcome } from '../deploy/traffic/outcome.ts';
+import { describeResponse } from '../deploy/traffic/response.ts';
 import type { Behavior } from '../run/behavior.ts';
 import type { Execution } from '../run/execution.ts';
 import { finalAttempts } from '../run/invariants.ts';
 import type { CaseRun, RunMode } from '../run/run-case.ts';
 import { pointKey } from '../run/trace.ts';
 import { AppFileError } from '../setup/service-file/app-file-error.ts';
-import type { HttpRequest } from '../setup/service-file/config.ts';
+import { firstEqual } from '../setup/service-file/equal-requests.ts';
 import type { App } from '../setup/service-file/read.ts';
 import { learnBackground, learnLeases, learnPace } from './learn.ts';
 import { adviceAfter, outcomeAdvice, requireSuccess, responsesIn, serialResponses } from './serial-responses.ts';
@@ -22,12 +22,6 @@ export interface Baseline {
   readonly leases: ReadonlyMap<Execution, number>;
   /** A serial run that violated an invariant. */
   readonly violated?: CaseRun | undefined;
-}
-
-/** Returns the position of the first request that is identical to the given one, apart from its name. */
-export function firstEqual(together: readonly HttpRequest[], request: number): number {
-  const keys = together.map((one) => JSON.stringify({ ...one, name: undefined }));
-  return keys.indexOf(keys[request - 1] ?? '') + 1;
 }
 
 const hasPoints = ({ stage }: CaseRun): boolean => stage.trace.steps.some(({ after }) => after);

@@ -10,9 +10,10 @@ import {
 } from '../../common/protocol/app/cases.ts';
 import { backgroundOperation } from '../../common/protocol/app/evidence.ts';
 import type { PointResult } from '../../common/protocol/injection-results.ts';
-import { activityOf, type Execution, requestOf } from '../run/execution.ts';
+import type { Execution } from '../run/execution.ts';
 import type { Follower } from '../run/faults/fault.ts';
 import { describeFault, faultsAt, serviceFaults } from '../run/faults/service-faults.ts';
+import { activityOf, requestOf } from '../run/record/steps.ts';
 import { type CaseRun, isReached } from '../run/run-case.ts';
 import type { Injected } from '../run/stage.ts';
 import { dependsOnTimer } from './baseline.ts';

@@ -1,7 +1,8 @@
 /** Ranks the faults of one kind by how likely they are to expose a bug. Lower ranks run first. */
 import { hasTrait } from '../../common/commands/traits.ts';
 import { isInterleaving } from '../../common/protocol/app/cases.ts';
-import { activityOf, type Execution } from '../run/execution.ts';
+import type { Execution } from '../run/execution.ts';
+import { activityOf } from '../run/record/steps.ts';
 import type { CaseRun } from '../run/run-case.ts';
 import type { Injected } from '../run/stage.ts';
 import type { Scenario } from '../setup/service-file/config.ts';

@@ -1,7 +1,7 @@
 /** Derives harder versions of the cases that have passed. */
 import type { AppCase, AppFaultKind } from '../../common/protocol/app/cases.ts';
 import { keyFamily } from '../deploy/traffic/statements.ts';
-import { cumulativeAck } from '../run/execution.ts';
+import { cumulativeAck } from '../run/record/steps.ts';
 import { type CaseRun, isReached } from '../run/run-case.ts';
 import type { Injected } from '../run/stage.ts';
 import { pointKey, retryOf } from '../run/trace.ts';

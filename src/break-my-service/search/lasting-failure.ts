@@ -3,7 +3,7 @@ import { until } from '../../common/platform/timeouts.ts';
 import { failsCommand } from '../../common/protocol/app/cases.ts';
 import { text } from '../../common/text/text.ts';
 import { recoveryLimit } from '../deploy/processes/subscriptions.ts';
-import { describeResponse } from '../deploy/traffic/http.ts';
+import { describeResponse } from '../deploy/traffic/response.ts';
 import type { Attempt } from '../run/execution.ts';
 import { type CaseRun, withViolation } from '../run/run-case.ts';
 

@@ -2,7 +2,8 @@
 
 import { keyFamily } from '../deploy/traffic/statements.ts';
 import { type Behavior, originOf } from '../run/behavior.ts';
-import { activityOf, type Execution } from '../run/execution.ts';
+import type { Execution } from '../run/execution.ts';
+import { activityOf } from '../run/record/steps.ts';
 import { longestLease, pastLease } from '../run/stage.ts';
 import type { Trace } from '../run/trace.ts';
 

@@ -5,13 +5,13 @@
 import type { AppFault, AppPoint } from '../../common/protocol/app/cases.ts';
 import { errorMessage, HumanError } from '../../common/text/errors.ts';
 import { text } from '../../common/text/text.ts';
-import { faultTime } from '../report/descriptions.ts';
-import { isRead, type RaceWindow } from '../report/races.ts';
-import { activityOf, type Execution } from '../run/execution.ts';
+import type { Execution } from '../run/execution.ts';
+import { activityOf, faultTime, isRead } from '../run/record/steps.ts';
 import type { CaseRun } from '../run/run-case.ts';
 import { pointKey } from '../run/trace.ts';
 import { hasTimedOut } from '../run/unsettled.ts';
 import { snapshotReads } from './equivalent-pauses.ts';
+import type { RaceWindow } from './findings.ts';
 import { conflicts, footprintOf } from './footprint.ts';
 import type { ScenarioRunner } from './scenario-runner.ts';
 
@@ -26,11 +26,13 @@ interface Move {
 }
 
 /** Returns undefined if the failure is not a race on a read, or if the runs that would show it cannot finish. */
-export async function locateRace(runner: ScenarioRunner, run: CaseRun): Promise<RaceWindow | undefined> {
+export async function locateRace(runner: ScenarioRunner, run: CaseRun): Promise<RaceWindow<Execution> | undefined> {
   const { injected, trace } = run.stage;
   const { signal, progress, log } = runner.deployment.sandbox;
   const isInterleaving = injected.every(({ fault: { fault } }) => fault === 'pause' || fault === 'skip-time');
   if (!run.violation || !injected[0] || !isInterleaving || signal.aborted) return undefined;
+  // Such a failure comes from what the requests share in one process.
+  if (run.planned.oneInstance) return undefined;
   // Each further run of a hang would wait for the timeout.
   if (run.violation.kind === 'failOn' && hasTimedOut(run.stage)) return undefined;
   const moves = injected.map((one, index): Move => {
@@ -63,7 +65,7 @@ async function findWindow(
   runner: ScenarioRunner,
   run: CaseRun,
   { index, steps }: Move,
-): Promise<RaceWindow | undefined> {
+): Promise<RaceWindow<Execution> | undefined> {
   const { planned, stage } = run;
   const original = planned.faults[index];
   const pausedAt = async (point: AppPoint): Promise<CaseRun> => {

@@ -5,8 +5,7 @@ import type { Verdict } from '../../common/protocol/history.ts';
 import { type Text, text } from '../../common/text/text.ts';
 import type { Replays } from '../../common/verdicts/diagnosis.ts';
 import { randomFrom, shuffled } from '../../engine/search/random.ts';
-import { searchLoop } from '../../engine/search/search-loop.ts';
-import { shrink } from '../../engine/search/shrink.ts';
+import { type Parts, searchLoop } from '../../engine/search/search-loop.ts';
 import { describeFault } from '../run/faults/service-faults.ts';
 import { type CaseRun, isEvident, isReached } from '../run/run-case.ts';
 import { hasTimedOut } from '../run/unsettled.ts';
@@ -74,6 +73,8 @@ export async function searchScenario(
   const { app, signal, progress } = deployment.sandbox;
   const map = new CaseMap(runner, kinds, secondFaults);
   const failures = new Map<Verdict, CaseRun>();
+  const runOf = (planned: AppCase): CaseRun =>
+    [...failures.values()].findLast((run) => run.planned === planned) as CaseRun;
   const gaps = new Gaps(app, scenario, baseline, kinds);
   let began = performance.now();
   const elapsed = (): number => performance.now() - began;
@@ -153,6 +154,7 @@ export async function searchScenario(
       ],
       isSkipped: (planned) => map.isSkipped(planned),
       isMinimal: (planned) => !map.isPair(planned),
+      requestsOf: (planned) => requestsOf(runner, runOf(planned), runOf),
       status,
       extras: () => pairs,
       // The remaining pauses show how wide a race window is. They run only while they are cheap.
@@ -220,7 +222,7 @@ export async function searchScenario(
     if (outcome.replays.failed === 0 && !isEvident(shrunk))
       return { ...result, unconfirmed: [shrunk.verdict.sentence] };
     const original = runs.find(({ planned }) => planned === outcome.schedule) ?? shrunk;
-    return { ...result, failure: { original, run: await withFewerRequests(runner, shrunk), replays: outcome.replays } };
+    return { ...result, failure: { original, run: shrunk, replays: outcome.replays } };
   } catch (error) {
     if (!signal.aborted) throw error;
     return partial();
@@ -229,21 +231,26 @@ export async function searchScenario(
   }
 }
 
-/** Removes the requests that the failure does not need. */
-async function withFewerRequests(runner: ScenarioRunner, failed: CaseRun): Promise<CaseRun> {
-  const { planned, violation } = failed;
+/** Lets a failure shrink to fewer requests, provided that those pass without its faults. */
+function requestsOf(
+  runner: ScenarioRunner,
+  { planned, violation }: CaseRun,
+  runOf: (planned: AppCase) => CaseRun,
+): Parts<AppCase> | undefined {
+  const { order, faults } = planned;
   // An invariant can assume that every request is sent.
-  if (planned.faults.length === 0 && violation?.kind !== 'failOn') return failed;
-  let smallest = failed;
-  runner.crashesLeft = 0;
-  await shrink(planned.order, async (kept) => {
-    const order = [...kept];
-    if (planned.faults.some(({ request }) => request && !order.includes(request))) return false;
-    if (planned.faults.length > 0 && (await runner.run({ ...planned, order, faults: [] })).violation) return false;
-    const run = await runner.run({ ...planned, order });
-    const isSame = run.violation?.invariant === violation?.invariant && isReached(run);
-    if (isSame) smallest = run;
-    return isSame;
-  });
-  return smallest;
+  if (faults.length === 0 && violation?.kind !== 'failOn') return undefined;
+  return {
+    count: order.length,
+    keeping(indexes) {
+      const kept = order.filter((_, i) => indexes.includes(i));
+      return faults.every(({ request }) => !request || kept.includes(request))
+        ? { ...planned, order: kept }
+        : undefined;
+    },
+    isSame: async (fewer) =>
+      runOf(fewer).violation?.invariant === violation?.invariant &&
+      isReached(runOf(fewer)) &&
+      !(faults.length > 0 && (await runner.run({ ...fewer, faults: [] })).violation),
+  };
 }

@@ -1,11 +1,12 @@
 /** Finds the retries, compensations and redeliveries that only a fault leads to. */
 import { type AppPoint, isInterleaving } from '../../common/protocol/app/cases.ts';
-import { activityOf, type Execution, requestOf } from '../run/execution.ts';
+import type { Execution } from '../run/execution.ts';
 import type { Follower } from '../run/faults/fault.ts';
+import { activityOf, requestOf } from '../run/record/steps.ts';
 import type { CaseRun } from '../run/run-case.ts';
 import { pointKey } from '../run/trace.ts';
 import type { HttpRequest } from '../setup/service-file/config.ts';
-import { firstEqual } from './baseline.ts';
+import { firstEqual } from '../setup/service-file/equal-requests.ts';
 
 export class SecondFaults {
   readonly #together: readonly HttpRequest[];

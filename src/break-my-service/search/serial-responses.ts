@@ -1,8 +1,8 @@
 /** Describes the responses of a scenario's serial runs, and rejects a scenario in which none succeeds. */
 
 import { joinSentences, type Text, text } from '../../common/text/text.ts';
-import { describeResponse, type HttpResponse } from '../deploy/traffic/http.ts';
 import { apparentOutcome } from '../deploy/traffic/outcome.ts';
+import { describeResponse, type HttpResponse } from '../deploy/traffic/response.ts';
 import { explainRejection, type Rejection, rejectionOf } from '../deploy/traffic/server-errors.ts';
 import { finalAttempts } from '../run/invariants.ts';
 import type { CaseRun } from '../run/run-case.ts';

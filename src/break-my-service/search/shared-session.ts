@@ -1,7 +1,7 @@
 /** Detects a login that only instance A knows. B's refusal would look like the correct refusal of a duplicate. */
 import { text } from '../../common/text/text.ts';
-import { describeResponse } from '../deploy/traffic/http.ts';
 import { looksRefused } from '../deploy/traffic/outcome.ts';
+import { describeResponse } from '../deploy/traffic/response.ts';
 import type { Attempt } from '../run/execution.ts';
 import type { CaseRun } from '../run/run-case.ts';
 import { AppFileError } from '../setup/service-file/app-file-error.ts';

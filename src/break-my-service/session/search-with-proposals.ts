@@ -2,12 +2,13 @@
 import type { AppSearchResult } from '../../common/protocol/app/results.ts';
 import { isComplete } from '../../common/protocol/search-result.ts';
 import { type Text, text } from '../../common/text/text.ts';
-import { searchResultOf } from '../report/search-result.ts';
+import { conclude } from '../search/conclude.ts';
 import { unaskedQuestions } from '../search/proposals/questions.ts';
 import type { ScenarioRunner } from '../search/scenario-runner.ts';
-import { type SearchLimits, searchScenario } from '../search/search-scenario.ts';
+import { type ScenarioSearch, type SearchLimits, searchScenario } from '../search/search-scenario.ts';
 import { requireSharedSession } from '../search/shared-session.ts';
 import { proposalsOf } from '../setup/service-file/invariant-lists.ts';
+import { savedResult } from './saving.ts';
 
 /** @param beforeCrashes receives the result so far */
 export async function searchWithProposals(
@@ -17,21 +18,19 @@ export async function searchWithProposals(
 ): Promise<AppSearchResult> {
   const { signal } = runner.deployment.sandbox;
   const scenario = runner.deployment.scenario(runner.scenario);
+  const resultOf = async (search: ScenarioSearch): Promise<AppSearchResult> =>
+    savedResult(runner.deployment, await conclude(runner, search, limits.seed));
   runner.behavior.checksProposals = true;
   const first = await searchScenario(
     runner,
     limits,
-    beforeCrashes && (async (partial) => beforeCrashes(await searchResultOf(runner, partial, limits.seed))),
+    beforeCrashes && (async (partial) => beforeCrashes(await resultOf(partial))),
   );
   if (!first.failure && !signal.aborted) {
     await runner.recover();
     await requireSharedSession(runner);
   }
-  const result = await searchResultOf(
-    runner,
-    { ...first, gaps: [...first.gaps, ...unaskedQuestions(scenario)] },
-    limits.seed,
-  );
+  const result = await resultOf({ ...first, gaps: [...first.gaps, ...unaskedQuestions(scenario)] });
   const run = first.failure?.run;
   if (proposalsOf(scenario).length === 0 || (run && !run.violation?.proposed)) return result;
   result.notes.unshift(reviewNote(runner.deployment.sandbox.app.file));
@@ -39,7 +38,7 @@ export async function searchWithProposals(
   // The first search stopped early, so a violation of an accepted invariant may remain to be found.
   runner.behavior.checksProposals = false;
   const rest = await searchScenario(runner, limits, beforeCrashes && (() => beforeCrashes(result)));
-  const second = await searchResultOf(runner, rest, limits.seed);
+  const second = await resultOf(rest);
   const hasPassed = !second.search.found && !second.interrupted && isComplete(second.search);
   if (!hasPassed) return { ...second, notes: [run.verdict.sentence, ...second.notes] };
   const others = second.notes.filter(({ en }) => !result.notes.some((note) => note.en === en));

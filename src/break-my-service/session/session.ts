@@ -13,7 +13,7 @@ import { Deployment } from '../deploy/deployment.ts';
 import { type AppOptions, explained, withSandbox } from '../deploy/sandbox.ts';
 import { requireAnswered } from '../deploy/traffic/double-check.ts';
 import { isEmptyReply } from '../deploy/traffic/statements.ts';
-import { saveHistory } from '../report/explain.ts';
+import { explainReplay } from '../report/explain.ts';
 import { Behavior } from '../run/behavior.ts';
 import { runCase } from '../run/run-case.ts';
 import type { Trace } from '../run/trace.ts';
@@ -25,6 +25,7 @@ import type { SearchLimits } from '../search/search-scenario.ts';
 import { AppFileError } from '../setup/service-file/app-file-error.ts';
 import type { AppConfig } from '../setup/service-file/config.ts';
 import { proposalsOf } from '../setup/service-file/invariant-lists.ts';
+import { saveHistory } from './saving.ts';
 import { searchWithProposals } from './search-with-proposals.ts';
 
 /**
@@ -200,7 +201,7 @@ export class AppSession {
 
   async #replay(planned: TestedCase, replay: typeof replayCase, checksProposals: boolean): Promise<AppReplayResult> {
     const { scenario, order } = planned;
-    const { app, progress, guard } = this.#deployment.sandbox;
+    const { app, progress, guard, credentials } = this.#deployment.sandbox;
     const last = Math.max(...order);
     if (last > (app.config.scenarios[scenario]?.together.length ?? 0)) {
       throw new AppFileError(
@@ -217,10 +218,12 @@ export class AppSession {
     const runner = await this.runnerFor(scenario);
     progress(text(`${scenario}: replaying`, `${scenario}：正在重放`));
     runner.behavior.checksProposals = checksProposals || !this.#deployment.scenario(scenario).canFailBuild;
-    const { run, verdict } = await runner.verified(
+    const concluded = await runner.verified(
       () => replay(runner, planned),
-      (one) => one.verdict.outcome === 'violated',
+      ({ evidence, doubt }) => !doubt && evidence.run.violation !== undefined,
     );
+    const { run } = concluded.evidence;
+    const verdict = explainReplay(concluded, (value) => credentials.text(value));
     this.signal.throwIfAborted();
     if (verdict.outcome === 'holds' && runner.gap)
       Object.assign(verdict, { outcome: 'unknown', name: notReproduced, expected: false, sentence: runner.gap });
@@ -230,7 +233,7 @@ export class AppSession {
       verdict,
       notes: guard.blocked.newNotes(),
       warnings: run.warnings.filter(({ name }) => !app.config.allow.includes(name)),
-      history: await saveHistory(run, verdict),
+      history: await saveHistory(this.#deployment.sandbox, run, verdict),
       ms: Math.round(performance.now() - began),
     };
   }

@@ -20,6 +20,8 @@ export interface Parts<S> {
   keeping(indexes: readonly number[]): S | undefined;
   /** The same requests without any fault, unless they are known to pass. The failure may need only those. */
   readonly faultFree?: S | undefined;
+  /** Decides whether a schedule that has just failed shows the same failure, if the verdict's name cannot. */
+  isSame?(schedule: S): Promise<boolean>;
 }
 
 export interface SearchStrategy<S> extends RunnerOptions<S> {
@@ -209,18 +211,19 @@ async function withFewestRequests<S>(options: SearchStrategy<S>, found: Found<S>
   const isSame = (one: Verdict): boolean =>
     isFailure(one) && one.name === found.verdict.name && one.reason === found.verdict.reason;
   let fewest = found;
-  const stillFails = async (shrunk: S | undefined): Promise<boolean> => {
+  const stillFails = async (shrunk: S | undefined, parts?: Parts<S>): Promise<boolean> => {
     options.progress(removingRequests(found.verdict), 1);
     if (!shrunk || !isSame(await runSchedule(options, shrunk))) return false;
     const verdict = await runSchedule(options, shrunk);
-    if (isSame(verdict)) fewest = { ...found, shrunk, verdict, replays: { of: 2, failed: 2 } };
-    return isSame(verdict);
+    if (!isSame(verdict) || (await parts?.isSame?.(shrunk)) === false) return false;
+    fewest = { ...found, shrunk, verdict, replays: { of: 2, failed: 2 } };
+    return true;
   };
   await stillFails(options.requestsOf?.(found.shrunk)?.faultFree);
   const requests = options.requestsOf?.(fewest.shrunk);
   await shrink(
     Array.from({ length: requests?.count ?? 0 }, (_, i) => i),
-    (indexes) => stillFails(requests?.keeping(indexes)),
+    (indexes) => stillFails(requests?.keeping(indexes), requests),
     () => performance.now() >= until,
   );
   return fewest;

@@ -3,7 +3,7 @@
 import type { AppCommand, AppConnection, Gateway } from '../../../src/break-my-service/deploy/traffic/gateway.ts';
 import { statementOf } from '../../../src/break-my-service/deploy/traffic/statements.ts';
 import type { Execution } from '../../../src/break-my-service/run/execution.ts';
-import type { CaseRun } from '../../../src/break-my-service/run/run-case.ts';
+import type { RecordedRun } from '../../../src/break-my-service/run/record/recorded-run.ts';
 import { Trace } from '../../../src/break-my-service/run/trace.ts';
 import type { DecodedReply } from '../../../src/servers/instrumentation/wire/decoder.ts';
 
@@ -25,8 +25,8 @@ export class ServiceTrace {
   }
 
   /** @param query The query of the violated invariant. */
-  run(query?: string): CaseRun {
-    return { stage: { trace: this.trace }, violation: { query } } as CaseRun;
+  run(query?: string): RecordedRun {
+    return { ...this.trace, violation: { query } } as RecordedRun;
   }
 
   #send(connection: AppConnection, text: string, reply: DecodedReply | null): Execution {

@@ -9,7 +9,7 @@ import { joinSentences, type Text, text } from '../../../common/text/text.ts';
 import { serviceOf } from '../../setup/service-file/config.ts';
 import { editJsonFile } from '../../setup/service-file/edit.ts';
 import type { AppSandbox } from '../sandbox.ts';
-import { describeResponse, type HttpResponse } from '../traffic/http.ts';
+import { describeResponse, type HttpResponse } from '../traffic/response.ts';
 import { explainRejection } from '../traffic/server-errors.ts';
 import type { ServiceProcess } from './service-process.ts';
 

@@ -5,7 +5,8 @@ import { type Text, text } from '../../../common/text/text.ts';
 import type { NamedService } from '../../setup/service-file/config.ts';
 import { runScript } from '../data/steps.ts';
 import type { AppSandbox } from '../sandbox.ts';
-import { describeResponse, type HttpTarget, send } from '../traffic/http.ts';
+import { type HttpTarget, send } from '../traffic/http.ts';
+import { describeResponse } from '../traffic/response.ts';
 import type { ServiceProcess } from './service-process.ts';
 
 /** Stops the previous process, if there is one, and resolves when the new one is ready. */

@@ -7,7 +7,7 @@ import type { DecodedCommand } from '../../../servers/instrumentation/wire/decod
 import type { AmqpDelivery, AmqpRequest } from '../../../servers/rabbitmq/channel.ts';
 import type { Message } from '../../../servers/rabbitmq/commands.ts';
 import { stableName } from '../../../servers/rabbitmq/queues.ts';
-import { parsedBody } from './http.ts';
+import { parsedBody } from './response.ts';
 import type { Statement } from './statements.ts';
 
 export interface BrokerParts {

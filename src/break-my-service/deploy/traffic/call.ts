@@ -1,7 +1,7 @@
 /** An HTTP call from one of the user's processes to a named service. */
 import type { IncomingMessage } from 'node:http';
 import type { Address } from '../../../servers/network/link.ts';
-import type { HttpResponse } from './http.ts';
+import type { HttpResponse } from './response.ts';
 
 /** The gateway of the process that takes a call, which serves only to identify it. A test double has none. */
 export type Receiver = { readonly client: { readonly id: string } } | undefined;

@@ -33,7 +33,7 @@ import type { ProjectCopy } from '../isolation/project-copy.ts';
 import { type BrokerParts, deliveryCommand, requestCommand } from './broker-commands.ts';
 import type { Call, Callee, CallResponse, Deliver } from './call.ts';
 import { CallRelay } from './call-relay.ts';
-import { parsedBody } from './http.ts';
+import { parsedBody } from './response.ts';
 import { diagnoseMissingTable, ServerErrors } from './server-errors.ts';
 import { callStatement, type Statement, statementOf } from './statements.ts';
 

@@ -4,7 +4,7 @@ import { brotliDecompressSync, unzipSync } from 'node:zlib';
 import { mebibyte } from '../../../common/platform/files/size-limits.ts';
 import type { Address } from '../../../servers/network/link.ts';
 import type { CallResponse } from './call.ts';
-import { parsedBody } from './http.ts';
+import { parsedBody } from './response.ts';
 
 export const maxCallBytes: number = 64 * mebibyte;
 export const maxHeaderSize: number = mebibyte;

@@ -3,7 +3,7 @@
 import type { OutcomeRule } from '../../setup/service-file/config.ts';
 import { LongInteger } from '../../setup/service-file/exact-json.ts';
 import { valueAt } from '../../setup/service-file/syntax.ts';
-import { describeResponse, type HttpResponse, parsedBody } from './http.ts';
+import { describeResponse, type HttpResponse, parsedBody } from './response.ts';
 
 type Fields = OutcomeRule['success'];
 

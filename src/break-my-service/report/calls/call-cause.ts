@@ -1,9 +1,10 @@
 /** Chooses between the causes that involve calls and the cause that the commands alone suggest. */
 import { isPause } from '../../../common/protocol/app/cases.ts';
 import { isDisjoint } from '../../../common/sql/values.ts';
-import type { Execution } from '../../run/execution.ts';
+import type { RecordedStep } from '../../run/record/recorded-run.ts';
+import { sqlOf } from '../../run/record/steps.ts';
 import type { Cause } from '../citations.ts';
-import { decisiveFault, sqlOf, usesTargetOf } from '../writes.ts';
+import { decisiveFault, usesTargetOf } from '../writes.ts';
 import { citeCall } from './call-citations.ts';
 import { overtakenStep, reorderedCalls, staleLookup } from './call-order.ts';
 import { type Calls, withCallers } from './calls.ts';
@@ -14,8 +15,8 @@ import { citeRepeat, findRepeat, repeatCause } from './repeated-calls.ts';
  * @param local the cause without regard to calls
  * @param raced the read or the call at which a race begins
  */
-export function withCalls(calls: Calls, local: Cause, raced: Execution | undefined): Cause {
-  const { injected, trace } = calls.run.stage;
+export function withCalls(calls: Calls, local: Cause, raced: RecordedStep | undefined): Cause {
+  const { injected, steps } = calls.run;
   if (local.warning || calls.all.length + calls.normal.all.length === 0) return local;
   const isChecked = ({ cited }: Cause): boolean =>
     cited.some(({ step }) => step.command.call && calls.mayBeChecked(step));
@@ -54,9 +55,7 @@ export function withCalls(calls: Calls, local: Cause, raced: Execution | undefin
   if (reordered) return reordered;
 
   const points = isInterleaving
-    ? trace.steps.filter(
-        (step) => step.command.statement.role === 'write' && (calls.hasFailed(step) || step.reply?.error),
-      )
+    ? steps.filter((step) => step.command.statement.role === 'write' && (calls.hasFailed(step) || step.reply?.error))
     : injected.flatMap(({ fault, step }) => (fault.fault === 'pause' ? [] : withCallers(step)));
   for (const at of points) {
     const causes = partialWork(calls, at);

@@ -1,11 +1,11 @@
 /** Cites a call with what became of it, and the callee's command that shows this. */
 import { type Text, text } from '../../../common/text/text.ts';
-import type { Delivery, Execution } from '../../run/execution.ts';
+import type { RecordedDelivery, RecordedStep } from '../../run/record/recorded-run.ts';
 import { type Citation, cite } from '../citations.ts';
 import { type Calls, calleeOf, statusOf } from './calls.ts';
 
 /** Describes what the caller saw. */
-export function describeCallResult(calls: Calls, call: Execution): Text {
+export function describeCallResult(calls: Calls, call: RecordedStep): Text {
   const status = statusOf(call);
   if (calls.hasTimedOut(call) && status !== 504) return text('timed out', '等待超时');
   if (status && status < 400 && calls.hasFailed(call))
@@ -13,7 +13,7 @@ export function describeCallResult(calls: Calls, call: Execution): Text {
   return status ? text(`got ${status}`, `收到 ${status}`) : text('got no response', '没有收到响应');
 }
 
-export function citeCall(calls: Calls, step: Execution): Citation {
+export function citeCall(calls: Calls, step: RecordedStep): Citation {
   const callee = calleeOf(step);
   if (!step.invoke || !calls.all.includes(step)) {
     const caption = text(
@@ -40,8 +40,8 @@ export function citeCall(calls: Calls, step: Execution): Citation {
 /** Cites a write, or a call with the write that it caused. */
 export function citeEffect(
   calls: Calls,
-  step: Execution,
-  delivery: Delivery | undefined = calls.effectOf(step),
+  step: RecordedStep,
+  delivery: RecordedDelivery | undefined = calls.effectOf(step),
 ): Citation[] {
   return step.command.call
     ? [citeCall(calls, step), ...cite({ applied: calls.writesIn(delivery)[0] })]

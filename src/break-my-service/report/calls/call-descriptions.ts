@@ -2,7 +2,7 @@
 import { isPause } from '../../../common/protocol/app/cases.ts';
 import { formatList } from '../../../common/text/formatting.ts';
 import { type Text, text } from '../../../common/text/text.ts';
-import type { Execution } from '../../run/execution.ts';
+import type { RecordedStep } from '../../run/record/recorded-run.ts';
 import { alike } from '../writes.ts';
 import { describeCallResult } from './call-citations.ts';
 import { changesBetween } from './call-keys.ts';
@@ -11,10 +11,10 @@ import { type Calls, statusOf } from './calls.ts';
 const maxListed = 4;
 
 /** @param ending how the caller's request ended, such as 'returned 500' */
-export function describeFailedCall(calls: Calls, call: Execution, ending?: Text): Text {
+export function describeFailedCall(calls: Calls, call: RecordedStep, ending?: Text): Text {
   const who = call.invoke?.process;
   const { label } = call.command.statement;
-  const later = calls.run.stage.trace.steps.filter(
+  const later = calls.run.steps.filter(
     (step) =>
       step.parent === call.parent &&
       step.issuedAt > call.issuedAt &&
@@ -34,7 +34,7 @@ export function describeFailedCall(calls: Calls, call: Execution, ending?: Text)
   const result = describeCallResult(calls, call);
   // The description of the fault comes first. It names the call, and says what the caller got unless that was a
   // timeout or a gateway's status.
-  const [only, ...others] = calls.run.stage.injected;
+  const [only, ...others] = calls.run.injected;
   const fault = only?.step === call && others.length === 0 ? only.fault.fault : undefined;
   const isNamed = fault !== undefined && !isPause(fault);
   const isImplied =
@@ -46,9 +46,9 @@ export function describeFailedCall(calls: Calls, call: Execution, ending?: Text)
 
 /** Describes the deliveries that the caller knows nothing about. */
 export function describeArrivals(calls: Calls): Text[] {
-  const { injected, trace } = calls.run.stage;
+  const { injected, deliveries } = calls.run;
   return injected.flatMap(({ fault: { fault }, step }) => {
-    const delivery = trace.deliveries.findLast(({ call }) => call === step);
+    const delivery = deliveries.findLast(({ call }) => call === step);
     if (!delivery || !(fault === 'duplicate' || (fault === 'late-request' && calls.hasTimedOut(step)))) return [];
     const { label } = step.command.statement;
     const { en, 'zh-cn': zh } = calls.effective.includes(delivery)

@@ -1,5 +1,6 @@
 /** Compares two attempts at a call, to find the value by which the callee could have recognized the second. */
-import type { Execution } from '../../run/execution.ts';
+
+import type { RecordedStep } from '../../run/record/recorded-run.ts';
 import { LongInteger, stringifyExact } from '../../setup/service-file/exact-json.ts';
 
 const maxDepth = 8;
@@ -14,18 +15,21 @@ export function fieldsOf(value: unknown, path: readonly string[] = []): Map<stri
   return new Map(Object.entries(value).flatMap(([name, field]) => [...fieldsOf(field, [...path, name])]));
 }
 
-function parametersOf({ command: { call } }: Execution): Map<string, string> {
+function parametersOf({ command: { call } }: RecordedStep): Map<string, string> {
   const [path = '', query] = call?.path.split('?') ?? [];
   const body = call?.body instanceof Object ? fieldsOf(call.body) : fieldsOf(call?.body, ['body']);
   return new Map([['URL', path], ...new URLSearchParams(query), ...body]);
 }
 
-export function keyOf(call: Execution): string | undefined {
+export function keyOf(call: RecordedStep): string | undefined {
   return call.command.call?.idempotencyKey ?? [...parametersOf(call)].find(([name]) => keyName.test(name))?.[1];
 }
 
 /** Returns the parameters that differ, apart from timestamps and signatures. */
-export function changesBetween(first: Execution, second: Execution): { name: string; value: string; isId: boolean }[] {
+export function changesBetween(
+  first: RecordedStep,
+  second: RecordedStep,
+): { name: string; value: string; isId: boolean }[] {
   const before = parametersOf(first);
   return [...parametersOf(second)].flatMap(([name, value]) => {
     if (

@@ -1,6 +1,6 @@
 /** Explains calls that reached their callee in a harmful order. */
 import { text } from '../../../common/text/text.ts';
-import type { Delivery, Execution } from '../../run/execution.ts';
+import type { RecordedDelivery, RecordedStep } from '../../run/record/recorded-run.ts';
 import { type Cause, type Citation, cite } from '../citations.ts';
 import { accumulates, alike, hasSameArguments, hasSameResult, usesTargetOf } from '../writes.ts';
 import { citeCall, describeCallResult } from './call-citations.ts';
@@ -18,13 +18,13 @@ export function overtakenStep(calls: Calls): Cause | undefined {
   return undefined;
 }
 
-const startOf = ({ attempt, issuedAt }: Execution): number => attempt?.invoke.time ?? issuedAt;
+const startOf = ({ attempt, issuedAt }: RecordedStep): number => attempt?.invoke.time ?? issuedAt;
 
 /** Recognizes a delayed call that another request's call overtook. */
 export function reorderedCalls(calls: Calls): Cause | undefined {
   for (const late of calls.effective.filter(({ call }) => calls.mayBeChecked(call))) {
     const written = calls.writesIn(late);
-    for (const early of calls.run.stage.trace.deliveries) {
+    for (const early of calls.run.deliveries) {
       const { call } = early;
       if (startOf(call) <= startOf(late.call) || early.invoke.time > calls.visibleAt(late)) continue;
       const sharesData = written.some((write) => calls.stepsIn(early).some((step) => usesTargetOf(step, write)));
@@ -42,7 +42,12 @@ export function reorderedCalls(calls: Calls): Cause | undefined {
   return undefined;
 }
 
-function overtaking(calls: Calls, late: Delivery, early: Delivery, remedy: 'lateStep' | 'reorderedCalls'): Cause {
+function overtaking(
+  calls: Calls,
+  late: RecordedDelivery,
+  early: RecordedDelivery,
+  remedy: 'lateStep' | 'reorderedCalls',
+): Cause {
   const callee = calleeOf(late.call);
   const [write] = calls.writesIn(late);
   const handled = calls.stepsIn(early).filter(({ command }) => command.statement.subjects.length > 0);
@@ -62,7 +67,7 @@ function overtaking(calls: Calls, late: Delivery, early: Delivery, remedy: 'late
 }
 
 /** Recognizes two requests that got the same response from a callee and both acted on it. `raced` is that call or its read. */
-export function staleLookup(calls: Calls, raced: Execution): Cause | undefined {
+export function staleLookup(calls: Calls, raced: RecordedStep): Cause | undefined {
   for (const { call: write } of calls.effective.filter(({ call }) => calls.mayBeChecked(call)).reverse()) {
     for (const check of lookupsBefore(calls, write).filter((one) => withCallers(raced).includes(one))) {
       const missed = calls.effective.find(
@@ -99,7 +104,7 @@ export function staleLookup(calls: Calls, raced: Execution): Cause | undefined {
   return undefined;
 }
 
-function lookupsBefore(calls: Calls, write: Execution): Execution[] {
+function lookupsBefore(calls: Calls, write: RecordedStep): RecordedStep[] {
   return calls.all.filter(
     (one) =>
       one.parent === write.parent &&

@@ -1,51 +1,52 @@
 /** Determines what each of a run's calls did at its callee, and what its caller saw. */
 
 import { isPause } from '../../../common/protocol/app/cases.ts';
-import { parsedBody } from '../../deploy/traffic/http.ts';
-import { TestDouble } from '../../deploy/traffic/test-double.ts';
-import type { Delivery, Execution } from '../../run/execution.ts';
-import type { CaseRun } from '../../run/run-case.ts';
+import { parsedBody } from '../../deploy/traffic/response.ts';
+import type { RecordedDelivery, RecordedRun, RecordedStep } from '../../run/record/recorded-run.ts';
 import { callVariablesIn } from '../../setup/service-file/call-conditions.ts';
 import { usesLaterRead } from '../../setup/service-file/invariant-lists.ts';
 import { routesOverlap } from '../../setup/service-file/route-patterns.ts';
+import type { Mask } from '../citations.ts';
 import { alike, hasSameArguments, isBookkeeping, Writes } from '../writes.ts';
 import { fieldsOf, keyOf } from './call-keys.ts';
 
-export const calleeOf = ({ command }: Execution): string => command.connection.server;
+export const calleeOf = ({ command }: RecordedStep): string => command.connection.server;
 
 /** Returns the status that the caller received. */
-export const statusOf = ({ reply, isUnanswered }: Execution): number | undefined =>
+export const statusOf = ({ reply, isUnanswered }: RecordedStep): number | undefined =>
   isUnanswered ? undefined : (reply?.value as { status?: number } | undefined)?.status;
 
 /** Returns a step and the calls that led to it, the nearest first. */
-export const withCallers = (step: Execution): Execution[] => [
+export const withCallers = (step: RecordedStep): RecordedStep[] => [
   step,
   ...(step.within ? withCallers(step.within.call) : []),
 ];
 
 /** Returns whether one service may have sent both steps for one request. Background work can continue any request. */
-export const isSameFlow = (one: Execution, other: Execution): boolean =>
+export const isSameFlow = (one: RecordedStep, other: RecordedStep): boolean =>
   one.command.connection.gateway.service === other.command.connection.gateway.service &&
   (!one.attempt || !other.attempt || one.attempt.request === other.attempt.request);
 
 export class Calls {
-  readonly run: CaseRun;
+  readonly run: RecordedRun;
+  readonly mask: Mask;
   readonly writes: Writes;
   /** Includes a call whose caller crashed just before sending it. */
-  readonly all: readonly Execution[];
+  readonly all: readonly RecordedStep[];
   /** The deliveries that changed something. Unlike `tookEffect`, this excludes a write that matched no row. */
-  readonly effective: readonly Delivery[];
+  readonly effective: readonly RecordedDelivery[];
   /** The calls and the writes that changed something, in the order in which they were issued. */
-  readonly effects: readonly Execution[];
+  readonly effects: readonly RecordedStep[];
   /** The same requests without faults. */
   readonly normal: Calls;
-  readonly #handled = new Map<Delivery | undefined, Execution[]>();
+  readonly #handled = new Map<RecordedDelivery | undefined, RecordedStep[]>();
 
-  constructor(run: CaseRun, model?: CaseRun) {
-    const { steps, deliveries } = run.stage.trace;
+  constructor(run: RecordedRun, model: RecordedRun | undefined, mask: Mask) {
+    const { steps, deliveries } = run;
     this.run = run;
+    this.mask = mask;
     this.writes = new Writes(run);
-    this.normal = model && model !== run ? new Calls(model) : this;
+    this.normal = model && model !== run ? new Calls(model, undefined, mask) : this;
     for (const one of deliveries)
       this.#handled.set(
         one,
@@ -58,44 +59,44 @@ export class Calls {
     this.effects = steps.filter((step) => (step.command.call ? this.effectOf(step) : this.#isData(step)));
   }
 
-  deliveryOf(call: Execution): Delivery | undefined {
-    return this.run.stage.trace.deliveries.find((one) => one.call === call);
+  deliveryOf(call: RecordedStep): RecordedDelivery | undefined {
+    return this.run.deliveries.find((one) => one.call === call);
   }
 
-  effectOf(call: Execution): Delivery | undefined {
+  effectOf(call: RecordedStep): RecordedDelivery | undefined {
     return this.effective.find((one) => one.call === call);
   }
 
   /** Returns the commands and the calls that the callee sent. */
-  stepsIn(delivery: Delivery | undefined): readonly Execution[] {
+  stepsIn(delivery: RecordedDelivery | undefined): readonly RecordedStep[] {
     return this.#handled.get(delivery) ?? [];
   }
 
   /** Returns the callee's committed writes that are most likely to matter to the invariant. */
-  writesIn(delivery: Delivery | undefined): Execution[] {
+  writesIn(delivery: RecordedDelivery | undefined): RecordedStep[] {
     return this.writes.likeliest(this.stepsIn(delivery).filter((step) => this.#isData(step)));
   }
 
   /** Returns when a delivery's effect became visible, in nanoseconds. */
-  visibleAt(delivery: Delivery): number {
+  visibleAt(delivery: RecordedDelivery): number {
     return Math.max(delivery.invoke.time, ...this.writesIn(delivery).map((one) => this.writes.visibleAt(one)));
   }
 
   /** A caller can stop waiting without closing its connection. */
-  hasTimedOut(call: Execution): boolean {
-    const { injected, heldCall } = this.run.stage;
+  hasTimedOut(call: RecordedStep): boolean {
+    const { injected, heldCall } = this.run;
     if (call === heldCall) return true;
     return call.command.call?.isClosed === true && injected.every(({ fault }) => isPause(fault.fault));
   }
 
   /** Returns whether the caller got an error or no response. */
-  hasFailed(call: Execution): boolean {
+  hasFailed(call: RecordedStep): boolean {
     if (!call.invoke || !call.command.call) return false;
     if ((statusOf(call) ?? 500) >= 400 || this.hasTimedOut(call)) return true;
     // Some services report an exception in the body of a 200 response.
     const delivery = this.deliveryOf(call);
     const last = this.stepsIn(delivery).findLast(({ command }) => command.statement.role !== 'rollback');
-    const isFaulted = this.run.stage.injected.some(({ step }) => step === last);
+    const isFaulted = this.run.injected.some(({ step }) => step === last);
     if (!isFaulted || !(last?.isUnanswered || last?.reply?.error)) return false;
     return alike(call, this.normal.all).every(
       (one) => this.normal.deliveryOf(one)?.response?.body !== delivery?.response?.body,
@@ -103,13 +104,12 @@ export class Calls {
   }
 
   /** Returns whether the violated invariant can depend on a call or a write. A script or a request can check anything. */
-  mayBeChecked(step: Execution): boolean {
+  mayBeChecked(step: RecordedStep): boolean {
     const { kind, query, calls } = this.run.violation ?? {};
     const { call } = step.command;
     if (kind === 'commands' || kind === 'after') return true;
     if (!call) return this.writes.isSuspect(step);
-    const scenario = this.run.stage.deployment.scenario(this.run.planned.scenario);
-    if (query && usesLaterRead(scenario, query)) return true;
+    if (query && usesLaterRead(this.run.scenario, query)) return true;
     const filters = calls ? [calls] : callVariablesIn(query).map(([, filter]) => filter);
     const isCounted = filters.some(
       ({ service = calleeOf(step), route }) =>
@@ -123,29 +123,29 @@ export class Calls {
   }
 
   /** Returns whether a call goes to a built-in test double. */
-  isBuiltIn(call: Execution): boolean {
-    return this.run.stage.deployment.sandbox.callees.get(calleeOf(call)) instanceof TestDouble;
+  isBuiltIn(call: RecordedStep): boolean {
+    return this.run.doubles.includes(calleeOf(call));
   }
 
-  #isData(step: Execution): boolean {
+  #isData(step: RecordedStep): boolean {
     return Number.isFinite(this.writes.visibleAt(step)) && (this.writes.isSuspect(step) || !isBookkeeping(step));
   }
 
-  #hasChanged(delivery: Delivery): boolean {
-    const { trace } = this.run.stage;
+  #hasChanged(delivery: RecordedDelivery): boolean {
+    const { deliveries } = this.run;
     const own = this.stepsIn(delivery);
     if (own.length > 0)
       return own.some(
-        (step) => this.#isData(step) || trace.deliveries.some((one) => one.call === step && this.#hasChanged(one)),
+        (step) => this.#isData(step) || deliveries.some((one) => one.call === step && this.#hasChanged(one)),
       );
     if (this.isBuiltIn(delivery.call)) return delivery.tookEffect;
-    const earlier = trace.deliveries.slice(0, trace.deliveries.indexOf(delivery));
+    const earlier = deliveries.slice(0, deliveries.indexOf(delivery));
     return delivery.tookEffect && !earlier.some((first) => first.tookEffect && seemsReplayed(first, delivery));
   }
 }
 
 /** The user's own test double need not mark a replay, so the same response to a repeatable call counts as one. */
-function seemsReplayed(first: Delivery, { call, response }: Delivery): boolean {
+function seemsReplayed(first: RecordedDelivery, { call, response }: RecordedDelivery): boolean {
   if (!response || response.body !== first.response?.body || alike(call, [first.call]).length === 0) return false;
   if (keyOf(call) !== undefined) return keyOf(call) === keyOf(first.call);
   const sent = [...fieldsOf(call.command.args).values()];

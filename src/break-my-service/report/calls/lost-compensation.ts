@@ -10,7 +10,7 @@ const caption = text('sent this compensation, which never took effect', '发出�
 
 export function lostCompensation(calls: Calls): Cause | undefined {
   const { effects, writes, run } = calls;
-  const [first, second] = run.stage.injected;
+  const [first, second] = run.injected;
   if (!first || !second || second.fault.fault === 'pause') return undefined;
   const { transaction } = second.step.command;
   const inTransaction = writes.all.filter((one) => transaction && one.transaction === transaction);

@@ -1,7 +1,9 @@
 /** Explains work that spans services and was only partly done. Each rule starts from the step at which the work went wrong. */
-import type { Execution } from '../../run/execution.ts';
+
+import type { RecordedStep } from '../../run/record/recorded-run.ts';
+import { sqlOf } from '../../run/record/steps.ts';
 import { type Cause, cite } from '../citations.ts';
-import { accumulates, alike, sentAt, sqlOf } from '../writes.ts';
+import { accumulates, alike, sentAt } from '../writes.ts';
 import { citeCall, citeEffect } from './call-citations.ts';
 import { type Calls, calleeOf, isSameFlow, statusOf } from './calls.ts';
 import {
@@ -15,9 +17,9 @@ import {
   resendsOf,
 } from './reactions.ts';
 
-const isCall = ({ command }: Execution): boolean => command.call !== undefined;
+const isCall = ({ command }: RecordedStep): boolean => command.call !== undefined;
 
-export function partialWork(calls: Calls, at: Execution): Cause[] {
+export function partialWork(calls: Calls, at: RecordedStep): Cause[] {
   return [
     emptyCompensation,
     unknownOutcome,
@@ -30,19 +32,19 @@ export function partialWork(calls: Calls, at: Execution): Cause[] {
 }
 
 /** Prefers the steps that the invariant can depend on. */
-function likeliest(calls: Calls, steps: readonly Execution[]): readonly Execution[] {
+function likeliest(calls: Calls, steps: readonly RecordedStep[]): readonly RecordedStep[] {
   const checked = steps.filter((step) => calls.mayBeChecked(step));
   return checked.length > 0 ? checked : steps;
 }
 
 /** Returns the effects of the run without faults that this run lacks. */
-function missingEffects({ normal, effects }: Calls, at: Execution): Execution[] {
+function missingEffects({ normal, effects }: Calls, at: RecordedStep): RecordedStep[] {
   const expected = normal.effects.filter((one) => isSameFlow(one, at));
   return expected.filter((one) => equivalents(one, expected).indexOf(one) >= equivalents(one, effects).length);
 }
 
 /** Returns the usual effects that nothing has undone. */
-function remainingEffects(calls: Calls, at: Execution): Execution[] {
+function remainingEffects(calls: Calls, at: RecordedStep): RecordedStep[] {
   const own = calls.effects.filter((one) => isSameFlow(one, at) && isUsual(calls, one));
   const undone = own.filter(isCall).flatMap((call) => {
     const undo = compensationOf(calls, call);
@@ -52,7 +54,7 @@ function remainingEffects(calls: Calls, at: Execution): Execution[] {
 }
 
 /** Returns whether a call that is meant to change something failed, and no later attempt took its place. */
-function isLost(calls: Calls, call: Execution): boolean {
+function isLost(calls: Calls, call: RecordedStep): boolean {
   return (
     calls.hasFailed(call) &&
     (call.command.statement.role === 'write' || alike(call, calls.normal.effects).length > 0) &&
@@ -60,7 +62,7 @@ function isLost(calls: Calls, call: Execution): boolean {
   );
 }
 
-function emptyCompensation(calls: Calls, at: Execution): Cause | undefined {
+function emptyCompensation(calls: Calls, at: RecordedStep): Cause | undefined {
   const own = isLost(calls, at) ? [at] : [];
   for (const step of [...own, ...missingEffects(calls, at).filter(isCall)]) {
     const undo = step === at ? compensationOf(calls, at) : reactionsTo(calls, at).find((one) => mayUndo(one, step));
@@ -85,7 +87,7 @@ function emptyCompensation(calls: Calls, at: Execution): Cause | undefined {
   return undefined;
 }
 
-function unknownOutcome(calls: Calls, at: Execution): Cause | undefined {
+function unknownOutcome(calls: Calls, at: RecordedStep): Cause | undefined {
   const reactions = likeliest(calls, reactionsTo(calls, at));
   if (!isCall(at)) {
     const abandoned = reactions.find(isCall);
@@ -98,7 +100,7 @@ function unknownOutcome(calls: Calls, at: Execution): Cause | undefined {
   if (!calls.hasFailed(at) || !remainingEffects(calls, at).includes(at)) return undefined;
   const [abandoned] = reactions;
   // Without a fault, a refusal is a known outcome.
-  if (!calls.run.stage.isDisrupted && (statusOf(at) ?? 500) < 500) return undefined;
+  if (!calls.run.isDisrupted && (statusOf(at) ?? 500) < 500) return undefined;
   const answered = resendsOf(calls, at).find((one) => !calls.hasFailed(one));
   if (answered && !(abandoned && abandoned.issuedAt < answered.issuedAt && calls.writes.isSuspect(abandoned)))
     return undefined;
@@ -113,7 +115,7 @@ function unknownOutcome(calls: Calls, at: Execution): Cause | undefined {
 }
 
 /** Recognizes a caller that gave up on a successful call because it could not read the result. */
-function failedLookup(calls: Calls, at: Execution): Cause | undefined {
+function failedLookup(calls: Calls, at: RecordedStep): Cause | undefined {
   if (!calls.hasFailed(at) || at.command.statement.role !== 'read') return undefined;
   const call = remainingEffects(calls, at).findLast(
     (one) => calleeOf(one) === calleeOf(at) && one.issuedAt < at.issuedAt,
@@ -125,14 +127,14 @@ function failedLookup(calls: Calls, at: Execution): Cause | undefined {
 }
 
 /** The caller did its part. The trace does not show what the callee should have undone, so there is no remedy. */
-function failedCompensation(calls: Calls, at: Execution): Cause | undefined {
+function failedCompensation(calls: Calls, at: RecordedStep): Cause | undefined {
   const compensation = calls.hasFailed(at) && calls.effectOf(at) ? compensationOf(calls, at) : undefined;
   if (!compensation || calls.hasFailed(compensation)) return undefined;
   const [blamed = compensation] = calls.writesIn(calls.deliveryOf(compensation));
   return { cited: [...citeEffect(calls, at), ...cite({ compensation })], blamed };
 }
 
-function ignoredFailure(calls: Calls, at: Execution): Cause | undefined {
+function ignoredFailure(calls: Calls, at: RecordedStep): Cause | undefined {
   if (!isLost(calls, at) || equivalents(at, calls.normal.effects).length === 0) return undefined;
   if (reactionsTo(calls, at).some((one) => calls.mayBeChecked(one))) return undefined;
   if (at.attempt && !reportedSuccess(at)) return undefined;
@@ -150,7 +152,7 @@ function ignoredFailure(calls: Calls, at: Execution): Cause | undefined {
   };
 }
 
-function lostCall(calls: Calls, at: Execution): Cause | undefined {
+function lostCall(calls: Calls, at: RecordedStep): Cause | undefined {
   const missing = missingEffects(calls, at).filter(isCall);
   const [lost] = likeliest(calls, isLost(calls, at) ? [at, ...missing] : missing);
   if (!lost) return undefined;
@@ -163,7 +165,7 @@ function lostCall(calls: Calls, at: Execution): Cause | undefined {
       remaining.filter((one) => !isCall(one)),
     ).at(-1);
   // A caller that has compensated omits the remaining calls on purpose.
-  if (!applied || (!step && (!calls.run.stage.isDisrupted || failedCompensation(calls, at)))) return undefined;
+  if (!applied || (!step && (!calls.run.isDisrupted || failedCompensation(calls, at)))) return undefined;
   const failed = equivalents(lost, calls.all).findLast((one) => isLost(calls, one));
   const cited = [...citeEffect(calls, applied), citeCall(calls, lost === at ? at : (failed ?? lost))];
   // A call that was answered but changed nothing was not lost.
@@ -175,13 +177,13 @@ function lostCall(calls: Calls, at: Execution): Cause | undefined {
   };
 }
 
-function lostRecord(calls: Calls, at: Execution): Cause | undefined {
+function lostRecord(calls: Calls, at: RecordedStep): Cause | undefined {
   const call = likeliest(
     calls,
     remainingEffects(calls, at).filter((one) => isCall(one) && one.issuedAt <= at.issuedAt),
   ).at(-1);
   const missed = missingEffects(calls, at).filter((one) => !isCall(one));
-  const [missing] = calls.writes.likeliest(at.reply?.error && !calls.run.stage.isDisrupted ? [at] : missed);
+  const [missing] = calls.writes.likeliest(at.reply?.error && !calls.run.isDisrupted ? [at] : missed);
   if (!call || !missing) return undefined;
   const lost = equivalents(missing, calls.writes.all).find(
     (one) =>

@@ -2,8 +2,8 @@
 import { hasTrait } from '../../../common/commands/traits.ts';
 import { runModelOf } from '../../../common/run-model/run-model.ts';
 import { type Text, text } from '../../../common/text/text.ts';
-import type { Delivery, Execution } from '../../run/execution.ts';
-import { firstEqual } from '../../search/baseline.ts';
+import type { RecordedDelivery, RecordedStep } from '../../run/record/recorded-run.ts';
+import { firstEqual } from '../../setup/service-file/equal-requests.ts';
 import { type Cause, type Citation, cite } from '../citations.ts';
 import type { RemedyName } from '../remedies.ts';
 import { accumulates, alike, hasSameArguments } from '../writes.ts';
@@ -13,18 +13,18 @@ import { type Calls, calleeOf, isSameFlow } from './calls.ts';
 import { compensationOf, reactionsTo } from './reactions.ts';
 
 /** Two deliveries of the same work, in the order in which their calls were issued. */
-export type Repeat = readonly [Delivery, Delivery];
+export type Repeat = readonly [RecordedDelivery, RecordedDelivery];
 
 /** An HTTP client that resends by itself does not back off. In nanoseconds. */
 const immediately = 100e6;
 
 export function findRepeat(calls: Calls): Repeat | undefined {
-  const { violation, stage, planned } = calls.run;
+  const { violation, scenario } = calls.run;
   const counted = violation?.calls;
   if (counted && !counted.tooMany) return undefined;
-  const { together } = stage.deployment.scenario(planned.scenario);
-  const contentOf = ({ attempt }: Execution): number | undefined => attempt && firstEqual(together, attempt.request);
-  const isExtra = (call: Execution, isInScope: (one: Execution) => boolean): boolean => {
+  const contentOf = ({ attempt }: RecordedStep): number | undefined =>
+    attempt && firstEqual(scenario.together, attempt.request);
+  const isExtra = (call: RecordedStep, isInScope: (one: RecordedStep) => boolean): boolean => {
     const count = ({ effective }: Calls): number =>
       alike(
         call,
@@ -48,7 +48,7 @@ export function findRepeat(calls: Calls): Repeat | undefined {
     const undo = compensationOf(calls, one);
     if (undo && calls.effectOf(undo) && undo.issuedAt < other.issuedAt) return false;
     const [before, after] = [calls.writesIn(first), calls.writesIn(second)];
-    const isHarmless = (write: Execution): boolean =>
+    const isHarmless = (write: RecordedStep): boolean =>
       !calls.mayBeChecked(write) || (!accumulates(write) && before.some((same) => hasSameArguments(same, write)));
     return after.length === 0 || !after.every(isHarmless);
   };
@@ -94,7 +94,7 @@ export function citeRepeat(calls: Calls, [first, { call: step }]: Repeat): Citat
 }
 
 /** A report masks credentials, so two keys that differ only in one look the same. */
-function describeNewKey({ run }: Calls, first: Execution, second: Execution): Text {
+function describeNewKey({ mask }: Calls, first: RecordedStep, second: RecordedStep): Text {
   const [before = '', key = ''] = [first, second].map(keyOf);
   const part = changesBetween(first, second).find(
     ({ value }) => value.length > 3 && key !== value && key.includes(value),
@@ -104,13 +104,12 @@ function describeNewKey({ run }: Calls, first: Execution, second: Execution): Te
       ` with a different key, which contains the new value of "${part.name}"`,
       `（幂等键不同，因为其中含有 "${part.name}" 的新值）`,
     );
-  const { credentials } = run.stage.deployment.sandbox;
-  return credentials.text(before) === credentials.text(key)
+  return mask(before) === mask(key)
     ? text(' with a key that differs in its masked part', '（幂等键被隐藏的部分不同）')
     : text(' with a different key', '（幂等键不同）');
 }
 
-const isDeletion = ({ command: { operation, statement } }: Execution): boolean =>
+const isDeletion = ({ command: { operation, statement } }: RecordedStep): boolean =>
   operation === 'redis.hdel' || hasTrait(operation, 'deletes') || statement.label.startsWith('DELETE FROM');
 
 export function repeatCause(calls: Calls, repeat: Repeat): Cause {
@@ -133,17 +132,17 @@ export function repeatCause(calls: Calls, repeat: Repeat): Cause {
   };
 }
 
-function repeatRemedy(calls: Calls, first: Execution, second: Execution): RemedyName | undefined {
+function repeatRemedy(calls: Calls, first: RecordedStep, second: RecordedStep): RemedyName | undefined {
   const key = keyOf(second);
   if (key !== undefined && key === keyOf(first)) return calls.isBuiltIn(second) ? 'keylessDouble' : 'ignoredKey';
   if (first === second) return 'duplicateDelivery';
   const changes = changesBetween(first, second);
   // Calls with different content may be different work.
   if (!(first.attempt && isSameFlow(first, second)) && changes.length > 0)
-    if (!calls.run.stage.isDisrupted || changes.some(({ isId }) => !isId)) return undefined;
+    if (!calls.run.isDisrupted || changes.some(({ isId }) => !isId)) return undefined;
   if ((key ?? keyOf(first)) !== undefined || changes.some(({ isId }) => isId)) return 'changedKey';
   if (changes.length > 0) return undefined;
-  const { steps, events } = calls.run.stage.trace;
+  const { steps, events } = calls.run;
   const next = steps.find(({ parent, issuedAt }) => parent === first.parent && issuedAt > first.issuedAt);
   const failedAt = runModelOf(events).operations.get(first.invoke?.op ?? -1)?.completion?.time ?? 0;
   const isResent = next === second && first.isUnanswered && hasSameArguments(first, second);

@@ -1,11 +1,10 @@
 /** Explains work that a message caused twice, too late, without its data or not at all. */
 import { text } from '../../../common/text/text.ts';
-import { type Execution, type Handling, requestOf } from '../../run/execution.ts';
-import { isPublish } from '../../run/message-log.ts';
-import type { Injected } from '../../run/stage.ts';
+import type { RecordedFault, RecordedHandling, RecordedStep } from '../../run/record/recorded-run.ts';
+import { isPublish, isSql, requestOf, settlementOf, wasRejected } from '../../run/record/steps.ts';
 import type { Calls } from '../calls/calls.ts';
 import { type Cause, type Citation, cite } from '../citations.ts';
-import { accumulates, alike, hasSameArguments, isSql, sentAt, usesTargetOf } from '../writes.ts';
+import { accumulates, alike, hasSameArguments, sentAt, usesTargetOf } from '../writes.ts';
 
 const captions = {
   published: text('published the message', '发布了消息'),
@@ -31,37 +30,36 @@ const captions = {
   ),
 } as const;
 
-const as = (role: Citation['role'], step: Execution | undefined, caption: keyof typeof captions): Citation[] =>
+const as = (role: Citation['role'], step: RecordedStep | undefined, caption: keyof typeof captions): Citation[] =>
   step ? [{ role, step, caption: captions[caption] }] : [];
 
-const handlingsOf = ({ run }: Calls): Handling[] =>
-  run.stage.trace.messages.handlings.filter(({ arrival, isReply }) => arrival.invoke && !isReply);
+const handlingsOf = ({ run }: Calls): RecordedHandling[] =>
+  run.handlings.filter(({ arrival, isReply }) => arrival.invoke && !isReply);
 
 /** Returns what a handler changed that the invariant can depend on. */
-const effectsOf = (calls: Calls, handling: Handling): Execution[] =>
+const effectsOf = (calls: Calls, handling: RecordedHandling): RecordedStep[] =>
   calls.effects.filter((step) => step.handling === handling && calls.mayBeChecked(step));
 
-const firstOf = (handling: Handling): Handling => (handling.previous ? firstOf(handling.previous) : handling);
+const firstOf = (handling: RecordedHandling): RecordedHandling =>
+  handling.previous ? firstOf(handling.previous) : handling;
 
-export function messageCause(calls: Calls, fault: Injected): Cause | undefined {
+export function messageCause(calls: Calls, fault: RecordedFault): Cause | undefined {
   if (fault.fault.fault === 'late-message') return lateMessage(calls, fault);
   return (
     earlyPublish(calls) ?? repeatedWork(calls, fault) ?? volatileMessage(calls, fault) ?? missingWork(calls, fault)
   );
 }
 
-function volatileMessage({ run: { stage } }: Calls, { step }: Injected): Cause | undefined {
-  const [[queue, what] = []] = stage.losses ?? [];
+function volatileMessage({ run }: Calls, { step }: RecordedFault): Cause | undefined {
+  const [[queue, what] = []] = run.losses ?? [];
   if (!queue) return undefined;
-  const lost = stage.trace.messages.handlings.find(
-    ({ delivery }) => delivery.queue === queue && delivery.state === 'lost',
-  );
+  const lost = run.handlings.find(({ delivery }) => delivery.queue === queue && delivery.state === 'lost');
   const caption = what === 'queue' ? 'volatileQueue' : 'transient';
   return { cited: as('lost', (lost ?? step.handling)?.publish ?? step, caption), remedy: 'volatileMessage' };
 }
 
-function lateMessage(calls: Calls, { step: arrival }: Injected): Cause {
-  const own = calls.run.stage.trace.steps.filter((step) => step.handling === arrival.handling && step.after);
+function lateMessage(calls: Calls, { step: arrival }: RecordedFault): Cause {
+  const own = calls.run.steps.filter((step) => step.handling === arrival.handling && step.after);
   const overtaking = calls.writes.applied.filter((one) => one.overtakes && calls.mayBeChecked(one));
   const related = own.filter((step) => overtaking.some((one) => usesTargetOf(step, one)));
   const write = related.find((step) => calls.writes.all.includes(step)) ?? related[0];
@@ -71,9 +69,12 @@ function lateMessage(calls: Calls, { step: arrival }: Injected): Cause {
   return { cited, ...(write && { blamed: write }), remedy: 'messageOrder' };
 }
 
-function repeatedWork(calls: Calls, { fault }: Injected): Cause | undefined {
+function repeatedWork(calls: Calls, { fault }: RecordedFault): Cause | undefined {
   const handlings = handlingsOf(calls);
-  const isCopy = ({ publish: one, queue }: Handling, { publish: other, queue: otherQueue }: Handling): boolean => {
+  const isCopy = (
+    { publish: one, queue }: RecordedHandling,
+    { publish: other, queue: otherQueue }: RecordedHandling,
+  ): boolean => {
     if (!one || !other || queue !== otherQueue || requestOf(one) !== requestOf(other)) return false;
     const isExtra = alike(one, calls.effects).length > alike(one, calls.normal.effects).length;
     return hasSameArguments(one, other) || (isExtra && one.attempt === other.attempt);
@@ -90,7 +91,7 @@ function repeatedWork(calls: Calls, { fault }: Injected): Cause | undefined {
       );
       const isRedelivery = firstOf(first) === firstOf(second);
       const copy = cite(isRedelivery ? { redelivered: second.arrival } : { republished: second.publish });
-      const check = calls.run.stage.trace.steps.findLast(
+      const check = calls.run.steps.findLast(
         (step) => step.handling === first && step.overtakes === false && step.command.statement.role === 'read',
       );
       // Writing the same values again does harm only if newer ones were written in between.
@@ -127,7 +128,7 @@ function earlyPublish(calls: Calls): Cause | undefined {
     const [applied] = effectsOf(calls, handling);
     const [usual] = publish?.attempt ? alike(publish, normal.effects) : [];
     if (!publish || !applied || !usual) continue;
-    const isOwn = ({ parent }: Execution): boolean => parent === publish.parent;
+    const isOwn = ({ parent }: RecordedStep): boolean => parent === publish.parent;
     const [missing] = writes.likeliest(
       normal.writes.applied.filter(
         (one) =>
@@ -149,7 +150,7 @@ function earlyPublish(calls: Calls): Cause | undefined {
   return undefined;
 }
 
-function missingWork(calls: Calls, fault: Injected): Cause | undefined {
+function missingWork(calls: Calls, fault: RecordedFault): Cause | undefined {
   const { normal, effects } = calls;
   const expected = normal.effects.filter((one) => one.handling && calls.mayBeChecked(one));
   const lacking = expected.filter((one) => alike(one, expected).length > alike(one, effects).length);
@@ -158,7 +159,7 @@ function missingWork(calls: Calls, fault: Injected): Cause | undefined {
   if (handling && missing) return unfinishedHandler(calls, handling, missing, fault);
   const usual = lacking[0]?.handling?.publish;
   if (!usual || alike(usual, effects).length >= alike(usual, normal.effects).length) return undefined;
-  const lost = alike(usual, calls.run.stage.trace.steps).findLast(({ isLost }) => isLost);
+  const lost = alike(usual, calls.run.steps).findLast(({ isLost }) => isLost);
   const message = lost ? as('lost', lost, 'lost') : as('missing', usual, 'unpublished');
   const own = calls.writes.applied.filter((one) => one.parent === (lost ?? fault.step).parent && !isPublish(one));
   if (!lost || lost.attempt) {
@@ -168,21 +169,20 @@ function missingWork(calls: Calls, fault: Injected): Cause | undefined {
     );
   }
   const continued =
-    own.find(({ issuedAt }) => issuedAt > lost.issuedAt) ??
-    (handling && calls.run.stage.trace.messages.settlementOf(handling));
+    own.find(({ issuedAt }) => issuedAt > lost.issuedAt) ?? (handling && settlementOf(calls.run.steps, handling));
   const isUnconfirmed = lost.command.amqp?.mode === 'unconfirmed';
   return { cited: [...message, ...cite({ continued })], remedy: isUnconfirmed ? 'unconfirmedPublish' : 'lostMessage' };
 }
 
 function unfinishedHandler(
   calls: Calls,
-  handling: Handling,
-  missing: Execution,
-  { step }: Injected,
+  handling: RecordedHandling,
+  missing: RecordedStep,
+  { step }: RecordedFault,
 ): Cause | undefined {
-  const { messages, steps } = calls.run.stage.trace;
+  const { steps } = calls.run;
   const next = handlingsOf(calls).findLast((one) => one !== handling && firstOf(one) === firstOf(handling));
-  const settlement = messages.settlementOf(next ?? handling);
+  const settlement = settlementOf(steps, next ?? handling);
   const undone = cite({ fault: step, missing });
   if (handling.delivery.noAck)
     return {
@@ -190,12 +190,12 @@ function unfinishedHandler(
       blamed: step,
       remedy: 'earlyAck',
     };
-  if (!next && handling.delivery.state === 'lost' && !settlement && !calls.run.stage.unhandled.has(handling.queue))
+  if (!next && handling.delivery.state === 'lost' && !settlement && !calls.run.unhandled.includes(handling.queue))
     return { cited: [...as('settled', handling.arrival, 'vanished'), ...undone], blamed: step, remedy: 'deletedQueue' };
   if (!settlement) return undefined;
   const settled = cite({ settled: settlement });
   if (!next && settlement.issuedAt <= step.issuedAt) return { cited: [...settled, ...undone], remedy: 'earlyAck' };
-  if (!next || next.arrival.issuedAt < step.issuedAt || messages.rejectionOf(next))
+  if (!next || next.arrival.issuedAt < step.issuedAt || wasRejected(steps, next))
     return { cited: [...undone, ...settled], blamed: settlement, remedy: 'droppedMessage' };
   const marks = calls.writes.applied.filter((one) => one.handling === handling);
   const found = steps.findLast((one) => one.handling === next && marks.some((mark) => usesTargetOf(one, mark)));

@@ -2,13 +2,14 @@
 
 import { formatList } from '../../../common/text/formatting.ts';
 import { type Text, text } from '../../../common/text/text.ts';
-import type { Handling } from '../../run/execution.ts';
+import type { RecordedHandling } from '../../run/record/recorded-run.ts';
+import { settlementOf } from '../../run/record/steps.ts';
 import type { Calls } from '../calls/calls.ts';
 
 const maxListed = 3;
 
-function endingOf({ run }: Calls, handling: Handling): Text | undefined {
-  const settlement = run.stage.trace.messages.settlementOf(handling);
+function endingOf({ run }: Calls, handling: RecordedHandling): Text | undefined {
+  const settlement = settlementOf(run.steps, handling);
   if (!settlement?.reply) return undefined;
   if (settlement.command.operation === 'rabbitmq.ack') return text('acknowledged it', '确认了它');
   return settlement.command.amqp?.requeue ? text('requeued it', '让它重新入队') : text('rejected it', '拒绝了它');
@@ -16,12 +17,12 @@ function endingOf({ run }: Calls, handling: Handling): Text | undefined {
 
 /** @param overtaking whether to describe the handlers that ran wholly during a pause, or the others */
 export function describeHandlings(calls: Calls, overtaking: boolean): Text[] {
-  const { injected, trace } = calls.run.stage;
+  const { injected, handlings } = calls.run;
   const [first] = injected;
-  const isInvolved = (one: Handling): boolean =>
+  const isInvolved = (one: RecordedHandling): boolean =>
     !one.isReply && (one === first?.step.handling || one.arrival.issuedAt > (first?.step.issuedAt ?? 0));
-  const involved = trace.messages.handlings.filter((one) => one.arrival.invoke && isInvolved(one));
-  const timeOf = ({ step, arrival }: Handling): number => (step ?? arrival).time ?? 0;
+  const involved = handlings.filter((one) => one.arrival.invoke && isInvolved(one));
+  const timeOf = ({ step, arrival }: RecordedHandling): number => (step ?? arrival).time ?? 0;
   const prefix = overtaking ? text('During the pause, ', '暂停期间，') : text('', '');
   return involved
     .slice(0, maxListed)

@@ -2,7 +2,8 @@
 
 import { setTimeout as delay } from 'node:timers/promises';
 import { text } from '../../../common/text/text.ts';
-import { activityOf, type Execution } from '../execution.ts';
+import type { Execution } from '../execution.ts';
+import { activityOf } from '../record/steps.ts';
 import type { AppStage } from '../stage.ts';
 import { type ServiceFault, type Situation, when } from './fault.ts';
 

@@ -1,10 +1,9 @@
 /** Recognizes background work that raced, which even a run with serial requests cannot prevent. */
 
-import type { Execution } from '../execution.ts';
-import type { Trace } from '../trace.ts';
+import type { RecordedStep, RecordedTrace } from './recorded-run.ts';
 
 /** Returns two background reads in different processes that got the same data before either process wrote. */
-export function backgroundRace({ steps }: Trace): [Execution, Execution] | undefined {
+export function backgroundRace({ steps }: RecordedTrace): [RecordedStep, RecordedStep] | undefined {
   const background = steps.filter(
     ({ attempt, handling, outlives, after, within }) => after && !(within ?? attempt ?? handling ?? outlives),
   );

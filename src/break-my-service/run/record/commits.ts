@@ -4,11 +4,10 @@ import { runModelOf } from '../../../common/run-model/run-model.ts';
 import { asCommand } from '../../../common/run-model/sql-commands.ts';
 import { commitsOf, SqlTransactions } from '../../../common/run-model/sql-transactions.ts';
 import { analyzeCommand } from '../../../common/sql/analyze.ts';
-import type { Execution } from '../execution.ts';
-import type { Trace } from '../trace.ts';
+import type { RecordedStep, RecordedTrace } from './recorded-run.ts';
 
 /** Returns a function that finds a write's commit. In autocommit mode, that is the write itself. */
-export function commitsIn({ events, steps }: Trace): (write: Execution) => Execution | undefined {
+export function commitsIn({ events, steps }: RecordedTrace): (write: RecordedStep) => RecordedStep | undefined {
   const { operations } = runModelOf(events);
   const transactionsOn = memoized((_server: string) => new SqlTransactions());
   for (const { invoke, reply, time, command, transaction, endsTransaction } of steps) {
@@ -33,7 +32,7 @@ export function commitsIn({ events, steps }: Trace): (write: Execution) => Execu
 }
 
 /** Returns the EXEC that ran a queued Redis command. */
-function execOf({ issuedAt, command }: Execution, steps: readonly Execution[]): Execution | undefined {
+function execOf({ issuedAt, command }: RecordedStep, steps: readonly RecordedStep[]): RecordedStep | undefined {
   const end = steps.find(
     (one) => one.issuedAt > issuedAt && one.command.connection === command.connection && one.reply?.value !== 'QUEUED',
   );

@@ -7,8 +7,8 @@ import type { SqlDatabase } from '../../deploy/data/databases.ts';
 import { runQuery } from '../../deploy/data/queries.ts';
 import type { AppSandbox } from '../../deploy/sandbox.ts';
 import { inferOutcome, looksRefused, withOutcome } from '../../deploy/traffic/outcome.ts';
-import { isSql } from '../../report/writes.ts';
 import { countedCalls } from '../../run/call-counts.ts';
+import { isSql } from '../../run/record/steps.ts';
 import type { CaseRun } from '../../run/run-case.ts';
 import { AppFileError } from '../../setup/service-file/app-file-error.ts';
 import {

@@ -4,8 +4,8 @@
  */
 import { type Text, text } from '../../../common/text/text.ts';
 import type { HttpRequest, Scenario } from '../../setup/service-file/config.ts';
+import { firstEqual } from '../../setup/service-file/equal-requests.ts';
 import { stringifyExact } from '../../setup/service-file/exact-json.ts';
-import { firstEqual } from '../baseline.ts';
 import type { SampledTable } from './all-or-nothing.ts';
 import { bounded, type Derived, type SerialSample, seriesOf } from './derive.ts';
 import {

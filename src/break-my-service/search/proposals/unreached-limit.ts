@@ -1,6 +1,6 @@
 /** Recognizes seed data so plentiful that a scenario's requests cannot exhaust it. */
 import { type Text, text } from '../../../common/text/text.ts';
-import { isSql, sqlOf } from '../../report/writes.ts';
+import { isSql, sqlOf } from '../../run/record/steps.ts';
 import type { ScenarioRunner } from '../scenario-runner.ts';
 import { responsesIn } from '../serial-responses.ts';
 import { formatAmount, isSigned, measuresOf } from './measures.ts';

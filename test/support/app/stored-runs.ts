@@ -1,0 +1,38 @@
+/** The failed runs from which the tests build reports. Run this file with Node, with RabbitMQ on the PATH, to record them again. */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { mkdtempDisposable } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { deserialize, serialize } from 'node:v8';
+import { brotliCompressSync, brotliDecompressSync } from 'node:zlib';
+import { root } from '../../../scripts/setup/project-paths.ts';
+import { callCases } from './report-cases/calls.ts';
+import { commandCases } from './report-cases/commands.ts';
+import { recordRuns } from './report-cases/group.ts';
+import { messageCases } from './report-cases/messages.ts';
+
+const file = join(root, 'test/fixtures/app/failed-runs.v8.br');
+
+export const reportCases = [...commandCases, ...callCases, ...messageCases];
+
+/** Returns the runs of each group, by its title. */
+export const storedRuns = () => deserialize(brotliDecompressSync(readFileSync(file)));
+
+function relocate(value, seen = new Set()) {
+  if (!(value instanceof Object) || ArrayBuffer.isView(value) || seen.has(value)) return;
+  seen.add(value);
+  for (const [name, field] of Object.entries(value)) {
+    if (typeof field === 'string') value[name] = field.replaceAll(root, '/project');
+    else relocate(field, seen);
+  }
+}
+
+if (process.argv[1] === import.meta.filename) {
+  const runs = {};
+  for (const group of reportCases) {
+    await using folder = await mkdtempDisposable(join(tmpdir(), 'runs-'));
+    runs[group.title] = structuredClone(await recordRuns(group, folder.path));
+  }
+  relocate(runs);
+  writeFileSync(file, brotliCompressSync(serialize(runs)));
+}

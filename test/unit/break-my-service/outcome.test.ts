@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { withOutcome } from '../../../src/break-my-service/deploy/traffic/outcome.ts';
-import { select } from '../../../src/break-my-service/setup/init/project/manifests.ts';
+import { select } from '../../../src/break-my-service/deploy/traffic/response.ts';
 import { parseExact, stringifyExact } from '../../../src/break-my-service/setup/service-file/exact-json.ts';
 import { parseApp } from '../../../src/break-my-service/setup/service-file/read.ts';
 import { expand, expandJson } from '../../../src/break-my-service/setup/service-file/variables.ts';

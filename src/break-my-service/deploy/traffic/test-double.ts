@@ -2,7 +2,6 @@
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { Address } from '../../../servers/network/link.ts';
 import { listenOnLoopback } from '../../../servers/network/listen.ts';
-import { select } from '../../setup/init/project/manifests.ts';
 import type { DoubleRoute } from '../../setup/service-file/config.ts';
 import { stringifyExact } from '../../setup/service-file/exact-json.ts';
 import { bySpecificity, matchRoute } from '../../setup/service-file/route-patterns.ts';
@@ -10,7 +9,7 @@ import { valueAt } from '../../setup/service-file/syntax.ts';
 import { expand, expandJson, type Variables } from '../../setup/service-file/variables.ts';
 import { type Call, type Callee, replayHeader } from './call.ts';
 import { contentOf, keyInHeaders, maxHeaderSize, readBody, textOf } from './http-messages.ts';
-import { type HttpResponse, parsedBody } from './response.ts';
+import { type HttpResponse, parsedBody, select } from './response.ts';
 
 interface Reply extends HttpResponse {
   readonly status: number;

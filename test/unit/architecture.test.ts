@@ -27,7 +27,13 @@ const labRunner = [
 const inService = (...paths: string[]): string[] => paths.map((path) => `break-my-service/${path}`);
 const liveService = [...base, ...running, ...tracing, 'common/history', 'engine', 'engine/checkers/core', 'inspector'];
 /** The files of the earlier phases that only describe and read plain data. */
-const recordedService = inService('setup/service-file', 'deploy/traffic/statements', 'deploy/traffic/response', 'run/record', 'search/findings');
+const recordedService = inService(
+  'setup/service-file',
+  'deploy/traffic/statements',
+  'deploy/traffic/response',
+  'run/record',
+  'search/findings',
+);
 
 /**
  * Maps each module to the folders that it may import from. A module is a folder without the subfolders that are modules
@@ -66,7 +72,13 @@ const mayImport: Record<string, readonly string[]> = {
   'break-my-service/deploy': [...liveService, ...inService('setup')],
   'break-my-service/run': [...liveService, ...inService('setup', 'deploy')],
   'break-my-service/search': [...liveService, ...inService('setup', 'deploy', 'run')],
-  'break-my-service/report': [...portable, 'common/redaction', ...recordedService],
+  'break-my-service/report': [
+    ...portable,
+    'common/redaction',
+    'inspector/abbreviate',
+    'inspector/locks/warning-messages',
+    ...recordedService,
+  ],
   'break-my-service/session': [...liveService, ...inService('setup', 'deploy', 'run', 'search', 'report')],
   'break-my-service/process': [...base, 'servers/runtimes', ...inService('setup', 'deploy', 'session')],
   course: [

@@ -8,7 +8,6 @@ import { withShortLists } from '../../common/sql/short-lists.ts';
 import { sqlValues, valueText } from '../../common/sql/values.ts';
 import { commandName } from '../../common/verdicts/display-names.ts';
 import { abbreviateText } from '../../inspector/abbreviate.ts';
-import type { DecodedCommand } from '../../servers/instrumentation/wire/decoder.ts';
 import type { RecordedCommand } from '../run/record/recorded-run.ts';
 import { stringifyExact } from '../setup/service-file/exact-json.ts';
 
@@ -19,7 +18,7 @@ const limits = { value: 60, short: 320, full: 20_000 } as const;
  * @param changed the columns that a shortened UPDATE shows first
  */
 export function statementText(
-  command: DecodedCommand & Pick<RecordedCommand, 'call'>,
+  command: Pick<RecordedCommand, 'operation' | 'args' | 'call'>,
   redact: (text: string) => string,
   changed: readonly string[] = [],
 ): Pick<CitedStatement, 'text' | 'fullText'> {

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { deserialize, serialize } from 'node:v8';
 import { brotliCompressSync, brotliDecompressSync } from 'node:zlib';
 import { root } from '../../../scripts/setup/project-paths.ts';
+import { LongInteger } from '../../../src/break-my-service/setup/service-file/exact-json.ts';
 import { callCases } from './report-cases/calls.ts';
 import { commandCases } from './report-cases/commands.ts';
 import { recordRuns } from './report-cases/group.ts';
@@ -16,23 +17,29 @@ const file = join(root, 'test/fixtures/app/failed-runs.v8.br');
 export const reportCases = [...commandCases, ...callCases, ...messageCases];
 
 /** Returns the runs of each group, by its title. */
-export const storedRuns = () => deserialize(brotliDecompressSync(readFileSync(file)));
+export const storedRuns = () =>
+  replaceValues(deserialize(brotliDecompressSync(readFileSync(file))), (value) =>
+    typeof value === 'bigint' ? new LongInteger(String(value)) : value,
+  );
 
-function relocate(value, seen = new Set()) {
-  if (!(value instanceof Object) || ArrayBuffer.isView(value) || seen.has(value)) return;
+function toStored(value) {
+  if (value instanceof LongInteger) return BigInt(String(value));
+  return typeof value === 'string' ? value.replaceAll(root, '/project') : value;
+}
+
+/** Works in place, because the parts of a run refer to each other. */
+function replaceValues(value, replace, seen = new Set()) {
+  if (!(value instanceof Object) || ArrayBuffer.isView(value) || seen.has(value)) return value;
   seen.add(value);
-  for (const [name, field] of Object.entries(value)) {
-    if (typeof field === 'string') value[name] = field.replaceAll(root, '/project');
-    else relocate(field, seen);
-  }
+  for (const [name, field] of Object.entries(value)) value[name] = replaceValues(replace(field), replace, seen);
+  return value;
 }
 
 if (process.argv[1] === import.meta.filename) {
   const runs = {};
   for (const group of reportCases) {
     await using folder = await mkdtempDisposable(join(tmpdir(), 'runs-'));
-    runs[group.title] = structuredClone(await recordRuns(group, folder.path));
+    runs[group.title] = await recordRuns(group, folder.path);
   }
-  relocate(runs);
-  writeFileSync(file, brotliCompressSync(serialize(runs)));
+  writeFileSync(file, brotliCompressSync(serialize(replaceValues(runs, toStored))));
 }

@@ -87,7 +87,7 @@ describe("the panel's appearance", () => {
       'Redis 实际状态',
       '同时持有',
       '预期内的失败',
-      'A 卡住不动',
+      'A：冻结',
     ]) {
       assert.ok(content.includes(expected), `${expected} in:\n${content}`);
     }

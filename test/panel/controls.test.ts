@@ -176,7 +176,7 @@ describe("the panel's controls", () => {
     await panel.until(
       `Math.abs(Number.parseFloat(document.querySelector('.playhead text').textContent) - 1.446) < 0.03`,
     );
-    await panel.page.getByRole('button', { name: 'C acquires the lock while it is still held by B' }).click();
+    await panel.page.getByRole('button', { name: 'C: acquires the lock while B still holds it' }).click();
     await panel.playheadAt('1.948 s');
     assert.deepEqual(await panel.posted(), []);
   });

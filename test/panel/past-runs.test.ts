@@ -34,8 +34,8 @@ describe('earlier runs in the panel', () => {
     assert.equal(await panel.page.locator('.timeline').count(), 2);
     assert.equal(await panel.page.locator('.timeline .parts').count(), 2, 'both timelines should mark the difference');
     const rows = await panel.page.locator('.difference').allInnerTexts();
-    assert.match(rows[0] ?? '', /A: release deleted B’s lock/);
-    assert.match(rows[1] ?? '', /A: release deleted nothing/);
+    assert.match(rows[0] ?? '', /A: release deletes B’s lock/);
+    assert.match(rows[1] ?? '', /A: release deletes nothing/);
     const time = (await panel.page.locator('.difference time').first().innerText()).trim();
     await panel.page.locator('.difference').first().click();
     await panel.playheadAt(time);

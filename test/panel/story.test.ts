@@ -15,9 +15,9 @@ describe('the list of steps in the panel', () => {
     await panel.unfold('At this moment');
     const now = panel.page.locator('.story [aria-current=step]');
     const owner = panel.page.locator('.says .holder .chip-html');
-    assert.match(await now.innerText(), /C acquires the lock/, 'the run should open on its consequence');
+    assert.match(await now.innerText(), /C: acquires the lock/, 'the run should open on its consequence');
     await now.press('Home');
-    await now.filter({ hasText: 'A freezes' }).waitFor();
+    await now.filter({ hasText: 'A: frozen' }).waitFor();
     assert.deepEqual(await owner.allTextContents(), ['A']);
     await now.focus();
     for (const key of ['ArrowDown', 'ArrowRight', 'ArrowDown', 'ArrowDown', 'ArrowDown']) {
@@ -25,11 +25,11 @@ describe('the list of steps in the panel', () => {
     }
     // The selection stops at the last step.
     await panel.page
-      .locator('.story [aria-current=step]', { hasText: 'C acquires the lock while it is still held by B' })
+      .locator('.story [aria-current=step]', { hasText: 'C: acquires the lock while B still holds it' })
       .waitFor();
     assert.deepEqual(await owner.allTextContents(), ['C']);
     await panel.page.keyboard.press('ArrowUp');
-    await panel.page.locator('.story .cause [aria-current=step]', { hasText: 'A’s DEL deletes B’s lock' }).waitFor();
+    await panel.page.locator('.story .cause [aria-current=step]', { hasText: 'A: DEL deletes B’s lock' }).waitFor();
   });
 
   it('appears below the exercise and the verdict, and above the timeline', async () => {

@@ -85,23 +85,8 @@ export function whatHappened(model: RunModel, t: Strings, event: HistoryEvent): 
 
 /** Describes the effect of a lock client's call, if the call's name alone would be misleading. */
 function lockResult(model: RunModel, operation: RunOperation): Text | undefined {
-  const effect = lockEffect(model, operation);
-  switch (effect?.kind) {
-    case 'deleted-other':
-      return text(`release deleted ${effect.owner}’s lock`, `释放时删掉了 ${effect.owner} 的锁`);
-    case 'deleted-nothing':
-      return text('release deleted nothing', '释放时什么也没删');
-    case 'write-rejected':
-      return text('write was rejected by the store', '写入被存储拒绝');
-    case 'write-skipped':
-      return text('skipped its write', '放弃了写入');
-    default:
-      if (!isLockRun(model)) return undefined;
-      if (operation.name === 'write') return text('write reported success', '写入返回成功');
-      return operation.name === 'work' && operation.reply === false
-        ? text('stopped its work early', '提前停止了工作')
-        : undefined;
-  }
+  const isWrite = operation.name === 'write' && isLockRun(model);
+  return lockEffect(model, operation)?.label ?? (isWrite ? text('write reported success', '写入返回成功') : undefined);
 }
 
 /** Describes an event, including its subject. */

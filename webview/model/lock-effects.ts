@@ -1,13 +1,16 @@
-/** Determines what a lock client's `release` and `write` calls did on the servers. */
+/** Determines what a lock client's calls did, where their names alone would be misleading. */
 
 import type { RunOperation } from '../../src/common/run-model/model-types.ts';
 import { cachedIndex } from '../../src/common/run-model/operations.ts';
 import { isDatabase } from '../../src/common/servers/server-kinds.ts';
+import { type Text, text } from '../../src/common/text/text.ts';
 import type { RunModel } from './run-model.ts';
 
-export type LockEffect =
-  | { readonly kind: 'deleted-other'; readonly owner: string }
-  | { readonly kind: 'deleted-nothing' | 'write-rejected' | 'write-skipped' };
+export interface LockEffect {
+  readonly label: Text;
+  /** The other client whose lock a release deleted. */
+  readonly victim?: string;
+}
 
 export function isLockRun({ clients }: RunModel): boolean {
   return clients.some(({ acquires }) => acquires.length > 0);
@@ -18,17 +21,20 @@ export function lockEffect(
   model: RunModel,
   { name, op, process, reply, outcome }: RunOperation,
 ): LockEffect | undefined {
-  if (outcome !== 'ok' || (name !== 'release' && name !== 'write') || !isLockRun(model)) return undefined;
-  const owner = name === 'release' ? deletedOwners(model).get(op) : undefined;
-  if (owner) return owner === process ? undefined : { kind: 'deleted-other', owner };
-  if (reply !== false) return undefined;
+  if (outcome !== 'ok' || !isLockRun(model)) return undefined;
+  const victim = name === 'release' ? deletedOwners(model).get(op) : undefined;
+  if (victim && victim !== process)
+    return { victim, label: text(`release deletes ${victim}’s lock`, `释放时删掉了 ${victim} 的锁`) };
+  if (victim || reply !== false) return undefined;
   const commands = model.childrenOf(op);
-  if (name === 'release')
-    return commands.every((one) => one.outcome === 'ok' || one.outcome === 'fail')
-      ? { kind: 'deleted-nothing' }
-      : undefined;
+  if (name === 'work') return { label: text('stops its work early', '提前停止工作') };
+  if (name === 'release' && commands.every((one) => one.outcome === 'ok' || one.outcome === 'fail'))
+    return { label: text('release deletes nothing', '释放时什么也没删') };
+  if (name !== 'write') return undefined;
   const wasSent = commands.some(({ service = '' }) => isDatabase(model.service(service)?.kind));
-  return { kind: wasSent ? 'write-rejected' : 'write-skipped' };
+  return {
+    label: wasSent ? text('write is rejected by the store', '写入被存储拒绝') : text('skips its write', '放弃写入'),
+  };
 }
 
 /** Maps each call that deleted a key to the key's owner. */

@@ -44,7 +44,7 @@ function decisiveDifference(here: RunModel, there: RunModel): Difference | undef
 /** If a release deleted another client's lock, returns that release instead of the overlap that it led to. */
 function decisiveEvent(model: RunModel): HistoryEvent | undefined {
   const blamed = model.parentOf(model.operations.get(model.verdict?.guilty ?? -1));
-  return blamed && lockEffect(model, blamed)?.kind === 'deleted-other'
+  return blamed && lockEffect(model, blamed)?.victim
     ? blamed.completion
     : model.eventAt(model.verdict?.summary?.decisive);
 }

@@ -19,7 +19,7 @@ export function openingSelection(model: RunModel, hasSequence: boolean): Selecti
   if (row && (row.role !== 'cause' || isAppRun(model))) return { time: row.time, line: line ?? row.line };
   const decisive = model.eventAt(summary?.decisive)?.time;
   const steps = storyOf(model);
-  const step = steps.find(({ seen }) => decisive !== undefined && seen >= decisive);
+  const step = steps.find(({ isDecisive }) => isDecisive);
   const violation = outcome === 'violated' ? interval?.to : undefined;
   return { time: step?.seen ?? decisive ?? steps.at(-1)?.seen ?? violation ?? model.end, line };
 }

@@ -1,31 +1,45 @@
-/**
- * Selects two to five steps that explain a run's outcome, in chronological order. For a failed run, the steps show the
- * evidence cited by the verdict and the events leading up to the failure. For a passing run, the steps show the faults
- * and their consequences. A run with fewer than two suitable events has no steps.
- */
-import type { Verdict } from '../../src/common/protocol/history.ts';
-import type { RunOperation } from '../../src/common/run-model/model-types.ts';
-import { cachedIndex, succeeded } from '../../src/common/run-model/operations.ts';
-import { analyzeCommand } from '../../src/common/sql/analyze.ts';
-import { statementPhrase } from '../../src/common/sql/predicates.ts';
-import { commandName } from '../model/format.ts';
-import { isLockRun } from '../model/lock-effects.ts';
+/** Turns the most important sequence rows of a finished run into its list of steps. */
+import type { SourceLine } from '../../src/common/protocol/history.ts';
+import { cachedIndex } from '../../src/common/run-model/operations.ts';
+import { type Text, text } from '../../src/common/text/text.ts';
+import { spansServices } from '../model/http-calls.ts';
 import type { RunModel } from '../model/run-model.ts';
-import { faultEvents } from './faults.ts';
-import { describeOperation } from './lock-calls.ts';
-import { lockEvents } from './locks.ts';
-import { sequenceSteps } from './sequence-steps.ts';
-import { callStep, type StoryEvent, type StoryStep, weights } from './story-event.ts';
+import { listOf, phrase, withColon } from '../sequence/model/phrases.ts';
+import { sequenceOf } from '../sequence/model/sequence.ts';
+import { essential, type SequenceRow } from '../sequence/model/sequence-types.ts';
+import { statusLabels, strings } from '../sequence/strings.ts';
 
-export type { StoryStep };
+export interface StoryStep {
+  /** When the event happened, in nanoseconds. */
+  readonly time: number;
+  /** The playhead time at which the step is shown, in nanoseconds. */
+  readonly seen: number;
+  /** Whether the verdict blames this step. */
+  readonly isCause: boolean;
+  /** Whether this step did or prevented the damage. */
+  readonly isDecisive: boolean;
+  readonly line: SourceLine | undefined;
+  /** The source line of the step's last command, if known. */
+  readonly did: SourceLine | undefined;
+  /** The processes and servers involved. */
+  readonly who: readonly string[];
+  /** The ID of the related order or request, or '' if there is none. */
+  readonly about: string;
+  readonly text: Text;
+}
 
-/**
- * Returns the limit on the number of steps that applies to an event with this weight. The event is dropped if the list
- * already has that many steps.
- */
-function roomFor(weight: number): number {
-  if (weight >= weights.context) return 5;
-  return weight > weights.filler + 0.5 ? 3 : 2;
+const maxSteps = 5;
+/** A timeout, a compensation and a late arrival take more steps to tell. */
+const maxStepsWithCalls = 8;
+/** A step lists only as many changes as fit in this many characters. */
+const maxLength = 105;
+
+function rankOf({ isHttp, role, kind, status, changes, priority }: SequenceRow): number {
+  if (priority < essential) return priority;
+  if (role) return priority + 5;
+  if (kind === 'fault' || kind === 'missing') return priority + 3;
+  if (isHttp && kind !== 'response') return priority + (status === 'ok' ? 2.5 : 3);
+  return priority + (status !== 'ok' && status !== 'pending' ? 2 : Math.min(changes.length, 1));
 }
 
 /** Returns the index of the last step at or before the playhead, or -1 if there is none. */
@@ -33,145 +47,59 @@ export function stepAt(steps: readonly StoryStep[], at: number): number {
   return steps.findLastIndex(({ seen }) => seen <= at);
 }
 
-/** The slack at either end of the period that the steps cover, in nanoseconds. */
-const slack = 300e6;
-
 export const storyOf = cachedIndex((model: RunModel): readonly StoryStep[] => {
-  const { verdict } = model;
-  if (!verdict || verdict.outcome === 'aborted') return [];
-  if (!isLockRun(model)) return sequenceSteps(model);
-  const steps = [...faultEvents(model), ...lockEvents(model)];
-  const candidates = verdict.outcome === 'violated' ? ofViolation(model, verdict, steps) : ofHold(steps);
-  const chosen = candidates.sort((a, b) => b.weight - a.weight).filter(({ weight }, i) => i < roomFor(weight));
-  if (chosen.length < 2 || isRoutine(model, chosen)) return [];
-  let last = -1;
-  return chosen
-    .sort((a, b) => a.time - b.time)
-    .map(({ time, seen: shown = time, ops = [], weight, who, label, handoff }) => {
-      const isCause = weight === weights.cause;
-      // Give the steps distinct, increasing playhead times.
-      const seen = Math.max(shown, last + 1);
-      last = seen;
-      const place = verdict.places?.find(({ op }) => ops.includes(op))?.line;
-      return {
-        time,
-        seen,
-        isCause,
-        line: isCause ? verdict.line : place,
-        did: ops.flatMap((op) => model.childrenOf(op)).findLast(({ line }) => line)?.line,
-        who,
-        about: '',
-        describe: (t) =>
-          t.localize(handoff && !chosen.some((step) => step.ops?.includes(handoff.op)) ? handoff.label : label),
-      };
-    });
+  if (!model.verdict || model.verdict.outcome === 'aborted') return [];
+  const all = sequenceOf(model).rows;
+  const rows = joinServers(model, all)
+    .filter(({ kind, role, priority }) => priority > 0 && (kind !== 'recovery' || role))
+    .sort((a, b) => rankOf(b) - rankOf(a) || b.time - a.time)
+    .slice(0, spansServices(model) ? maxStepsWithCalls : maxSteps)
+    .sort((a, b) => a.time - b.time);
+  // A measurement only repeats one operation, so it has no steps unless the verdict points to an event.
+  const isRoutine =
+    rows.length < 2 ||
+    (model.verdict?.figures !== undefined && new Set(all.map(({ requestId }) => requestId)).size > maxSteps);
+  if (isRoutine && rows.every(({ priority }) => priority < essential)) return [];
+  const cause = rows.find(({ role }) => role === 'cause') ?? rows.find(({ role }) => role === 'damage');
+  return rows.map((row, i) => ({
+    time: row.time,
+    // A late report must not put a step behind the next one.
+    seen: Math.max(...rows.slice(0, i + 1).map(({ time, seen = time }, j) => Math.max(time, seen) + i - j)),
+    isCause: row === cause,
+    isDecisive: row.role === 'damage' || row.role === 'protection',
+    line: row === cause ? model.verdict?.line : undefined,
+    did: row.line,
+    who: row.involved,
+    about: row.requestId,
+    text: stepText(row),
+  }));
 });
 
-/**
- * Returns whether the run is a benchmark in which the processes merely repeat one operation. No steps are shown for
- * such a run.
- */
-function isRoutine(model: RunModel, steps: readonly StoryEvent[]): boolean {
-  const { outcome, figures } = model.verdict ?? {};
-  if (outcome !== 'holds' || !figures) return false;
-  const tasks = steps.flatMap(({ ops = [] }) => model.operations.get(ops[0] ?? -1) ?? []);
-  // Server commands are not treated as repetitions, because commands with the same name can run different statements.
-  const isTask = ({ service }: RunOperation): boolean => service === undefined;
-  const isSame = tasks.every((task) => isTask(task) && task.name === tasks[0]?.name);
-  return isSame && tasks.length === steps.length && new Set(tasks.map(({ process }) => process)).size < tasks.length;
+/** Joins consecutive rows that say the same of different servers, such as 'redis-4, redis-5: killed'. */
+function joinServers(model: RunModel, rows: readonly SequenceRow[]): SequenceRow[] {
+  const joined: SequenceRow[] = [];
+  for (const row of rows) {
+    const last = joined.at(-1);
+    const isAlike =
+      last?.label.en === row.label.en &&
+      Math.max(last.priority, row.priority) < essential &&
+      !last.involved.includes(row.from);
+    if (isAlike && [...last.involved, ...row.involved].every((name) => model.service(name)))
+      joined.splice(-1, 1, { ...row, from: `${last.from}, ${row.from}`, involved: [...last.involved, row.from] });
+    else joined.push(row);
+  }
+  return joined;
 }
 
-/** Returns the events involving the blamed or cited processes, up to the time of the violation. */
-function ofViolation(model: RunModel, verdict: Verdict, steps: readonly StoryEvent[]): StoryEvent[] {
-  const proof = verdict.operations.flatMap((op) => model.operations.get(op) ?? []);
-  const blamed = model.operations.get(verdict.guilty ?? -1);
-  const involved = [...proof, ...(blamed ? [blamed] : [])];
-  const roots = involved.map((operation) => model.parentOf(operation) ?? operation);
-  const who = new Set(involved.map(({ process }) => process));
-
-  const end = endOf(verdict, proof);
-  const isProof = ({ ops = [] }: StoryEvent): boolean => ops.some((op) => involved.some((one) => one.op === op));
-  const isRoot = ({ ops = [] }: StoryEvent): boolean => roots.some(({ op }) => ops.includes(op));
-  const isRelevant = (step: StoryEvent): boolean => {
-    // The writer receives its response shortly after the write takes effect.
-    if (isProof(step)) return step.time <= end + slack;
-    if (step.isBeginning && !isRoot(step)) return false;
-    const isNear =
-      step.fault !== undefined ||
-      step.who.some((one) => who.has(one)) ||
-      step.who.every((one) => model.service(one) !== undefined);
-    return step.time <= end && isNear;
-  };
-  const about = once(steps.filter(isRelevant), blamed?.from ?? end).sort((a, b) => b.time - a.time);
-  const cause = blamed && blamedStep(model, blamed, about);
-  const weighed = about.map((step): StoryEvent => {
-    if (step === cause) return { ...step, weight: weights.cause };
-    // Treat the start of an operation as evidence only if the operation has no other events.
-    const isMore =
-      step.isBeginning && about.some((other) => other !== step && other.ops?.some((op) => step.ops?.includes(op)));
-    return isProof(step) && !isMore ? { ...step, weight: Math.max(step.weight, weights.proof) } : step;
-  });
-  return blamed && !cause ? [...weighed, commandStep(blamed)] : weighed;
-}
-
-/**
- * Keeps only one occurrence of each repeated fault. Prefers the first occurrence at or after `from`, and falls back to
- * the last occurrence.
- */
-function once(steps: readonly StoryEvent[], from: number): StoryEvent[] {
-  return steps.filter(({ fault, time }) => {
-    const alike = steps.filter((other) => fault !== undefined && other.fault === fault).map((other) => other.time);
-    const after = alike.filter((one) => one >= from);
-    return alike.length === 0 || time === (after.length > 0 ? Math.min(...after) : Math.max(...alike));
-  });
-}
-
-/**
- * Returns the latest time that the steps should cover. Normally, the steps stop at the end of the violation. If two
- * clients held the same lock, the steps stop when the second client acquires it.
- */
-function endOf({ interval, time }: Verdict, proof: readonly RunOperation[]): number {
-  if (!interval) return time;
-  const isPair = proof.length === 2 && proof.every(({ name, to = time }) => name === 'acquire' && to <= interval.from);
-  return isPair ? interval.from : interval.to;
-}
-
-/**
- * Finds the event that describes the command blamed by the verdict. If a successful command has no event, falls back to
- * the command's effect and then to its parent operation.
- */
-function blamedStep(
-  { verdict }: RunModel,
-  { op, parent = -1, process, outcome }: RunOperation,
-  steps: readonly StoryEvent[],
-): StoryEvent | undefined {
-  const own = steps.find(({ ops, isBeginning }) => ops?.includes(op) && !isBeginning);
-  if (own || outcome !== 'ok') return own;
-  const effect = steps.find(
-    ({ seen, time, who }) =>
-      who[0] === process && seen !== undefined && [time, seen].includes(verdict?.interval?.to ?? -1),
-  );
-
-  return effect ?? steps.find(({ ops, isBeginning }) => ops?.includes(parent) && !isBeginning);
-}
-
-function commandStep(command: RunOperation): StoryEvent {
-  const label = describeOperation(
-    command,
-    statementPhrase(analyzeCommand(command.invoke)) || commandName(command.name),
-  );
-  return callStep(command, weights.cause, label, succeeded(command) ? command.from : command.to);
-}
-
-/**
- * Returns the candidate steps for a passing run: the faults and the subsequent events. If the run has no faults,
- * returns all events in chronological order, except those that only mark an operation's start.
- */
-function ofHold(all: readonly StoryEvent[]): StoryEvent[] {
-  const steps = all.filter(({ isBeginning }) => !isBeginning).sort((a, b) => a.time - b.time);
-  const first = steps.find(({ weight }) => weight >= weights.fault);
-  if (!first) return steps;
-  return once(steps, 0)
-    .filter(({ time }) => time >= first.time - slack)
-    .reverse();
+function stepText({ isHttp, kind, from, to, label, reply, status, changes, count }: SequenceRow): Text {
+  const route = strings.route(from, to);
+  if (kind === 'missing') return withColon(route, strings.neverSent(label));
+  const result = reply ?? (kind === 'message' ? statusLabels[status] : undefined);
+  const action = withColon(route, phrase(label, count > 1 && `×${count}`, result && '→', result));
+  for (let shown = changes.length; shown > 0; shown--) {
+    const list = listOf(changes.slice(0, shown).map((change) => change.text));
+    const full = text(`${action.en} (${list.en})`, `${action['zh-cn']}（${list['zh-cn']}）`);
+    if (full.en.length <= maxLength || isHttp) return full;
+  }
+  return action;
 }

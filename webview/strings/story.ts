@@ -1,4 +1,4 @@
-/** Text for the list of a run's steps. The steps themselves are worded in `webview/story/`. */
+/** Text for the list of a run's steps. The steps themselves are worded in `webview/sequence/model/`. */
 import { type Text, text } from '../../src/common/text/text.ts';
 
 export const storyStrings = {

@@ -6,7 +6,6 @@ import { type Localized, localize } from './localize.ts';
 import { panelStrings } from './panel.ts';
 
 export type Strings = Localized<typeof panelStrings>;
-export type StoryStrings = Strings['story'];
 /** A metric that is charted for each client implementation. */
 export type Figure = keyof Strings['comparison']['charts'];
 

@@ -5,7 +5,7 @@ import { type Text, text } from '../text/text.ts';
 /** The kinds of fault target: a client ('A'), a server ('redis') or a link ('A>redis'). */
 export type TargetKind = 'client' | 'server' | 'link';
 
-/** The names of a fault's targets, as shown in the list of steps. */
+/** The names of a fault's targets, as a sentence about the fault shows them. */
 export interface TargetNames {
   /** The name of the affected client or servers. For a link fault, this field names the source process. */
   readonly who: string;
@@ -43,7 +43,7 @@ export interface FaultBehavior {
   readonly diagram?: readonly [Text, Text?];
   /** Names the panel's buttons that inject and heal the fault. Without `to`, they apply to all of a process's links. */
   buttons?(who: string, to?: string): readonly [Text, Text?];
-  /** Describes the fault for the list of steps. */
+  /** Describes the fault in a sentence, for diagnoses and summaries. */
   describe(names: TargetNames): Text;
 }
 

@@ -18,7 +18,7 @@ import { prepareProgram } from '../../../src/engine/toolchains/user-program.ts';
 import { labs } from '../../../src/labs/index.ts';
 import { chooseRuntime } from '../../../src/servers/runtimes/choose-runtime.ts';
 import { RunModel } from '../../../webview/model/run-model.ts';
-import { faultEvents } from '../../../webview/story/faults.ts';
+import { sequenceOf } from '../../../webview/sequence/model/sequence.ts';
 import { itInFullSuite } from '../../support/full-suite.ts';
 import { withDebiansPython, writeProject } from '../../support/labs/starters.ts';
 
@@ -98,9 +98,9 @@ describe('the reject fault', function () {
       );
 
       const model = new RunModel(header, events);
-      const step = faultEvents(model).find(({ fault }) => fault?.startsWith('reject'));
-      assert.equal(step?.label.en, 'db returns error 40P01 (deadlock detected) to bank');
-      assert.equal(step?.label['zh-cn'], 'db 向 bank 返回错误 40P01（检测到死锁）');
+      const row = sequenceOf(model).rows.find(({ events }) => events.includes(faults[0]?.index ?? -1));
+      for (const label of Object.values(row?.label ?? assert.fail('no row shows the fault')))
+        assert.match(label, /40P01/);
     });
   }
 

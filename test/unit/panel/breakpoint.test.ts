@@ -4,7 +4,7 @@ import type { HistoryEvent } from '../../../src/common/protocol/history.ts';
 import { eventText } from '../../../webview/descriptions/event-text.ts';
 import { refs, tooltipContent } from '../../../webview/descriptions/tooltip-content.ts';
 import { RunModel } from '../../../webview/model/run-model.ts';
-import { faultEvents } from '../../../webview/story/faults.ts';
+import { storyOf } from '../../../webview/story/story.ts';
 import { stringsOf } from '../../../webview/strings/strings.ts';
 import { oneAtATime } from '../../support/panel/redis-lock-histories.ts';
 
@@ -25,12 +25,14 @@ describe('a client with a debugger', () => {
     }
   });
 
-  it('gets a breakpoint step instead of a freeze step', () => {
+  it('gets a breakpoint step instead of an ordinary pause', () => {
     const steps = (debugged: string, language: 'en' | 'zh-cn'): string[] =>
-      faultEvents(paused(debugged)).map(({ label }) => label[language]);
+      storyOf(paused(debugged))
+        .slice(0, 1)
+        .map(({ text }) => text[language]);
     assert.deepEqual(
       [steps('A', 'en'), steps('A', 'zh-cn'), steps('B', 'en')],
-      [['A pauses at a breakpoint'], ['A 停在断点处'], ['A freezes']],
+      [['A: paused at a breakpoint'], ['A：停在断点处'], ['A: paused']],
     );
   });
 

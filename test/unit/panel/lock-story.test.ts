@@ -24,9 +24,9 @@ function modelOf(name: string): RunModel {
 
 function decisiveStep(model: RunModel): { readonly words: string; readonly at: number } {
   const time = model.events.find(({ index }) => index === model.verdict?.summary?.decisive)?.time ?? Number.NaN;
-  const step = storyOf(model).find(({ seen }) => seen >= time);
-  assert.ok(step && step.time <= time, `${model.header.run} has no step for its decisive event`);
-  return { words: step.describe(t.story), at: step.seen };
+  const step = storyOf(model).find(({ isDecisive }) => isDecisive);
+  assert.ok(step && step.seen >= time, `${model.header.run} has no step for its decisive event`);
+  return { words: step.text.en, at: step.seen };
 }
 
 describe("a lock run's decisive event", () => {
@@ -36,6 +36,11 @@ describe("a lock run's decisive event", () => {
         if (!verdict.summary) continue;
         const model = new RunModel(run.header, run.events);
         const { at } = decisiveStep(model);
+        const story = storyOf(model)
+          .map(({ text }) => text.en)
+          .join('\n');
+        if (verdict.name === 'held-by-two') assert.match(story, /^(\w+): acquires.*while \1 still holds it$/ms, name);
+        if (verdict.name === 'stale-write') assert.match(story, /^(\w+): writes.*overwrites \1’s write$/ms, name);
         const writes = rowsAt(model, at).flatMap((row) => row.writes);
         assert.equal(
           writes.some(({ isStale }) => isStale),
@@ -73,16 +78,16 @@ describe("a lock run's decisive event", () => {
   });
 
   it('follows the restart of the masters that vote for the second holder', () => {
-    const steps = storyOf(modelOf('redlock/reference/restarted-empty')).map(({ describe }) => describe(t.story));
-    assert.match(steps.join('\n'), /redis-4 and redis-5 are down.*redis-4 and redis-5 are back up.*B acquires/s);
+    const steps = storyOf(modelOf('redlock/reference/restarted-empty')).map(({ text }) => text.en);
+    assert.match(steps.join('\n'), /redis-4, redis-5: killed.*redis-[45], redis-[45]: back up.*B: acquires/s);
   });
 
   it('is described by its effect', () => {
     for (const [name, words] of [
-      ['redis-lock/reference/wrong-release', /^A’s release deletes nothing$/],
-      ['lease-pause/watchdog/slow-work', /^A renews its lease/],
-      ['redis-failover/wait/lost-lock', /^No replica acknowledges/],
-      ['zk-sequential-lock/naive/lost-reply', /^A creates a second znode/],
+      ['redis-lock/reference/wrong-release', /^A: release deletes nothing$/],
+      ['lease-pause/watchdog/slow-work', /^A: renews its lease/],
+      ['redis-failover/wait/lost-lock', /^A: no replica acknowledges/],
+      ['zk-sequential-lock/naive/lost-reply', /^A: creates a second znode/],
     ] as const)
       assert.match(decisiveStep(modelOf(name)).words, words);
   });
@@ -96,10 +101,10 @@ describe('the difference between a failing and a passing run', () => {
     return [differenceText(naive, t, here), differenceText(reference, t, there)];
   }
 
-  it('says what each release deleted', () => {
+  it('says what each release deletes', () => {
     assert.deepEqual(difference('redis-lock', 'wrong-release'), [
-      'A: release deleted B’s lock',
-      'A: release deleted nothing',
+      'A: release deletes B’s lock',
+      'A: release deletes nothing',
     ]);
   });
 
@@ -114,8 +119,8 @@ describe("a lease's expiration", () => {
     it(`is as long before the deletion in the steps as in the verdict of ${name}`, () => {
       const model = modelOf(name);
       const timeOf = (label: RegExp): number =>
-        storyOf(model).find((step) => label.test(step.describe(t.story)))?.time ?? Number.NaN;
-      const [expired, deleted] = [timeOf(/A’s lease expires/), timeOf(/deletes B’s lock/)];
+        storyOf(model).find((step) => label.test(step.text.en))?.time ?? Number.NaN;
+      const [expired, deleted] = [timeOf(/A: lease expires/), timeOf(/deletes B’s lock/)];
       const { en = '' } = model.verdict?.cause ?? {};
       assert.ok(en.includes(` at ${formatDuration(deleted)} deleted`), en);
       assert.ok(en.includes(`expired ${formatDuration(deleted - expired)} earlier`), `${deleted - expired}: ${en}`);

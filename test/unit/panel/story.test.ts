@@ -6,7 +6,6 @@ import { labs } from '../../../src/labs/index.ts';
 import { withMoney } from '../../../webview/model/money.ts';
 import { RunModel } from '../../../webview/model/run-model.ts';
 import { stepAt, storyOf } from '../../../webview/story/story.ts';
-import { stringsOf } from '../../../webview/strings/strings.ts';
 import { HistoryBuilder } from '../../support/histories/history-builder.ts';
 import { recorded, recordedNames } from '../../support/histories/read-recording.ts';
 import { rechecked } from '../../support/histories/recheck-recording.ts';
@@ -14,10 +13,7 @@ import { crash, oneAtATime, wrongRelease } from '../../support/panel/redis-lock-
 
 /** Returns the text of a run's steps. An asterisk marks the step that caused the violation. */
 function stepsOf({ header, events }: History, language: 'en' | 'zh-cn' = 'en'): string[] {
-  const strings = stringsOf(language).story;
-  return storyOf(new RunModel(header, events)).map(
-    ({ isCause, describe: describeStep }) => `${isCause ? '* ' : ''}${describeStep(strings)}`,
-  );
+  return storyOf(new RunModel(header, events)).map((step) => `${step.isCause ? '* ' : ''}${step.text[language]}`);
 }
 
 /** Returns the steps of a recorded run with its current summary, one per line. */
@@ -31,18 +27,18 @@ function summarizedSteps(name: string): string {
 describe('the list of steps for a run', () => {
   it('leads from the injected fault to two clients holding the same lock', () => {
     assert.deepEqual(stepsOf(wrongRelease('naive')), [
-      'A freezes',
-      'A’s lease expires',
-      'B acquires the lock',
-      '* A’s DEL deletes B’s lock',
-      'C acquires the lock while it is still held by B',
+      'A: frozen for 1.57 s',
+      'A: lease expires',
+      'B: acquires the lock',
+      '* A: DEL deletes B’s lock',
+      'C: acquires the lock while B still holds it',
     ]);
     assert.deepEqual(stepsOf(wrongRelease('naive'), 'zh-cn'), [
-      'A 卡住不动',
-      'A 的租约到期',
-      'B 拿到锁',
-      '* A 的 DEL 删掉了 B 的锁',
-      'C 也拿到了锁，而 B 仍在持有',
+      'A：冻结 1.57 s',
+      'A：租约到期',
+      'B：拿到锁',
+      '* A：DEL 删掉了 B 的锁',
+      'C：也拿到了锁，而 B 仍在持有',
     ]);
   });
 
@@ -54,7 +50,7 @@ describe('the list of steps for a run', () => {
     const blame = { sentence: text('', ''), operations: [late], guilty };
     const { header, events } = builder.verdict(900, { outcome: 'violated', expected: true, ...blame });
     const cause = storyOf(new RunModel(header, events)).find(({ isCause }) => isCause);
-    assert.equal(cause?.describe(stringsOf('en').story), 'A’s DEL deletes B’s lock');
+    assert.equal(cause?.text.en, 'A: DEL deletes B’s lock');
     assert.equal(Math.floor(cause.time / 1e6), 738);
   });
 
@@ -66,27 +62,23 @@ describe('the list of steps for a run', () => {
     builder.acquire('B', 20, 600, 'B', 600);
     const blame = { sentence: text('', ''), operations: [], guilty: builder.release('A', 738, 'redis.del', 1, 'A') };
     const story = stepsOf(builder.verdict(900, { outcome: 'violated', expected: true, ...blame }));
-    assert.deepEqual(story, [
-      'The connection from A to Redis drops',
-      'A releases the lock',
-      '* A’s DEL deletes B’s lock',
-    ]);
+    assert.deepEqual(story, ['A to redis: link cut', 'B: acquires the lock', '* A: DEL deletes B’s lock']);
   });
 
   it('does not describe a blamed call as a command to a server', () => {
-    assert.match(summarizedSteps('zk-session-pause/wrong/works-on/cut-off'), /^\* A keeps working$/m);
+    assert.match(summarizedSteps('zk-session-pause/wrong/works-on/cut-off'), /^\* A: keeps working$/m);
   });
 
   it('explains why a run passed', () => {
     assert.deepEqual(stepsOf(wrongRelease('reference')).slice(3), [
-      'A’s release deletes nothing',
-      'C acquires the lock after B releases it',
+      'B: acquires the lock',
+      'A: release deletes nothing',
     ]);
-    assert.deepEqual(stepsOf(crash()).slice(1), ['A is killed', 'A’s lease expires', 'B acquires the lock']);
+    assert.deepEqual(stepsOf(crash()).slice(1), ['A: killed', 'A: lease expires', 'B: acquires the lock']);
     assert.deepEqual(stepsOf(oneAtATime()), [
-      'A acquires the lock',
-      'B acquires the lock after A releases it',
-      'C acquires the lock after B releases it',
+      'A: acquires the lock',
+      'B: acquires the lock after A releases it',
+      'C: acquires the lock after B releases it',
     ]);
   });
 
@@ -103,8 +95,8 @@ describe('the list of steps for a run', () => {
   });
 
   it('shows whether a stale write overwrote newer data or was rejected', () => {
-    assert.equal(stepsOf(recorded('lease-pause/naive/frozen-writer')).at(-1), '* A overwrites B’s write');
-    assert.ok(stepsOf(recorded('lease-pause/reference/frozen-writer')).includes('The store rejects A’s write'));
+    assert.equal(stepsOf(recorded('lease-pause/naive/frozen-writer')).at(-1), '* A: overwrites B’s write');
+    assert.ok(stepsOf(recorded('lease-pause/reference/frozen-writer')).includes('A: write is rejected by the store'));
   });
 
   it('includes the step that prevented a violation, such as ignoring a stale request', () => {
@@ -119,9 +111,9 @@ describe('the list of steps for a run', () => {
 
   it('includes the step that the scene highlights', () => {
     for (const [name, step] of [
-      ['zk-lock/naive/herd', '* 20 waiters watch the same node'],
-      ['zk-lock/reference/herd', '20 waiters watch 20 different nodes'],
-      ['zk-sequential-lock/reference/middle-waiter', 'D wakes up, rechecks the queue and keeps waiting'],
+      ['zk-lock/naive/herd', '* zookeeper: 20 waiters watch the same node'],
+      ['zk-lock/reference/herd', 'zookeeper: 20 waiters watch 20 different nodes'],
+      ['zk-sequential-lock/reference/middle-waiter', 'D: rechecks the queue and keeps waiting'],
     ] as const) {
       assert.ok(stepsOf(recorded(name)).includes(step), `${name}: ${stepsOf(recorded(name)).join(' · ')}`);
     }

@@ -8,6 +8,7 @@ export interface DraftRow {
   id: string;
   kind: SequenceRow['kind'];
   time: number;
+  seen?: number;
   /** The acting process or server, which may share a column with others. The same applies to `to`. */
   from: string;
   to: string[];

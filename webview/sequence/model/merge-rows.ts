@@ -159,7 +159,7 @@ function mergeRetries(run: RunIndex, rows: readonly DraftRow[], iterations: Iter
 }
 
 /** Merges consecutive rows in which a process sends the same command to different receivers. */
-function mergeFanOut(run: RunIndex, rows: readonly DraftRow[]): DraftRow[] {
+export function mergeFanOut(run: RunIndex, rows: readonly DraftRow[]): DraftRow[] {
   const result: DraftRow[] = [];
   const isArrow = ({ from, to }: DraftRow): boolean =>
     to.length > 0 && to.every((name) => run.columns.of(name, from) !== run.columns.of(from));

@@ -33,6 +33,8 @@ export interface SequenceRow {
   readonly kind: 'message' | 'response' | 'note' | 'fault' | 'recovery' | 'missing';
   /** The playhead time that selects this row, in nanoseconds. It increases strictly from row to row. */
   readonly time: number;
+  /** When the servers had reported the row's effect on a lock, which can be after `time`. */
+  readonly seen?: number | undefined;
   readonly from: string;
   /** The receivers. There are several if the same command went to each of them, and none for a note. */
   readonly to: readonly string[];

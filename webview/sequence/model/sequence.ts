@@ -6,6 +6,7 @@ import { cachedIndex, isCall } from '../../../src/common/run-model/operations.ts
 import { sqlOf } from '../../../src/common/run-model/sql-commands.ts';
 import { type Text, text } from '../../../src/common/text/text.ts';
 import { spansServices } from '../../model/http-calls.ts';
+import { isLockRun } from '../../model/lock-effects.ts';
 import type { RunModel } from '../../model/run-model.ts';
 import { appRows } from './app/rows.ts';
 import { callRows } from './call-rows.ts';
@@ -15,6 +16,7 @@ import { commandRows } from './command-rows.ts';
 import type { DraftRow } from './draft-row.ts';
 import { faultRows } from './fault-rows.ts';
 import { leadersAt } from './leaders.ts';
+import { lockRows } from './lock-rows.ts';
 import { mergeDrafts, mergeRepeats } from './merge-rows.ts';
 import { withMoves } from './move-rows.ts';
 import { listOf, mentions, phrase, withColon } from './phrases.ts';
@@ -47,14 +49,11 @@ function sequenceOfMoves(model: RunModel, { played }: Position): Sequence {
 const sequenceOfRun = cachedIndex((model: RunModel): Sequence => {
   const run = new RunIndex(model);
   run.select(model.events);
-  if (isAppRun(model))
-    return { participants: run.columns.participants, rows: finishRows(run, appRows(run)), omitted: 0 };
+  const { participants } = run.columns;
+  if (isAppRun(model)) return { participants, rows: finishRows(run, appRows(run)), omitted: 0 };
+  if (isLockRun(model)) return { participants, rows: finishRows(run, lockRows(run)), omitted: 0 };
   const drafts = withMissingCalls(run, mergeRepeats(run, draftsOf(run)));
-  return {
-    participants: run.columns.participants,
-    rows: finishRows(run, drafts, prioritiesOf(run, drafts)),
-    omitted: 0,
-  };
+  return { participants, rows: finishRows(run, drafts, prioritiesOf(run, drafts)), omitted: 0 };
 });
 
 export function finishRows(
@@ -76,6 +75,7 @@ export function finishRows(
       id,
       kind: to.length === 0 && (kind === 'message' || kind === 'response') ? 'note' : kind,
       time,
+      seen: draft.seen,
       from,
       to,
       label,

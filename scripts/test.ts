@@ -3,7 +3,9 @@
  * runs stages in parallel as their prerequisites become ready, and prints the totals.
  */
 import { setTimeout as delay } from 'node:timers/promises';
+import { errorMessage } from '../src/common/text/errors.ts';
 import { thisMachine } from '../src/engine/scheduling/concurrency-limit.ts';
+import { isFullSuite } from '../test/support/full-suite.ts';
 import { end, endOnSignals, interrupted } from './setup/cleanup-on-exit.ts';
 import { parseArguments } from './tests/arguments.ts';
 import { sweepWhenInterrupted } from './tests/interruption.ts';
@@ -11,7 +13,7 @@ import type { Lane } from './tests/parallel.ts';
 import { lanes, outputQueue } from './tests/parallel.ts';
 import { installPrerequisites } from './tests/prerequisites.ts';
 import type { Stage } from './tests/stages.ts';
-import { isDefaultRun, omittedSuites, selectStages } from './tests/stages.ts';
+import { isDefaultRun, omittedSuites, omittedTests, selectStages } from './tests/stages.ts';
 import type { Tally, Time } from './tests/tally.ts';
 import { add, failureSummary, heading, isEmpty, none, oneFailed, timingSummary, totalsLine } from './tests/tally.ts';
 
@@ -60,7 +62,7 @@ async function runStage({ name, needs, run, after, exclusive, isLongest }: Stage
   const tally = await ready
     .then(() => run(lane, turn.write))
     .catch((error: unknown) => {
-      const why = error instanceof Error ? error.message : String(error);
+      const why = errorMessage(error);
       turn.write(`${why}\n`);
       return oneFailed(name, why);
     });
@@ -71,15 +73,28 @@ async function runStage({ name, needs, run, after, exclusive, isLongest }: Stage
   turn.end();
 }
 
+/** Counts in a lane that is free while the run waits for the editor tests. A file that does not load is a failure. */
+async function countOmitted(): Promise<string | undefined> {
+  await ends.get('labs');
+  try {
+    return await laneOf(Number.MAX_SAFE_INTEGER)(omittedTests);
+  } catch (error) {
+    total = add(total, oneFailed('counting the tests', errorMessage(error)));
+    return undefined;
+  }
+}
+
 const provided = installPrerequisites(new Set(stages.flatMap(({ needs }) => needs)), (name, why) => {
   total = add(total, oneFailed(`installing ${name}`, `${why}\nThe tests that need it fail too.`));
 });
 const settingUp = setUp(provided);
 for (const [rank, stage] of stages.entries()) ends.set(stage.name, runStage(stage, rank));
-await Promise.all([settingUp, ...ends.values()]);
+const isWholeRun = !isFullSuite && names.every((name) => name === 'all');
+const [proveOnly] = await Promise.all([isWholeRun && countOmitted(), settingUp, ...ends.values()]);
 if (isEmpty(total)) total = oneFailed('the selection', `no test matches: ${process.argv.slice(2).join(' ')}`);
 console.log(failureSummary(total));
 console.log(timingSummary(times));
 for (const line of options.saved?.summary() ?? []) console.log(line);
 if (isDefaultRun(names)) console.log(omittedSuites());
+if (proveOnly) console.log(proveOnly);
 await end(total.failures.length > 0 ? 1 : 0, totalsLine(total));

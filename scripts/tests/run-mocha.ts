@@ -74,6 +74,7 @@ function runMocha(
     join(root, 'node_modules', 'mocha', 'bin', 'mocha.js'),
     '--no-config',
     '--forbid-only',
+    ...['--require', join(root, 'test', 'support', 'zookeeper-driver.ts')],
     ...(list ? ['--dry-run'] : []),
     process.stdout.isTTY ? '--color' : '--no-color',
     ...['--timeout', String(timeout)],

@@ -27,11 +27,16 @@ interface Part {
   readonly title?: string;
 }
 
+/** Returns the files that a suite runs, relative to `folder`. */
+export function filesOf(suite: Suite, folder: string = root): string[] {
+  const exclude = [...(suite.except ?? []), ...(suite.exhaustive && !isFullSuite ? [suite.exhaustive] : [])];
+  return [...new Set(suite.files.flatMap((pattern) => globSync(pattern, { cwd: folder, exclude }).sort()))];
+}
+
 /** Runs a suite and streams its output. If parts run in parallel, the output of each is printed when it ends. */
 export async function runSuite(suite: Suite, options: SuiteOptions = {}): Promise<Tally> {
   const { folder = root, write = () => {}, lane = (work) => work(), saved, shard } = options;
-  const exclude = [...(suite.except ?? []), ...(suite.exhaustive && !isFullSuite ? [suite.exhaustive] : [])];
-  const files = [...new Set(suite.files.flatMap((pattern) => globSync(pattern, { cwd: folder, exclude }).sort()))];
+  const files = filesOf(suite, folder);
   if (files.length === 0) return addSuiteFailure(none, suite, `no test found in ${suite.files.join(', ')}`, options);
   const widthOf = (some: readonly string[]): number =>
     some.some((file) => matchesGlob(file, suite.wide ?? '')) ? 2 : 1;

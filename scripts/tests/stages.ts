@@ -98,3 +98,19 @@ export function omittedSuites(): string {
   const partial = suites.filter(({ byDefault }) => typeof byDefault === 'object').map(({ name }) => name);
   return `Only \`npm test -- all\` runs the suites ${omitted.join(', ')}, and the rest of ${partial.join(' and ')}.`;
 }
+
+/** Says how many tests `npm test -- all` leaves to the full suite. */
+export async function omittedTests(): Promise<string> {
+  const count = async (isFull: boolean): Promise<number> => {
+    const env = { DISTRIBUTED_LAB_PROVE: isFull ? '1' : '' };
+    const output = await run(process.execPath, ['scripts/tests/count-tests.ts'], {
+      cwd: root,
+      env,
+      limit: 10 * 60_000,
+    });
+    // Node's warnings may surround the number.
+    return Number(/^\d+$/m.exec(output)?.[0]);
+  };
+  const full = await count(true);
+  return `Only \`npm run prove\` runs ${full - (await count(false))} of the ${full} tests.`;
+}

@@ -81,7 +81,7 @@ const oldestEditor: Suite = {
 const libraries: Suite = {
   name: 'libraries',
   files: ['test/libraries/**/*.test.ts'],
-  needs: ['servers', 'addon', 'pip', 'package'],
+  needs: ['servers', 'pip', 'package'],
   perTest: '**',
   exclusive: true,
 };
@@ -122,7 +122,7 @@ export const suites: readonly Suite[] = [
   {
     name: 'containers',
     files: ['test/containers/{ensemble-*,jar-servers,service}.test.ts', 'test/containers/**/*.test.ts'],
-    needs: ['servers', 'addon', 'engine', 'package', ...(isFullSuite ? (['mysql'] as const) : [])],
+    needs: ['servers', 'engine', 'package', ...(isFullSuite ? (['mysql'] as const) : [])],
     processes: 'per-file',
     perTest: '**/labs.test.ts',
     // These tests are CPU-intensive, because they start JVMs or run clients in infinite loops. The container engine
@@ -156,7 +156,7 @@ export const suites: readonly Suite[] = [
     except: needIdleMachine,
     exhaustive:
       'test/labs/*/{starters,ports,fixes,solution-client,concurrent-requests,late-fencing-token,call-findings,overlaps,*-extra-scenes}.test.ts',
-    perTest: '**/course/{javascript-driver,locks,services,transactions}.test.ts',
+    perTest: '**/course/{locks,native-driver,services,transactions}.test.ts',
     // services.test.ts is CPU-intensive. It runs up to eight servers (including five JVMs) and proxies all of their
     // traffic in the test process.
     wide: '**/course/services.test.ts',
@@ -194,7 +194,7 @@ export const suites: readonly Suite[] = [
   {
     name: 'search',
     files: [...needIdleMachine, 'test/search/**/*.test.ts'],
-    needs: ['servers', 'addon', 'browser', 'vscode', 'package'],
+    needs: ['servers', 'browser', 'vscode', 'package'],
     perTest: '**/{busy-machine,sample-answers,solutions,reviews,incidents}.test.ts',
     exclusive: true,
     byDefault: 'nothing',

@@ -324,7 +324,7 @@ describe('bad input', () => {
         assert.match(of(id).text.en, /\d+\.\d+/);
       }
       assert.match(of('chosen').text.en, /installed on this machine/);
-      assert.match(of('zookeeper-client').text.en, /native driver, zookeeper/);
+      assert.match(of('zookeeper-client').text.en, /pure JavaScript node-zookeeper-client/);
     });
 
     it('does not hang on an unresponsive container engine', async () => {

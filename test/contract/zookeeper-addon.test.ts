@@ -10,10 +10,12 @@ import { diagnose } from '../../src/servers/runtimes/doctor.ts';
 import { itInFullSuite } from '../support/full-suite.ts';
 import { scratchFolder } from '../support/scratch-folder.ts';
 import { withEnvironment } from '../support/with-environment.ts';
+import { allowNativeDriver } from '../support/zookeeper-driver.ts';
 import { settingsFor } from './support/runtimes.ts';
 
 describe('the native ZooKeeper driver', function () {
   this.timeout(600_000);
+  allowNativeDriver();
   const scratch = scratchFolder();
   const withEmptyCache = (work, variables = {}) =>
     withEnvironment({ DISTRIBUTED_LAB_CACHE: scratch.path('cache'), ...variables }, work);

@@ -12,6 +12,7 @@ import { javascriptLibrary } from '../../../src/servers/zookeeper/connector/java
 import { nativeLibrary } from '../../../src/servers/zookeeper/connector/native-driver.ts';
 import { openZooKeeper } from '../../../src/servers/zookeeper/connector/open-session.ts';
 import { fourLetterWord } from '../../../src/servers/zookeeper/four-letter-word.ts';
+import { withNativeDriver } from '../../support/zookeeper-driver.ts';
 import { processesRuntime, startOptions, uniqueId } from './runtimes.ts';
 
 /**
@@ -21,7 +22,8 @@ import { processesRuntime, startOptions, uniqueId } from './runtimes.ts';
 export const libraries: Readonly<Record<string, () => Promise<Library>>> = {
   'node-zookeeper-client': javascriptLibrary,
   zookeeper: async () =>
-    nativeLibrary() ?? assert.fail('The native client is missing or does not load. Run npm test to build it.'),
+    (await withNativeDriver(nativeLibrary)) ??
+    assert.fail('The native client is missing or does not load. Run npm test to build it.'),
 };
 
 /** A ZooKeeper server and its clients. */

@@ -28,13 +28,13 @@ const schedules = 25;
 /** Timeout per test in milliseconds. Each test includes many runs. */
 export const labTestTimeout: number = isFullSuite ? 1_800_000 : 300_000;
 
-export const usesZooKeeper = ({ services }: Lab): boolean => services.some(({ kind }) => kind === 'zookeeper');
+const usesZooKeeper = ({ services }: Lab): boolean => services.some(({ kind }) => kind === 'zookeeper');
 
 /**
  * Defines the tests for the given labs. The labs run in sequence and reuse servers, as they do for a learner.
  * @param driver the ZooKeeper driver that the clients are expected to use
  */
-export function defineLabTests(labs: readonly Lab[], driver = 'zookeeper'): void {
+export function defineLabTests(labs: readonly Lab[], driver = 'node-zookeeper-client'): void {
   let session: LabSession;
   before(async () => {
     session = await testLabSession(labs, { runtime: 'processes', historyFolder });

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { globSync } from 'node:fs';
 import { sep } from 'node:path';
 import { root } from '../../../scripts/setup/project-paths.ts';
-import { omittedSuites, selectStages, titlePattern } from '../../../scripts/tests/stages.ts';
+import { omittedSuites, omittedTests, selectStages, titlePattern } from '../../../scripts/tests/stages.ts';
 import { suites } from '../../../scripts/tests/suites.ts';
-import { isFullSuite } from '../../support/full-suite.ts';
+import { isFullSuite, itInFullSuite } from '../../support/full-suite.ts';
 
 function selected(...names: string[]): string[] {
   const stages = selectStages(names);
@@ -45,6 +45,14 @@ describe('selecting tests by name', () => {
           name,
         );
     }
+  });
+
+  itInFullSuite('counts the tests that only the full suite runs', async function () {
+    this.timeout(600_000);
+    const [omitted, all] = (await omittedTests()).match(/\d+/g).map(Number);
+    // Each file of these suites has at least one test.
+    const files = globSync('test/{apps,libraries}/**/*.test.ts', { cwd: root });
+    assert.ok(files.length < omitted && omitted < all, `${omitted} of ${all}`);
   });
 
   it('combines labs with suites', () => {

@@ -1,8 +1,6 @@
 /** Tests the platform-specific values for other operating systems. The implementation cites a source for each value. */
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync, symlinkSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { symlinkSync } from 'node:fs';
 import { accessHint } from '../../../../src/common/platform/executables/install-hints.ts';
 import { isAlive, isDead } from '../../../../src/common/platform/processes/process-identity.ts';
 import { catalogueOf } from '../../../../src/course/catalogue.ts';
@@ -16,6 +14,7 @@ import { DockerApi } from '../../../../src/servers/runtimes/containers/docker-ap
 import { findPublishedHost } from '../../../../src/servers/runtimes/containers/published-host.ts';
 import { tooOldFor } from '../../../../src/servers/runtimes/doctor.ts';
 import { propertiesOf } from '../../../../src/servers/zookeeper/executable.ts';
+import { scratchFolder } from '../../../support/scratch-folder.ts';
 import { withEnvironment } from '../../../support/with-environment.ts';
 
 /** A stub container engine that returns a fixed `/info` response. */
@@ -121,17 +120,16 @@ describe('on Windows', () => {
 });
 
 describe('the hint for a container engine that denies access', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'distributed-lab-test-'));
-  after(() => rmSync(folder, { recursive: true }));
+  const scratch = scratchFolder();
 
   it("gives the Podman command when podman-docker has linked Docker's socket to rootful Podman @posix", () => {
-    const socket = join(folder, 'docker.sock');
+    const socket = scratch.path('docker.sock');
     symlinkSync('/run/podman/podman.sock', socket);
     assert.match(
       accessHint(socket).en,
       /^Start Podman for your user: systemctl (--user )?enable --now podman\.socket$/,
     );
-    assert.match(accessHint(join(folder, 'other.sock')).en, /^Run sudo usermod -aG docker \$USER/);
+    assert.match(accessHint(scratch.path('other.sock')).en, /^Run sudo usermod -aG docker \$USER/);
   });
 });
 

@@ -1,6 +1,16 @@
 /**
  * `npm run grade` grades a batch of solutions that are labeled wrong or right, and exits with code 1 if any result
- * differs from its label. See docs/internals/testing.md for the options.
+ * differs from its label.
+ *
+ * - `--out <file>` appends one JSON line per solution, with its verdict, full report, blamed line and history path.
+ * - `--kind <list>` selects any of `wrong`, `searched`, `right`, `solution` and `reference`, separated by commas.
+ * - `--search-only` skips the scenes, and the bundled samples that only a scene detects.
+ * - `--seconds <n>` adds random schedules until the search has run this long. It implies `--confirm`.
+ * - `--confirm` shrinks and replays each failure that the search finds, which gives the reports that learners see.
+ * - `--seed <n>` sets the seed. The default is 1.
+ *
+ * A Go, Java or Python file is either the learner's file from an exercise project, or a single-file program that reads
+ * standard input itself. On Linux, Python files run with `/usr/bin/python3`.
  */
 import { parseArgs } from 'node:util';
 import { errorMessage } from '../src/common/text/errors.ts';

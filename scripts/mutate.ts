@@ -1,6 +1,7 @@
 /**
  * `npm run mutate` grades mutants of each lab's solution and lists those that pass. A survivor is either a harmless
- * change or a bug that the lab misses. See docs/internals/testing.md for the options.
+ * change or a bug that the lab misses. It accepts the options of `grade.ts`, except `--kind`, and saves the
+ * mutants in `out/mutants/`.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';

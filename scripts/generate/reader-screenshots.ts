@@ -1,6 +1,10 @@
 /**
- * Runs one failing and one passing scene of each lab in VS Code, and saves a screenshot and a history of each run. See
- * "Testing with a new reader" in docs/internals/testing.md. Run `npm run package` first.
+ * Runs one failing and one passing scene of each lab in VS Code, and saves a screenshot and a history of each run. Run
+ * `npm run package` first. The window is 1400×900, and `runs.tsv` lists the runs.
+ *
+ * The screenshots test whether the panel explains a run by itself. Each reader sees at most six, all from different labs,
+ * and says what happened and why. A separate grader compares the answers with the raw events, not with the summary.
+ *
  * Usage: node scripts/generate/reader-screenshots.ts <folder> <seed> [lab…]
  */
 import { createHash } from 'node:crypto';

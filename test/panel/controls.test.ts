@@ -253,7 +253,7 @@ describe("the panel's controls", () => {
     const then = [
       'Open naive.ts:18',
       'Timeline',
-      '5C acquires',
+      '5C: acquires',
       'Playhead',
       'Previous event',
       'Play',

@@ -40,6 +40,7 @@ describe("a lock run's decisive event", () => {
           .map(({ text }) => text.en)
           .join('\n');
         if (verdict.name === 'held-by-two') assert.match(story, /^(\w+): acquires.*while \1 still holds it$/ms, name);
+        if (verdict.name === 'held-by-two') assert.ok(at <= (verdict.interval?.to ?? 0), name);
         if (verdict.name === 'stale-write') assert.match(story, /^(\w+): writes.*overwrites \1’s write$/ms, name);
         const writes = rowsAt(model, at).flatMap((row) => row.writes);
         assert.equal(

@@ -70,11 +70,13 @@ function resultRow(run: RunIndex, call: RunOperation): DraftRow {
   // Without a summary, nothing cites the call that made the difference.
   const isTelling = !model.verdict?.summary && lockEffect(model, call);
   const weight = isTelling ? weights.problem : name === 'acquire' ? weights.message : weights.result;
+  const overlapEnd = (model.verdict?.name === 'held-by-two' && model.verdict.interval?.to) || Infinity;
   const times = [outcome === 'info' ? from : to, ...reports.map(({ time }) => time)];
   return {
     ...note(call.completion ?? call.invoke, process, label ?? routineLabel(name)),
     time: name === 'write' ? Math.min(...times) : (times[0] ?? to),
-    seen: Math.max(...times),
+    // Both clients of an overlap must still hold the lock when its step is shown.
+    seen: Math.max(...times.filter((time, i) => i === 0 || time <= overlapEnd)),
     events: [...run.endOf(call), ...reports.map(({ index }) => index)],
     line: model.childrenOf(call).findLast(({ line }) => line)?.line,
     weight: label ? weight : 0,

@@ -1,6 +1,6 @@
 /** The esbuild options that keep the extension's activation short. */
 import { writeFile } from 'node:fs/promises';
-import { basename, join, relative, resolve } from 'node:path';
+import { basename, relative, resolve } from 'node:path';
 import { type BuildOptions, type Plugin, transform } from 'esbuild';
 import { root } from '../setup/project-paths.ts';
 
@@ -29,11 +29,12 @@ const requireOnce: Plugin = {
 const oneActivationChunk: Plugin = {
   name: 'one-activation-chunk',
   setup(build) {
-    build.onResolve({ filter: /\.ts$/ }, ({ path, kind, resolveDir }) =>
-      kind === 'dynamic-import' ? { path: relative(root, resolve(resolveDir, path)), namespace: 'lazy' } : undefined,
-    );
+    build.onResolve({ filter: /\.ts$|^glob$/ }, ({ path, kind, resolveDir }) => {
+      const target = path.endsWith('.ts') ? `./${relative(root, resolve(resolveDir, path))}` : path;
+      return kind === 'dynamic-import' ? { path: target, namespace: 'lazy' } : undefined;
+    });
     build.onLoad({ filter: /.*/, namespace: 'lazy' }, ({ path }) => ({
-      contents: `import './${main}'; export * from ${JSON.stringify(join(root, path))};`,
+      contents: `import './${main}'; export * from ${JSON.stringify(path)};`,
       resolveDir: root,
     }));
   },

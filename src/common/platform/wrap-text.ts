@@ -5,7 +5,7 @@ export function widthOf(part: string): number {
   return part.length + (part.match(/[\u2e80-\ud7ff\uf900-\uffef]/g)?.length ?? 0);
 }
 
-/** Breaks a line into rows, at spaces where possible. */
+/** Breaks a line into rows, at spaces or between Chinese characters. wrap-ansi would prefer a distant space. */
 export function wrap(line: string, columns: number): string[] {
   const indent = ' '.repeat(Math.min(line.length - line.trimStart().length + 2, Math.floor(columns / 2)));
   const words = line.match(/[!-~]+|./gsu) ?? [];

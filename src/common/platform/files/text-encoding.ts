@@ -37,7 +37,8 @@ export function decodeSource(bytes: Uint8Array): string {
 
 /**
  * Like {@link encodingOf}, but also detects the legacy "ANSI" encodings used by Chinese and Western editions of
- * Windows.
+ * Windows. Statistical detectors such as chardet and jschardet misread source code that has only a few Chinese
+ * characters.
  */
 export function guessEncoding(bytes: Uint8Array): ReturnType<typeof encodingOf> | 'gb18030' | 'windows-1252' {
   const unicode = encodingOf(bytes);

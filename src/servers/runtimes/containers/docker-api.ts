@@ -1,7 +1,8 @@
 /**
  * A client for the container engine's HTTP API. Unlike Testcontainers, whose requests can hang indefinitely, this
  * client enforces timeouts. Testcontainers is used only to create and start containers. All other operations (ping,
- * pull, kill, pause and cleanup) use this client.
+ * pull, kill, pause and cleanup) use this client. dockerode cannot cancel its image and network inspections, and
+ * it is too slow to load for the ping that chooses a runtime.
  * Source: https://docs.docker.com/reference/api/engine/
  */
 import type { IncomingMessage, RequestOptions } from 'node:http';

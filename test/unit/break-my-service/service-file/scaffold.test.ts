@@ -64,6 +64,15 @@ describe('scaffolding a service file', () => {
     });
   }
 
+  it('checks readiness under a Chinese context path that a properties file escapes', async () => {
+    const root = await write({
+      ...boot('', 'postgresql', 'spring-boot-starter-actuator'),
+      'src/main/resources/application.properties': 'server.servlet.context-path=/\\u5546\\u57CE',
+    });
+    const { file } = await scaffoldApp(root, 'en');
+    assert.match(await readFile(file, 'utf8'), /"ready": "GET \/商城\/actuator\/health"/);
+  });
+
   it('does not assume that a command creates the tables at startup', async () => {
     const notesFor = async (prefix, code) => {
       const root = await write(

@@ -146,7 +146,7 @@ const requiredVariables = (names: readonly string[], read: Lookup): string[] =>
     .filter((name) => !/^(?:SERVER_)?PORT$/.test(name));
 
 const contextPathOf = (read: Lookup): string =>
-  (contextPaths.map(read).find((path) => /^\/[\w./-]*$/.test(path ?? '')) ?? '').replace(/\/$/, '');
+  (contextPaths.map(read).find((path) => /^\/[\p{L}\p{M}\p{N}_./-]*$/u.test(path ?? '')) ?? '').replace(/\/$/, '');
 
 /** The health check fails behind a login, and while any server outside the sandbox is down. */
 const hasHealthCheck = (dependencies: string, { boot }: JavaModule, { names, read }: SpringProject): boolean =>

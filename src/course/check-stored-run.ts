@@ -1,7 +1,7 @@
 /** Runs a lab's checker on a stored history. */
 import { isDeepStrictEqual } from 'node:util';
 import { readHistory } from '../common/history/read.ts';
-import type { History, Unrecorded, Verdict } from '../common/protocol/history.ts';
+import type { History } from '../common/protocol/history.ts';
 import { isSearchScene } from '../common/protocol/search-scenes.ts';
 import { challengeOfScene, foundChallengeId } from '../common/protocol/step/moves.ts';
 import { mapStrings } from '../common/redaction/redactor.ts';
@@ -30,18 +30,6 @@ export function storedScene(lab: Lab, id: string): Scene {
   const stepped = challenges.find((known) => known.id === challenge);
   if (stepped) return challengeScene(stepped);
   return isSearchScene(id) && search ? scheduledScene(search) : findScene(lab, id);
-}
-
-/** Returns a stored verdict with its IDs and keys. Older histories lack them, so the lab's checker finds them again. */
-export function withSubjects<V extends Unrecorded<Verdict>>(
-  lab: Lab,
-  scene: string,
-  events: History['events'],
-  verdict: V,
-): V {
-  const result = verdict.keys ? undefined : checkResultOf(lab, scene, events);
-  if (!result || result.name !== verdict.name) return verdict;
-  return { ...verdict, ids: result.ids, keys: result.keys };
 }
 
 /** Returns undefined if the checker cannot interpret the events. */

@@ -76,6 +76,36 @@ describe('a service’s database', function () {
     ]);
   });
 
+  it('records the connection and transaction of each statement', async () => {
+    await operation(async () => {
+      await database.transaction(async (first) => {
+        await database.transaction((second) => second.query('SELECT 2'));
+        await database.query('SELECT 3');
+        await take(30)(first);
+      });
+      await database.transaction(take(500)).catch(() => {});
+    });
+    const events = sent.flatMap((one) => (one.type === 'event' && one.event.type !== 'watch' ? [one.event] : []));
+    const position = (op: number | undefined): number | string => (op === undefined ? '-' : op % 1_000_000);
+    const recorded = [...Map.groupBy(events, ({ op }) => op).values()].map(([invoke, end]) => [
+      String(invoke?.value).split(' ')[0],
+      ...[invoke?.connection, invoke?.transaction, end?.transaction].map(position),
+    ]);
+    assert.deepEqual(recorded, [
+      ['BEGIN', 0, 0, 0],
+      ['BEGIN', 1, 1, 1],
+      ['SELECT', 1, 1, 1],
+      ['COMMIT', 1, 1, '-'],
+      ['SELECT', 1, '-', '-'],
+      ['UPDATE', 0, 0, 0],
+      ['COMMIT', 0, 0, '-'],
+      ['BEGIN', 0, 7, 7],
+      ['UPDATE', 0, 7, 7],
+      ['ROLLBACK', 0, 7, '-'],
+    ]);
+    assert.ok(events.every(({ request }) => request === 7));
+  });
+
   it('accepts a multi-statement query and returns the last row result', async () => {
     const change = 'UPDATE account SET balance = 50 RETURNING balance';
     let results: unknown[] = [];

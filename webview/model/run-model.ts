@@ -103,10 +103,9 @@ export class RunModel extends SharedRunModel {
     return this.header.parts !== undefined || isDatabase(this.service(service)?.kind);
   }
 
-  /** Returns the names of a client's links. If the history lists no links, assumes one link to each server. */
+  /** Returns the names of a client's links. */
   linksOf(process: string): string[] {
-    const links = this.header.links ?? this.services.map(({ service }) => `${process}>${service}`);
-    return links.filter((name) => name.startsWith(`${process}>`));
+    return this.header.links?.filter((name) => name.startsWith(`${process}>`)) ?? [];
   }
 
   override add(event: HistoryEvent): void {

@@ -5,7 +5,7 @@ import { backgroundOperation } from '../../common/protocol/app/evidence.ts';
 import type { Fault, HistoryEvent, Invoke, Unrecorded } from '../../common/protocol/history.ts';
 import { withoutCredentials } from '../../common/redaction/http-credentials.ts';
 import { redact } from '../../common/redaction/process-secrets.ts';
-import { type ConnectionFields, ConnectionLog } from '../../common/run-model/connection-log.ts';
+import { ConnectionLog, type SentCommand } from '../../common/run-model/connection-log.ts';
 import { callSiteOf } from '../../common/verdicts/call-stack.ts';
 import { toHistoryValue } from '../../servers/instrumentation/recorded-values.ts';
 import type { DecodedReply } from '../../servers/instrumentation/wire/decoder.ts';
@@ -41,8 +41,9 @@ export class Trace {
   /** The transactions that have read or written a row. */
   readonly #productive = new Set<unknown>();
   readonly #connections = new ConnectionLog();
-  /** Each command's connection as the server's reply left it. A fault can delay or drop that reply. */
-  readonly #replied = new Map<Invoke, ConnectionFields>();
+  readonly #sent = new Map<Invoke, SentCommand>();
+  /** The transaction that each reply left open. A fault can delay or drop that reply. */
+  readonly #leftOpen = new Map<Invoke, Pick<Invoke, 'transaction'>>();
   /** The step of each fault event. A fault can precede the invocation of its command. */
   readonly #hits = new Map<Fault, Execution | undefined>();
 
@@ -182,7 +183,8 @@ export class Trace {
     const { connection, operation, key, args, origin } = step.command;
     const target = { process: connection.client.id, service: connection.server, parent: step.parent };
     step.invoke = this.#invoke({ ...target, operation, key, value: toHistoryValue(args), ...callSiteOf(origin) });
-    Object.assign(step.invoke, this.#connections.sent(connection.socket, step.invoke.op));
+    const sent = this.#connections.sent(connection.socket, { op: step.invoke.op, operation, value: args });
+    this.#sent.set(Object.assign(step.invoke, sent.fields), sent);
     for (const [fault, hit] of this.#hits) if (hit === step) fault.command = step.invoke.op;
     return step.invoke;
   }
@@ -194,8 +196,8 @@ export class Trace {
     const { statement, connection, transaction } = command;
     const { role, shape } = statement;
     const invoke = this.sent(step);
-    const sent = { ...invoke, value: command.args };
-    this.#replied.set(invoke, this.#connections.replied(connection.socket, sent, connection.transaction !== undefined));
+    const open = this.#sent.get(invoke)?.completed(reply.error ? 'fail' : 'ok', connection.transaction !== undefined);
+    this.#leftOpen.set(invoke, { transaction: open });
     step.reply = reply;
     step.transaction = transaction ?? connection.transaction;
     step.endsTransaction = transaction !== undefined && !connection.transaction;
@@ -351,7 +353,7 @@ export class Trace {
     const { stack: _stack, ...fields } = invoke;
     this.record({
       ...fields,
-      transaction: (this.#replied.get(invoke) ?? invoke).transaction,
+      ...this.#leftOpen.get(invoke),
       type,
       time: this.now(),
       value: value === undefined ? undefined : toHistoryValue(value),

@@ -43,10 +43,9 @@ export class LineValidator {
    * @returns false if the line was incomplete and was skipped
    * @throws HumanError 'damaged-history' if the line is invalid, or 'foreign-history' if the format is unsupported
    */
-  take(written: string, torn: boolean): boolean {
+  take(line: string, torn: boolean): boolean {
     this.#number++;
     if (this.#number > maxHistoryLines) throw tooManyLines(this.#file);
-    const line = unquoted(written);
     // Ignore blank lines, which an editor may have added.
     if (line.trim() === '') return true;
     const { value, flaw: broken } = parseJson(line, text('unexpected end of line', '该行到此中断'));
@@ -143,10 +142,4 @@ export class LineValidator {
   #damaged(offset: number, expected: Text): DamagedHistory {
     return new DamagedHistory(this.#file, this.#number, offset + 1, expected);
   }
-}
-
-/** Undoes spreadsheet quoting, which wraps a line in quotes if it contains commas and doubles the quotes inside it. */
-function unquoted(line: string): string {
-  const [, cell] = /^"(\{"".*)"\s*$/.exec(line) ?? [];
-  return cell?.replaceAll('""', '"') ?? line;
 }

@@ -9,6 +9,7 @@ import { DamagedHistory } from './damaged-history.ts';
 import { streamHistoryOrPage } from './detect-format.ts';
 import { type DataElement, dataElement, isInspectionPage } from './html-embedding.ts';
 import { LineValidator } from './line-validator.ts';
+import { migrate } from './migration/migrate.ts';
 
 /** The result of reading or parsing a history. */
 export interface ReadHistory {
@@ -148,7 +149,7 @@ class Reader {
     }
     // Events are recorded in arrival order, so those from different processes can be a few ms out of order.
     const sorted = events.toSorted((a, b) => a.time - b.time || a.index - b.index);
-    return { history: { header, events: sorted }, truncated };
+    return { history: migrate({ header, events: sorted }), truncated };
   }
 
   /** @param torn whether the last character may be incomplete */

@@ -136,6 +136,7 @@ const failure = { error: v.string(), stack: v.string(), line: v.optional(sourceL
 
 const heldCommand = v.object({
   command: v.object({ operation: v.string(), service: v.string(), args: v.unknown() }),
+  op: passed.entries.parent,
   line: v.optional(sourceLine),
   parent: passed.entries.parent,
   /** Whether it shares an ordered connection with the operation's other commands to that server. */
@@ -174,7 +175,7 @@ export const fromClient = v.variant('type', [
   /** Acknowledges `arm`. */
   v.object({ type: v.literal('armed'), ...sender, id: v.number() }),
   /** The client is waiting at a crash point. */
-  v.object({ type: v.literal('crash-point'), ...sender, id: v.number(), at: passed }),
+  v.object({ type: v.literal('crash-point'), ...sender, id: v.number(), at: passed, command: completionFields.op }),
   /** In step mode, a command is ready to be sent. The message is repeated if the command is abandoned. */
   v.object({ type: v.literal('held'), ...sender, held: heldCommand }),
   v.object({ type: v.literal('thawed') }),

@@ -102,8 +102,8 @@ const operationFields = {
   /** The connection that carried a command, identified by the `op` of its first command. */
   connection: v.optional(index),
   /**
-   * The SQL transaction that the server last reported as open on `connection`, identified by the `op` of its first
-   * command. It is therefore present in the completion of `BEGIN` and in the invocation of `COMMIT`.
+   * The SQL transaction that a command is sent in or, in a completion, that the server reported as open after it. It is
+   * identified by the `op` of its first command.
    */
   transaction: v.optional(index),
   /** The key that the operation acts on. Always present for `acquire` and `release`. */

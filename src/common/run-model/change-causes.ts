@@ -17,8 +17,6 @@ interface Group {
   readonly states: [ServerState, ...ServerState[]];
   changes: Change[];
   cause?: Cause | undefined;
-  /** The earlier group from which this one took its COMMIT, and that group's original cause. */
-  displaced?: readonly [Group, Cause] | undefined;
 }
 
 export class ChangeCauses {
@@ -26,6 +24,7 @@ export class ChangeCauses {
   readonly #rows = new RowCommits();
   readonly #keys: KeyWrites;
   readonly #newCommands: RunOperation[] = [];
+  readonly #newCompletions: RunOperation[] = [];
   readonly #newStates: ServerState[] = [];
   readonly #states = new Map<string, ServerState[]>();
   /** The keys for which a database's journal reports changes. */
@@ -47,6 +46,7 @@ export class ChangeCauses {
   }
 
   completed(command: RunOperation): void {
+    this.#newCompletions.push(command);
     this.#invalidate(command.from);
   }
 
@@ -99,11 +99,7 @@ export class ChangeCauses {
     for (const state of this.#newStates.splice(0)) this.#addState(state);
     const stale = this.#groups.slice(lastIndex(this.#groups, this.#staleFrom - 1, timeOf) + 1);
     this.#staleFrom = Infinity;
-    for (const group of stale.toReversed()) {
-      this.#assign(group, undefined);
-      if (group.displaced) this.#assign(...group.displaced);
-      group.displaced = undefined;
-    }
+    for (const group of stale) this.#assign(group, undefined);
     for (const group of stale) this.#match(group);
   }
 
@@ -112,6 +108,7 @@ export class ChangeCauses {
       this.#rows.add(command);
       this.#keys.add(command);
     }
+    for (const command of this.#newCompletions.splice(0)) this.#rows.transactions.completed(command);
   }
 
   #addState(state: ServerState): void {
@@ -133,23 +130,10 @@ export class ChangeCauses {
     const lastSeen = states[lastIndex(states, group.time - 1, timeOf)]?.time ?? Infinity;
     const cause = first && (this.#rows.find(first, known, group.states) ?? this.#keys.find(first, known, lastSeen));
     if (!cause) return;
-    // One COMMIT cannot commit two transactions, so the earlier write must have run on another connection.
     const earlier = this.#groupsByCommand.get(cause.command.op)?.findLast((one) => one.cause?.write);
-    const outside = earlier?.cause?.write;
-    const isSingleCommit = cause.write && first.state.transaction && this.transactions.of(cause.command)?.begun === 1;
+    const isCommit = cause.write && first.state.transaction && this.transactions.of(cause.command);
     // A guess does not outweigh a reliable match. The change may come from background work, which is not recorded.
-    if (isSingleCommit && earlier?.cause?.isReliable && !cause.isReliable) return;
-    if (
-      earlier?.cause &&
-      outside &&
-      outside !== cause.write &&
-      isSingleCommit &&
-      this.changesBy(outside).length === 0
-    ) {
-      group.displaced = [earlier, earlier.cause];
-      this.#assign(earlier, { ...earlier.cause, command: outside });
-    }
-    this.#assign(group, cause);
+    if (!isCommit || !earlier?.cause?.isReliable || cause.isReliable) this.#assign(group, cause);
   }
 
   #assign(group: Group, cause: Cause | undefined): void {

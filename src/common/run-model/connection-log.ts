@@ -1,40 +1,50 @@
 /** Gives connections and SQL transactions their IDs in a history. Each ID is the `op` of the first command. */
 import type { Completion, Invoke } from '../protocol/history.ts';
-import { analyzeCommand, dialectOf } from '../sql/analyze.ts';
+import { analyzeCommand, dialectOf, isStatement, type Statement } from '../sql/analyze.ts';
 import { endsTransaction } from '../sql/predicates.ts';
 
-export type ConnectionFields = Pick<Invoke | Completion, 'connection' | 'transaction'>;
+type Command = Pick<Invoke, 'op' | 'operation' | 'value'>;
+
+export interface SentCommand {
+  readonly fields: Pick<Invoke, 'connection' | 'transaction'>;
+  /**
+   * Returns the transaction that is open after the command.
+   * @param isOpen the status that the server reported, if it did
+   */
+  completed(outcome: Completion['type'], isOpen?: boolean): number | undefined;
+}
+
+interface ConnectionState {
+  readonly id: number;
+  latest?: number;
+  open?: number | undefined;
+}
 
 export class ConnectionLog {
-  readonly #connections = new WeakMap<object, ConnectionFields>();
+  readonly #connections = new WeakMap<object, ConnectionState>();
 
-  /** Returns the fields of a command's invocation. */
-  sent(connection: object, op: number): ConnectionFields {
-    const fields = this.#connections.get(connection) ?? { connection: op };
-    this.#connections.set(connection, fields);
-    return fields;
-  }
-
-  /**
-   * Returns the fields of a command's completion.
-   * @param isOpen whether the server reported an open transaction, or undefined if it reported nothing
-   */
-  replied(connection: object, command: SentCommand, isOpen: boolean | undefined): ConnectionFields {
-    const before = this.sent(connection, command.op);
-    if (isOpen === undefined) return before;
-    const { transaction = command.op, ...after } = before;
-    const fields = isOpen ? { ...after, transaction: startsAnother(command) ? command.op : transaction } : after;
-    this.#connections.set(connection, fields);
-    return fields;
+  /** A command can be sent before the previous one has its reply, so its text stands in for the status until then. */
+  sent(connection: object, command: Command): SentCommand {
+    const { op, operation } = command;
+    const state = this.#connections.get(connection) ?? { id: op };
+    this.#connections.set(connection, state);
+    const statements = isStatement(operation) ? analyzeCommand(command).statements : [];
+    const boundary = statements.findLast((one) => begins(one) || endsTransaction(one));
+    // MySQL commits at BEGIN.
+    const restarts = boundary?.verb === 'BEGIN' && dialectOf(operation) === 'mariadb';
+    const transaction = (restarts ? undefined : state.open) ?? (statements.some(begins) ? op : undefined);
+    const next = statements.some(endsTransaction) ? op : (transaction ?? op);
+    const expectsOpen = boundary ? begins(boundary) : transaction !== undefined;
+    Object.assign(state, { latest: op, open: expectsOpen ? next : undefined });
+    return {
+      fields: { connection: state.id, transaction },
+      completed(outcome, isOpen = expectsOpen && !(outcome === 'fail' && transaction === op)) {
+        const open = isOpen ? next : undefined;
+        if (state.latest === op) state.open = open;
+        return open;
+      },
+    };
   }
 }
 
-type SentCommand = Pick<Invoke, 'op' | 'operation' | 'value'>;
-
-/** A command can end one transaction and begin the next, as COMMIT AND CHAIN does, and as BEGIN does in MySQL. */
-function startsAnother(command: SentCommand): boolean {
-  const commitsAtBegin = dialectOf(command.operation) === 'mariadb';
-  return analyzeCommand(command).statements.some(
-    (statement) => endsTransaction(statement) || (commitsAtBegin && statement.verb === 'BEGIN'),
-  );
-}
+const begins = ({ step }: Statement): boolean => step === 'begin';

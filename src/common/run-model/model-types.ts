@@ -36,7 +36,7 @@ export interface RunOperation extends Operation {
 }
 
 /** The period during which a fault was active. */
-export interface FaultInterval extends Pick<Fault, 'id' | 'target' | 'by' | 'at' | 'error' | 'length'> {
+export interface FaultInterval extends Pick<Fault, 'id' | 'target' | 'by' | 'at' | 'command' | 'error' | 'length'> {
   readonly kind: Fault['fault'];
   readonly begin: Fault;
   end: Fault | undefined;

@@ -36,7 +36,7 @@ export class RowCommits {
   add(command: RunOperation): void {
     const sql = sqlOf(command);
     if (!sql) return;
-    this.transactions.add(command, sql);
+    this.transactions.sent(command);
     if (sql.isTwoPhase) insertInto(this.#steps, `prepared/${gidOf(command)}`, command, startTime);
     if (sql.writes.length > 0 || sql.steps.every((step) => step === undefined))
       insertInto(this.#statements, command.process, command, startTime);
@@ -88,8 +88,7 @@ export class RowCommits {
       known(command).some((other) => (other.state.by && state.transaction !== undefined) || other.state.key === key);
     const commitOf = (statement: RunOperation): RunOperation | undefined => {
       const transaction = this.transactions.of(statement);
-      // Among concurrent transactions, a lone change cannot be told from a statement that committed by itself.
-      if (!transaction || (group.length === 1 && transaction.begun > 1)) return statement;
+      if (!transaction) return statement;
       const commits = commitsOf(transaction).filter(({ from }) => from >= statement.from && from <= time);
       return commits.find((commit) => commit.outcome === 'ok' && !isTaken(commit)) ?? commits.at(-1);
     };
@@ -122,14 +121,7 @@ export class RowCommits {
     if (!write) return undefined;
     const commit = commitOf(write);
     const isRecent = since - confirmedAt(state.since === undefined ? commit : write) <= maxJournalSkew;
-    const { begun = 1, prepare, endings = [] } = this.transactions.of(write) ?? {};
-    // A write that is visible while its transaction is still open must have run on another connection.
-    const isOutside = !prepare && endings.every(({ command }) => command.from > time);
-    return {
-      command: commit ?? write,
-      write,
-      isReliable: (!!commit || isOutside) && isRecent && begun === 1 && writesTable(write),
-    };
+    return { command: commit ?? write, write, isReliable: !!commit && isRecent && writesTable(write) };
   }
 }
 

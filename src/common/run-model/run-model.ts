@@ -132,6 +132,17 @@ export class RunModel {
     return this.#causes(statement.invoke.service).transactions.of(statement);
   }
 
+  /** Returns a transaction that a statement's operation had open on another connection to the same database. */
+  transactionBeside({ invoke: { parent, service, connection, time } }: Operation): Transaction | undefined {
+    const earlier = this.childrenOf(parent).filter((one) => one.service === service && one.from < time);
+    const latest = new Map(earlier.map((one) => [one.invoke.connection, one]));
+    latest.delete(connection);
+    const open = [...latest.values()].findLast(
+      ({ invoke, completion }) => completion?.type !== 'info' && (completion ?? invoke).transaction !== undefined,
+    );
+    return open && this.transactionOf(open);
+  }
+
   /** Returns the first COMMIT sent for a statement, whatever its outcome, or the statement itself in autocommit mode. */
   commitOf(statement: Operation): RunOperation | undefined {
     const { op, time } = statement.invoke;
@@ -171,8 +182,7 @@ export class RunModel {
   }
 
   #causesOf({ invoke }: Operation): ChangeCauses {
-    // Older histories name a command's server only in its operation, such as 'redis.set'.
-    const { time, operation, service = /^\w+(?=\.)/.exec(operation)?.[0] } = invoke;
+    const { time, service } = invoke;
     // After a failover, the commands that are addressed to the primary reach the promoted replica.
     const promotion = latestAt(this.faultsOf('promote'), time);
     return this.#causes(promotion && time < promotion.to && this.#replicated.has(service) ? promotion.target : service);
@@ -222,13 +232,13 @@ export class RunModel {
   }
 
   #fault(event: Fault): void {
-    const { id, fault: kind, target, by, at, error, length, time } = event;
+    const { id, fault: kind, target, by, at, command, error, length, time } = event;
     const key = `${id} ${target}`;
     const active = this.#activeFaults.get(key);
     if (active) Object.assign(active, { end: event, to: Math.min(active.to, time), length });
     this.#activeFaults.delete(key);
     if (event.phase === 'end') return;
-    const fault = { begin: event, end: undefined, id, kind, target, by, at, error, from: time, to: Infinity };
+    const fault = { begin: event, end: undefined, id, kind, target, by, at, command, error, from: time, to: Infinity };
     this.faults.push(fault);
     appendTo(this.#faultsByKind, kind, fault);
     this.#activeFaults.set(key, fault);

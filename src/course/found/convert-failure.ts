@@ -14,7 +14,7 @@ import { namesOf } from '../../engine/processes/process-spec.ts';
 import { shrink } from '../../engine/search/shrink.ts';
 import type { Batch, Reached } from '../../engine/step/stepped-run.ts';
 import type { Challenge } from '../challenge.ts';
-import { withSubjects } from '../check-stored-run.ts';
+import { checkResultOf } from '../check-stored-run.ts';
 import type { Lab } from '../lab.ts';
 import { type RequestGroup, requestGroups, requestsOf, rootOf, traceOf } from './failure-trace.ts';
 import { followTrace } from './follow-trace.ts';
@@ -43,7 +43,7 @@ export async function convertFailure(
 ): Promise<{ readonly challenge: Challenge; readonly reached: Reached }> {
   const { history } = await readHistory(file);
   const run = runModelOf(history.events.toSorted((a, b) => a.time - b.time));
-  const verdict = withSubjects(lab, history.header.scene, run.received, expressibleViolation(lab, history, run));
+  const verdict = expressibleViolation(lab, history, run);
   const reproduces = ({ verdict: result, skipped }: Reached): boolean =>
     result?.outcome === 'violated' && result.name === verdict.name && skipped.length === 0;
   const successes: FoundFailure[] = [];
@@ -67,7 +67,8 @@ export async function convertFailure(
   }
 
   const all = requestGroups(run);
-  const blamed = all.filter((group) => isBlamed(run, group, verdict));
+  const { ids, keys } = checkResultOf(lab, history.header.scene, run.received) ?? verdict;
+  const blamed = all.filter((group) => isBlamed(run, group, { ...verdict, ids, keys }));
   const starts = [...(blamed.length > 0 && blamed.length < all.length ? [blamed] : []), all, all];
   for (const [i, groups] of starts.entries()) {
     const byReply = i === starts.length - 1;

@@ -55,9 +55,7 @@ export function requestsOf(groups: readonly RequestGroup[]): FoundRequest[] {
 
 /** Returns the request that an operation serves. */
 export function rootOf(run: RunModel, operation: RunOperation): RunOperation {
-  let root = operation;
-  for (let steps = run.operations.size; steps > 0 && run.parentOf(root); steps--) root = run.parentOf(root) ?? root;
-  return root;
+  return run.operations.get(operation.invoke.request ?? -1) ?? operation;
 }
 
 /** @param byReply Whether to order commands by their replies. A server may run overlapping commands in either order. */

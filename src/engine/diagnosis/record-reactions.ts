@@ -9,9 +9,10 @@ import { type Command, isChange, isSameData, isSameRequest, parametersOf, transa
 
 const isGuard = (command: Command): boolean => isChange(command) && command.sql.onConflict !== undefined;
 
-/** Returns the last guard before a write, in the same transaction. */
+/** Returns the last guard before a write, in the same transaction or in the one that the write bypassed. */
 function guardOf(run: RunModel, write: Command): Command | undefined {
-  const sent = write.task.commands.filter((one) => run.transactionOf(one) === run.transactionOf(write));
+  const transaction = run.transactionOf(write) ?? run.transactionBeside(write);
+  const sent = write.task.commands.filter((one) => one === write || run.transactionOf(one) === transaction);
   return sent.slice(0, sent.indexOf(write) + 1).findLast(isGuard);
 }
 
@@ -84,7 +85,7 @@ export function passedGuardReaction(evidence: Evidence): Reaction | undefined {
   const isSame = isSameRequest(guard, second);
   if (
     isSame &&
-    !transactionAround(run, first).some(({ sql }) => sql.step === 'commit') &&
+    !transactionAround(run, guard).some(({ sql }) => sql.step === 'commit') &&
     first.task.completion?.type === 'info' &&
     isMentioned(evidence, first.task)
   ) {

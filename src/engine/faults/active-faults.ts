@@ -10,7 +10,7 @@ import type { Link } from '../../servers/network/link.ts';
 import type { Recorder } from '../recording/recorder.ts';
 import { type Effect, effectOf, type FaultTargets } from './effects.ts';
 
-interface Active extends Pick<Fault, 'fault' | 'target' | 'id' | 'by' | 'at' | 'error'> {
+interface Active extends Pick<Fault, 'fault' | 'target' | 'id' | 'by' | 'at' | 'command' | 'error'> {
   readonly effect: Effect;
 }
 
@@ -41,11 +41,11 @@ export class ActiveFaults {
    * keep running briefly, and a fault injected during that time would never be healed.
    * @throws HumanError 'no-such-fault' if the target does not support the fault.
    */
-  async begin(fault: FaultKind, target: string, by: Fault['by']): Promise<void> {
+  async begin(fault: FaultKind, target: string, by: Fault['by'], command = this.#waitingAt(target)): Promise<void> {
     if (this.#over || this.isActive(fault, target)) return;
     const [resolved, effect] = effectOf(fault, target, this.#targets);
     if (!effect) throw noSuchFault(fault, target);
-    const active = { fault, target, by, id: this.#ids++, effect };
+    const active = { fault, target, by, command, id: this.#ids++, effect };
     // Decide up front which faults to end. A fault that is injected during a restart takes effect once the restart
     // finishes, so that fault must stay active.
     const over = [...this.#active].filter((other) => other.target === target && effect.ends?.includes(other.fault));
@@ -62,11 +62,8 @@ export class ActiveFaults {
    * Records a fault that is already in effect, such as a client waiting at a crash point.
    * @returns A function that heals the fault. The fault is also healed when the scene ends.
    */
-  recordInjected(
-    { fault, target, by, at }: Pick<Fault, 'fault' | 'target' | 'by' | 'at'>,
-    heal: () => void,
-  ): () => void {
-    const active: Active = { fault, target, by, at, id: this.#ids++, effect: { inject: () => {}, heal } };
+  recordInjected(details: Pick<Fault, 'fault' | 'target' | 'by' | 'at' | 'command'>, heal: () => void): () => void {
+    const active: Active = { ...details, id: this.#ids++, effect: { inject: () => {}, heal } };
     this.#active.add(active);
     this.#record(active, 'begin');
     return () => {
@@ -85,7 +82,8 @@ export class ActiveFaults {
     if (this.#over || this.isActive('reject', target)) return;
     if (!(interceptor instanceof ErrorInjector) || !interceptor.canInject(rejection)) return;
     const effect = { inject: () => {}, heal: () => interceptor.stop() };
-    const active: Active = { fault: 'reject', target, by: 'scene', error: rejection.error, id: this.#ids++, effect };
+    const [{ error }, command] = [rejection, this.#waitingAt(target)];
+    const active: Active = { fault: 'reject', target, by: 'scene', command, error, id: this.#ids++, effect };
     this.#active.add(active);
     interceptor.start(rejection, () => this.#end(active));
     this.#record(active, 'begin');
@@ -127,6 +125,13 @@ export class ActiveFaults {
     return [...this.#active].find((active) => active.fault === fault && active.target === target);
   }
 
+  /** Returns the command that waits at a crash point of a process, or that waits there to be sent over a link. */
+  #waitingAt(name: string): number | undefined {
+    return [...this.#active].findLast(
+      ({ target, at }) => at && (target === name || (at.side === 'before' && `${target}>${at.service}` === name)),
+    )?.command;
+  }
+
   async #heal(active: Active): Promise<void> {
     if (!active.effect.heal) return;
     await this.#recorder.suspendTimeouts(active.effect.heal());
@@ -137,8 +142,12 @@ export class ActiveFaults {
     if (this.#active.delete(active)) this.#record(active, 'end');
   }
 
-  #record({ fault, target, id, by, at, error }: Active, phase: Fault['phase']): void {
-    const where = { ...(at && { at }), ...(error && { error }) };
+  #record({ fault, target, id, by, at, command, error }: Active, phase: Fault['phase']): void {
+    const where = {
+      ...(at && { at }),
+      ...(error && { error }),
+      ...(phase === 'begin' && command !== undefined && { command }),
+    };
     this.#recorder.record({ type: 'fault', time: this.#recorder.now(), fault, phase, target, id, by, ...where });
   }
 }

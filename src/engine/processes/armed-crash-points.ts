@@ -1,12 +1,14 @@
 /** Tracks crash points that have been armed but not yet reached. */
 import type { Boundary, FromClient } from '../../common/protocol/client-messages.ts';
-import type { CommandBoundary } from '../../common/protocol/history.ts';
+import type { Fault } from '../../common/protocol/history.ts';
 import type { ClientProcess } from './client-process.ts';
+
+type Hit = Pick<Fault, 'at' | 'command'>;
 
 interface ArmedPoint {
   readonly name: string;
   armed(): void;
-  onHit(at: CommandBoundary): void;
+  onHit(hit: Hit): void;
 }
 
 export class ArmedCrashPoints {
@@ -23,12 +25,12 @@ export class ArmedCrashPoints {
     client: ClientProcess,
     name: string,
     boundary: Boundary,
-    onHit: (at: CommandBoundary, go: () => void) => void,
+    onHit: (hit: Hit, go: () => void) => void,
   ): Promise<() => void> {
     const id = this.#last++;
     const { promise: armed, resolve } = Promise.withResolvers<void>();
     const go = (): void => client.send({ type: 'go', name, id });
-    this.#armed.set(id, { name, armed: resolve, onHit: (at) => onHit(at, go) });
+    this.#armed.set(id, { name, armed: resolve, onHit: (hit) => onHit(hit, go) });
     client.send({ type: 'arm', name, id, boundary });
     await Promise.race([armed, client.gone]);
     return () => {
@@ -45,6 +47,6 @@ export class ArmedCrashPoints {
     if (point?.name !== name) return;
     if (message.type === 'armed') return point.armed();
     this.#armed.delete(message.id);
-    point.onHit(message.at);
+    point.onHit({ at: message.at, command: message.command });
   }
 }

@@ -280,6 +280,7 @@ export class ClientGroup {
         break;
       case 'armed':
       case 'crash-point':
+        if (message.type === 'crash-point') this.#operations.reserve(name, message.command);
         this.#points.receive(name, message);
         break;
       case 'held':

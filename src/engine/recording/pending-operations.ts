@@ -1,5 +1,6 @@
 /** Tracks operations and commands until they complete, and validates client reports before recording them. */
 import type { FromClient } from '../../common/protocol/client-messages.ts';
+import type { Invoke } from '../../common/protocol/history.ts';
 import type { Recorder } from './recorder.ts';
 import type { ValueOwners } from './value-owners.ts';
 
@@ -10,14 +11,7 @@ interface Invocation {
   readonly value?: unknown;
 }
 
-interface Open {
-  readonly operation: string;
-  readonly process: string;
-  readonly time: number;
-  readonly key?: string | undefined;
-  readonly parent?: number | undefined;
-  readonly value?: unknown;
-}
+type Open = Omit<Invoke, 'type' | 'index'>;
 
 export class PendingOperations {
   readonly #names: readonly string[];
@@ -77,13 +71,18 @@ export class PendingOperations {
     // A client cannot report events for another client or with a future timestamp.
     const event = { ...reported, process: name, time: Math.min(reported.time, recorder.now()) };
     if (event.type === 'invoke') {
-      this.#nextCommand.set(name, (event.op % 1_000_000) + 1);
+      this.reserve(name, event.op);
       this.#open.set(event.op, event);
       this.#owners.note(name, event.value);
     } else if (event.type !== 'watch' && !this.#open.delete(event.op)) {
       return;
     }
     recorder.record(event);
+  }
+
+  /** Keeps a restarted client from using a command's number again. A fault can name a command that is never sent. */
+  reserve(name: string, op: number): void {
+    this.#nextCommand.set(name, Math.max(this.nextCommand(name), (op % 1_000_000) + 1));
   }
 
   /** Returns the next command number for a client, so that numbering can continue after a restart. */
@@ -93,10 +92,11 @@ export class PendingOperations {
 
   /** Records an unknown outcome for every operation and command that was pending when the client exited. */
   died(name: string): void {
-    for (const [op, { operation, process, key, parent }] of this.#open) {
+    for (const [op, { operation, process, key, parent, request, connection, transaction }] of this.#open) {
       if (process !== name) continue;
       this.#open.delete(op);
-      this.#record((time) => ({ type: 'info', time, op, operation, process, key, parent, error: `${name} ended` }));
+      const fields = { op, operation, process, key, parent, request, connection, transaction };
+      this.#record((time) => ({ type: 'info', time, ...fields, error: `${name} ended` }));
     }
   }
 

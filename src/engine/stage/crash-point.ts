@@ -37,8 +37,8 @@ export class CrashPoint {
   ): Promise<CrashPoint> {
     const point = new CrashPoint();
     if (!faults) return point;
-    point.#disarm = await group.crashPoint(process, { nth: 1, ...where }, (at, go) => {
-      point.#resume = faults.recordInjected({ fault: 'stop', target: process, by: 'scene', at }, go);
+    point.#disarm = await group.crashPoint(process, { nth: 1, ...where }, (hit, go) => {
+      point.#resume = faults.recordInjected({ fault: 'stop', target: process, by: 'scene', ...hit }, go);
       point.#onHit();
     });
     return point;

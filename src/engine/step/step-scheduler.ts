@@ -203,7 +203,7 @@ export class StepScheduler {
     const details = { command, line };
     const send = (): void => this.#send(this.#pipelineOf(held));
     const failing = (fault: 'hold' | 'cut', direction: 'replies' | 'requests') => async (): Promise<void> => {
-      await this.#stage.fault(fault, link);
+      await this.#parts.faults.begin(fault, link, 'scene', held.op);
       send();
       const isStopped = (): boolean => this.#parts.faults.link(link).waiting(direction) > 0;
       await this.#settler.settle((leaf) => `${leaf.process}>${leaf.service}` === link && isStopped());

@@ -15,6 +15,7 @@ interface Armed {
 
 /** A command that is about to be sent or has just completed. */
 export interface CommandAtBoundary extends CommandBoundary {
+  readonly op: number;
   /** The command's full arguments. */
   readonly args: unknown;
   /** Name of the operation that issues the command. */
@@ -23,7 +24,7 @@ export interface CommandAtBoundary extends CommandBoundary {
 }
 
 export class CrashPoints {
-  readonly #reached: (id: number, at: CommandBoundary) => void;
+  readonly #reached: (id: number, at: CommandBoundary, op: number) => void;
   readonly #armed = new Map<number, Armed>();
   readonly #paused = new Map<number, () => void>();
   /** Promises that resolve when the last queued command may proceed, keyed by operation and server. */
@@ -33,7 +34,7 @@ export class CrashPoints {
   #lastHeld = 0;
 
   /** @param reached notifies the lab that a command has paused at a crash point */
-  constructor(reached: (id: number, at: CommandBoundary) => void) {
+  constructor(reached: (id: number, at: CommandBoundary, op: number) => void) {
     this.#reached = reached;
   }
 
@@ -92,7 +93,7 @@ export class CrashPoints {
     this.#armed.delete(point);
     this.#paused.set(point, resolve);
     const { side, operation, service, words, parent } = command;
-    this.#reached(point, { side, operation, service, words, parent });
+    this.#reached(point, { side, operation, service, words, parent }, command.op);
     return promise;
   }
 }

@@ -4,6 +4,7 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { clientFrames, clientSourceLine } from '../../common/platform/node/stack-trace.ts';
 import type { FromClient } from '../../common/protocol/client-messages.ts';
 import type { Completion, SourceLine, StackFrame } from '../../common/protocol/history.ts';
+import { ConnectionLog } from '../../common/run-model/connection-log.ts';
 import { recordedError } from '../../common/servers/server-errors.ts';
 import { CrashPoints, commandText } from './crash-points.ts';
 import { describeThrown, isRefusal, toHistoryValue } from './recorded-values.ts';
@@ -49,6 +50,10 @@ export interface Command<T> {
    * command from the same operation.
    */
   readonly inOrder?: boolean;
+  /** The connection that carries the command, if it outlives the command. */
+  readonly connection?: object;
+  /** Returns the transaction status that the server reported with its response, if any. */
+  isInTransaction?(hasFailed: boolean): boolean | undefined;
   /** Resolves when a program closes the command's connection. */
   readonly closed?: Promise<unknown>;
   /** Converts the response to the value recorded in the history. Defaults to {@link toHistoryValue}. */
@@ -65,8 +70,16 @@ export interface Command<T> {
 interface Current {
   readonly op: number;
   readonly operation: string;
+  /** The top-level operation that it serves, if it is not one itself. */
+  readonly request?: number;
   /** The line of the operation's latest command that had one. */
   lastLine?: SourceLine;
+}
+
+/** The IDs of a recorded command. */
+export interface CommandIds {
+  readonly op: number;
+  readonly request: number;
 }
 
 /** An error that a program reported. It has no stack trace of the program, so it is located by the last command. */
@@ -82,6 +95,7 @@ export class Tracer {
   readonly #offset: number;
   readonly #send: (message: FromClient) => void;
   readonly #current = new AsyncLocalStorage<Current>();
+  readonly #connections = new ConnectionLog();
   /** This client's crash points. */
   readonly points: CrashPoints;
   /** Called with every connection attempt and command, including those that are not recorded. */
@@ -108,7 +122,9 @@ export class Tracer {
     this.#send = (message) => {
       if (!this.#isOver) send(message);
     };
-    this.points = new CrashPoints((id, at) => this.#send({ type: 'crash-point', client: this.name, id, at }));
+    this.points = new CrashPoints((id, at, command) =>
+      this.#send({ type: 'crash-point', client: this.name, id, at, command }),
+    );
   }
 
   /** Starts the run. Timestamps are relative to `epoch`. */
@@ -185,22 +201,22 @@ export class Tracer {
 
   /**
    * Runs an operation requested by another process and returns the response.
-   * @param parent number of the calling command; if undefined, nothing is recorded
+   * @param call the calling command; if undefined, nothing is recorded
    * @throws any error that `act` throws.
    */
   async served(
     {
       operation,
-      request,
-      parent,
-    }: { readonly operation: string; readonly request: unknown; readonly parent: number | undefined },
+      payload,
+      call,
+    }: { readonly operation: string; readonly payload: unknown; readonly call: CommandIds | undefined },
     act: () => Promise<Outcome>,
   ): Promise<unknown> {
-    if (parent === undefined) return (await this.#current.exit(act)).value;
+    if (!call) return (await this.#current.exit(act)).value;
     const op = this.#offset + this.#commands++;
-    const fields = { process: this.name, operation, op, parent };
-    this.#emit({ type: 'invoke', time: this.now(), ...fields, value: toHistoryValue(request) });
-    const current = { op, operation };
+    const fields = { process: this.name, operation, op, parent: call.op, request: call.request };
+    this.#emit({ type: 'invoke', time: this.now(), ...fields, value: toHistoryValue(payload) });
+    const current = { op, operation, request: call.request };
     try {
       const { value } = await this.#current.run(current, act);
       this.#emit({ type: 'ok', time: this.now(), ...fields, value: toHistoryValue(value) });
@@ -215,20 +231,21 @@ export class Tracer {
    * Records a command and its response, pausing before or after the command if a crash point matches. Commands outside
    * an operation, such as a library's handshake, are not recorded.
    */
-  command<T>(command: Command<T>, write: (onWatch: WatchListener, op?: number) => Promise<T>): Promise<T> {
+  command<T>(command: Command<T>, write: (onWatch: WatchListener, ids?: CommandIds) => Promise<T>): Promise<T> {
     if (this.#isOver) return never();
-    const send: typeof write = (onWatch, op) => this.#watched(write(onWatch, op), command);
+    const send: typeof write = (onWatch, ids) => this.#watched(write(onWatch, ids), command);
     const current = this.#current.getStore();
     if (current === undefined) return send(() => {});
-    const { op: parent, operation: during } = current;
+    const { op: parent, operation: during, request = parent } = current;
+    const op = this.#offset + this.#commands++;
     const { operation, service, args } = command;
     const caller = command.line === undefined ? this.caller() : (command.line ?? undefined);
     const line = caller && { file: caller.file, line: caller.line };
     if (line) current.lastLine = line;
-    const issued = { ...command, line: caller, parent };
+    const issued = { ...command, line: caller, op, parent, request };
     if (this.isStepped) {
       const shown = { operation, service, args: toHistoryValue(args) };
-      const held = { command: shown, line, parent, inOrder: command.inOrder === true };
+      const held = { command: shown, op, line, parent, inOrder: command.inOrder === true };
       const turn = this.points.hold((id) => {
         const report = (abandoned: boolean): void =>
           this.#send({ type: 'held', client: this.name, held: { ...held, id, abandoned } });
@@ -238,7 +255,7 @@ export class Tracer {
       return turn.then(() => this.#sent(issued, send));
     }
     if (!this.points.isArmed) return this.#sent(issued, send);
-    const at = { operation, service, args, words: commandText(args).slice(0, 200), parent, during, line };
+    const at = { op, operation, service, args, words: commandText(args).slice(0, 200), parent, during, line };
     const before = this.points[command.inOrder ? 'inLine' : 'at']({ ...at, side: 'before' });
     const sent = before ? before.then(() => this.#sent(issued, send)) : this.#sent(issued, send);
     return sent.finally(() => this.points.at({ ...at, side: 'after' }));
@@ -251,21 +268,27 @@ export class Tracer {
       key,
       args,
       line,
+      op,
       parent,
+      request,
+      connection,
+      isInTransaction,
       recorded = toHistoryValue,
       session,
       refused = isRefusal,
-    }: Command<T> & { readonly parent: number },
-    send: (onWatch: WatchListener, op?: number) => Promise<T>,
+    }: Command<T> & CommandIds & { readonly parent: number },
+    send: (onWatch: WatchListener, ids?: CommandIds) => Promise<T>,
   ): Promise<T> {
-    const op = this.#offset + this.#commands++;
+    const onConnection = connection && this.#connections.sent(connection, { op, operation, value: args });
     const where = line ? { line: { file: line.file, line: line.line } } : {};
     const fields = {
       process: this.name,
       operation,
       op,
       parent,
+      request,
       service,
+      ...onConnection?.fields,
       ...(key === undefined ? {} : { key }),
       ...where,
     };
@@ -280,23 +303,14 @@ export class Tracer {
     const watched = { process: this.name, service, setBy: op, parent, ...where };
     const onWatch: WatchListener = (about, event) =>
       this.#emit({ type: 'watch', time: this.now(), ...watched, key: about, event });
-    const sent = send(onWatch, op);
+    const completion = (type: Completion['type']): Extract<Sent, Pick<Completion, 'type'>> => {
+      const transaction = onConnection?.completed(type, isInTransaction?.(type !== 'ok'));
+      return { type, time: this.now(), ...fields, transaction };
+    };
+    const sent = send(onWatch, { op, request });
     sent.then(
-      (reply) =>
-        this.#emit({
-          type: 'ok',
-          time: this.now(),
-          ...fields,
-          value: recorded(reply),
-          ...(session && { session: session() }),
-        }),
-      (error: Error) =>
-        this.#emit({
-          type: refused(error) ? 'fail' : 'info',
-          time: this.now(),
-          ...fields,
-          error: recordedError(error),
-        }),
+      (reply) => this.#emit({ ...completion('ok'), value: recorded(reply), ...(session && { session: session() }) }),
+      (error: Error) => this.#emit({ ...completion(refused(error) ? 'fail' : 'info'), error: recordedError(error) }),
     );
     return sent;
   }

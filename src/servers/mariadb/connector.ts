@@ -2,6 +2,7 @@
 import type { Connection, ResultSetHeader, RowDataPacket } from 'mysql2/promise';
 import type { Database } from '../../common/learner-api/api.ts';
 import type { ClientLink } from '../../common/protocol/client-messages.ts';
+import { analyze } from '../../common/sql/analyze.ts';
 import { realNow } from '../instrumentation/skipped-time.ts';
 import {
   connectDatabase,
@@ -15,8 +16,10 @@ import { clientTag, setClientName } from './client-name.ts';
 import { withSkippedTime } from './clock.ts';
 import { isMySql } from './connection.ts';
 import { statusFlags } from './connector/packets.ts';
+import { TransactionStatus } from './connector/transaction-status.ts';
 import { recoverAsHex, recoversAsSql, sqlXid } from './connector/xa-recover.ts';
 
+const statuses = new WeakMap<Connection, TransactionStatus>();
 const open = new WeakSet<Connection>();
 /** The clock offset of each connection to MySQL. See {@link withSkippedTime}. */
 const mySqlOffsets = new WeakMap<Connection, number>();
@@ -53,13 +56,28 @@ function runStatement<Row>(
   statement: string,
   values: readonly unknown[] = [],
 ): Promise<StatementResult<Row>> {
+  const status = statuses.get(client) ?? new TransactionStatus();
+  statuses.set(client, status);
   return tracer.command<StatementResult<Row>>(
-    { operation: 'mariadb.query', service, args: [statement, ...values], line, recorded: recordedRows },
+    {
+      operation: 'mariadb.query',
+      service,
+      args: [statement, ...values],
+      line,
+      recorded: recordedRows,
+      connection: client,
+      isInTransaction: () => status.isOpen,
+    },
     async () => {
       const convertsXids = isMySql(client) && recoversAsSql(statement);
       const tagged =
         clientTag(tracer.name) + (convertsXids ? recoverAsHex : withSkippedTime(statement, mySqlOffsets.get(client)));
-      const [response] = await client.query<RowDataPacket[] | ResultSetHeader>(tagged, [...values] as string[]);
+      const [response] = await client
+        .query<RowDataPacket[] | ResultSetHeader>(tagged, [...values] as string[])
+        .catch((error) => {
+          status.failed({ code: String(error.errno) });
+          throw error;
+        });
       if (Array.isArray(response)) {
         const rows = convertsXids ? response.map((row) => ({ ...row, data: sqlXid(Object.values(row)) })) : response;
         return { rows: rows as Row[], rowCount: rows.length, command: '' };
@@ -67,6 +85,7 @@ function runStatement<Row>(
       const { serverStatus = 0, affectedRows } = response as ResultSetHeader & { readonly serverStatus?: number };
       if (serverStatus & statusFlags.inTransaction) open.add(client);
       else open.delete(client);
+      status.completed(serverStatus, analyze(statement, 'mariadb').verb);
       return { rows: [], rowCount: affectedRows, command: '' };
     },
   );

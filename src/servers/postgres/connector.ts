@@ -58,7 +58,17 @@ function runStatement<Row>(
   values: readonly unknown[] = [],
 ): Promise<StatementResult<Row>> {
   return tracer.command<StatementResult<Row>>(
-    { operation: 'postgres.query', service, args: [statement, ...values], line, recorded: recordedRows, refused },
+    {
+      operation: 'postgres.query',
+      service,
+      args: [statement, ...values],
+      line,
+      recorded: recordedRows,
+      refused,
+      connection: client,
+      // `pg` reports an error before it has read the status that follows.
+      isInTransaction: (hasFailed) => (hasFailed ? undefined : driver.isInTransaction(client)),
+    },
     async () => {
       const response: QueryResult | QueryResult[] = await client.query(withSkippedTime(statement, client), [...values]);
       const results = [response].flat();

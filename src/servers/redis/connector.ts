@@ -53,6 +53,7 @@ class TracedRedis extends Redis {
       service: this.service,
       key,
       args: command.args,
+      connection: this.stream,
       inOrder: true,
       refused: (error: Error) => isRefusal(error) || !written,
     };

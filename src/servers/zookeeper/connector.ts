@@ -34,6 +34,7 @@ function traced(client: ZooKeeper, tracer: Tracer, service: string): ZooKeeper {
     tracer.command<T>(
       {
         operation: `zookeeper.${name}`,
+        connection: client,
         inOrder: true,
         service,
         key: String(args[0]),

@@ -42,6 +42,7 @@ export class ServiceTrace {
     if (reply.transaction)
       connection.transaction = reply.transaction === 'idle' ? undefined : (transaction ?? new Set());
     this.trace.replied(step, reply);
+    this.trace.completed(step, reply);
     return step;
   }
 }

@@ -1,4 +1,5 @@
 /** Builds histories in the format of Break My Service, for traffic that the sample services do not produce. */
+import { migrate } from '../../../src/common/history/migration/migrate.ts';
 import { appLabId } from '../../../src/common/protocol/app/evidence.ts';
 import type { History, HistoryEvent, Unrecorded, Verdict } from '../../../src/common/protocol/history.ts';
 import { text } from '../../../src/common/text/text.ts';
@@ -80,7 +81,7 @@ export class AppHistory {
       startedAt: '2026-11-22T10:00:00.000Z',
     } as const;
     const services = ['postgres', 'redis', 'zookeeper'].map((id) => ({ id, kind: id, version: '1' }));
-    return { header: { ...header, processes: ['A', 'B', 'worker'], services }, events: this.#events };
+    return migrate({ header: { ...header, processes: ['A', 'B', 'worker'], services }, events: this.#events });
   }
 
   #add(event: Untimed): void {

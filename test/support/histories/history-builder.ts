@@ -1,6 +1,7 @@
 /** Builds histories in the recorder's format without running a lab. Times are in milliseconds. */
 
 import type { FaultKind } from '../../../src/common/faults/faults.ts';
+import { migrate } from '../../../src/common/history/migration/migrate.ts';
 import type {
   Completion,
   History,
@@ -167,7 +168,10 @@ export class HistoryBuilder {
 
   history(): History {
     const sorted = this.#events.toSorted((a, b) => a.time - b.time);
-    return { header: this.header, events: sorted.map((event, index) => ({ ...event, index }) as HistoryEvent) };
+    return migrate({
+      header: this.header,
+      events: sorted.map((event, index) => ({ ...event, index }) as HistoryEvent),
+    });
   }
 
   #put(at: number, event: Unrecorded extends infer E ? (E extends Unrecorded ? Omit<E, 'time'> : never) : never): void {

@@ -3,6 +3,7 @@
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { brotliDecompressSync } from 'node:zlib';
+import { migrate } from '../../../src/common/history/migration/migrate.ts';
 import { labFixturesFolder } from '../../../src/common/platform/package-paths.ts';
 import type { History, HistoryEvent, RunHeader } from '../../../src/common/protocol/history.ts';
 
@@ -23,5 +24,5 @@ export function recorded(name: string): History {
     .trimEnd()
     .split('\n');
   const [header, ...events] = lines.map((line) => JSON.parse(line)) as [RunHeader, ...HistoryEvent[]];
-  return { header, events: events.sort((a, b) => a.time - b.time || a.index - b.index) };
+  return migrate({ header, events: events.sort((a, b) => a.time - b.time || a.index - b.index) });
 }

@@ -4,6 +4,7 @@ import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { brotliCompressSync, brotliDecompressSync } from 'node:zlib';
+import { migrate } from '../../../src/common/history/migration/migrate.ts';
 import { readHistory } from '../../../src/common/history/read.ts';
 import type { History } from '../../../src/common/protocol/history.ts';
 import { fixtureOptions, variable } from '../app/fixture-service.ts';
@@ -38,7 +39,9 @@ const cases = {
 const orderOf = (scenario: string): number[] => (scenario === 'pair' ? [1, 2] : [1]);
 
 export function recordedCalls(): Record<keyof typeof cases, History> {
-  return JSON.parse(brotliDecompressSync(readFileSync(file)).toString());
+  const runs = JSON.parse(brotliDecompressSync(readFileSync(file)).toString());
+  for (const name in runs) runs[name] = migrate(runs[name]);
+  return runs;
 }
 
 if (process.argv[1] === import.meta.filename) {

@@ -7,6 +7,7 @@ import { existsSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } 
 import { dirname, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { brotliCompress, brotliDecompressSync } from 'node:zlib';
+import { migrateEvents } from '../../../src/common/history/migration/migrate.ts';
 import { parseHistory } from '../../../src/common/history/read.ts';
 import { labFixturesFolder, labsFolder } from '../../../src/common/platform/package-paths.ts';
 import { isFixClient } from '../../../src/common/protocol/client-ids.ts';
@@ -83,9 +84,9 @@ function runOf(lab: Lab, code: Code, scene: Scene): Run {
   if (!existsSync(file)) return { code, scene, file, isCurrent: false };
   // Recordings are validated when they are saved.
   const [, ...lines] = brotliDecompressSync(readFileSync(file)).toString().trimEnd().split('\n');
-  const events = lines
-    .map((line) => JSON.parse(line) as HistoryEvent)
-    .sort((a, b) => a.time - b.time || a.index - b.index);
+  const events = migrateEvents(
+    lines.map((line) => JSON.parse(line) as HistoryEvent).sort((a, b) => a.time - b.time || a.index - b.index),
+  );
   const last = events.findLast((event) => event.type === 'verdict');
   // Do not check an aborted run, because its history is incomplete.
   const before = events.filter(({ type }) => type !== 'verdict');

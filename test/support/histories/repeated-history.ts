@@ -55,6 +55,9 @@ export function repeated(events: readonly HistoryEvent[], copies: number, newIds
       event.time += shift;
       if ('op' in event) event.op = renumber(event.op);
       if ('parent' in event && event.parent !== undefined) event.parent = renumber(event.parent);
+      for (const field of ['request', 'connection', 'transaction'] as const)
+        if ('op' in event && event[field] !== undefined) event[field] = renumber(event[field]);
+      if (event.type === 'fault' && event.command !== undefined) event.command = renumber(event.command);
       if ('lease' in event && event.lease) event.lease.from += shift;
       if (event.type === 'watch') event.setBy = renumber(event.setBy);
       if (event.type === 'fault') event.id = renumber(event.id);

@@ -3,6 +3,7 @@ import { globSync, readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { brotliDecompressSync } from 'node:zlib';
 import { root } from '../../../scripts/setup/project-paths.ts';
+import { migrateEvents } from '../../../src/common/history/migration/migrate.ts';
 import { searchSceneId } from '../../../src/common/protocol/search-scenes.ts';
 import { checkResultOf } from '../../../src/course/check-stored-run.ts';
 import type { Lab } from '../../../src/course/lab.ts';
@@ -27,13 +28,19 @@ const files = new Map(
 
 export const failureNames: readonly string[] = [...files.keys()].sort();
 
+const migrated = (run: ObservedRun): ObservedRun => ({
+  ...run,
+  events: migrateEvents(run.events.toSorted((a, b) => a.time - b.time)),
+});
+
 /** Checks and explains the run again, because its stored verdict has outdated wording and no subjects. */
 export function recordedFailure(name: string): RecordedFailure {
   const file = files.get(name) ?? name;
-  const stored: RecordedFailure = JSON.parse(brotliDecompressSync(readFileSync(join(failuresFolder, file))).toString());
+  const old: RecordedFailure = JSON.parse(brotliDecompressSync(readFileSync(join(failuresFolder, file))).toString());
+  const stored = { ...old, failing: migrated(old.failing), passing: old.passing.map(migrated) };
   const lab = labs.find(({ id }) => id === dirname(file));
   if (!lab) throw new Error(`${file} is not in the folder of a lab.`);
-  const events = stored.failing.events.toSorted((a, b) => a.time - b.time);
+  const { events } = stored.failing;
   // A fixture does not name its scene.
   for (const scene of [searchSceneId, ...lab.scenes.map(({ id }) => id)]) {
     const result = checkResultOf(lab, scene, events);

@@ -21,7 +21,6 @@ const write = 'UPDATE stock SET n = 1';
 const begun = `BEGIN → open | ${write} → open`;
 
 describe("the commit of a service's write", () => {
-  // The history has no completions, so each case also covers a reply that a fault dropped.
   for (const [name, server, expected, script] of [
     ['is the write in autocommit mode', 'postgres', write, `${write} → idle | COMMIT → idle`],
     ['is the COMMIT', 'postgres', 'COMMIT', `${begun} | COMMIT → idle`],
@@ -74,7 +73,7 @@ describe("the commit of a service's write", () => {
       'is missing if its own command rolls back',
       'postgres',
       undefined,
-      `BEGIN; ${write}, note = '${'x'.repeat(600)}'; ROLLBACK → idle`,
+      `BEGIN; ${write}, note = '${'x'.repeat(600)}'; ROLLBACK → rolled back`,
     ],
     ['is the EXEC', 'redis', 'EXEC', 'INCR stock → queued | EXEC → results'],
     ['is missing if WATCH aborts the EXEC', 'redis', undefined, 'INCR stock → queued | EXEC → nil'],

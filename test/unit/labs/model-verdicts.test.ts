@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { brotliDecompressSync } from 'node:zlib';
+import { migrateEvents } from '../../../src/common/history/migration/migrate.ts';
 import { runModelOf } from '../../../src/common/run-model/run-model.ts';
 import { findMismatch, violationOf } from '../../../src/engine/checkers/core/model/check-model.ts';
 import { labs } from '../../../src/labs/index.ts';
@@ -16,7 +17,7 @@ describe("a model's verdict", () => {
       const { model } = lab.search.workload;
       const [file] = globSync(join(recordingsOf(lab), 'solution', '*.br')).sort();
       const [, ...lines] = brotliDecompressSync(readFileSync(file)).toString().trimEnd().split('\n');
-      const run = runModelOf(lines.map((line) => JSON.parse(line)));
+      const run = runModelOf(migrateEvents(lines.map((line) => JSON.parse(line))));
       for (const subject of model.read(run).filter(({ calls }) => calls.length > 0)) {
         assert.ok(!subject.final || model.describeState, 'The model must describe its final state.');
         const calls = subject.calls.slice(0, 12);

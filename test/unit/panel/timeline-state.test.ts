@@ -1,6 +1,7 @@
 /** Covers the timeline's behavior in situations that the recorded runs do not include. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
+import { migrateEvents } from '../../../src/common/history/migration/migrate.ts';
 import type { HistoryEvent } from '../../../src/common/protocol/history.ts';
 import { eventText } from '../../../webview/descriptions/event-text.ts';
 import { RunModel } from '../../../webview/model/run-model.ts';
@@ -37,7 +38,7 @@ describe('prepared transactions that the observer missed', () => {
         { ...common, type: sql.startsWith('!') ? 'fail' : sql.startsWith('?') ? 'info' : 'ok', time: 2 * op + 1 },
       ];
     });
-    const model = new RunModel({ ...locks.header, services: [{ id: 'db', kind, version: '' }] }, events);
+    const model = new RunModel({ ...locks.header, services: [{ id: 'db', kind, version: '' }] }, migrateEvents(events));
     return model.services.flatMap(({ keys }) =>
       keys.map(({ key, spans }) => `${key} ${spans.map(({ end }) => end?.cause ?? 'open')}`),
     );

@@ -5,6 +5,7 @@
 import { reportDelay } from '../../../src/common/run-model/cause-matching.ts';
 import type { Change, RunOperation } from '../../../src/common/run-model/model-types.ts';
 import { wroteRows } from '../../../src/common/run-model/sql-commands.ts';
+import { isOpen } from '../../../src/common/run-model/sql-transactions.ts';
 import type { RunModel } from '../../model/run-model.ts';
 import type { DraftRow } from './draft-row.ts';
 import { type Iteration, mergeRepeats } from './merge-rows.ts';
@@ -77,9 +78,7 @@ class LiveSequence {
     if (command.from < this.#horizon) return false;
     if (command.outcome === 'pending') return true;
     const transaction = this.#run.model.transactionOf(command);
-    return (
-      !!transaction && transaction.ended < transaction.begun && transaction.statements.findLast(wroteRows) === command
-    );
+    return !!transaction && isOpen(transaction) && transaction.statements.findLast(wroteRows) === command;
   }
 
   #restoreRetries(row: DraftRow): void {

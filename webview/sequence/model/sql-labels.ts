@@ -48,14 +48,14 @@ export function sqlLabel(run: RunIndex, command: RunOperation, sql: SqlCommand):
   if (isAdministrative(command)) return { label, weight: transaction ? weights.bookkeeping : weights.message };
   const isPolling = isBackground(run.model.parentOf(command));
   if (wroteRows(command)) {
+    if (!transaction && run.model.transactionBeside(command))
+      return { label: phrase(label, text('(outside the transaction)', '（在事务之外）')) };
     if (!transaction)
       return {
         label,
         reply: run.isCited(command) ? resultText(run, command, true) : undefined,
         weight: isPolling ? undefined : weights.detail,
       };
-    if (run.model.changesBy(command).length > 0)
-      return { label: phrase(label, transaction.begun === 1 && text('(outside the transaction)', '（在事务之外）')) };
     // The commit represents a transaction's writes, unless a fault separates them.
     const end = transaction.prepare ?? statements.findLast((one) => sqlOf(one)?.ends);
     const isInterrupted = run.model.faults.some(

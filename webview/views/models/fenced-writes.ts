@@ -67,8 +67,7 @@ export function rowsAt(model: RunModel, t: number): RowState[] {
 
 function momentOf(model: RunModel, { service, key, versions, writes }: Row, t: number): RowState {
   const version = versions.findLast(({ time }) => time <= t);
-  // Verdicts in older histories have no name.
-  const { outcome: result, name = 'stale-write', operations } = model.verdict ?? {};
+  const { outcome: result, name, operations } = model.verdict ?? {};
   const cited = result === 'violated' ? operations?.at(-1) : undefined;
   const shown = writes.filter(({ operation }) => operation.from <= t);
   const moments = shown.map((write): WriteState => {

@@ -17,7 +17,7 @@ class CallError extends Error implements CallFailure {
   }
 }
 
-/** The header that identifies the calling command, so that the receiver's work can be attributed to it. */
+/** The header that identifies the calling command and its request, to which the receiver's work belongs. */
 export const parentHeader = 'x-distributed-lab-parent';
 
 interface Post {
@@ -44,10 +44,10 @@ export function createCall({ ports, token, limit }: PeerCalls, tracer: Tracer, l
         line,
         refused: (error) => error instanceof CallError && error.answered,
       },
-      (_notice, op) => {
+      (_notice, ids) => {
         const headers = {
           authorization: `Bearer ${token}`,
-          ...(op === undefined ? {} : { [parentHeader]: String(op) }),
+          ...(ids && { [parentHeader]: `${ids.op} ${ids.request}` }),
         };
         return post({ to, port, operation, body: JSON.stringify(payload), headers, limit }, tracer);
       },

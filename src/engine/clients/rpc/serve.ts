@@ -55,10 +55,9 @@ async function handleRequest(request: IncomingMessage, role: Role, token: string
   const payload = await readJson(request).catch((error) => {
     throw new Refused(400, describeThrown(error));
   });
-  const parent = Number(headers[parentHeader]);
-  return tracer.served({ operation, request: payload, parent: Number.isInteger(parent) ? parent : undefined }, () =>
-    act('', payload),
-  );
+  const ids = /^(\d+) (\d+)$/.exec(String(headers[parentHeader]));
+  const call = ids ? { op: Number(ids[1]), request: Number(ids[2]) } : undefined;
+  return tracer.served({ operation, payload, call }, () => act('', payload));
 }
 
 function isSame(given: string | undefined, expected: string): boolean {

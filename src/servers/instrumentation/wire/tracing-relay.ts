@@ -8,6 +8,7 @@ import type { StatementPosition } from '../../../common/protocol/statement-posit
 import { endsSession } from '../../../common/servers/server-errors.ts';
 import { listenOnLoopback } from '../../network/listen.ts';
 import type { CallerLine, Tracer, WatchListener } from '../tracer.ts';
+import type { DecodedReply } from './decoder.ts';
 import { RelayConnection, type RelayHandler } from './relay-connection.ts';
 import type { WireProtocol } from './wire-protocol.ts';
 
@@ -63,10 +64,13 @@ function tracing(program: Socket, watches: Map<string, WatchListener>, relaying:
     },
     pass({ operation, key, args, setsWatch }, { offset, statements }, send) {
       const line = lineAt?.(offset, statements) ?? null;
+      let reply: DecodedReply | undefined;
+      const isInTransaction = (): boolean | undefined => reply?.transaction && reply.transaction !== 'idle';
+      const command = { operation, key, args, service, line, refused, closed, connection: program, isInTransaction };
       return within(program, () =>
-        tracer.command({ operation, key, args, service, line, refused, closed }, async (onWatch) => {
+        tracer.command(command, async (onWatch) => {
           if (setsWatch) watches.set(key ?? '', onWatch);
-          const reply = await send();
+          reply = await send();
           if (reply?.error) throw Object.assign(new Refused(reply.error.message), { code: reply.error.code });
           return reply?.value;
         }),

@@ -36,7 +36,7 @@ export class TransactionStatus {
     return [wasOpen ? 'COMMIT' : 'BEGIN'];
   }
 
-  failed({ code }: ServerError): void {
+  failed({ code }: Pick<ServerError, 'code'>): void {
     if (rollsBack.has(code)) this.#flags &= ~statusFlags.inTransaction;
   }
 }

@@ -19,6 +19,7 @@ const header: fc.Arbitrary<RunHeader> = fc.record({
   runtime: name,
   startedAt: fc.constant('2026-11-22T19:00:00.000Z'),
   processes: fc.array(name, { maxLength: 3 }),
+  links: fc.array(name, { maxLength: 3 }),
   services: fc.array(
     fc.record({ id: name, kind: name, version: name, library: name }, { requiredKeys: ['id', 'kind', 'version'] }),
     { maxLength: 2 },
@@ -91,10 +92,13 @@ const invoked = fc.record(
     operation: fc.constantFrom('acquire', 'release', 'redis.set', '工作'),
     key: name,
     parent: natural,
+    request: natural,
+    connection: natural,
+    transaction: natural,
     value: json,
     line,
   },
-  { requiredKeys: ['process', 'operation', 'key'] },
+  { requiredKeys: ['process', 'operation', 'key', 'request'] },
 );
 const completed = fc.record(
   {

@@ -138,8 +138,6 @@ describe('reading a history', () => {
     const clean = [header, invoke, ok, log, ''].join('\n');
     const { history } = parseHistory(clean);
     for (const [how, bytes] of encodedVariants(clean)) assert.deepEqual(parseHistory(bytes).history, history, how);
-    const cells = clean.replace(/^.+$/gm, (line) => `"${line.replaceAll('"', '""')}"`);
-    assert.deepEqual(parseHistory(`\ufeff${cells}`).history, history, 'as a spreadsheet column');
     const blank = `${clean.replace(invoke, `\n   \n${invoke}`)}\r\n\n`;
     assert.deepEqual(parseHistory(blank), { history, truncated: false });
   });

@@ -4,6 +4,7 @@ import type { CommandBoundary } from '../../../../src/common/protocol/history.ts
 import { CrashPoints, commandText } from '../../../../src/servers/instrumentation/crash-points.ts';
 
 const at = (side: CommandBoundary['side'], args: unknown, service = 'orders-db'): Parameters<CrashPoints['at']>[0] => ({
+  op: 1,
   side,
   operation: 'postgres.query',
   service,

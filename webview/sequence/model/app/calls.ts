@@ -12,6 +12,7 @@ import type { RunModel } from '../../../model/run-model.ts';
 import { type DraftRow, draftRow } from '../draft-row.ts';
 import { isRefusal, listOf, phrase, verbatim, withColon } from '../phrases.ts';
 import type { RunIndex } from '../run-index.ts';
+import { faultAt } from './command-faults.ts';
 import { httpResponseText, valueText } from './values.ts';
 
 type Outcome = Pick<DraftRow, 'status' | 'reply'>;
@@ -22,25 +23,6 @@ const stoppedRequests: Partial<Record<FaultInterval['kind'], Outcome>> = {
   unavailable: { status: 'undelivered', reply: text('503, not delivered', '503，未送达') },
   late: { status: 'delayed', reply: text('delayed in the network', '滞留在网络中') },
 };
-
-/** Maps calls to the faults that were injected at them. A history names only the link, which calls can share. */
-export const callFaults: (model: RunModel) => ReadonlyMap<RunOperation, FaultInterval> = cachedIndex(
-  (model: RunModel) => {
-    const matches = ({ kind, target, from, to }: FaultInterval, call: RunOperation): boolean => {
-      if (target !== `${call.process}>${call.service}` || call.from > from) return false;
-      const deliveries = model.childrenOf(call);
-      if (kind === 'duplicate') return deliveries.length > 1;
-      if (kind === 'hold') return call.to !== undefined && call.to >= from && call.to <= to;
-      return kind in stoppedRequests && deliveries.every((one) => one.from >= to);
-    };
-    return new Map(
-      model.faults.flatMap((fault) => {
-        const call = httpCallsOf(model).findLast((one) => matches(fault, one));
-        return call ? [[call, fault] as const] : [];
-      }),
-    );
-  },
-);
 
 const nameOf = (call: RunOperation): string => valueText(httpCallOf(call)?.requestLine ?? call.name, 60);
 
@@ -80,7 +62,7 @@ export function httpCallRows(
   isQuiet: (from: number, to: number) => boolean,
 ): DraftRow[] {
   const { model } = run;
-  const fault = callFaults(model).get(call);
+  const fault = faultAt(model, call);
   const stopped = fault && stoppedRequests[fault.kind];
   const deliveries = model.childrenOf(call);
   const [first] = deliveries;
@@ -164,12 +146,12 @@ function endingOf(model: RunModel, call: RunOperation): Text | undefined {
   if (killed.some(({ target }) => target === process)) return undefined;
   const length = formatDuration(to - from);
   const timeout = text(`timed out after ${length}`, `${length} 后超时`);
-  const cause = callFaults(model).get(call)?.kind === 'hold' ? text('from a gateway', '来自网关') : timeout;
+  const cause = faultAt(model, call)?.kind === 'hold' ? text('from a gateway', '来自网关') : timeout;
   if (outcome === 'ok') return listOf([valueText(asRow(reply)?.['status']), cause]);
   const [delivery] = model.childrenOf(call);
   if (killed.some(({ target }) => target === service) || (delivery?.outcome === 'info' && (delivery.to ?? 0) <= to))
     return text('connection lost', '连接断开');
-  return callFaults(model).has(call) ? timeout : text(`no response after ${length}`, `${length} 后仍无响应`);
+  return faultAt(model, call) ? timeout : text(`no response after ${length}`, `${length} 后仍无响应`);
 }
 
 /** Names the caller that a command works for, if its service is also handling a call from another process. */

@@ -1,11 +1,12 @@
 /** Numbers a run's RabbitMQ messages, so that each can be followed from its publish to every delivery and its commands. */
 import { argumentsOf } from '../../../../src/common/run-model/json-rows.ts';
-import type { FaultInterval, RunOperation } from '../../../../src/common/run-model/model-types.ts';
+import type { RunOperation } from '../../../../src/common/run-model/model-types.ts';
 import { cachedIndex } from '../../../../src/common/run-model/operations.ts';
 import { type Text, text } from '../../../../src/common/text/text.ts';
 import type { RunModel } from '../../../model/run-model.ts';
 import type { DraftRow } from '../draft-row.ts';
 import { phrase } from '../phrases.ts';
+import { faultAt } from './command-faults.ts';
 import type { AppCommand } from './commands.ts';
 import { valueText } from './values.ts';
 
@@ -59,27 +60,13 @@ export function describeMessageCommand(model: RunModel, command: RunOperation): 
   return { label: labelOf(model, command), reply, kind: 'message', subjects: [], isIdle: false };
 }
 
-/** Maps the publishes and acknowledgments that were lost, or lost their confirmation, to their faults. */
-export const messageFaults: (model: RunModel) => ReadonlyMap<RunOperation, FaultInterval> = cachedIndex(
-  (model: RunModel) =>
-    new Map(
-      model.faults.flatMap((fault) => {
-        const command = model.commands.findLast(
-          ({ name, process, service, to = -1 }) =>
-            flows.includes(name) && fault.target === `${process}>${service}` && to >= fault.from && to <= fault.to,
-        );
-        return command && ['cut', 'hold'].includes(fault.kind) ? [[command, fault] as const] : [];
-      }),
-    ),
-);
-
 /** Draws a delivery from the broker to its consumer, and a fault on the command that it affected. */
 export function messageRow(model: RunModel, command: RunOperation, row: DraftRow): DraftRow {
   if (command.name === deliver) {
     const line = model.childrenOf(command).find((one) => one.line)?.line;
     return { ...row, from: row.to[0] ?? '', to: [row.from], line };
   }
-  const fault = messageFaults(model).get(command);
+  const fault = faultAt(model, command);
   if (fault?.kind === 'cut') return { ...row, kind: 'fault', status: 'undelivered', reply: text('lost', '丢失') };
   return fault ? { ...row, kind: 'fault', reply: text('confirmation lost', '确认丢失') } : row;
 }

@@ -9,9 +9,9 @@ import type { DraftRow } from '../draft-row.ts';
 import { valuesOf } from '../phrases.ts';
 import type { RunIndex } from '../run-index.ts';
 import { essential } from '../sequence-types.ts';
-import { callFaults } from './calls.ts';
+import { faultAt } from './command-faults.ts';
 import type { AppCommand } from './commands.ts';
-import { handlerLabel, messageFaults } from './messages.ts';
+import { handlerLabel } from './messages.ts';
 
 export interface CommandRow extends AppCommand {
   readonly operation: RunOperation;
@@ -41,13 +41,12 @@ const shortLoop = 4;
 /** Sets the `weight` of each command's row. */
 export function rankCommands(run: RunIndex, commands: readonly CommandRow[]): void {
   const subjectsOf = (some: readonly CommandRow[]): Set<string> => new Set(some.flatMap(({ subjects }) => subjects));
-  const cited = new Set([
-    ...commands.filter(
-      ({ operation }) =>
-        run.isCited(operation) || callFaults(run.model).has(operation) || messageFaults(run.model).has(operation),
+  const paused = run.model.faultsOf('stop').map(({ command }) => command);
+  const cited = new Set(
+    commands.filter(
+      ({ operation }) => run.isCited(operation) || faultAt(run.model, operation) || paused.includes(operation.op),
     ),
-    ...faultedCommands(run, commands),
-  ]);
+  );
   const suspects = subjectsOf([...cited]);
   const locks = subjectsOf(commands.filter(({ kind }) => kind === 'lock'));
   const written = subjectsOf(commands.filter(({ isIdle }) => !isIdle));
@@ -122,16 +121,4 @@ function rankWithinCalls({ model }: RunIndex, commands: readonly CommandRow[], c
     else if (row.weight > 0 && (kind === 'write' || kind === 'end' || operation.outcome !== 'ok'))
       row.weight = essential;
   }
-}
-
-/** Returns the command before or after which each fault was injected. */
-function faultedCommands({ model }: RunIndex, commands: readonly CommandRow[]): CommandRow[] {
-  return model.faults.flatMap(({ at, from }) => {
-    if (!at) return [];
-    const own = commands.filter(({ operation }) => operation.parent === at.parent && operation.name === at.operation);
-    return (
-      (at.side === 'before' ? own.find(({ row }) => row.time > from) : own.findLast(({ row }) => row.time <= from)) ??
-      []
-    );
-  });
 }

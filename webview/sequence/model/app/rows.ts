@@ -11,9 +11,10 @@ import { faultRows } from '../fault-rows.ts';
 import { phrase, verbatim, withColon } from '../phrases.ts';
 import type { RunIndex } from '../run-index.ts';
 import { essential } from '../sequence-types.ts';
-import { callerLabel, callFaults, httpCallRows } from './calls.ts';
+import { callerLabel, httpCallRows } from './calls.ts';
+import { faultAt } from './command-faults.ts';
 import { describeCommand, updatedColumns } from './commands.ts';
-import { describeMessageCommand, handlerLabel, messageFaults, messageRow } from './messages.ts';
+import { describeMessageCommand, handlerLabel, messageRow } from './messages.ts';
 import { type CommandRow, rankCommands } from './ranking.ts';
 import { httpResponseText, valueText } from './values.ts';
 
@@ -52,9 +53,7 @@ export function appRows(run: RunIndex): DraftRow[] {
 
 /** Returns the rows of the faults that are not part of the rows of a call or a message. */
 function separateFaults(run: RunIndex): DraftRow[] {
-  const atCalls = [...callFaults(run.model).values(), ...messageFaults(run.model).values()].map(
-    ({ begin }) => begin.index,
-  );
+  const atCalls = run.model.commands.flatMap((one) => faultAt(run.model, one)?.begin.index ?? []);
   // A link recovers as soon as its reply has been dropped.
   return faultRows(run)
     .filter(

@@ -1,6 +1,7 @@
 /** Builds service histories for tests. Times are in milliseconds, and the remaining event fields get defaults. */
 
 import type { FaultKind } from '../../../../../src/common/faults/faults.ts';
+import { migrateEvents } from '../../../../../src/common/history/migration/migrate.ts';
 import type { Completion, HistoryEvent, Unrecorded } from '../../../../../src/common/protocol/history.ts';
 
 interface Row {
@@ -18,9 +19,10 @@ export class ServicesScript {
 
   /** The events sorted by time, as a checker receives them. */
   get events(): HistoryEvent[] {
-    return this.#events
+    const events = this.#events
       .toSorted((a, b) => a.time - b.time)
       .map((event, index) => ({ ...event, index }) as HistoryEvent);
+    return [...migrateEvents(events)];
   }
 
   /** Records a client operation. If `to` is undefined, the operation never completes. */

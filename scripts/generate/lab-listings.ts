@@ -1,6 +1,6 @@
 /**
  * Generates the commands, settings, titles and documentation tables that list labs and servers. Every build updates
- * them.
+ * them, because VS Code reads commands and settings from package.json before the extension runs.
  */
 
 import { byTrack, trackTitles } from '../../src/common/course/tracks.ts';

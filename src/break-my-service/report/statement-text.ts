@@ -5,7 +5,7 @@ import { mask } from '../../common/redaction/credential-patterns.ts';
 import { isCredential, withoutCredentials } from '../../common/redaction/http-credentials.ts';
 import { isStatement } from '../../common/sql/analyze.ts';
 import { withShortLists } from '../../common/sql/short-lists.ts';
-import { sqlValues, valueText } from '../../common/sql/values.ts';
+import { filledTokens, valueText } from '../../common/sql/values.ts';
 import { commandName } from '../../common/verdicts/display-names.ts';
 import { abbreviateText } from '../../inspector/abbreviate.ts';
 import type { RecordedCommand } from '../run/record/recorded-run.ts';
@@ -34,12 +34,7 @@ export function statementText(
     const parts = args.map((value, i) => (isScript && i === 0 ? '…' : shown(value, args[i - 1])));
     return { text: abbreviateText([commandName(command.operation), ...parts].join(' '), limits.short) };
   }
-  const parts = sqlValues(command).tokens.map(({ kind, text, value, isString, column }) => {
-    if (value === undefined) return kind === 'space' || kind === 'comment' ? ' ' : text;
-    const safe = shown(value, column);
-    if (kind !== 'symbol' && safe === value) return text;
-    return isString ? `'${safe.replaceAll("'", "''")}'` : safe;
-  });
+  const parts = filledTokens(command, shown);
   const line = (some: readonly string[]): string => redact(some.join('')).replace(/\s+/g, ' ').trim();
   const [fullText, short] = [abbreviateText(line(parts), limits.full), line(withShortLists(parts, changed))];
   // The end of a statement has its conditions and its locking clause.

@@ -100,6 +100,19 @@ export function sqlValues(command: Command): SqlValues {
   return values;
 }
 
+/**
+ * Returns a statement's tokens for display, with its parameters filled in and without comments.
+ * @param shown shortens or masks a value
+ */
+export function filledTokens(command: Command, shown: (value: string, column?: string) => string): string[] {
+  return sqlValues(command).tokens.map(({ kind, text, value, isString, column }) => {
+    if (value === undefined) return kind === 'space' || kind === 'comment' ? ' ' : text;
+    const safe = shown(value, column);
+    if (kind !== 'symbol' && safe === value) return text;
+    return isString ? `'${safe.replaceAll("'", "''")}'` : safe;
+  });
+}
+
 /** Compares values as a database with a case-insensitive collation would, whichever way a driver spells them. */
 export function isSameValue(one: string | undefined, other: string | undefined): boolean {
   const plain = (value: string): string =>

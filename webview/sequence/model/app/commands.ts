@@ -7,6 +7,7 @@ import type { RunOperation } from '../../../../src/common/run-model/model-types.
 import { rowCountOf, type SqlCommand, sqlOf } from '../../../../src/common/run-model/sql-commands.ts';
 import { countsRows } from '../../../../src/common/sql/predicates.ts';
 import { sqlRole } from '../../../../src/common/sql/roles.ts';
+import { filledTokens } from '../../../../src/common/sql/values.ts';
 import { type Text, text } from '../../../../src/common/text/text.ts';
 import { commandName, truncate } from '../../../model/format.ts';
 import { httpCallOf } from '../../../model/http-calls.ts';
@@ -32,11 +33,11 @@ const transactionKinds = new Map<string, AppCommand['kind']>([
   ['redis.discard', 'end'],
 ]);
 
-/** Returns a statement on one line, without comments, identifier quotes and the table names before columns. */
+/** Returns a statement on one line with its parameters, without identifier quotes and the table names before columns. */
 function plainSql(command: RunOperation): string {
-  return String(argumentsOf(command)[0])
-    .slice(0, 4000)
-    .replace(/('[^']*')|\/\*[\s\S]*?\*\/|--\s.*|["`]?\b[a-z_]\w*["`]?\.(?=["`a-z_*])|["`]/gi, '$1')
+  return filledTokens({ operation: command.name, args: argumentsOf(command).flat() }, (value) => valueText(value, 24))
+    .join('')
+    .replace(/('[^']*')|["`]?\b[a-z_]\w*["`]?\.(?=["`a-z_*])|["`]/gi, '$1')
     .replace(/\s+/g, ' ')
     .trim();
 }
@@ -63,7 +64,6 @@ export function describeCommand(command: RunOperation, updated: ReadonlySet<stri
 }
 
 function describeSql(command: RunOperation, sql: SqlCommand, updated: ReadonlySet<string>): AppCommand {
-  const statement = plainSql(command);
   const read = sql.statements.flatMap(({ reads, tableFunctions }) => [...reads, ...tableFunctions]);
   const subjects = [...sql.writes.map(({ table }) => table), ...read].map((table) => table.toLowerCase());
   const kind = sqlKind(sql);
@@ -74,7 +74,7 @@ function describeSql(command: RunOperation, sql: SqlCommand, updated: ReadonlySe
   const foundNothing = rowCountOf(command) === 0 && (sql.writes.length > 0 || countsRows(sql));
   const wrote = kind === 'write' && command.outcome === 'ok' && !foundNothing;
   return {
-    label: verbatim(statementText(statement, argumentsOf(command).slice(1).flat())),
+    label: verbatim(shortened(plainSql(command))),
     reply: only ? verbatim(only) : subjects.length > 0 ? rowCount(count) : undefined,
     kind,
     subjects,
@@ -90,17 +90,9 @@ function sqlKind(sql: SqlCommand): AppCommand['kind'] {
   return role === 'setup' && sql.steps.includes('begin') ? 'begin' : role;
 }
 
-/** Inserts the parameters. A long statement loses its column list first, and never its locking clause. */
-function statementText(statement: string, parameters: readonly unknown[]): string {
-  let next = 0;
-  const placeholder = /\$\d/.test(statement) ? /'[^']*'|\$\d+/g : /'[^']*'|\?/g;
-  const filled = statement.replace(placeholder, (token) => {
-    if (token.startsWith("'")) return `'${valueText(token.slice(1, -1), 24)}'`;
-    const value = parameters[token === '?' ? next++ : Number(token.slice(1)) - 1];
-    if (value === undefined) return token;
-    return typeof value === 'string' && !/^-?[\d.]+$/.test(value) ? `'${valueText(value, 24)}'` : valueText(value, 24);
-  });
-  const short = filled
+/** A long statement loses its column list first, and never its locking clause. */
+function shortened(statement: string): string {
+  const short = statement
     .replace(/^(select) (?:(?! from ).){31,}( from )/i, '$1 …$2')
     .replace(/^(insert into \S+) ?\([^()]*\) ?(?=values)/i, '$1 ')
     .replace(/ returning [^']*$/i, '');

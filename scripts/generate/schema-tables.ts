@@ -47,7 +47,9 @@ function declared(name: string, schema: Schema): string {
   const [body = ''] = new RegExp(`const ${name} = .*?^}`, 'ms').exec(source) ?? [];
   const rows = fieldsOf(schema).flatMap(([field, type]) => {
     const found = new RegExp(`^(?:  /\\*\\*((?:[^*]|\\*(?!/))*)\\*/\n)?  ${field}:`, 'm').exec(body);
-    return found ? [[code(field), typeOf(type), (found[1] ?? '').replace(/\s*\n \s*\*? ?/g, ' ').trim()]] : [];
+    return found && field !== 'type'
+      ? [[code(field), typeOf(type), (found[1] ?? '').replace(/\s*\n \s*\*? ?/g, ' ').trim()]]
+      : [];
   });
   return table(['Field', 'Type', 'Description'], rows);
 }

@@ -1,6 +1,7 @@
 /** Positions of step mode that were captured on real servers. Run this file with Node to capture them again. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { brotliCompressSync, brotliDecompressSync } from 'node:zlib';
+import { migrate } from '../../src/common/history/migration/migrate.ts';
 import { applyChange, emptyView, type View } from '../../src/common/protocol/panel-state.ts';
 import { describeLab } from '../../src/course/catalogue.ts';
 import { findById } from '../../src/course/lookup.ts';
@@ -24,7 +25,9 @@ export async function recordedPositions(name: Name): Promise<View[]> {
   const [id, challenge] = challenges[name];
   const lab = await describeLab(findById('lab', labs, id));
   const positions: Captured[] = JSON.parse(brotliDecompressSync(readFileSync(file)).toString())[name];
-  return positions.map((position) => viewOf(undefined, { ...position, lab, page: 'challenge', challenge }));
+  return positions.map(({ run, step }) =>
+    viewOf(undefined, { run: run && { ...run, ...migrate(run) }, step, lab, page: 'challenge', challenge }),
+  );
 }
 
 async function capture(name: Name): Promise<Captured[]> {

@@ -32,11 +32,11 @@ export const runService = v.object({
   id: v.string(),
   kind: v.string(),
   version: v.string(),
-  /** The name of the server's cluster. A lab can partition the network between servers in the same cluster. */
+  /** The server's cluster, which a lab can partition. */
   group: v.optional(v.string()),
-  /** The client session timeout in nanoseconds, if the lab sets one. */
+  /** The clients' session timeout. */
   sessionTimeout: v.optional(time),
-  /** The clients' driver library, if there is a choice: `"zookeeper"` (native) or `"node-zookeeper-client"`. */
+  /** The ZooKeeper driver: `"zookeeper"` (native) or `"node-zookeeper-client"`. */
   library: v.optional(v.string()),
 });
 
@@ -48,32 +48,22 @@ export const runHeader = v.object({
   run: v.string(),
   lab: v.string(),
   scene: v.string(),
-  /** The code that the clients ran: `"naive"`, `"reference"` or a file path. */
+  /** The code under test: `"naive"`, `"reference"` or a file path. */
   client: v.string(),
-  /** `true` if the scene ran with fault injection disabled, to check whether the faults caused the failure. */
+  /** Whether fault injection was disabled. */
   faultless: v.optional(v.boolean()),
-  /**
-   * The client that was being debugged. Pauses at breakpoints appear as `life` events with phase `"paused"`. Scene
-   * timeouts are disabled during debugging.
-   */
+  /** The client that was being debugged. Breakpoints appear as `"paused"` `life` events. */
   debugged: v.optional(v.string()),
-  /** The runtime that the servers used: `"containers"`, `"processes"` or `"external"`. */
+  /** `"containers"`, `"processes"` or `"external"`. */
   runtime: v.string(),
-  /** The wall-clock time at which the run began, in ISO 8601 format. For display only. */
+  /** The wall-clock start time, in ISO 8601 format. */
   startedAt: v.string(),
-  /**
-   * The names of the run's processes. In some labs, all processes are clients with the same role. In other labs, each
-   * process runs a different application component (see `parts`).
-   */
+  /** The processes' names. */
   processes: v.array(v.string()),
-  /** The links from a process to a server (`"A>redis"`) or to another process (`"orders>accounts"`). */
+  /** The links to servers (`"A>redis"`) and processes (`"orders>accounts"`). */
   links: v.optional(v.array(v.string())),
-  /**
-   * The application component that each process runs, if any. A process listed here can be restarted under the same
-   * name after it is killed.
-   */
+  /** The application component that each process runs. Only these processes can restart. */
   parts: v.optional(v.record(v.string(), v.string())),
-  /** The run's servers. */
   services: v.array(runService),
 });
 export type RunHeader = v.InferOutput<typeof runHeader>;
@@ -81,43 +71,35 @@ export type RunHeader = v.InferOutput<typeof runHeader>;
 const operationFields = {
   index,
   time,
-  /** The client that performed the operation. */
   process: v.string(),
-  /**
-   * The name of a client operation (`"acquire"`, `"work"`, `"release"`), a command sent to a server (`"redis.set"`) or
-   * a call to another process (`"call reserve"`).
-   */
+  /** A client operation (`"acquire"`), a command (`"redis.set"`) or a call (`"call reserve"`). */
   operation: v.string(),
-  /** The operation's ID. It is unique within the run and shared by an invocation and its completion. */
+  /** The ID that an invocation shares with its completion. */
   op: index,
-  /**
-   * The ID (`op`) of the parent operation. A command's parent is the operation that issued the command. If this
-   * operation handles a call from another process, the parent is that call.
-   */
+  /** The `op` of the operation that issued this one, or of the call that it handles. */
   parent: v.optional(index),
-  /** The `op` of the top-level operation that led to this one, through any calls and messages. */
+  /** The `op` of the top-level operation that led to this one. */
   request: v.optional(index),
-  /** For a command, the `id` of the target server or the name of the called process. */
+  /** The server's `id`, or the called process. */
   service: v.optional(v.string()),
-  /** The connection that carried a command, identified by the `op` of its first command. */
+  /**
+   * The command's connection, identified by the `op` of its first command. In labs, HTTP and RocketMQ commands have
+   * none, and a ZooKeeper client counts as one.
+   */
   connection: v.optional(index),
   /**
-   * The SQL transaction that a command is sent in or, in a completion, that the server reported as open after it. It is
-   * identified by the `op` of its first command.
+   * The SQL transaction that a command is sent in or, in a completion, that is open after it. It is identified by the
+   * `op` of its first command.
    */
   transaction: v.optional(index),
-  /** The key that the operation acts on. Always present for `acquire` and `release`. */
+  /** Always present for `acquire` and `release`. */
   key: v.optional(v.string()),
   /**
-   * The arguments (in an invocation) or the result (in a completion). `null` represents a nil response from the server.
-   * For `release`, the result indicates whether the lock was still held. For `write`, the result indicates whether the
-   * write was applied. For `work`, the result is `false` if the client stopped working because it lost the lock.
+   * The arguments or the result. The result of `release` or `work` is `false` if the lock was lost, and that of `write`
+   * if it was not applied.
    */
   value: v.optional(json),
-  /**
-   * The location in the client's code. Lines start at 1. `file` is relative to the labs folder, or absolute for the
-   * learner's code.
-   */
+  /** The location in the client's code. A relative `file` is in the labs folder. */
   line: v.optional(sourceLine),
 };
 
@@ -133,18 +115,17 @@ export const invoke = v.object({
 export const completion = v.object({
   type: v.picklist(['ok', 'fail', 'info']),
   ...operationFields,
-  /** The value stored in the lock. Present only if the value is unique to this acquisition. */
+  /** The lock's value, if it is unique to this acquisition. */
   token: v.optional(v.string()),
   /** The fencing token, as a decimal string. */
   fence: v.optional(v.string()),
   /**
-   * The lock's lease. `from` is the time at which the successful request was sent. The lease lasts at most `length`
-   * nanoseconds from that time. `stated` is set if the expiration time was reported by the client's code.
+   * The lease lasts at most `length` from the request's time, `from`. It is `stated` if the client's code reported it.
    */
   lease: v.optional(v.object({ from: time, length: time, stated: v.optional(v.literal(true)) })),
-  /** For a ZooKeeper response, the ID of the client session that received it, in hexadecimal. */
+  /** The ZooKeeper session ID, in hexadecimal. */
   session: v.optional(v.string()),
-  /** The error message that the client received. */
+  /** The error's message. */
   error: v.optional(v.string()),
 });
 
@@ -156,22 +137,16 @@ export const watch = v.object({
   type: v.literal('watch'),
   index,
   time,
-  /** The client that received the notification. */
   process: v.string(),
-  /** The server's `id`. */
   service: v.string(),
-  /** The key that changed. */
   key: v.string(),
-  /** The server's event type: `"NodeCreated"`, `"NodeDeleted"`, `"NodeDataChanged"` or `"NodeChildrenChanged"`. */
+  /** `"NodeCreated"`, `"NodeDeleted"`, `"NodeDataChanged"` or `"NodeChildrenChanged"`. */
   event: v.string(),
   /** The `op` of the command that set the watch. */
   setBy: index,
-  /**
-   * The ID (`op`) of the operation that issued the `setBy` command. The operation may complete before the watch
-   * fires.
-   */
+  /** That command's `parent`. */
   parent: index,
-  /** The source line that set the watch. */
+  /** That command's `line`. */
   line: v.optional(sourceLine),
 });
 
@@ -183,12 +158,11 @@ export const faultKind = v.picklist(faultKinds);
  */
 export const passed = v.object({
   side: v.picklist(['before', 'after']),
-  /** The command's operation name, such as `"postgres.query"` or `"call reserve"`. */
   operation: v.string(),
   service: v.string(),
-  /** The command's statement, arguments or request, on one line. */
+  /** The command's text, on one line. */
   words: v.pipe(v.string(), v.maxLength(500)),
-  /** The ID (`op`) of the operation that issued the command. */
+  /** The command's `parent`. */
   parent: index,
 });
 export type CommandBoundary = v.InferOutput<typeof passed>;
@@ -199,22 +173,21 @@ export const fault = v.object({
   time,
   fault: faultKind,
   phase: v.picklist(['begin', 'end']),
-  /** A client (`"A"`), a server (`"redis"`), or a link (`"A>redis"`). */
+  /** A client (`"A"`), a server (`"redis"`) or a link (`"A>redis"`). */
   target: v.string(),
-  /** An ID shared by the fault's `begin` and `end` events. */
+  /** Shared by `begin` and `end`. */
   id: index,
-  /** Indicates whether the fault was scripted by the scene or injected manually by the learner. */
   by: v.picklist(['scene', 'learner']),
   /**
-   * The `op` of the command at which the fault was injected. Absent if the fault was not aimed at a command. A client
-   * that is killed before the command never invokes it.
+   * In `begin`, the `op` of the command at which the fault was injected, if any. A crash can keep that command from
+   * being invoked.
    */
   command: v.optional(index),
-  /** The crash point where the client paused. Present only for `stop` faults. */
+  /** The crash point of a `stop`. */
   at: v.optional(passed),
-  /** The time skipped, in nanoseconds. Present only on the `end` event of a `time-skip` fault. */
+  /** In the `end` of a `time-skip`, the time skipped. */
   length: v.optional(time),
-  /** The code of the error that the server returns. Present only for `reject` faults. */
+  /** The error code of a `reject`. */
   error: v.optional(v.picklist(serverErrorCodes)),
 });
 
@@ -223,39 +196,25 @@ export const serverState = v.object({
   type: v.literal('state'),
   index,
   time,
-  /** The server's `id`. */
   service: v.string(),
   key: v.string(),
-  /**
-   * The key's value, or `null` if the key does not exist. An empty string is recorded if the key was deleted before its
-   * value could be read.
-   */
+  /** `null` if the key does not exist, and empty if it was deleted before it could be read. */
   value: v.nullable(v.string()),
   /** The process that owns the value, if known. */
   owner: v.nullable(v.string()),
-  /** The lease time remaining at `time`, in nanoseconds, or `null` if there is no lease. */
+  /** The remaining lease time. */
   left: v.nullable(time),
-  /**
-   * The type of change as reported by the server, such as `"set"`, `"del"` or `"expired"`. `"seen"` means that the
-   * event records a read of the key rather than a change.
-   */
+  /** The change, such as `"set"` or `"expired"`, or `"seen"` for a read. */
   cause: v.string(),
-  /**
-   * The ID of the session that owns an ephemeral znode, in hexadecimal, or `null` for a persistent znode. `owner` is
-   * that session's client, regardless of the znode's data.
-   */
+  /** An ephemeral znode's session ID, in hexadecimal. Its client is the `owner`. */
   session: v.optional(v.nullable(v.string())),
-  /** For a znode in a queue, the queue's parent znode. */
+  /** The parent of a znode in a queue. */
   queue: v.optional(v.string()),
-  /** For a Postgres change, the process that made it, identified by its connection name. */
+  /** The process that changed a row. */
   by: v.optional(v.string()),
-  /** For a Postgres change, the server's transaction ID, which is shared by all changes in the transaction. */
+  /** The server's ID for the transaction that changed a row. */
   transaction: v.optional(v.string()),
-  /**
-   * The time at which the key entered this state, measured by the server's clock in nanoseconds since the run began. If
-   * the change was read from a journal, the value is the time of the write, which may be long before the commit. If the
-   * server's wall clock is adjusted before the change is observed, the value shifts by the same amount.
-   */
+  /** When the state began, by the server's wall clock. For a row, this is the write, not the commit. */
   since: v.optional(time),
 });
 
@@ -263,10 +222,10 @@ export const life = v.object({
   type: v.literal('life'),
   index,
   time,
-  /** The name of a process or server. */
+  /** A process or server. */
   of: v.string(),
   phase: v.picklist(['start', 'ready', 'paused', 'resumed', 'exit']),
-  /** The reason for an exit, such as `"SIGKILL"` or `"exit code 1"`. */
+  /** The cause of an exit, such as `"SIGKILL"`. */
   reason: v.optional(v.string()),
 });
 
@@ -274,7 +233,7 @@ export const logLine = v.object({
   type: v.literal('log'),
   index,
   time,
-  /** The name of a client or server. */
+  /** A process or server. */
   of: v.string(),
   /** One line of output. */
   text: v.string(),
@@ -284,81 +243,63 @@ export const verdict = v.object({
   type: v.literal('verdict'),
   index,
   time,
-  /**
-   * `holds`: every check passed. `violated`: an invariant was violated. `unknown`: the checks were inconclusive.
-   * `aborted`: the run could not be checked (see `reason`).
-   */
+  /** `unknown` is inconclusive, and an `aborted` run could not be checked. */
   outcome: v.picklist(['holds', 'violated', 'unknown', 'aborted']),
   /**
-   * The reason the run was aborted, such as `"service-down"`, `"cancelled"`, `"timeout"` or `"observer-disconnected"`.
-   * The following reasons indicate a problem in the client's code: `"does-not-compile"`, `"does-not-fit"`, `"threw"`,
-   * `"hung"`, `"ended-early"`, `"flooded"` and `"out-of-memory"`. The reason `"starved"` means that the machine was
-   * overloaded.
+   * Why the run was aborted, such as `"service-down"`, `"cancelled"`, `"timeout"`, `"observer-disconnected"` or
+   * `"starved"` (an overloaded machine). The client's code causes `"does-not-compile"`, `"does-not-fit"`, `"threw"`,
+   * `"hung"`, `"ended-early"`, `"flooded"` and `"out-of-memory"`.
    */
   reason: v.optional(v.string()),
-  /**
-   * A stable ID for the finding, such as `"held-by-two"`, `"stale-read"` or `"exactly-once"`. Scripts and tests can
-   * rely on the ID, because it is the same in every lab and does not change when `sentence` is reworded. If several
-   * checks passed, the first check's ID is used. This field is absent for aborted runs (see `reason`) and in older
-   * histories.
-   */
+  /** A stable ID, such as `"held-by-two"`. A pass has the ID of its first check. */
   name: v.optional(v.string()),
   /**
-   * Present if a scene did not run as planned. `reason` is `"fault-not-injected"` if the checks passed but the code
-   * never triggered a planned fault, so the run is not evidence of correctness. It is `"cut-short"` if an error or a
-   * timeout ended the scene early. `note` explains what was not tested.
+   * The `reason` is `"fault-not-injected"` if the code never triggered a planned fault, or `"cut-short"` after an error
+   * or timeout. `note` says what was not tested.
    */
   incomplete: v.optional(v.object({ reason: v.picklist(['fault-not-injected', 'cut-short']), note: bilingual })),
-  /** Present if the machine was busy and its load could have caused this unexpected outcome. */
+  /** Whether the machine's load could have caused an unexpected outcome. */
   busy: v.optional(v.boolean()),
-  /** Whether the lab expects this outcome for this client. */
+  /** Whether the lab expects this outcome. */
   expected: v.boolean(),
-  /** A plain-language summary of the result. */
+  /** The result. */
   sentence: bilingual,
-  /** An explanation of the cause, based only on evidence in the history. */
+  /** Its explanation. */
   cause: v.optional(bilingual),
-  /** The `op`s of the smallest set of operations that proves a violation. */
+  /** The `op`s that prove a violation. */
   operations: v.array(index),
-  /**
-   * The source line for each entry in `operations`. An operation's source line is the line that issued its last
-   * command.
-   */
+  /** The line of each of these operations' last command. */
   places: v.optional(v.array(v.object({ op: index, process: v.string(), line: sourceLine }))),
-  /**
-   * The IDs of the requests, transactions or messages that the failure is about, such as `"order-1"`, starting with the
-   * main one. Like `keys` and `actor`, this field is absent in older histories.
-   */
+  /** The requests, transactions or messages that the failure is about, main one first. */
   ids: v.optional(v.array(v.string())),
-  /** The keys and rows that the failure is about, each written like the `key` of a `state` event. */
+  /** The keys and rows that the failure is about. */
   keys: v.optional(v.array(v.string())),
-  /** The `process` and `operation` that threw or hung, or that `cause` singles out from the cited operations. */
+  /** The operation that threw or hung, or that `cause` singles out. */
   actor: v.optional(v.object({ process: v.string(), operation: v.string() })),
-  /** The `op` of the operation that caused the violation. */
+  /** The `op` that caused the violation. */
   guilty: v.optional(index),
-  /** The source line that caused the failure. */
+  /** The line that caused it. */
   line: v.optional(sourceLine),
-  /** The calls that led to `line`, if a lab blames a command that has a `stack`. */
+  /** The calls that led to `line`. */
   stack: v.optional(callStack),
-  /** For a failure of the learner's code: the `fault`, the code's `reaction`, any `advice` and the number of `replays`. */
+  /** The analysis of a failure of the learner's code. */
   diagnosis: v.optional(diagnosis),
-  /** The result in the terms of the lab's domain. Absent in older histories and in runs that neither passed nor failed. */
+  /** The result in the lab's own terms. */
   summary: v.optional(runSummary),
-  /** For a failure of the user's service: the `invariant`, the offending `rows` or `output`, and the `lesson` that teaches the fix. */
+  /** The evidence for a failure of the user's service. */
   finding: v.optional(appFinding),
-  /** The time interval in which the violation occurred. */
+  /** When the violation occurred. */
   interval: v.optional(v.object({ from: time, to: time })),
   /**
-   * Measurements from the run. `commands` is the number of commands per lock acquisition. `handoverP50` and
-   * `handoverP99` measure the time from a release to the next acquisition, in nanoseconds. `fairness` is Jain's index,
-   * which is 1 if all clients acquired the lock equally often. `recovery` is the time from the holder's crash to the
-   * next acquisition, in nanoseconds. `calls` and `statements` count the calls and SQL statements needed to produce one
-   * report. `touchedBefore` is the number of operations whose SQL is broken by a schema change in the monolith.
-   * `touchedAfter` and `touchedAgain` give the same count after the first and second splits of the monolith.
+   * Lock labs measure `commands` per acquisition, the time to the next acquisition after a release (`handoverP50`,
+   * `handoverP99`) or crash (`recovery`), and `fairness` (Jain's index). Service labs count the `calls` and
+   * `statements` per report, and the operations that a schema change breaks before and after each split
+   * (`touchedBefore`, `touchedAfter`, `touchedAgain`).
    */
   figures: v.optional(v.record(v.string(), v.number())),
-  /** In step mode, the time at which each move began. The verdict's text then cites moves instead of times. */
+  /** In step mode, when each move began. */
   moves: v.optional(v.array(time)),
-  /** The number of events that were checked but not stored, because the history reached a limit. */
+  /** How many events were checked but exceeded the size limit. */
   omittedEvents: v.optional(index),
 });
 

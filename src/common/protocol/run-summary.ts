@@ -39,21 +39,21 @@ const sideBySide = v.object({
 export type SideBySide = v.InferOutput<typeof sideBySide>;
 
 export const runSummary = v.object({
-  /** The result, such as "Ann paid 25.00 for a rejected order." */
+  /** The headline. */
   consequence: bilingual,
   /** Why the run failed, or what protected it. */
   explanation: bilingual,
-  /** `true` if the run passed only because the timing or the inputs did not expose a flaw that the history shows. */
+  /** Whether the run passed despite a flaw that the history shows. */
   lucky: v.optional(v.boolean()),
-  /** The `index` of the event that did the damage or, in a passing run, prevented it. */
+  /** The `index` of the event that did or prevented the damage. */
   decisive: v.optional(eventIndex),
-  /** The `index` of each other event that the explanation refers to. */
+  /** The `index` of each other cited event. */
   evidence: v.array(eventIndex),
-  /** The calls that correct code would have made, but this code did not. */
+  /** The calls that correct code would have made. */
   missing: v.pipe(v.array(missingCall), v.maxLength(20)),
   /** The values that the verdict depends on. */
   values: v.pipe(v.array(comparedValue), v.maxLength(20)),
-  /** If one schedule ran on several `servers`, the `rows` give each statement's `results` on them. */
+  /** Each statement's `results`, if one schedule ran on several `servers`. */
   sideBySide: v.optional(sideBySide),
 });
 export type RunSummary = v.InferOutput<typeof runSummary>;

@@ -22,6 +22,7 @@ import {
 } from '../test/support/histories/recordings.ts';
 import { retryInfrastructureFailures } from '../test/support/labs/infrastructure-retry.ts';
 import { historyFolder, withLabs } from '../test/support/labs/with-labs.ts';
+import '../test/support/zookeeper-driver.ts';
 import { exitWithUsage } from './usage.ts';
 
 const named = process.argv.slice(2);

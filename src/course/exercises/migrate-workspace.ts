@@ -46,8 +46,8 @@ export async function migrateWorkspace(
     await rm(file, { force: true }).catch((cause) => Promise.reject(notWritable(file, cause)));
     notify(
       text(
-        `Removed ${file}, an unchanged copy of the starter code. Your exercise is the project in the same folder.`,
-        `已删除 ${file}，它是未改动过的初始代码副本。你的练习是同一文件夹中的项目。`,
+        `Removed ${file}, an unchanged copy of the starter code. It no longer stands for the exercise's project.`,
+        `已删除 ${file}，它是未改动过的初始代码副本，不再代表练习项目。`,
       ),
     );
   }

@@ -37,7 +37,6 @@ describe('a claim on an external server', () => {
   }
 
   const leaveLegacyMark = {
-    redis: () => redis(servers.redis, (client) => client.set('distributed-lab', 'old@here')),
     zookeeper: () => zooKeeper(servers.zookeeper, (session) => session.create('/distributed-lab', '', 'persistent')),
     postgres: () => sql(servers.postgres, `COMMENT ON SCHEMA public IS 'distributed-lab old@here'`),
   };
@@ -56,6 +55,10 @@ describe('a claim on an external server', () => {
       await assert.rejects(take(kind), notEmpty);
       assert.equal(await get(claim.endpoint), 'precious');
     });
+  }
+
+  for (const kind of ['zookeeper', 'postgres'] as const) {
+    const { put, get } = serverOperations[kind];
 
     it(`${kind}: accepts an earlier release's mark only on an empty server`, async () => {
       await leaveLegacyMark[kind]();

@@ -29,16 +29,8 @@ const deleteIfUnchanged = `${digestFunction}
 if redis.call('HGET', KEYS[1], KEYS[2]) == digest(KEYS[2]) then redis.call('DEL', KEYS[2]) end
 redis.call('HDEL', KEYS[1], KEYS[2])`;
 
-/**
- * Returns whether the server has a legacy marker key. Earlier versions of Distributed Lab set this key to
- * 'window@machine'. The marker does not prove that the server's other keys belong to a lab.
- */
-async function hasLegacyMark(redis: Redis): Promise<boolean> {
-  return (await redis.type(claimMark)) === 'string' && /^\S+@\S+$/.test((await redis.get(claimMark)) ?? '');
-}
-
-async function refuseForeignKeys(redis: Redis, endpoint: Endpoint, ignored: readonly string[] = []): Promise<void> {
-  const bookkeeping = [claimKey, ledgerKey, ...ignored];
+async function refuseForeignKeys(redis: Redis, endpoint: Endpoint): Promise<void> {
+  const bookkeeping = [claimKey, ledgerKey];
   for await (const page of redis.scanBufferStream({ count: 100 }) as AsyncIterable<Buffer[]>) {
     const keys = page.filter((key) => !bookkeeping.includes(String(key)));
     const results = await Promise.all(keys.map((key) => redis.eval(isForeign, 2, ledgerKey, key)));
@@ -83,11 +75,9 @@ async function beginRun(redis: Redis, endpoint: Endpoint, reset: () => Promise<v
 async function acquire(redis: Redis, endpoint: Endpoint, owner: string): Promise<void> {
   const holder = await redis.get(claimKey);
   if (holder !== null) throw inUse('Redis', endpoint, holder);
-  const legacy = await hasLegacyMark(redis);
-  await refuseForeignKeys(redis, endpoint, legacy ? [claimMark] : []);
+  await refuseForeignKeys(redis, endpoint);
   const taken = await redis.set(claimKey, owner, 'PX', claimLeaseMs, 'NX');
   if (taken === null) throw inUse('Redis', endpoint, (await redis.get(claimKey)) ?? '?');
-  if (legacy) await redis.del(claimMark);
 }
 
 export async function claimRedis(endpoint: Endpoint, owner: string): Promise<Claim> {

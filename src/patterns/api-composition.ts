@@ -29,8 +29,6 @@ export interface LookUpOptions {
   readonly limit: number;
   /** Maximum number of IDs per request (default: unlimited). Larger lookups are split into parallel requests. */
   readonly batchSize?: number;
-  /** @deprecated Use `batchSize`. */
-  readonly most?: number;
 }
 
 /** The result of a batch lookup, including any failed requests. */
@@ -41,8 +39,6 @@ export interface Answers<Answer> {
    * @returns null if the request for this ID failed. The mapping function is not called in that case.
    */
   map<T>(id: Id, mapper: (answer: Answer | undefined) => T): T | null;
-  /** @deprecated Use `map`. */
-  tell<T>(id: Id, mapper: (answer: Answer | undefined) => T): T | null;
   /** One error per failed request. Empty if all requests succeeded. */
   readonly failures: readonly unknown[];
 }
@@ -56,7 +52,7 @@ export interface Answers<Answer> {
 export async function lookUp<Answer extends Identified>(
   ids: readonly Id[],
   fetchBatch: (ids: readonly Id[]) => Promise<readonly Answer[]>,
-  { limit, most, batchSize = most ?? Number.POSITIVE_INFINITY }: LookUpOptions,
+  { limit, batchSize = Number.POSITIVE_INFINITY }: LookUpOptions,
 ): Promise<Answers<Answer>> {
   if (!(batchSize >= 1)) throw new RangeError(`The batch size must be at least 1, but is ${batchSize}.`);
   const found = new Map<string, Answer>();
@@ -77,7 +73,7 @@ export async function lookUp<Answer extends Identified>(
   await Promise.all(requests);
   const map: Answers<Answer>['map'] = (id, mapper) =>
     failedIds.has(String(id)) ? null : mapper(found.get(String(id)));
-  return { map, tell: map, failures };
+  return { map, failures };
 }
 
 function batchesOf(ids: readonly Id[], batchSize: number): Id[][] {

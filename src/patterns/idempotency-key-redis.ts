@@ -18,8 +18,6 @@
  * Limits: the key and the effect are in different systems. If an instance crashes after the effect, a retry that
  * arrives after the lease expires runs the effect again. The same happens if Redis loses the key in a restart, eviction
  * or failover. If duplicates are unacceptable, use a unique key in the database (`idempotency-key.ts`).
- *
- * Upgrades: an early version of 0.3.0 stored entries under the raw (unprefixed) key. See the `legacyKeys` option.
  */
 import { createHash, randomUUID } from 'node:crypto';
 
@@ -51,14 +49,10 @@ export interface RedisIdempotencyKeyOptions {
   /** Prefix for Redis key names, which keeps requests from accessing unrelated keys (default: 'idempotency:'). */
   readonly prefix?: string;
   /**
-   * The policy for legacy entries, which an early version stored under the request's raw (unprefixed) key. They are
-   * not scoped, so only calls whose `account` is null get their responses, and a custom `prefix` ignores them.
-   * - 'read' (default) uses legacy entries but never changes them.
-   * - 'write' also stores new entries under the raw key if that key is unused. This mode lets clients choose Redis key
-   *   names, so use it only while the early version is still serving requests.
-   * - 'ignore' saves one Redis command. Use it in a new service, or `keep` ms after the last old instance stops.
+   * Whether to spend one more command per request on rejecting retries whose entries still need `redis-migration.ts`
+   * (default: 'read'). Use 'ignore' in a new service, or after the migration. A custom `prefix` implies it.
    */
-  readonly legacyKeys?: 'read' | 'write' | 'ignore';
+  readonly legacyKeys?: 'read' | 'ignore';
   /**
    * Returns true if an error proves that the effect changed nothing. The key is then released for a retry. Return false
    * for timeouts and lost connections. By default, the outcome is treated as unknown after any error.
@@ -99,17 +93,9 @@ if not value or value == ARGV[1] or value == ARGV[2] then
 end
 return false`;
 
-/**
- * Reads a legacy entry from an unprefixed key. The script ignores keys that have no TTL or contain unrelated data. If a
- * claim is passed in ARGV, the script first tries to claim the key.
- */
-const legacyLookup = `
-if ARGV[1] then redis.call('set', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2]) end
-if redis.call('type', KEYS[1]).ok == 'string' and redis.call('pttl', KEYS[1]) >= 0
-  and redis.call('getrange', KEYS[1], 0, 15) == '{"fingerprint":"' then
-  return redis.call('get', KEYS[1])
-end
-return false`;
+/** Returns whether a key's value starts with ARGV[1]. Clients choose unprefixed keys, so the key can have any type. */
+const startsWithScript = `
+return redis.call('type', KEYS[1]).ok == 'string' and redis.call('getrange', KEYS[1], 0, #ARGV[1] - 1) == ARGV[1]`;
 
 /** Deletes the key only if it still holds the caller's claim. */
 const releaseScript = `
@@ -143,7 +129,7 @@ export class RedisIdempotencyKeys<Request> {
   readonly #lease: number;
   readonly #keep: number;
   readonly #prefix: string;
-  readonly #legacyKeys: RedisIdempotencyKeyOptions['legacyKeys'];
+  readonly #checksUnprefixed: boolean;
   readonly #hadNoEffect: (error: unknown) => Promise<boolean>;
 
   constructor(
@@ -158,12 +144,15 @@ export class RedisIdempotencyKeys<Request> {
     }: RedisIdempotencyKeyOptions = {},
   ) {
     refuseNodeRedis(redis);
+    if (legacyKeys !== 'read' && legacyKeys !== 'ignore') {
+      throw new TypeError("legacyKeys must be 'read' or 'ignore'. To upgrade from 0.3.0, call migrateRedisKeys.");
+    }
     this.#redis = redis;
     this.#effect = effect;
     this.#lease = lease;
     this.#keep = keep;
     this.#prefix = prefix;
-    this.#legacyKeys = prefix === defaultPrefix ? legacyKeys : 'ignore';
+    this.#checksUnprefixed = prefix === defaultPrefix && legacyKeys === 'read';
     this.#hadNoEffect = async (error) => (await hadNoEffect?.(error)) === true;
   }
 
@@ -171,7 +160,8 @@ export class RedisIdempotencyKeys<Request> {
    * Runs the effect for a new key, or returns the stored response for a retry. It can also return these statuses:
    * - 400: the key is missing or too long.
    * - 409: a request with this key is in progress. Retry later.
-   * - 409 with `code: 'owner-unknown'`: the same key and request were stored without an account.
+   * - 409 with `code: 'owner-unknown'`: the same key and request were stored without an account, or still need
+   *   `redis-migration.ts`.
    * - 422: the key was used for a different request.
    * - 500 with `code: 'outcome-unknown'`: the effect threw in an earlier attempt. See {@link resolve}.
    * @throws the effect's error, a Redis error or the signal's reason. The request can be retried with the same key.
@@ -199,60 +189,41 @@ export class RedisIdempotencyKeys<Request> {
       throw new TypeError("The outcome must be a response or 'no-effect'.");
     }
     options.signal?.throwIfAborted();
-    const { name, raw } = this.#namesOf(key, options.account);
-    return unlessAborted(options.signal, this.#resolve(name, raw, outcome));
+    return unlessAborted(options.signal, this.#resolve(this.#nameOf(key, options.account), outcome));
   }
 
-  #namesOf(key: string, account: AnswerOptions['account']): { name: string; raw: string | undefined } {
-    const hasLegacy = this.#legacyKeys !== 'ignore' && account === null && !key.includes(`${defaultPrefix}["`);
+  #nameOf(key: string, account: AnswerOptions['account']): string {
     // JSON encoding gives each account and key pair a distinct name, even if they contain special characters.
-    return { name: `${this.#prefix}${JSON.stringify([account ?? '', key])}`, raw: hasLegacy ? key : undefined };
+    return `${this.#prefix}${JSON.stringify([account ?? '', key])}`;
   }
 
-  async #resolve(name: string, raw: string | undefined, outcome: Answer | 'no-effect'): Promise<boolean> {
+  async #resolve(name: string, outcome: Answer | 'no-effect'): Promise<boolean> {
     const stored = await this.#redis.get(name);
     if (stored === null) return false;
     const { fingerprint, answer } = JSON.parse(stored) as Entry;
     if ((answer?.body as { code?: unknown } | undefined)?.code !== unknownCode) return false;
-    const settle = async (one: string): Promise<boolean> =>
-      outcome === 'no-effect'
-        ? Number(await this.#redis.eval(releaseScript, 1, one, stored)) === 1
-        : this.#replace([one], stored, JSON.stringify({ fingerprint, answer: outcome }), this.#keep);
-    // Update the legacy entry before the scoped entry, so that `resolve` can be retried if it is interrupted.
-    if (raw && JSON.stringify(await this.#legacyEntry(raw, fingerprint)) === stored) await settle(raw);
-    return settle(name);
+    if (outcome === 'no-effect') return Number(await this.#redis.eval(releaseScript, 1, name, stored)) === 1;
+    return this.#replace(name, stored, JSON.stringify({ fingerprint, answer: outcome }), this.#keep);
   }
 
   async #answer(key: string, request: Request, { account, signal }: AnswerOptions): Promise<Answer> {
-    const { name, raw } = this.#namesOf(key, account);
+    const name = this.#nameOf(key, account);
     const fingerprint = fingerprintOf(request);
     const id = randomUUID();
     const claim = JSON.stringify({ fingerprint, claim: id } satisfies Entry);
-    const writesRaw = raw !== undefined && this.#legacyKeys === 'write' && !looksScoped(raw);
-    let names = writesRaw ? [name, raw] : [name];
-    const release = (): Promise<unknown> =>
-      Promise.allSettled(names.map((one) => this.#redis.eval(releaseScript, 1, one, claim)));
+    const release = (): Promise<unknown> => this.#redis.eval(releaseScript, 1, name, claim).catch(() => {});
     try {
       const sent = performance.now();
-      const claiming = this.#claim(name, claim);
-      // The scoped key and the raw key are in different cluster slots, so claiming both takes two commands. Only the
-      // request that claimed the scoped key may claim the raw key.
-      const rawClaim = writesRaw && (await claiming) === claim ? claim : undefined;
-      const [there, legacy, isUnowned] = await Promise.all([
-        claiming,
-        this.#legacyEntry(raw, fingerprint, rawClaim),
+      const [there, isUnscoped, isUnprefixed] = await Promise.all([
+        this.#claim(name, claim),
         account !== null && this.#hasUnscoped(key, fingerprint),
+        this.#hasUnprefixed(key, fingerprint),
       ]);
-      if (legacy?.claim !== id) names = [name];
-      const others = legacy && legacy.claim !== id ? [legacy] : [];
-      if (there !== claim) return replay(there === null ? others : [JSON.parse(there), ...others], fingerprint);
-      if (isUnowned) return release().then(noOwner);
+      if (there !== claim) return replay(there, fingerprint);
+      if (isUnscoped || isUnprefixed) return release().then(noOwner);
       // If the response was slow, the claim may already have expired.
       const late = performance.now() - sent > this.#lease / 3;
-      if (others.length > 0 || (late && !(await this.#replace(names, claim, claim, this.#lease)))) {
-        await release();
-        return replay(others, fingerprint);
-      }
+      if (late && !(await this.#replace(name, claim, claim, this.#lease))) return replay(null, fingerprint);
       signal?.throwIfAborted();
     } catch (error) {
       // The effect has not started, so release the claim. Redis runs the release after any pending claim command.
@@ -260,8 +231,8 @@ export class RedisIdempotencyKeys<Request> {
       throw error;
     }
     const store = (answer: Answer): Promise<boolean> =>
-      this.#store(names, claim, JSON.stringify({ fingerprint, answer } satisfies Entry));
-    const stopRenewing = this.#repeat(() => this.#replace(names, claim, claim, this.#lease));
+      this.#store(name, claim, JSON.stringify({ fingerprint, answer } satisfies Entry));
+    const stopRenewing = this.#repeat(() => this.#replace(name, claim, claim, this.#lease));
     let answer: Answer | undefined;
     let storing: Promise<boolean>;
     try {
@@ -280,8 +251,8 @@ export class RedisIdempotencyKeys<Request> {
   }
 
   /** Stores the response. Failed writes are retried, because the effect could run again if the claim expired. */
-  #store(names: readonly string[], claim: string, entry: string): Promise<boolean> {
-    const write = (): Promise<boolean> => this.#replace(names, claim, entry, this.#keep);
+  #store(name: string, claim: string, entry: string): Promise<boolean> {
+    const write = (): Promise<boolean> => this.#replace(name, claim, entry, this.#keep);
     return write().catch((error) => {
       const stop: () => void = this.#repeat(() => write().then(stop));
       throw error;
@@ -300,31 +271,27 @@ export class RedisIdempotencyKeys<Request> {
     return stop;
   }
 
-  /** Replaces the claim with `value` in each key. Returns false if any key belongs to another request. */
-  async #replace(names: readonly string[], claim: string, value: string, ttl: number): Promise<boolean> {
-    const replies = names.map((name) => this.#redis.eval(replaceClaim, 1, name, claim, value, String(ttl)));
-    return (await Promise.all(replies)).every(Boolean);
+  /** Replaces the claim with `value`. Returns false if the key belongs to another request. */
+  async #replace(name: string, claim: string, value: string, ttl: number): Promise<boolean> {
+    return Boolean(await this.#redis.eval(replaceClaim, 1, name, claim, value, String(ttl)));
   }
 
   /** Returns whether the same key and request were stored without an account. */
   async #hasUnscoped(key: string, fingerprint: string): Promise<boolean> {
-    const { name, raw } = this.#namesOf(key, null);
-    const [stored, legacy] = await Promise.all([this.#redis.get(name), this.#legacyEntry(raw, fingerprint)]);
-    return [JSON.parse(stored ?? '{}') as Entry, legacy].some((entry) => entry?.fingerprint === fingerprint);
+    const stored = await this.#redis.get(this.#nameOf(key, null));
+    return stored !== null && (JSON.parse(stored) as Entry).fingerprint === fingerprint;
   }
 
-  /** Returns the legacy entry for a raw key. Clients choose raw keys, so the key may contain unrelated data. */
-  async #legacyEntry(raw: string | undefined, fingerprint: string, claim?: string): Promise<Entry | undefined> {
-    if (raw === undefined) return undefined;
-    const args = claim ? [claim, String(this.#lease)] : [];
-    const value = await this.#redis.eval(legacyLookup, 1, raw, ...args).catch((error) => {
-      // Ignore permission errors. Without access to the key, the early version could not have stored an entry either.
+  /** Returns whether the same request is stored under the key itself, as release 0.3.0 first stored it. */
+  async #hasUnprefixed(key: string, fingerprint: string): Promise<boolean> {
+    // A key that imitates a stored name must not reveal what another account has requested.
+    if (!this.#checksUnprefixed || key.includes(`${defaultPrefix}["`)) return false;
+    const start = `{"fingerprint":"${fingerprint}"`;
+    const found = await this.#redis.eval(startsWithScript, 1, key, start).catch((error) => {
+      // A user who cannot read the key could not have written it either.
       if (!(error instanceof Error && /^NOPERM.*key/.test(error.message))) throw error;
     });
-    const entry = parseLegacy(value);
-    if (!entry || !looksScoped(raw)) return entry;
-    // The entry may belong to another account. Use it to reject duplicates, but do not reveal its response.
-    return entry.fingerprint === fingerprint ? { fingerprint } : undefined;
+    return Number(found) === 1;
   }
 
   /**
@@ -338,39 +305,18 @@ export class RedisIdempotencyKeys<Request> {
 }
 
 /**
- * Returns the response for a key that another request has claimed. If `entries` is empty, the claim has just expired
- * and a retry can claim the key.
+ * Returns the response for a key that another request has claimed. If nothing is stored, the claim has just expired and
+ * a retry can claim the key.
  */
-function replay(entries: readonly Entry[], fingerprint: string): Answer {
-  const same = entries.filter((entry) => entry.fingerprint === fingerprint);
-  if (entries.length > 0 && same.length === 0)
-    return refusal(422, 'This idempotency key was used for another request.');
-  const inProgress = refusal(409, 'A request with this idempotency key is in progress.');
-  return same.find((entry) => entry.answer)?.answer ?? inProgress;
-}
-
-/** Returns whether a raw key looks like a scoped key, which ends in `["account","key"]`. */
-function looksScoped(raw: string): boolean {
-  return /\[.+,".*"\]$/s.test(raw);
-}
-
-/** Parses a legacy entry. Returns undefined unless the value has exactly the format that the early version wrote. */
-function parseLegacy(value: unknown): Entry | undefined {
-  const format = /^\{"fingerprint":"[0-9a-f]{64}",("claim":"[0-9a-f-]{36}"|"answer":\{.*\})\}$/s;
-  if (typeof value !== 'string' || !format.test(value)) return undefined;
-  try {
-    const entry = JSON.parse(value) as Entry;
-    return Object.keys(entry).length === 2 && (entry.claim || typeof entry.answer?.status === 'number')
-      ? entry
-      : undefined;
-  } catch {
-    return undefined;
-  }
+function replay(stored: string | null, fingerprint: string): Answer {
+  const entry: Entry = stored === null ? { fingerprint } : JSON.parse(stored);
+  if (entry.fingerprint !== fingerprint) return refusal(422, 'This idempotency key was used for another request.');
+  return entry.answer ?? refusal(409, 'A request with this idempotency key is in progress.');
 }
 
 /**
- * Builds the response for an unknown outcome. The response has the usual format so that earlier versions can replay it.
- * The `attempt` ID prevents a delayed `resolve` call from overwriting the record of a later failure.
+ * Builds the response for an unknown outcome. The `attempt` ID prevents a delayed `resolve` call from overwriting the
+ * record of a later failure.
  */
 function unknownOutcome(attempt: string): Answer {
   const error =

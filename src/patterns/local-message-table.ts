@@ -62,15 +62,11 @@ export interface RelayOptions {
   readonly batch?: number;
   /** Interval at which an idle relay polls the outbox, in milliseconds (default: 5000). A NOTIFY wakes it sooner. */
   readonly pollInterval?: number;
-  /** @deprecated Use `pollInterval`. */
-  readonly look?: number;
   /**
    * Idle timeout for a publishing transaction in milliseconds (default: three times `pollInterval`, but at least 1000). When it
    * elapses, Postgres terminates the transaction, which releases the relay's claim.
    */
   readonly idleTimeout?: number;
-  /** @deprecated Use `idleTimeout`. */
-  readonly silence?: number;
   /** Subscribes the relay to notifications of new messages. If this option is omitted, the relay relies on polling. */
   readonly listen?: Listen;
   /** A callback that receives errors. The relay retries after an error. */
@@ -273,7 +269,7 @@ async function markAgain(session: Session, rows: readonly Row[]): Promise<void> 
  */
 export async function relay(database: Database, streams: Streams, options: RelayOptions): Promise<void> {
   refuseNodeRedis(streams);
-  const { pollInterval = options.look ?? 5000, listen, failed = () => {}, signal } = options;
+  const { pollInterval = 5000, listen, failed = () => {}, signal } = options;
   const wakeup = new Wakeup(signal);
   const subscribe = async (): Promise<(() => void) | undefined> => listen?.(channel, () => wakeup.wake());
   const listening = subscribe().catch((error: unknown) => void report(failed, error));
@@ -315,11 +311,7 @@ async function publishWithClaim(
   options: RelayOptions,
   unmarked: (readonly Row[])[],
 ): Promise<Pass> {
-  const {
-    pollInterval = options.look ?? 5000,
-    idleTimeout = options.silence ?? Math.max(1000, 3 * pollInterval),
-    batch = defaultBatch,
-  } = options;
+  const { pollInterval = 5000, idleTimeout = Math.max(1000, 3 * pollInterval), batch = defaultBatch } = options;
   try {
     await session.query('BEGIN');
     const { rows } = await session.query<Row & { claimed: boolean }>(claimStatement, [

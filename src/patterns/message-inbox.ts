@@ -190,8 +190,6 @@ function countsAsFailure(tried: Try | undefined, error: unknown): boolean {
  * - 'early': the previous message with the same key has not been handled yet.
  */
 export type Disposition = 'handled' | 'again' | 'parked' | 'early';
-/** An alias of `Disposition`. */
-export type Fate = Disposition;
 
 /**
  * Handles and records a message if it is next in its key's sequence. Call this function inside a transaction.

@@ -14,14 +14,10 @@
  *
  * Requirements: the client's and the server's clocks must run at the same rate. Redis must not lose data, fail over or
  * evict the keys, because any of these events can cause a token to be issued twice. If you need to tolerate these
- * failures, use `store-issued-fence.ts`.
+ * failures, use `store-issued-fence.ts`. A lock whose counter still needs `redis-migration.ts` cannot be acquired.
  *
  * Limits: when a process freezes, its watchdog freezes too, so a holder can lose the lock well before it is notified.
  * Only the store can reject that holder's writes.
- *
- * Upgrades: an early version of 0.3.0 kept the counter in `{key}:fence` even when the key had a hash tag. For such
- * keys, each acquisition continues from the higher of the two counters and updates both. Old and new versions can
- * therefore run together.
  */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -51,18 +47,14 @@ export interface FencedLockOptions {
 // - [fencing token, remaining lease in milliseconds], if the caller already holds the lock because an earlier response
 //   was lost. No other client can have incremented the counter since then.
 // - 0, if another client holds the lock.
-// KEYS[3], if given, is the legacy counter. It is left unchanged if its value is not an integer.
+// KEYS[3], if given, is the counter's first name. The script fails instead of issuing a token that is too low.
 const acquireScript = `
+if KEYS[3] and (tonumber(redis.pcall('get', KEYS[3])) or 0) > (tonumber(redis.call('get', KEYS[2])) or 0) then
+  return redis.error_reply('ERR This lock has a higher fencing counter from release 0.3.0. Stop its instances, '
+    .. 'then call migrateRedisKeys from distributed-lab/patterns/redis-migration.')
+end
 if redis.call('set', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2]) then
-  local fence = redis.call('incr', KEYS[2])
-  local legacy = KEYS[3] and redis.pcall('incr', KEYS[3])
-  if type(legacy) == 'number' and legacy ~= fence then
-    fence = math.max(fence, legacy)
-    local digits = string.format('%.0f', fence)
-    redis.call('set', KEYS[2], digits)
-    redis.call('set', KEYS[3], digits)
-  end
-  return fence
+  return redis.call('incr', KEYS[2])
 end
 if redis.call('get', KEYS[1]) == ARGV[1] then
   return {tonumber(redis.call('get', KEYS[2])), redis.call('pttl', KEYS[1])}
@@ -212,7 +204,7 @@ export async function acquireFencedLock(
   const { ttl, retry = 50, signal } = options;
   signal?.throwIfAborted();
   const token = newToken();
-  const keys = [key, fenceKey(key), ...(hasLegacyNames(redis, key) ? [`{${key}}:fence`] : [])];
+  const keys = [key, fenceKey(key), ...(hasFirstCounter(redis, key) ? [`{${key}}:fence`] : [])];
   try {
     for (;;) {
       const sent = performance.now();
@@ -220,7 +212,7 @@ export async function acquireFencedLock(
       const request = redis.eval(acquireScript, keys.length, ...keys, token, String(ttl));
       // Wait for at most one lease duration. A later response could only grant a lease that has already expired.
       const answer = await within(ttl, request, signal).catch((error) => {
-        // If Redis rejects the legacy key, retry without it. Redis would have rejected it for the early version too.
+        // If Redis rejects the first counter, retry without it. Redis would have rejected it for release 0.3.0 too.
         if (keys.length > 2 && error instanceof Error && /CROSSSLOT|NOPERM/.test(error.message)) rejected = keys.pop();
         else unlessTransient(error);
       });
@@ -246,8 +238,8 @@ export function fenceKey(key: string): string {
   return hashTag.test(key) ? `${key}:fence` : `{${key}}:fence`;
 }
 
-/** Returns whether this lock has distinct legacy keys, and a single script can access both the old and new keys. */
-function hasLegacyNames(redis: object, key: string): boolean {
+/** Returns whether the counter had a different name in release 0.3.0, and one script can access both names. */
+function hasFirstCounter(redis: object, key: string): boolean {
   const { isCluster, options } = redis as { isCluster?: boolean; options?: { keyPrefix?: string } };
   return hashTag.test(key) && (!isCluster || hashTag.test(options?.keyPrefix ?? ''));
 }

@@ -23,8 +23,6 @@ import { setTimeout as pause } from 'node:timers/promises';
 export interface RedisCommands {
   set(key: string, value: string, px: 'PX', milliseconds: number, nx: 'NX'): Promise<'OK' | null>;
   eval(script: string, keys: number, ...args: string[]): Promise<unknown>;
-  /** Not used. Declared so that adapters written for earlier versions still compile. */
-  get?: ((key: string) => Promise<string | null>) | object;
 }
 
 /** Options for {@link acquireRedisLock}. */

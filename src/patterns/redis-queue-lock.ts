@@ -17,16 +17,12 @@
  * Requirements: Redis must not lose data, fail over or evict the keys. The client's and the server's clocks must run at
  * the same rate. In Redis Cluster, or if the subscriber is connected to a replica, the server that hands over the lock
  * cannot check whether a waiter is still subscribed. The waiter must then claim the lock within a tenth of its lease
- * (at least 100 ms, but at most the full lease), or the lock passes to the next waiter.
+ * (at least 100 ms, but at most the full lease), or the lock passes to the next waiter. A lock whose counter still needs
+ * `redis-migration.ts` cannot be acquired.
  *
  * Limits: a holder that pauses until its lease has expired can resume and write while another client holds the lock.
  * Only a fencing token check in the store prevents such writes (`fenced-write.ts`). A waiter that loses its connection
  * may lose its position in the queue.
- *
- * Upgrades: an early version of 0.3.0 used `{key}:fence` and `{key}:queue` even when the key had a hash tag. For such
- * keys, each acquisition continues from the higher of the two counters and updates both. Waiters in the legacy queue
- * are served first. A holder that runs the early version does not notify waiters in the current queue. Those waiters
- * may be delayed until the end of the holder's lease period.
  */
 import { createHash, randomBytes } from 'node:crypto';
 
@@ -82,21 +78,6 @@ function script(alone: string, body: string): Script {
   const code = `
 local lock, fence, queue = KEYS[1], KEYS[2], KEYS[3]
 local token, ttl = ARGV[1], ARGV[2]
-local legacyFence = KEYS[4]
-local legacyQueue = KEYS[5] and redis.call('type', KEYS[5]).ok == 'list' and KEYS[5]
-
--- A legacy value that is not an integer is left unchanged.
-local function nextFence()
-  local number = redis.call('incr', fence)
-  local legacy = legacyFence and redis.pcall('incr', legacyFence)
-  if type(legacy) == 'number' and legacy ~= number then
-    number = math.max(number, legacy)
-    local digits = string.format('%.0f', number)
-    redis.call('set', fence, digits)
-    redis.call('set', legacyFence, digits)
-  end
-  return number
-end
 ${alone}
 
 -- Returns the channel for a waiter, which is named after the part of its token before the dot.
@@ -129,18 +110,14 @@ local function tellFirst(left)
   end
 end
 
-local function nextWaiter()
-  return legacyQueue and redis.call('lpop', legacyQueue) or redis.call('lpop', queue)
-end
-
 -- Hands the lock to the first waiter that may still be alive. A handover is never revoked.
 local function handOver()
-  local next = nextWaiter()
+  local next = redis.call('lpop', queue)
   while next do
     local waiter, lease = string.match(next, '(%S+) (%d+)')
     local known = listens(waiter)
     if known or not alone() then
-      local number = nextFence()
+      local number = redis.call('incr', fence)
       if not known then lease = math.min(lease, math.max(100, math.floor(lease / 10))) end
       redis.call('set', lock, waiter, 'PX', lease)
       local time = redis.call('time')
@@ -149,7 +126,7 @@ local function handOver()
       tellFirst(lease)
       return notify(waiter, known and 'granted ' .. number .. ' ' .. till or 'first 0')
     end
-    next = nextWaiter()
+    next = redis.call('lpop', queue)
   end
   redis.call('del', lock)
 end
@@ -162,9 +139,14 @@ ${body}`;
 // - [0, number of waiters ahead, holder's remaining lease, Redis time], if the caller is queued.
 // - [1, fencing token], if the key already contains the caller's token. The caller either missed the grant or is
 //   claiming a handover, and its full lease starts now.
+// KEYS[4], if given, is the counter's first name. The script fails instead of issuing a token that is too low.
 const acquireScript = script(
-  `if not legacyQueue and redis.call('exists', queue) == 0 and redis.call('set', lock, token, 'NX', 'PX', ttl) then
-  return nextFence()
+  `if KEYS[4] and (tonumber(redis.pcall('get', KEYS[4])) or 0) > (tonumber(redis.call('get', fence)) or 0) then
+  return redis.error_reply('ERR This lock has a higher fencing counter from release 0.3.0. Stop its instances, '
+    .. 'then call migrateRedisKeys from distributed-lab/patterns/redis-migration.')
+end
+if redis.call('exists', queue) == 0 and redis.call('set', lock, token, 'NX', 'PX', ttl) then
+  return redis.call('incr', fence)
 end`,
   `local entry = token .. ' ' .. ttl
 local holder = redis.call('get', lock)
@@ -191,7 +173,7 @@ return {0, place, left, time[1] * 1000 + math.floor(time[2] / 1000)}`,
 
 const releaseScript = script(
   `if redis.call('get', lock) ~= token then return 0 end
-if not legacyQueue and redis.call('exists', queue) == 0 then return redis.call('del', lock) end`,
+if redis.call('exists', queue) == 0 then return redis.call('del', lock) end`,
   `handOver()
 return 1`,
 );
@@ -420,11 +402,11 @@ export class QueueLocks {
     // Locks named `a` and `{a}` have the same base name. They can share a counter but must have separate queues.
     const queue = key.startsWith('{') && key.endsWith('}') ? `${base}:waiters` : `${base}:queue`;
     const keys = [key, `${base}:fence`, queue];
-    if (hasLegacyNames(this.#commands, key)) {
+    if (script === acquireScript && hasFirstCounter(this.#commands, key)) {
       try {
-        return await this.#evaluate(script, [...keys, `{${key}}:fence`, `{${key}}:queue`], args);
+        return await this.#evaluate(script, [...keys, `{${key}}:fence`], args);
       } catch (error) {
-        // If Redis rejects the legacy keys, retry without them. Redis would have rejected them for 0.3.0 too.
+        // If Redis rejects the first counter, retry without it. Redis would have rejected it for release 0.3.0 too.
         if (!(error instanceof Error && /CROSSSLOT|NOPERM/.test(error.message))) throw error;
       }
     }
@@ -441,8 +423,8 @@ export class QueueLocks {
   }
 }
 
-/** Returns whether this lock has distinct legacy keys, and a single script can access both the old and new keys. */
-function hasLegacyNames(redis: object, key: string): boolean {
+/** Returns whether the counter had a different name in release 0.3.0, and one script can access both names. */
+function hasFirstCounter(redis: object, key: string): boolean {
   const { isCluster, options } = redis as { isCluster?: boolean; options?: { keyPrefix?: string } };
   return hashTag.test(key) && (!isCluster || hashTag.test(options?.keyPrefix ?? ''));
 }

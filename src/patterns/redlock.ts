@@ -61,12 +61,6 @@ interface Answers {
   readonly responded: ReadonlySet<RedlockNode>;
 }
 
-/** @deprecated Use `responded` instead of `heard`. */
-interface HeardAnswers {
-  readonly votes: Votes;
-  readonly heard: ReadonlySet<RedlockNode>;
-}
-
 /**
  * The error thrown when a majority of the masters do not grant the lock before its lease expires. The failed attempt is
  * undone on every reachable master.
@@ -110,11 +104,11 @@ export class Redlock {
   constructor(
     nodes: readonly RedlockNode[],
     { key, token, validUntil }: Pick<Redlock, 'key' | 'token' | 'validUntil'>,
-    answers: Answers | HeardAnswers,
+    answers: Answers,
     { nodeLimit, extensions }: { readonly nodeLimit: number; readonly extensions: number },
   ) {
     this.#nodes = nodes;
-    this.#responded = 'responded' in answers ? answers.responded : answers.heard;
+    this.#responded = answers.responded;
     this.key = key;
     this.token = token;
     this.votes = answers.votes;

@@ -19,13 +19,11 @@
  *
  * Requirements: the broker must not lose data, and must reach the producer before the check limit is exceeded. Never
  * reuse a transaction ID, even for a retry. Do not use both 'a' and '{a}' as topics, because they map to the same half
- * message stream. PgBouncer's transaction mode is supported.
+ * message stream. PgBouncer's transaction mode is supported. The broker refuses a topic whose half messages still
+ * need `redis-migration.ts`.
  *
  * Limits: messages are not ordered, and may be delivered more than once. The receiver detects duplicates by key
  * (`message-inbox.ts`).
- *
- * Upgrades: an earlier version added braces even to a topic that has a hash tag ('{{shop}:orders}:half'). Half messages
- * under that legacy name can still be checked, listed, committed and rolled back.
  */
 import { randomUUID } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -85,8 +83,6 @@ export type TransactionState = 'committed' | 'rolled-back' | 'unknown';
  * {@link checkTransaction}. An error counts as 'unknown'.
  */
 export type StatusCheck = (transaction: string) => Promise<TransactionState>;
-/** An alias of `StatusCheck`. */
-export type Ask = StatusCheck;
 
 /** Options for the broker's transaction status checks. */
 export interface CheckOptions {
@@ -100,8 +96,6 @@ export interface CheckOptions {
   readonly checks?: number;
   /** Timeout for the producer's response in milliseconds (default: 3000). */
   readonly timeout?: number;
-  /** @deprecated Use `timeout`. */
-  readonly patience?: number;
   /** A signal that prevents further checks from starting. */
   readonly signal?: AbortSignal;
 }
@@ -215,30 +209,20 @@ end
 redis.call('xack', KEYS[1], ARGV[2], ARGV[1])
 return 1`;
 
-// Adds a half message with an ID that is unique across the current and legacy streams. Older producers may still write
-// to the legacy stream. To avoid collisions with their IDs, this script uses a very high sequence number.
-const prepareScript = `
-local id = redis.call('xadd', KEYS[1], '*', unpack(ARGV))
-local time, sequence = string.match(id, '(%d+)-(%d+)')
-if tonumber(sequence) >= 1000000000 then return id end
-redis.call('xdel', KEYS[1], id)
-return redis.call('xadd', KEYS[1], time .. '-1000000000', unpack(ARGV))`;
+const lengthScript = "return redis.call('xlen', KEYS[1])";
 
-// Returns the length of the legacy stream. If the stream is not empty, the script also creates its consumer group.
-const openLegacyScript = `
-local length = redis.call('xlen', KEYS[1])
-if length > 0 then redis.pcall('xgroup', 'CREATE', KEYS[1], ARGV[1], '0') end
-return length`;
-
-const readScript = "return redis.call('xrange', KEYS[1], ARGV[1], ARGV[1])";
-
-/** The keys that hold undecided messages. */
-interface Store {
-  readonly half: string;
-  readonly parked: string;
+class NotMigrated extends Error {
+  constructor(topic: string) {
+    super(
+      `Topic ${topic} has half messages from release 0.3.0. Stop its instances, then pass the topic to migrateRedisKeys from distributed-lab/patterns/redis-migration.`,
+    );
+  }
 }
 
 type Decision = 'commit' | 'rollback' | 'park';
+
+/** Matches a key name that has a hash tag, such as '{shop}:orders'. */
+const hashTag = /^[^{]*\{[^}]+\}/;
 
 const group = 'checks';
 /** The number of half messages to read per batch. */
@@ -251,25 +235,25 @@ const page = 100;
 export class TransactionBroker {
   readonly topic: string;
   readonly #streams: BrokerStreams;
-  readonly #store: Store;
-  readonly #legacy: Store | undefined;
+  readonly #half: string;
+  readonly #parked: string;
+  /** Whether the topic is known to have no half messages that need the migration. */
+  #isMigrated = false;
 
   constructor(streams: BrokerStreams, topic: string) {
     refuseNodeRedis(streams);
     this.#streams = streams;
     this.topic = topic;
     // Keep all keys in the topic's slot. Redis Cluster hashes a key's hash tag, or the whole key if it has none.
-    const hasHashTag = /^[^{]*\{[^}]+\}/.test(topic);
-    const storeAt = (prefix: string): Store => ({ half: `${prefix}:half`, parked: `${prefix}:parked` });
-    this.#store = storeAt(hasHashTag ? topic : `{${topic}}`);
-    this.#legacy = hasHashTag ? storeAt(`{${topic}}`) : undefined;
+    const prefix = hashTag.test(topic) ? topic : `{${topic}}`;
+    this.#half = `${prefix}:half`;
+    this.#parked = `${prefix}:parked`;
   }
 
   /** Stores a half message and returns its ID. */
   async prepare(transaction: string, payload: string): Promise<string> {
-    const fields = ['key', transaction, 'number', '1', 'payload', payload];
-    if (this.#legacy) return String(await this.#streams.eval(prepareScript, 1, this.#store.half, ...fields));
-    const half = await this.#streams.xadd(this.#store.half, '*', ...fields);
+    await this.#requireMigration();
+    const half = await this.#streams.xadd(this.#half, '*', 'key', transaction, 'number', '1', 'payload', payload);
     return half ?? '';
   }
 
@@ -278,7 +262,7 @@ export class TransactionBroker {
    * @returns false if the message was already committed or rolled back.
    */
   commit(half: string): Promise<boolean> {
-    return this.#decideAnywhere(half, 'commit');
+    return this.#decide(half, 'commit');
   }
 
   /**
@@ -286,18 +270,18 @@ export class TransactionBroker {
    * @returns false if the message was already committed or rolled back.
    */
   rollback(half: string): Promise<boolean> {
-    return this.#decideAnywhere(half, 'rollback');
+    return this.#decide(half, 'rollback');
   }
 
   /** Returns the messages that are undecided after their last check. The result maps their IDs to transaction IDs. */
   async parked(): Promise<Record<string, string>> {
-    const legacy = await this.#inLegacy(({ parked }) => this.#streams.hgetall(parked));
-    return { ...legacy, ...(await this.#streams.hgetall(this.#store.parked)) };
+    await this.#requireMigration();
+    return this.#streams.hgetall(this.#parked);
   }
 
   /** Creates the consumer group that tracks status checks, if it does not exist. */
   async open(): Promise<void> {
-    await this.#streams.xgroup('CREATE', this.#store.half, group, '0', 'MKSTREAM').catch((error: Error) => {
+    await this.#streams.xgroup('CREATE', this.#half, group, '0', 'MKSTREAM').catch((error: Error) => {
       if (!error.message.startsWith('BUSYGROUP')) throw error;
     });
   }
@@ -308,59 +292,19 @@ export class TransactionBroker {
    * @throws the Redis error if a command fails.
    */
   async check(checkStatus: StatusCheck, options: CheckOptions): Promise<void> {
-    await this.#checkStore(this.#store, checkStatus, options);
-    await this.#inLegacy(async (legacy) => {
-      const length = Number(await this.#streams.eval(openLegacyScript, 1, legacy.half, group));
-      if (length > 0) await this.#checkStore(legacy, checkStatus, options);
-    });
-  }
-
-  /**
-   * Runs status checks until the signal aborts, polling for due messages every `pollInterval` milliseconds (default: 1000).
-   * Errors are passed to the `failed` callback and do not stop the loop. After the abort, the method waits at most
-   * `timeout` milliseconds for checks in progress, even if Redis is unresponsive.
-   */
-  async run(
-    checkStatus: StatusCheck,
-    options: CheckOptions & {
-      readonly pollInterval?: number;
-      /** @deprecated Use `pollInterval`. */
-      readonly look?: number;
-      readonly failed?: (error: unknown) => void;
-      readonly signal: AbortSignal;
-    },
-  ): Promise<void> {
-    const {
-      pollInterval = options.look ?? 1000,
-      timeout = options.patience ?? 3000,
-      failed = () => {},
-      signal,
-    } = options;
-    const checkAll = async (): Promise<void> => {
-      await this.open();
-      await this.check(checkStatus, options);
-    };
-    while (!signal.aborted) {
-      try {
-        await untilAfter(signal, timeout, checkAll());
-      } catch (error) {
-        if (!signal.aborted) report(failed, error);
-      }
-      await pause(pollInterval, undefined, { signal }).catch(() => {});
-    }
-  }
-
-  async #checkStore(store: Store, checkStatus: StatusCheck, options: CheckOptions): Promise<void> {
+    // Look again, because an instance of release 0.3.0 may have outlived this broker's start.
+    this.#isMigrated = false;
+    await this.#requireMigration();
     const { name, first = 6000, interval = 30_000, signal } = options;
     // Read all new half messages, which starts the timers for their first status checks. Stop after a partial page
     // instead of waiting for an empty page, which a busy topic may never return.
     for (let received = page; received === page && !signal?.aborted; ) {
-      const reply = await this.#streams.xreadgroup('GROUP', group, name, 'COUNT', page, 'STREAMS', store.half, '>');
+      const reply = await this.#streams.xreadgroup('GROUP', group, name, 'COUNT', page, 'STREAMS', this.#half, '>');
       received = (reply as [string, unknown[]][] | null)?.[0]?.[1].length ?? 0;
     }
     const idle = Math.min(first, interval);
     for (let from = '-'; from !== '' && !signal?.aborted; ) {
-      const pending = await this.#streams.xpending(store.half, group, 'IDLE', idle, from, '+', page);
+      const pending = await this.#streams.xpending(this.#half, group, 'IDLE', idle, from, '+', page);
       // ioredis returns integers as strings if `stringNumbers` is set.
       const halves = (pending as [string, string, unknown, unknown][]).map(([id, , ms, deliveries]) => ({
         id,
@@ -369,8 +313,38 @@ export class TransactionBroker {
       }));
       const due = halves.filter(({ ms, deliveries }) => ms >= (deliveries === 1 ? first : interval));
       if (signal?.aborted) return;
-      await Promise.all(due.map(({ id, deliveries }) => this.#checkOne(store, checkStatus, id, deliveries, options)));
+      await Promise.all(due.map(({ id, deliveries }) => this.#checkOne(checkStatus, id, deliveries, options)));
       from = halves.length === page ? `(${halves.at(-1)?.id}` : '';
+    }
+  }
+
+  /**
+   * Runs status checks until the signal aborts, polling for due messages every `pollInterval` milliseconds (default: 1000).
+   * Errors are passed to the `failed` callback and do not stop the loop. After the abort, the method waits at most
+   * `timeout` milliseconds for checks in progress, even if Redis is unresponsive.
+   * @throws Error if the topic still needs `redis-migration.ts`.
+   */
+  async run(
+    checkStatus: StatusCheck,
+    options: CheckOptions & {
+      readonly pollInterval?: number;
+      readonly failed?: (error: unknown) => void;
+      readonly signal: AbortSignal;
+    },
+  ): Promise<void> {
+    const { pollInterval = 1000, timeout = 3000, failed = () => {}, signal } = options;
+    const checkAll = async (): Promise<void> => {
+      await this.open();
+      await this.check(checkStatus, options);
+    };
+    while (!signal.aborted) {
+      try {
+        await untilAfter(signal, timeout, checkAll());
+      } catch (error) {
+        if (error instanceof NotMigrated) throw error;
+        if (!signal.aborted) report(failed, error);
+      }
+      await pause(pollInterval, undefined, { signal }).catch(() => {});
     }
   }
 
@@ -378,15 +352,9 @@ export class TransactionBroker {
    * Claims a half message, checks its transaction's status and applies the result.
    * @param nth the number of this check, starting at 1.
    */
-  async #checkOne(
-    store: Store,
-    checkStatus: StatusCheck,
-    half: string,
-    nth: number,
-    options: CheckOptions,
-  ): Promise<void> {
-    const { name, first = 6000, interval = 30_000, checks = 15, timeout = options.patience ?? 3000 } = options;
-    const claimed = await this.#streams.xclaim(store.half, group, name, nth === 1 ? first : interval, half);
+  async #checkOne(checkStatus: StatusCheck, half: string, nth: number, options: CheckOptions): Promise<void> {
+    const { name, first = 6000, interval = 30_000, checks = 15, timeout = 3000 } = options;
+    const claimed = await this.#streams.xclaim(this.#half, group, name, nth === 1 ? first : interval, half);
     const fields = (claimed as [string, string[]][])[0]?.[1];
     // Another process claimed the message first, or the message has already been committed or rolled back.
     if (!fields) return;
@@ -394,46 +362,27 @@ export class TransactionBroker {
     const timedOut = pause(timeout, 'unknown' as const, limit).catch(() => 'unknown' as const);
     const state = await Promise.race([orElse('unknown', () => checkStatus(fields[1] ?? '')), timedOut]);
     limit.abort();
-    if (state === 'committed') await this.#decide(store, half, 'commit');
-    else if (state === 'rolled-back') await this.#decide(store, half, 'rollback');
-    else if (nth >= checks) await this.#decide(store, half, 'park');
+    if (state === 'committed') await this.#decide(half, 'commit');
+    else if (state === 'rolled-back') await this.#decide(half, 'rollback');
+    else if (nth >= checks) await this.#decide(half, 'park');
   }
 
-  async #decideAnywhere(half: string, what: Decision): Promise<boolean> {
-    if (await this.#decide(this.#store, half, what)) return true;
-    return (await this.#inLegacy((legacy) => this.#decide(legacy, half, what))) ?? false;
+  async #decide(half: string, what: Decision): Promise<boolean> {
+    await this.#requireMigration();
+    const keys = [this.#half, this.topic, this.#parked];
+    return Number(await this.#streams.eval(decideScript, keys.length, ...keys, half, group, what)) === 1;
   }
 
-  async #decide(store: Store, half: string, what: Decision): Promise<boolean> {
-    const run = async (target: string, decision: Decision): Promise<boolean> =>
-      Number(await this.#streams.eval(decideScript, 3, store.half, target, store.parked, half, group, decision)) === 1;
-    try {
-      return await run(this.topic, what);
-    } catch (error) {
-      if (store !== this.#legacy || !isReply(error, 'CROSSSLOT')) throw error;
-    }
-    // The legacy keys are in another cluster slot. Copy before deleting, so that a crash causes at worst a duplicate.
-    if (what === 'commit') {
-      const [entry] = (await this.#streams.eval(readScript, 1, store.half, half)) as [string, string[]][];
-      if (!entry) return false;
-      await this.#streams.xadd(this.topic, '*', ...entry[1]);
-    }
-    return run(store.half, what === 'park' ? 'park' : 'rollback');
+  /** @throws NotMigrated if half messages remain under the stream's first name, where they would never be checked. */
+  async #requireMigration(): Promise<void> {
+    if (this.#isMigrated || !hashTag.test(this.topic)) return;
+    const length = await this.#streams.eval(lengthScript, 1, `{${this.topic}}:half`).catch((error: Error) => {
+      // A user who cannot read that stream could not have written to it either.
+      if (!error.message.startsWith('NOPERM')) throw error;
+    });
+    if (Number(length) > 0) throw new NotMigrated(this.topic);
+    this.#isMigrated = true;
   }
-
-  /** Calls `use` with the topic's legacy keys. Returns undefined if there are none or the Redis ACL denies access. */
-  async #inLegacy<T>(use: (legacy: Store) => Promise<T>): Promise<T | undefined> {
-    try {
-      return this.#legacy && (await use(this.#legacy));
-    } catch (error) {
-      if (isReply(error, 'NOPERM')) return undefined;
-      throw error;
-    }
-  }
-}
-
-function isReply(error: unknown, code: string): boolean {
-  return error instanceof Error && error.message.startsWith(code);
 }
 
 /** Returns `fallback` if `call` rejects or throws synchronously. */

@@ -30,8 +30,6 @@ import { setTimeout as pause } from 'node:timers/promises';
 export interface RedisCommands {
   get(key: string): Promise<string | null>;
   eval(script: string, keys: number, ...args: string[]): Promise<unknown>;
-  /** Not used. Declared so that adapters written for earlier versions still compile. */
-  set?: ((key: string, value: string, px: 'PX', milliseconds: number, nx: 'NX') => Promise<'OK' | null>) | object;
 }
 
 /** A connection to the Postgres database that issues the fencing tokens. */

@@ -102,8 +102,6 @@ export interface ConsumerOptions {
   readonly parallel?: number;
   /** Maximum number of buffered messages before reading pauses (default: 100). A key stuck in `take` counts as one. */
   readonly maxBuffered?: number;
-  /** @deprecated Use `maxBuffered`. */
-  readonly most?: number;
   /**
    * A callback that receives errors from Redis and from `take`. An error that `turn` throws to its caller is not also
    * passed to this callback. The consumer continues after an error.
@@ -146,7 +144,7 @@ interface Lane {
 export class StreamConsumer {
   readonly #streams: ConsumerStreams;
   readonly #take: Take;
-  readonly #options: Required<Omit<ConsumerOptions, 'most'>>;
+  readonly #options: Required<ConsumerOptions>;
   readonly #lanes = new Map<string, Lane>();
   readonly #buffered = new Set<string>();
   /** The stream ID for the next read. It becomes '>' (new messages) once this consumer's pending messages are read. */
@@ -167,7 +165,7 @@ export class StreamConsumer {
       retry: 100,
       idle: 30_000,
       parallel: 8,
-      maxBuffered: options.most ?? 100,
+      maxBuffered: 100,
       failed: () => {},
       ...options,
     };

@@ -12,6 +12,7 @@ export * as messageInbox from '../../patterns/message-inbox.ts';
 export * as postgres from '../../patterns/postgres.ts';
 export * as redisFencedLock from '../../patterns/redis-fenced-lock.ts';
 export * as redisLock from '../../patterns/redis-lock.ts';
+export * as redisMigration from '../../patterns/redis-migration.ts';
 export * as redisQueueLock from '../../patterns/redis-queue-lock.ts';
 export * as redlock from '../../patterns/redlock.ts';
 export * as reliableMessage from '../../patterns/reliable-message.ts';

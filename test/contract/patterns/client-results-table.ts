@@ -16,6 +16,7 @@ const kinds: readonly (readonly string[])[] = [
 const reasons: Readonly<Record<string, string>> = {
   'api-composition': 'It uses no server directly. Requests go through functions that the caller provides.',
   postgres: 'It is the adapter through which the other patterns use `pg.Pool` and `pg.Client`.',
+  'redis-migration': 'It runs once and never retries. Its upgrade tests use both clients and interrupt it.',
   'redlock · Redis Cluster': 'Redlock needs independent masters, and a cluster counts as a single Redis server.',
 };
 

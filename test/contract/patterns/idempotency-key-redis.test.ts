@@ -125,10 +125,7 @@ const cases: readonly Case[] = [
   },
   {
     name: 'rejects a different request with the same key, but ignores field order',
-    bugs: [
-      [['(entry) => entry.fingerprint === fingerprint', '() => true']],
-      [['.sort(([a], [b]) => (a < b ? -1 : 1))', '']],
-    ],
+    bugs: [[['entry.fingerprint !== fingerprint', 'false']], [['.sort(([a], [b]) => (a < b ? -1 : 1))', '']]],
     async run(pattern) {
       const keys = keysOf(pattern, own);
       const first = await keys.answer('k', payment, shared);
@@ -151,10 +148,7 @@ const cases: readonly Case[] = [
   },
   {
     name: 'takes over from an instance that crashed before the effect, but only after its lease expires',
-    bugs: [
-      [["'PX', this.#lease, 'NX'", "'PX', 86_400_000, 'NX'"]],
-      [['?? inProgress', "?? { status: 500, body: 'it failed' }"]],
-    ],
+    bugs: [[["'PX', this.#lease, 'NX'", "'PX', 86_400_000, 'NX'"]], [['?? refusal(409', '?? refusal(500']]],
     async run(pattern) {
       const lease = 300;
       await killedAt(pattern, 'before INSERT INTO charge', { lease });

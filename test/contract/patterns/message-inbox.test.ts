@@ -268,7 +268,7 @@ const cases: readonly Case[] = [
     async run(pattern) {
       await publish('a/1', 'a/2');
       const [first, second] = [await start(), await start()];
-      const one = await consumer(pattern, first, { name: 'one', idle: 60_000, most: 1 });
+      const one = await consumer(pattern, first, { name: 'one', idle: 60_000, maxBuffered: 1 });
       const began = Promise.withResolvers<void>();
       const resume = Promise.withResolvers<void>();
       const slowly = async (session: Session, message: { key: string; number: number }): Promise<void> => {
@@ -276,7 +276,7 @@ const cases: readonly Case[] = [
         await resume.promise;
         await effect(session, message);
       };
-      const slow = await consumer(pattern, first, { name: 'slow', idle: 60_000, most: 1, handle: slowly });
+      const slow = await consumer(pattern, first, { name: 'slow', idle: 60_000, maxBuffered: 1, handle: slowly });
       const taking = slow.turn(20);
       await began.promise;
       const other = await consumer(pattern, second, { name: 'other', idle: 60_000 });

@@ -225,7 +225,7 @@ export function onPostgres(beside: Beside<Redis>): readonly Use<Opened>[] {
         const unsent = 'SELECT FROM outbox WHERE sent_at IS NULL';
         await workUntil(
           signal,
-          (until, failed) => relay(open(until), redis, { stream: 'messages', look: 10, failed, signal: until }),
+          (until, failed) => relay(open(until), redis, { stream: 'messages', pollInterval: 10, failed, signal: until }),
           async () => (await beside.database.query(unsent)).rowCount === 0,
         );
       },
@@ -262,7 +262,7 @@ export function onPostgres(beside: Beside<Redis>): readonly Use<Opened>[] {
             };
             // Allow many transaction status checks, because a transaction may keep running briefly after its client
             // disconnects.
-            const options = { name: 'A', first: 0, interval: 0, checks: 1000, look: 1 };
+            const options = { name: 'A', first: 0, interval: 0, checks: 1000, pollInterval: 1 };
             return broker.run(ask, { ...options, signal: until });
           },
           async () => (await redis.xlen('{messages}:half')) === 0,

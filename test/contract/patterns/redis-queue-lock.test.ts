@@ -144,7 +144,7 @@ const cases: readonly Case[] = [
   },
   {
     name: 'issues a higher fencing token for each acquisition, whether direct or by handover',
-    bug: [['local number = nextFence()', "local number = redis.call('get', fence)"]],
+    bug: [["local number = redis.call('incr', fence)", "local number = redis.call('get', fence)"]],
     async run(pattern) {
       const [a, b] = (await open(pattern, 2)) as Trio;
       const first = await a.acquire();

@@ -151,7 +151,7 @@ export function onRedis(beside: Beside): readonly Use<AnyRedis>[] {
         };
         await workUntil(
           signal,
-          (until) => relay(beside.database, redis, { stream: 'messages', look: 10, signal: until }),
+          (until) => relay(beside.database, redis, { stream: 'messages', pollInterval: 10, signal: until }),
           isSent,
         );
       },
@@ -175,7 +175,7 @@ export function onRedis(beside: Beside): readonly Use<AnyRedis>[] {
         const sending = sendInTransaction(beside.database, broker, id, (session) => effect(session, id), id);
         await unlessAborted(signal, sending);
         const ask = (transaction: string) => checkTransaction(beside.database, transaction);
-        const options = { name: 'A', first: 0, interval: 0, look: 1 };
+        const options = { name: 'A', first: 0, interval: 0, pollInterval: 1 };
         const isOver = async (): Promise<boolean> => (await (await beside.redis).xlen('{messages}:half')) === 0;
         await workUntil(signal, (until) => broker.run(ask, { ...options, signal: until }), isOver);
       },

@@ -124,7 +124,7 @@ const cases: readonly Case[] = [
   },
   {
     name: 'delivers nothing before the local transaction has committed',
-    bug: [['xadd(this.#store.half,', 'xadd(this.topic,']],
+    bug: [['xadd(this.#half,', 'xadd(this.topic,']],
     async run(pattern) {
       const stopped = stopAt((place) => place === 'before COMMIT');
       const sending = send(pattern, await start(stopped.fate), 'order');
@@ -158,17 +158,15 @@ const cases: readonly Case[] = [
   },
   {
     name: "delivers after a status check when the producer's decision never arrives",
-    bug: [
-      ["if (state === 'committed') await this.#decide(store, half, 'commit');", "if (state === 'committed') return;"],
-    ],
+    bug: [["if (state === 'committed') await this.#decide(half, 'commit');", "if (state === 'committed') return;"]],
     run: everyBoundary,
   },
   {
     name: 'discards the message when its transaction never started',
     bug: [
       [
-        "else if (state === 'rolled-back') await this.#decide(store, half, 'rollback');",
-        "else if (state === 'rolled-back') await this.#decide(store, half, 'commit');",
+        "else if (state === 'rolled-back') await this.#decide(half, 'rollback');",
+        "else if (state === 'rolled-back') await this.#decide(half, 'commit');",
       ],
     ],
     run: everyBoundary,
@@ -293,7 +291,7 @@ const cases: readonly Case[] = [
   },
   {
     name: 'does not discard a message whose status is still unknown after the last check',
-    bug: [["await this.#decide(store, half, 'park');", "await this.#decide(store, half, 'rollback');"]],
+    bug: [["await this.#decide(half, 'park');", "await this.#decide(half, 'rollback');"]],
     async run(pattern) {
       const stopped = stopAt((place) => place === 'before COMMIT');
       const sending = send(pattern, await start(stopped.fate), 'order');

@@ -16,7 +16,8 @@ import { pathToFileURL } from 'node:url';
  * stored.
  */
 export const releases = ['70e1d91', 'a46d6ca0'] as const;
-export type Release = (typeof releases)[number];
+/** 668af96d stores data as a46d6ca0 does, except that it could also write the first Redis keys of 70e1d91. */
+export type Release = (typeof releases)[number] | '668af96d';
 
 const folders = new Map<Release, string>();
 

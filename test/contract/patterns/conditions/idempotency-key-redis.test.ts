@@ -181,7 +181,7 @@ describe('Redis idempotency keys under production conditions', () => {
     assertUnknown(await secondWorker());
   });
 
-  for (const legacyKeys of ['read', 'write', 'ignore'] as const) {
+  for (const legacyKeys of ['read', 'ignore'] as const) {
     it(`charges once after an abort at any command, with legacyKeys '${legacyKeys}'`, async () => {
       const redis = connect({ stringNumbers: true });
       await atEveryAbortPoint(async (point) => {

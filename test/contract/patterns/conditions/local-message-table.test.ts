@@ -14,7 +14,7 @@ import { apply, MessagingFixture, numbered, payloadsIn } from './support/messagi
 import { thrownValues } from './support/thrown-values.ts';
 import { until } from './support/until.ts';
 
-const defaults = { stream: 'messages', look: 10, silence: 60_000 } as const;
+const defaults = { stream: 'messages', pollInterval: 10, idleTimeout: 60_000 } as const;
 const claims = "SELECT pid FROM pg_locks WHERE locktype = 'advisory'";
 
 describe('transactional outbox under production conditions', () => {
@@ -86,13 +86,13 @@ describe('transactional outbox under production conditions', () => {
         return fixture.redis.xadd(...entry);
       },
     };
-    for (let i = 0; i < 2; i += 1) start(fixture.database, { silence: 200, batch: 1 }, slow);
+    for (let i = 0; i < 2; i += 1) start(fixture.database, { idleTimeout: 200, batch: 1 }, slow);
     await assertAllPublishedInOrder();
   });
 
   it('drains a backlog of several transactions without waiting for the next poll', async () => {
     await commit(numbered('a', 1, 45));
-    start(fixture.database, { batch: 2, look: 600_000 });
+    start(fixture.database, { batch: 2, pollInterval: 600_000 });
     await untilSent();
     assert.deepEqual(await published(), numbered('a', 1, 45));
   });
@@ -154,7 +154,7 @@ describe('transactional outbox under production conditions', () => {
 
   it('publishes each message once with two relays behind PgBouncer', async () => {
     const database = await fixture.behindPgBouncer(3);
-    for (let i = 0; i < 2; i += 1) start(database, { look: 1 });
+    for (let i = 0; i < 2; i += 1) start(database, { pollInterval: 1 });
     for (const name of numbered('a', 1, 30)) await commit([name], database);
     await untilSent();
     assert.deepEqual(await published(), numbered('a', 1, 30));

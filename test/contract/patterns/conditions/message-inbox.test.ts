@@ -110,7 +110,7 @@ describe('inbox and stream consumer under production conditions', () => {
         await apply(session, message);
       };
       await publish(...numbered('a', cause === 'a missing message' ? 2 : 1, 35), 'b/1');
-      start(new Inbox(fixture.database, handle).take, { most: 10 });
+      start(new Inbox(fixture.database, handle).take, { maxBuffered: 10 });
       try {
         await fixture.untilApplied('b/1');
         assert.deepEqual(await fixture.effects(), ['b/1']);
@@ -230,7 +230,7 @@ describe('inbox and stream consumer under production conditions', () => {
       });
     // After the last read, the consumer's buffer is almost full of messages from the end of the backlog.
     await publish(...numbered('a', 1, 99));
-    const consumer = new StreamConsumer(fixture.redis, take, { ...defaults, most: 10, retry: 0 });
+    const consumer = new StreamConsumer(fixture.redis, take, { ...defaults, maxBuffered: 10, retry: 0 });
     await consumer.open();
     await until('the backlog is read', () => consumer.turn(1).then(async () => (await pending()) === 99));
     next = 1;

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { createClient } from 'redis';
 import {
-  type Ask,
   checkTransaction,
   type Database,
   type HalfMessages,
+  type StatusCheck,
   sendInTransaction,
   TransactionBroker,
   transactionTable,
@@ -13,11 +13,11 @@ import { commitOutcomes } from './support/lost-commit.ts';
 import { apply, MessagingFixture, payloadsIn } from './support/messaging.ts';
 import { thrownValues } from './support/thrown-values.ts';
 
-const immediately = { name: 'A', first: 0, interval: 0, patience: 60_000 } as const;
+const immediately = { name: 'A', first: 0, interval: 0, timeout: 60_000 } as const;
 
 describe('reliable messaging under production conditions', () => {
   const fixture = new MessagingFixture(transactionTable);
-  const ask: Ask = (id) => checkTransaction(fixture.database, id);
+  const ask: StatusCheck = (id) => checkTransaction(fixture.database, id);
   const undecided = (): Promise<number> => fixture.redis.xlen('{orders}:half');
   const send = (database: Database, to: HalfMessages, payload: string): Promise<void> =>
     sendInTransaction(database, to, payload, (session) => apply(session, { payload }));
@@ -78,7 +78,7 @@ describe('reliable messaging under production conditions', () => {
 
   it('delivers once when a second broker decides during a slow check', async () => {
     await broker.prepare('id', 'order');
-    const slow: Ask = async () => {
+    const slow: StatusCheck = async () => {
       await broker.check(async () => 'committed', { ...immediately, name: 'B' });
       return 'committed';
     };

@@ -8,6 +8,7 @@ import * as notification from '../../../../src/patterns/best-effort-notification
 import * as queue from '../../../../src/patterns/keyed-queue.ts';
 import * as outbox from '../../../../src/patterns/local-message-table.ts';
 import * as inbox from '../../../../src/patterns/message-inbox.ts';
+import { migrateRedisKeys } from '../../../../src/patterns/redis-migration.ts';
 import * as reliable from '../../../../src/patterns/reliable-message.ts';
 import * as consumer from '../../../../src/patterns/stream-consumer.ts';
 import { releasedPattern, releases } from '../../../support/patterns/released-patterns.ts';
@@ -15,8 +16,9 @@ import { RedisCluster } from '../../support/redis-cluster.ts';
 import { apply, MessagingFixture, messageNamed, numbered, payloadsIn } from '../conditions/support/messaging.ts';
 import { until } from '../conditions/support/until.ts';
 
-const immediately = { name: 'A', first: 0, interval: 0, patience: 60_000 } as const;
-const unknown: reliable.Ask = async () => 'unknown';
+/** Earlier releases call the timeout `patience`. */
+const immediately = { name: 'A', first: 0, interval: 0, timeout: 60_000, patience: 60_000 } as const;
+const unknown: reliable.StatusCheck = async () => 'unknown';
 
 async function keysOf(redis: Redis | Cluster): Promise<string[]> {
   const nodes = redis instanceof Cluster ? redis.nodes('master') : [redis];
@@ -86,15 +88,19 @@ describe('upgrades of the messaging patterns', () => {
             channels.push(channel);
             return () => {};
           };
-          const options = { stream: 'messages', silence: 600_000, listen };
+          const options = { stream: 'messages', listen };
           await old.enqueue(database, 'a', 'a/1');
-          const stopOld = fixture.start((signal) => old.relay(database, redis, { ...options, look: 600_000, signal }));
+          const stopOld = fixture.start((signal) =>
+            old.relay(database, redis, { ...options, silence: 600_000, look: 600_000, signal }),
+          );
           await untilSent(1);
           await old.enqueue(database, 'a', 'a/2');
           assert.equal(await outbox.enqueue(database, 'a', 'a/3'), 3);
           const firstPass = fixture.gate();
           const watched: outbox.Database = { session: (use) => database.session(use).finally(firstPass.resolve) };
-          fixture.start((signal) => outbox.relay(watched, redis, { ...options, look: 10, signal }));
+          fixture.start((signal) =>
+            outbox.relay(watched, redis, { ...options, idleTimeout: 600_000, pollInterval: 10, signal }),
+          );
           await firstPass.promise;
           assert.deepEqual(await payloadsIn(redis, 'messages'), ['a/1']);
           await stopOld();
@@ -142,15 +148,16 @@ describe('upgrades of the messaging patterns', () => {
             const unconfirmed = { prepare: before.prepare.bind(before), commit: lost, rollback: lost };
             await old.sendInTransaction(fixture.database, unconfirmed, 'committed', async () => {});
             await before.prepare('abandoned', 'abandoned');
-            const dropped = await before.prepare('dropped', 'dropped');
-            const slow = await before.prepare('slow', 'slow');
+            await before.prepare('slow', 'slow');
 
+            const { messages } = await migrateRedisKeys(redis, [topic]);
+            assert.equal(messages, release === '70e1d91' && topic !== 'orders' ? 3 : 0);
             const broker = new reliable.TransactionBroker(redis, topic);
-            assert.equal(await broker.rollback(dropped), true);
             await broker.open();
-            const ask: reliable.Ask = (id) =>
+            const ask: reliable.StatusCheck = (id) =>
               id === 'slow' ? unknown(id) : reliable.checkTransaction(fixture.database, id);
             await broker.check(ask, { ...immediately, checks: 1 });
+            const [slow = ''] = Object.keys(await broker.parked());
             assert.deepEqual(await broker.parked(), { [slow]: 'slow' });
             assert.deepEqual([await broker.commit(slow), await broker.commit(slow)], [true, false]);
             assert.deepEqual(await payloadsIn(redis, topic), ['committed', 'slow']);
@@ -160,20 +167,21 @@ describe('upgrades of the messaging patterns', () => {
       });
     }
 
-    it(`keeps the parked messages and check counts from ${release}`, async () => {
+    it(`keeps the parked and the pending messages from ${release}`, async () => {
       const old = await releasedPattern<typeof reliable>(release, 'reliable-message');
       const before = new old.TransactionBroker(fixture.redis, '{shop}:orders');
       await before.open();
-      const halves: Record<string, string> = {};
       for (const id of ['parked', 'checked once']) {
-        halves[await before.prepare(id, id)] = id;
+        await before.prepare(id, id);
         await before.check(unknown, { ...immediately, checks: 2 });
       }
+      await migrateRedisKeys(fixture.redis, ['{shop}:orders']);
       const broker = new reliable.TransactionBroker(fixture.redis, '{shop}:orders');
       assert.deepEqual(Object.values(await broker.parked()), ['parked']);
       await broker.open();
-      await broker.check(unknown, { ...immediately, checks: 2 });
-      assert.deepEqual(await broker.parked(), halves);
+      await broker.check(unknown, { ...immediately, checks: 1 });
+      for (const half of Object.keys(await broker.parked())) await broker.commit(half);
+      assert.deepEqual((await payloadsIn(fixture.redis, '{shop}:orders')).sort(), ['checked once', 'parked']);
     });
 
     it(`recognizes a running transaction started by ${release}`, async () => {
@@ -207,22 +215,51 @@ describe('upgrades of the messaging patterns', () => {
     });
   }
 
-  it('does not confuse a new half message with a legacy one from the same millisecond', async () => {
+  it('refuses a topic until its first half messages are migrated', async () => {
     const { redis } = fixture;
+    const topic = '{shop}:orders';
+    const broker = new reliable.TransactionBroker(redis, topic);
+    await broker.open();
+    await broker.prepare('new', 'new');
     const old = await releasedPattern<typeof reliable>('70e1d91', 'reliable-message');
-    // Give both streams an entry ID with a future timestamp. Redis then reuses that timestamp for all new IDs.
-    for (const key of ['{{shop}:orders}:half', '{shop}:orders:half'])
-      await redis.xadd(key, 'MAXLEN', 0, '9999999999999-0', 'key', '');
-    const broker = new reliable.TransactionBroker(redis, '{shop}:orders');
-    const legacy = await new old.TransactionBroker(redis, '{shop}:orders').prepare('old', 'old');
-    const halves = [await broker.prepare('first', 'new'), await broker.prepare('second', 'new')];
-    for (const half of halves)
-      assert.deepEqual([await broker.rollback(half), await broker.rollback(half)], [true, false]);
-    assert.equal(await broker.commit(legacy), true);
-    assert.deepEqual(await payloadsIn(redis, '{shop}:orders'), ['old']);
+    const half = await new old.TransactionBroker(redis, topic).prepare('old', 'old');
+    await migrateRedisKeys(redis, ['{another}:topic']);
+    for (const call of [
+      () => broker.run(unknown, { ...immediately, signal: AbortSignal.timeout(30_000) }),
+      () => broker.prepare('later', 'later'),
+      () => broker.commit(half),
+      () => broker.parked(),
+    ]) {
+      await assert.rejects(call, /has half messages.*migrateRedisKeys/);
+    }
+    await migrateRedisKeys(redis, [topic]);
+    await broker.check(async () => 'committed', immediately);
+    assert.deepEqual((await payloadsIn(redis, topic)).sort(), ['new', 'old']);
   });
 
-  it('works for a Redis user whose ACL excludes the legacy keys', async () => {
+  it('loses no half message when the migration is interrupted after any command', async () => {
+    const { redis } = fixture;
+    const old = await releasedPattern<typeof reliable>('70e1d91', 'reliable-message');
+    for (let last = 1; last <= 6; last += 1) {
+      const topic = `{shop}:${last}`;
+      for (const id of ['a', 'b']) await new old.TransactionBroker(redis, topic).prepare(id, id);
+      const interrupted = fixture.openRedis();
+      let sent = 0;
+      interrupted.eval = async (...args) => {
+        const reply = await redis.eval(...args);
+        if (++sent === last) throw new Error('The response was lost.');
+        return reply;
+      };
+      await assert.rejects(migrateRedisKeys(interrupted, [topic]), /was lost/);
+      await migrateRedisKeys(redis, [topic]);
+      const broker = new reliable.TransactionBroker(redis, topic);
+      await broker.open();
+      await broker.check(async () => 'committed', immediately);
+      assert.deepEqual(new Set(await payloadsIn(redis, topic)), new Set(['a', 'b']));
+    }
+  });
+
+  it('works for a Redis user whose ACL excludes the first keys', async () => {
     const password = randomUUID();
     await fixture.redis.acl('SETUSER', 'shop', 'on', `>${password}`, '~{shop}:*', '+@all');
     const broker = new reliable.TransactionBroker(fixture.openRedis({ username: 'shop', password }), '{shop}:orders');

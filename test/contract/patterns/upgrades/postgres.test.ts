@@ -4,7 +4,6 @@
  */
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
-import * as composition from '../../../../src/patterns/api-composition.ts';
 import * as idempotency from '../../../../src/patterns/idempotency-key.ts';
 import * as saga from '../../../../src/patterns/saga.ts';
 import * as step from '../../../../src/patterns/saga-step.ts';
@@ -258,12 +257,5 @@ describe('upgrading the Postgres patterns', () => {
         assert.deepEqual(await column('SELECT gid FROM pg_prepared_xacts'), []);
       });
     }
-
-    it(`accepts the same api-composition call as ${release}`, async () => {
-      for (const { lookUp } of [await releasedPattern<typeof composition>(release, 'api-composition'), composition]) {
-        const { tell } = await lookUp([1, 2], async () => [{ id: 1 }], { limit: 30_000, most: 2 });
-        assert.deepEqual([tell(1, Boolean), tell(2, Boolean)], [true, false]);
-      }
-    });
   }
 });

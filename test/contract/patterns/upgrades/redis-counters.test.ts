@@ -1,6 +1,7 @@
 /** Tests that fencing counters and waiter queues are preserved when clients switch between releases. */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
+import { migrateRedisKeys } from '../../../../src/patterns/redis-migration.ts';
 import { releases } from '../../../support/patterns/released-patterns.ts';
 import { until } from '../conditions/support/until.ts';
 import type { AnyRedis } from '../control-connections.ts';
@@ -9,6 +10,7 @@ import { sharedCluster, sharedRedis } from '../shared-servers.ts';
 
 const countingLocks = ['redis-fenced-lock', 'redis-queue-lock'] as const;
 const tagged = '{order}:42';
+const notMigrated = /higher fencing counter.*migrateRedisKeys/;
 
 /** Acquires and releases the lock with each version in turn. */
 async function tokens(name: LockName, connect: () => AnyRedis, key: string, versions: Version[]): Promise<unknown[]> {
@@ -25,54 +27,66 @@ describe('upgrading fencing counters on standalone Redis', () => {
   const { connect } = sharedRedis();
 
   for (const name of countingLocks) {
-    for (const old of releases) {
-      for (const keyPrefix of ['', 'app:']) {
-        it(`${name} alternates with ${old}, with keyPrefix '${keyPrefix}'`, async () => {
-          const client = (): AnyRedis => connect({ keyPrefix });
+    for (const keyPrefix of ['', 'app:']) {
+      const client = (): AnyRedis => connect({ keyPrefix });
+
+      for (const old of ['a46d6ca0', '668af96d'] as const) {
+        it(`${name} alternates with ${old} without a migration, with keyPrefix '${keyPrefix}'`, async () => {
           for (const key of ['order:42', tagged, 'order:{42}', '{order}', 'order:{}']) {
-            assert.deepEqual(
-              await tokens(name, client, key, [old, old, 'current', old, 'current']),
-              [1, 2, 3, 4, 5],
-              key,
-            );
+            assert.deepEqual(await tokens(name, client, key, [old, old, 'current', old, 'current']), [1, 2, 3, 4, 5]);
           }
-          assert.deepEqual(await tokens(name, client, '{new}:1', ['current', old]), [1, 2]);
         });
       }
+
+      it(`${name} refuses a first counter until it is migrated, with keyPrefix '${keyPrefix}'`, async () => {
+        const [plain, withTag] = [
+          ['order:42', 'order:{}'],
+          [tagged, 'order:{42}', '{order}'],
+        ];
+        for (const key of plain) assert.deepEqual(await tokens(name, client, key, ['70e1d91', 'current']), [1, 2]);
+        for (const key of withTag) {
+          await tokens(name, client, key, ['70e1d91', '70e1d91']);
+          await assert.rejects(tokens(name, client, key, ['current']), notMigrated);
+        }
+        assert.deepEqual(await migrateRedisKeys(client()), { counters: 3, messages: 0, entries: 0 });
+        for (const key of [...plain, ...withTag]) assert.deepEqual(await tokens(name, client, key, ['current']), [3]);
+        assert.equal((await migrateRedisKeys(client())).counters, 0);
+        assert.deepEqual(await tokens(name, client, tagged, ['current', '668af96d']), [4, 5]);
+      });
     }
 
     it(`${name} continues from the higher counter when both exist`, async () => {
-      for (const [high, low] of [releases, [releases[1], releases[0]]] as const) {
-        assert.deepEqual(
-          await tokens(name, connect, `{${high}}:1`, [high, high, low, 'current', low]),
-          [1, 2, 1, 3, 4],
-        );
-      }
+      const [first, second] = releases;
+      await tokens(name, connect, '{first}:1', [first, first, second]);
+      await tokens(name, connect, '{second}:1', [second, second, first]);
+      await assert.rejects(tokens(name, connect, '{first}:1', ['current']), notMigrated);
+      await migrateRedisKeys(connect());
+      for (const key of ['{first}:1', '{second}:1'])
+        assert.deepEqual(await tokens(name, connect, key, ['current']), [3]);
     });
 
     it(`${name} keeps large tokens exact`, async () => {
       await connect().set('{{order}:42}:fence', 1e15 - 1);
+      await migrateRedisKeys(connect());
       assert.deepEqual(await tokens(name, connect, tagged, ['current', 'a46d6ca0']), [1e15, 1e15 + 1]);
     });
 
     it(`${name} keeps its counter names`, async () => {
       for (const key of ['order:42', tagged])
         await tokens(name, () => connect({ keyPrefix: 'app:' }), key, ['current']);
-      assert.deepEqual((await connect().keys('*')).sort(), [
-        'app:{order:42}:fence',
-        'app:{order}:42:fence',
-        'app:{{order}:42}:fence',
-      ]);
+      assert.deepEqual((await connect().keys('*')).sort(), ['app:{order:42}:fence', 'app:{order}:42:fence']);
     });
 
-    it(`${name} leaves unrelated values under the legacy names unchanged`, async () => {
+    it(`${name} leaves unrelated values under the first names unchanged`, async () => {
       const redis = connect();
-      await redis.mset('{{order}:42}:fence', 'text', '{{order}:42}:queue', 'text');
-      assert.deepEqual(await tokens(name, connect, tagged, ['current', 'current']), [1, 2]);
-      assert.deepEqual(await redis.mget('{{order}:42}:fence', '{{order}:42}:queue'), ['text', 'text']);
+      await redis.set('{{text}:1}:fence', 'text');
+      await redis.rpush('{{list}:1}:fence', '7');
+      assert.equal((await migrateRedisKeys(redis)).counters, 0);
+      for (const key of ['{text}:1', '{list}:1']) assert.deepEqual(await tokens(name, connect, key, ['current']), [1]);
+      assert.deepEqual([await redis.get('{{text}:1}:fence'), await redis.lpop('{{list}:1}:fence')], ['text', '7']);
     });
 
-    it(`${name} works for a user whose ACL excludes the legacy names`, async () => {
+    it(`${name} works for a user whose ACL excludes the first names`, async () => {
       const user = { username: name, password: randomUUID() };
       await connect().acl('SETUSER', name, 'on', `>${user.password}`, '~{order}*', '&*', '+@all');
       assert.deepEqual(await tokens(name, () => connect(user), tagged, ['a46d6ca0', 'current']), [1, 2]);
@@ -81,7 +95,6 @@ describe('upgrading fencing counters on standalone Redis', () => {
 
   for (const [version, key, queue] of [
     ['70e1d91', 'order:42', '{order:42}:queue'],
-    ['70e1d91', tagged, '{{order}:42}:queue'],
     ['a46d6ca0', tagged, '{order}:42:queue'],
     ['current', 'order:42', '{order:42}:queue'],
     ['current', tagged, '{order}:42:queue'],
@@ -101,17 +114,6 @@ describe('upgrading fencing counters on standalone Redis', () => {
     });
   }
 
-  it('acquires the queue lock after a 70e1d91 holder, which does not see the current queue', async () => {
-    const redis = connect();
-    const held = await (await lockOf('70e1d91', 'redis-queue-lock', connect))(tagged);
-    // When the lock has no TTL, a waiting client uses its own requested TTL as the retry interval.
-    await redis.persist(tagged);
-    const waiting = (await lockOf('current', 'redis-queue-lock', connect))(tagged, { ttl: 500 });
-    await until('the waiter is queued', () => redis.llen('{order}:42:queue'));
-    assert.equal(await held.release(), true);
-    assert.ok(Number((await waiting).fence) > Number(held.fence));
-  });
-
   it("does not hand the lock '{order}' to a waiter for 'order'", async () => {
     const redis = connect();
     const acquire = await lockOf('current', 'redis-queue-lock', connect);
@@ -130,7 +132,7 @@ describe('upgrading fencing counters on Redis Cluster', () => {
   for (const name of countingLocks) {
     for (const [keyPrefix, key, writers] of [
       ['', 'order:42', releases],
-      ['{app}:', tagged, releases],
+      ['{app}:', tagged, ['a46d6ca0']],
       // Skip release 70e1d91, which could never store data for these keys. That release's scripts accessed two hash
       // slots, so Redis Cluster rejected them.
       ['', tagged, ['a46d6ca0']],
@@ -148,6 +150,22 @@ describe('upgrading fencing counters on Redis Cluster', () => {
         });
       }
     }
+
+    it(`${name} refuses first counters until they are migrated on every node`, async () => {
+      for (const keyPrefix of ['{a}:', '{b}:', '{c}:']) {
+        const connect = (): AnyRedis => cluster.connect({ keyPrefix });
+        await tokens(name, connect, tagged, ['70e1d91']);
+        await assert.rejects(tokens(name, connect, tagged, ['current']), notMigrated);
+        await migrateRedisKeys(connect());
+        assert.deepEqual(await tokens(name, connect, tagged, ['current']), [2]);
+      }
+    });
+
+    it(`${name} continues a first counter that was imported into another slot`, async () => {
+      await cluster.connect().set('{{order}:42}:fence', 7);
+      await migrateRedisKeys(cluster.connect());
+      assert.deepEqual(await tokens(name, () => cluster.connect(), tagged, ['current']), [8]);
+    });
 
     it(`${name} works through a client that does not identify itself as a cluster`, async () => {
       const owner = await Promise.any(cluster.nodes().map((node, index) => node.get(tagged).then(() => index)));

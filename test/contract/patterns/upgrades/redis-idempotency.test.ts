@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import fc from 'fast-check';
 import type * as Pattern from '../../../../src/patterns/idempotency-key-redis.ts';
+import { migrateRedisKeys } from '../../../../src/patterns/redis-migration.ts';
 import { releases } from '../../../support/patterns/released-patterns.ts';
 import { until } from '../conditions/support/until.ts';
 import type { AnyRedis } from '../control-connections.ts';
@@ -52,15 +53,29 @@ describe('upgrading idempotency keys in Redis', () => {
     'Redis Cluster with keyPrefix': () => cluster.connect({ keyPrefix: 'app:' }),
   };
   for (const [where, connect] of Object.entries(clients)) {
-    for (const [from, to, options] of [
-      ['70e1d91', 'current', {}],
-      ['a46d6ca0', 'current', {}],
-      ['current', 'a46d6ca0', {}],
-      ['current', '70e1d91', { legacyKeys: 'write' }],
-      ['70e1d91', 'current', { legacyKeys: 'write' }],
+    it(`rejects a retry of what 70e1d91 stored on ${where}, and replays it after the migration`, async () => {
+      const [old, current] = [await service('70e1d91', connect()), await service('current', connect())];
+      const keys = ['a', 'b', 'c'];
+      for (const key of keys) {
+        await old.answer(key, payment, shared);
+        assert.equal((await current.answer(key, payment, shared)).body.code, 'owner-unknown');
+      }
+      assert.deepEqual(await migrateRedisKeys(connect()), { counters: 0, messages: 0, entries: 3 });
+      assert.equal((await migrateRedisKeys(connect())).entries, 0);
+      for (const [i, key] of keys.entries())
+        assert.deepEqual(await current.answer(key, payment, shared), receipt(i + 1));
+      assert.equal((await current.answer('a', { amount: 6 }, shared)).status, 422);
+      assert.equal(charges, 3);
+      const ttl = await connect().pttl('idempotency:["","a"]');
+      assert.ok(ttl > 80_000_000 && ttl <= 86_400_000);
+    });
+
+    for (const [from, to] of [
+      ['a46d6ca0', 'current'],
+      ['current', 'a46d6ca0'],
     ] as const) {
-      it(`${to} honors the claim and the response of ${from} on ${where}, with ${JSON.stringify(options)}`, async () => {
-        const [first, second] = [await service(from, connect(), options), await service(to, connect(), options)];
+      it(`${to} honors the claim and the response of ${from} on ${where}`, async () => {
+        const [first, second] = [await service(from, connect()), await service(to, connect())];
         const finish = Promise.withResolvers<void>();
         firstCharge = finish.promise;
         const running = first.answer('k1', payment, shared);
@@ -77,62 +92,41 @@ describe('upgrading idempotency keys in Redis', () => {
     }
   }
 
-  for (const outcome of ['no-effect', receipt(7)] as const) {
-    it(`all versions reject retries until an unknown outcome is resolved as ${JSON.stringify(outcome)}`, async () => {
-      const redis = cluster.connect();
-      const { RedisIdempotencyKeys } = await patternOf<typeof Pattern>('current', 'idempotency-key-redis');
-      const writer = new RedisIdempotencyKeys(redis, () => Promise.reject(new Error('lost')), { legacyKeys: 'write' });
-      await assert.rejects(writer.answer('k1', payment, shared), /lost/);
-      const rolling = await service('current', redis, { legacyKeys: 'write' });
-      const all = [rolling, ...(await Promise.all(releases.map((release) => service(release, redis))))];
-      for (const one of all) assert.equal((await one.answer('k1', payment, shared)).status, 500);
-      assert.equal(await (await service('current', redis)).resolve('k1', outcome, shared), true);
-      for (const one of all) {
-        assert.deepEqual(await one.answer('k1', payment, shared), outcome === 'no-effect' ? receipt(1) : outcome);
-      }
-    });
-  }
-
-  it('charges once when all versions race in write mode', async () => {
-    for (const old of releases) {
-      const options = { legacyKeys: 'write' } as const;
-      const all = await Promise.all(
-        (['current', old, 'current'] as const).map((one) => service(one, undefined, options)),
-      );
-      for (let key = 0; key < 20; key += 1)
-        await Promise.all(all.map((one) => one.answer(`${old}-${key}`, payment, shared)));
-    }
-    assert.equal(charges, 40);
+  it("replays what 668af96d stored with legacyKeys 'write', and rejects that mode", async () => {
+    const options = { legacyKeys: 'write' } as never;
+    await (await service('668af96d', undefined, options)).answer('k1', payment, shared);
+    assert.deepEqual(await (await service('current')).answer('k1', payment, shared), receipt(1));
+    await assert.rejects(service('current', undefined, options), /legacyKeys must be.*migrateRedisKeys/);
   });
 
-  it('returns the matching response when both layouts have the key', async () => {
-    const [oldest, previous, current] = [await service('70e1d91'), await service('a46d6ca0'), await service('current')];
-    await oldest.answer('k1', payment, shared);
-    await previous.answer('k1', { amount: 6 }, shared);
-    assert.deepEqual(await current.answer('k1', payment, shared), receipt(1));
+  it('keeps the current entry and charges neither request again when both names have one', async () => {
+    await (await service('70e1d91')).answer('k1', payment, shared);
+    await (await service('a46d6ca0')).answer('k1', { amount: 6 }, shared);
+    await migrateRedisKeys(server.connect());
+    const current = await service('current');
     assert.deepEqual(await current.answer('k1', { amount: 6 }, shared), receipt(2));
-    assert.equal((await current.answer('k1', { amount: 7 }, shared)).status, 422);
-    await oldest.answer('k2', payment, shared);
-    await previous.answer('k2', payment, shared);
-    assert.deepEqual(await current.answer('k2', payment, shared), receipt(4));
+    assert.equal((await current.answer('k1', payment, shared)).status, 422);
+    assert.equal((await current.answer('k1', payment, { account: 'ann' })).status, 409);
+    assert.equal(charges, 2);
   });
 
-  it('replays any legacy response, and ignores any truncated one', async () => {
+  it('migrates any response, and ignores any truncated one', async () => {
     const redis = server.connect();
     const old = await patternOf<typeof Pattern>('70e1d91', 'idempotency-key-redis');
     const current = await service('current', redis);
     const property = fc.asyncProperty(fc.json({ stringUnit: 'binary' }), fc.nat(), async (json, cut) => {
       const [key, stored] = [randomUUID(), { body: JSON.parse(json), status: 200 }];
       await new old.RedisIdempotencyKeys(redis, async () => stored).answer(key, payment);
-      assert.deepEqual(await current.answer(key, payment, shared), stored);
       const value = String(await redis.get(key));
-      await redis.set(key, value.slice(0, cut % value.length), 'KEEPTTL');
-      assert.equal((await current.answer(key, payment, shared)).status, 201);
+      await redis.set('truncated', value.slice(0, cut % value.length), 'EX', 600);
+      assert.equal((await migrateRedisKeys(redis)).entries, 1);
+      assert.deepEqual(await current.answer(key, payment, shared), stored);
+      await redis.flushall();
     });
     await fc.assert(property, { seed: 1, numRuns: 50 });
   });
 
-  it('takes over after a legacy claim expires', async () => {
+  it('takes over after a claim of 70e1d91 expires', async () => {
     firstCharge = new Promise(() => {});
     void (await service('70e1d91')).answer('k1', payment, shared);
     await until('the charge has started', () => charges);
@@ -142,7 +136,7 @@ describe('upgrading idempotency keys in Redis', () => {
     assert.deepEqual(await current.answer('k1', payment, shared), receipt(2));
   });
 
-  it('keeps the key names and values of a46d6ca0, and writes no raw key by default', async () => {
+  it('keeps the key names and values of a46d6ca0, and writes no raw key', async () => {
     const redis = server.connect();
     const names = ['idempotency:["","k1"]', 'pay:["ann","k1"]'];
     const values: unknown[] = [];
@@ -157,47 +151,46 @@ describe('upgrading idempotency keys in Redis', () => {
     assert.deepEqual(values[1], values[0]);
   });
 
-  for (const legacyKeys of ['read', 'write'] as const) {
-    it(`ignores and preserves unrelated keys in ${legacyKeys} mode`, async () => {
-      const redis = server.connect();
-      const start = `{"fingerprint":"${'a'.repeat(64)}"`;
-      const values = [
-        'text',
-        '',
-        'null',
-        `${start}}`,
-        `${start},"answer":1}`,
-        `${start},"answer":{"status":`,
-        `${start},"claim":"admin"}`,
-        `${start},"answer":{"status":200},"owner":"ann"}`,
-      ];
-      for (const [index, value] of values.entries()) await redis.set(`string-${index}`, value, 'EX', 600);
-      await redis.set('permanent', `${start},"answer":{"status":200}}`);
-      await redis.hset('hash', 'field', 'value');
-      await redis.expire('hash', 600);
-      const current = await service('current', redis, { legacyKeys });
-      for (const [index, key] of (await redis.keys('*')).entries()) {
-        const state = (): Promise<unknown> => Promise.all([redis.dumpBuffer(key), redis.pexpiretime(key)]);
-        const before = await state();
-        assert.deepEqual(await current.answer(key, payment, shared), receipt(index + 1), key);
-        assert.deepEqual(await current.answer(key, payment, shared), receipt(index + 1), key);
-        assert.deepEqual(await state(), before, key);
-      }
-    });
+  it('ignores and preserves unrelated keys', async () => {
+    const redis = server.connect();
+    const start = `{"fingerprint":"${'a'.repeat(64)}"`;
+    const values = [
+      'text',
+      '',
+      'null',
+      `${start}}`,
+      `${start},"answer":1}`,
+      `${start},"answer":{"status":`,
+      `${start},"claim":"admin"}`,
+      `${start},"answer":{"status":200},"owner":"ann"}`,
+    ];
+    for (const [index, value] of values.entries()) await redis.set(`string-${index}`, value, 'EX', 600);
+    await redis.set('permanent', `${start},"answer":{"status":200}}`);
+    await redis.hset('hash', 'field', 'value');
+    await redis.expire('hash', 600);
+    const current = await service('current', redis);
+    assert.equal((await migrateRedisKeys(redis)).entries, 0);
+    for (const [index, key] of (await redis.keys('*')).entries()) {
+      const state = (): Promise<unknown> => Promise.all([redis.dumpBuffer(key), redis.pexpiretime(key)]);
+      const before = await state();
+      assert.deepEqual(await current.answer(key, payment, shared), receipt(index + 1), key);
+      assert.deepEqual(await current.answer(key, payment, shared), receipt(index + 1), key);
+      assert.deepEqual(await state(), before, key);
+    }
+  });
 
-    it(`does not cross scopes when a key looks like a scoped name, in ${legacyKeys} mode`, async () => {
-      const redis = server.connect();
-      const current = await service('current', redis, { legacyKeys });
-      await current.answer('k1', payment, { account: 'ann' });
-      await (await service('current', redis, { prefix: 'pay:' })).answer('k1', payment, { account: 'ann' });
-      assert.deepEqual(await current.answer('idempotency:["ann","k1"]', payment, shared), receipt(3));
-      assert.equal((await current.answer('pay:["ann","k1"]', payment, shared)).status, 409);
-      await current.answer('pay:["bob","k1"]', payment, shared);
-      assert.equal(await redis.exists('pay:["bob","k1"]'), 0);
-    });
-  }
-
-  it('does not charge again for a legacy key that looks like a scoped name', async () => {
+  it('does not cross scopes when a key looks like a scoped name', async () => {
+    const redis = server.connect();
+    const current = await service('current', redis);
+    await current.answer('k1', payment, { account: 'ann' });
+    await (await service('current', redis, { prefix: 'pay:' })).answer('k1', payment, { account: 'ann' });
+    assert.equal((await migrateRedisKeys(redis)).entries, 0);
+    assert.deepEqual(await current.answer('idempotency:["ann","k1"]', payment, shared), receipt(3));
+    assert.equal((await current.answer('pay:["ann","k1"]', payment, shared)).status, 409);
+    await current.answer('pay:["bob","k1"]', payment, shared);
+    assert.equal(await redis.exists('pay:["bob","k1"]'), 0);
+  });
+  it('does not charge again for a raw key that looks like a scoped name', async () => {
     await (await service('70e1d91')).answer('["ann","k1"]', payment, shared);
     assert.equal((await (await service('current')).answer('["ann","k1"]', payment, shared)).status, 409);
     assert.equal(charges, 1);
@@ -212,6 +205,7 @@ describe('upgrading idempotency keys in Redis', () => {
         assert.deepEqual([status, body.code], [409, 'owner-unknown']);
       }
       assert.deepEqual(await current.answer('k1', { amount: 6 }, { account: 'bob' }), receipt(2));
+      await migrateRedisKeys(cluster.connect());
       assert.deepEqual(await current.answer('k1', payment, shared), receipt(1));
     });
   }
@@ -223,7 +217,7 @@ describe('upgrading idempotency keys in Redis', () => {
     assert.equal((await current.answer('idempotency:[42,"k1"]', payment, shared)).status, 409);
   });
 
-  it('does not use legacy entries for a custom prefix, or in ignore mode', async () => {
+  it('does not look for raw keys for a custom prefix, or in ignore mode', async () => {
     await (await service('70e1d91')).answer('k1', payment, shared);
     assert.deepEqual(
       await (await service('current', undefined, { prefix: 'pay:' })).answer('k1', payment, shared),
@@ -241,7 +235,7 @@ describe('upgrading idempotency keys in Redis', () => {
     assert.deepEqual(await (await service('current', server.connect(user))).answer('k1', payment, shared), receipt(1));
   });
 
-  it('does not charge when the legacy entry cannot be read', async () => {
+  it('does not charge when the raw key cannot be read', async () => {
     const [redis, closed] = [server.connect(), server.connect()];
     await closed.quit();
     const current = await service('current', {

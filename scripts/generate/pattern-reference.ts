@@ -1,9 +1,12 @@
-/** Generates the pattern API reference from the declarations and doc comments in src/patterns/. */
+/**
+ * Generates the pattern API reference from src/patterns/. The page has each signature and a summary of its doc
+ * comment, because the complete comments ship in the type declarations.
+ */
 import { globSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { root } from '../setup/project-paths.ts';
 import { code } from './markdown.ts';
-import { type Declaration, type Doc, type Module, readModules } from './module-declarations.ts';
+import { type Declaration, type Module, readModules } from './module-declarations.ts';
 
 const nameOf = ({ file }: Module): string => basename(file, '.ts');
 
@@ -19,49 +22,45 @@ export function patternReference(): string {
 /** Formats a module's purpose and exports, with the types in a collapsed section. */
 export function moduleSection(module: Module): string {
   const name = nameOf(module);
-  const [purpose = ''] = module.header.description.split(/\n\s*\n/);
   const values = module.exports.filter(({ isType }) => !isType);
-  const types = module.exports.filter(({ isType }) => isType);
+  const clients = module.exports.filter((type) => type.isType && isClient(type, name));
+  const types = module.exports.filter((type) => type.isType && !clients.includes(type));
+  const names = clients.map(({ signature }) => code(signature.split(' ')[1] ?? ''));
+  const items = [...types.flatMap(listItem), ...(names.length > 0 ? [`- Clients: ${names.join(', ')}`] : [])];
   const blocks = [
     `## ${name}`,
-    prose(purpose).join('\n'),
-    `Import from ${code(`distributed-lab/patterns/${name}`)} ([source](../../src/patterns/${name}.ts)).`,
+    `${summaryOf(module.header.description)} [Source](../../src/patterns/${name}.ts)`,
     values.flatMap(listItem).join('\n'),
-    ...(types.length > 0
-      ? ['<details><summary>Options and types</summary>', types.flatMap(listItem).join('\n'), '</details>']
-      : []),
+    ...(items.length > 0 ? ['<details><summary>Types</summary>', items.join('\n'), '</details>'] : []),
   ];
   return `${blocks.join('\n\n')}\n`;
 }
 
-/** Formats a declaration as a list item. Fields without doc comments share a line. */
-function listItem({ signature, doc, members }: Declaration): string[] {
-  const [summary, ...bullets] = prose(doc.description);
-  const plainFields = members.filter(
-    (member) => !member.doc.description && member.doc.tags.length === 0 && !member.signature.includes('('),
-  );
-  const nested = [
-    ...bullets,
-    ...doc.tags.map((tag) => `- ${tagSentence(tag)}`),
-    ...(plainFields.length > 0 ? [`- ${plainFields.map((field) => code(field.signature)).join(', ')}`] : []),
-    ...members.filter((member) => !plainFields.includes(member)).flatMap(listItem),
-  ];
-  return [`- ${code(signature)}${summary ? ` — ${summary}` : ''}`, ...nested.map((line) => `  ${line}`)];
-}
-
-function tagSentence({ tag, parameter, text }: Doc['tags'][number]): string {
-  if (tag === 'deprecated') return `Deprecated. ${text}`;
-  const label = parameter ? `${code(parameter)}:` : tag.charAt(0).toUpperCase() + tag.slice(1);
-  return `${label} ${prose(text).join(' ').replace(/\.?$/, '.')}`;
-}
-
 /**
- * Converts a comment to Markdown lines. The first line contains the text before any bullet list, and each later line
- * contains one bullet.
+ * Returns whether an interface only describes a client that the caller already has. Such an interface copies a
+ * library's methods without documenting them, or is a `Database`, which the `postgres` module provides.
  */
-function prose(comment: string): string[] {
-  return comment
-    .replace(/\{@link\s+([^}]+?)\s*\}/g, '`$1`')
-    .split(/\n\s*(?=- )/)
-    .map((part) => part.replace(/\s+/g, ' ').trim());
+function isClient({ signature, members }: Declaration, module: string): boolean {
+  if (/^interface Database\b/.test(signature)) return module !== 'postgres';
+  return members.some((member) => !member.doc.description && /^\w+(<.*>)?\(/.test(member.signature));
+}
+
+/** Formats a declaration as a list item. Members without doc comments share a line. */
+function listItem({ signature, doc, members }: Declaration): string[] {
+  const returns = doc.tags.filter(({ tag }) => tag === 'returns').map(({ text }) => `Returns ${summaryOf(text)}`);
+  // The name of an options type says as much as its comment.
+  const summary = [summaryOf(doc.description).replace(/^Options for .*/, ''), ...returns].join(' ').trim();
+  const plain = members.filter((member) => !member.doc.description);
+  const nested = [
+    ...(plain.length > 0 ? [`- ${plain.map((member) => code(member.signature)).join(', ')}`] : []),
+    ...members.filter((member) => !plain.includes(member)).flatMap(listItem),
+  ];
+  return [`- ${code(signature)}${summary ? `: ${summary}` : ''}`, ...nested.map((line) => `  ${line}`)];
+}
+
+/** Returns a comment's first sentence, and any other sentence that states a default. */
+function summaryOf(comment: string): string {
+  const prose = comment.replace(/\{@link\s+([^}]+?)\s*\}/g, '`$1`').replace(/\s+/g, ' ');
+  const sentences = prose.trim().split(/(?<=\.) /);
+  return sentences.filter((sentence, i) => i === 0 || /\(default|By default/.test(sentence)).join(' ');
 }

@@ -58,12 +58,14 @@ describe('generated documentation', () => {
 
   it('summarizes every published export in docs/reference/pattern-api.md', () => {
     const published: Record<string, string[]> = JSON.parse(read('test/compatibility/package-exports.json'));
-    const modules = Object.entries(published).filter(([path]) => /^\.\/patterns\/(?!index$)/.test(path));
+    const modules = Object.entries(published).filter(([path]) => path.startsWith('./patterns/'));
     assert.ok(modules.length > 0);
     for (const [path, names] of modules) {
       const section = sectionOf('docs/reference/pattern-api.md', path.replace('./patterns/', ''));
-      const items = section.matchAll(/^- `(?:(?:class|const|interface|type) )?(\w+).*` — \S/gm);
-      assert.deepEqual(Array.from(items, ([, name]) => name).sort(), names.toSorted());
+      const items = section.match(
+        /(?<=^- `(?:(?:class|const|interface|type) )?)\w+(?=[(<:`]| =| extends )|(?<=^- Clients:.* `)\w+/gm,
+      );
+      assert.deepEqual(items?.sort(), names.toSorted());
     }
   });
 });
@@ -78,15 +80,16 @@ describe('the pattern API generator', () => {
     return readModules(tsconfig, [file]).map(moduleSection).join('');
   }
 
-  it('lists public signatures and doc comments, without implementation details', () => {
+  it('lists public signatures and summaries, without implementation details', () => {
     const page = documentModule(`/** A lock. */
       export const schema = 'CREATE TABLE lock ()';
       const internal = 1;
       /** Options for {@link Lock}. */
       export interface LockOptions {
-        /** Lease duration. */
+        /** Lease duration. It is renewed. */
         readonly ttl?: number;
       }
+      export interface Redis { get(key: string): string }
       export class Lock {
         #token = internal;
         private renew(): void {}
@@ -94,19 +97,19 @@ describe('the pattern API generator', () => {
          * Acquires
          * the lock.
          * @param tries the retry limit
+         * @returns nothing.
          * @throws Error if the lock is held.
          */
         async acquire({ ttl = 5 }: LockOptions, tries = 3): Promise<void> {}
       }`);
-    assert.match(page, /^## lock\n\nA lock\.\n\nImport from `distributed-lab\/patterns\/lock`/);
+    assert.match(page, /^## lock\n\nA lock\. \[Source\]/);
     assert.deepEqual(page.match(/^ *- .*/gm), [
       '- `const schema: string`',
       '- `class Lock`',
-      '  - `acquire(options: LockOptions, tries?: number): Promise<void>` — Acquires the lock.',
-      '    - `tries`: the retry limit.',
-      '    - Throws Error if the lock is held.',
-      '- `interface LockOptions` — Options for `Lock`.',
-      '  - `ttl?: number` — Lease duration.',
+      '  - `acquire(options: LockOptions, tries?: number): Promise<void>`: Acquires the lock. Returns nothing.',
+      '- `interface LockOptions`',
+      '  - `ttl?: number`: Lease duration.',
+      '- Clients: `Redis`',
     ]);
   });
 

@@ -82,14 +82,13 @@ export function searchJson(result: SearchResult): object {
       unconfirmed: result.unconfirmed?.map((failure) => failure[language]),
       untriedSituations: result.untriedSituations?.map((scenario) => scenario[language]),
     };
-  const { verdict, shrunk, faults, playbacks, file } = result;
+  const { verdict, shrunk, faults, file } = result;
   return {
     ...common,
     ...verdictJson(verdict),
     words: shrunk.map((fault) => fault[language]),
     requests: result.requests?.[language],
     faults,
-    playbacks,
     history: file,
   };
 }

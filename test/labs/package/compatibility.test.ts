@@ -3,22 +3,25 @@
  * snapshots are recorded by test/compatibility/snapshot.ts.
  */
 import assert from 'node:assert/strict';
-import { globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { brotliDecompressSync } from 'node:zlib';
 import { root } from '../../../scripts/setup/project-paths.ts';
+import { migrateWorkspace } from '../../../src/course/exercises/migrate-workspace.ts';
 import { ProgressFile } from '../../../src/course/exercises/progress-file.ts';
 import { callCli } from '../../compatibility/cli-calls.ts';
+import { isRemoved, migratedPath } from '../../compatibility/deliberate-breaks.ts';
 import { publicNames } from '../../compatibility/public-names.ts';
 import { itInFullSuite } from '../../support/full-suite.ts';
 
 const isSlow = (args: string[]) => args.includes('--places') || args[0] === 'verify';
-const missing = (released: string[], current: string[]) => released.filter((name) => !current.includes(name));
+const missing = (released: string[], current: string[]) =>
+  released.filter((name) => !current.includes(name) && !isRemoved(name));
 
 const read = (snapshot: string) => JSON.parse(readFileSync(snapshot, 'utf8'));
 
-/** The snapshots, oldest first. A release only adds names. */
+/** The snapshots, oldest first. Each has more names than the one before. */
 const snapshots = globSync(join(root, 'test/compatibility/releases/*.json')).sort(
   (a, b) => read(a).names.length - read(b).names.length,
 );
@@ -53,6 +56,7 @@ for (const snapshot of snapshots) {
 
     it('reads its progress file', async () => {
       const [, stored = ''] = files.find(([file]) => basename(file) === 'progress.json') ?? [];
+      await migrateWorkspace(workspace, () => {});
       const progress = new ProgressFile(workspace, assert.fail);
       assert.deepEqual(await progress.read('redis-lock'), JSON.parse(stored).labs['redis-lock']);
     });
@@ -63,8 +67,9 @@ for (const snapshot of snapshots) {
         assert.equal(current.code, code, current.stderr);
         assert.deepEqual(missing(fields, current.fields), []);
         for (const [file, content] of files) {
-          const isOutput = args.join(' ').includes(`--html ${file}`);
-          assert.ok(isOutput || readFileSync(join(workspace, file), 'utf8') === content, `${file} has changed`);
+          const path = existsSync(join(workspace, file)) ? file : migratedPath(file, content);
+          if (path === undefined || args.join(' ').includes(`--html ${file}`)) continue;
+          assert.ok(readFileSync(join(workspace, path), 'utf8') === content, `${file} has changed`);
         }
       });
     }

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
-import { cp, mkdtemp, rm, symlink } from 'node:fs/promises';
+import { cp, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { dlab, inProject, install, pack } from '../../../scripts/release/npm-package.ts';
@@ -12,6 +12,18 @@ import { addressFor, processesRuntime, startOptions, uniqueId } from '../../cont
 import { isFullSuite } from '../../support/full-suite.ts';
 
 const minutes = 60_000;
+
+/** Returns the manual's examples that import the package. */
+async function manualExamples(): Promise<string[]> {
+  const examples: string[] = [];
+  for (const page of ['patterns', 'reference/package', 'reference/pattern-failures']) {
+    for (const extension of ['md', 'zh-cn.md']) {
+      const markdown = await readFile(join(root, 'docs', `${page}.${extension}`), 'utf8');
+      examples.push(...(markdown.match(/(?<=^```ts\n).*?(?=^```)/gms) ?? assert.fail(`${page} has no example.`)));
+    }
+  }
+  return examples;
+}
 
 describe('the installed npm package', function () {
   this.timeout(10 * minutes);
@@ -48,7 +60,7 @@ describe('the installed npm package', function () {
     return folder;
   }
 
-  /** Installs the package and runs a lab. Then compiles and runs a program that imports the package. */
+  /** Installs the package and runs a lab. Then compiles the manual's examples, and runs a program that imports it. */
   async function use(name: string, from: string): Promise<void> {
     const folder = join(base, name);
     await install(folder, from);
@@ -57,13 +69,18 @@ describe('the installed npm package', function () {
     assert.ok(existsSync(join(folder, 'run.html')));
     assert.equal(result.verdict, 'holds');
 
-    for (const name of ['ioredis', '@types']) {
+    for (const name of ['ioredis', 'pg', '@types']) {
       await symlink(join(root, 'node_modules', name), join(folder, 'node_modules', name), 'junction');
     }
     await cp(join(root, 'test/support/dependent/app.ts'), join(folder, 'app.ts'));
+    const files = ['app.ts'];
+    for (const [i, example] of (await manualExamples()).entries()) {
+      files.push(`example-${i}.ts`);
+      await writeFile(join(folder, `example-${i}.ts`), example);
+    }
     const compiler = join(root, 'node_modules/typescript/bin/tsc');
     const options = ['--strict', '--module', 'nodenext', '--target', 'es2022', '--types', 'node'];
-    await run(process.execPath, [compiler, ...options, 'app.ts'], { cwd: folder });
+    await run(process.execPath, [compiler, ...options, ...files], { cwd: folder });
     assert.deepEqual(JSON.parse(await inProject(folder, 'node', 'app.js', redis, result.history)), {
       held: true,
       released: true,

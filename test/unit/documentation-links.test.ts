@@ -13,7 +13,7 @@ interface Link {
   readonly anchor: string;
 }
 
-const maxTaskWords = 15_000;
+const maxWords = 80_000;
 
 const read = (file: string): string => readFileSync(join(root, file), 'utf8');
 const exists = (file: string): boolean => existsSync(join(root, file));
@@ -70,14 +70,17 @@ function commitHashes(markdown: string): string[] {
 }
 
 describe('the manual', () => {
-  const taskPages = findFiles('docs/*.md').filter((page) => !isChinese(page));
-
-  it(`has at most ${maxTaskWords} words on its English task pages`, () => {
-    const words = taskPages.flatMap((page) => read(page).match(/\S+/g) ?? []).length;
-    assert.ok(words > 0 && words <= maxTaskWords, `${words} words. Move look-up material to docs/reference/.`);
+  it(`has at most ${maxWords} English words, with the README and the changelog`, () => {
+    const pages = findFiles('docs/**/*.md', 'README.md', 'CHANGELOG.md').filter((page) => !isChinese(page));
+    const words = pages.flatMap((page) => read(page).match(/\S+/g) ?? []).length;
+    assert.ok(
+      words > 0 && words <= maxWords,
+      `${words} words. Remove repetition, or details that users cannot act on.`,
+    );
   });
 
   it('has a translation of each task page', () => {
+    const taskPages = findFiles('docs/*.md').filter((page) => !isChinese(page));
     assert.deepEqual(
       taskPages.filter((page) => !isTranslated(page)),
       [],

@@ -157,7 +157,7 @@ describe('a run in the panel', () => {
  */
 function attempt(i: number, index: number): HistoryEvent[] {
   const process = ['A', 'B', 'C'][i % 3] as string;
-  const fields = { process, operation: 'redis.set', op: i, parent: 9e6, key: 'k', time: i * ms };
+  const fields = { process, operation: 'redis.set', service: 'redis', op: i, parent: 9e6, key: 'k', time: i * ms };
   return [
     { type: 'invoke', index, ...fields, value: ['k', `${i}`] },
     { type: 'ok', index: index + 1, ...fields, time: i * ms + 3e5, value: i % 5 === 0 ? 'OK' : null },

@@ -77,6 +77,7 @@ export function herd(): History {
       runtime: 'processes',
       startedAt: '2026-11-26T10:00:00.000Z',
       processes: herdProcesses,
+      links: herdProcesses.map((process) => `${process}>zookeeper`),
       services: [{ id: 'zookeeper', kind: 'zookeeper', version: '3.9.3', sessionTimeout: 1500 * ms }],
     },
     events: events

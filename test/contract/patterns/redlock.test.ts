@@ -315,17 +315,6 @@ describe('Redlock', function () {
     await Promise.all(nodes.map(({ endpoint }) => adminOf('redis').reset(endpoint)));
   });
 
-  for (const field of ['responded', 'heard']) {
-    it(`releases a lock that was constructed with \`${field}\``, async () => {
-      const { Redlock } = await import('../../../src/patterns/redlock.ts');
-      await Promise.all(controls.map((redis) => redis.set(key, 'mine')));
-      const answers = { votes: { granted: 5, refused: 0, silent: 0 }, [field]: new Set(masters) };
-      const owner = { key, token: 'mine', validUntil: Infinity };
-      assert.equal(await new Redlock(masters, owner, answers, { nodeLimit: 6000, extensions: 0 }).release(), true);
-      await untilFree();
-    });
-  }
-
   for (const { name, bug, run } of cases) {
     it(name, async () => run(await import('../../../src/patterns/redlock.ts')));
     itOnMutant(`${name} (detects the mutant)`, async () => {

@@ -200,7 +200,6 @@ export class Trace {
     this.#leftOpen.set(invoke, { transaction: open });
     step.reply = reply;
     step.transaction = transaction ?? connection.transaction;
-    step.endsTransaction = transaction !== undefined && !connection.transaction;
     step.time = this.now();
     if (handling && handling.delivery.state === 'settled') handling.settledAt ??= step.time;
     if (reply.error?.code === 'NOSCRIPT' || reply.value === 'QUEUED') {

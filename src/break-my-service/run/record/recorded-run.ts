@@ -124,7 +124,6 @@ export interface RecordedStep {
   time?: number;
   /** The SQL transaction, including one that this command began implicitly. Set when the reply arrives. */
   transaction?: RecordedCommand['transaction'];
-  endsTransaction?: boolean;
   /** Whether the command had an effect that survives a crash. */
   isDurable?: boolean;
   /** Whether another request was paused at the time. */

@@ -4,6 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import pg from 'pg';
+import { migrateEvents } from '../../src/common/history/migration/migrate.ts';
 import type { HistoryEvent, ServerState } from '../../src/common/protocol/history.ts';
 import { postgresJournal } from '../../src/course/workloads/services/postgres-journal.ts';
 import { checkExactlyOnce } from '../../src/engine/checkers/messaging/exactly-once.ts';
@@ -64,9 +65,9 @@ async function operation(
   return op;
 }
 
-async function look(): Promise<HistoryEvent[]> {
+async function look(): Promise<readonly HistoryEvent[]> {
   for (const observation of observations) await observation.refresh();
-  return recorder.sorted();
+  return migrateEvents(recorder.sorted());
 }
 
 const add = (owner: string, amount: number): string =>

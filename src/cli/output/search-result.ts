@@ -86,6 +86,8 @@ export function searchJson(result: SearchResult): object {
   return {
     ...common,
     ...verdictJson(verdict),
+    // A library's failure has no report, but it was replayed too.
+    ...(!verdict.diagnosis && { diagnosis: { replays: result.playbacks } }),
     words: shrunk.map((fault) => fault[language]),
     requests: result.requests?.[language],
     faults,

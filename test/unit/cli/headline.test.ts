@@ -86,6 +86,11 @@ describe("a run's headline", () => {
     assertReported(formatClaim('saga', claim));
   });
 
+  it('comes with the replays of a search, even without a diagnosis', () => {
+    const result = { ...search(), verdict: { ...verdict, diagnosis: undefined }, playbacks: { of: 3, failed: 2 } };
+    assert.deepEqual(formatSearch(subject, result).json.diagnosis, { replays: { of: 3, failed: 2 } });
+  });
+
   it('is derived from the events when a history is checked', async () => {
     assertReported(await checked({ ...verdict, summary: { ...verdict.summary, consequence: text('Edited.', '') } }));
   });

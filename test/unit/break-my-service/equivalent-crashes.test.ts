@@ -34,7 +34,10 @@ function around(between: readonly string[], server: 'postgres' | 'mariadb' = 'po
     (/^[a-z]/.test(command) ? redis : sql)(command, { value: 1, ...(command === 'BEGIN' && { transaction: 'open' }) });
   const second = redis('del lock');
   const plan = (): EquivalentCrashes =>
-    new EquivalentCrashes([{ stage: { trace: service.trace }, planned: { scenario: 'one', order: [1, 2], faults: [] } }], catalogs);
+    new EquivalentCrashes(
+      [{ stage: { trace: service.trace }, planned: { scenario: 'one', order: [1, 2], faults: [] } }],
+      catalogs,
+    );
   const isSkipped = (runs = [crashed(first), crashed(second)], planned = crash(second, 'before')): boolean => {
     const crashes = plan();
     for (const run of runs) crashes.record(run);

@@ -128,7 +128,7 @@ describe('a shared run page', () => {
     assert.equal((await page.locator('.timeline .lane').count()) > 0, true);
     assert.equal(await page.locator(guilty).innerText(), '    await redis.del(key);');
     // The arrow keys must select another step and highlight that step's source line.
-    const now = page.locator('.story [aria-current=step] span');
+    const now = page.locator('.story [aria-current=step] span').first();
     const before = await now.innerText();
     for (let i = 0; i < 4; i++) await page.keyboard.press('ArrowUp');
     await now.filter({ hasNotText: before }).waitFor();

@@ -39,26 +39,26 @@ export function lockCallLabel(model: RunModel, call: RunOperation): Text | undef
   if (name === 'acquire' && outcome === 'fail') return text('fails to acquire the lock', '没拿到锁');
   if (outcome !== 'ok') return undefined;
   // A verdict about two clients cites the earlier call first.
-  const rival = operations[1] === op ? model.operations.get(operations[0] ?? -1) : undefined;
-  if (name === 'acquire') return acquisitionLabel(model, call, rival);
+  const earlier = operations[1] === op ? model.operations.get(operations[0] ?? -1) : undefined;
+  if (name === 'acquire') return acquisitionLabel(model, call, earlier);
   const effect = lockEffect(model, call);
   if (effect || name !== 'write') return effect?.label;
-  return rival?.name === 'write' && operations.length === 2 && model.verdict?.outcome === 'violated'
-    ? text(`overwrites ${rival.process}’s write`, `覆盖了 ${rival.process} 的写入`)
+  return earlier?.name === 'write' && operations.length === 2 && model.verdict?.outcome === 'violated'
+    ? text(`overwrites ${earlier.process}’s write`, `覆盖了 ${earlier.process} 的写入`)
     : text('writes to the store', '写入存储');
 }
 
-function acquisitionLabel(model: RunModel, { op, process, key, to = 0 }: RunOperation, rival?: RunOperation): Text {
+function acquisitionLabel(model: RunModel, { op, process, key, to = 0 }: RunOperation, earlier?: RunOperation): Text {
   const { name, outcome, guilty } = model.verdict ?? {};
   const holds = model.clients
     .flatMap((lane) => lane.holds)
     .filter((hold) => hold.key === key && hold.from <= to && hold.acquire.op !== op);
-  const other = outcome === 'violated' && rival?.process;
+  const other = outcome === 'violated' && earlier?.process;
   if (other && name === 'overtaken') return text(`acquires the lock ahead of ${other}`, `抢在 ${other} 之前拿到锁`);
   if (
     other &&
     holds.some(
-      ({ acquire, until = Infinity, leaseEnd = Infinity }) => acquire === rival && Math.min(until, leaseEnd) > to,
+      ({ acquire, until = Infinity, leaseEnd = Infinity }) => acquire === earlier && Math.min(until, leaseEnd) > to,
     )
   )
     return text(`acquires the lock while ${other} still holds it`, `也拿到了锁，而 ${other} 仍在持有`);

@@ -71,7 +71,7 @@ describe('what else happens during a request', function () {
   const folder = scratchFolder();
   after(releaseAll);
 
-  function search({ route, times, query, faults, services, env, failOn, after }, BUG, inspect) {
+  function search({ route, times, query, faults, services, env, failOn, allow, after }, BUG, inspect) {
     const options = fixtureOptions(folder.path('.'), {
       start,
       env: { DATABASE_URL: variable('postgres.url'), ...env, BUG },
@@ -79,6 +79,7 @@ describe('what else happens during a request', function () {
       services,
       requestTimeout: '3s',
       failOn,
+      allow,
       scenarios: { one: { together: [{ send: `POST /${route}`, times }], after, noRows: { holds: query }, faults } },
     });
     return withAppSession(options, async (session) =>
@@ -113,7 +114,7 @@ describe('what else happens during a request', function () {
   });
 
   it('keeps the request timeout if an overlap alone made the holder fail', () => {
-    const scenario = { route: 'leaky', query: 'SELECT * FROM line', faults: ['pause'], failOn: ['no-response'] };
+    const scenario = { route: 'leaky', query: 'SELECT * FROM line', faults: ['pause'], allow: ['5xx'] };
     return search({ ...bugs.impatient, ...scenario }, 'none', ({ search: found }) =>
       assert.equal(found.verdict?.finding.invariant, 'no-response', searchSummary(found).en),
     );

@@ -215,6 +215,8 @@ class Wait {
   lock: QueueLock | undefined;
   /** Whether the caller has canceled or released. A lock that is granted afterward must go to the next waiter. */
   abandoned = false;
+  /** Resolves when the caller's release has ended. */
+  released: Promise<unknown> | undefined;
   /** A Redis error that a retry cannot fix. */
   failure: unknown;
   /** The earliest possible start of this acquisition's lease, in milliseconds on the local clock. */
@@ -333,9 +335,13 @@ export class QueueLocks {
    */
   async release({ key, token }: QueueLock, signal?: AbortSignal): Promise<boolean> {
     const wait = this.#waits.get(token);
-    if (wait) wait.abandoned = true;
+    const release = this.#run(releaseScript, key, token);
+    if (wait) {
+      wait.abandoned = true;
+      wait.released = release.catch(() => {});
+    }
     this.#waits.delete(token);
-    return Number(await unlessAborted(signal, this.#run(releaseScript, key, token))) === 1;
+    return Number(await unlessAborted(signal, release)) === 1;
   }
 
   /** Runs the acquire script, and then either wakes the waiter or schedules its next retry. */
@@ -345,6 +351,8 @@ export class QueueLocks {
     wait.wakeIn(wait.ttl);
     try {
       const answer = await this.#run(acquireScript, wait.key, wait.token, String(wait.ttl));
+      // Leaving before the release has run would make it report a lost lock.
+      if (wait.released) await wait.released;
       // In Redis Cluster, this request may have run after the release and requeued the caller, so leave again.
       if (wait.abandoned) return this.#leave(wait);
       if (wait.lock) return;

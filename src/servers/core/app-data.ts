@@ -37,6 +37,9 @@ export interface AppData {
   configure?(): Promise<void>;
   /** Takes a snapshot that the application cannot see. It replaces any earlier snapshot. */
   save(): Promise<void>;
+  /** Takes a second snapshot, which hides the first until it is dropped. Returns false if it could not be restored. */
+  saveScenario(): Promise<boolean>;
+  dropScenario?(): void;
   /**
    * Restores the snapshot without closing the application's connections.
    * @param thorough whether tables may have been created or transactions prepared since the last call

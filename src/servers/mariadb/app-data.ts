@@ -150,6 +150,7 @@ export class MariaDbData implements AppData {
   #endpoint: Endpoint;
   readonly #others = new Map<string, MariaDbData>();
   readonly #saved = new Map<string, SavedTable>();
+  #scenario: Map<string, SavedTable> | undefined;
   /** Keyed by the statement that configures the connection. */
   readonly #clients = new Map<string, Promise<Connection>>();
 
@@ -164,17 +165,27 @@ export class MariaDbData implements AppData {
       if (name in globalSettings) await run(client, `SET GLOBAL ${name} = ${globalSettings[name]}`);
   }
 
-  async save(): Promise<void> {
-    this.#saved.clear();
+  async saveScenario(): Promise<boolean> {
+    this.#scenario = new Map();
+    await this.save(this.#scenario, 'scenario');
+    return true;
+  }
+
+  dropScenario(): void {
+    this.#scenario = undefined;
+  }
+
+  async save(saved = this.#saved, name = 'saved'): Promise<void> {
+    saved.clear();
     const client = await this.#connect(setup);
     for (const [i, table] of (await tablesOf(client)).entries()) {
       const columns = (await columnsOf(client, table)).join(', ');
-      const copy = `${client.escapeId(table.schema)}.distributed_lab_saved_${i}`;
+      const copy = `${client.escapeId(table.schema)}.distributed_lab_${name}_${i}`;
       await run(client, `DROP TEMPORARY TABLE IF EXISTS ${copy}`);
       await run(client, `CREATE TEMPORARY TABLE ${copy} AS SELECT ${columns} FROM ${table.id}`);
       const refill = `DELETE FROM ${table.id}; INSERT INTO ${table.id} (${columns}) SELECT ${columns} FROM ${copy}`;
       const isSequence = columns === '`next_val`' && (await run(client, `SELECT 1 FROM ${copy}`))[0].length === 1;
-      this.#saved.set(table.id, { ...table, refill: isSequence ? rewind(table.id, copy) : refill });
+      saved.set(table.id, { ...table, refill: isSequence ? rewind(table.id, copy) : refill });
     }
   }
 
@@ -182,13 +193,14 @@ export class MariaDbData implements AppData {
     const client = await this.#connect(setup);
     if (thorough) await rollBackPrepared(client);
     const tables = await tablesOf(client);
-    const changed = tables.filter(({ id, checksum }) => checksum !== this.#saved.get(id)?.checksum);
+    const saved = this.#scenario ?? this.#saved;
+    const changed = tables.filter(({ id, checksum }) => checksum !== saved.get(id)?.checksum);
     await withoutTriggers(
       client,
-      new Map(changed.map((one) => [one, this.#saved.get(one.id)?.refill ?? `DELETE FROM ${one.id}`])),
+      new Map(changed.map((one) => [one, saved.get(one.id)?.refill ?? `DELETE FROM ${one.id}`])),
     );
     for (const { id, nextId } of tables) {
-      const wanted = this.#saved.get(id)?.nextId ?? '1';
+      const wanted = saved.get(id)?.nextId ?? '1';
       if (nextId && nextId !== wanted) await run(client, `ALTER TABLE ${id} AUTO_INCREMENT = ${wanted}`);
     }
   }

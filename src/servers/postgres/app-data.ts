@@ -136,25 +136,38 @@ export class PostgresData implements AppData {
   #endpoint: Endpoint;
   readonly #others = new Map<string, PostgresData>();
   readonly #snapshots: DatabaseSnapshot[] = [];
+  readonly #scenario: DatabaseSnapshot[] = [];
+  #hasScenario = false;
   #reader: Promise<Client> | undefined;
 
   constructor(endpoint: Endpoint) {
     this.#endpoint = endpoint;
   }
 
-  async save(): Promise<void> {
-    for (const { client } of this.#snapshots.splice(0)) await disconnect(client);
+  async saveScenario(): Promise<boolean> {
+    await this.save(this.#scenario);
+    this.#hasScenario = true;
+    return true;
+  }
+
+  dropScenario(): void {
+    this.#hasScenario = false;
+  }
+
+  async save(snapshots = this.#snapshots): Promise<void> {
+    for (const { client } of snapshots.splice(0)) await disconnect(client);
     const { rows } = await this.query(databasesQuery);
     for (const [database] of rows) {
       const snapshot = new DatabaseSnapshot(await connectPostgres({ ...this.#endpoint, database: database ?? '' }));
-      this.#snapshots.push(snapshot);
+      snapshots.push(snapshot);
       await snapshot.save();
     }
   }
 
   async restore(thorough: boolean): Promise<void> {
+    const snapshots = this.#hasScenario ? this.#scenario : this.#snapshots;
     // A failure must not leave another reset running.
-    for (const result of await Promise.allSettled(this.#snapshots.map((snapshot) => snapshot.restore(thorough))))
+    for (const result of await Promise.allSettled(snapshots.map((snapshot) => snapshot.restore(thorough))))
       if (result.status === 'rejected') throw result.reason;
   }
 
@@ -235,7 +248,7 @@ export class PostgresData implements AppData {
     await Promise.all([...this.#others.values()].map((other) => other.close()));
     await Promise.allSettled([
       this.#reader?.then(disconnect),
-      ...this.#snapshots.map(({ client }) => disconnect(client)),
+      ...[...this.#snapshots, ...this.#scenario].map(({ client }) => disconnect(client)),
     ]);
   }
 }

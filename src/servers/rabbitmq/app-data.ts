@@ -45,6 +45,10 @@ export class RabbitMqData implements AppData {
     return this.restore();
   }
 
+  async saveScenario(): Promise<boolean> {
+    return (await this.backlog()).size === 0 && this.queues.channels.every(({ unsettled }) => unsettled.size === 0);
+  }
+
   async restore(): Promise<void> {
     const { queues } = this;
     const isEmptied = async (): Promise<boolean> => {

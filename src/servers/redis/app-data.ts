@@ -21,26 +21,38 @@ const forEachKey = (code: string): string =>
 const dump = forEachKey(`found[#found + 1] = {db, key, math.max(ttl, 0), redis.call('dump', key)}`);
 const listExpiring = forEachKey('if ttl > 0 then found[#found + 1] = {key, ttl} end');
 
+type SavedKey = [database: Buffer, key: Buffer, ttl: number, value: Buffer];
+
 export class RedisData implements AppData {
   readonly #endpoint: Endpoint;
   #client: Promise<Redis> | undefined;
-  #saved: [database: Buffer, key: Buffer, ttl: number, value: Buffer][] = [];
+  #saved: SavedKey[] = [];
+  #scenario: SavedKey[] | undefined;
 
   constructor(endpoint: Endpoint) {
     this.#endpoint = endpoint;
   }
 
   async save(): Promise<void> {
-    this.#saved = (await (await this.#connect()).callBuffer('eval', dump, 0)) as [Buffer, Buffer, number, Buffer][];
+    this.#saved = (await (await this.#connect()).callBuffer('eval', dump, 0)) as SavedKey[];
+  }
+
+  async saveScenario(): Promise<boolean> {
+    this.#scenario = (await (await this.#connect()).callBuffer('eval', dump, 0)) as SavedKey[];
+    return true;
+  }
+
+  dropScenario(): void {
+    this.#scenario = undefined;
   }
 
   async restore(): Promise<void> {
     const redis = await this.#connect();
-    if (this.#saved.length === 0) return void (await redis.flushall('ASYNC'));
+    const saved = this.#scenario ?? this.#saved;
+    if (saved.length === 0) return void (await redis.flushall('ASYNC'));
     // In a transaction, a consumer that is blocked on a stream never sees the stream disappear.
     const transaction = redis.multi().flushall('ASYNC');
-    for (const [database, key, ttl, value] of this.#saved)
-      transaction.select(String(database)).restore(key, ttl, value);
+    for (const [database, key, ttl, value] of saved) transaction.select(String(database)).restore(key, ttl, value);
     const error = (await transaction.exec())?.find(([failure]) => failure)?.[0];
     if (error) throw error;
   }

@@ -1,4 +1,5 @@
 /** Resets an application's persistent znodes. Ephemeral znodes belong to running processes, so they are kept. */
+import { isDeepStrictEqual } from 'node:util';
 import type { Endpoint } from '../core/admin.ts';
 import type { AppData } from '../core/app-data.ts';
 import { ZooKeeperSession } from './connection.ts';
@@ -11,13 +12,20 @@ export class ZooKeeperData implements AppData {
   readonly #endpoint: Endpoint;
   #session: Promise<ZooKeeperSession> | undefined;
   #saved: ReadonlyMap<string, string> = new Map();
+  #ephemeral: ReadonlyMap<string, string> = new Map();
 
   constructor(endpoint: Endpoint) {
     this.#endpoint = endpoint;
   }
 
   async save(): Promise<void> {
-    this.#saved = await this.#read('persistent');
+    [this.#saved, this.#ephemeral] = await Promise.all([this.#read('persistent'), this.#read('ephemeral')]);
+  }
+
+  /** Neither a new znode's version nor its owner could be restored, so nothing may have changed. */
+  async saveScenario(): Promise<boolean> {
+    const current = await Promise.all([this.#read('persistent'), this.#read('ephemeral')]);
+    return isDeepStrictEqual(current, [this.#saved, this.#ephemeral]);
   }
 
   async restore(): Promise<void> {

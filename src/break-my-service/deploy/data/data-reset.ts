@@ -1,6 +1,7 @@
 /** Saves the data and the files that every run starts with, and restores them. */
 import { errorMessage, HumanError } from '../../../common/text/errors.ts';
 import { text } from '../../../common/text/text.ts';
+import type { AppData } from '../../../servers/core/app-data.ts';
 import type { AppSandbox } from '../sandbox.ts';
 
 export class DataReset {
@@ -13,7 +14,22 @@ export class DataReset {
   }
 
   async save(): Promise<void> {
-    await Promise.all([...this.#sandbox.data.values(), this.#sandbox.files].map((store) => store.save()));
+    this.dropScenario();
+    await Promise.all(this.#stores.map((store) => store.save()));
+  }
+
+  /** Makes resets return to the current state. Returns false, and drops any such state, if that would not be exact. */
+  async saveScenario(): Promise<boolean> {
+    this.dropScenario();
+    if (this.hasStructuralChange) return false;
+    const results = await Promise.all(this.#stores.map((store) => store.saveScenario().catch(() => false)));
+    if (results.includes(false)) this.dropScenario();
+    return !results.includes(false);
+  }
+
+  /** Makes resets return to the state of {@link save} again. */
+  dropScenario(): void {
+    for (const store of this.#stores) store.dropScenario?.();
   }
 
   /** @throws HumanError 'app-reset-failed' */
@@ -21,7 +37,7 @@ export class DataReset {
     const thorough = this.hasStructuralChange;
     this.hasStructuralChange = false;
     try {
-      await Promise.all([...this.#sandbox.data.values(), this.#sandbox.files].map((store) => store.restore(thorough)));
+      await Promise.all(this.#stores.map((store) => store.restore(thorough)));
     } catch (error) {
       this.hasStructuralChange = true;
       throw new HumanError(
@@ -36,5 +52,9 @@ export class DataReset {
         ),
       );
     }
+  }
+
+  get #stores(): AppData[] {
+    return [...this.#sandbox.data.values(), this.#sandbox.files];
   }
 }

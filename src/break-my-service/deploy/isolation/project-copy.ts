@@ -46,6 +46,7 @@ export class ProjectCopy {
   #copied = new Map<string, Entry>();
   /** By path in the copy. */
   #saved: Map<string, Saved> | undefined;
+  #scenario: Map<string, Saved> | undefined;
 
   static async open(app: App): Promise<ProjectCopy> {
     return new ProjectCopy(app, await temporaryFolder('project'));
@@ -103,21 +104,35 @@ export class ProjectCopy {
     this.#copied = plan;
   }
 
-  /** Saves the files that every later run starts with. Only those that differ from the project need a second copy. */
+  /** Saves the files that every later run starts with. */
   async save(): Promise<void> {
+    this.#saved = await this.#snapshot('base');
+  }
+
+  async saveScenario(): Promise<boolean> {
+    this.#scenario = await this.#snapshot('scenario');
+    return true;
+  }
+
+  dropScenario(): void {
+    this.#scenario = undefined;
+  }
+
+  /** Only the files that differ from the project need a second copy. */
+  async #snapshot(name: string): Promise<Map<string, Saved>> {
     const saved = new Map<string, Saved>();
     for (const [path, stats] of this.#scan()) {
       const original = this.toReal(path);
       const isCopy = !stats.isFile() || isSame(stats, this.#copied.get(original)?.stats);
-      const source = isCopy ? original : join(this.#folder, String(saved.size));
+      const source = isCopy ? original : join(this.#folder, `${name}-${saved.size}`);
       if (!isCopy) await copyFile(path, source, constants.COPYFILE_FICLONE).catch(ignoreMissing);
       saved.set(path, { stats, source, ...(stats.isSymbolicLink() && { link: readlinkSync(path) }) });
     }
-    this.#saved = saved;
+    return saved;
   }
 
   async restore(): Promise<void> {
-    const saved = this.#saved;
+    const saved = this.#scenario ?? this.#saved;
     if (!saved) return;
     const current = this.#scan();
     const changed = [

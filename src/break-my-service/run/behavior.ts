@@ -11,6 +11,10 @@ export class Behavior {
   startsOnB = false;
   /** Whether background work waits for the end of the `before` steps. */
   holdsPolls = false;
+  /** Whether runs may skip idle time. A failure, or a job that reads the clock, ends that. */
+  skipsWaits = true;
+  /** The idle time that all runs have skipped, in milliseconds. */
+  skipped = 0;
   /** Called in each run when its setup is complete. */
   beforeRequests: (() => Promise<void>) | undefined;
   /** The {@link originOf} each command that an instance has sent while it had no request. */

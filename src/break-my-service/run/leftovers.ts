@@ -4,6 +4,7 @@ import { failsCommand } from '../../common/protocol/app/cases.ts';
 import { text } from '../../common/text/text.ts';
 import { recoveryLimit } from '../deploy/processes/subscriptions.ts';
 import type { Gateway } from '../deploy/traffic/gateway.ts';
+import type { IdleTime } from './idle-time.ts';
 import { activityOf } from './record/steps.ts';
 import type { AppStage } from './stage.ts';
 
@@ -23,7 +24,7 @@ export function reportOpenTransaction({ trace, warnings }: AppStage): void {
 }
 
 /** Another copy takes over the work of a job that has stopped, until the same error has stopped every copy. */
-export async function reportStoppedJob(stage: AppStage): Promise<void> {
+export async function reportStoppedJob(stage: AppStage, idle: IdleTime): Promise<void> {
   const { trace, behavior, deployment, injected, warnings } = stage;
   const step = injected.findLast(({ fault, step }) => failsCommand(fault) && !activityOf(step))?.step;
   const one = deployment.processes.find(({ gateway }) => gateway === step?.command.connection.gateway);
@@ -37,8 +38,9 @@ export async function reportStoppedJob(stage: AppStage): Promise<void> {
     ({ worker, service }) => `${worker}` === `${one.worker}` && service === one.service,
   );
   if (pollsOf(one.gateway).length === 0 || !copies.some(({ gateway }) => goesOn(gateway))) return;
-  const deadline = performance.now() + (behavior.isHopeless ? deployment.config.settle : recoveryLimit);
-  while (one.isRunning && !goesOn(one.gateway) && performance.now() < deadline) await stage.wait(10);
+  const deadline = trace.now() + 1e6 * (behavior.isHopeless ? deployment.config.settle : recoveryLimit);
+  while (one.isRunning && !goesOn(one.gateway) && trace.now() < deadline)
+    await idle.pass((deadline - trace.now()) / 1e6);
   if (!one.isRunning || goesOn(one.gateway)) return;
   behavior.isHopeless = true;
   const message = text(

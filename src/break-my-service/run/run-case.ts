@@ -33,8 +33,8 @@ export interface RunMode {
   /** 'observe' waits for unknown background work, and 'measure' looks for leases. Neither injects faults. */
   readonly purpose?: 'observe' | 'measure';
   readonly mayUseSpare?: boolean;
-  /** Delays the invariants for as long as it returns true. */
-  readonly lingers?: (trace: Trace) => boolean;
+  /** Returns how many more milliseconds the invariants must wait. */
+  readonly lingers?: (trace: Trace) => number;
   readonly rewrite?: AppStage['rewrite'];
 }
 
@@ -78,7 +78,7 @@ export function runCase(
         await workload.run(planned, purpose === 'observe', lingers);
         if (workload.violation && !workload.violation.proposed) return;
         reportOpenTransaction(stage);
-        if (!app.config.allow.includes('not-recovered')) await reportStoppedJob(stage);
+        if (!app.config.allow.includes('not-recovered')) await reportStoppedJob(stage, workload.idle);
       },
       faults: [purpose === 'measure' ? measureLeases : injectFaults(planned.faults)],
       checkers: [checkInvariants],

@@ -30,6 +30,8 @@ export class Trace {
   readonly messages: MessageLog;
   /** When background work last did more than poll, in nanoseconds. */
   backgroundAt = 0;
+  /** The milliseconds that have passed only on the run's clock. */
+  skipped = 0;
   readonly #epoch = performance.now();
   readonly #byCommand = new Map<AppCommand, Execution>();
   readonly #behavior: Behavior;
@@ -59,7 +61,7 @@ export class Trace {
 
   /** Returns the time since the run began, in nanoseconds. */
   now(): number {
-    return Math.round((performance.now() - this.#epoch) * 1e6);
+    return Math.round((performance.now() + this.skipped - this.#epoch) * 1e6);
   }
 
   record<E extends Unrecorded>(event: E): E & { index: number } {

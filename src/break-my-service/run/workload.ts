@@ -6,6 +6,7 @@ import { awaitPolls } from './blocking-polls.ts';
 import { checkObserver } from './call-counts.ts';
 import type { Dispatcher } from './dispatcher.ts';
 import type { Attempt } from './execution.ts';
+import { IdleTime } from './idle-time.ts';
 import { evaluateInvariants } from './invariants.ts';
 import { isFinal, type Violation } from './record/checker.ts';
 import { Requests } from './requests.ts';
@@ -23,6 +24,7 @@ const reconnection = 6000;
 
 export class Workload {
   readonly requests: Requests;
+  readonly idle: IdleTime;
   violation: Violation | undefined;
   readonly #stage: AppStage;
   readonly #scenario: Scenario;
@@ -33,6 +35,7 @@ export class Workload {
 
   constructor(stage: AppStage, scenario: Scenario, variables: RunVariables, dispatcher?: Dispatcher) {
     this.requests = new Requests(stage, scenario.together, variables, dispatcher);
+    this.idle = new IdleTime(stage);
     this.#stage = stage;
     this.#scenario = scenario;
     this.#variables = variables;
@@ -43,8 +46,9 @@ export class Workload {
   /**
    * Starts each request when the earlier ones have ended, are paused or are blocked. Without faults, the run is serial.
    * @param observes whether to wait for background work even if none is known
+   * @param lingers returns how many more milliseconds the invariants must wait
    */
-  async run(planned: AppCase, observes: boolean, lingers?: (trace: Trace) => boolean): Promise<void> {
+  async run(planned: AppCase, observes: boolean, lingers?: (trace: Trace) => number): Promise<void> {
     const { scenario: name, order } = planned;
     const [stage, requests] = [this.#stage, this.requests];
     for (const request of order) {
@@ -75,7 +79,7 @@ export class Workload {
     } while (stage.pauses.length > 0 || (await this.#hasMoreMessages()));
     stage.onPoint = undefined;
     if (order.length === 0) return;
-    while (lingers?.(stage.trace)) await this.#wait(50);
+    if (lingers) await this.#passWhile(() => lingers(stage.trace));
     const evaluate = async (): Promise<void> => {
       await this.#wait(0);
       await stage.deployment.untilIdle();
@@ -107,10 +111,10 @@ export class Workload {
 
   /** An outbox's relay can poll later than in the observed runs, and its message would then miss the first fault. */
   async #awaitRelay({ faults: [first] }: AppCase): Promise<void> {
-    const { behavior, injected } = this.#stage;
+    const { behavior, injected, trace } = this.#stage;
     if (!first || first.request !== undefined || !behavior.hasMessages) return;
-    const deadline = performance.now() + this.#config.settle;
-    while (injected.length === 0 && performance.now() < deadline) await this.#wait(10);
+    const deadline = trace.now() / 1e6 + this.#config.settle;
+    await this.#passWhile(() => (injected.length === 0 ? deadline - trace.now() / 1e6 : 0));
   }
 
   /** Lets the messages that are still to come arrive. Returns whether the run must go on. */
@@ -127,10 +131,19 @@ export class Workload {
   /** Returns whether a message was published again within `ms` milliseconds. */
   async #awaitResend(ms: number): Promise<boolean> {
     const dispatcher = this.#dispatcher;
-    const deadline = performance.now() + ms;
+    const { trace } = this.#stage;
+    const deadline = trace.now() / 1e6 + ms;
     if (!dispatcher?.awaitsResend) return false;
-    while (dispatcher.awaitsResend && performance.now() < deadline) await this.#wait(10);
+    await this.#passWhile(() => (dispatcher.awaitsResend ? deadline - trace.now() / 1e6 : 0));
     return !dispatcher.awaitsResend;
+  }
+
+  /** Lets time pass for as long as `left` returns a positive number of milliseconds. */
+  async #passWhile(left: () => number): Promise<void> {
+    for (let ms = left(); ms > 0; ms = left()) {
+      await this.idle.pass(ms);
+      await this.#wait(0);
+    }
   }
 
   /** Waits for at most `ms` milliseconds, and then for the consumers of any messages that have arrived. */
@@ -179,7 +192,7 @@ export class Workload {
     const needed = (): number => Math.min(Math.max(0, trace.backgroundAt - began) / 1e6 + behavior.reaction, most);
     const left = (): number => Math.max(least, needed()) - (trace.now() - began) / 1e6;
     while (left() > 0) {
-      await stage.wait(Math.min(left(), 50));
+      await this.idle.pass(left());
       const waitedUntil = trace.now();
       await this.#wait(0);
       // The time that consumers take does not count.

@@ -29,6 +29,9 @@ const hasPoints = ({ stage }: CaseRun): boolean => stage.trace.steps.some(({ aft
 const requestPoints = ({ stage }: CaseRun): string[] =>
   stage.trace.steps.flatMap(({ after, attempt }) => (after && attempt ? pointKey(after) : []));
 
+const jobsOf = ({ stage }: CaseRun): string[] =>
+  stage.trace.steps.flatMap(({ after, attempt }) => (after && !attempt ? after.statement : []));
+
 /**
  * Returns whether a library sent a step's statement on its own during the step's request, so that the number of
  * executions is chance. Redisson's watchdog does so several times a second after a busy scenario.
@@ -77,6 +80,9 @@ export async function runBaseline(
 ): Promise<Baseline> {
   const { behavior } = runner;
   const observed: CaseRun[] = [];
+  // Only real time shows whether a job reads a clock that its commands do not show.
+  const { skipsWaits } = behavior;
+  behavior.skipsWaits &&= behavior.polls.size === 0;
   for (const order of serialOrders(app, scenario)) {
     const run = await runner.serial(order, 'observe');
     learnBackground(behavior, run.stage.trace);
@@ -86,6 +92,7 @@ export async function runBaseline(
   }
   requireSuccess(app, scenario, observed);
   await requirePoints(app, scenario, observed, runner);
+  behavior.skipsWaits = skipsWaits && !observed.some(({ violation }) => violation);
   const runs: CaseRun[] = [];
   const leases = new Map<Execution, number>();
   for (const expected of observed) {
@@ -94,7 +101,10 @@ export async function runBaseline(
     // A library's timer, such as a lock's watchdog, can fire during a request. No later run would reach its command.
     const usual = new Set(requestPoints(expected));
     const isStray = !first.violation && requestPoints(first).some((one) => !usual.has(one));
-    const run = isStray ? await measure() : first;
+    const jobs = new Set(jobsOf(first));
+    const wasHurried = first.stage.trace.skipped > 0 && jobsOf(expected).some((one) => !jobs.has(one));
+    behavior.skipsWaits &&= !wasHurried;
+    const run = isStray || wasHurried ? await measure() : first;
     learnPace(behavior, run.stage.trace);
     for (const [step, ms] of learnLeases(behavior, run.stage.trace)) leases.set(step, ms);
     runs.push(run);

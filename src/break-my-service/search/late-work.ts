@@ -4,7 +4,7 @@ import { text } from '../../common/text/text.ts';
 import type { Deployment } from '../deploy/deployment.ts';
 import type { AppCommand, Gateway } from '../deploy/traffic/gateway.ts';
 import { isEmptyReply, keyFamily } from '../deploy/traffic/statements.ts';
-import { originOf } from '../run/behavior.ts';
+import { type Behavior, originOf } from '../run/behavior.ts';
 import type { Execution } from '../run/execution.ts';
 import type { CaseRun, RunMode } from '../run/run-case.ts';
 import type { Trace } from '../run/trace.ts';
@@ -24,14 +24,17 @@ const transactionControl = ['begin', 'commit', 'rollback'];
 
 interface Runner {
   readonly deployment: Deployment;
+  readonly behavior: Behavior;
   readonly scenario: string;
   readonly effects: Effects;
 }
 
-/** For each process, when it last sent the background commands of each origin, as a `performance.now()`. */
+/** For each process, when it last sent the background commands of each origin, on the clock of {@link clockOf}. */
 type SentAt = Map<Gateway, Map<string, number>>;
 
-const clockOf = (trace: Trace, { issuedAt }: Execution): number => performance.now() - (trace.now() - issuedAt) / 1e6;
+/** Returns when a step of the latest run was sent, in milliseconds that compare across runs. */
+const clockOf = ({ skipped }: Behavior, trace: Trace, { issuedAt }: Execution): number =>
+  performance.now() + skipped - (trace.now() - issuedAt) / 1e6;
 const hasData = ({ reply }: Execution): boolean => reply !== undefined && !reply.error && !isEmptyReply(reply);
 const dataOf = ({ key, statement }: AppCommand): readonly string[] => (key ? [keyFamily(key)] : statement.subjects);
 
@@ -78,7 +81,8 @@ export class LateWork {
       const origin = originOf(command);
       origins.add(origin);
       const { gateway } = command.connection;
-      this.#sentAt.set(gateway, (this.#sentAt.get(gateway) ?? new Map()).set(origin, clockOf(stage.trace, step)));
+      const time = clockOf(stage.behavior, stage.trace, step);
+      this.#sentAt.set(gateway, (this.#sentAt.get(gateway) ?? new Map()).set(origin, time));
       this.#seen.set(origin, {
         command,
         isRecovery: stage.isDisrupted && this.#seen.get(origin)?.isRecovery !== false,
@@ -107,19 +111,17 @@ export class LateWork {
       text(`${planned.scenario}: looking for late background writes`, `${planned.scenario}：正在查找迟到的后台写入`),
     );
     let [settledAt, needed, label] = [0, 0, ''];
-    const lingers = (trace: Trace): boolean => {
+    const lingers = (trace: Trace): number => {
       settledAt ||= trace.now();
       const writes = this.#writesIn(trace);
       const { time = 0, command } = writes.at(-1) ?? {};
       // The job may have come early by chance, so its next poll shows how long it can take.
-      const interval = command ? intervalOf(trace, command, time, this.#sentAt) : 0;
+      const interval = command ? intervalOf(this.#runner.behavior, trace, command, time, this.#sentAt) : 0;
       needed = Math.max((time - settledAt) / 1e6 + this.#settle, interval / 1e6);
       label = command?.statement.label ?? '';
       const isMeasured = interval / 1e6 > this.#settle + jitter;
-      return (
-        !isMeasured &&
-        trace.now() < Math.max(settledAt, Math.min(writes[0]?.time ?? 0, settledAt + length * 1e6)) + length * 1e6
-      );
+      const from = Math.max(settledAt, Math.min(writes[0]?.time ?? 0, settledAt + length * 1e6));
+      return isMeasured ? 0 : (from - trace.now()) / 1e6 + length;
     };
     await run({ purpose: 'observe', lingers });
     this.wasFound = needed > this.#settle + jitter;
@@ -194,7 +196,13 @@ export class LateWork {
 }
 
 /** Returns the time from a poll that found work before a write to its next, empty execution, in nanoseconds. */
-function intervalOf(trace: Trace, { connection }: AppCommand, writtenAt: number, sentAt: SentAt): number {
+function intervalOf(
+  behavior: Behavior,
+  trace: Trace,
+  { connection }: AppCommand,
+  writtenAt: number,
+  sentAt: SentAt,
+): number {
   const own = backgroundSteps(trace).filter(
     ({ command, reply }) => reply && command.connection.gateway === connection.gateway,
   );
@@ -207,7 +215,7 @@ function intervalOf(trace: Trace, { connection }: AppCommand, writtenAt: number,
     const interval = next.issuedAt - found.issuedAt;
     const blocks = own.some((step) => step.command.statement.blocks && (step.time ?? 0) - step.issuedAt > interval / 2);
     const previous = sentAt.get(connection.gateway)?.get(originOf(found.command)) ?? Number.NEGATIVE_INFINITY;
-    return blocks || (clockOf(trace, found) - previous) * 1e6 < interval / 2 ? 0 : interval;
+    return blocks || (clockOf(behavior, trace, found) - previous) * 1e6 < interval / 2 ? 0 : interval;
   });
   return Math.max(0, ...intervals);
 }

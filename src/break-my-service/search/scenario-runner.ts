@@ -264,7 +264,10 @@ export class ScenarioRunner implements SerialRunner {
   async #execute(planned: AppCase, mode: RunMode): Promise<CaseRun> {
     let run = await this.#runCase(planned, mode);
     this.#late.record(run);
-    if (mode.purpose !== 'observe' && this.#late.mayBeChance(run)) {
+    // Only a failure in real time counts.
+    const wasHurried = run.violation && run.stage.trace.skipped > 0 && !mode.lingers;
+    if (run.violation) this.behavior.skipsWaits = false;
+    if (wasHurried || (mode.purpose !== 'observe' && this.#late.mayBeChance(run))) {
       if (run.stage.isDamaged) await this.deployment.restartAll();
       run = await this.#runCase(planned, mode);
     }

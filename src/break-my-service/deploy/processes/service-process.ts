@@ -4,6 +4,7 @@ import { freePort } from '../../../common/platform/free-port.ts';
 import { until } from '../../../common/platform/timeouts.ts';
 import { HumanError } from '../../../common/text/errors.ts';
 import { joinSentences, type Text, text } from '../../../common/text/text.ts';
+import { timersVariable } from '../../../servers/driver-hooks/timer-channel.ts';
 import { isListening } from '../../../servers/network/listen.ts';
 import { type Command, entryOf, type NamedService } from '../../setup/service-file/config.ts';
 import type { Credentials } from '../isolation/credentials.ts';
@@ -59,7 +60,9 @@ export class ServiceProcess implements HttpTarget {
     // A service's own address is the one that it must listen on.
     const own = { ...directory.variables(new Map(gateway.callPorts).set(gateway.service ?? this.name, port)), port };
     const launch = launchOf(sandbox, this.#command, gateway.endpoints, own, this.service?.name);
-    guard.allow([...gateway.callPorts.values(), port].map((one) => ({ host: this.host, port: one })));
+    const ports = [...gateway.callPorts.values(), port, gateway.timers.port];
+    guard.allow(ports.map((one) => ({ host: this.host, port: one })));
+    launch.env[timersVariable] = String(gateway.timers.port);
     const isObserved = !this.service?.helper;
     this.program = startProgram(sandbox, launch, gateway.endpoints, (line) => log(`${this.name}: ${line}`), isObserved);
   }

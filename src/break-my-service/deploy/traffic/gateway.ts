@@ -37,10 +37,13 @@ import { CallRelay } from './call-relay.ts';
 import { parsedBody } from './response.ts';
 import { diagnoseMissingTable, ServerErrors } from './server-errors.ts';
 import { callStatement, type Statement, statementOf } from './statements.ts';
+import { Timers } from './timers.ts';
 
 const wires: Readonly<Record<InspectedProtocol, WireProtocol>> = { postgres, mariadb, redis, zookeeper };
 
 const maxShapes = 1000;
+/** A connection that has sent no command for this long is a spare one in a pool. In milliseconds. */
+const longestLogin = 1000;
 
 export type Endpoints = ReadonlyMap<SandboxKind, Endpoint>;
 
@@ -113,6 +116,7 @@ export class Gateway {
   /** The shapes of the first commands that the process has sent. */
   readonly shapes = new Set<string>();
   readonly errors = new ServerErrors();
+  readonly timers = new Timers();
   /** A server whose traffic could not be decoded. */
   unreadable: SandboxKind | undefined;
   /** The `performance.now()` of the latest reply. */
@@ -123,6 +127,8 @@ export class Gateway {
   readonly #interceptor: Interceptor | undefined;
   readonly #listeners: Server[] = [];
   readonly #connections = new Set<AppConnection>();
+  /** The connections that have sent no command, with the `performance.now()` at which they opened. */
+  readonly #unused = new Map<Socket, number>();
   readonly #brokerRelays = new Set<object>();
   readonly #sessionPasswords = new Map<string, Uint8Array>();
   readonly #redact = (text: string): string => this.#options.credentials.text(text);
@@ -152,6 +158,7 @@ export class Gateway {
       gateway.#relays.set(service, relay);
       gateway.callPorts.set(service, await gateway.#listen((socket) => gateway.#acceptCalls(service, relay, socket)));
     }
+    gateway.timers.port = await gateway.#open((socket) => gateway.timers.accept(socket));
     return gateway;
   }
 
@@ -167,6 +174,15 @@ export class Gateway {
       ({ pending, transaction }) =>
         (pending && !pending.statement.blocks) || transaction?.has('write') || transaction?.has('lock'),
     );
+  }
+
+  /** The commands whose replies the process has not received. */
+  get pending(): AppCommand[] {
+    return [...this.#connections].flatMap(({ pending }) => pending ?? []);
+  }
+
+  get isConnecting(): boolean {
+    return [...this.#unused.values()].some((openedAt) => performance.now() - openedAt < longestLogin);
   }
 
   /** The process's open AMQP channels. */
@@ -196,10 +212,15 @@ export class Gateway {
     await Promise.all(ports.map((port) => this.#options.sourceLines.forget(String(port))));
   }
 
-  async #listen(accept: (socket: Socket) => void): Promise<number> {
+  #open(accept: (socket: Socket) => void): Promise<number> {
     const listener = createServer(accept).unref();
     this.#listeners.push(listener);
-    const port = await listenOnLoopback(listener);
+    return listenOnLoopback(listener);
+  }
+
+  /** Opens a port for which the hooks record the origins of commands. */
+  async #listen(accept: (socket: Socket) => void): Promise<number> {
+    const port = await this.#open(accept);
     await this.#options.sourceLines.listen(String(port), port);
     return port;
   }
@@ -211,7 +232,9 @@ export class Gateway {
     const { files } = this.#options;
     if (origins && files) origins.realPath = (file) => files.toReal(file);
     this.#connections.add(connection);
+    this.#unused.set(socket, performance.now());
     socket.once('close', () => {
+      this.#unused.delete(socket);
       origins?.close();
       this.#connections.delete(connection);
       this.#interceptor?.closed(connection);
@@ -349,6 +372,7 @@ export class Gateway {
   async #pass(command: AppCommand, send: () => Promise<DecodedReply | undefined>): Promise<void> {
     const { connection, statement } = command;
     connection.pending = command;
+    this.#unused.delete(connection.socket);
     if (this.shapes.size < maxShapes) this.shapes.add(statement.shape);
     await this.#interceptor?.before(command);
     const reply = connection.socket.destroyed

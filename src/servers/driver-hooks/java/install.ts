@@ -11,6 +11,7 @@ import { runCommand } from '../../../common/platform/processes/run-command.ts';
 import { maxStackFrames } from '../../../common/verdicts/call-stack.ts';
 import { channelVariable, channelVersion, maxPoolWaits, maxRecordBytes, segmentBytes } from '../channel.ts';
 import { guardVariable, programsVariable, refusalMs } from '../guard-channel.ts';
+import { never, timersVariable } from '../timer-channel.ts';
 
 const asm = {
   path: 'org/ow2/asm/asm/9.9/asm-9.9.jar',
@@ -28,6 +29,8 @@ final class Settings {
     static final int CHANNEL_VERSION = ${channelVersion};
     static final String GUARD_VARIABLE = "${guardVariable}";
     static final String PROGRAMS_VARIABLE = "${programsVariable}";
+    static final String TIMERS_VARIABLE = "${timersVariable}";
+    static final long NEVER = ${never};
     static final int REFUSAL_MS = ${refusalMs};
     static final int SEGMENT_BYTES = ${segmentBytes};
     static final int MAX_RECORD_BYTES = ${maxRecordBytes};

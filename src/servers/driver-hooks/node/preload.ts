@@ -6,6 +6,7 @@
 import { Module } from 'node:module';
 import { channelVariable } from '../channel.ts';
 import { guardVariable, programsVariable } from '../guard-channel.ts';
+import { timersVariable } from '../timer-channel.ts';
 import { amqplibFrameHook, amqplibHooks } from './amqplib.ts';
 import { connectingClients, hookConnections } from './connections.ts';
 import { hookDrizzle } from './drizzle.ts';
@@ -22,6 +23,7 @@ import { poolHooks } from './pools.ts';
 import { hookRequests } from './request-context.ts';
 import { hookSockets } from './sockets.ts';
 import { noteCompiled } from './source-position.ts';
+import { hookTimers } from './timers.ts';
 import { hookUnfenced } from './unfenced.ts';
 import { zooKeeperHooks } from './zookeeper.ts';
 
@@ -43,6 +45,8 @@ const guardFolder = process.env[guardVariable];
 
 function hookModules(channel: string): void {
   let hasDriver = false;
+  const timersPort = Number(process.env[timersVariable]);
+  const reportTimers = timersPort ? hookTimers(timersPort) : undefined;
   const hookHttp = (): void => {
     hookRequests();
     hooks.push(...(safely(() => hookCalls(channel)) ?? []));
@@ -60,6 +64,7 @@ function hookModules(channel: string): void {
     if (!hasDriver) {
       hasDriver = true;
       hookSockets(channel);
+      reportTimers?.();
       if (!guardFolder) hookHttp();
     }
     for (const [, install] of matching) install(loaded.exports as never);

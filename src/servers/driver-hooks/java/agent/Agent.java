@@ -45,6 +45,9 @@ public final class Agent implements ClassFileTransformer {
             boolean isLabProgram = SourceFiles.readList();
             Agent agent = new Agent(!isLabProgram);
             instrumentation.addTransformer(agent);
+            if (RECORDS_ORIGINS && Timers.PORT != null) {
+                new Timers(instrumentation).start();
+            }
             if (isLabProgram) {
                 // A transformer slows down the loading of every class, especially from a class data sharing archive.
                 // All drivers of a lab program are on the class path, so they can be patched now.

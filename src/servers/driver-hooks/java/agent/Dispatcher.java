@@ -8,6 +8,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RunnableScheduledFuture;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.function.Function;
 
 /**
@@ -129,6 +130,9 @@ public final class Dispatcher implements Function<Object[], Object> {
             case TASK_SCHEDULED:
                 if (!((RunnableScheduledFuture<?>) first).isPeriodic()) {
                     Handoffs.submitted(first);
+                }
+                if (Timers.PORT != null) {
+                    Timers.scheduled((RunnableScheduledFuture<?>) first, (ThreadPoolExecutor) second);
                 }
                 break;
             case STAGE_SUBMITTED:

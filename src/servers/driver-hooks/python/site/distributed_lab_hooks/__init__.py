@@ -51,6 +51,8 @@ _HOOKS = {
 channel_folder = ""
 # Python 3.8 reports the main script by a relative path, and the program may change its working directory later.
 initial_directory = ""
+# Set only by Break My Service.
+timers_port = int(os.environ.get("DISTRIBUTED_LAB_TIMERS") or 0)
 
 
 def folder_of(port: int) -> str:
@@ -76,3 +78,7 @@ def install(channel: str) -> None:
     for name in [name for name in _HOOKS if name in sys.modules]:
         _hook(name, sys.modules[name])
     sys.meta_path.insert(0, ImportWatcher(frozenset(_HOOKS), _hook))
+    if timers_port:
+        from . import timers
+
+        timers.install()

@@ -10,7 +10,7 @@ from os import close, getpid, write
 from os import open as open_file
 from os.path import exists, join
 
-from . import folder_of
+from . import folder_of, timers_port
 from .patch import safely
 
 TYPE_CHECKING = False
@@ -172,4 +172,8 @@ def connection_writer(connection: Any) -> OriginWriter:
     writer = OriginWriter(folder_of(port), str(connection.getsockname()[1]))
     recorded_folders.add(folder_of(port))
     safely(process_log.flush, folder_of(port))
+    if timers_port:
+        from .timers import report
+
+        report()
     return writer

@@ -1,0 +1,51 @@
+/** The sandbox's end of the connections that src/servers/driver-hooks/timer-channel.ts describes, for one program. */
+import type { Socket } from 'node:net';
+import { createInterface } from 'node:readline';
+import { setTimeout as delay } from 'node:timers/promises';
+
+/** The milliseconds until the first job's timer is due, and until anything else may run. */
+export interface Schedule {
+  readonly job: number;
+  readonly other: number;
+}
+
+const working: Schedule = { job: 0, other: 0 };
+/** A process that takes longer to answer is working. In milliseconds. */
+const answerLimit = 100;
+
+export const earliest = (all: readonly Schedule[]): Schedule => ({
+  job: Math.min(...all.map(({ job }) => job)),
+  other: Math.min(...all.map(({ other }) => other)),
+});
+
+export class Timers {
+  port = 0;
+  /** For each process, the functions that receive the answers that it owes. */
+  readonly #processes = new Map<Socket, ((schedule: Schedule) => void)[]>();
+
+  /** Whether the program has hooks that answer. */
+  get isConnected(): boolean {
+    return this.#processes.size > 0;
+  }
+
+  accept(socket: Socket): void {
+    const waiting: ((schedule: Schedule) => void)[] = [];
+    this.#processes.set(socket.setNoDelay().unref(), waiting);
+    socket.once('close', () => this.#processes.delete(socket));
+    createInterface(socket)
+      .on('error', () => {})
+      .on('line', (line) => {
+        const [, job, other] = /^(\d+) (\d+)$/.exec(line) ?? [];
+        waiting.shift()?.(job ? { job: Number(job), other: Number(other) } : working);
+      });
+  }
+
+  /** Makes the jobs due `ms` milliseconds sooner, and returns what is then scheduled. */
+  async advance(ms: number): Promise<Schedule> {
+    const answers = Array.from(this.#processes, ([socket, waiting]) => {
+      socket.write(`${ms}\n`);
+      return new Promise<Schedule>((resolve) => waiting.push(resolve));
+    });
+    return Promise.race([Promise.all(answers).then(earliest), delay(answerLimit, working, { ref: false })]);
+  }
+}

@@ -1,0 +1,123 @@
+/**
+ * Skips the time in which a run only waits. The hooks say when the service will next do something by itself. If that is
+ * a job's timer, the run moves its own clock and all such timers forward. The clocks of the service and the servers stay
+ * behind, so a run waits in real time wherever they may matter.
+ */
+import { isStatement } from '../../common/sql/analyze.ts';
+import { type AppCommand, type Gateway, isToServer } from '../deploy/traffic/gateway.ts';
+import { isEmptyReply } from '../deploy/traffic/statements.ts';
+import { earliest, type Schedule } from '../deploy/traffic/timers.ts';
+import type { Execution } from './execution.ts';
+import { activityOf } from './record/steps.ts';
+import type { AppStage } from './stage.ts';
+
+/** All times are in milliseconds. */
+const timing = {
+  /** The service is idle if it says so twice, this far apart, because data may have been on its way to it. */
+  confirmation: 4,
+  poll: 50,
+} as const;
+
+/** A condition on the time, or a function that may hide one. */
+const sqlClock =
+  /\bwhere\b.*\b((now|sysdate|age|cur\w+|utc_\w+|\w+_timestamp) ?\(|current_|localtime)|^(call|select( \* from)?) [\w.]+\(/i;
+const redisClock = /^redis\.(eval|fcall|x)/;
+/** The arguments of each process's latest empty poll of each shape. They change if one of them is the time. */
+const pollArguments = new WeakMap<Gateway, Map<string, string>>();
+
+export class IdleTime {
+  readonly #stage: AppStage;
+  /** The length of the history when the service last said that it was idle. */
+  #idleAt: number | undefined;
+  /** The number of steps that have been examined. */
+  #examined = 0;
+  /** Whether the latest skip made a timer fire. */
+  #hasFired = false;
+  #isDoubtful = false;
+
+  constructor(stage: AppStage) {
+    this.#stage = stage;
+  }
+
+  /** Lets a part of the next `ms` milliseconds pass on the run's clock. */
+  async pass(ms: number): Promise<void> {
+    const stage = this.#stage;
+    const { trace, behavior, deployment } = stage;
+    const { running, sandbox } = deployment;
+    const advance = async (by: number): Promise<Schedule> =>
+      earliest(await Promise.all(running.map(({ gateway }) => gateway.timers.advance(by))));
+    const isHooked = running.every(({ gateway }) => gateway.timers.isConnected && gateway.undecoded.length === 0);
+    if (!behavior.skipsWaits || this.#isDoubtful || !isHooked || sandbox.guard.mayCallOut)
+      return stage.wait(Math.min(ms, timing.poll));
+    const [length, wasIdle] = [trace.events.length, this.#idleAt === trace.events.length];
+    const { job, other } = await advance(0);
+    // Whatever is not moved forward runs this much later than the run's clock says.
+    const horizon = ms + trace.skipped;
+    const isIdle = job > timing.confirmation && other > horizon && (await this.#isSilent(horizon));
+    this.#idleAt = isIdle ? length : undefined;
+    if (!isIdle || !wasIdle || trace.events.length > length) {
+      const pause = other > horizon ? 0 : Math.min(other, timing.poll);
+      return stage.wait(Math.min(ms, Math.max(pause, timing.confirmation)));
+    }
+    this.#idleAt = undefined;
+    if (this.#mayReadClock()) return this.#makeUp();
+    const skipped = Math.ceil(Math.min(ms, job));
+    this.#hasFired = job <= skipped;
+    behavior.skipped += skipped;
+    trace.skipped += skipped;
+    await advance(skipped);
+  }
+
+  /** Returns whether no server will send the service anything for `ms` milliseconds. */
+  async #isSilent(ms: number): Promise<boolean> {
+    const { running, sandbox } = this.#stage.deployment;
+    if (running.some(({ gateway }) => gateway.isConnecting)) return false;
+    for (const command of running.flatMap(({ gateway }) => gateway.pending))
+      if (!(await this.#isHeldUp(command))) return false;
+    const delays = [...(await this.#stage.expiring()).values(), ...((await sandbox.broker?.delays())?.values() ?? [])];
+    return delays.every((left) => left > ms);
+  }
+
+  /** Returns whether a command waits for the end of a pause. */
+  async #isHeldUp(command: AppCommand): Promise<boolean> {
+    const { pauses, injected, trace, deployment } = this.#stage;
+    const { connection } = command;
+    const step = trace.steps.findLast((one) => one.command === command);
+    if (!step || pauses.length === 0) return false;
+    if (activityOf(step)?.resumed || injected.some((one) => one.step === step)) return true;
+    const server = isToServer(connection) ? deployment.sandbox.data.get(connection.kind) : undefined;
+    return connection.session !== undefined && (await server?.isWaiting?.(connection.session)) === true;
+  }
+
+  /** Returns whether a job might have done something else if its time had really come. */
+  #mayReadClock(): boolean {
+    const { trace, behavior, pauses } = this.#stage;
+    const steps = trace.steps.slice(this.#examined).filter((step) => !activityOf(step));
+    this.#examined = trace.steps.length;
+    if (steps.filter((step) => this.#asksForTime(step)).length > 0) behavior.skipsWaits = false;
+    if (!behavior.skipsWaits) return true;
+    // A job that sends nothing, or leaves the rows that it has found, may have looked at its own clock.
+    const found = steps.filter(({ reply, command }) => !reply || !isEmptyReply(reply) || command.amqp);
+    const hasActed = found.some(({ command, reply }) => command.statement.role === 'write' || !reply || reply.error);
+    const hasFound = found.some(({ command }) => command.statement.subjects.length > 0);
+    return this.#hasFired && pauses.length === 0 && (steps.length === 0 || (hasFound && !hasActed));
+  }
+
+  #asksForTime({ command: { statement, operation, args, connection }, reply }: Execution): boolean {
+    const { shape, role } = statement;
+    if (!reply || !isEmptyReply(reply) || role === 'setup') return false;
+    const known = pollArguments.get(connection.gateway) ?? new Map<string, string>();
+    const [previous, latest] = [known.get(shape), JSON.stringify(args)];
+    pollArguments.set(connection.gateway, known.set(shape, latest));
+    if (previous && previous !== latest && this.#stage.behavior.polls.has(shape)) return true;
+    return isStatement(operation) ? sqlClock.test(shape) : redisClock.test(operation);
+  }
+
+  /** Waits for the skipped time after all, and skips no more in this run. */
+  async #makeUp(): Promise<void> {
+    const stage = this.#stage;
+    const end = performance.now() + Math.min(stage.trace.skipped, stage.deployment.config.settle);
+    this.#isDoubtful = true;
+    while (performance.now() < end) await stage.wait(end - performance.now());
+  }
+}

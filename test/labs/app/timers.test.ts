@@ -1,0 +1,74 @@
+/** A run skips the time in which it only waits for a timer, and never one in which something could happen. */
+import assert from 'node:assert/strict';
+import { cpSync } from 'node:fs';
+import { delimiter, join } from 'node:path';
+import { withAppSession } from '../../../src/break-my-service/session/session.ts';
+import { outcomeOf } from '../../../src/common/verdicts/service-searches.ts';
+import { releaseAll } from '../../../src/servers/runtimes/cleanup/sweep.ts';
+import { fixtureOptions, variable } from '../../support/app/fixture-service.ts';
+import { itInFullSuite } from '../../support/full-suite.ts';
+import { python } from '../../support/inspector/lock-programs.ts';
+import { scratchFolder } from '../../support/scratch-folder.ts';
+import { currentDrivers, jarFiles } from '../../support/servers/java-drivers.ts';
+
+const fixture = (name) => join(import.meta.dirname, '../../fixtures/app/outbox', name);
+const noRows = {
+  'shipped once': 'SELECT o.id FROM outbox o WHERE (SELECT count(*) FROM shipment WHERE outbox_id = o.id) <> 1',
+  'ordered once': 'SELECT count(*) FROM outbox HAVING count(*) > 1',
+};
+
+describe('a service with a timer', function () {
+  this.timeout(240_000);
+  const folder = scratchFolder();
+  after(releaseAll);
+
+  function search({ env, ...file }) {
+    const options = fixtureOptions(folder.path('.'), {
+      start: [process.execPath, fixture('outbox.mjs')],
+      ready: undefined,
+      prepare: [{ sql: fixture('schema.sql') }],
+      env: { DATABASE_URL: variable('postgres.url'), ...env },
+      faults: ['pause', 'drop-reply'],
+      secondFaults: false,
+      scenarios: { order: { together: [{ send: 'POST /' }], noRows } },
+      ...file,
+    });
+    return withAppSession(options, async (session) => {
+      const result = await session.search('order', { seconds: 1, extent: 'whole', seed: 1 });
+      return { ...result, skipped: (await session.runnerFor('order')).behavior.skipped };
+    });
+  }
+
+  async function passesWithSlowRelay({ env, ...file } = {}) {
+    const result = await search({ settle: '2500ms', env: { PERIOD: 2000, ...env }, ...file });
+    assert.equal(outcomeOf(result), 'holds');
+    assert.ok(result.skipped > result.search.tries * 2000);
+    const relay = result.search.places.filter(({ during }) => !during.startsWith('POST'));
+    assert.ok(relay.some(({ trials }) => trials.some(({ outcome }) => outcome === 'holds')));
+  }
+
+  it('tests a relay without waiting for its period', () => passesWithSlowRelay());
+
+  for (const WAIT of ['sleep', 'event', 'asyncio'])
+    itInFullSuite(`does so for Python's ${WAIT}`, () =>
+      passesWithSlowRelay({ start: [python, fixture('outbox.py')], env: { WAIT } }),
+    );
+
+  itInFullSuite("does so for Java's scheduled executor", async () => {
+    cpSync(fixture('Outbox.java'), folder.path('Outbox.java'));
+    const driver = (await jarFiles(currentDrivers)).filter((jar) => jar.includes('postgresql'));
+    await passesWithSlowRelay({
+      prepare: [{ build: 'javac -g Outbox.java' }, { sql: fixture('schema.sql') }],
+      start: ['java', '-cp', ['.', ...driver].join(delimiter), 'Outbox'],
+      env: { JDBC_URL: variable('postgres.jdbcUrl') },
+    });
+  });
+
+  const mistakes = ['no lock', 'a retry after the response', "the server's clock", 'a time parameter'];
+  for (const MISTAKE of [...mistakes, 'a filter in the code', 'a list in memory'])
+    itInFullSuite(`still finds the failure that comes from ${MISTAKE}`, async () => {
+      const { search: result } = await search({ settle: '1500ms', env: { PERIOD: 400, MISTAKE } });
+      assert.ok(result.found);
+      assert.equal(result.verdict.finding.invariant, MISTAKE.includes('retry') ? 'ordered once' : 'shipped once');
+    });
+});

@@ -10,8 +10,11 @@ import { outlineView } from '../parts/outline.ts';
 import { type Frame, localize } from '../state/frame.ts';
 import { strings } from './strings.ts';
 
-export function outcomeSign(frame: Frame, outcome: keyof typeof outcomeIcons | 'proposed'): TemplateResult {
-  const shown = outcome === 'proposed' ? 'unknown' : outcome;
+export function outcomeSign(
+  frame: Frame,
+  outcome: keyof typeof outcomeIcons | 'proposed' | 'unconfirmed',
+): TemplateResult {
+  const shown = outcome === 'proposed' || outcome === 'unconfirmed' ? 'unknown' : outcome;
   return html`<span class="sign" role="img" aria-label=${frame.t.outcomes[shown]}>${outcomeIcons[shown]}</span>`;
 }
 

@@ -38,7 +38,7 @@ export function appPage(frame: Frame, model: RunModel): TemplateResult {
 /** A search that found no failure has its own verdict, because one passing run says nothing about the others. */
 function searchVerdict({ searches, selected = -1, summary }: AppReport): Verdict | undefined {
   const outcome = searches[selected]?.outcome;
-  if (outcome === 'proposed') return undefined;
+  if (outcome === 'proposed' || outcome === 'unconfirmed') return undefined;
   const sentence = outcome === 'holds' ? strings.passed : strings.incomplete;
   const cause = phrase(summary, strings.example);
   return outcome && { type: 'verdict', index: 0, time: 0, operations: [], expected: true, outcome, sentence, cause };
@@ -55,7 +55,7 @@ function scenarioList(frame: Frame, report: AppReport): TemplateResult | typeof 
       { scenario, outcome },
     ]) => html`<button class=${stale.searches ? 'stale' : outcome} aria-current=${index === selected}
       ?disabled=${!searches[index]} @click=${() => frame.act.post({ type: 'scenario', index })}>
-      ${outcomeSign(frame, outcome)}${scenario}${searches[index] ? '' : ` · ${localize(frame, strings.untested)}`}</button>`,
+      ${outcomeSign(frame, outcome)}${scenario}${searches[index] ? '' : ` · ${localize(frame, strings.untested)}`}${outcome === 'unconfirmed' ? ` · ${localize(frame, strings.unconfirmed)}` : ''}</button>`,
   );
   return html`<nav class="scenarios" aria-label=${localize(frame, strings.scenarios)}>
     <b>${totals}${stale.searches ? ` · ${localize(frame, staleLabel)}` : ''}</b>${buttons}</nav>`;

@@ -4,6 +4,7 @@ import { type Text, text } from '../../src/common/text/text.ts';
 export const strings = {
   scenarios: text('Scenarios', '场景'),
   untested: text('not tested', '未测试'),
+  unconfirmed: text('unconfirmed', '未确认'),
   searchAgain: text('Search again', '重新搜索'),
   rows: text('Offending rows', '违反不变量的行'),
   moreRows: (count: number): Text => text(`Rows not shown: ${count}`, `另有 ${count} 行未显示`),

@@ -8,7 +8,7 @@ import { mine } from '../../src/common/protocol/client-ids.ts';
 import type { Verdict } from '../../src/common/protocol/history.ts';
 import { isSearchScene } from '../../src/common/protocol/search-scenes.ts';
 import { diagnosisRows, withoutAdvice } from '../../src/common/verdicts/diagnosis.ts';
-import { reviewNotice } from '../../src/common/verdicts/finding-text.ts';
+import { reviewNotice, unconfirmedNotice } from '../../src/common/verdicts/finding-text.ts';
 import { checkerReportOf, explanationOf, headlineOf } from '../../src/common/verdicts/headline.ts';
 import { isUntested, shownOutcome } from '../../src/common/verdicts/scene-evidence.ts';
 import { findingEvidence, lessonLink, outcomeSign } from '../app-run/finding.ts';
@@ -33,7 +33,12 @@ export function verdictCard(frame: Frame, verdict: Verdict | undefined): Templat
     // Use a static dot. A spinner would repaint the page twice as often as events arrive.
     return html`<section class="verdict pending"><span class="recording" aria-hidden="true"></span><p>${t.judging}</p></section>`;
   }
-  const shown = verdict.finding?.proposed ? 'proposed' : shownOutcome({ ...verdict, untested: isUntested(verdict) });
+  const { proposed, unconfirmed } = verdict.finding ?? {};
+  const shown = unconfirmed
+    ? 'unconfirmed'
+    : proposed
+      ? 'proposed'
+      : shownOutcome({ ...verdict, untested: isUntested(verdict) });
   const { summary } = verdict;
   // The verdict of a user's service quotes the user's names and responses, which are not Markdown.
   const format = isAppRun(frame.model) ? String : inline;
@@ -52,6 +57,7 @@ export function verdictCard(frame: Frame, verdict: Verdict | undefined): Templat
     <div>
       ${resultNotice(frame)}
       ${shown === 'proposed' ? html`<div class="review">${localize(frame, reviewNotice)}</div>` : nothing}
+      ${unconfirmed ? html`<div class="review"><b>${localize(frame, unconfirmedNotice)}</b></div>` : nothing}
       ${shown === 'unknown' ? html`<div class="review">${t.outcomes.unknown}</div>` : nothing}
       <h3>${format(localize(frame, headlineOf(verdict)))}</h3>
       ${cause ? html`<p>${format(localize(frame, cause))}</p>` : nothing}

@@ -67,9 +67,10 @@ async function runSession({ id, root, file, jobs, ...request }: AppRunRequest, s
         seconds: settings.search.seconds,
         extent: 'whole',
         language: request.language,
-        async beforeCrashes(result) {
-          publish({ kind: 'search', result });
-          await giveWay();
+        async onPartial(result) {
+          if (result.awaitsCrashes || (job.kind === 'search' && job.showsUnconfirmed))
+            publish({ kind: 'search', result });
+          if (result.awaitsCrashes) await giveWay();
           current = index;
         },
       }).finally(() => (parts[index] = 1));

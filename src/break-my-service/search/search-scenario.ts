@@ -9,6 +9,7 @@ import { type Parts, searchLoop } from '../../engine/search/search-loop.ts';
 import { describeFault } from '../run/faults/service-faults.ts';
 import { type CaseRun, isEvident, isReached } from '../run/run-case.ts';
 import { hasTimedOut } from '../run/unsettled.ts';
+import { proposalsOf } from '../setup/service-file/invariant-lists.ts';
 import { CaseMap } from './case-map.ts';
 import { maxRejections } from './further-cases.ts';
 import { Gaps } from './gaps.ts';
@@ -46,6 +47,8 @@ export interface ScenarioSearch {
   readonly gaps: readonly Text[];
   /** Set if the search has been canceled, or will continue. */
   readonly isPartial?: true;
+  /** The first run that has failed, if the search is about to replay it. */
+  readonly awaitsReplays?: CaseRun;
 }
 
 /** The number of pairs that run before the time limit applies. Runs are slow if they wait for background work, or send many commands. */
@@ -62,12 +65,12 @@ const needsSpare = ({ faults }: AppCase): boolean => faults.some((one) => one.fa
 
 /**
  * If the search is canceled, resolves with its partial results.
- * @param beforeCrashes is awaited before the first crash, unless a run has failed. The time limit excludes the wait.
+ * @param onPartial is awaited after the first failed run, or else before the first crash. The time limit excludes the wait.
  */
 export async function searchScenario(
   runner: ScenarioRunner,
   { seconds, extent, seed, kinds, secondFaults }: SearchLimits,
-  beforeCrashes?: (partial: ScenarioSearch) => Promise<void>,
+  onPartial?: (partial: ScenarioSearch) => Promise<void>,
 ): Promise<ScenarioSearch> {
   const { deployment, behavior, baseline, scenario } = runner;
   const { app, signal, progress } = deployment.sandbox;
@@ -78,7 +81,7 @@ export async function searchScenario(
   const gaps = new Gaps(app, scenario, baseline, kinds);
   let began = performance.now();
   const elapsed = (): number => performance.now() - began;
-  let hasCrashed = false;
+  let [hasCrashed, hasFailed] = [false, false];
   let [tries, pairsRun] = [0, 0];
   const meter = new SearchProgress(deployment.startupTime);
   const isSlow =
@@ -119,13 +122,19 @@ export async function searchScenario(
       isPartial: true,
     };
   };
+  const publish = async (awaitsReplays?: CaseRun): Promise<void> => {
+    if (!onPartial || hasFailed) return;
+    hasFailed = awaitsReplays !== undefined;
+    const soFar = { ...partial(), ...(awaitsReplays && { awaitsReplays }) };
+    await onPartial(soFar).finally(() => (began = performance.now() - soFar.ms));
+  };
+  const serial = baseline.violated ?? baseline.runs.find(({ violation }) => violation) ?? (baseline.runs[0] as CaseRun);
+  // The serial runs have not checked the proposals.
+  const hasPassed = !serial.violation && proposalsOf(deployment.scenario(scenario)).length === 0;
   try {
+    if (baseline.violated) await publish(baseline.violated);
     const outcome = await searchLoop<AppCase>({
-      faultFree: (
-        baseline.violated ??
-        baseline.runs.find(({ violation }) => violation) ??
-        (baseline.runs[0] as CaseRun)
-      ).planned,
+      faultFree: serial.planned,
       rounds: [
         () => map.pauses('after'),
         // These differ only if the service acts between two commands, for example by calling another service.
@@ -183,11 +192,7 @@ export async function searchScenario(
       },
       async tryOut(planned) {
         const isCrash = planned.faults[0]?.fault === 'crash';
-        if (isCrash && !hasCrashed && beforeCrashes && failures.size === 0 && !baseline.violated) {
-          const soFar = partial();
-          await beforeCrashes(soFar).finally(() => (began = performance.now() - soFar.ms));
-          announce();
-        }
+        if (isCrash && !hasCrashed) await publish().then(() => announce());
         hasCrashed ||= isCrash;
         const started = performance.now();
         // Most findings need only a pause, and starting spares would slow those runs down.
@@ -195,13 +200,15 @@ export async function searchScenario(
         runner.crashesLeft = isDamaging ? map.withOutcome('untried').filter(needsSpare).length : 0;
         // A spare's background work would add a third instance to the failure.
         if (runner.crashesLeft === 0 && failures.size > 0 && behavior.reaction > 0) await deployment.discardSpares();
-        const run = await runner.run(planned);
-        meter.record(planned, performance.now() - started);
+        const isKnown = hasPassed && tries === 0;
+        const run = isKnown ? serial : await runner.run(planned);
+        meter.record(planned, isKnown ? run.verdict.time / 1e6 : performance.now() - started);
         tries++;
         if (planned.faults.length > 1 && map.isPair(planned)) pairsRun++;
         map.record(run);
         gaps.record(run);
         if (run.violation) failures.set(run.verdict, run);
+        if (run.violation) await publish(run);
         return run.verdict;
       },
     });

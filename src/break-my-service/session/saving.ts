@@ -7,6 +7,7 @@ import { appLabId } from '../../common/protocol/app/evidence.ts';
 import type { AppSearchResult } from '../../common/protocol/app/results.ts';
 import { mine } from '../../common/protocol/client-ids.ts';
 import type { RunHeader, Verdict } from '../../common/protocol/history.ts';
+import { redactEvent } from '../../common/redaction/events.ts';
 import { errorMessage } from '../../common/text/errors.ts';
 import { text } from '../../common/text/text.ts';
 import { type Deployment, instanceNames } from '../deploy/deployment.ts';
@@ -14,6 +15,8 @@ import type { AppSandbox } from '../deploy/sandbox.ts';
 import { explain } from '../report/explain.ts';
 import { searchResultOf } from '../report/search-result.ts';
 import type { RecordedRun } from '../run/record/recorded-run.ts';
+import { Recorder } from '../run/recorder.ts';
+import type { CaseRun } from '../run/run-case.ts';
 import type { ConcludedSearch } from '../search/findings.ts';
 import { hasInvariant } from '../search/gaps.ts';
 import { entryOf } from '../setup/service-file/config.ts';
@@ -44,6 +47,22 @@ export async function savedResult(deployment: Deployment, search: ConcludedSearc
     result.notes.push(text(`The regression test could not be saved: ${why}`, `无法保存回归测试：${why}`));
   }
   return result;
+}
+
+/** Reports only what a failed run has shown. Its cause, the advice and a regression test need further runs. */
+export async function unconfirmedResult(
+  { sandbox }: Deployment,
+  failed: CaseRun,
+  counts: Pick<ConcludedSearch, 'seed' | 'tries' | 'ms'>,
+): Promise<AppSearchResult> {
+  const run = { ...new Recorder().run(failed), violation: undefined };
+  const evidence = { run, model: undefined, race: undefined, replays: { of: 0, failed: 0 } };
+  const { invariant = '', rows, output, proposed } = failed.violation ?? {};
+  const finding = { invariant, rows, output, proposed, unconfirmed: true as const };
+  const verdict = redactEvent({ ...explain(evidence, (value) => sandbox.credentials.text(value)), finding });
+  const lists = { original: [], places: [], cases: [], warnings: [], notes: [], gaps: [], unconfirmed: [] };
+  const search = { ...counts, ...lists, evidence, isInterrupted: false };
+  return searchResultOf(search, verdict, await saveHistory(sandbox, run, verdict));
 }
 
 /** Returns the path of the saved history. */

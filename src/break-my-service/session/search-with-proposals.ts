@@ -8,24 +8,28 @@ import type { ScenarioRunner } from '../search/scenario-runner.ts';
 import { type ScenarioSearch, type SearchLimits, searchScenario } from '../search/search-scenario.ts';
 import { requireSharedSession } from '../search/shared-session.ts';
 import { proposalsOf } from '../setup/service-file/invariant-lists.ts';
-import { savedResult } from './saving.ts';
+import { savedResult, unconfirmedResult } from './saving.ts';
 
-/** @param beforeCrashes receives the result so far */
+/** @param onPartial receives the result so far */
 export async function searchWithProposals(
   runner: ScenarioRunner,
   limits: SearchLimits,
-  beforeCrashes?: (partial: AppSearchResult) => Promise<void>,
+  onPartial?: (partial: AppSearchResult) => Promise<void>,
 ): Promise<AppSearchResult> {
   const { signal } = runner.deployment.sandbox;
   const scenario = runner.deployment.scenario(runner.scenario);
   const resultOf = async (search: ScenarioSearch): Promise<AppSearchResult> =>
     savedResult(runner.deployment, await conclude(runner, search, limits.seed));
+  /** @param earlier stands in for a partial result without a failure */
+  const search = (earlier?: AppSearchResult): Promise<ScenarioSearch> => {
+    const partialResult = async (partial: ScenarioSearch): Promise<AppSearchResult> =>
+      partial.awaitsReplays
+        ? unconfirmedResult(runner.deployment, partial.awaitsReplays, { ...partial, seed: limits.seed })
+        : (earlier ?? resultOf(partial));
+    return searchScenario(runner, limits, onPartial && ((partial) => partialResult(partial).then(onPartial)));
+  };
   runner.behavior.checksProposals = true;
-  const first = await searchScenario(
-    runner,
-    limits,
-    beforeCrashes && (async (partial) => beforeCrashes(await resultOf(partial))),
-  );
+  const first = await search();
   if (!first.failure && !signal.aborted) {
     await runner.recover();
     await requireSharedSession(runner);
@@ -37,8 +41,7 @@ export async function searchWithProposals(
   if (!run || !scenario.canFailBuild) return result;
   // The first search stopped early, so a violation of an accepted invariant may remain to be found.
   runner.behavior.checksProposals = false;
-  const rest = await searchScenario(runner, limits, beforeCrashes && (() => beforeCrashes(result)));
-  const second = await resultOf(rest);
+  const second = await resultOf(await search(result));
   const hasPassed = !second.search.found && !second.interrupted && isComplete(second.search);
   if (!hasPassed) return { ...second, notes: [run.verdict.sentence, ...second.notes] };
   const others = second.notes.filter(({ en }) => !result.notes.some((note) => note.en === en));

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { unlessAborted } from '../../common/platform/timeouts.ts';
 import type { AppCase, AppTest, TestedCase } from '../../common/protocol/app/cases.ts';
-import type { AppReplayResult, AppSearchResult } from '../../common/protocol/app/results.ts';
+import { type AppReplayResult, type AppSearchResult, isUnconfirmed } from '../../common/protocol/app/results.ts';
 import { type Language, type Text, text } from '../../common/text/text.ts';
 import { notReproduced } from '../../common/verdicts/scene-evidence.ts';
 import { newSeed } from '../../engine/search/random.ts';
@@ -63,14 +63,14 @@ export interface SearchOptions extends Omit<SearchLimits, 'seed'> {
   readonly seed?: number | undefined;
   /** The language of the names of proposed invariants. */
   readonly language?: Language | undefined;
-  /** Receives the result of the faults that precede the crashes. The session is free for other calls until it resolves. */
-  readonly beforeCrashes?: (partial: AppSearchResult) => Promise<void>;
+  /** Receives an unconfirmed finding, or a result that `awaitsCrashes`, which frees the session until it resolves. */
+  readonly onPartial?: (partial: AppSearchResult) => Promise<void>;
 }
 
 /** Another scenario has inferred a rule for `outcome`, which changes the statuses of the runs so far. */
 class OutcomeChanged extends Error {}
 
-/** Calls must not overlap, except during `beforeCrashes`, because all runs share the same servers. */
+/** Calls must not overlap, except while a result `awaitsCrashes`, because all runs share the same servers. */
 export class AppSession {
   readonly #deployment: Deployment;
   readonly #condition: Condition = { health: 'good', hasRun: false };
@@ -88,12 +88,12 @@ export class AppSession {
 
   /** Searches a scenario, and saves any failure as a regression test. A canceled search returns its partial result. */
   search(scenario: string, options: SearchOptions): Promise<AppSearchResult> {
-    const { seed = newSeed(), language = 'en', beforeCrashes, ...limits } = options;
+    const { seed = newSeed(), language = 'en', onPartial, ...limits } = options;
     return this.#report(async () => {
       const { config } = this.#deployment;
       const runner = await this.runnerFor(scenario);
       const notes: Text[] = [];
-      const suspend = beforeCrashes && ((partial: AppSearchResult) => this.#suspend(runner, partial, beforeCrashes));
+      const suspend = onPartial && ((partial: AppSearchResult) => this.#suspend(runner, partial, onPartial));
       const work = async (): Promise<AppSearchResult> => {
         const { outcome } = config;
         const { proposed } = config.scenarios[scenario] ?? {};
@@ -159,6 +159,7 @@ export class AppSession {
     publish: (partial: AppSearchResult) => Promise<void>,
   ): Promise<void> {
     const { config, sandbox } = this.#deployment;
+    if (isUnconfirmed(partial)) return publish(sandbox.credentials.json(partial));
     const { outcome } = config;
     // A later comparison could not tell this scenario's memory from another's.
     await runner.recover(true);

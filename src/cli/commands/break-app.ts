@@ -16,6 +16,7 @@ import type { AppTest } from '../../common/protocol/app/cases.ts';
 import { type AppSearchResult, untestedScenarios } from '../../common/protocol/app/results.ts';
 import { reportOf } from '../../common/text/errors.ts';
 import { type Text, text } from '../../common/text/text.ts';
+import { retraction } from '../../common/verdicts/partial-search.ts';
 import { releaseAll } from '../../servers/runtimes/cleanup/sweep.ts';
 import type { Arguments } from '../arguments/command-definitions.ts';
 import { language, usageError } from '../arguments/language-and-usage-error.ts';
@@ -84,11 +85,19 @@ export async function breakApp(file: string, values: Values, report: Report): Pr
         const result = await session.replayTest(replay.test);
         await publish(job, formatAppReplay(subject, replay.path, result), result.history);
       } else {
-        const beforeCrashes = (partial: AppSearchResult): Promise<void> => {
-          if (!values.json) printPartial(subject, partial);
-          return giveWay();
+        let previous: AppSearchResult | undefined;
+        const replace = (next: AppSearchResult): void => {
+          const note = values.json || values.quiet ? undefined : retraction(previous, next);
+          if (note) warn(text(`… ${name}  ${note.en}`, `… ${name}  ${note['zh-cn']}`));
+          previous = next;
         };
-        const result = await session.search(name, { ...limits, language, beforeCrashes });
+        const onPartial = async (partial: AppSearchResult): Promise<void> => {
+          replace(partial);
+          if (!values.json) printPartial(subject, partial);
+          if (partial.awaitsCrashes) await giveWay();
+        };
+        const result = await session.search(name, { ...limits, language, onPartial }).finally(() => progress.pin([]));
+        replace(result);
         await publish(job, formatAppSearch(subject, result), result.history);
       }
     },

@@ -3,7 +3,12 @@ import { basename } from 'node:path';
 import { byEndpoint, outlineLines } from '../../common/inspector/outline-lines.ts';
 import { rowLines } from '../../common/platform/text-table.ts';
 import type { CitedStatement } from '../../common/protocol/app/evidence.ts';
-import type { AppReplayResult, AppSearchResult, AppWarning } from '../../common/protocol/app/results.ts';
+import {
+  type AppReplayResult,
+  type AppSearchResult,
+  type AppWarning,
+  isUnconfirmed,
+} from '../../common/protocol/app/results.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
 import type { SourceLine, Verdict } from '../../common/protocol/history.ts';
 import { countOutcomes } from '../../common/protocol/injection-results.ts';
@@ -12,11 +17,11 @@ import type { Outline } from '../../common/protocol/outline.ts';
 import { isComplete } from '../../common/protocol/search-result.ts';
 import { dialectOf } from '../../common/sql/analyze.ts';
 import { shortSql } from '../../common/sql/short-lists.ts';
-import { text } from '../../common/text/text.ts';
+import { joinSentences, text } from '../../common/text/text.ts';
 import { type CallSite, hasCallers, stackText } from '../../common/verdicts/call-stack.ts';
-import { outlineTitle, reviewNotice } from '../../common/verdicts/finding-text.ts';
+import { outlineTitle, reviewNotice, unconfirmedNotice } from '../../common/verdicts/finding-text.ts';
 import { headlineOf } from '../../common/verdicts/headline.ts';
-import { crashesUntested, partialSummary } from '../../common/verdicts/partial-search.ts';
+import { crashesUntested, partialSummary, replaying } from '../../common/verdicts/partial-search.ts';
 import { loadCaveat } from '../../common/verdicts/scene-evidence.ts';
 import { searchSummary } from '../../common/verdicts/search-summary.ts';
 import { resultOf } from '../../common/verdicts/service-searches.ts';
@@ -24,7 +29,7 @@ import type { ResultKind } from '../../common/verdicts/three-results.ts';
 import { abbreviateText } from '../../inspector/abbreviate.ts';
 import { language } from '../arguments/language-and-usage-error.ts';
 import type { Result } from './collect-results.ts';
-import { formatLine, indented, type Line, printLines, verbatim, warn } from './output.ts';
+import { formatLine, indented, type Line, printLines, progress, verbatim, warn } from './output.ts';
 import { searchCaveat, searchJson, searchStatus } from './search-result.ts';
 import { explanationLines, resultSigns, verdictJson } from './verdict.ts';
 
@@ -184,13 +189,16 @@ export function formatAppSearch(subject: AppSubject, result: AppSearchResult): R
   };
 }
 
-/** Prints the result that precedes a scenario's crashes. Without a finding, it is only progress. */
+/** Prints a result that a later one replaces. Without a confirmed finding, it is only progress. */
 export function printPartial(subject: AppSubject, result: AppSearchResult): void {
   const { scenario, search } = result;
-  const { en, 'zh-cn': zh } = partialSummary(result) ?? crashesUntested;
+  const notice = isUnconfirmed(result) ? joinSentences([unconfirmedNotice, replaying]) : crashesUntested;
+  const { en, 'zh-cn': zh } = partialSummary(result) ?? notice;
   const heading = text(`… ${scenario}  ${en}`, `… ${scenario}  ${zh}`);
-  if (search.found) printLines([heading[language], ...verdictLines(subject, search.verdict, false)]);
-  else warn(heading);
+  const lines = search.found && [heading[language], ...verdictLines(subject, search.verdict, false)];
+  progress.pin(lines && isUnconfirmed(result) ? lines : []);
+  if (!lines) warn(heading);
+  else if (!isUnconfirmed(result)) printLines(lines);
 }
 
 export const testName = (scenario: string, test: string): string => `${scenario} · ${basename(test)}`;

@@ -18,12 +18,13 @@ export type Line = string | { readonly verbatim: string };
 
 /** Minimum interval between progress updates when the output is not a terminal. */
 const updateIntervalMs = 3000;
-const eraseLine = '\r\x1b[K';
 /** JSON fields that contain paths. These fields are not redacted, because scripts need to open the files. */
 const pathFields = ['file', 'history', 'page', 'path', 'folder', 'junit', 'test'];
 
 let mode = { json: false, progress: false };
-let progressShown = false;
+/** The lines that a terminal shows above the progress, and the number of rows that both take up. */
+let pinned: readonly Line[] = [];
+let shownRows = 0;
 let lastUpdateAt = Number.NEGATIVE_INFINITY;
 let delayedUpdate: NodeJS.Timeout | undefined;
 
@@ -73,6 +74,7 @@ export function formatMessage(type: 'progress' | 'notice' | 'warning', message: 
 function write(stream: NodeJS.WriteStream, formatted: string): void {
   progress.clear();
   stream.write(formatted);
+  if (pinned.length > 0) redraw('');
 }
 
 export function printLines(lines: readonly Line[]): void {
@@ -107,17 +109,32 @@ function canRedraw(): boolean {
   return process.stderr.isTTY && process.env['TERM'] !== 'dumb' && !mode.json;
 }
 
-/** Progress output. In a terminal, a single line is redrawn. Otherwise, lines are appended. */
+const erasure = (): string => (shownRows > 1 ? `\x1b[${shownRows - 1}A\r\x1b[J` : '\r\x1b[K');
+
+/** Rows that have scrolled out of view could not be erased, so the pinned lines are cut to the terminal's height. */
+function redraw(status: string): void {
+  const { columns, rows: height } = process.stderr;
+  const rowsOf = (line: Line): string[] => wrap(formatLine(line).slice(0, 1000), Math.max(2, (columns || 80) - 1));
+  const rows = [...pinned.flatMap(rowsOf).slice(0, (height || 24) - 1), rowsOf(status)[0]];
+  process.stderr.write(erasure() + rows.join('\n'));
+  shownRows = rows.length;
+}
+
+/** Progress output. In a terminal, it is redrawn. Otherwise, lines are appended. */
 export const progress = {
   /** Reports the start of a phase, without throttling. */
   step(message: Text): void {
     if (!mode.progress) return;
     lastUpdateAt = performance.now();
-    if (canRedraw()) {
-      const [row] = wrap(formatLine(message[language]).slice(0, 1000), Math.max(2, (process.stderr.columns || 80) - 1));
-      process.stderr.write(eraseLine + row);
-      progressShown = true;
-    } else write(process.stderr, formatMessage('progress', message));
+    if (canRedraw()) redraw(message[language]);
+    else write(process.stderr, formatMessage('progress', message));
+  },
+
+  /** Shows lines at once. A terminal keeps them above the progress until the next call. */
+  pin(lines: readonly Line[]): void {
+    if (!mode.progress) return;
+    pinned = canRedraw() ? lines : [];
+    write(process.stderr, canRedraw() ? '' : formatLines(lines));
   },
 
   /** Reports a frequent update. Outside a terminal, only the latest update in each interval is printed. */
@@ -130,7 +147,7 @@ export const progress = {
 
   clear(): void {
     clearTimeout(delayedUpdate);
-    if (progressShown) process.stderr.write(eraseLine);
-    progressShown = false;
+    if (shownRows > 0) process.stderr.write(erasure());
+    shownRows = 0;
   },
 };

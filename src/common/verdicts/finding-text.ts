@@ -11,6 +11,8 @@ export const reviewNotice: Text = text(
   `${reviewLabel['zh-cn']}：结果未定。请接受该不变量；如果这是预期行为，请删除它。`,
 );
 
+export const unconfirmedNotice: Text = text('Unconfirmed: seen in one run so far.', '未确认：目前只在一次运行中出现。');
+
 /** Formats a statement with its caption on one line. */
 export const statementLine = ({ caption, text: sent }: CitedStatement): Text =>
   text(`${caption.en} ${sent}`, `${caption['zh-cn']}${sent}`);

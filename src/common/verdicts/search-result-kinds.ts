@@ -5,6 +5,7 @@ import type { ResultKind } from './three-results.ts';
 export const searchResultKinds: Readonly<Record<AppReport['searches'][number]['outcome'], ResultKind>> = {
   violated: 'failed',
   proposed: 'undecided',
+  unconfirmed: 'undecided',
   unknown: 'undecided',
   holds: 'passed',
 };

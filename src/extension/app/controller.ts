@@ -5,6 +5,7 @@ import { type App, readApp } from '../../break-my-service/setup/service-file/rea
 import { appTitle } from '../../common/course/service-lab-info.ts';
 import { serialQueue } from '../../common/platform/serial-queue.ts';
 import type { AppJob, JobResult } from '../../common/protocol/app/process-messages.ts';
+import { isUnconfirmed } from '../../common/protocol/app/results.ts';
 import { lesson } from '../../common/protocol/lesson.ts';
 import type { FromPanel } from '../../common/protocol/panel-messages.ts';
 import { type ErrorReport, reportOf } from '../../common/text/errors.ts';
@@ -122,7 +123,7 @@ export class AppController {
     }
   }
 
-  /** Shows the results at the end, and also as they arrive while any scenario waits for its crashes. */
+  /** Shows the results as they arrive. The last one waits for the end of the session. */
   async #searchAndShow(service: ServiceFile, app: App, scenarios: string[]): Promise<JobResult[]> {
     this.#results.markStale(service);
     const code = new TestedCode(app);
@@ -131,7 +132,8 @@ export class AppController {
     const show = (jobs: readonly JobResult[], isOver: boolean): Promise<void> =>
       enqueue(async () => {
         const searches = searchesOf(scenarios, jobs, isOver);
-        if (!searches.some(({ awaitsCrashes }) => isOver || awaitsCrashes)) return;
+        const final = searches.filter((one) => !one.awaitsCrashes && !isUnconfirmed(one));
+        if (searches.length === 0 || (!isOver && final.length === scenarios.length)) return;
         // The search may have written proposals to the file, which moves its scenarios.
         const current = await readApp(service.root, service.file).catch(() => app);
         if (edits.lastEdited?.fsPath !== app.path) edits.changedFiles.delete(app.path);
@@ -145,7 +147,7 @@ export class AppController {
     try {
       const jobs = await this.#runJobs(
         service,
-        scenarios.map((scenario) => ({ kind: 'search', scenario })),
+        scenarios.map((scenario) => ({ kind: 'search', scenario, showsUnconfirmed: true })),
         code,
         (soFar) => void showingErrors(this.#host.log, () => show(soFar, false)),
       );

@@ -14,6 +14,7 @@ import {
   type AppSearchResult,
   type AppWarning,
   appSearchResult,
+  isUnconfirmed,
 } from '../../common/protocol/app/results.ts';
 import { mine } from '../../common/protocol/client-ids.ts';
 import type { SourceLine, Verdict } from '../../common/protocol/history.ts';
@@ -113,7 +114,7 @@ export class AppResults implements vscode.Disposable {
 
   /** @param hasMoved whether a file's recorded line numbers may no longer match */
   async #add(last: LastSearch, app: App, hasMoved: (file: string) => boolean): Promise<void> {
-    const { searches, code } = last;
+    const [searches, code] = [last.searches.filter((one) => !isUnconfirmed(one)), last.code];
     const service = pathOf(last);
     this.#searches.delete(service);
     this.#searches.set(service, last);
@@ -173,7 +174,8 @@ export class AppResults implements vscode.Disposable {
 
   async #load(last: LastSearch, index?: number): Promise<AppSearchResult | undefined> {
     const { searches, code } = last;
-    const result = searches[index ?? -1] ?? failuresFirst(searches, (one) => searchResultKinds[outcomeOf(one)])[0];
+    const findingsFirst = searches.toSorted((a, b) => Number(b.search.found) - Number(a.search.found));
+    const result = searches[index ?? -1] ?? failuresFirst(findingsFirst, (one) => searchResultKinds[outcomeOf(one)])[0];
     if (!result) return undefined;
     const { history, warnings, notes, test } = result;
     const selected = searches.indexOf(result);

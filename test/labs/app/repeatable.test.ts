@@ -77,8 +77,8 @@ describe('the later runs of Break My Service', function () {
       const scenarios = { first: { together: [post('close')], noRows: oversold }, one };
       return withSession(scenarios, { faults: ['pause', 'crash'], env: { FIXED: 1 } }, async (session) => {
         await session.runnerFor('first');
-        const beforeCrashes = async () => (await session.runnerFor('first')).deployment.restartAll();
-        const result = await session.search('one', { seconds: 1, extent: 'whole', seed: 1, beforeCrashes });
+        const onPartial = async () => (await session.runnerFor('first')).deployment.restartAll();
+        const result = await session.search('one', { seconds: 1, extent: 'whole', seed: 1, onPartial });
         assert.match(english(result.notes), restarted);
       });
     });
@@ -87,8 +87,8 @@ describe('the later runs of Break My Service', function () {
       const scenarios = { one: twice('open'), later: { together: [post('close')], noRows: oversold } };
       return withSession(scenarios, { faults: ['crash'], env: { FIXED: 1 } }, async (session) => {
         // The time limit must not include this wait.
-        const beforeCrashes = () => session.runnerFor('later').then(() => delay(5000));
-        const result = await session.search('one', { seconds: 5, seed: 1, beforeCrashes });
+        const onPartial = () => session.runnerFor('later').then(() => delay(5000));
+        const result = await session.search('one', { seconds: 5, seed: 1, onPartial });
         assertPassed(result);
         assert.doesNotMatch(english(result.notes), restarted);
       });

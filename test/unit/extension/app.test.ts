@@ -4,7 +4,7 @@ import { testsFolder } from '../../../src/break-my-service/setup/service-file/sa
 import { defaultAppFile } from '../../../src/break-my-service/setup/service-file/schema.ts';
 import type { AppSearchResult } from '../../../src/common/protocol/app/results.ts';
 import type { Verdict } from '../../../src/common/protocol/history.ts';
-import { outcomeOf, searchesOf, summaryOf } from '../../../src/common/verdicts/service-searches.ts';
+import { outcomeOf, resultOf, searchesOf, summaryOf } from '../../../src/common/verdicts/service-searches.ts';
 import { isServiceFile, testsFolderName } from '../../../src/extension/app/file-names.ts';
 import { copySample } from '../../../src/extension/app/samples.ts';
 import { editorPaths } from '../../../src/extension/editor/editor-paths.ts';
@@ -48,6 +48,28 @@ describe('Break My Service in the extension host', () => {
     const jobs = [partial, other, passed].map((result) => ({ kind: 'search', result }) as const);
     assert.deepEqual(searchesOf(['one', 'two'], jobs.slice(0, 1), false), [partial]);
     assert.deepEqual(searchesOf(['one', 'two'], jobs), [passed, other]);
+  });
+
+  it('counts an unconfirmed finding as undecided, and says so if no replay confirms it', () => {
+    const counts = { places: [], seed: 1, tries: 2, ms: 1 };
+    const passed: AppSearchResult = { ...common, cases: [], notes: [], search: { found: false, ...counts } };
+    const found = (finding: Verdict['finding'], failed: number): AppSearchResult => {
+      const verdict = new AppHistory().finish({ finding }).events.at(-1) as Verdict;
+      const run = { schedule: [], shrunk: [], faults: [], playbacks: { of: failed, failed }, verdict, file: '' };
+      return { ...passed, search: { found: true, ...counts, ...run } };
+    };
+    const early = found({ invariant: 'stock', unconfirmed: true }, 0);
+    const shown = (results: AppSearchResult[], isOver = true): unknown[] => {
+      const jobs = results.map((result) => ({ kind: 'search', result }) as const);
+      return searchesOf(['one'], jobs, isOver).flatMap((one) => [outcomeOf(one), ...one.notes.map(({ en }) => en)]);
+    };
+    const note = 'Replays have not confirmed the earlier finding "stock".';
+    assert.equal(resultOf(early), 'undecided');
+    assert.deepEqual(shown([early], false), ['unconfirmed']);
+    assert.deepEqual(shown([early]), ['unconfirmed', note]);
+    assert.deepEqual(shown([early, found({ invariant: 'stock' }, 2)]), ['violated']);
+    assert.deepEqual(shown([early, found({ invariant: 'price' }, 2)]), ['violated', note]);
+    assert.deepEqual(shown([early, passed]), ['holds', note]);
   });
 
   it('fails a regression test with its rows, and passes it only if the invariants hold', () => {

@@ -53,5 +53,7 @@ export const appFinding = v.object({
   outlines: v.optional(v.array(outline)),
   /** Set if the user has not accepted the invariant. Such a finding is neither a failure nor a pass. */
   proposed: v.optional(v.literal(true)),
+  /** Set if the run has yet to be replayed. Such a finding is only shown, and the scenario's next result replaces it. */
+  unconfirmed: v.optional(v.literal(true)),
 });
 export type AppFinding = v.InferOutput<typeof appFinding>;

@@ -9,7 +9,10 @@ export const appReport = v.object({
   file: v.string(),
   /** The scenarios of that file's last search. */
   searches: v.array(
-    v.object({ scenario: v.string(), outcome: v.picklist(['holds', 'violated', 'proposed', 'unknown']) }),
+    v.object({
+      scenario: v.string(),
+      outcome: v.picklist(['holds', 'violated', 'proposed', 'unconfirmed', 'unknown']),
+    }),
   ),
   /** The scenarios of that search that got an error or never ran. */
   untested: v.array(v.string()),

@@ -7,7 +7,7 @@ import { appCase, appTest } from './cases.ts';
 import { appReplayResult, appSearchResult } from './results.ts';
 
 const appJob = v.variant('kind', [
-  v.object({ kind: v.literal('search'), scenario: v.string() }),
+  v.object({ kind: v.literal('search'), scenario: v.string(), showsUnconfirmed: v.optional(v.boolean()) }),
   v.object({ kind: v.literal('test'), test: appTest }),
   v.object({ kind: v.literal('case'), case: appCase }),
 ]);

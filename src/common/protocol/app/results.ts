@@ -54,6 +54,9 @@ export const appSearchResult = v.object({
 });
 export type AppSearchResult = v.InferOutput<typeof appSearchResult>;
 
+export const isUnconfirmed = ({ search }: AppSearchResult): boolean =>
+  search.found && !!search.verdict.finding?.unconfirmed;
+
 /** The result of replaying a regression test or a fault case. It passed only if `verdict.outcome` is 'holds'. */
 export const appReplayResult = v.object({
   ...common,

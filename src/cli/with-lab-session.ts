@@ -5,8 +5,7 @@ import { withResolvedPaths } from '../common/platform/files/user-path.ts';
 import { emptyView, type View } from '../common/protocol/panel-state.ts';
 import type { Settings } from '../common/protocol/settings.ts';
 import { registerPasswordsIn } from '../common/redaction/process-secrets.ts';
-import { LabSession } from '../course/session/lab-session.ts';
-import { withInterpreter } from '../engine/toolchains/user-program.ts';
+import type { LabSession } from '../course/session/lab-session.ts';
 import { chooseRuntime } from '../servers/runtimes/choose-runtime.ts';
 import { cleanUpWhenKilled, releaseAll, sweep } from '../servers/runtimes/cleanup/sweep.ts';
 import type { AllLabs } from './find-labs.ts';
@@ -48,6 +47,9 @@ async function withLabSessionUntil<T>(
   work: (context: SessionContext) => Promise<T>,
 ): Promise<T> {
   const resolved = prepareToStartServers(settings);
+  // Break My Service also imports this file, and needs neither module.
+  const { LabSession } = await import('../course/session/lab-session.ts');
+  const { withInterpreter } = await import('../engine/toolchains/user-program.ts');
   let runtime = '';
   let shown = emptyView;
   const session = new LabSession({

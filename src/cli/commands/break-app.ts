@@ -1,3 +1,4 @@
+import { readFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import type { AppOptions } from '../../break-my-service/deploy/sandbox.ts';
 import { type JobHandlers, runJobs } from '../../break-my-service/session/jobs.ts';
@@ -12,6 +13,7 @@ import {
 } from '../../break-my-service/setup/service-file/saved-tests.ts';
 import { withWrittenName } from '../../break-my-service/setup/service-file/scenario-names.ts';
 import { appLabInfo } from '../../common/course/service-lab-info.ts';
+import { catalogueFile } from '../../common/platform/package-paths.ts';
 import type { AppTest } from '../../common/protocol/app/cases.ts';
 import { type AppSearchResult, untestedScenarios } from '../../common/protocol/app/results.ts';
 import { reportOf } from '../../common/text/errors.ts';
@@ -21,13 +23,11 @@ import { releaseAll } from '../../servers/runtimes/cleanup/sweep.ts';
 import type { Arguments } from '../arguments/command-definitions.ts';
 import { language, usageError } from '../arguments/language-and-usage-error.ts';
 import { suggestion } from '../arguments/suggestions.ts';
-import { allLabs } from '../find-labs.ts';
 import { formatAppReplay, formatAppSearch, printPartial, testName } from '../output/app-result.ts';
 import type { Report, Result } from '../output/collect-results.ts';
 import { failureOf } from '../output/errors-and-exit-codes.ts';
 import { indented, printFailure, printLines, printResult, progress, warn } from '../output/output.ts';
 import { resultsTable } from '../output/results-table.ts';
-import { writeRunPage } from '../output/run-page.ts';
 import { canPrompt, promptToContinue } from '../prompt.ts';
 import { readSettings, searchLimits } from '../settings-file.ts';
 import { interruptible } from '../signals.ts';
@@ -49,7 +49,10 @@ export async function breakApp(file: string, values: Values, report: Report): Pr
   const tests = await chooseTests(app, values);
   const settings = prepareToStartServers(await readSettings(values.settings, values.runtime));
   const { seconds, seed, strict, html, verbose } = values;
-  const subject = { app: portablePath(process.cwd(), file), catalogue: (await allLabs()).catalogue, strict };
+  const catalogue = catalogueFile
+    ? JSON.parse(await readFile(catalogueFile, 'utf8'))
+    : (await (await import('../find-labs.ts')).allLabs()).catalogue;
+  const subject = { app: portablePath(process.cwd(), file), catalogue, strict };
   const limits = { seed, ...searchLimits(seconds, settings) };
   let pageRank = 0;
   /** The page shows the first failure, or else the first violated proposal, or else the last run. */
@@ -58,6 +61,7 @@ export async function breakApp(file: string, values: Values, report: Report): Pr
     const rank = result.status === 'failed' ? 2 : Number(Boolean(Reflect.get(result.json ?? {}, 'proposed')));
     if (html === undefined || (pageRank > 0 && rank <= pageRank)) return;
     pageRank = rank;
+    const { writeRunPage } = await import('../output/run-page.ts');
     await writeRunPage(historyFile, resolve(html), ({ header }) => ({ lab: appLabInfo(header) }));
   };
   const log = (line: string): void => (verbose ? warn(text(line, line)) : undefined);

@@ -1,25 +1,11 @@
-import { noSearch } from '../../course/lookup.ts';
 import type { Arguments } from '../arguments/command-definitions.ts';
-import { allLabs, knownLab } from '../find-labs.ts';
 import { collectResults } from '../output/collect-results.ts';
-import { progress } from '../output/output.ts';
-import { resolveClient } from '../resolve-client.ts';
-import { search } from '../run-search.ts';
-import { readSettings } from '../settings-file.ts';
-import { withLabSession } from '../with-lab-session.ts';
 
-/** `dlab break <lab>` and `dlab break --app <file>` */
+/** Loads only one of the two searches, because loading the labs would delay a service's first finding. */
 export function breakCommand({ values, positionals: [id = ''] }: Arguments<'break'>): Promise<number> {
-  return collectResults('break', values.junit, async (report) => {
-    if (values.app !== undefined) return (await import('./break-app.ts')).breakApp(values.app, values, report);
-    const settings = await readSettings(values.settings, values.runtime);
-    const all = await allLabs();
-    const { lab } = knownLab(all, id);
-    if (!lab.search) throw noSearch(id);
-    const code = await resolveClient(lab, values, settings);
-    await withLabSession(all, settings, async (context) => {
-      await context.session.open(id, context.signal, ({ text }) => progress.update(text));
-      await search(context, { lab: id, code, values, settings }, report);
-    });
-  });
+  return collectResults('break', values.junit, async (report) =>
+    values.app === undefined
+      ? (await import('./break-lab.ts')).breakLab(id, values, report)
+      : (await import('./break-app.ts')).breakApp(values.app, values, report),
+  );
 }

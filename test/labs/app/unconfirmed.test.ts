@@ -22,6 +22,7 @@ const db = new pg.Pool({ connectionString: process.env.DATABASE_URL });
 await db.query('SELECT 1');
 let hasOverlapped = false;
 createServer(async ({ url, headers }, response) => {
+  if (url === '/health') return response.end();
   const { rows } = await db.query('SELECT stock FROM product');
   const { rows: [{ old }] } = await db.query(
     'UPDATE product SET stock = $1, buyer = $2 RETURNING (SELECT stock FROM product) AS old',
@@ -74,7 +75,7 @@ describe('an unconfirmed finding', function () {
     assert.equal(code, 1, err);
     assert.match(
       err,
-      /… race {2}Unconfirmed.*\n.*"every sale counts" was violated.*\n.*stock.*\n(.*\n)? +9 .*\n.*paused/,
+      /… race {2}Unconfirmed.*\n.*"every sale counts" was violated.*\n.*stock.*\n(.*\n)? +9 .*\n.*pauses/,
     );
     assert.doesNotMatch(err, /not confirmed|Suggestion/);
     assert.doesNotMatch(out, /Unconfirmed/);

@@ -11,6 +11,7 @@ import { describeResponse, type HttpResponse } from '../deploy/traffic/response.
 import type { HttpRequest } from '../setup/service-file/config.ts';
 import type { Dispatcher } from './dispatcher.ts';
 import type { Activity, Attempt } from './execution.ts';
+import { IdleTime } from './idle-time.ts';
 import { activityOf } from './record/steps.ts';
 import type { RunVariables } from './setup.ts';
 import type { AppStage } from './stage.ts';
@@ -22,6 +23,8 @@ const maxRescues = 3;
 /** All times are in milliseconds. */
 const timing = {
   poll: 5,
+  /** The hooks are asked why a request has been silent for this long. */
+  unexplained: 30,
   /** A request that is silent after a Redis or ZooKeeper command is probably waiting for a lock. */
   silentAfterKey: 250,
   /** Any other silence is more likely to be slow code. */
@@ -42,6 +45,7 @@ const mayGiveUp = ({ step, isSpinning }: Activity): boolean =>
 export class Requests {
   /** The processes that are still working on a request that timed out. */
   readonly stuck = new Set<ServiceProcess>();
+  readonly idle: IdleTime;
   readonly #stage: AppStage;
   readonly #definitions: readonly HttpRequest[];
   readonly #variables: RunVariables;
@@ -51,6 +55,7 @@ export class Requests {
   #rescues = 0;
 
   constructor(stage: AppStage, definitions: readonly HttpRequest[], variables: RunVariables, dispatcher?: Dispatcher) {
+    this.idle = new IdleTime(stage);
     this.#stage = stage;
     this.#definitions = definitions;
     this.#variables = variables;
@@ -104,7 +109,10 @@ export class Requests {
       if (isIdle ? working().length === 0 : isPaused && isBlocked) return stage.supervise();
       if (isBlocked) await this.#rescue();
       this.#enforceTimeout(running);
-      if (!running.some(({ response, resumed }) => response || resumed)) await stage.wait(timing.poll);
+      if (running.some(({ response, resumed }) => response || resumed)) continue;
+      const isSilent = ({ progressAt }: Activity): boolean => stage.trace.now() - progressAt > timing.unexplained * 1e6;
+      const mayBeBlocked = isPaused && !isDelayed && working().every(isSilent);
+      await (mayBeBlocked ? this.idle.pass(timing.silentAfterKey) : stage.wait(timing.poll));
     }
   }
 

@@ -78,7 +78,7 @@ export function runCase(
         await workload.run(planned, purpose === 'observe', lingers);
         if (workload.violation && !workload.violation.proposed) return;
         reportOpenTransaction(stage);
-        if (!app.config.allow.includes('not-recovered')) await reportStoppedJob(stage, workload.idle);
+        if (!app.config.allow.includes('not-recovered')) await reportStoppedJob(stage, workload.requests.idle);
       },
       faults: [purpose === 'measure' ? measureLeases : injectFaults(planned.faults)],
       checkers: [checkInvariants],

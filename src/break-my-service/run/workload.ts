@@ -6,7 +6,6 @@ import { awaitPolls } from './blocking-polls.ts';
 import { checkObserver } from './call-counts.ts';
 import type { Dispatcher } from './dispatcher.ts';
 import type { Attempt } from './execution.ts';
-import { IdleTime } from './idle-time.ts';
 import { evaluateInvariants } from './invariants.ts';
 import { isFinal, type Violation } from './record/checker.ts';
 import { Requests } from './requests.ts';
@@ -24,7 +23,6 @@ const reconnection = 6000;
 
 export class Workload {
   readonly requests: Requests;
-  readonly idle: IdleTime;
   violation: Violation | undefined;
   readonly #stage: AppStage;
   readonly #scenario: Scenario;
@@ -35,7 +33,6 @@ export class Workload {
 
   constructor(stage: AppStage, scenario: Scenario, variables: RunVariables, dispatcher?: Dispatcher) {
     this.requests = new Requests(stage, scenario.together, variables, dispatcher);
-    this.idle = new IdleTime(stage);
     this.#stage = stage;
     this.#scenario = scenario;
     this.#variables = variables;
@@ -141,7 +138,7 @@ export class Workload {
   /** Lets time pass for as long as `left` returns a positive number of milliseconds. */
   async #passWhile(left: () => number): Promise<void> {
     for (let ms = left(); ms > 0; ms = left()) {
-      await this.idle.pass(ms);
+      await this.requests.idle.pass(ms);
       await this.#wait(0);
     }
   }
@@ -192,7 +189,7 @@ export class Workload {
     const needed = (): number => Math.min(Math.max(0, trace.backgroundAt - began) / 1e6 + behavior.reaction, most);
     const left = (): number => Math.max(least, needed()) - (trace.now() - began) / 1e6;
     while (left() > 0) {
-      await this.idle.pass(left());
+      await this.requests.idle.pass(left());
       const waitedUntil = trace.now();
       await this.#wait(0);
       // The time that consumers take does not count.

@@ -101,11 +101,9 @@ final class Timers extends Thread {
 
     /** A thread in a native method waits for input, and one that waits without a limit needs another to wake it. */
     private static long untilRunning(Thread thread, StackTraceElement[] frames) {
-        if (!frames[0].isNativeMethod() || thread.getState() == State.BLOCKED) {
-            return 0;
-        }
-        if (thread.getState() != State.TIMED_WAITING) {
-            return Settings.NEVER;
+        State state = thread.getState();
+        if (state != State.TIMED_WAITING) {
+            return state == State.RUNNABLE && !frames[0].isNativeMethod() ? 0 : Settings.NEVER;
         }
         StackTraceElement caller = callerIn(frames);
         boolean isHarmless = caller == null || Origin.isIn(HOUSEKEEPING, caller);

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import fc from 'fast-check';
 import { splitScript } from '../../src/common/sql/script.ts';
 import { migrationFiles } from '../../src/servers/scripts/migrations.ts';
@@ -69,6 +70,16 @@ describe('a SQL script', () => {
       ['SELECT 1', 'SELECT 3'],
     );
   });
+
+  it('is outlined in a small heap, even with a statement for each row', () => {
+    const program = `import { outlineOf } from '${import.meta.resolve('../../src/common/sql/script-outline.ts')}';
+      const row = (_, id) => \`INSERT INTO item (id, name, price, stock) VALUES (\${id}, 'Item \${id}', 12.50, 100);\`;
+      const script = \`CREATE TABLE item (id int REFERENCES shop); \${Array.from({ length: 40_000 }, row).join('')}\`;
+      const { creates, fills, needs } = outlineOf(\`\${script} REPLACE  INTO /* a */ tag VALUES (1)\`, 'mariadb');
+      console.log(JSON.stringify([creates, fills, needs]));`;
+    const output = execFileSync(process.execPath, ['--max-old-space-size=32', '--input-type=module', '-e', program]);
+    assert.deepEqual(JSON.parse(String(output)), [['item'], ['item', 'tag'], ['tag', 'shop']]);
+  }).timeout(30_000);
 });
 
 describe('a folder of migrations', () => {

@@ -13,8 +13,14 @@ export interface ScriptOutline {
 }
 
 export function outlineOf(...script: Parameters<typeof splitScript>): ScriptOutline {
-  const statements = [...splitScript(...script)];
-  const heads = statements.map(({ head }) => head).join('\n');
+  // A dump can have a statement for each row, so no values are kept.
+  const distinct = new Set<string>();
+  let definitions = '';
+  for (const { head, sql } of splitScript(...script)) {
+    distinct.add(/^(?:INSERT|REPLACE) .*?\bVALUES\b/i.exec(head)?.[0] ?? head);
+    if (/^(?:CREATE|ALTER) /i.test(head)) definitions += `${sql}\n`;
+  }
+  const heads = [...distinct].join('\n');
   const after = (words: string, sql = heads): string[] => {
     const matches = sql.matchAll(new RegExp(`${words}\\s+(?:[\`"\\w-]+\\.)?[\`"]?([\\w-]+)`, 'gim'));
     return [...new Set(Array.from(matches, ([, name = '']) => name.toLowerCase()))];
@@ -23,7 +29,6 @@ export function outlineOf(...script: Parameters<typeof splitScript>): ScriptOutl
   const hasRoutines = /^CREATE (?!TABLE)[^(\n]*\b(?:PROCEDURE|FUNCTION|TRIGGER|VIEW)\b/im.test(heads);
   // Without DELIMITER, the body of a routine is split into statements.
   const fills = hasRoutines && creates.length === 0 ? [] : after('^(?:(?:INSERT|REPLACE)(?: IGNORE)? INTO|COPY)');
-  const definitions = statements.flatMap(({ head, sql }) => (/^(?:CREATE|ALTER) /i.test(head) ? sql : [])).join('\n');
   const isForeign = (table: string): boolean => !creates.includes(table);
   return {
     database: after('^USE')[0],

@@ -25,6 +25,8 @@ interface Span {
 
 const headLength = 300;
 const word = /[a-z_\u0080-\uffff][\w$\u0080-\uffff]*/iy;
+/** Words with single spaces between them, up to anything that could open a span or close a comment. */
+const plainWords = /[^\0- "'`#$*/-]{1,100}(?: [^\0- "'`#$*/-]{1,100}){0,20}/y;
 const dollarTag = /\$(?:[a-z_\u0080-\uffff][\w\u0080-\uffff]*)?\$/iy;
 /** mariadb-dump addresses its client with version 999999. */
 const versionOpening = /\/\*M?!(?!999999)\d*/y;
@@ -66,7 +68,7 @@ function headOf(sql: string, dialect: SqlDialect, escapes: boolean): string {
   for (let at = 0; at < sql.length && head.length < headLength; ) {
     const span = spanAt(sql, at, dialect, escapes);
     const isClosing = sql.startsWith('*/', at);
-    const end = span?.end ?? at + (isClosing ? 2 : 1);
+    const end = span?.end ?? at + (isClosing ? 2 : (matchAt(plainWords, sql, at)?.[0].length ?? 1));
     const isSpace = span ? span.kind !== 'quoted' : isClosing || sql.charAt(at) <= ' ';
     if (!isSpace) head += gap + sql.slice(at, Math.min(end, at + headLength));
     gap = isSpace && head ? ' ' : '';

@@ -60,10 +60,9 @@ export class Activities {
     this.#latest.set(connection, command);
     this.#sent.set(command, { sent, work, activity });
     if (!activity) return;
-    activity.add(work);
+    if (activity.add(work)) this.#observer.changed(activity);
     activity.lastAt = time;
     this.#setOpen(connection, invoke.transaction === undefined ? undefined : activity);
-    this.#observer.changed(activity);
   }
 
   reply(command: Command, reply: Reply): void {
@@ -77,7 +76,7 @@ export class Activities {
     if (this.#latest.get(command.connection) === command)
       this.#setOpen(command.connection, transaction === undefined ? undefined : activity);
     this.#observer.replied(activity, work);
-    this.#observer.changed(activity);
+    if (activity.work.includes(work)) this.#observer.changed(activity);
   }
 
   /** Call it if the proxy skips commands of a connection, or when the connection closes. */

@@ -89,15 +89,19 @@ export class Activity {
     return sequence < (this.#leftAt.get(handoff) ?? Infinity);
   }
 
-  /** Commands and the steps of hooks arrive separately, so the hook's numbers decide their order. */
-  add(work: Work): void {
+  /**
+   * Commands and the steps of hooks arrive separately, so the hook's numbers decide their order.
+   * @returns whether the outline has changed
+   */
+  add(work: Work): boolean {
     const { origin, command } = work;
     const { length } = this.work;
     const site = siteOf(work);
     const isRepeat = length >= activityLimits.repeats && this.#sites.has(site) && !stepOf(work);
     if (isRepeat || length >= activityLimits.steps || this.#characters > activityLimits.characters) {
+      const wasWhole = !this.isPartial;
       this.isPartial = true;
-      return;
+      return wasWhole;
     }
     this.#sites.add(site);
     for (const one of command?.args ?? []) this.#characters += Object(one).length ?? 0;
@@ -107,6 +111,7 @@ export class Activity {
     const later = this.work[at];
     if (later && !command) work.invoke.time = later.invoke.time;
     this.work.splice(later ? at : this.work.length, 0, work);
+    return true;
   }
 
   outline(): Outline {

@@ -1,7 +1,9 @@
 /** Tests outlines, their facts and the `lost-update` warning with replayed traffic and a manual clock. */
 import assert from 'node:assert/strict';
+import { mock } from 'node:test';
 import { placeOf } from '../../../src/common/inspector/outline-text.ts';
 import { Inspector } from '../../../src/inspector/inspector.ts';
+import { Activity } from '../../../src/inspector/outlines/activity.ts';
 import { outlineLimits } from '../../../src/inspector/outlines/outline-list.ts';
 
 describe('outlines', () => {
@@ -173,6 +175,20 @@ describe('outlines', () => {
     const long = outlines.find(({ isPartial }) => isPartial);
     assert.deepEqual([long.steps.length, long.transactions[0].outcome], [101, 'committed']);
     assert.equal(inspector.history().events.filter(({ key }) => key?.startsWith('outline/')).length, outlines.length);
+  });
+
+  it('is not built again for the statements of a loop that it omits', () => {
+    sql('postgres 1', `BEGIN; ${'DELETE FROM a; '.repeat(98)}DELETE FROM a`);
+    assert.equal(snapshot().outlines[0].isPartial, undefined);
+    using restore = new DisposableStack();
+    const builds = restore.adopt(mock.method(Activity.prototype, 'outline').mock, (one) => one.restore());
+    for (let i = 0; i < 10; i++) {
+      sql('postgres 1', 'DELETE FROM a');
+      assert.equal(snapshot().outlines[0].isPartial, true);
+    }
+    assert.equal(builds.callCount(), 1);
+    sql('postgres 1', 'COMMIT');
+    assert.equal(snapshot().outlines[0].transactions[0].outcome, 'committed');
   });
 
   describe('the lost-update warning', () => {

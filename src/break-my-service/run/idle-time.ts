@@ -97,10 +97,11 @@ export class IdleTime {
     if (steps.filter((step) => this.#asksForTime(step)).length > 0) behavior.skipsWaits = false;
     if (!behavior.skipsWaits) return true;
     // A job that sends nothing, or leaves the rows that it has found, may have looked at its own clock.
-    const found = steps.filter(({ reply, command }) => !reply || !isEmptyReply(reply) || command.amqp);
-    const hasActed = found.some(({ command, reply }) => command.statement.role === 'write' || !reply || reply.error);
+    const found = steps.filter(({ reply, command }) => (reply && !isEmptyReply(reply)) || command.amqp);
+    const hasActed = found.some(({ command }) => command.statement.role === 'write');
     const hasFound = found.some(({ command }) => command.statement.subjects.length > 0);
-    return this.#hasFired && pauses.length === 0 && (steps.length === 0 || (hasFound && !hasActed));
+    const wasStopped = pauses.length > 0 || steps.some(({ isUnanswered, reply }) => isUnanswered || reply?.error);
+    return this.#hasFired && !wasStopped && (steps.length === 0 || (hasFound && !hasActed));
   }
 
   #asksForTime({ command: { statement, operation, args, connection }, reply }: Execution): boolean {

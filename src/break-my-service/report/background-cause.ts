@@ -1,6 +1,7 @@
 /** Explains background work that started before its data was committed, or that did not start again after it changed. */
 
 import { hasTrait } from '../../common/commands/traits.ts';
+import { appendTo } from '../../common/run-model/sorted-lists.ts';
 import { sqlValues } from '../../common/sql/values.ts';
 import { isEmptyReply } from '../deploy/traffic/statements.ts';
 import { commitsIn } from '../run/record/commits.ts';
@@ -31,20 +32,29 @@ function missesIn({ run, writes }: Calls, paused?: RecordedStep): Miss[] {
   const isLate = (write: RecordedStep, check: RecordedStep): boolean =>
     writes.visibleAt(write) > (check.time ?? 0) ||
     (foundNothing(check) && (commitOf(write)?.time ?? 0) > sentAt(check));
-  const byWork = Map.groupBy(writes.applied, workOf);
+  const byWork = Map.groupBy(
+    writes.applied.filter((write) => !handoffOf(write)),
+    workOf,
+  );
+  /** The writes of each transaction that is open at the current step. */
+  const open = new Map<unknown, RecordedStep[]>();
   return steps.flatMap((check) => {
     if (!check.after || !isSql(check)) return [];
+    if (check.transaction && writes.isApplied(check) && !handoffOf(check)) appendTo(open, check.transaction, check);
+    for (const [key, [first]] of open) if (first && (commitOf(first)?.time ?? 0) < check.issuedAt) open.delete(key);
     // Without a handoff or a delivery, only the pause links background work to a request.
     const guessed = check.overtakes && paused?.attempt ? paused : undefined;
     const isOwn = check.attempt !== undefined || handoffOf(check) !== undefined;
     const sender = isOwn ? starterOf(check, steps) : (check.handling?.publish ?? guessed);
     if (!sender || !(activityOf(sender) ?? sender.command.origin?.activity)) return [];
-    const own = (byWork.get(workOf(sender)) ?? []).filter((write) => !handoffOf(write));
+    const own = byWork.get(workOf(sender)) ?? [];
     // No hook reports a promise that nothing awaits. It reads outside the transaction that has the write.
-    const isApart = (write: RecordedStep): boolean =>
-      sender !== check ||
-      (write.issuedAt < check.issuedAt && !!write.transaction && write.transaction !== check.transaction);
-    const missed = own.find((write) => isLate(write, check) && isApart(write) && affects(write, check, writes));
+    const apart = [...open].flatMap(([key, all]) =>
+      key !== check.transaction && all[0] && workOf(all[0]) === workOf(check) ? all : [],
+    );
+    const missed = (sender === check ? apart : own).find(
+      (write) => isLate(write, check) && affects(write, check, writes),
+    );
     return missed ? { check, missed, own } : [];
   });
 }

@@ -7,7 +7,7 @@ import { citeCall } from './calls/call-citations.ts';
 import { type Calls, isSameFlow, withCallers } from './calls/calls.ts';
 import { isUsual, reactionsTo, reportedSuccess, resendsOf } from './calls/reactions.ts';
 import { type Cause, type Citation, cite } from './citations.ts';
-import { outlineAround } from './outlines.ts';
+import { wholeOutlines } from './outlines.ts';
 import { type Remedy, remedies } from './remedies.ts';
 import { alike, sentAt } from './writes.ts';
 
@@ -16,24 +16,26 @@ export function withFacts(calls: Calls, other: Cause): Cause {
   const { writes } = calls;
   const checked = writes.applied.filter((write) => isSql(write) && calls.mayBeChecked(write));
   const latestFirst = writes.likeliest(checked).sort((a, b) => sentAt(b) - sentAt(a));
+  const outlineOf = wholeOutlines(calls);
   for (const write of other.warning ? [] : latestFirst) {
-    const outline = outlineAround(calls, write);
+    const outline = outlineOf(write);
+    if (outline.facts.length === 0) continue;
     const cause = commitAfterFailure(calls, outline, write, other) ?? outsideTransaction(calls, outline, write, other);
     if (cause) return cause;
   }
   const isExplained = other.warning ?? (calls.run.isDisrupted && other.remedy);
-  return (!isExplained && ignoredFailure(calls)) || other;
+  return (!isExplained && ignoredFailure(calls, outlineOf)) || other;
 }
 
 const stepAt = ({ run }: Calls, { steps }: Outline, position: number): RecordedStep | undefined =>
   run.steps.find(({ invoke }) => invoke && invoke.op === steps[position]?.op);
 
 /** Recognizes a request that reported success although an error had rolled back its write. */
-function ignoredFailure(calls: Calls): Cause | undefined {
+function ignoredFailure(calls: Calls, outlineOf: (step: RecordedStep) => Outline): Cause | undefined {
   const { writes } = calls;
   for (const lost of writes.all.filter((one) => one.transaction && reportedSuccess(one) && calls.mayBeChecked(one))) {
-    if (alike(lost, writes.applied).some(({ parent }) => parent === lost.parent)) continue;
-    const outline = outlineAround(calls, lost);
+    if (writes.isApplied(lost) || alike(lost, writes.applied).some(({ parent }) => parent === lost.parent)) continue;
+    const outline = outlineOf(lost);
     const { transaction = -1 } = outline.steps.find(({ op }) => op === lost.invoke?.op) ?? {};
     const at = outline.steps.findIndex((one) => one.transaction === transaction && one.outcome === 'fail');
     const failed = outline.transactions[transaction]?.outcome === 'rolled-back' && stepAt(calls, outline, at);

@@ -9,7 +9,9 @@ import { reportedSuccess } from './calls/reactions.ts';
 import { type Cause, cite, mayCheckOutside } from './citations.ts';
 import { handoffOf } from './outlines.ts';
 import type { RemedyName } from './remedies.ts';
-import { accumulates, alike, hasSameArguments, isBookkeeping, usesTargetOf } from './writes.ts';
+import { accumulates, alike, alikeIn, isBookkeeping, usesTargetOf } from './writes.ts';
+
+const withSameArguments = alikeIn(({ command }) => command.args);
 
 export function interruptionCause(calls: Calls, { step: faulted }: RecordedFault): Cause | undefined {
   const { run, writes } = calls;
@@ -33,7 +35,7 @@ export function interruptionCause(calls: Calls, { step: faulted }: RecordedFault
   const expected = normal.filter((write) => isOwn(write) && matters(write));
 
   const originalOf = (write: RecordedStep): RecordedStep | undefined => {
-    const same = alike(write, before).find((one) => hasSameArguments(one, write));
+    const [same] = withSameArguments(write, before);
     return same ? (accumulates(write) ? same : undefined) : alike(write, before)[0];
   };
   const [repeated] = writes.likeliest(

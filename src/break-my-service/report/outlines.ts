@@ -9,9 +9,6 @@ import { activityOf, isCallback, isSql } from '../run/record/steps.ts';
 import type { Calls } from './calls/calls.ts';
 import { statementText } from './statement-text.ts';
 
-/** The most steps that an outline has on each side of the step that it is built for. */
-const reach = 100;
-
 export const handoffOf = ({ command }: RecordedStep): number | undefined => command.origin?.handoff;
 
 /** Returns the position of a command among those of its process, or 0 if no hook has reported it. */
@@ -48,7 +45,8 @@ function headerOf(step: RecordedStep): OutlineHeader {
   };
 }
 
-export function outlineAround(calls: Calls, step: RecordedStep): Outline {
+/** @param reach the most steps that the outline has on each side of the given one */
+export function outlineAround(calls: Calls, step: RecordedStep, reach = 100): Outline {
   const { steps, events, polls } = calls.run;
   const header = headerOf(starterOf(step, steps));
   const isNoise = (one: RecordedStep): boolean =>
@@ -63,13 +61,14 @@ export function outlineAround(calls: Calls, step: RecordedStep): Outline {
   const mask = (value: string): string => redact(calls.mask(value));
   const handoffs = new Map<number | undefined, OutlineOperation>();
   const unplaced = [...new Set(own.flatMap((one) => handoffOf(one) ?? []))].sort((a, b) => a - b);
+  const model = runModelOf(events);
   const operations = own.flatMap((one): OutlineOperation[] => {
     const { invoke, command, acquired, released } = one;
     if (!invoke) return [];
     // No proxy sees a handoff. Its number tells which command it preceded.
     const earlier = unplaced.filter((number) => !handoffs.has(number) && number < sequenceOf(one));
     for (const number of earlier) handoffs.set(number, handoffBefore(invoke, number));
-    const { completion } = runModelOf(events).operations.get(invoke.op) ?? {};
+    const { completion } = model.operations.get(invoke.op) ?? {};
     const operation: OutlineOperation = {
       invoke: { ...invoke, stack: undefined },
       completion: completion?.type === 'ok' && calls.hasFailed(one) ? { ...completion, type: 'fail' } : completion,
@@ -91,6 +90,15 @@ export function outlineAround(calls: Calls, step: RecordedStep): Outline {
 function handoffBefore({ index, time, process }: Invoke, number: number): OutlineOperation {
   const invoke = { type: 'invoke', index, time, process, op: -number, operation: 'handoff' } as const;
   return { invoke, completion: { ...invoke, type: 'ok' }, kind: 'handoff', text: 'handoff' };
+}
+
+/** Returns a function that builds the complete outline of a step's work, once for each piece of work. */
+export function wholeOutlines(calls: Calls): (step: RecordedStep) => Outline {
+  const outlines = new Map<string, Outline>();
+  return (step) => {
+    const id = workOf(starterOf(step, calls.run.steps));
+    return outlines.set(id, outlines.get(id) ?? outlineAround(calls, step, Infinity)).get(id) as Outline;
+  };
 }
 
 /** Returns one outline for each piece of work that has one of the steps. */

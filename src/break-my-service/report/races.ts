@@ -6,7 +6,7 @@ import type { RecordedStep } from '../run/record/recorded-run.ts';
 import { isRead, siteOf, sqlOf } from '../run/record/steps.ts';
 import type { LockTrial, RaceWindow } from '../search/findings.ts';
 import { changedColumns, differsBetweenRuns, selectsRowOf } from './row-values.ts';
-import { alike, isNoOp, isRoutine, sentAt, targetsOf, usesTargetOf, type Writes } from './writes.ts';
+import { alike, alikeIn, isNoOp, isRoutine, sentAt, targetsOf, usesTargetOf, type Writes } from './writes.ts';
 
 export interface Race {
   readonly check: RecordedStep;
@@ -28,9 +28,19 @@ export interface Race {
   readonly trial: LockTrial | undefined;
 }
 
+const atSameOccurrence = alikeIn(({ after }) => after?.occurrence);
+
+/** Comparing a step with the whole run is slow, so this many executions at each end of a loop stand for the others. */
+const loopEnd = 10;
+
+const withoutLoops = (steps: readonly RecordedStep[]): RecordedStep[] =>
+  steps.filter((step) =>
+    alike(step, steps).slice(0, loopEnd).concat(alike(step, steps).slice(-loopEnd)).includes(step),
+  );
+
 /** Returns the same command among those of another request or another run. */
 const counterpart = (step: RecordedStep, steps: readonly RecordedStep[] = []): RecordedStep | undefined =>
-  alike(step, steps).find(({ after }) => after && after.occurrence === step.after?.occurrence);
+  step.after && atSameOccurrence(step, steps)[0];
 
 /** Returns the steps that pass a test, or all of them if none does. */
 function preferring(steps: readonly RecordedStep[], test: (step: RecordedStep) => boolean): readonly RecordedStep[] {
@@ -51,10 +61,10 @@ export function findRace(window: RaceWindow, steps: readonly RecordedStep[], wri
     ({ parent, command: { statement } }) =>
       parent !== paused.parent && statement.role === 'read' && statement.subjects.some((one) => subjects.includes(one)),
   );
-  const same = steps.filter((step) => step !== paused && counterpart(paused, [step]));
+  const same = atSameOccurrence(paused, steps).filter((step) => step !== paused && step.after);
   const races = [
     ...[paused, ...same].map((read) => raceAt({ ...window, read }, steps, writes)),
-    ...others.map((read) => raceAt({ read, failed: [], trials: window.trials }, steps, writes)),
+    ...withoutLoops(others).map((read) => raceAt({ read, failed: [], trials: window.trials }, steps, writes)),
   ];
   return races.find((race) => race?.dependent) ?? races[0];
 }
@@ -88,7 +98,7 @@ function raceAt(window: RaceWindow, steps: readonly RecordedStep[], writes: Writ
   const dependent =
     onRow.find(({ command }) => command.statement.shape === missed?.command.statement.shape) ??
     [...onRow, ...onTarget].find((write) => !isNoOp(write));
-  const likeliest = writes.likeliest(later.filter((write) => writes.applied.includes(write)));
+  const likeliest = writes.likeliest(later.filter((write) => writes.isApplied(write)));
   const damaging = preferring(likeliest, (write) => writes.setsCheckedColumn(write));
   const damage = damaging.find((write) => write === dependent) ?? damaging[0];
   const acted = dependent ?? damage;
@@ -142,7 +152,7 @@ function staleRead(window: RaceWindow, writes: Writes): RecordedStep | undefined
   const onTable = preferring(earlier, ({ command }) =>
     command.statement.subjects.some((one) => source?.command.statement.subjects.includes(one)),
   );
-  return preferring(onTable, (step) => altered.some((write) => selectsRowOf(step, write))).at(-1);
+  return preferring(withoutLoops(onTable), (step) => altered.some((write) => selectsRowOf(step, write))).at(-1);
 }
 
 /** A request can write a row several times, and only some of those writes change what the other request relies on. */
@@ -154,7 +164,7 @@ function missedWrite(
   const stored = own.flatMap(({ command }) => [...sqlValues(command).stored.keys()]);
   const sharesRow = (write: RecordedStep): boolean => own.some((one) => selectsRowOf(one, write));
   const changing = preferring(
-    preferring(candidates, sharesRow),
+    preferring(withoutLoops(candidates), sharesRow),
     (write) => sqlOf(write).verb !== 'UPDATE' || changedColumns(write, steps).length > 0,
   );
   const contested = preferring(changing, (write) => changedColumns(write, steps).some((one) => stored.includes(one)));

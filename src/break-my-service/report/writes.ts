@@ -2,6 +2,7 @@
 
 import { hasTrait } from '../../common/commands/traits.ts';
 import { isInterleaving } from '../../common/protocol/app/cases.ts';
+import { lookupBy } from '../../common/run-model/interval-index.ts';
 import { analyze, dialectOf } from '../../common/sql/analyze.ts';
 import { mentionsTable } from '../../common/sql/predicates.ts';
 import { sqlValues } from '../../common/sql/values.ts';
@@ -13,17 +14,19 @@ import { isSql, sqlOf } from '../run/record/steps.ts';
 /** Returns when a command went to the server, which is after any pause before it. */
 export const sentAt = ({ invoke }: RecordedStep): number => invoke?.time ?? Number.POSITIVE_INFINITY;
 
-/** Returns the steps in which the same service sends the same statement to the same server. */
-export const alike = (
-  { command: { statement, connection } }: RecordedStep,
-  steps: readonly RecordedStep[],
-): RecordedStep[] =>
-  steps.filter(
-    ({ command }) =>
-      command.statement.shape === statement.shape &&
-      command.connection.server === connection.server &&
-      command.connection.gateway.service === connection.gateway.service,
-  );
+/** Returns a function that finds the steps in which the same service sends the same statement, with the same detail. */
+export function alikeIn(
+  detailOf: (step: RecordedStep) => unknown,
+): (step: RecordedStep, steps: readonly RecordedStep[]) => readonly RecordedStep[] {
+  const keyOf = (step: RecordedStep): string => {
+    const { statement, connection } = step.command;
+    return `${connection.gateway.service} ${connection.server} ${statement.shape} ${JSON.stringify(detailOf(step))}`;
+  };
+  const lookup = lookupBy(keyOf);
+  return (step, steps) => lookup(keyOf(step), steps);
+}
+
+export const alike = alikeIn(() => '');
 
 export const hasSameArguments = (one: RecordedStep, other: RecordedStep): boolean =>
   JSON.stringify(one.command.args) === JSON.stringify(other.command.args);
@@ -119,6 +122,10 @@ export class Writes {
       if (commit && !isNoOp(write)) this.#commits.set(write, commit);
     }
     this.applied = [...this.#commits.keys()];
+  }
+
+  isApplied(write: RecordedStep): boolean {
+    return this.#commits.has(write);
   }
 
   /** Returns the earliest time at which other requests could see a write. It is infinite if the write had no effect. */

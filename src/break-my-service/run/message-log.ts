@@ -45,13 +45,14 @@ export class MessageLog {
     const { message, command } = delivery;
     const queue = stableName(delivery.queue);
     const earlier = this.handlings.filter((one) => one.delivery.queue === delivery.queue);
+    const followed = new Set(earlier.flatMap(({ previous, publish }) => [previous, publish]));
     const isReturned = (one: Handling): boolean =>
       isSameMessage(one.delivery.message, message) &&
-      (one.delivery.state === 'lost' || wasRejected(this.#steps, one)) &&
-      !earlier.some(({ previous }) => previous === one);
+      !followed.has(one) &&
+      (one.delivery.state === 'lost' || wasRejected(this.#steps, one));
     const publishes = this.#steps.filter((step) => step.invoke && !step.isLost && isPublish(step));
     const equal = publishes.filter((step) => isSameMessage(step.command.amqp?.message, message));
-    const undelivered = equal.find((step) => !earlier.some(({ publish }) => publish === step));
+    const undelivered = equal.find((step) => !followed.has(step));
     // A rejected message can also return through a dead-letter exchange, without the flag.
     const previous = command.redelivered || !undelivered ? earlier.find(isReturned) : undefined;
     const publish = previous ? previous.publish : (undelivered ?? equal.at(-1));

@@ -99,6 +99,15 @@ export function indexIntervals<T extends { from: number; to: number }>(intervals
   );
 }
 
+/** Returns a function that finds the items with a key. It indexes each list once, so a list must not change later. */
+export function lookupBy<K, T>(keyOf: (item: T) => K): (key: K, list: readonly T[]) => readonly T[] {
+  const indexes = new WeakMap<readonly T[], Map<K, T[]>>();
+  return (key, list) => {
+    if (!indexes.has(list)) indexes.set(list, Map.groupBy(list, keyOf));
+    return indexes.get(list)?.get(key) ?? [];
+  };
+}
+
 /** Computes the value for each key once. */
 export function memoized<K, V>(compute: (key: K) => V): (key: K) => V {
   const known = new Map<K, V>();

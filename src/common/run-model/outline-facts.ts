@@ -18,9 +18,9 @@ export function factsOf({ kind, steps, transactions }: Structure, operations: re
     const own = membersOf(transaction);
     return transactions[transaction]?.outcome === 'committed' && own.at(-1) === at && own.some(writesRows);
   };
+  const failures = [...steps.entries()].filter(([, { outcome }]) => outcome === 'fail' || outcome === 'info');
   /** A retry or a rollback to a savepoint deals with a failure. */
   const staysFailed = (failed: OutlineStep, at: number, end: number): boolean =>
-    (failed.outcome === 'fail' || failed.outcome === 'info') &&
     !steps.some(
       ({ text, outcome }, later) =>
         at < later &&
@@ -38,7 +38,8 @@ export function factsOf({ kind, steps, transactions }: Structure, operations: re
       [transaction, during].includes(step.transaction);
     const others: Record<FactName, number | undefined | false> = {
       'write-outside-transaction': writesRows(at) && around[0],
-      'commit-after-failure': commits(at) && steps.findIndex((one, i) => isCovered(one) && staysFailed(one, i, at)),
+      'commit-after-failure':
+        commits(at) && failures.find(([i, one]) => isCovered(one) && staysFailed(one, i, at))?.[0],
       'sent-before-commit': isSent && around.some(writesRows) && around.at(-1),
       'acknowledged-before-write':
         kind === 'delivery' && step.kind === 'acknowledgment' && steps.findIndex((one, i) => i > at && stores(one, i)),

@@ -56,15 +56,18 @@ export function outlineOf({ isMixed, ...header }: OutlineHeader, all: readonly O
     const outcome = outcomeOf(transaction) ?? unended;
     return { own, outcome, from: positions[0] ?? 0, to: outcome === 'open' ? undefined : positions.at(-1) };
   });
+  const spanOf = new Map(spans.flatMap(({ own }, at) => own.map((one) => [one, at])));
+  const during = new Map<OutlineOperation, number>();
+  for (const [i, { own, from, to }] of isMixed ? [] : spans.entries())
+    for (const one of operations.slice(from + 1, to))
+      if (own[0]?.handoff === one.handoff && spanOf.get(one) !== i) during.set(one, i);
   const statements = operations.filter(({ invoke }) => isStatement(invoke.operation));
   const servers = new Map(statements.map(({ invoke }) => [invoke.connection, invoke.service ?? '']));
   const connectionOf = ({ invoke }: Operation): number => [...servers.keys()].indexOf(invoke.connection);
 
-  const steps = operations.map((operation, at): OutlineStep => {
+  const steps = operations.map((operation): OutlineStep => {
     const { invoke, completion, text, kind, handoff } = operation;
     const isSql = isStatement(invoke.operation);
-    const isOpenAround = ({ own, from, to = Infinity }: (typeof spans)[number]): boolean =>
-      !isMixed && from < at && at < to && own[0]?.handoff === handoff && !own.includes(operation);
     return {
       kind: kind ?? (isSql ? 'statement' : (kinds[invoke.operation] ?? 'command')),
       op: found(invoke.op),
@@ -73,8 +76,8 @@ export function outlineOf({ isMixed, ...header }: OutlineHeader, all: readonly O
       text,
       outcome: completion?.type ?? 'pending',
       connection: isSql ? connectionOf(operation) : undefined,
-      transaction: found(spans.findIndex(({ own }) => own.includes(operation))),
-      during: found(spans.findLastIndex(isOpenAround)),
+      transaction: spanOf.get(operation),
+      during: during.get(operation),
       handoff: handoff && found(operations.indexOf(handoff)),
       line: invoke.line,
       stack: invoke.stack,
@@ -127,6 +130,7 @@ function locksOf(
   spanAt: (position: number) => { readonly to: number | undefined } | undefined,
 ): OutlineLock[] {
   const locks: OutlineLock[] = [];
+  const rows = new Set<string>();
   for (const [from, operation] of operations.entries()) {
     for (const name of operation.acquired ?? []) {
       const to = found(operations.findIndex(({ released }, at) => at >= from && released?.includes(name)));
@@ -139,8 +143,7 @@ function locksOf(
     // MySQL locks the gap where a row would be.
     const locksRead = sql?.lock && (rowCountOf(operation) !== 0 || dialectOf(operation.invoke.operation) === 'mariadb');
     for (const name of [...written, ...(locksRead ? sql.reads.slice(0, 1) : [])])
-      if (!locks.some((one) => one.kind === 'rows' && one.name === name && one.to === to))
-        locks.push({ kind: 'rows', name, from, to });
+      if (rows.size < rows.add(`${to} ${name}`).size) locks.push({ kind: 'rows', name, from, to });
   }
   return locks;
 }

@@ -1,6 +1,7 @@
 /** Determines what each of a run's calls did at its callee, and what its caller saw. */
 
 import { isPause } from '../../../common/protocol/app/cases.ts';
+import { lookupBy } from '../../../common/run-model/interval-index.ts';
 import { parsedBody } from '../../deploy/traffic/response.ts';
 import type { RecordedDelivery, RecordedRun, RecordedStep } from '../../run/record/recorded-run.ts';
 import { callVariablesIn } from '../../setup/service-file/call-conditions.ts';
@@ -27,6 +28,9 @@ export const isSameFlow = (one: RecordedStep, other: RecordedStep): boolean =>
   one.command.connection.gateway.service === other.command.connection.gateway.service &&
   (!one.attempt || !other.attempt || one.attempt.request === other.attempt.request);
 
+const ofCall = lookupBy(({ call }: RecordedDelivery) => call);
+const sentWithin = lookupBy(({ within, before }: RecordedStep) => before && within);
+
 export class Calls {
   readonly run: RecordedRun;
   readonly mask: Mask;
@@ -39,7 +43,6 @@ export class Calls {
   readonly effects: readonly RecordedStep[];
   /** The same requests without faults. */
   readonly normal: Calls;
-  readonly #handled = new Map<RecordedDelivery | undefined, RecordedStep[]>();
 
   constructor(run: RecordedRun, model: RecordedRun | undefined, mask: Mask) {
     const { steps, deliveries } = run;
@@ -47,11 +50,6 @@ export class Calls {
     this.mask = mask;
     this.writes = new Writes(run);
     this.normal = model && model !== run ? new Calls(model, undefined, mask) : this;
-    for (const one of deliveries)
-      this.#handled.set(
-        one,
-        steps.filter(({ within, before }) => within === one && before),
-      );
     this.all = steps.filter(
       ({ command, before, after, isDuringCheck }) => command.call && (before ?? after ?? isDuringCheck),
     );
@@ -60,16 +58,16 @@ export class Calls {
   }
 
   deliveryOf(call: RecordedStep): RecordedDelivery | undefined {
-    return this.run.deliveries.find((one) => one.call === call);
+    return ofCall(call, this.run.deliveries)[0];
   }
 
   effectOf(call: RecordedStep): RecordedDelivery | undefined {
-    return this.effective.find((one) => one.call === call);
+    return ofCall(call, this.effective)[0];
   }
 
   /** Returns the commands and the calls that the callee sent. */
   stepsIn(delivery: RecordedDelivery | undefined): readonly RecordedStep[] {
-    return this.#handled.get(delivery) ?? [];
+    return delivery ? sentWithin(delivery, this.run.steps) : [];
   }
 
   /** Returns the callee's committed writes that are most likely to matter to the invariant. */
@@ -135,9 +133,7 @@ export class Calls {
     const { deliveries } = this.run;
     const own = this.stepsIn(delivery);
     if (own.length > 0)
-      return own.some(
-        (step) => this.#isData(step) || deliveries.some((one) => one.call === step && this.#hasChanged(one)),
-      );
+      return own.some((step) => this.#isData(step) || ofCall(step, deliveries).some((one) => this.#hasChanged(one)));
     if (this.isBuiltIn(delivery.call)) return delivery.tookEffect;
     const earlier = deliveries.slice(0, deliveries.indexOf(delivery));
     return delivery.tookEffect && !earlier.some((first) => first.tookEffect && seemsReplayed(first, delivery));

@@ -1,4 +1,5 @@
 /** Explains work that a message caused twice, too late, without its data or not at all. */
+import { lookupBy } from '../../../common/run-model/interval-index.ts';
 import { text } from '../../../common/text/text.ts';
 import type { RecordedFault, RecordedHandling, RecordedStep } from '../../run/record/recorded-run.ts';
 import { isPolled, isPublish, isSql, requestOf, settlementOf, wasRejected } from '../../run/record/steps.ts';
@@ -38,9 +39,11 @@ const as = (role: Citation['role'], step: RecordedStep | undefined, caption: key
 const handlingsOf = ({ run }: Calls): RecordedHandling[] =>
   run.handlings.filter(({ arrival, isReply }) => arrival.invoke && !isReply);
 
+const ofHandling = lookupBy(({ handling }: RecordedStep) => handling);
+
 /** Returns what a handler changed that the invariant can depend on. */
 const effectsOf = (calls: Calls, handling: RecordedHandling): RecordedStep[] =>
-  calls.effects.filter((step) => step.handling === handling && calls.mayBeChecked(step));
+  ofHandling(handling, calls.effects).filter((step) => calls.mayBeChecked(step));
 
 const firstOf = (handling: RecordedHandling): RecordedHandling =>
   handling.previous ? firstOf(handling.previous) : handling;

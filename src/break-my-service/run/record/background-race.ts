@@ -7,17 +7,16 @@ export function backgroundRace({ steps }: RecordedTrace): [RecordedStep, Recorde
   const background = steps.filter(
     ({ attempt, handling, outlives, after, within }) => after && !(within ?? attempt ?? handling ?? outlives),
   );
-  const reads = background.flatMap((step, i) => {
-    const { statement } = step.command;
-    const writes = background.filter(
-      (one, j) => j > i && one.parent === step.parent && one.command.statement.role === 'write',
-    );
-    // A call does not change the data that another poller reads.
-    const next = writes.find(({ command }) => !command.call) ?? writes[0];
+  // The next write of each process. A call does not change the data that another poller reads, so it is the last resort.
+  const writes = new Map<number, RecordedStep>();
+  const reads = background.toReversed().flatMap((step) => {
+    const { statement, call } = step.command;
+    const next = writes.get(step.parent);
+    if (statement.role === 'write' && (!call || !next || next.command.call)) writes.set(step.parent, step);
     if (!next || (statement.role !== 'read' && statement.role !== 'lock')) return [];
     return { step, data: `${statement.shape} ${JSON.stringify(step.reply?.value)}`, writtenAt: next.time ?? 0 };
   });
-  for (const same of Map.groupBy(reads, ({ data }) => data).values()) {
+  for (const same of Map.groupBy(reads.reverse(), ({ data }) => data).values()) {
     for (const [i, { step, writtenAt }] of same.entries()) {
       const other = same.find((one, j) => j > i && one.step.parent !== step.parent && one.step.issuedAt < writtenAt);
       if (other) return [step, other.step];

@@ -21,9 +21,9 @@ export const isSameTask = (one: RecordedStep, other: RecordedStep): boolean =>
   other.attempt ? one.attempt === other.attempt : one.parent === other.parent;
 
 /** Identifies the code that sends a statement, in any run. The caller counts, because the line may be in a helper. */
-export function siteOf({ connection, statement, origin }: RecordedCommand): string {
+export function siteOf({ connection, statement, origin }: RecordedCommand, depth = 2): string {
   const lines = framesOf(origin).flatMap(({ file, line, library }) => (library ? [] : `${file}:${line}`));
-  return [connection.gateway.service, connection.server, statement.shape, ...lines.slice(0, 2)].join(' ');
+  return [connection.gateway.service, connection.server, statement.shape, ...lines.slice(0, depth)].join(' ');
 }
 
 /** Returns the position in `together` of the request that led to a step, directly or through messages. */
@@ -41,8 +41,14 @@ export function cumulativeAck<S extends RecordedStep>(steps: readonly S[], pause
 
 export const isSql = ({ command }: RecordedStep): boolean => isStatement(command.operation);
 
-export const sqlOf = ({ command: { operation, args } }: RecordedStep): Analysis =>
-  analyzeCommand({ operation, value: args });
+/** The analyzer's own cache is smaller than a long run. */
+const analyses = new WeakMap<RecordedCommand, Analysis>();
+
+export function sqlOf({ command }: RecordedStep): Analysis {
+  if (!analyses.has(command))
+    analyses.set(command, analyzeCommand({ operation: command.operation, value: command.args }));
+  return analyses.get(command) as Analysis;
+}
 
 export const isRead = ({ command: { statement, call }, after, reply }: RecordedStep): boolean =>
   !call && (statement.role === 'read' || statement.role === 'lock') && after !== undefined && !reply?.error;

@@ -23,12 +23,11 @@ import { faultRanks } from './fault-ranks.ts';
 import { conflicts, type Footprint, footprintOf } from './footprint.ts';
 import { FurtherCases } from './further-cases.ts';
 import { LockWaits } from './lock-waits.ts';
+import { repeatedSteps } from './loops.ts';
 import { startupUses } from './real-startup.ts';
 import type { ScenarioRunner } from './scenario-runner.ts';
 import { SecondFaults } from './second-faults.ts';
 
-/** Background work repeats the same commands, so only their first executions are tested. */
-const maxBackgroundOccurrence = 2;
 /** Up to this many pauses take so little time that all of them run. */
 const fewPauses = 30;
 
@@ -51,6 +50,10 @@ export class CaseMap {
   readonly #equivalent: { readonly pause: EquivalentPauses; readonly crash: EquivalentCrashes };
   /** The tables and keys that the serial runs use. */
   readonly #used: Footprint;
+  /** The keys of the points at which no serial run merely repeats an iteration of a loop. */
+  readonly #sampled: ReadonlySet<string>;
+  /** The callees that keep their data in the sandbox. */
+  readonly #visible: ReadonlySet<string | undefined>;
   readonly #hasScripts: boolean;
   readonly #hasStartupWork: boolean;
   readonly #lockWaits = new LockWaits();
@@ -85,8 +88,11 @@ export class CaseMap {
     this.#hasScripts = Object.keys(scenario.commands).length > 0 || scenario.after.some((one) => 'run' in one);
     const steps = runs.flatMap((run) => {
       const rankOf = faultRanks(run, runs, scenario, runner.catalogs);
-      return run.stage.trace.steps.map((step) => ({ run, step, rankOf }));
+      const repeated = repeatedSteps(run);
+      return run.stage.trace.steps.map((step) => ({ run, step, rankOf, isRepeated: repeated.has(step) }));
     });
+    this.#sampled = new Set(steps.flatMap(({ step, isRepeated }) => (isRepeated ? [] : this.#keysOf(step))));
+    this.#visible = new Set(steps.map(({ step }) => step.after?.service));
     this.#used = footprintOf(
       steps.map(({ step }) => step),
       runner.catalogs,
@@ -95,9 +101,8 @@ export class CaseMap {
     // Each point is tested in the order in which its request starts earliest, so that the most requests can overtake it.
     const position = ({ run: { planned }, step }: (typeof steps)[number]): number =>
       [...planned.order, undefined].indexOf(requestOf(step));
-    for (const { run, step, rankOf } of steps.toSorted((a, b) => position(a) - position(b))) {
-      const { request, occurrence = 0, message = 0 } = step.after ?? step.before ?? {};
-      if (!request && Math.max(occurrence, message) > maxBackgroundOccurrence) continue;
+    for (const { run, step, rankOf, isRepeated } of steps.toSorted((a, b) => position(a) - position(b))) {
+      if (isRepeated && !this.#isSampled(step)) continue;
       for (const faults of this.#faultsAt(run, step)) this.#add('', run.planned, step, faults, rankOf);
     }
     this.isSmall = this.singles('pause').length <= fewPauses;
@@ -194,7 +199,9 @@ export class CaseMap {
     if (!stage.injected.some(({ step }) => matters(step))) return;
     // The pause after the previous command leads to the same pairs.
     if (entry.fault.fault === 'pause' && entry.fault.side === 'before') return;
+    const repeated = repeatedSteps(run);
     for (const step of stage.trace.steps) {
+      if (repeated.has(step) && !this.#isSampled(step)) continue;
       const { after, overtakes, command } = step;
       if (!after || !overtakes || command.amqp || (activityOf(step)?.step ?? step) === step || !matters(step)) continue;
       if (after.occurrence > (stage.behavior.repetitions.get(after.statement) ?? 1)) continue;
@@ -246,6 +253,16 @@ export class CaseMap {
     });
   }
 
+  #keysOf({ before, after }: Execution): string[] {
+    return [before, after].flatMap((point) => (point ? this.followers.keyOf(point) : []));
+  }
+
+  /** An iteration that is ordinary in one run can be special in another. */
+  #isSampled(step: Execution): boolean {
+    if (this.#runner.deployment.config.allPauses && requestOf(step)) return true;
+    return this.#keysOf(step).some((key) => this.#sampled.has(key));
+  }
+
   /** Returns the allowed faults before a step, and those after it. */
   #faultsAt(run: CaseRun, step: Execution): AppFault[][] {
     const { deployment, behavior, baseline } = this.#runner;
@@ -258,7 +275,7 @@ export class CaseMap {
       canBeOvertaken: behavior.reaction > 0 || behavior.hasMessages || after?.request !== run.planned.order.at(-1),
       skipTime: config.written.has('skipTime') ? config.skipTime : undefined,
       lease: baseline.leases.get(step),
-      isVisible: this.#isVisible(step),
+      isVisible: this.#visible.has(command.connection.server),
       hasStartupWork: this.#hasStartupWork,
       trace: run.stage.trace,
     };
@@ -305,14 +322,6 @@ export class CaseMap {
     if (!first) return;
     this.#points.set(key, [first, ...others]);
     for (const entry of [first, ...others]) this.#entries.set(entry.planned, entry);
-  }
-
-  /** Returns whether a call's callee keeps its data in the sandbox. */
-  #isVisible({ command }: Execution): boolean {
-    const { server } = command.connection;
-    return this.#runner.baseline.runs.some(({ stage }) =>
-      stage.trace.steps.some(({ after }) => after?.service === server),
-    );
   }
 
   /** A SQL read of tables that nobody writes has the same result in every interleaving. */

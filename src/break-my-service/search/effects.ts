@@ -68,9 +68,10 @@ export class Effects {
     for (const table of tableChanges?.changed ?? []) this.#written.add(table);
     const { steps, deliveries } = stage.trace;
     for (const one of stage.matchedCalls) this.#matchedCalls.add(one);
+    const visible = new Set(steps.map(({ within }) => within));
     for (const delivery of deliveries) {
       this.#called.add(delivery.call.command.connection.server);
-      this.#wroteElsewhere ||= delivery.tookEffect && !steps.some(({ within }) => within === delivery);
+      this.#wroteElsewhere ||= delivery.tookEffect && !visible.has(delivery);
     }
     const commitOf = commitsIn(stage.trace);
     for (const step of steps) {

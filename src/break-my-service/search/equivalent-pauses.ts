@@ -6,6 +6,7 @@
  * The pauses at both ends of such a stretch always run, because the service may read a clock or start a task within it.
  */
 
+import { memoized } from '../../common/run-model/interval-index.ts';
 import type { Execution } from '../run/execution.ts';
 import type { CaseRun } from '../run/run-case.ts';
 import { pointKey } from '../run/trace.ts';
@@ -25,8 +26,10 @@ export class EquivalentPauses {
   readonly #serial: Footprint;
   /** Background work depends on timing, so everything that it has done in any run counts. */
   #background = union([]);
-  /** For each equivalent pause, the commands between it and the pause that ran. */
-  readonly #stretches = new Map<string, Footprint>();
+  /** For each equivalent pause, the commands that followed the pause that ran, and the position of its own. */
+  readonly #stretches = new Map<string, { readonly uses: readonly Footprint[]; readonly at: number }>();
+  /** Returns the position of the first command that conflicts with background work. */
+  #firstConflict = (_uses: readonly Footprint[]): number => -1;
 
   constructor(serial: readonly CaseRun[], catalogs: Catalogs) {
     this.#catalogs = catalogs;
@@ -37,7 +40,8 @@ export class EquivalentPauses {
   /** The answer can change in either direction as runs are recorded. */
   has({ order, faults: [fault] }: CaseRun['planned']): boolean {
     const stretch = fault?.fault === 'pause' && this.#stretches.get(`${order} ${pointKey(fault)}`);
-    return !!stretch && !conflicts(stretch, this.#background);
+    const end = stretch ? this.#firstConflict(stretch.uses) : -1;
+    return !!stretch && (end < 0 || stretch.at < end);
   }
 
   /** @param run passed with a single pause */
@@ -58,12 +62,11 @@ export class EquivalentPauses {
     const later = own.slice(own.indexOf(paused) + 1);
     const others = this.#overtaking(run, later);
     const snapshots = snapshotReads(own);
-    let stretch = union([]);
+    const uses = later.map((step) => this.#of([step]));
     for (const [i, step] of later.entries()) {
-      stretch = union([stretch, this.#of([step])]);
-      if (!isMovable(step) || snapshots.has(step) || conflicts(stretch, others)) return;
+      if (!isMovable(step) || snapshots.has(step) || conflicts(uses[i] as Footprint, others)) return;
       for (const point of [step.before, later[i + 1]?.before && step.after])
-        if (point) this.#stretches.set(`${run.planned.order} ${pointKey(point)}`, stretch);
+        if (point) this.#stretches.set(`${run.planned.order} ${pointKey(point)}`, { uses, at: i });
     }
   }
 
@@ -88,6 +91,7 @@ export class EquivalentPauses {
 
   #noteBackground({ stage }: CaseRun): void {
     this.#background = union([this.#background, this.#of(stage.trace.steps.filter(({ attempt }) => !attempt))]);
+    this.#firstConflict = memoized((uses) => uses.findIndex((one) => conflicts(one, this.#background)));
   }
 
   #of(steps: readonly Execution[]): Footprint {

@@ -12,6 +12,21 @@ const isWrite = ({ command: { statement, operation } }: Execution): boolean =>
   statement.role === 'write' && !hasTrait(operation, 'expires');
 const subjectsOf = ({ command }: Execution): readonly string[] => command.statement.subjects;
 
+/** For each step, returns whether its request makes a durable write later, and which of its subjects it writes next. */
+function outlooksOf(steps: readonly Execution[]): Map<Execution, { hasDurable: boolean; written: string[] }> {
+  const outlooks: ReturnType<typeof outlooksOf> = new Map();
+  for (const own of Map.groupBy(steps, activityOf).values()) {
+    const lastDurable = own.findLastIndex(({ isDurable }) => isDurable);
+    const isWrittenNext = new Map<string, boolean>();
+    for (const [at, step] of [...own.entries()].reverse()) {
+      const written = subjectsOf(step).filter((name) => isWrittenNext.get(name));
+      outlooks.set(step, { hasDurable: at < lastDurable, written });
+      for (const name of subjectsOf(step)) isWrittenNext.set(name, isWrite(step));
+    }
+  }
+  return outlooks;
+}
+
 /** Returns a function that ranks the faults at the commands of one serial run. */
 export function faultRanks(
   { stage: { trace } }: CaseRun,
@@ -23,34 +38,33 @@ export function faultRanks(
   const checked = new Set(queries.toLowerCase().match(/[\p{L}\w$]+/gu));
   const all = serial.flatMap(({ stage }) => stage.trace.steps);
   const written = footprintOf(all.filter(isWrite), catalogs);
-  const laterThan = (step: Execution): Execution[] =>
-    trace.steps.slice(trace.steps.indexOf(step) + 1).filter((one) => activityOf(one) === activityOf(step));
+  const users = new Map<string, Set<number | undefined>>();
+  for (const step of all)
+    for (const name of subjectsOf(step)) users.set(name, new Set(users.get(name)).add(step.attempt?.request));
+  const outlooks = outlooksOf(trace.steps);
+  // A transaction that updates several rows of a table can deadlock once it holds the first.
+  const updates = trace.steps.filter(
+    ({ command }) => command.transaction && command.statement.label.startsWith('UPDATE'),
+  );
+  const firstUpdates = new Set(
+    [...Map.groupBy(updates, ({ command }) => command.transaction).values()]
+      .flatMap((own) => [...Map.groupBy(own, ({ command }) => command.statement.label).values()])
+      .map(([first, second]) => second && first),
+  );
 
   /** Returns the tables and keys of a command that another request or background work also uses. */
   const sharedBy = (step: Execution): string[] =>
-    subjectsOf(step).filter((name) =>
-      all.some(
-        (one) => (!one.attempt || one.attempt.request !== step.attempt?.request) && subjectsOf(one).includes(name),
-      ),
-    );
+    subjectsOf(step).filter((name) => !step.attempt || (users.get(name)?.size ?? 0) > 1);
 
   function pauseRank(step: Execution): number {
-    const later = laterThan(step);
     const shared = sharedBy(step);
     // The last read of a table before the request writes it is usually the check that a race defeats.
-    const guarded = shared.filter((name) => {
-      const next = later.find((one) => subjectsOf(one).includes(name));
-      return step.command.statement.role === 'read' && next && isWrite(next);
-    });
-    // A transaction that updates several rows of a table can deadlock once it holds the first.
-    const { transaction, statement } = step.command;
-    const [first, second] = trace.steps.filter(
-      ({ command }) => command.transaction === transaction && command.statement.label === statement.label,
-    );
-    if (transaction && second && first === step && statement.label.startsWith('UPDATE')) guarded.push(...shared);
+    const isCheck = (name: string): boolean =>
+      step.command.statement.role === 'read' && !!outlooks.get(step)?.written.includes(name);
+    const guarded = firstUpdates.has(step) ? shared : shared.filter(isCheck);
     if (guarded.length > 0) return guarded.some((name) => checked.has(name.toLowerCase())) ? 0 : 1;
     if (!conflicts(footprintOf([step], catalogs), written)) return 4;
-    return shared.length > 0 && later.some(({ isDurable }) => isDurable) ? 2 : 3;
+    return shared.length > 0 && outlooks.get(step)?.hasDurable ? 2 : 3;
   }
 
   /** Work is lost or repeated if a fault separates two durable writes, or hides one from its caller. */
@@ -59,7 +73,7 @@ export function faultRanks(
     if (!isDurable || !(isWrite(step) || command.statement.role === 'commit')) return isWrite(step) ? 5 : 6;
     if (fault.side === 'before') return 4;
     if (!attempt || command.call) return 0;
-    return command.key !== undefined ? 3 : laterThan(step).some((one) => one.isDurable) ? 1 : 2;
+    return command.key !== undefined ? 3 : outlooks.get(step)?.hasDurable ? 1 : 2;
   }
 
   return (injected) => {

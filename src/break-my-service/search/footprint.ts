@@ -32,7 +32,7 @@ export function union(all: readonly Footprint[]): Footprint {
   };
 }
 
-/** Returns whether the order of two groups of commands can matter. */
+/** Returns whether the order of two groups of commands can matter. It is fastest with the smaller group first. */
 export function conflicts(a: Footprint, b: Footprint): boolean {
   return overlap(a.writes, b.writes) || overlap(a.writes, b.reads) || overlap(a.reads, b.writes);
 }
@@ -40,7 +40,8 @@ export function conflicts(a: Footprint, b: Footprint): boolean {
 const serverOf = (item: string): string => item.split(' ', 1)[0] ?? '';
 
 function overlap(a: ReadonlySet<string>, b: ReadonlySet<string>): boolean {
-  return [...a].some((item) => b.has(item) || b.has(serverOf(item))) || [...b].some((item) => a.has(serverOf(item)));
+  const hasServer = (item: string): boolean => item === serverOf(item) && [...b].some((one) => serverOf(one) === item);
+  return [...a].some((item) => b.has(item) || b.has(serverOf(item)) || hasServer(item));
 }
 
 /** Undefined stands for the whole server. */

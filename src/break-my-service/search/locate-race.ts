@@ -3,6 +3,7 @@
  * a pause before it, the other requests changed what that read had seen.
  */
 import type { AppFault, AppPoint } from '../../common/protocol/app/cases.ts';
+import { memoized } from '../../common/run-model/interval-index.ts';
 import { errorMessage, HumanError } from '../../common/text/errors.ts';
 import { text } from '../../common/text/text.ts';
 import type { Execution } from '../run/execution.ts';
@@ -75,9 +76,15 @@ async function findWindow(
     violation !== undefined &&
     (violation.invariant === run.violation?.invariant || [violation.kind, run.violation?.kind].includes('failOn'));
   const snapshots = snapshotReads(stage.trace.steps);
+  const tasks = new Map(steps.map((step) => [step.parent, step]));
+  const othersOf = memoized((step: Execution) =>
+    footprintOf(
+      stage.trace.steps.filter((other) => !isSameTask(other, step)),
+      runner.catalogs,
+    ),
+  );
   const mayBeRaced = (step: Execution): boolean => {
-    const others = stage.trace.steps.filter((other) => !isSameTask(other, step));
-    const isShared = conflicts(footprintOf([step], runner.catalogs), footprintOf(others, runner.catalogs));
+    const isShared = conflicts(footprintOf([step], runner.catalogs), othersOf(tasks.get(step.parent) ?? step));
     return snapshots.has(step) || (isShared && (isRead(step) || step.command.call !== undefined));
   };
   const reads = steps.filter(mayBeRaced).sort((a, b) => (b.time ?? 0) - (a.time ?? 0));

@@ -35,15 +35,17 @@ export function isNamedIn(scenario: Scenario, command: AppCommand): boolean {
 /** Returns the commands of a run that the other run lacks. */
 function missingFrom(run: CaseRun, other: CaseRun): Execution[] {
   const [own, others] = [stepsOf(run), stepsOf(other)];
-  const inBackground = (steps: Execution[], step: Execution): number =>
-    steps.filter((one) => !one.attempt && shapeOf(one) === shapeOf(step)).length;
+  const byShape = (steps: Execution[]): Map<string, Execution[]> => Map.groupBy(steps, shapeOf);
+  const [ownShapes, otherShapes] = [byShape(own), byShape(others)];
+  const inBackground = (shapes: typeof ownShapes, step: Execution): number =>
+    shapes.get(shapeOf(step))?.filter(({ attempt }) => !attempt).length ?? 0;
   const counterparts = Map.groupBy(others, keyOf);
   return [...Map.groupBy(own, keyOf)].flatMap(([key, steps]) => {
     const [first] = steps as [Execution];
-    if (!first.attempt) return others.some((one) => shapeOf(one) === shapeOf(first)) ? [] : steps;
+    if (!first.attempt) return otherShapes.has(shapeOf(first)) ? [] : steps;
     const uses = new Set(counterparts.get(key)?.map(useOf));
     // A command that the request does not wait for can arrive on either side of the response.
-    const moved = Math.max(0, inBackground(others, first) - inBackground(own, first));
+    const moved = Math.max(0, inBackground(otherShapes, first) - inBackground(ownShapes, first));
     const isMissing = uses.size + moved < new Set(steps.map(useOf)).size;
     return isMissing ? steps.filter((step) => !uses.has(useOf(step))) : [];
   });

@@ -154,9 +154,9 @@ async function* findFailures<S>(
     /** After a failure, only the related schedules run. The others wait in case the failure is not reproducible. */
     const upcoming = (): S | undefined => {
       const failed = broke[0]?.schedule;
-      return [...queue].find(
-        (one) => (!failed || one === faultFree || isRelated(failed, one)) && !options.isSkipped?.(one),
-      );
+      for (const one of queue)
+        if ((!failed || one === faultFree || isRelated(failed, one)) && !options.isSkipped?.(one)) return one;
+      return undefined;
     };
     /** Yields the round's schedules, then interleavings to use any spare capacity. */
     function* filled(): Generator<S, void> {

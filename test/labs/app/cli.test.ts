@@ -81,6 +81,37 @@ describe('dlab break --app', function () {
     assert.deepEqual(await statuses(), ['error', 'error', 'error', 'error']);
   });
 
+  itInFullSuite('ends promptly after Ctrl+C in the search of a long request @posix', async () => {
+    const rows = Array.from({ length: 3000 }, (_, i) => `INSERT INTO line VALUES (${i})`);
+    const file = {
+      start: [process.execPath, join(root, 'test/fixtures/app/scripted.mjs')],
+      servers: ['postgres'],
+      prepare: [{ sql: 'schema.sql' }],
+      scenarios: {
+        batch: {
+          together: [{ send: 'POST /', json: ['BEGIN', ...rows, 'COMMIT'] }],
+          noRows: { few: 'SELECT count(*) FROM line HAVING count(*) > 10' },
+        },
+      },
+      requestTimeout: '2min',
+    };
+    await folder.write('schema.sql', 'CREATE TABLE line (item integer);');
+    await folder.write('batch.app.json', JSON.stringify(file));
+    const args = ['break', '--app', 'batch.app.json', '--runtime', 'processes', '--locale', 'en'];
+    const child = spawn(process.execPath, [join(root, 'bin/dlab.mjs'), ...args], { cwd: folder.path('.') });
+    let [output, planned, interruptedAt] = ['', 0, 0];
+    child.stdout.resume();
+    child.stderr.setEncoding('utf8').on('data', (chunk) => {
+      output += chunk;
+      planned = Number(/batch: 1 of (\d+)/.exec(output)?.[1]);
+      if (planned && !child.killed && child.kill('SIGINT')) interruptedAt = performance.now();
+    });
+    assert.deepEqual(await once(child, 'close'), [130, null], output);
+    assert.ok(planned < 100, `${planned} runs were planned.`);
+    // With a quadratic report, this takes minutes.
+    assert.ok(performance.now() - interruptedAt < 20_000);
+  });
+
   itInFullSuite('keeps the order of the scenarios in JSON lines, although a later one finishes first', async () => {
     await copyShop();
     const file = JSON.parse(await readFile(folder.path('shop/fixed.app.json'), 'utf8'));

@@ -26,7 +26,9 @@ const schemas = {
     CREATE FUNCTION total() RETURNS integer READS SQL DATA RETURN (SELECT count(*) FROM item);
     CREATE PROCEDURE fill() INSERT INTO item VALUES (1);`,
 };
-const padding = Array(8).fill('SELECT id FROM other');
+/** The statements differ, because a loop gets faults in only a few iterations. */
+const reads = (letters) => [...letters].map((letter) => `SELECT id AS ${letter} FROM other`);
+const [padding, morePadding] = [reads('abcdefgh'), reads('ijklmnop')];
 const post = (json, more) => ({ send: 'POST /', json, ...more });
 const read = (table) => `SELECT id AS probe FROM ${table}`;
 const insert = (table) => `INSERT INTO ${table} VALUES (1)`;
@@ -49,7 +51,7 @@ describe('the order of work in Break My Service', function () {
 
   it('tries the likeliest pause first, skips equivalent ones and reports its progress', async () => {
     const twice = (...steps) => ({
-      together: ['ann', 'bob'].map((name) => post([...padding, ...padding, ...steps], { name })),
+      together: ['ann', 'bob'].map((name) => post([...padding, ...morePadding, ...steps], { name })),
       faults: ['pause'],
       noRows,
     });
@@ -61,11 +63,38 @@ describe('the order of work in Break My Service', function () {
       assert.ok(!search.found && isComplete(search), searchSummary(search).en);
       assert.ok(search.places.length <= 12, `${search.places.length} of 40 pauses ran.`);
       const [[first]] = cases;
-      const replay = await session.replayCase({ ...first, faults: [{ ...first.faults[0], occurrence: 5 }] });
+      const replay = await session.replayCase({ ...first, faults: [{ ...first.faults[0], statement: padding[4] }] });
       assert.equal(replay.verdict.outcome, 'holds');
     };
     await withSession({ scenarios }, use, ({ en }) => messages.push(en));
     assert.match(messages.join('\n'), /^fixed: 2 of 41, about \d+ (s|min) left\. Testing: A pauses/m);
+  });
+
+  itInFullSuite('tests the ends of a loop, and an iteration whose row another request uses', () => {
+    const sellOnce = (id) => ({
+      if: `SELECT count(*) FROM sale WHERE id = ${id} HAVING count(*) = 0`,
+      run: `INSERT INTO sale VALUES (${id})`,
+    });
+    const ids = (from) => Array.from({ length: 40 }, (_, i) => from + i);
+    const selling = (fault, ...lists) => ({
+      together: lists.map((list) => post(list.map(sellOnce))),
+      noRows: { once: 'SELECT id FROM sale GROUP BY id HAVING count(*) > 1' },
+      faults: [fault],
+    });
+    const scenarios = {
+      alone: selling('drop-reply', ids(101)),
+      shared: selling('pause', ids(101), ids(201).with(25, 120)),
+    };
+    return withSession({ scenarios }, async (session) => {
+      const shared = await session.search('shared', limits);
+      assert.ok(shared.search.found, searchSummary(shared.search).en);
+      const map = new CaseMap(await session.runnerFor('alone'));
+      const occurrences = map.singles('drop-reply').map(({ faults }) => faults[0].occurrence);
+      assert.deepEqual(
+        occurrences.sort((a, b) => a - b),
+        [1, 1, 2, 2, 40, 40],
+      );
+    });
   });
 
   itInFullSuite('skips a crash only if the request has just read since the last one', async () => {
@@ -88,7 +117,7 @@ describe('the order of work in Break My Service', function () {
 
   for (const server of Object.keys(schemas)) {
     itInFullSuite(`skips no pause at a command with a hidden conflict on ${server}`, async () => {
-      const padded = (step) => [...padding, step, ...padding];
+      const padded = (step) => [...padding, step, ...morePadding];
       const requests = {
         'unrelated table': [padded(read('item')), [insert('flag')]],
         'unrelated key': [padded(['GET', 'probe']), [['SET', 'a', 1]]],
@@ -102,7 +131,7 @@ describe('the order of work in Break My Service', function () {
         trigger: [padded(read('item')), [insert('source')]],
         cascade: [padded(read('child')), ['DELETE FROM parent']],
         lock: [['BEGIN', ...padded(`${read('parent')} FOR UPDATE`), 'COMMIT'], [insert('child')]],
-        snapshot: [[...padding, 'BEGIN', insert('flag'), read('other'), ...padding, 'COMMIT'], [insert('item')]],
+        snapshot: [[...padding, 'BEGIN', insert('flag'), read('other'), ...morePadding, 'COMMIT'], [insert('item')]],
         script: [padded(['GET', 'probe']), [['EVAL', "redis.call('set', 'probe', 1)", 1, 'a']]],
         'second key': [padded(['GET', 'probe']), [['MSET', 'a', 1, 'probe', 1]]],
         'write only in a race': [

@@ -13,8 +13,8 @@ const isWrite = ({ command }: Execution): boolean => command.statement.role === 
  * only then is a slow pause worth its time.
  */
 export function stepsBeforeWrite(step: Execution, { steps }: Trace): Execution[] {
-  const { command, before } = step;
-  if (!isAwaited(step) || !isWrite(step) || (before?.occurrence ?? 1) > 2) return [];
+  const { command } = step;
+  if (!isAwaited(step) || !isWrite(step)) return [];
   const earlier = steps.slice(0, steps.indexOf(step)).filter(({ after, parent }) => after && parent === step.parent);
   const hasLocked = earlier.some((one) => one.transaction === command.transaction && isWrite(one));
   return command.transaction && hasLocked ? [] : earlier;

@@ -41,8 +41,7 @@ async function restart(stage: AppStage, step: Execution): Promise<void> {
 
 export const restartBroker: ServiceFault = {
   case: () => 'restart-broker',
-  // Reconnecting is slow, so only a request's first messages in each queue meet a restart.
-  before: ({ command, handling }) => when(command.arrival && handling && !handling.previous && handling.ordinal <= 2),
+  before: ({ command, handling }) => when(command.arrival && handling && !handling.previous),
   after: (step, { trace }) => when(trace.messages.wasRerouted(step)),
   inject(stage, { step }) {
     const restarted = stage.apply(() => restart(stage, step));

@@ -223,6 +223,13 @@ export class Deployment {
     for (const one of own) await this.replace(one);
   }
 
+  /** Lets instances A and B trade places. */
+  swapInstances(): void {
+    const [a, b] = [this.named('A'), this.named('B')];
+    [a.gateway.client.id, b.gateway.client.id] = [b.name, a.name];
+    for (const one of [a, b]) this.#active.set(one.name, one);
+  }
+
   /** Waits until no command or transaction is in progress. Returns the processes that are still busy at the limit. */
   async untilIdle(): Promise<ServiceProcess[]> {
     let stuck = this.running;

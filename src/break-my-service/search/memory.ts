@@ -21,6 +21,8 @@ export class Memory {
   /** Whether the processes have run another scenario, and no new process has confirmed the baseline yet. */
   #isInherited: boolean;
   #hasComparedFresh = false;
+  /** Whether a crash's replacement has confirmed the baseline in the place of A, and then of B. */
+  readonly #confirmations: boolean[] = [];
   /** The difference that a restart has undone. */
   #evidence: string | undefined;
   #views: readonly string[] = [];
@@ -92,14 +94,37 @@ export class Memory {
    */
   async requireLikeFresh(runs: readonly CaseRun[], ifInherited = false): Promise<void> {
     const isIdle = (run: CaseRun): boolean => !writers(run).some((one) => one === run.stage.trace.attempts[0]);
-    const doubtful = this.#isInherited ? runs : runs.slice(1).filter(isIdle);
+    const doubtful = runs.filter((run, i) => this.#isInherited || (i > 0 && isIdle(run)));
     if (this.restarts || this.#hasComparedFresh) return;
     this.#isInherited = false;
     this.#hasComparedFresh = !ifInherited;
     for (const run of doubtful) {
-      await this.#runner.deployment.restartAll();
+      // Otherwise, the orders share their processes, as they do in a scenario that runs alone.
+      if (run === doubtful[0] || isIdle(run)) await this.#runner.deployment.restartAll();
       await this.compare(await this.#execute(run.planned, run.tableChanges ? { purpose: 'observe' } : {}), run, true);
     }
+  }
+
+  /**
+   * Repeats the serial runs if a crash has left an instance A that has had no request. If such an instance behaves as
+   * the old ones did, once in the place of each, then {@link requireLikeFresh} need not start any for an earlier scenario.
+   */
+  async compareReplacement({ stage, planned }: CaseRun, runs: readonly CaseRun[]): Promise<void> {
+    const { deployment } = stage;
+    const { after, commands } = deployment.scenario(planned.scenario);
+    const isUsed = stage.trace.attempts.some(({ gateway }) => gateway === deployment.named('A').gateway);
+    if (isUsed || after.length + Object.keys(commands).length > 0 || deployment.processes.length > 2) return;
+    if (!this.#isInherited || this.restarts || this.#confirmations.includes(false)) return;
+    const asB = this.#confirmations.length > 0;
+    let isAlike = true;
+    if (asB) deployment.swapInstances();
+    try {
+      for (const run of runs) isAlike &&= !this.differ(run, await this.#execute(run.planned, {}));
+    } finally {
+      if (asB) deployment.swapInstances();
+    }
+    this.#confirmations.push(isAlike);
+    this.#isInherited = !(asB && isAlike);
   }
 
   #differences(expected: CaseRun, run: CaseRun): Map<string, string> {

@@ -5,7 +5,7 @@ import { statementRole } from '../../common/sql/roles.ts';
 import type { Deployment } from '../deploy/deployment.ts';
 import type { AppCommand } from '../deploy/traffic/gateway.ts';
 import type { Scenario } from '../setup/service-file/config.ts';
-import { type Catalogs, conflicts, type Footprint, footprintOf } from './footprint.ts';
+import { type Catalogs, conflicts, type Footprint, footprintOf, union } from './footprint.ts';
 
 /** The tables in which migration tools keep their history and locks. */
 const history = /migrations(_lock)?$|schema_(history|version)$|^(databasechangelog|alembic_|goose_db_|sequelizemeta)/i;
@@ -35,6 +35,9 @@ export function needsRealStartup(
 export function startupUses(deployment: Deployment, used: Footprint, catalogs: Catalogs): boolean {
   return conflicts(footprintOf(startupWork(deployment, used), catalogs), used);
 }
+
+/** Returns whether an instance without requests uses no data at all, so that a spare can wait through any scenario. */
+export const isPassive = (deployment: Deployment): boolean => startupWork(deployment, union([])).length === 0;
 
 /** Returns the startup's commands, without migrations and the setup of connections. */
 function startupWork({ startup }: Deployment, used: Footprint): { command: AppCommand }[] {

@@ -18,7 +18,7 @@ import { type Catalogs, type Footprint, footprintOf, union } from './footprint.t
 import { mayFailForGood, withDrainedPool, withLastingFailure } from './lasting-failure.ts';
 import { LateWork } from './late-work.ts';
 import { Memory } from './memory.ts';
-import { needsRealStartup } from './real-startup.ts';
+import { isPassive, needsRealStartup } from './real-startup.ts';
 import { writers } from './serial-differences.ts';
 import { responsesIn } from './serial-responses.ts';
 
@@ -32,6 +32,8 @@ export interface Condition {
   health: 'good' | 'cold' | 'suspect';
   /** Whether a run has finished, so that its effects can explain a failed `before` step. */
   hasRun: boolean;
+  /** The scenarios that have given way to others before their crashes. */
+  waiting?: Set<ScenarioRunner>;
 }
 
 export class ScenarioRunner implements SerialRunner {
@@ -93,6 +95,8 @@ export class ScenarioRunner implements SerialRunner {
 
   async prepare(): Promise<void> {
     const { sandbox } = this.deployment;
+    // A spare's background work would add a third instance to the serial runs.
+    if (!isPassive(this.deployment)) await this.deployment.discardSpares();
     this.baseline = await this.#memory.retry(() => runBaseline(sandbox.app, this.scenario, this, this.#rehearsal));
     this.#rehearsal = undefined;
     this.#passed.clear();
@@ -115,6 +119,7 @@ export class ScenarioRunner implements SerialRunner {
     const verify = async (beforePass = false): Promise<void> => {
       signal.throwIfAborted();
       await this.recover(true);
+      this.#stockSpares();
       await this.requireSettled((this.baseline.runs[0] as CaseRun).planned, beforePass);
       await this.#memory.requireLikeFresh(this.baseline.runs);
     };
@@ -176,23 +181,35 @@ export class ScenarioRunner implements SerialRunner {
       await this.recover(phase !== this.#phase);
     this.#phase = phase;
     const crashesCallee = planned.faults.some((one) => one.fault === 'crash' && failsCommand(one));
-    const needsStartup = (): boolean =>
-      needsRealStartup(deployment, deployment.scenario(this.scenario), this.#used, this.catalogs);
-    const isSpareSafe = deployment.config.spare && !needsStartup();
+    const isSpareSafe = deployment.config.spare && !this.#needsStartup;
     if (!isSpareSafe) await deployment.discardSpares();
     const mayUseSpare = this.crashesLeft > 0 && isSpareSafe;
-    if (mayUseSpare) deployment.stockSpares(this.crashesLeft);
+    if (mayUseSpare) this.#stockSpares();
     if (mayUseSpare && kinds.includes('crash') && !crashesCallee) await deployment.untilSpareIsReady();
     const run = await this.#execute(planned, { mayUseSpare });
     if (!isReached(run) && planned.faults[0]?.request && run.stage.injected.length === 0) condition.health = 'suspect';
     if (isReached(run)) this.#unchecked++;
     if (kinds.length === 0 && !run.violation && this.behavior.reaction > verySlow) this.#passed.set(key, run);
     if (run.violation && !isFinal(run.violation)) await this.requireSettled(planned);
+    if (kinds.includes('crash') && !run.violation && !this.#needsStartup)
+      await this.#memory.compareReplacement(run, this.baseline.runs);
     // The run itself can show that startup matters. A failure is always confirmed with a real restart.
-    if (!run.stage.usedSpare || !(run.violation || needsStartup())) return this.#afterward(this.#withWarnings(run));
+    if (!run.stage.usedSpare || !(run.violation || this.#needsStartup)) return this.#afterward(this.#withWarnings(run));
     await deployment.discardSpares();
     await this.recover();
     return this.#withWarnings(await this.#execute(planned, {}));
+  }
+
+  get #needsStartup(): boolean {
+    return needsRealStartup(this.deployment, this.deployment.scenario(this.scenario), this.#used, this.catalogs);
+  }
+
+  /** Starts the spares for the next crashes, including those of the waiting scenarios. */
+  #stockSpares(): void {
+    const { deployment } = this;
+    const runners = new Set([this, ...(isPassive(deployment) ? (this.#condition.waiting ?? []) : [])]);
+    const users = [...runners].filter((one) => one.crashesLeft > 0 && deployment.config.spare && !one.#needsStartup);
+    deployment.stockSpares(users.reduce((sum, { crashesLeft }) => sum + crashesLeft, 0));
   }
 
   /** Runs a case with changed traffic. It is not what the service does, so the search learns nothing from it. */
@@ -242,6 +259,7 @@ export class ScenarioRunner implements SerialRunner {
 
   /** Leaves working processes for the next scenario. */
   async handOver(): Promise<void> {
+    if (this.crashesLeft > 0) this.#condition.waiting = new Set(this.#condition.waiting).add(this);
     this.#unchecked = 0;
     await (this.#memory.restarts ? this.deployment.restartAll() : this.recover());
     this.#condition.health = 'good';

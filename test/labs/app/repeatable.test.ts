@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import { send } from '../../../src/break-my-service/deploy/traffic/http.ts';
 import { withAppSession } from '../../../src/break-my-service/session/session.ts';
 import { isComplete } from '../../../src/common/protocol/search-result.ts';
 import { searchSummary } from '../../../src/common/verdicts/search-summary.ts';
@@ -70,6 +71,26 @@ describe('the later runs of Break My Service', function () {
         assertFound(await searchIn(session));
       }),
     );
+
+    itInFullSuite("sees an earlier scenario's flag on B, which no crash replaces", () => {
+      const scenarios = { first: twice('buy'), one: twice('obey') };
+      return withSession(scenarios, { faults: ['crash'], env: { FIXED: 1 } }, async (session) => {
+        const { deployment } = await session.runnerFor('first');
+        await deployment.withCleanState(async () => {
+          for (const name of ['A', 'B']) await send(deployment.named(name), post('flag'), 10_000);
+        });
+        assert.match(english((await searchIn(session)).notes), restarted);
+      });
+    });
+
+    itInFullSuite('starts a process only for each crash of a later scenario', () => {
+      const scenarios = { first: twice('buy'), one: twice('buy') };
+      return withSession(scenarios, { faults: ['crash'], env: { FIXED: 1 } }, async (session) => {
+        await session.runnerFor('first');
+        assertPassed(await searchIn(session));
+        assert.equal(starts(), 2 + 2);
+      });
+    });
 
     itInFullSuite("sees an earlier scenario's flag that a restart erases before the crashes", () => {
       // The flag does not affect the second request, so its crashes are reached after the restart too.

@@ -27,6 +27,7 @@ const maxScripts = 256;
 export class Deployment {
   readonly sandbox: AppSandbox;
   readonly config: AppConfig;
+  readonly data: DataReset;
   /** Receives the traffic of the current run. */
   observer: Interceptor | undefined;
   /** The Lua scripts that the service has sent. Later runs refer to them only by digest. */
@@ -37,14 +38,15 @@ export class Deployment {
   readonly subscriptions = new Subscriptions();
   /** How long instance A took to start, in milliseconds. */
   startupTime = 0;
+  /** The `performance.now()` of the latest write. */
+  wroteAt = 0;
+  /** The same for the latest call to a service that was not started here, such as a test double. */
+  calledOutAt = 0;
   readonly #gate = new StartupGate();
   /** Resolves with instance B, or with undefined if it failed to start alongside A. */
   #second: Promise<ServiceProcess | undefined> | undefined;
-  /** The `performance.now()` of the latest write. */
-  #wroteAt = 0;
   readonly #active = new Map<string, ServiceProcess>();
   readonly #services: NamedServices;
-  readonly #data: DataReset;
   readonly #all = new Set<ServiceProcess>();
   readonly #starts = new Set<Promise<unknown>>();
   /** Each promise resolves with a ready spare, or with undefined if the spare failed to start. */
@@ -60,7 +62,7 @@ export class Deployment {
   constructor(sandbox: AppSandbox) {
     this.sandbox = sandbox;
     this.config = sandbox.app.config;
-    this.#data = new DataReset(sandbox);
+    this.data = new DataReset(sandbox);
     this.#services = new NamedServices(sandbox, async (name, previous) => {
       if (previous) await this.#stop(previous);
       return this.#launch(name, undefined, previous ? undefined : this.#waiting(name));
@@ -114,7 +116,7 @@ export class Deployment {
     if (!this.#second && this.startupTime < slowStart) return this.join();
     follow();
     // A service can go on seeding after it has opened its port.
-    const isSeeding = (): boolean => this.named('A').gateway.isBusy || performance.now() - this.#wroteAt < seedingGap;
+    const isSeeding = (): boolean => this.named('A').gateway.isBusy || performance.now() - this.wroteAt < seedingGap;
     await until(() => !isSeeding() || sandbox.signal.aborted, { pause: 20, limit: this.startupTime });
   }
 
@@ -157,7 +159,7 @@ export class Deployment {
    */
   async save(polls: ReadonlySet<string>): Promise<void> {
     await this.untilIdle();
-    await this.#data.save();
+    await this.data.save();
     this.subscriptions.learn(this.processes);
     this.#polls = polls;
     this.#isSaved = true;
@@ -215,7 +217,7 @@ export class Deployment {
     // A starting spare may still need the named services.
     await this.#untilSparesHaveWritten();
     await Promise.all(this.#services.processes.map((one) => this.#stop(one)));
-    await this.#data.restore();
+    await this.data.restore();
     await this.#services.startAll();
     // As spares, both instances start at once.
     if (this.config.spare && !this.#startupWrites && !this.#run && !this.isAlone)
@@ -265,11 +267,11 @@ export class Deployment {
     try {
       // Leftover messages must not reach the restored data, but a service's reset may need that data.
       await this.#services.reset('helpers');
-      await this.#data.restore().catch(async (error: unknown) => {
+      await this.data.restore().catch(async (error: unknown) => {
         this.sandbox.log(`Restarting the service. ${errorMessage(error)}`);
         await this.discardSpares();
         await this.restartAll();
-        await this.#data.restore();
+        await this.data.restore();
       });
       await this.#services.reset('services');
       const result = await run();
@@ -351,9 +353,10 @@ export class Deployment {
     return start;
   }
 
-  #note({ statement, operation, args }: AppCommand): void {
-    this.#data.hasStructuralChange ||= statement.isStructural;
-    if (statement.role === 'write' && !statement.blocks) this.#wroteAt = performance.now();
+  #note({ statement, operation, args, call, connection }: AppCommand): void {
+    if (call && !this.config.services[connection.server]?.start) this.calledOutAt = performance.now();
+    this.data.hasStructuralChange ||= statement.isStructural;
+    if (statement.role === 'write' && !statement.blocks) this.wroteAt = performance.now();
     const script = operation === 'redis.eval' ? args[0] : operation === 'redis.script' ? args[1] : undefined;
     if (typeof script === 'string' && this.scripts.size < maxScripts) this.scripts.add(script);
   }

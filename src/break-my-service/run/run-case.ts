@@ -15,7 +15,7 @@ import { injectFaults, measureLeases } from './injectors.ts';
 import { reportOpenTransaction, reportStoppedJob } from './leftovers.ts';
 import { checkInvariants, type Violation, violationEvent } from './record/checker.ts';
 import type { RunResult } from './record/recorded-run.ts';
-import { runSetup } from './setup.ts';
+import { type RunVariables, runSetup } from './setup.ts';
 import { AppStage } from './stage.ts';
 import type { Trace } from './trace.ts';
 import { mayBeUnsettled } from './unsettled.ts';
@@ -36,6 +36,10 @@ export interface RunMode {
   /** Returns how many more milliseconds the invariants must wait. */
   readonly lingers?: (trace: Trace) => number;
   readonly rewrite?: AppStage['rewrite'];
+  /** Asks for a snapshot after the `before` steps. It is called if the snapshot holds their whole result. */
+  readonly onSaved?: (variables: RunVariables) => void;
+  /** The variables of that snapshot. The run then skips the steps. */
+  readonly saved?: RunVariables | undefined;
 }
 
 /** Returns whether every planned fault was injected. */
@@ -50,18 +54,21 @@ export function runCase(
   deployment: Deployment,
   behavior: Behavior,
   planned: AppCase,
-  { purpose, mayUseSpare = false, lingers, rewrite }: RunMode,
+  { purpose, mayUseSpare = false, lingers, rewrite, onSaved, saved }: RunMode,
 ): Promise<CaseRun> {
   const { app, signal } = deployment.sandbox;
   const scenario = deployment.scenario(planned.scenario);
   signal.throwIfAborted();
   const run = deployment.withCleanState(async () => {
     const release = behavior.holdsPolls ? holdPolls(deployment, behavior) : undefined;
-    const variables = planned.order.length > 0 ? await runSetup(deployment, planned.scenario) : { A: {}, B: {} };
-    if (scenario.before.length > 0 && deployment.sandbox.broker) await delay(10).then(() => deployment.untilDrained());
+    const steps = saved || planned.order.length === 0 ? [] : scenario.before;
+    const { variables, isRestorable } = await runSetup(deployment, planned.scenario, steps, saved);
+    if (steps.length > 0 && deployment.sandbox.broker) await delay(10).then(() => deployment.untilDrained());
     // A setup request may still release a lock after it has responded.
-    if (scenario.before.length > 0 && (purpose || behavior.reaction > 0 || behavior.lingering.size > 0))
+    if (steps.length > 0 && (purpose || onSaved || behavior.reaction > 0 || behavior.lingering.size > 0))
       await delay(20);
+    if (onSaved && isRestorable && (await deployment.data.saveScenario()))
+      onSaved({ A: { ...variables.A }, B: { ...variables.B } });
     await behavior.beforeRequests?.();
     const resting = planned.oneInstance ? deployment.processes.filter((one) => one.isCopy || one.name === 'B') : [];
     for (const { gateway } of resting) await gateway.subscribe(false);

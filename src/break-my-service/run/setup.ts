@@ -13,9 +13,9 @@ import { matches, withOutcome } from '../deploy/traffic/outcome.ts';
 import { describeResponse, type HttpResponse, select } from '../deploy/traffic/response.ts';
 import { explainRejection } from '../deploy/traffic/server-errors.ts';
 import { AppFileError } from '../setup/service-file/app-file-error.ts';
-import type { HttpRequest, Step } from '../setup/service-file/config.ts';
+import type { HttpRequest, Scenario, Step } from '../setup/service-file/config.ts';
 import { stringifyExact } from '../setup/service-file/exact-json.ts';
-import { expandJson } from '../setup/service-file/variables.ts';
+import { expandJson, variablesUnder } from '../setup/service-file/variables.ts';
 import type { Violation } from './record/checker.ts';
 import type { AppStage } from './stage.ts';
 
@@ -44,16 +44,24 @@ interface StepResult {
 const attemptsAfterFault = 3;
 
 /**
- * Returns the variables for the rest of the run.
+ * Returns the variables for the rest of the run, and whether a snapshot could hold the result of the steps.
+ * @param saved the variables that the steps have saved in an earlier run
  * @throws AppFileError if a step fails.
  */
-export async function runSetup(deployment: Deployment, scenario: string): Promise<RunVariables> {
-  const { app } = deployment.sandbox;
+export async function runSetup(
+  deployment: Deployment,
+  scenario: string,
+  steps: Scenario['before'],
+  saved?: RunVariables,
+): Promise<{ variables: RunVariables; isRestorable: boolean }> {
+  const { app, guard } = deployment.sandbox;
   const run = randomBytes(6).toString('hex');
-  const variables = { A: { run }, B: { run } };
+  const variables = { A: { ...saved?.A, run }, B: { ...saved?.B, run } };
+  const hasOtherState = guard.mayCallOut || Object.values(app.config.services).some(({ reset }) => reset);
+  let isRestorable = steps.length > 0 && !hasOtherState && !variablesUnder(steps).includes('run');
   const errors = deployment.processes.map(({ gateway }) => gateway.errors);
   const began = performance.now();
-  for (const [i, step] of deployment.scenario(scenario).before.entries()) {
+  for (const [i, step] of steps.entries()) {
     const path = ['scenarios', scenario, 'before', i];
     if ('sql' in step) {
       await runSqlFile(deployment.sandbox, step, path);
@@ -61,6 +69,9 @@ export async function runSetup(deployment: Deployment, scenario: string): Promis
     }
     const sentAt = performance.now();
     const failure = await runStep(deployment, step, path, variables, 1);
+    // A step without a visible result must be meant for memory, or for some other state that a reset does not know.
+    isRestorable &&= 'redis' in step || Object.keys(step.save).length > 0 || deployment.wroteAt > sentAt;
+    if ('send' in step && step.service && !app.config.services[step.service]?.start) isRestorable = false;
     if (!failure) continue;
     const [rejection] = 'send' in step ? errors.flatMap((one) => one.since(sentAt) ?? []) : [];
     const next = rejection ? explainRejection(rejection) : failure.next;
@@ -68,8 +79,8 @@ export async function runSetup(deployment: Deployment, scenario: string): Promis
     const why = step.name ? text(`in the step "${step.name}", ${en}`, `在步骤“${step.name}”中，${zh}`) : failure.why;
     throw new SetupError(app, [...path, ...(failure.field ?? [])], why, next);
   }
-  for (const one of errors) one.inSetup = one.since(began);
-  return variables;
+  if (!saved) for (const one of errors) one.inSetup = one.since(began);
+  return { variables, isRestorable: isRestorable && deployment.calledOutAt < began };
 }
 
 /** Runs the `after` steps, and adds the values that they save to `variables`. Returns the first violation. */

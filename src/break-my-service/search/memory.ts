@@ -3,14 +3,14 @@ import type { AppCase } from '../../common/protocol/app/cases.ts';
 import { type Text, text } from '../../common/text/text.ts';
 import type { Deployment } from '../deploy/deployment.ts';
 import type { CaseRun, RunMode } from '../run/run-case.ts';
-import type { SerialRunner } from './baseline.ts';
+import type { Baseline, SerialRunner } from './baseline.ts';
 import type { Effects } from './effects.ts';
 import { differences, wasOvertaken, writers } from './serial-differences.ts';
 
-/** The earlier runs do not count, and must be repeated with restarts. */
-class StateInMemory extends Error {}
+/** The earlier runs do not count, and must be repeated with restarts, or with the `before` steps. */
+export class StaleRuns extends Error {}
 
-type Runner = SerialRunner & { readonly deployment: Deployment; readonly effects: Effects };
+export type Runner = SerialRunner & Readonly<{ deployment: Deployment; effects: Effects; baseline: Baseline }>;
 type Execute = (planned: AppCase, mode: RunMode) => Promise<CaseRun>;
 
 export class Memory {
@@ -48,9 +48,11 @@ export class Memory {
     return this.restarts ? [note] : [];
   }
 
-  /** Calls `work` a second time if a comparison during the first call shows that every run needs a restart. */
-  async retry<T>(work: (isRepeated: boolean) => Promise<T>): Promise<T> {
-    return work(false).catch((error: unknown) => (error instanceof StateInMemory ? work(true) : Promise.reject(error)));
+  /** Calls `work` again if a comparison shows that its runs do not count. Each of the two causes occurs once at most. */
+  async retry<T>(work: (isRepeated: boolean) => Promise<T>, isRepeated = false): Promise<T> {
+    return work(isRepeated).catch((error) =>
+      error instanceof StaleRuns ? this.retry(work, true) : Promise.reject(error),
+    );
   }
 
   differ(expected: CaseRun, run: CaseRun): boolean {
@@ -77,7 +79,7 @@ export class Memory {
     // New processes can also differ because an earlier scenario affected the baseline.
     const isStale = this.#isInherited && !tableChanges;
     this.#evidence = repeated.find(([key]) => isStale || !third.has(key))?.[1];
-    if (this.restarts) throw new StateInMemory();
+    if (this.restarts) throw new StaleRuns();
     for (const [key] of repeated) this.#lasting.add(key);
     if (recurs || !tableChanges || wasOvertaken(expected)) return false;
     this.gap = text(
@@ -109,8 +111,8 @@ export class Memory {
    * Repeats the serial runs if a crash has left an instance A that has had no request. If such an instance behaves as
    * the old ones did, once in the place of each, then {@link requireLikeFresh} need not start any for an earlier scenario.
    */
-  async compareReplacement({ stage, planned }: CaseRun, runs: readonly CaseRun[]): Promise<void> {
-    const { deployment } = stage;
+  async compareReplacement({ stage, planned }: CaseRun): Promise<void> {
+    const { deployment, baseline } = this.#runner;
     const { after, commands } = deployment.scenario(planned.scenario);
     const isUsed = stage.trace.attempts.some(({ gateway }) => gateway === deployment.named('A').gateway);
     if (isUsed || after.length + Object.keys(commands).length > 0 || deployment.processes.length > 2) return;
@@ -119,7 +121,7 @@ export class Memory {
     let isAlike = true;
     if (asB) deployment.swapInstances();
     try {
-      for (const run of runs) isAlike &&= !this.differ(run, await this.#execute(run.planned, {}));
+      for (const run of baseline.runs) isAlike &&= !this.differ(run, await this.#execute(run.planned, {}));
     } finally {
       if (asB) deployment.swapInstances();
     }

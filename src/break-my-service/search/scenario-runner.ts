@@ -7,7 +7,7 @@ import type { Deployment } from '../deploy/deployment.ts';
 import { requireTraffic } from '../deploy/processes/connection-check.ts';
 import type { Behavior } from '../run/behavior.ts';
 import { isFinal } from '../run/record/checker.ts';
-import { type CaseRun, isReached, type RunMode, runCase } from '../run/run-case.ts';
+import { type CaseRun, isReached, type RunMode } from '../run/run-case.ts';
 import { SetupError } from '../run/setup.ts';
 import { warningKey } from '../run/warnings.ts';
 import { AppFileError } from '../setup/service-file/app-file-error.ts';
@@ -19,6 +19,7 @@ import { mayFailForGood, withDrainedPool, withLastingFailure } from './lasting-f
 import { LateWork } from './late-work.ts';
 import { Memory } from './memory.ts';
 import { isPassive, needsRealStartup } from './real-startup.ts';
+import { SavedSetup } from './saved-setup.ts';
 import { writers } from './serial-differences.ts';
 import { responsesIn } from './serial-responses.ts';
 
@@ -50,6 +51,7 @@ export class ScenarioRunner implements SerialRunner {
   readonly #condition: Condition;
   readonly #warnings = new Map<string, AppWarning>();
   readonly #memory: Memory;
+  readonly #setup: SavedSetup;
   #late: LateWork;
   /** The number of cases that have run since a serial run last matched the baseline. */
   #unchecked = 0;
@@ -72,6 +74,7 @@ export class ScenarioRunner implements SerialRunner {
     this.#condition = condition;
     this.#late = new LateWork(this);
     this.#memory = new Memory(this, condition.hasRun, (planned, mode) => this.#execute(planned, mode));
+    this.#setup = new SavedSetup(this, this.#memory);
   }
 
   /** The distinct warnings of all runs so far, except those that the file allows. */
@@ -187,12 +190,16 @@ export class ScenarioRunner implements SerialRunner {
     if (mayUseSpare) this.#stockSpares();
     if (mayUseSpare && kinds.includes('crash') && !crashesCallee) await deployment.untilSpareIsReady();
     const run = await this.#execute(planned, { mayUseSpare });
+    if (this.#setup.doubts(run)) {
+      await this.#setup.check();
+      this.#setup.drop(true);
+      return this.run(planned);
+    }
     if (!isReached(run) && planned.faults[0]?.request && run.stage.injected.length === 0) condition.health = 'suspect';
     if (isReached(run)) this.#unchecked++;
     if (kinds.length === 0 && !run.violation && this.behavior.reaction > verySlow) this.#passed.set(key, run);
     if (run.violation && !isFinal(run.violation)) await this.requireSettled(planned);
-    if (kinds.includes('crash') && !run.violation && !this.#needsStartup)
-      await this.#memory.compareReplacement(run, this.baseline.runs);
+    if (kinds.includes('crash') && !run.violation && !this.#needsStartup) await this.#memory.compareReplacement(run);
     // The run itself can show that startup matters. A failure is always confirmed with a real restart.
     if (!run.stage.usedSpare || !(run.violation || this.#needsStartup)) return this.#afterward(this.#withWarnings(run));
     await deployment.discardSpares();
@@ -241,6 +248,7 @@ export class ScenarioRunner implements SerialRunner {
    * @param isDue whether to repeat all serial runs, even if no run has done any visible damage
    */
   async recover(isDue = false): Promise<void> {
+    if (isDue) await this.#setup.check();
     const isDamaged = this.#condition.health !== 'good';
     if (this.#memory.restarts || !(isDamaged || (isDue && this.#unchecked > 0))) return;
     const dropped = this.#dropped;
@@ -259,6 +267,7 @@ export class ScenarioRunner implements SerialRunner {
 
   /** Leaves working processes for the next scenario. */
   async handOver(): Promise<void> {
+    this.#setup.drop();
     if (this.crashesLeft > 0) this.#condition.waiting = new Set(this.#condition.waiting).add(this);
     this.#unchecked = 0;
     await (this.#memory.restarts ? this.deployment.restartAll() : this.recover());
@@ -270,12 +279,12 @@ export class ScenarioRunner implements SerialRunner {
   }
 
   async #runOnce(planned: AppCase, mode: RunMode): Promise<CaseRun> {
-    const { deployment, behavior } = this;
+    const { deployment } = this;
     if (this.#memory.restarts) await deployment.restartAll();
-    return runCase(deployment, behavior, planned, mode).catch(async (error: unknown) => {
+    return this.#setup.run(planned, mode).catch(async (error: unknown) => {
       if (!(error instanceof SetupError) || !this.#condition.hasRun) throw error;
       await deployment.restartAll();
-      return runCase(deployment, behavior, planned, mode);
+      return this.#setup.run(planned, mode);
     });
   }
 

@@ -98,6 +98,7 @@ export class ScenarioRunner implements SerialRunner {
 
   async prepare(): Promise<void> {
     const { sandbox } = this.deployment;
+    this.#setup.drop();
     // A spare's background work would add a third instance to the serial runs.
     if (!isPassive(this.deployment)) await this.deployment.discardSpares();
     this.baseline = await this.#memory.retry(() => runBaseline(sandbox.app, this.scenario, this, this.#rehearsal));

@@ -61,7 +61,7 @@ describe('practice on unseen code in VS Code', function () {
     await skipTo(file);
   }
 
-  it('settles a code review with a search', async () => {
+  it('settles a code review with its known failure', async () => {
     await reviewRedisLock('review-nlyl.ts');
     await window.lab.filter({ hasText: 'Code review · ' }).waitFor();
     await window.page.locator('.editor-instance .line-numbers', { hasText: /^1$/ }).waitFor();
@@ -192,6 +192,15 @@ describe('practice on unseen code in VS Code', function () {
     await click('Back to the review');
     await click('Reject: mark the faulty line…');
     await mark('setnx');
+    await shows('but the code passed its scene.');
+    await (await window.panel()).locator('.verdict.holds').waitFor();
+    await shows(/No failure after \d+ run/);
+    await window.screenshot('review-searching');
+    await click('Stop the search');
+    await (await window.panel()).getByText('Search again').waitFor();
+    await shows('The fault search has not finished.');
+    await (await window.panel()).getByText('Search again').click();
+    await (await panel.button('Stop the search')).waitFor();
     await shows('but the search found no failure.');
     await (await window.panel()).locator('.verdict.holds').waitFor();
     await window.screenshot('review-safe');

@@ -12,6 +12,7 @@ import { incidentsFolder } from '../../src/common/platform/package-paths.ts';
 import { parseSettings } from '../../src/common/protocol/settings.ts';
 import { checkRule } from '../../src/course/incidents/checks.ts';
 import { incidentLanguages, modelRule, readIncidents } from '../../src/course/incidents/incident.ts';
+import { asSearch } from '../../src/course/incidents/known-failure.ts';
 import { faultyLines, givenFiles, projectIn } from '../../src/course/incidents/project.ts';
 import { isFix, variantsOf, writeVariant } from '../support/app/incident-variants.ts';
 import { itInFullSuite } from '../support/full-suite.ts';
@@ -21,15 +22,20 @@ import { scratchFolder } from '../support/scratch-folder.ts';
 const incidents = readIncidents(incidentsFolder);
 const settings = parseSettings({ runtime: 'processes', historyFolder });
 
-async function search(file, scenarios) {
+async function search(file, scenarios, known) {
   const [app, { signal }] = [await readApp('', file), new AbortController()];
   const options = { app, settings, signal, owner: { window: `test-${process.pid}` }, progress() {}, log() {} };
   return withAppSession(options, async (session) => {
+    const replay = known && (await session.replayCase(known));
+    if (replay?.verdict.outcome === 'violated') return [await asSearch(known, replay)];
     const results = [];
     for (const name of scenarios) results.push(await session.search(name, { seed: 1, seconds: 60, extent: 'whole' }));
     return results;
   });
 }
+
+const stale = ({ id }, language) =>
+  `The known failure is stale. Run: node scripts/known-failures.ts '^${id} in ${language}$'`;
 
 describe('the incident', function () {
   this.timeout(1_800_000);
@@ -58,6 +64,7 @@ describe('the incident', function () {
           const { solved, scenarios, problem = '' } = JSON.parse(stdout);
           const isRejected = scenarios.some(({ found }) => found) || /refused every request|in the step/.test(problem);
           assert.deepEqual([solved, isRejected], [passes, !passes], stdout);
+          if (variant === 'given') assert.equal(scenarios[0].tries, 1, stale(incident, language));
         });
       }
 
@@ -66,6 +73,7 @@ describe('the incident', function () {
         async () => {
           const { outcome, result } = await check(incident, language, modelRule(incident));
           assert.equal(outcome, 'accepted');
+          assert.equal(result.search.tries, 1, stale(incident, language));
           const { file, line } = result.search.verdict.line;
           const [path, source] = [...givenFiles({ incident, language })].find(([one]) =>
             file.replaceAll('\\', '/').endsWith(one),

@@ -1,5 +1,5 @@
 /**
- * Runs the search that settles each code review. test/e2e/unseen-code.test.ts covers one review in `npm test`. To run a
+ * Runs what settles each code review. test/e2e/unseen-code.test.ts covers one review in `npm test`. To run a
  * part: `DISTRIBUTED_LAB_PROVE=1 npx mocha test/search/reviews.test.ts --fgrep 'redis-lock/'`
  */
 import assert from 'node:assert/strict';
@@ -22,22 +22,35 @@ describe('the code review', function () {
   for (const [i, lab] of labs.entries()) {
     for (const { id: client, safe, scene, marks } of reviews[i] ?? []) {
       for (const { language, file } of marks) {
-        itInFullSuite(`${file} ${safe ? 'passes the complete search and its scene' : 'fails'}`, async () => {
-          cleanUpWhenKilled();
-          await using cleanup = new AsyncDisposableStack();
-          const program = language === 'java' ? await buildPort(lab, client, language, () => {}, signal) : undefined;
-          const session = await testLabSession([lab], { runtime: 'processes', historyFolder });
-          cleanup.defer(() => session.close());
-          await session.open(lab.id, signal, () => {});
+        itInFullSuite(
+          `${file} ${safe ? 'passes the complete search and its scene' : 'fails its known schedule and the search'}`,
+          async () => {
+            cleanUpWhenKilled();
+            await using cleanup = new AsyncDisposableStack();
+            const program = language === 'java' ? await buildPort(lab, client, language, () => {}, signal) : undefined;
+            const session = await testLabSession([lab], { runtime: 'processes', historyFolder });
+            cleanup.defer(() => session.close());
+            await session.open(lab.id, signal, () => {});
 
-          const result = await session.search({ client, program }, reviewSearch, signal, () => {});
-          assert.deepEqual([result.found, solvesExercise(result)], [!safe, safe], searchSummary(result).en);
-          // The first run has no faults, so a failure there means that the code does not work at all.
-          assert.ok(result.tries > 1, searchSummary(result).en);
-          if (!safe) return;
-          const { verdict } = await session.run({ scene, client, program }, signal);
-          assert.deepEqual([verdict.outcome, verdict.incomplete], ['holds', undefined], verdict.sentence.en);
-        });
+            if (!safe) {
+              const known = await session.search(
+                { client, program },
+                { ...reviewSearch, extent: 'replay' },
+                signal,
+                () => {},
+              );
+              const advice = `Run: node scripts/known-failures.ts '${lab.id}/${client} in ${language}$'`;
+              assert.deepEqual([known.found, known.tries], [true, 2], `The known failure is stale. ${advice}`);
+            }
+            const result = await session.search({ client, program }, reviewSearch, signal, () => {});
+            assert.deepEqual([result.found, solvesExercise(result)], [!safe, safe], searchSummary(result).en);
+            // The first run has no faults, so a failure there means that the code does not work at all.
+            assert.ok(result.tries > 1, searchSummary(result).en);
+            if (!safe) return;
+            const { verdict } = await session.run({ scene, client, program }, signal);
+            assert.deepEqual([verdict.outcome, verdict.incomplete], ['holds', undefined], verdict.sentence.en);
+          },
+        );
       }
     }
   }

@@ -8,6 +8,7 @@ import type { AppSearchResult } from '../../common/protocol/app/results.ts';
 import { type Text, text } from '../../common/text/text.ts';
 import { checkFix, fixOutcomes, type Search, serviceFileOf } from '../../course/incidents/checks.ts';
 import { type Incident, incidentLanguages, readIncidents } from '../../course/incidents/incident.ts';
+import { asSearch } from '../../course/incidents/known-failure.ts';
 import { createProject, existingProjects, type Project, projectIn } from '../../course/incidents/project.ts';
 import { idOf } from '../../course/lookup.ts';
 import { cleanUpWhenKilled, releaseAll } from '../../servers/runtimes/cleanup/sweep.ts';
@@ -81,7 +82,7 @@ function describe(project: Project, created: boolean): number {
 
 async function check(project: Project, created: boolean, values: Values): Promise<number> {
   const settings = prepareToStartServers(await readSettings(values.settings, values.runtime));
-  const search: Search = async (file, scenarios) => {
+  const search: Search = async (file, scenarios, known) => {
     const results: AppSearchResult[] = [];
     const owner = { window: `cli-${process.pid}` };
     const options = { app: await readApp('', file), settings, owner, progress: progress.update, log: () => {} };
@@ -89,6 +90,8 @@ async function check(project: Project, created: boolean, values: Values): Promis
     await interruptible((signal) =>
       runJobs({ ...options, signal }, scenarios, {
         async run(session, name) {
+          const replay = known && name === known.scenario && (await session.replayCase(known));
+          if (replay && replay.verdict.outcome === 'violated') results.push(await asSearch(known, replay));
           if (!results.some(({ search }) => search.found)) results.push(await session.search(name, limits));
         },
         failed(_, error) {

@@ -7,15 +7,20 @@ import { symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Files } from '../../common/platform/files/patch-files.ts';
 import { removeFolder, temporaryFolder } from '../../common/platform/processes/owned-resources.ts';
+import type { AppCase } from '../../common/protocol/app/cases.ts';
 import { type AppSearchResult, observedFailures } from '../../common/protocol/app/results.ts';
 import { reportOf } from '../../common/text/errors.ts';
 import { type Text, text } from '../../common/text/text.ts';
 import { outcomeOf } from '../../common/verdicts/service-searches.ts';
 import { type Incident, type Rule, readJson, type Scenario } from './incident.ts';
+import { knownCase } from './known-failure.ts';
 import { correctFiles, givenFiles, type Project, writeFiles } from './project.ts';
 
-/** Searches the named scenarios of a service file until one fails, and returns the results in that order. */
-export type Search = (file: string, scenarios: string[]) => Promise<AppSearchResult[]>;
+/**
+ * Searches the named scenarios of a service file until one fails, and returns the results in that order.
+ * @param known is replayed first. If it fails, that is the only result.
+ */
+export type Search = (file: string, scenarios: string[], known?: AppCase) => Promise<AppSearchResult[]>;
 
 /** The scenario that sends the ordinary requests, and then the first scenario's, without faults. No learner sees it pass. */
 const ordinary = 'ordinary requests';
@@ -37,6 +42,10 @@ export function serviceFileOf({ incident, language, folder }: Project): Incident
 function hasPassed(result: AppSearchResult): boolean {
   const { scenario, search, interrupted } = result;
   return scenario === ordinary ? !search.found && !search.unconfirmed && !interrupted : outcomeOf(result) === 'holds';
+}
+
+function replayingFirst(project: Project, search: Search): Search {
+  return (file, scenarios) => search(file, scenarios, knownCase(project));
 }
 
 async function inTemporaryFolder<T>(work: (folder: string) => Promise<T>): Promise<T> {
@@ -88,7 +97,7 @@ export function problemOf(error: unknown): Text {
 
 export async function checkFix(project: Project, search: Search): Promise<FixResult> {
   const service = serviceFileOf(project);
-  const all = await searchFile(service, search).catch(problemOf);
+  const all = await searchFile(service, replayingFirst(project, search)).catch(problemOf);
   if (!Array.isArray(all)) return { outcome: 'unusable', searches: [], problem: all };
   const searches = all.filter((one) => one.scenario !== ordinary || !hasPassed(one));
   if (all.filter(hasPassed).length === Object.keys(service.scenarios).length) return { outcome: 'solved', searches };
@@ -139,7 +148,7 @@ export async function searchOriginal(
   search: Search,
   rule: NamedRule,
 ): Promise<AppSearchResult | undefined> {
-  return (await searchCopy(project, givenFiles(project), search, rule))[0];
+  return (await searchCopy(project, givenFiles(project), replayingFirst(project, search), rule))[0];
 }
 
 export interface RuleResult {

@@ -30,7 +30,7 @@ export interface SearchLimits extends Pick<RunSearchOptions, 'seconds' | 'seed' 
   onAborted?(partial: SearchResult): void;
 }
 
-interface Options extends SearchLimits, Pick<RunSearchOptions, 'signal' | 'progress' | 'lastFailure'> {
+interface Options extends SearchLimits, Pick<RunSearchOptions, 'signal' | 'progress' | 'lastFailure' | 'knownFailure'> {
   readonly lab: Lab;
   readonly search: LabSearch;
   readonly code: Code;
@@ -60,7 +60,7 @@ export async function breakMyCode(
     options.onAborted?.(await replay(presenter, options, partial, 0));
   const report = await runSearch(runner, { ...options, plan, label, map, onAborted });
   try {
-    return await replay(presenter, options, report, extent === 'brief' ? 0 : maxReplays);
+    return await replay(presenter, options, report, extent === 'brief' || options.knownFailure ? 0 : maxReplays);
   } catch (error) {
     if (signal.aborted) await onAborted(report);
     throw error;

@@ -24,6 +24,7 @@ import type { Challenge } from '../challenge.ts';
 import { foundChallenge } from '../found/found-challenge.ts';
 import type { Lab, Scene } from '../lab.ts';
 import { runRequestOf, scheduledScene } from '../lab-plan.ts';
+import { knownFailureOf } from '../lessons/known-failures.ts';
 import { type Code, codeOf, findById, findScene, noLab, noSearch, unknownId } from '../lookup.ts';
 import { breakMyCode, type SearchLimits } from './break-my-code.ts';
 import type { CodeChoice, RunChoice, StepChoice } from './choices.ts';
@@ -208,7 +209,9 @@ export class LabSession {
     if (!search) throw noSearch(lab.id);
     this.#servers.requireReady(lab);
     const lastFailure = mine ? this.#lastFailures.get(mine) : undefined;
-    if (limits.extent === 'replay' && !lastFailure) return { found: false, seed: limits.seed, tries: 0, ms: 0 };
+    const isReplay = limits.extent === 'replay';
+    const knownFailure = isReplay ? knownFailureOf(lab, client, program ? 'java' : 'typescript') : undefined;
+    if (isReplay && !lastFailure && !knownFailure) return { found: false, seed: limits.seed, tries: 0, ms: 0 };
     // A workspace lab may be reloaded before the search starts. Capture the open lab now, so that the coverage map is
     // not attached to the reloaded definition.
     const open = isSupplement(limits.extent) ? undefined : this.#open;
@@ -220,7 +223,7 @@ export class LabSession {
       if (mine) this.#lastFailures.set(mine, schedule);
       this.#addScene(scene, info);
     };
-    const options = { ...limits, lab, search, revision, progress, lastFailure, onStart, onFound };
+    const options = { ...limits, lab, search, revision, progress, lastFailure, knownFailure, onStart, onFound };
     return this.#startInBackground(codeOf(lab, client, program, mine), signal, (code, runSignal) =>
       breakMyCode(this.#servers.runner, this.#presenter, { ...options, code, signal: runSignal }),
     );

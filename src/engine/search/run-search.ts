@@ -51,6 +51,8 @@ export interface RunSearchOptions extends Pick<RunRequest, 'label' | 'signal'> {
   readonly extent?: SearchExtent | undefined;
   /** The schedule to run if the extent is 'replay'. */
   readonly lastFailure?: Schedule | undefined;
+  /** Replaces `lastFailure` with a minimal schedule for this very code, which needs neither planning nor shrinking. */
+  readonly knownFailure?: Schedule | undefined;
   /** Collects the fault cases that ran at each injection point. */
   readonly map?: InjectionCoverage;
   /**
@@ -108,7 +110,7 @@ export async function runSearch(runner: Runner, options: RunSearchOptions): Prom
 
 async function explore(runner: Runner, options: RunSearchOptions, pool?: ProcessPool): Promise<SearchReport> {
   const { plan, label, seed, seconds, maxRuns, extent, signal, progress = () => {}, map = coverageFor(plan) } = options;
-  const { space } = plan;
+  const [{ space }, { knownFailure }] = [plan, options];
   /** Maps each failing verdict to the run that produced it. */
   const failedRuns = new Map<Verdict, RunResult>();
   const orders = space.race && !isSupplement(extent) ? new InterleavingCoverage(space.race) : undefined;
@@ -192,6 +194,7 @@ async function explore(runner: Runner, options: RunSearchOptions, pool?: Process
     budget: seconds * 1000,
     maxRuns,
     extent,
+    ...(knownFailure && { rounds: [() => [knownFailure]], extent: 'brief' }),
     signal,
     progress: (message, fraction) => progress(message, fraction, count()),
     room: runner.scheduler,

@@ -1,4 +1,4 @@
-/** A round of code reviews. The learner answers first, and the lab's fault search then settles the question. */
+/** A round of code reviews. The learner answers first, and runs on real servers then settle the question. */
 import * as vscode from 'vscode';
 import {
   isMarked,
@@ -11,7 +11,13 @@ import {
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
 import type { Marks } from '../../common/protocol/lab-lesson.ts';
 import type { PracticePage, ReviewInfo } from '../../common/protocol/practice.ts';
-import { reviewSearch, type SearchResult, solvesExercise } from '../../common/protocol/search-result.ts';
+import {
+  reviewSearch,
+  type SearchExtent,
+  type SearchResult,
+  solvesExercise,
+} from '../../common/protocol/search-result.ts';
+import { cancelledError } from '../../common/text/errors.ts';
 import { joinSentences, type Text, text } from '../../common/text/text.ts';
 import { exerciseSearchSummary, untestedSituations } from '../../common/verdicts/search-summary.ts';
 import type { Host, Target } from '../actions/host.ts';
@@ -28,6 +34,9 @@ import { localize } from '../ui/notifications.ts';
 import { pickLine } from './pick-line.ts';
 import { type Action, type Offer, type Part, Practice } from './practice-page.ts';
 
+/** `isPartial` is set while the answer rests on the protecting scene, because no search was complete. */
+type Response = Part & { readonly line?: number | undefined; readonly isPartial?: true };
+
 /** A round's whole state, which is saved for a reload. */
 interface Round {
   /** The IDs of the reviews. */
@@ -35,7 +44,7 @@ interface Round {
   /** After the last review, this is their number. */
   readonly index: number;
   /** The response to each answer, by review ID. */
-  readonly responses: Readonly<Record<string, Part & { readonly line: number | undefined }>>;
+  readonly responses: Readonly<Record<string, Response>>;
 }
 
 /** Starts a round on the studied labs, on one lab, or on one review if the target names its client. */
@@ -63,6 +72,7 @@ class Review extends Practice {
   #round: Round;
   #hasRun = false;
   #listener: vscode.Disposable | undefined;
+  #compiling: AbortController | undefined;
 
   constructor(host: Host, item: ReviewItem, round: Round) {
     super(host);
@@ -73,7 +83,12 @@ class Review extends Practice {
   /** Shows the page without starting servers. */
   show(): void {
     this.take();
-    this.#listener = onCodeLanguageChange(() => this.update());
+    const { session } = this.host;
+    const dispose = session.onChange(() => {
+      if (session.state.client !== this.#item.review.id) void this.stop();
+    });
+    const language = onCodeLanguageChange(() => this.update());
+    this.#listener = vscode.Disposable.from(language, { dispose });
   }
 
   async open(): Promise<void> {
@@ -83,7 +98,11 @@ class Review extends Practice {
     if (session.live) await process.request({ method: 'abort' });
     this.show();
     await startLab(this.host, lab.id, { client: review.id });
-    if (this.isShown) panel.page.focus();
+    if (!this.isShown) return;
+    panel.page.focus();
+    // The code compiles while the learner reads it. The check reports any error.
+    this.#compiling = new AbortController();
+    this.#prepare({ signal: this.#compiling.signal, progress() {} }).catch(() => {});
   }
 
   override close(): Promise<void> {
@@ -91,12 +110,17 @@ class Review extends Practice {
     return super.close();
   }
 
+  protected override stop(): Promise<void> {
+    this.#compiling?.abort(cancelledError());
+    return super.stop();
+  }
+
   get #marks(): Marks {
     const { marks } = this.#item.review;
     return (marks.find(({ language }) => language === codeLanguage()) ?? marks[0]) as Marks;
   }
 
-  protected describe(offer: Offer): PracticePage {
+  protected describe(offer: Offer, isChecking: boolean): PracticePage {
     const { review } = this.#item;
     const { reviews, index, responses } = this.#round;
     const [number, total] = [Math.min(index + 1, reviews.length), reviews.length];
@@ -116,9 +140,9 @@ class Review extends Practice {
     }
     const response = responses[review.id];
     if (response) {
-      const { line, ...part } = response;
-      const again =
-        part.tone === 'note' ? [offer('again', text('Search again', '重新搜索'), () => this.#settle(line))] : [];
+      const { line, isPartial, ...part } = response;
+      const isOpen = !isChecking && (isPartial || part.tone === 'note');
+      const again = isOpen ? [offer('again', text('Search again', '重新搜索'), () => this.#settle(line))] : [];
       const next = proceed(number < total ? text('Next review', '下一题') : text('Show the score', '查看成绩'));
       return { ...page, next, parts: [{ ...part, links: [...again, ...this.#links(offer)] }], marks: this.#marks };
     }
@@ -127,8 +151,8 @@ class Review extends Practice {
       offer('mark', text('Reject: mark the faulty line…', '不通过：标出有问题的代码行…'), () => this.#mark()),
     ];
     const instruction = text(
-      'Read the code in the editor, and then decide. A fault search on real servers checks your answer.',
-      '请先阅读编辑器中的代码，再做决定。随后会在真实服务器上运行故障搜索，检验你的答案。',
+      'Read the code in the editor, and then decide. Runs on real servers check your answer.',
+      '请先阅读编辑器中的代码，再做决定。随后会在真实服务器上运行这份代码，检验你的答案。',
     );
     return {
       ...page,
@@ -142,6 +166,7 @@ class Review extends Practice {
   }
 
   async #proceed(): Promise<void> {
+    await this.stop();
     const round = { ...this.#round, index: this.#round.index + 1 };
     const next = reviewAt(this.host, await this.host.catalogue(), round);
     return round.index < round.reviews.length ? next?.open() : next?.show();
@@ -163,48 +188,85 @@ class Review extends Practice {
     if (line && this.isShown) await this.#settle(line);
   }
 
+  #prepare(options: LabRequestOptions): Promise<{ program?: string }> {
+    return prepareClient(this.host, this.#item.lab, { scene: '', client: this.#item.review.id }, options);
+  }
+
+  /** Safe code is answered after its scene, while the search continues. Other code is answered by its known failure. */
   #settle(line: number | undefined): Promise<void> {
     const { host } = this;
     const { lab, review } = this.#item;
     const marks = this.#marks;
-    return this.check(text('Searching for a failure', '正在搜索错误'), async (options) => {
-      const result = await this.#search(options);
-      const response = { ...responseTo(review, marks, line, result), line };
-      this.#round = { ...this.#round, responses: { ...this.#round.responses, [review.id]: response } };
-      this.#hasRun = result.found;
-      if (result.found) await setLatestHistory(host, result.file);
-      if (response.tone === 'note') return;
-      const mark = response.tone === 'right' ? 'right' : 'missed';
-      await host.learning.changeLab(lab.id, ({ reviews }) => ({ reviews: { ...reviews, [review.id]: mark } }));
-      // The learner may have gone on to something else during the search.
-      if (!review.scene || host.session.state.client !== review.id || host.panel.replayed) return;
-      options.progress?.(text('Running a scene that tests the protection', '正在运行检验这一保护的场景'), undefined);
-      await runScene(host, { lab: lab.id, scene: review.scene, client: review.id }, options);
-      this.#hasRun = true;
+    return this.check(text('Running the code', '正在运行代码'), async (options) => {
+      const code = await this.#prepare(options);
+      await startServers(host, lab);
+      if (this.#round.responses[review.id]) this.showAnswer();
+      else if (review.scene) {
+        options.signal?.throwIfAborted();
+        this.#hasRun = true;
+        const run = await runScene(host, { lab: lab.id, scene: review.scene, client: review.id }, options);
+        if (run?.verdict.reason === 'cancelled') return;
+        if (run?.verdict.outcome === 'holds' && !run.verdict.incomplete) await this.#respond(marks, line);
+      }
+      const request = { method: 'search', client: review.id, ...code, ...reviewSearch } as const;
+      // A search that is stopped may have seen a failure.
+      const partial = (soFar: unknown): void => {
+        const result = readSearchResult(soFar);
+        if (result.found) void this.#respond(marks, line, result);
+      };
+      const search = (extent: SearchExtent): Promise<SearchResult> =>
+        host.process.request({ ...request, extent }, { ...options, partial }).then(readSearchResult);
+      const known = await search('replay');
+      await this.#respond(marks, line, known.found ? known : await search(request.extent));
     });
   }
 
-  async #search(options: LabRequestOptions): Promise<SearchResult> {
+  /** @param result is omitted after the protecting scene has passed */
+  async #respond(marks: Marks, line: number | undefined, result?: SearchResult): Promise<void> {
     const { lab, review } = this.#item;
-    const code = await prepareClient(this.host, lab, { scene: '', client: review.id }, options);
-    await startServers(this.host, lab);
-    const request = { method: 'search', client: review.id, ...code, ...reviewSearch } as const;
-    return readSearchResult(await this.host.process.request(request, options));
+    const { responses } = this.#round;
+    const wasPartial = responses[review.id]?.isPartial;
+    const response = responseTo(review, marks, line, result, wasPartial);
+    this.#round = { ...this.#round, responses: { ...responses, [review.id]: { ...response, line } } };
+    this.#hasRun ||= result?.found === true;
+    this.showAnswer();
+    if (result?.found) await setLatestHistory(this.host, result.file);
+    if (response.tone === 'note' && !wasPartial) return;
+    await this.host.learning.changeLab(lab.id, ({ reviews: { [review.id]: _withdrawn, ...others } = {} }) => ({
+      reviews:
+        response.tone === 'note' ? others : { ...others, [review.id]: response.tone === 'right' ? 'right' : 'missed' },
+    }));
   }
 
   #links(offer: Offer): Action[] {
     const { lab, review } = this.#item;
     const { source } = review;
+    const openLab = (): Promise<void> => this.stop().then(() => startLab(this.host, lab.id));
     return [
-      offer('lab', text(`Lab: ${lab.title.en}`, `实验：${lab.title['zh-cn']}`), () => startLab(this.host, lab.id)),
+      offer('lab', text(`Lab: ${lab.title.en}`, `实验：${lab.title['zh-cn']}`), openLab),
       ...(source ? [offer('source', reported, () => vscode.env.openExternal(vscode.Uri.parse(source)))] : []),
     ];
   }
 }
 
-/** An answer counts only if the search confirmed the review's verdict. */
-function responseTo(review: ReviewInfo, marks: Marks, line: number | undefined, result: SearchResult): Part {
+/** An answer counts if the search confirmed the review's verdict, or if the scene did and the search saw no failure. */
+function responseTo(
+  review: ReviewInfo,
+  marks: Marks,
+  line?: number,
+  result?: SearchResult,
+  wasPartial = false,
+): Response {
   const { safe, explanation } = review;
+  if (!result || (wasPartial && !result.found && !result.unconfirmed && !solvesExercise(result))) {
+    const details = [explanation, result ? exerciseSearchSummary(result) : onlyScene, line !== undefined && comesBack];
+    return {
+      tone: line ? 'wrong' : 'right',
+      heading: passedScene(line),
+      text: joinSentences(details),
+      isPartial: true,
+    };
+  }
   if (!(safe ? solvesExercise(result) : result.found)) {
     const details = [
       !result.found && exerciseSearchSummary(result),
@@ -237,6 +299,14 @@ const showsAt = (line: number): Text =>
     `Right. The failure shows at line ${line}, and its cause is in the highlighted lines.`,
     `答对了。错误表现在第 ${line} 行，原因在高亮的代码行。`,
   );
+const passedScene = (line: number | undefined): Text =>
+  line
+    ? text(`You marked line ${line}, but the code passed its scene.`, `你标出了第 ${line} 行，但代码通过了场景的检验。`)
+    : text('Right. The code passed its scene.', '答对了。代码通过了场景的检验。');
+const onlyScene = text(
+  'One scene has tested the highlighted lines. The fault search has not finished.',
+  '目前有一个场景检验了高亮的代码行，故障搜索尚未完成。',
+);
 const reported = text('A public report of this mistake', '这一错误的公开报告');
 const notCounted = text(
   'The search did not confirm this review, so your answer is not counted.',

@@ -11,6 +11,7 @@ import { joinSentences, type Text, text } from '../../common/text/text.ts';
 import { searchesOf } from '../../common/verdicts/service-searches.ts';
 import { commentsIn } from '../../course/exercises/comment-language.ts';
 import type { Search } from '../../course/incidents/checks.ts';
+import { asSearch } from '../../course/incidents/known-failure.ts';
 import { givenFiles, type Project } from '../../course/incidents/project.ts';
 import type { Host } from '../actions/host.ts';
 import type { AppRunner } from '../app/runner.ts';
@@ -23,12 +24,13 @@ export type ShownRun = Pick<View, 'lab' | 'scene' | 'run'> & { readonly file: st
  * @param phase if given, it replaces the search's progress, whose scenario names and commands would give the cause away
  */
 export function searchWith(runner: AppRunner, { signal, progress }: LabRequestOptions, phase?: Text): Search {
-  return async (file, scenarios) => {
+  return async (file, scenarios, known) => {
     const jobs: JobResult[] = [];
     const failure = new AbortController();
+    const searches = scenarios.map((scenario) => ({ kind: 'search', scenario }) as const);
     const session = runner.run(
       { root: dirname(file), file: basename(file) },
-      scenarios.map((scenario) => ({ kind: 'search', scenario })),
+      known ? [{ kind: 'case', case: known }, ...searches] : searches,
       {
         signal: AbortSignal.any([failure.signal, ...(signal ? [signal] : [])]),
         progress(message, fraction) {
@@ -36,6 +38,7 @@ export function searchWith(runner: AppRunner, { signal, progress }: LabRequestOp
           progress?.(phase ? joinSentences([phase, percent && text(percent, percent)]) : message, fraction);
         },
         finished(job) {
+          if (job.kind === 'replay' && job.result.verdict.outcome !== 'violated') return;
           if (!failure.signal.aborted) jobs.push(job);
           if (job.kind !== 'search' || job.result.search.found) failure.abort(cancelledError());
         },
@@ -43,6 +46,7 @@ export function searchWith(runner: AppRunner, { signal, progress }: LabRequestOp
     );
     await session.catch((error: unknown) => failure.signal.aborted || Promise.reject(error));
     for (const job of jobs) if (job.kind === 'error') throw errorOf(job.error);
+    if (known && jobs[0]?.kind === 'replay') return [await asSearch(known, jobs[0].result)];
     return searchesOf(scenarios, jobs);
   };
 }

@@ -18,16 +18,17 @@ export function runPracticeAction(id: string): unknown {
   return offered.get(id)?.();
 }
 
-/** A review or an incident. It runs one check at a time, during which its page offers only to stop. */
+/** A review or an incident. It runs one check at a time. Until the check has an answer, its page offers only to stop. */
 export abstract class Practice {
   protected readonly host: Host;
-  #check: { readonly abort: AbortController; status: Text } | undefined;
+  #check: { readonly abort: AbortController; status: Text; hasAnswer?: true } | undefined;
+  #ended: Promise<unknown> | undefined;
 
   constructor(host: Host) {
     this.host = host;
   }
 
-  protected abstract describe(offer: Offer): PracticePage;
+  protected abstract describe(offer: Offer, isChecking: boolean): PracticePage;
 
   protected get isShown(): boolean {
     return shown === this;
@@ -41,11 +42,19 @@ export abstract class Practice {
   }
 
   async close(): Promise<void> {
-    this.#stop();
+    void this.stop();
   }
 
-  #stop(): void {
+  /** Cancels the check, and resolves when it has ended. */
+  protected async stop(): Promise<void> {
     this.#check?.abort.abort(cancelledError());
+    await this.#ended?.catch(() => {});
+  }
+
+  /** Gives the page its actions back while the check continues. */
+  protected showAnswer(): void {
+    if (this.#check) this.#check.hasAnswer = true;
+    this.update();
   }
 
   protected update(): void {
@@ -55,10 +64,13 @@ export abstract class Practice {
       actions.set(id, run);
       return { id, label };
     };
-    let page = this.describe(offer);
-    if (this.#check) {
+    let page = this.describe(offer, this.#check !== undefined);
+    if (this.#check?.hasAnswer) {
+      const stop = offer('stop', text('Stop the search', '停止搜索'), () => this.stop());
+      page = { ...page, others: [stop], status: this.#check.status };
+    } else if (this.#check) {
       actions.clear();
-      const next = { ...offer('stop', text('Stop', '停止'), () => this.#stop()), skips: true };
+      const next = { ...offer('stop', text('Stop', '停止'), () => this.stop()), skips: true };
       const parts = page.parts.map(({ options, links, ...part }) => part);
       page = { ...page, next, others: [], parts, status: this.#check.status };
     }
@@ -77,7 +89,8 @@ export abstract class Practice {
     this.#check = check;
     this.update();
     try {
-      await work({ signal: check.abort.signal, progress });
+      this.#ended = work({ signal: check.abort.signal, progress });
+      await this.#ended;
     } finally {
       this.#check = undefined;
       this.update();

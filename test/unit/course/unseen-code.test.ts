@@ -14,10 +14,11 @@ import { until } from '../../../src/common/platform/timeouts.ts';
 import { defaultAppFaults } from '../../../src/common/protocol/app/cases.ts';
 import { catalogueOf } from '../../../src/course/catalogue.ts';
 import { starterProject } from '../../../src/course/exercises/starter-code.ts';
-import { checkFix, serviceFileOf } from '../../../src/course/incidents/checks.ts';
+import { checkFix, checkRule, serviceFileOf } from '../../../src/course/incidents/checks.ts';
 import { incidentLanguages, modelQuery, readIncidents } from '../../../src/course/incidents/incident.ts';
 import { progressIn, withProgress } from '../../../src/course/incidents/progress.ts';
 import { createProject, faultyLines, givenFiles, projectIn, setAside } from '../../../src/course/incidents/project.ts';
+import { knownFailureOf } from '../../../src/course/lessons/known-failures.ts';
 import { implementationLine } from '../../../src/extension/editor/implementation-line.ts';
 import { labs } from '../../../src/labs/index.ts';
 import { filesOf, variantsOf } from '../../support/app/incident-variants.ts';
@@ -107,6 +108,14 @@ describe('code reviews', () => {
     const studied = labsOfRound(({ id }) => id === 'redis-lock' || id === 'saga').map(({ id }) => id);
     assert.deepEqual(studied.slice(0, 2).sort(), ['redis-lock', 'saga']);
     assert.deepEqual([...new Set(studied)].sort(), ['redis-lock', 'saga']);
+  });
+
+  it('has a known failure for unsafe code, in each language', () => {
+    for (const { lab, review } of reviews) {
+      const built = labs.find(({ id }) => id === lab.id);
+      for (const { language, file } of review.marks)
+        assert.equal(knownFailureOf(built, review.id, language) === undefined, review.safe, file);
+    }
   });
 
   it('starts a round and the practice queue with a missed review, and takes a known one last', () => {
@@ -227,6 +236,21 @@ describe('incidents', () => {
     assert.equal(changed.incidents[id].solved, true);
     const solved = withProgress({ labs: {} }, javascript, { step: 'postmortem', solved: true });
     assert.deepEqual([solved.incidents[id].solved, progressIn(solved, java).step], [true, undefined]);
+  });
+
+  it('replays the known failure before it searches a fix or the original code, but not the correct project', async () => {
+    for (const project of readIncidents(incidentsFolder, 'zh-cn').flatMap((incident) =>
+      incidentLanguages.map((one) => projectIn(scratch.path('.'), incident, one)),
+    )) {
+      const replayed = [];
+      const search = async (_file, [first], known) => {
+        replayed.push(known && known.scenario === first && known.faults.length > 0);
+        return [{ search: { found: true, verdict: { finding: { invariant: 'rule' } } } }];
+      };
+      await checkFix(project, search);
+      await checkRule(project, { name: 'rule', noRows: 'SELECT 1' }, { given: search, correct: search });
+      assert.deepEqual(replayed, [true, true, undefined], project.folder);
+    }
   });
 
   it('is not solved while a scenario has no result', async () => {

@@ -3,7 +3,9 @@ import assert from 'node:assert/strict';
 import { withRedis } from '../../src/servers/redis/connection.ts';
 import { releaseAll } from '../../src/servers/runtimes/cleanup/sweep.ts';
 import { ZooKeeperSession } from '../../src/servers/zookeeper/connection.ts';
+import { checkRandomResets, checkUnseenLog } from '../support/app/random-resets.ts';
 import { asService, withOneServer } from '../support/app/sql-sandbox.ts';
+import { itInFullSuite } from '../support/full-suite.ts';
 import { scratchFolder } from '../support/scratch-folder.ts';
 
 const common = `
@@ -73,6 +75,14 @@ describe("an application's data", function () {
         await data.restore(false);
         assert.deepEqual(await content(), saved);
       }));
+  }
+
+  for (const kind of ['postgres', 'mariadb'] as const) {
+    itInFullSuite(`is restored in ${kind} after random changes to large tables`, () =>
+      checkRandomResets(folder.path('.'), kind),
+    );
+    it(`has only its changed rows replaced in ${kind}, unnoticed by the service`, () =>
+      checkUnseenLog(folder.path('.'), kind));
   }
 
   for (const [kind, quotes, setting] of [

@@ -5,7 +5,9 @@ import { isComplete } from '../../src/common/protocol/search-result.ts';
 import { searchSummary } from '../../src/common/verdicts/search-summary.ts';
 import { releaseAll } from '../../src/servers/runtimes/cleanup/sweep.ts';
 import { fixtureOptions, notOverdrawn, variable } from '../support/app/fixture-service.ts';
+import { checkRandomResets, checkUnseenLog } from '../support/app/random-resets.ts';
 import { asService, withOneServer } from '../support/app/sql-sandbox.ts';
+import { itInFullSuite } from '../support/full-suite.ts';
 import { scratchFolder } from '../support/scratch-folder.ts';
 
 describe('Break My Service on MySQL', () => {
@@ -30,6 +32,10 @@ describe('Break My Service on MySQL', () => {
       assert.deepEqual(new Set(tested), new Set(['error-1213 holds', 'error-1205 holds', 'error-1053 holds']));
     });
   });
+
+  itInFullSuite('resets large tables after random changes', () => checkRandomResets(folder.path('.'), 'mysql'));
+
+  itInFullSuite('replaces only the changed rows of large tables', () => checkUnseenLog(folder.path('.'), 'mysql'));
 
   it('resets data, skips time and detects a blocked session', () =>
     withOneServer(folder.path('.'), 'mysql', async (sandbox) => {

@@ -4,6 +4,9 @@ import type { ScriptOptions, ScriptSession } from '../scripts/session.ts';
 /** The time limit for a snapshot, a reset or a user's SQL, in milliseconds. */
 export const dataTimeout = 120_000;
 
+/** A reset refills a changed table of up to this many rows. In a larger one, it replaces only the changed rows. */
+export const maxRefilledRows = 1000;
+
 export interface QueryResult {
   readonly columns: string[];
   readonly rows: (string | null)[][];

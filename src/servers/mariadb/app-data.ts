@@ -1,24 +1,18 @@
-/** Resets an application's MySQL or MariaDB data by deleting and refilling the tables whose checksums changed. */
-import type { Connection, FieldPacket } from 'mysql2/promise';
+/** Queries, resets and ages an application's MySQL or MariaDB data. */
+import type { Connection } from 'mysql2/promise';
 import type { Endpoint } from '../core/admin.ts';
-import {
-  type AppData,
-  type Column,
-  dataTimeout,
-  type QueryResult,
-  type SqlData,
-  type TableStamps,
-} from '../core/app-data.ts';
+import type { AppData, Column, QueryResult, SqlData, TableStamps } from '../core/app-data.ts';
 import type { ScriptOptions, ScriptSession } from '../scripts/session.ts';
 import { systemDatabases } from './admin.ts';
+import { unlogged } from './change-log.ts';
 import { connectMariaDb, disconnect } from './connection.ts';
 import { MariaDbScriptSession } from './script-session.ts';
+import { lenient, ServerSnapshot, tablesOf, withoutTriggers } from './snapshot.ts';
+import { columnsOf, run, type TableName } from './tables.ts';
 import { rollBackPrepared } from './xa-branches.ts';
 
-/** A reset must accept every value that a dump has stored, such as a zero date. */
-const lenient = `sql_mode = 'NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES'`;
 const setup = `SET foreign_key_checks = 0, innodb_lock_wait_timeout = 3, lock_wait_timeout = 3, innodb_strict_mode = OFF,
-  autocommit = 1, ${lenient}`;
+  autocommit = 1, ${unlogged} = 1, ${lenient}`;
 
 /** Each is set only if the server has it. */
 const globalSettings: Readonly<Record<string, number>> = {
@@ -47,110 +41,16 @@ SELECT NULLIF(table_schema, DATABASE()), table_name, column_name,
 FROM information_schema.columns WHERE table_schema NOT IN ${systemDatabases} AND LOWER(table_name) = ?
 ORDER BY 1, 2, ordinal_position`;
 
-interface Table {
-  readonly schema: string;
-  readonly name: string;
-  /** The quoted, qualified name. */
-  readonly id: string;
-  readonly nextId: string | undefined;
-  readonly checksum: string | undefined;
-}
-
-interface SavedTable extends Table {
-  readonly refill: string;
-}
-
-/**
- * Hibernate emulates a sequence with a table, and by default takes 50 IDs at a time. Running instances still use their
- * blocks, so rewinding that table would cause negative and duplicate IDs.
- */
-const rewind = (table: string, copy: string): string =>
-  `UPDATE ${table} t, ${copy} c SET t.next_val = c.next_val WHERE (t.next_val - c.next_val) % 50 <> 0`;
-
-/** Runs a statement and returns its rows, with every value as text. */
-function run(client: Connection, sql: string, values?: string[]): Promise<[string[][], FieldPacket[] | undefined]> {
-  const result = client.query({
-    sql,
-    values,
-    rowsAsArray: true,
-    timeout: dataTimeout,
-    typeCast: (field) => field.string('utf8'),
-  });
-  return result as Promise<[string[][], FieldPacket[]]>;
-}
-
-async function tablesOf(client: Connection): Promise<Table[]> {
-  const [rows] = await run(
-    client,
-    `SELECT table_schema, table_name, auto_increment FROM information_schema.tables
-     WHERE table_schema NOT IN ${systemDatabases} AND table_type IN ('BASE TABLE', 'SYSTEM VERSIONED')`,
-  );
-  if (rows.length === 0) return [];
-  const tables = rows.map(([schema = '', name = '', nextId]) => ({
-    schema,
-    name,
-    nextId,
-    id: client.format('??.??', [schema, name]),
-  }));
-  const [sums] = await run(client, `CHECKSUM TABLE ${tables.map(({ id }) => id).join(', ')}`);
-  return tables.map((table, i) => ({ ...table, checksum: sums[i]?.[1] }));
-}
-
-async function columnsOf(client: Connection, { schema, name }: Table, condition = 'true'): Promise<string[]> {
-  const [rows] = await run(
-    client,
-    `SELECT column_name FROM information_schema.columns
-     WHERE table_schema = ? AND table_name = ? AND COALESCE(generation_expression, '') = '' AND ${condition}`,
-    [schema, name],
-  );
-  return rows.map(([column = '']) => client.escapeId(column));
-}
-
 /** Asks the server, because the reserved words differ between versions. */
 async function quoteIfNeeded(client: Connection, name: string): Promise<string> {
   const isPlain = /^[a-z_]\w*$/i.test(name) && (await run(client, `SELECT 1 AS ${name}`).catch(() => false));
   return isPlain ? name : client.escapeId(name);
 }
 
-/** Runs statements in one transaction. MariaDB cannot disable triggers, so they are dropped and then recreated. */
-async function withoutTriggers(client: Connection, statements: ReadonlyMap<Table, string>): Promise<void> {
-  if (statements.size === 0) return;
-  const definitions: [context: string, sql: string][] = [];
-  try {
-    const [triggers] = await run(
-      client,
-      `SELECT trigger_name, event_object_schema, event_object_table FROM information_schema.triggers
-       WHERE event_object_schema IN (${client.escape([...statements.keys()].map(({ schema }) => schema))}) ORDER BY action_order`,
-    );
-    for (const { schema, name } of statements.keys()) {
-      for (const [trigger = ''] of triggers.filter((row) => row[1] === schema && row[2] === name)) {
-        const [[[, mode, sql = '', , collation] = []]] = await run(client, 'SHOW CREATE TRIGGER ??.??', [
-          schema,
-          trigger,
-        ]);
-        await run(client, 'DROP TRIGGER ??.??', [schema, trigger]);
-        definitions.push([
-          client.format('USE ??; SET sql_mode = ?, collation_connection = ?', [schema, mode, collation]),
-          sql,
-        ]);
-      }
-    }
-    await run(client, ['BEGIN', ...statements.values(), 'COMMIT'].join('; '));
-  } catch (error) {
-    await run(client, 'ROLLBACK');
-    throw error;
-  } finally {
-    // A trigger keeps the settings that it was created with.
-    for (const [context, sql] of definitions)
-      await run(client, `${context}; ${sql}`).finally(() => run(client, `SET NAMES utf8mb4, ${lenient}`));
-  }
-}
-
 export class MariaDbData implements AppData {
   #endpoint: Endpoint;
   readonly #others = new Map<string, MariaDbData>();
-  readonly #saved = new Map<string, SavedTable>();
-  #scenario: Map<string, SavedTable> | undefined;
+  readonly #snapshot = new ServerSnapshot();
   /** Keyed by the statement that configures the connection. */
   readonly #clients = new Map<string, Promise<Connection>>();
 
@@ -165,44 +65,22 @@ export class MariaDbData implements AppData {
       if (name in globalSettings) await run(client, `SET GLOBAL ${name} = ${globalSettings[name]}`);
   }
 
+  async save(): Promise<void> {
+    await this.#snapshot.save(await this.#connect(setup));
+  }
+
   async saveScenario(): Promise<boolean> {
-    this.#scenario = new Map();
-    await this.save(this.#scenario, 'scenario');
-    return true;
+    return this.#snapshot.saveScenario(await this.#connect(setup));
   }
 
   dropScenario(): void {
-    this.#scenario = undefined;
-  }
-
-  async save(saved = this.#saved, name = 'saved'): Promise<void> {
-    saved.clear();
-    const client = await this.#connect(setup);
-    for (const [i, table] of (await tablesOf(client)).entries()) {
-      const columns = (await columnsOf(client, table)).join(', ');
-      const copy = `${client.escapeId(table.schema)}.distributed_lab_${name}_${i}`;
-      await run(client, `DROP TEMPORARY TABLE IF EXISTS ${copy}`);
-      await run(client, `CREATE TEMPORARY TABLE ${copy} AS SELECT ${columns} FROM ${table.id}`);
-      const refill = `DELETE FROM ${table.id}; INSERT INTO ${table.id} (${columns}) SELECT ${columns} FROM ${copy}`;
-      const isSequence = columns === '`next_val`' && (await run(client, `SELECT 1 FROM ${copy}`))[0].length === 1;
-      saved.set(table.id, { ...table, refill: isSequence ? rewind(table.id, copy) : refill });
-    }
+    this.#snapshot.dropScenario();
   }
 
   async restore(thorough: boolean): Promise<void> {
     const client = await this.#connect(setup);
     if (thorough) await rollBackPrepared(client);
-    const tables = await tablesOf(client);
-    const saved = this.#scenario ?? this.#saved;
-    const changed = tables.filter(({ id, checksum }) => checksum !== saved.get(id)?.checksum);
-    await withoutTriggers(
-      client,
-      new Map(changed.map((one) => [one, saved.get(one.id)?.refill ?? `DELETE FROM ${one.id}`])),
-    );
-    for (const { id, nextId } of tables) {
-      const wanted = saved.get(id)?.nextId ?? '1';
-      if (nextId && nextId !== wanted) await run(client, `ALTER TABLE ${id} AUTO_INCREMENT = ${wanted}`);
-    }
+    await this.#snapshot.restore(client);
   }
 
   async query(sql: string): Promise<QueryResult> {
@@ -224,10 +102,10 @@ export class MariaDbData implements AppData {
       `SELECT table_name FROM information_schema.views WHERE table_schema NOT IN ${systemDatabases}
        UNION SELECT routine_name FROM information_schema.routines WHERE routine_schema NOT IN ${systemDatabases}`,
     );
-    const tables = (await tablesOf(client)).map(({ schema, name, id, checksum }) => ({
+    const tables = (await tablesOf(client)).map(({ schema, name, id, checksum, logged }) => ({
       database: schema,
       name,
-      stamp: `${id} ${checksum}`,
+      stamp: `${id} ${checksum ?? logged}`,
     }));
     return { tables, derived: derived.flat() };
   }
@@ -298,14 +176,15 @@ export class MariaDbData implements AppData {
   /** Changes nothing if a transaction has locked any of the rows, or if a constraint rejects the change. */
   async age(ms: number): Promise<void> {
     const client = await this.#connect(setup);
-    const updates = new Map<Table, string>();
-    for (const table of this.#saved.values()) {
+    const updates = new Map<TableName, string>();
+    for (const table of await tablesOf(client)) {
       const columns = await columnsOf(client, table, `data_type IN ('datetime', 'timestamp')`);
       // Arithmetic on a zero date gives NULL.
       const changes = columns.map((one) => `${one} = COALESCE(${one} - INTERVAL ${ms * 1000} MICROSECOND, ${one})`);
       const lock = `SELECT MAX(${columns[0]}) FROM ${table.id} USE INDEX () FOR UPDATE NOWAIT`;
       if (changes.length > 0) updates.set(table, `${lock}; UPDATE ${table.id} SET ${changes.join(', ')}`);
     }
+    for (const { id } of updates.keys()) this.#snapshot.stale.add(id);
     await withoutTriggers(client, updates).catch((error: { readonly sqlState?: string }) => {
       if (!error.sqlState) throw error;
     });

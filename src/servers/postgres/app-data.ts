@@ -1,39 +1,15 @@
-/**
- * Resets an application's Postgres data by deleting and refilling the tables that changed. TRUNCATE and template
- * databases are much slower, and the latter would close the application's connections.
- */
-import type { Client, QueryArrayConfig, QueryArrayResult } from 'pg';
+/** Queries, resets and ages an application's Postgres data. */
+import type { Client } from 'pg';
 import type { Endpoint } from '../core/admin.ts';
-import {
-  type AppData,
-  type Column,
-  dataTimeout,
-  type QueryResult,
-  type SqlData,
-  type TableStamps,
-} from '../core/app-data.ts';
+import type { AppData, Column, QueryResult, SqlData, TableStamps } from '../core/app-data.ts';
 import type { ScriptOptions, ScriptSession } from '../scripts/session.ts';
 import { connectPostgres, disconnect, withPostgres } from './connection.ts';
 import { PostgresScriptSession } from './script-session.ts';
+import { DatabaseSnapshot, run, stampOf, tablesQuery } from './snapshot.ts';
 import { ownSchemas } from './stored-data.ts';
 import { ageRows } from './time-skip.ts';
 
 const databasesQuery = 'SELECT datname FROM pg_database WHERE datallowconn AND NOT datistemplate';
-
-const tablesQuery = `
-SELECT format('%I.%I', nspname, relname), string_agg(quote_ident(attname), ', ' ORDER BY attnum)
-FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace JOIN pg_attribute ON attrelid = c.oid
-WHERE relkind = 'r' AND ${ownSchemas} AND attnum > 0 AND NOT attisdropped AND attgenerated = '' GROUP BY 1`;
-
-/** A sequence that hands out blocks is never reset, because running instances still use their old blocks. */
-const sequencesQuery = `
-SELECT format('%I.%I', nspname, relname) FROM pg_sequence JOIN pg_class c ON c.oid = seqrelid
-JOIN pg_namespace n ON n.oid = relnamespace WHERE ${ownSchemas} AND seqincrement = 1 AND seqcache = 1`;
-
-/** Rows are saved as text, so the snapshot does not depend on types that the application may recreate. */
-const setup = `
-SET session_replication_role = replica; SET synchronous_commit = off; SET lock_timeout = '3s'; SET jit = off;
-CREATE TEMPORARY TABLE saved_rows (owner text, content text); CREATE INDEX ON saved_rows (owner)`;
 
 const namesQuery = `
 SELECT relname, CASE WHEN relkind = 'r' AND NOT relhassubclass THEN format('%I.%I', nspname, relname) END
@@ -54,129 +30,51 @@ JOIN pg_type t ON t.oid = atttypid, format_type(coalesce(nullif(typbasetype, 0),
 WHERE relkind = 'r' AND ${ownSchemas} AND attnum > 0 AND NOT attisdropped AND lower(relname) = '${table}'
 ORDER BY NOT pg_table_is_visible(c.oid), c.oid, attnum`;
 
-/** Any write changes a table's stamp, including a write by a trigger, a function or a cascade. */
-const stampOf = (table: string): string => `(SELECT concat(count(*), ' ', sum(xmin::text::bigint)) FROM ONLY ${table})`;
-
-const asText = { getTypeParser: () => String };
-
-/** Runs SQL and returns the last statement's result, with every value as text. */
-async function run(client: Client, sql: string): Promise<QueryArrayResult<string[]>> {
-  const config = { text: sql, rowMode: 'array', types: asText, query_timeout: dataTimeout } as QueryArrayConfig;
-  const result = await client.query<string[]>(config);
-  return [result].flat().at(-1) ?? result;
-}
-
-/** The snapshot of one database. It is stored in the session, so it lasts as long as the connection. */
-class DatabaseSnapshot {
-  readonly client: Client;
-  readonly #sequences: string[] = [];
-  readonly #tableIds = new Map<string, number>();
-
-  constructor(client: Client) {
-    this.client = client;
-  }
-
-  async save(): Promise<void> {
-    const { client } = this;
-    await run(client, `${setup}; COMMIT; BEGIN ISOLATION LEVEL REPEATABLE READ`);
-    for (const [table = ''] of (await run(client, tablesQuery)).rows) {
-      const copy = `INSERT INTO saved_rows SELECT ${client.escapeLiteral(table)}, ROW(t.*)::text FROM ONLY ${table} t`;
-      await run(client, `${copy}; SELECT ${this.#stamp(table).store}`);
-    }
-    for (const [sequence = ''] of (await run(client, sequencesQuery)).rows) {
-      const [[value, isCalled] = []] = (await run(client, `SELECT last_value, is_called FROM ${sequence}`)).rows;
-      this.#sequences.push(`PERFORM setval(to_regclass(${client.escapeLiteral(sequence)}), ${value}, '${isCalled}');`);
-    }
-    await run(client, 'COMMIT');
-    await this.#defineRestore();
-  }
-
-  async restore(thorough: boolean): Promise<void> {
-    const { client } = this;
-    if (thorough) {
-      const { rows } = await run(client, 'SELECT gid FROM pg_prepared_xacts WHERE database = current_database()');
-      for (const [id = ''] of rows) await run(client, `ROLLBACK PREPARED ${client.escapeLiteral(id)}`);
-      await this.#defineRestore();
-    }
-    await run(client, 'SELECT pg_temp.restore()');
-  }
-
-  #stamp(table: string): { readonly store: string; readonly differs: string } {
-    if (!this.#tableIds.has(table)) this.#tableIds.set(table, this.#tableIds.size);
-    const name = `'distributed_lab.stamp_${this.#tableIds.get(table)}'`;
-    const stamp = stampOf(table);
-    return {
-      store: `set_config(${name}, ${stamp}, false)`,
-      differs: `${stamp} IS DISTINCT FROM current_setting(${name}, true)`,
-    };
-  }
-
-  /** Defines a function, so that the server plans the statements only once. */
-  async #defineRestore(): Promise<void> {
-    const { client } = this;
-    const refills = (await run(client, tablesQuery)).rows.map(([table = '', columns]) => {
-      const { store, differs } = this.#stamp(table);
-      // OFFSET 0 keeps the planner from parsing the row again for each column.
-      const saved = `SELECT content::${table} AS r FROM saved_rows WHERE owner = ${client.escapeLiteral(table)} OFFSET 0`;
-      return `IF ${differs} THEN
-        DELETE FROM ONLY ${table};
-        INSERT INTO ${table} (${columns}) OVERRIDING SYSTEM VALUE SELECT ${columns} FROM (SELECT (r).* FROM (${saved}) a) b;
-        PERFORM ${store};
-      END IF;`;
-    });
-    const body = ['#variable_conflict use_column', 'BEGIN', ...refills, ...this.#sequences, 'END'].join('\n');
-    await run(
-      client,
-      `CREATE OR REPLACE FUNCTION pg_temp.restore() RETURNS void LANGUAGE plpgsql AS ${client.escapeLiteral(body)}`,
-    );
-  }
-}
-
 export class PostgresData implements AppData {
   #endpoint: Endpoint;
   readonly #others = new Map<string, PostgresData>();
   readonly #snapshots: DatabaseSnapshot[] = [];
-  readonly #scenario: DatabaseSnapshot[] = [];
-  #hasScenario = false;
   #reader: Promise<Client> | undefined;
 
   constructor(endpoint: Endpoint) {
     this.#endpoint = endpoint;
   }
 
-  async saveScenario(): Promise<boolean> {
-    await this.save(this.#scenario);
-    this.#hasScenario = true;
-    return true;
-  }
-
-  dropScenario(): void {
-    this.#hasScenario = false;
-  }
-
-  async save(snapshots = this.#snapshots): Promise<void> {
-    for (const { client } of snapshots.splice(0)) await disconnect(client);
+  async save(): Promise<void> {
+    for (const { client } of this.#snapshots.splice(0)) await disconnect(client);
     const { rows } = await this.query(databasesQuery);
     for (const [database] of rows) {
       const snapshot = new DatabaseSnapshot(await connectPostgres({ ...this.#endpoint, database: database ?? '' }));
-      snapshots.push(snapshot);
+      this.#snapshots.push(snapshot);
       await snapshot.save();
     }
   }
 
+  async saveScenario(): Promise<boolean> {
+    for (const snapshot of this.#snapshots) await snapshot.saveScenario();
+    return true;
+  }
+
+  dropScenario(): void {
+    for (const snapshot of this.#snapshots) snapshot.dropScenario();
+  }
+
   async restore(thorough: boolean): Promise<void> {
-    const snapshots = this.#hasScenario ? this.#scenario : this.#snapshots;
     // A failure must not leave another reset running.
-    for (const result of await Promise.allSettled(snapshots.map((snapshot) => snapshot.restore(thorough))))
+    for (const result of await Promise.allSettled(this.#snapshots.map((snapshot) => snapshot.restore(thorough))))
       if (result.status === 'rejected') throw result.reason;
   }
 
-  async query(sql: string): Promise<QueryResult> {
+  #read(): Promise<Client> {
     this.#reader ??= connectPostgres(this.#endpoint).then(async (client) => {
       await run(client, 'SET default_transaction_read_only = on; SET jit = off; SET standard_conforming_strings = on');
       return client;
     });
-    const { fields, rows } = await run(await this.#reader, sql);
+    return this.#reader;
+  }
+
+  async query(sql: string): Promise<QueryResult> {
+    const { fields, rows } = await run(await this.#read(), sql);
     return { columns: fields.map(({ name }) => name), rows };
   }
 
@@ -190,7 +88,7 @@ export class PostgresData implements AppData {
     const tables: TableStamps['tables'][number][] = [];
     for (const [name, id] of rows)
       if (name && id)
-        tables.push({ database, name, stamp: `${database} ${id} ${(await this.query(`SELECT ${stampOf(id)}`)).rows}` });
+        tables.push({ database, name, stamp: `${database} ${id} ${await stampOf(await this.#read(), id)}` });
     return { tables, derived: rows.flatMap(([name, id]) => (name && !id ? name : [])) };
   }
 
@@ -248,7 +146,7 @@ export class PostgresData implements AppData {
     await Promise.all([...this.#others.values()].map((other) => other.close()));
     await Promise.allSettled([
       this.#reader?.then(disconnect),
-      ...[...this.#snapshots, ...this.#scenario].map(({ client }) => disconnect(client)),
+      ...this.#snapshots.map(({ client }) => disconnect(client)),
     ]);
   }
 }

@@ -1,5 +1,6 @@
 /** Reads the parts of a database's schema through which a statement can reach tables that it does not name. */
 
+import { logPrefix } from '../../../servers/mariadb/change-log.ts';
 import type { AppSandbox } from '../sandbox.ts';
 import { catalogDatabases } from './databases.ts';
 
@@ -45,7 +46,8 @@ const mysql = [
   `SELECT IF(engine IN ('InnoDB', 'MyISAM') AND table_type = 'BASE TABLE', 'table', 'indirect'), table_name
      FROM information_schema.tables WHERE table_schema ${own}`,
   `SELECT 'indirect', routine_name FROM information_schema.routines WHERE routine_schema ${own}`,
-  `SELECT 'triggered', event_object_table FROM information_schema.triggers WHERE trigger_schema ${own}`,
+  `SELECT 'triggered', event_object_table FROM information_schema.triggers
+     WHERE trigger_schema ${own} AND trigger_name NOT LIKE '${logPrefix}%'`,
   `SELECT IF(update_rule IN ${inert}, IF(delete_rule IN ${inert}, 'never', 'delete'), 'any'), table_name, referenced_table_name
      FROM information_schema.referential_constraints`,
   `SELECT 'event' FROM information_schema.events`,

@@ -105,7 +105,9 @@ export class CaseMap {
       if (isRepeated && !this.#isSampled(step)) continue;
       for (const faults of this.#faultsAt(run, step)) this.#add('', run.planned, step, faults, rankOf);
     }
-    this.isSmall = this.singles('pause').length <= fewPauses;
+    // A loop makes every run slow, although its repeated steps get no pauses.
+    const omitted = steps.filter(({ step, isRepeated }) => isRepeated && step.attempt).length;
+    this.isSmall = this.singles('pause').length + omitted <= fewPauses;
   }
 
   /** Whether requests may affect each other between their commands, so that no two faults are known to be equivalent. */

@@ -5,20 +5,24 @@
 import { sqlValues, valueText } from '../../common/sql/values.ts';
 import { isEmptyReply } from '../deploy/traffic/statements.ts';
 import type { Execution } from '../run/execution.ts';
-import { isSql, requestOf, siteOf } from '../run/record/steps.ts';
+import { hasSite, isSql, requestOf, siteOf } from '../run/record/steps.ts';
 import type { CaseRun } from '../run/run-case.ts';
 
 const senderOf = (step: Execution): string => `${requestOf(step)} ${step.handling?.queue}`;
 
 /** Is equal for the steps that the same code sends for the same request, with the same outcome. */
-function kindOf(step: Execution): string {
+function kindOf(step: Execution, latestSites: Map<string, string>): string {
   const { command, reply, transaction, isDurable, isUnanswered } = step;
+  const statement = siteOf(command, 0);
+  if (hasSite(step)) latestSites.set(statement, siteOf(command, Infinity));
   const result = reply?.error
     ? reply.error.code
     : command.call
       ? Object(reply?.value).status
       : reply && isEmptyReply(reply);
-  return [senderOf(step), siteOf(command, Infinity), result, !transaction, isDurable, isUnanswered].join(' ');
+  return [senderOf(step), latestSites.get(statement) ?? statement, result, !transaction, isDurable, isUnanswered].join(
+    ' ',
+  );
 }
 
 /** Returns the steps that only repeat an earlier iteration of their loop. */
@@ -33,7 +37,8 @@ export function repeatedSteps(run: CaseRun): Set<Execution> {
     .filter((step) => !isPoll(step))
     .sort((a, b) => (a.handling?.ordinal ?? 0) - (b.handling?.ordinal ?? 0));
   const steps = [...Map.groupBy(sorted, senderOf).values()].flat();
-  const kinds = steps.map(kindOf);
+  const latestSites = new Map<string, string>();
+  const kinds = steps.map((step) => kindOf(step, latestSites));
   const loops = [...Map.groupBy(kinds.keys(), (at) => kinds[at]).values()].filter(({ length }) => length > 3);
   const unusual = loops.length > 0 ? withUnusualData(run, steps, kinds) : new Set();
   const firsts = new Map([...kinds.entries()].reverse().map(([at, kind]) => [kind, at]));

@@ -5,6 +5,7 @@ import { originOf } from '../run/behavior.ts';
 import type { Attempt, Execution } from '../run/execution.ts';
 import { finalAttempts } from '../run/invariants.ts';
 import { backgroundRace } from '../run/record/background-race.ts';
+import { hasSite } from '../run/record/steps.ts';
 import type { CaseRun } from '../run/run-case.ts';
 import type { Scenario } from '../setup/service-file/config.ts';
 import { asWritten } from '../setup/service-file/resolve.ts';
@@ -43,7 +44,10 @@ function missingFrom(run: CaseRun, other: CaseRun): Execution[] {
   return [...Map.groupBy(own, keyOf)].flatMap(([key, steps]) => {
     const [first] = steps as [Execution];
     if (!first.attempt) return otherShapes.has(shapeOf(first)) ? [] : steps;
-    const uses = new Set(counterparts.get(key)?.map(useOf));
+    const theirs = counterparts.get(key) ?? [];
+    const isUnclear = [...steps, ...theirs].some((step) => step.command.key === undefined && !hasSite(step));
+    if (isUnclear && theirs.length >= steps.length) return [];
+    const uses = new Set(theirs.map(useOf));
     // A command that the request does not wait for can arrive on either side of the response.
     const moved = Math.max(0, inBackground(otherShapes, first) - inBackground(ownShapes, first));
     const isMissing = uses.size + moved < new Set(steps.map(useOf)).size;

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import type { Execution } from '../../../src/break-my-service/run/execution.ts';
 import type { CaseRun } from '../../../src/break-my-service/run/run-case.ts';
 import { repeatedSteps } from '../../../src/break-my-service/search/loops.ts';
+import { differences } from '../../../src/break-my-service/search/serial-differences.ts';
 import { ServiceTrace } from '../../support/app/service-trace.ts';
 
 const ids = (count: number): number[] => Array.from({ length: count }, (_, i) => 101 + i);
@@ -97,5 +98,27 @@ describe('the iterations of a loop that get faults', () => {
     const change = (step: Execution): unknown => Object.assign(step, { attempt: undefined });
     assert.deepEqual(sampled(ids(9).map(read), { change }), [1, 2, 9]);
     assert.deepEqual(sampled(ids(9).map(read), { change, polls: ['SELECT price FROM item WHERE id = ?'] }), [1, 2]);
+  });
+});
+
+describe('a loop that is too fast for the hooks to record every call stack', () => {
+  const origin = { line: { file: 'shop.js', line: 7 } };
+
+  it('is still one loop', () => {
+    const change = ({ command }: Execution, at: number): unknown => at % 7 < 4 && Object.assign(command, { origin });
+    assert.deepEqual(sampled(ids(50).map(write), { change }), [1, 2, 50]);
+  });
+
+  it('differs from another run only if it has fewer iterations', () => {
+    const run = (count: number, recorded: number): CaseRun => {
+      const service = new ServiceTrace();
+      const send = service.request()('postgres');
+      const steps = ids(count).map((id) => send(write(id)));
+      for (const { command } of steps.slice(0, recorded)) Object.assign(command, { origin });
+      const deployment = { scenario: () => ({ noRows: {}, responses: {}, calls: {} }) };
+      return { planned: { order: [1] }, stage: { trace: service.trace, deployment } } as unknown as CaseRun;
+    };
+    assert.equal(differences(run(20, 20), run(20, 12), new Set()).size, 0);
+    assert.equal(differences(run(20, 12), run(12, 12), new Set()).size, 1);
   });
 });

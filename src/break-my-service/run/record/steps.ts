@@ -26,6 +26,9 @@ export function siteOf({ connection, statement, origin }: RecordedCommand, depth
   return [connection.gateway.service, connection.server, statement.shape, ...lines.slice(0, depth)].join(' ');
 }
 
+/** The hooks stop recording call stacks while a program sends commands very fast. */
+export const hasSite = ({ command }: RecordedStep): boolean => framesOf(command.origin).length > 0;
+
 /** Returns the position in `together` of the request that led to a step, directly or through messages. */
 export const requestOf = ({ attempt, handling }: RecordedStep): number | undefined =>
   attempt?.request ?? handling?.request;

@@ -108,7 +108,8 @@ export const suites: readonly Suite[] = [
     files: ['test/e2e/**/*.test.ts'],
     needs: ['servers', 'browser', 'vscode', 'package', ...(isFullSuite ? (['engine'] as const) : [])],
     timeout: 120_000,
-    exhaustive: 'test/e2e/{first-lab,lesson-sample,multiple-services,privacy,redis-deployment}.test.ts',
+    exhaustive:
+      'test/e2e/{first-lab,lesson-sample,multiple-services,privacy,redis-deployment,unconfirmed-finding}.test.ts',
     // These tests run both an editor and a browser.
     wide: '**',
     isLongest: true,

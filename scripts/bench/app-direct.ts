@@ -22,17 +22,21 @@ export function rowOf(scenario: string, label: string, times: readonly Sample[])
 }
 
 export class DirectServices {
+  instances: readonly HttpTarget[] = [];
+  /** The port of each named service. An entry that is set before the start replaces a test double. */
+  readonly ports = new Map<string, number>();
   readonly #programs: Program[] = [];
-  readonly #instances: HttpTarget[] = [];
-  readonly #ports = new Map<string, number>();
 
-  /** Starts the named services and two instances, unless they are running. */
+  /** Starts the named services and two instances at once, unless they are running. */
   async start(sandbox: AppSandbox): Promise<void> {
     if (this.#programs.length > 0) return;
     const { config } = sandbox.app;
-    for (const { name, start } of Object.values(config.services))
-      if (start) this.#ports.set(name, (await this.#launch(sandbox, start, name)).port);
-    while (this.#instances.length < 2) this.#instances.push(await this.#launch(sandbox, config.start));
+    const named = Object.values(config.services).flatMap(({ name, start }) => (start ? { name, start } : []));
+    for (const { name } of named) this.ports.set(name, await freePort());
+    [this.instances] = await Promise.all([
+      Promise.all([0, 1].map((i) => this.#launch(sandbox, config.start, i))),
+      ...named.map(({ name, start }) => this.#launch(sandbox, start, name)),
+    ]);
   }
 
   /** Times the scenario's `together` and `after` requests, sent one after another. The reset is not timed. */
@@ -42,7 +46,7 @@ export class DirectServices {
     return deployment.withCleanState(() =>
       timed(async () => {
         for (const [i, request] of requests.entries()) {
-          const instance = this.#instances[i < together.length ? i % 2 : 0] as HttpTarget;
+          const instance = this.instances[i < together.length ? i % 2 : 0] as HttpTarget;
           const { status } = await startRequest(instance, request).response;
           if (!status || (status >= 300 && !request.mayRefuse?.includes(status)))
             throw new Error(`${request.send} returned ${status}.`);
@@ -55,14 +59,16 @@ export class DirectServices {
     await Promise.all(this.#programs.map((program) => program.kill()));
   }
 
-  async #launch(sandbox: AppSandbox, command: Command, service?: string): Promise<HttpTarget> {
-    const port = await freePort();
-    const own = { ...sandbox.directory.variables(this.#ports), port };
+  /** @param id the name of a service, or the index of an instance */
+  async #launch(sandbox: AppSandbox, command: Command, id: string | number): Promise<HttpTarget> {
+    const service = typeof id === 'string' ? id : undefined;
+    const port = this.ports.get(service ?? '') ?? (await freePort());
+    const own = { ...sandbox.directory.variables(this.ports), port };
     const launch = launchOf(sandbox, command, sandbox.endpoints, own, service);
-    const env = { ...launch.env, PGAPPNAME: `direct-${service ?? this.#instances.length}` };
+    const env = { ...launch.env, PGAPPNAME: `direct-${id}` };
     this.#programs.push(new Program({ ...launch, env }, () => {}));
     const target = { host: '127.0.0.1', port, agent: new Agent({ keepAlive: true, timeout: 1000 }) };
-    await retryUntilReady(AbortSignal.timeout(60_000), 50, async () => {
+    await retryUntilReady(AbortSignal.timeout(60_000), 20, async () => {
       if ((await startRequest(target, { send: 'GET /health' }).response).status !== 200) throw new Error('Not ready.');
     });
     return target;

@@ -1,7 +1,7 @@
 /**
  * Compares Break My Service with bursts of simultaneous requests, on each scenario of the buggy samples.
  * Usage: `npm run bench:burst -- [--sample <name>] [--scenario <name>] [--trials <n>] [--seconds <n>] [<built checkout>…]`
- * Without `--trials`, the scenarios that a burst breaks get up to three trials, as far as they fit into four minutes.
+ * Without `--trials`, each scenario gets one trial, or three if a burst breaks it, and none starts after four minutes.
  */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -101,7 +101,8 @@ function cellsOf({ sample, scenario, sides }: Row): string[][] {
       `${hits.length}/${side.length}`,
       ...times.map((one) => digits(one, 2)),
       i > 0 && Number.isFinite(burst) ? digits(medianOf(side, 'first') / burst, 1) : '',
-      [...new Set(hits.map(({ found }) => found))].join('; ') || 'nothing',
+      [...new Set(hits.map(({ found }) => found))].join('; ') ||
+        (side.length > 0 ? 'nothing' : 'not run; use --trials'),
     ];
   });
 }
@@ -129,8 +130,9 @@ try {
   if (rows.length === 0) throw new Error('No scenario matches --sample and --scenario.');
   for (let round = 0; round < trials; round++) {
     for (const row of rows) {
-      const isWorthwhile = row.sides[0]?.some(({ first }) => first) && performance.now() + row.cost < defaultLimit;
-      if (round === 0 || values.trials || isWorthwhile) row.cost = await timed(() => runTrial(row, round));
+      const isWorthwhile = round === 0 || row.sides[0]?.some(({ first }) => first);
+      const fits = performance.now() + row.cost < defaultLimit;
+      if (values.trials || (isWorthwhile && fits)) row.cost = await timed(() => runTrial(row, round));
     }
   }
   report(rows);

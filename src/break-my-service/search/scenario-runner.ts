@@ -37,6 +37,9 @@ export interface Condition {
   waiting?: Set<ScenarioRunner>;
 }
 
+/** Receives a failed run before anything has confirmed it. */
+export type OnFailure = (run: CaseRun) => Promise<void>;
+
 export class ScenarioRunner implements SerialRunner {
   readonly deployment: Deployment;
   readonly behavior: Behavior;
@@ -46,6 +49,8 @@ export class ScenarioRunner implements SerialRunner {
   catalogs: Catalogs = new Map();
   /** The number of upcoming crashes for which spares are worth starting. */
   crashesLeft = 0;
+  /** It is called at most once. */
+  onSerialFailure: OnFailure | undefined;
   /** A run on instance A alone that preceded the baseline. */
   #rehearsal: CaseRun | undefined;
   readonly #condition: Condition;
@@ -145,7 +150,11 @@ export class ScenarioRunner implements SerialRunner {
   async serial(order: number[], purpose: RunMode['purpose'], expected?: CaseRun): Promise<CaseRun> {
     const { deployment, behavior } = this;
     const planned = { scenario: this.scenario, order, faults: [] };
-    let run = await this.#execute(planned, { purpose });
+    let run = await this.#execute(planned, { purpose }, async (failed) => {
+      if (failed.violation?.kind === 'failOn') return;
+      await this.onSerialFailure?.(failed);
+      this.onSerialFailure = undefined;
+    });
     requireTraffic(deployment.sandbox, deployment.processes, responsesIn([run]));
     this.#condition.hasRun = true;
     if (await deployment.addCopies()) {
@@ -170,7 +179,7 @@ export class ScenarioRunner implements SerialRunner {
     return this.#withWarnings(run);
   }
 
-  async run(planned: AppCase): Promise<CaseRun> {
+  async run(planned: AppCase, onFailure?: OnFailure): Promise<CaseRun> {
     const { deployment } = this;
     const condition = this.#condition;
     const kinds = planned.faults.map(({ fault }) => fault);
@@ -190,7 +199,7 @@ export class ScenarioRunner implements SerialRunner {
     const mayUseSpare = this.crashesLeft > 0 && isSpareSafe;
     if (mayUseSpare) this.#stockSpares();
     if (mayUseSpare && kinds.includes('crash') && !crashesCallee) await deployment.untilSpareIsReady();
-    const run = await this.#execute(planned, { mayUseSpare });
+    const run = await this.#execute(planned, { mayUseSpare }, onFailure);
     if (this.#setup.doubts(run)) {
       await this.#setup.check();
       this.#setup.drop(true);
@@ -289,8 +298,9 @@ export class ScenarioRunner implements SerialRunner {
     });
   }
 
-  async #execute(planned: AppCase, mode: RunMode): Promise<CaseRun> {
+  async #execute(planned: AppCase, mode: RunMode, onFailure?: OnFailure): Promise<CaseRun> {
     let run = await this.#runCase(planned, mode);
+    if (run.violation) await onFailure?.(run);
     this.#late.record(run);
     // Only a failure in real time counts.
     const wasHurried = run.violation && run.stage.trace.skipped > 0 && !mode.lingers;

@@ -81,7 +81,7 @@ export async function searchScenario(
   const gaps = new Gaps(app, scenario, baseline, kinds);
   let began = performance.now();
   const elapsed = (): number => performance.now() - began;
-  let [hasCrashed, hasFailed] = [false, false];
+  let [hasCrashed, hasFailed] = [false, baseline.violated !== undefined];
   let [tries, pairsRun] = [0, 0];
   const meter = new SearchProgress(deployment.startupTime);
   const isSlow =
@@ -132,7 +132,6 @@ export async function searchScenario(
   // The serial runs have not checked the proposals.
   const hasPassed = !serial.violation && proposalsOf(deployment.scenario(scenario)).length === 0;
   try {
-    if (baseline.violated) await publish(baseline.violated);
     const outcome = await searchLoop<AppCase>({
       faultFree: serial.planned,
       rounds: [
@@ -201,7 +200,7 @@ export async function searchScenario(
         // A spare's background work would add a third instance to the failure.
         if (runner.crashesLeft === 0 && failures.size > 0 && behavior.reaction > 0) await deployment.discardSpares();
         const isKnown = hasPassed && tries === 0;
-        const run = isKnown ? serial : await runner.run(planned);
+        const run = isKnown ? serial : await runner.run(planned, publish);
         meter.record(planned, isKnown ? run.verdict.time / 1e6 : performance.now() - started);
         tries++;
         if (planned.faults.length > 1 && map.isPair(planned)) pairsRun++;

@@ -62,7 +62,7 @@ export async function unconfirmedResult(
   const verdict = redactEvent({ ...explain(evidence, (value) => sandbox.credentials.text(value)), finding });
   const lists = { original: [], places: [], cases: [], warnings: [], notes: [], gaps: [], unconfirmed: [] };
   const search = { ...counts, ...lists, evidence, isInterrupted: false };
-  return searchResultOf(search, verdict, await saveHistory(sandbox, run, verdict));
+  return sandbox.credentials.json(searchResultOf(search, verdict, await saveHistory(sandbox, run, verdict)));
 }
 
 /** Returns the path of the saved history. */

@@ -15,17 +15,17 @@ import { requireAnswered } from '../deploy/traffic/double-check.ts';
 import { isEmptyReply } from '../deploy/traffic/statements.ts';
 import { explainReplay } from '../report/explain.ts';
 import { Behavior } from '../run/behavior.ts';
-import { runCase } from '../run/run-case.ts';
+import { type CaseRun, runCase } from '../run/run-case.ts';
 import type { Trace } from '../run/trace.ts';
 import { learnPolls } from '../search/learn.ts';
 import { propose } from '../search/proposals/propose.ts';
 import { replayCase, replayTest } from '../search/replay.ts';
-import { type Condition, ScenarioRunner } from '../search/scenario-runner.ts';
+import { type Condition, type OnFailure, ScenarioRunner } from '../search/scenario-runner.ts';
 import type { SearchLimits } from '../search/search-scenario.ts';
 import { AppFileError } from '../setup/service-file/app-file-error.ts';
 import type { AppConfig } from '../setup/service-file/config.ts';
 import { proposalsOf } from '../setup/service-file/invariant-lists.ts';
-import { saveHistory } from './saving.ts';
+import { saveHistory, unconfirmedResult } from './saving.ts';
 import { searchWithProposals } from './search-with-proposals.ts';
 
 /**
@@ -91,7 +91,9 @@ export class AppSession {
     const { seed = newSeed(), language = 'en', onPartial, ...limits } = options;
     return this.#report(async () => {
       const { config } = this.#deployment;
-      const runner = await this.runnerFor(scenario);
+      const publish = async (run: CaseRun): Promise<void> =>
+        onPartial?.(await unconfirmedResult(this.#deployment, run, { seed, tries: 1, ms: 0 }));
+      const runner = await this.runnerFor(scenario, onPartial && publish);
       const notes: Text[] = [];
       const suspend = onPartial && ((partial: AppSearchResult) => this.#suspend(runner, partial, onPartial));
       const work = async (): Promise<AppSearchResult> => {
@@ -125,23 +127,23 @@ export class AppSession {
   }
 
   /** Returns a runner that has completed the scenario's serial runs. */
-  async runnerFor(scenario: string): Promise<ScenarioRunner> {
+  async runnerFor(scenario: string, onFailure?: OnFailure): Promise<ScenarioRunner> {
     const deployment = this.#deployment;
     if (this.#runner?.scenario === scenario) return this.#runner;
     const runner = new ScenarioRunner(deployment, new Behavior(), this.#condition, scenario);
+    runner.onSerialFailure = onFailure;
     if (deployment.isAlone) await this.#rehearse(runner);
     await deployment.join();
     deployment.sandbox.progress(
       text(`${scenario}: running the requests one at a time`, `${scenario}：正在逐个发送请求`),
     );
     await this.#handOver();
-    // A spare's background work would add a third instance to the serial runs.
-    await deployment.discardSpares();
     const isFirst = !this.#idle;
     this.#idle ??= await this.#runIdle(scenario);
     learnPolls(runner.behavior, this.#idle, deployment.config.settle);
     if (isFirst) await deployment.save(runner.behavior.polls);
     await runner.prepare();
+    runner.onSerialFailure = undefined;
     this.#runner = runner;
     return runner;
   }
@@ -159,7 +161,7 @@ export class AppSession {
     publish: (partial: AppSearchResult) => Promise<void>,
   ): Promise<void> {
     const { config, sandbox } = this.#deployment;
-    if (isUnconfirmed(partial)) return publish(sandbox.credentials.json(partial));
+    if (isUnconfirmed(partial)) return publish(partial);
     const { outcome } = config;
     // A later comparison could not tell this scenario's memory from another's.
     await runner.recover(true);

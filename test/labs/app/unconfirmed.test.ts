@@ -92,11 +92,20 @@ describe('an unconfirmed finding', function () {
 
   itInFullSuite('follows the first failed run, even a serial one, and precedes every replay', () =>
     withAppSession(fixtureOptions(folder.path('.'), config), async (session) => {
-      for (const [name, expected] of Object.entries({ race: [1], serial: [] })) {
-        const runner = await session.runnerFor(name);
-        const run = runner.run.bind(runner);
+      for (const [name, expected] of Object.entries({ race: [0, 1], serial: [] })) {
         const faults: number[] = [];
-        runner.run = (planned) => run(planned).finally(() => faults.push(planned.faults.length));
+        const runnerFor = session.runnerFor.bind(session);
+        session.runnerFor = async (...args) => {
+          const runner = await runnerFor(...args);
+          const run = runner.run.bind(runner);
+          // The serial runs are over.
+          faults.push(0);
+          runner.run = (planned, onFailure) => {
+            faults.push(planned.faults.length);
+            return run(planned, onFailure);
+          };
+          return runner;
+        };
         const seen: unknown[] = [];
         const onPartial = async ({ search, test, history }: AppSearchResult): Promise<void> => {
           seen.push([[...faults], search.found && search.verdict.finding?.unconfirmed, test]);

@@ -285,8 +285,8 @@ export const appFile = v.strictObject({
   ),
   allPauses: optional(
     v.boolean(),
-    'Whether to run equivalent pauses and crashes too. Set it if requests share state outside the servers and the project’s files. Default: false.',
-    '是否连等价的暂停和宕机也全部运行。如果请求之间共享服务器和项目文件之外的状态，请设为 true。默认为 false。',
+    'Whether to run equivalent pauses and crashes, and every iteration of a loop. Set it if requests share state outside the servers and the project’s files. Default: false.',
+    '是否连等价的暂停和宕机，以及循环的每一轮，也全部运行。如果请求之间共享服务器和项目文件之外的状态，请设为 true。默认为 false。',
   ),
   spare: optional(
     v.boolean(),

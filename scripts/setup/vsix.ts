@@ -7,7 +7,7 @@ import { root, vsixFile } from './project-paths.ts';
 import { run } from './run-command.ts';
 
 const sources = [
-  '{bin,src,webview,media,docs}/**',
+  '{bin,src,webview,media,docs,incidents}/**',
   'sample/*/{*,inventory/*,src/**}',
   'package*.json',
   'tsconfig.json',

@@ -16,7 +16,7 @@ export const searchSeconds = { max: 3600, usual: 60 } as const;
  * - 'systematic' finishes every systematic phase, and then ends even if there is time left.
  * - 'brief' stops at the first failure, and skips shrinking and random schedules.
  * - 'random' skips the systematic phases, except for the fault-free run.
- * - 'replay' runs only the last failure that the session found in the same file.
+ * - 'replay' runs only the last failure that the session found in the same file, or a review's known failure.
  */
 export const searchExtents = ['whole', 'systematic', 'brief', 'random', 'replay'] as const;
 export type SearchExtent = (typeof searchExtents)[number];

@@ -55,7 +55,7 @@ export async function startLab(host: Host, id?: string, at?: Choice): Promise<vo
   if (!reviewIn(lab, at?.client)) await host.learning.change((all) => ({ ...all, lastLab: lab.id }));
   const choice = at ?? (await resumeLesson(host, lab));
   if (session.state.lab?.id !== lab.id) session.preselect(lab.id, choice);
-  else if (session.state.phase !== 'running') setSelection(host, choice);
+  else if (session.state.phase !== 'running' || reviewIn(lab, session.state.client)) setSelection(host, choice);
   await showLab(host, lab);
   if (!session.live) panel.update(session.snapshot());
   await Promise.all([startServers(host, lab), makeRoomForLesson()]);

@@ -3,12 +3,13 @@
  * a job's timer, the run moves its own clock and all such timers forward. The clocks of the service and the servers stay
  * behind, so a run waits in real time wherever they may matter.
  */
-import { isStatement } from '../../common/sql/analyze.ts';
+import { hasTrait } from '../../common/commands/traits.ts';
+import { mayDependOnTime } from '../../common/sql/predicates.ts';
 import { type AppCommand, type Gateway, isToServer } from '../deploy/traffic/gateway.ts';
 import { isEmptyReply } from '../deploy/traffic/statements.ts';
 import { earliest, type Schedule } from '../deploy/traffic/timers.ts';
 import type { Execution } from './execution.ts';
-import { activityOf } from './record/steps.ts';
+import { activityOf, isSql, sqlOf } from './record/steps.ts';
 import type { AppStage } from './stage.ts';
 
 /** All times are in milliseconds. */
@@ -18,10 +19,6 @@ const timing = {
   poll: 50,
 } as const;
 
-/** A condition on the time, or a function that may hide one. */
-const sqlClock =
-  /\bwhere\b.*\b((now|sysdate|age|cur\w+|utc_\w+|\w+_timestamp) ?\(|current_|localtime)|^(call|select( \* from)?) [\w.]+\(/i;
-const redisClock = /^redis\.(eval|fcall|x)/;
 /** The arguments of each process's latest empty poll of each shape. They change if one of them is the time. */
 const pollArguments = new WeakMap<Gateway, Map<string, string>>();
 
@@ -104,14 +101,19 @@ export class IdleTime {
     return this.#hasFired && !wasStopped && (steps.length === 0 || (hasFound && !hasActed));
   }
 
-  #asksForTime({ command: { statement, operation, args, connection }, reply }: Execution): boolean {
+  #asksForTime(step: Execution): boolean {
+    const { command, reply } = step;
+    const { statement, operation, args, connection } = command;
     const { shape, role } = statement;
     if (!reply || !isEmptyReply(reply) || role === 'setup') return false;
     const known = pollArguments.get(connection.gateway) ?? new Map<string, string>();
     const [previous, latest] = [known.get(shape), JSON.stringify(args)];
     pollArguments.set(connection.gateway, known.set(shape, latest));
     if (previous && previous !== latest && this.#stage.behavior.polls.has(shape)) return true;
-    return isStatement(operation) ? sqlClock.test(shape) : redisClock.test(operation);
+    // A script can read the time, and a stream's messages can be claimed by their age.
+    return isSql(step)
+      ? sqlOf(step).statements.some(mayDependOnTime)
+      : hasTrait(operation, 'script') || hasTrait(operation, 'delivers') || operation === 'redis.xpending';
   }
 
   /** Waits for the skipped time after all, and skips no more in this run. */

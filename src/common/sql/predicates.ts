@@ -24,6 +24,17 @@ export const changesSchema = (sql: Statement | Analysis): boolean =>
 export const mayWait = ({ statements }: Analysis): boolean =>
   statements.some(({ kind }) => kind !== 'transaction' && kind !== 'session');
 
+const clock =
+  /^(NOW|AGE|SYSDATE|(CUR|CURRENT_|UTC_|LOCAL)(DATE|TIME|TIMESTAMP)|(UNIX|CLOCK|STATEMENT|TRANSACTION)_TIMESTAMP)$/;
+
+/** Returns whether a statement has a condition on the time, or leaves its work to a routine that may have one. */
+export function mayDependOnTime(statement: Statement): boolean {
+  const { words, table, calls, tableFunctions } = statement;
+  if (tableFunctions.length > 0 || (!table && calls.length > 0 && !lockFunctionOf(statement))) return true;
+  const conditions = words.findIndex((word) => word === 'FROM' || word === 'WHERE');
+  return conditions >= 0 && words.slice(conditions).some((word) => clock.test(word));
+}
+
 export const locksRows = ({ writes, lock }: Statement): boolean => writes.length > 0 || lock !== undefined;
 
 /** Returns whether a statement locks tables explicitly, as `LOCK TABLES` and `FLUSH TABLES WITH READ LOCK` do. */

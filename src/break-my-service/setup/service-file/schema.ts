@@ -134,8 +134,8 @@ const invariants = {
 const scenario = v.strictObject({
   before: optional(
     v.array(v.union([...scenarioSteps, v.strictObject({ ...sqlStep.entries, service: sqlService })])),
-    'Requests, Redis commands, scripts and SQL files that set up each run. They run in order, without faults.',
-    '每次运行前用于准备数据的请求、Redis 命令、脚本和 SQL 文件。它们按顺序执行，不注入故障。',
+    'Requests, Redis commands, scripts and SQL files that set up each run. They run in order, without faults. Where possible, runs start from a snapshot of their result.',
+    '每次运行前用于准备数据的请求、Redis 命令、脚本和 SQL 文件。它们按顺序执行，不注入故障。条件允许时，各次运行直接从其结果的快照开始。',
   ),
   together: v.pipe(
     v.array(request),

@@ -1,0 +1,21 @@
+import assert from 'node:assert/strict';
+import { analyze } from '../../../../src/common/sql/analyze.ts';
+import { mayDependOnTime } from '../../../../src/common/sql/predicates.ts';
+
+describe('a poll', () => {
+  it('may depend on the time only through a condition or a routine', () => {
+    for (const [sql, expected] of Object.entries({
+      'SELECT id FROM outbox WHERE sent_at IS NULL FOR UPDATE SKIP LOCKED': false,
+      'UPDATE outbox SET sent_at = now() WHERE id = 1': false,
+      "SELECT id FROM outbox WHERE note = 'now()' ORDER BY created_timestamp": false,
+      'SELECT pg_try_advisory_lock(1)': false,
+      "SELECT id FROM outbox WHERE due < now() - interval '3 s'": true,
+      'SELECT id FROM outbox JOIN lease ON until < CURRENT_TIMESTAMP': true,
+      'DELETE FROM outbox WHERE due <= unix_timestamp()': true,
+      "SELECT * FROM pgmq.read('jobs', 30, 1)": true,
+      'SELECT claim_job()': true,
+      'CALL relay()': true,
+    }))
+      assert.equal(mayDependOnTime(analyze(sql, 'postgres')), expected, sql);
+  });
+});

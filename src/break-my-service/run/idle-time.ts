@@ -23,6 +23,8 @@ const timing = {
 const pollArguments = new WeakMap<Gateway, Map<string, string>>();
 
 export class IdleTime {
+  /** How long the run may go on after the current wait, in milliseconds, if it must time what happens then. */
+  reach = 0;
   readonly #stage: AppStage;
   /** The length of the history when the service last said that it was idle. */
   #idleAt: number | undefined;
@@ -30,10 +32,25 @@ export class IdleTime {
   #examined = 0;
   /** Whether the latest skip made a timer fire. */
   #hasFired = false;
-  #isDoubtful = false;
+  /** The skipped milliseconds that must yet pass in real time. Once it is set, the run skips no more. */
+  #owed: number | undefined;
 
   constructor(stage: AppStage) {
     this.#stage = stage;
+  }
+
+  /**
+   * Lets time pass until `left` has run out.
+   * @param left returns the milliseconds that remain on the run's clock, or -Infinity if there is no more reason to wait
+   * @param between is called after each part of the wait
+   */
+  async passWhile(left: () => number, between?: () => Promise<void>): Promise<void> {
+    const remaining = (): number => left() + (this.#owed ?? 0);
+    for (let ms = remaining(); ms > 0; ms = remaining()) {
+      await this.pass(ms);
+      await between?.();
+    }
+    this.#owed &&= 0;
   }
 
   /** Lets a part of the next `ms` milliseconds pass on the run's clock. */
@@ -44,20 +61,22 @@ export class IdleTime {
     const advance = async (by: number): Promise<Schedule> =>
       earliest(await Promise.all(running.map(({ gateway }) => gateway.timers.advance(by))));
     const isHooked = running.every(({ gateway }) => gateway.timers.isConnected && gateway.undecoded.length === 0);
-    if (!behavior.skipsWaits || this.#isDoubtful || !isHooked || sandbox.guard.mayCallOut)
+    if (!behavior.skipsWaits || this.#owed !== undefined || !isHooked || sandbox.guard.mayCallOut)
       return stage.wait(Math.min(ms, timing.poll));
     const [length, wasIdle] = [trace.events.length, this.#idleAt === trace.events.length];
-    const { job, other } = await advance(0);
-    // Whatever is not moved forward runs this much later than the run's clock says.
-    const horizon = ms + trace.skipped;
-    const isIdle = job > timing.confirmation && other > horizon && (await this.#isSilent(horizon));
+    const { job, other: own } = await advance(0);
+    const other = own > ms ? Math.min(own, await this.#untilServersAct()) : own;
+    // Whatever has not been moved forward is late by the skipped time, and must not miss the end of the wait.
+    if (other > ms && other <= ms + trace.skipped) return this.#stopSkipping();
+    const horizon = ms + this.reach;
+    const isIdle = job > timing.confirmation && other > horizon;
     this.#idleAt = isIdle ? length : undefined;
     if (!isIdle || !wasIdle || trace.events.length > length) {
       const pause = other > horizon ? 0 : Math.min(other, timing.poll);
       return stage.wait(Math.min(ms, Math.max(pause, timing.confirmation)));
     }
     this.#idleAt = undefined;
-    if (this.#mayReadClock()) return this.#makeUp();
+    if (this.#mayReadClock()) return this.#stopSkipping();
     const skipped = Math.ceil(Math.min(ms, job));
     this.#hasFired = job <= skipped;
     behavior.skipped += skipped;
@@ -65,14 +84,18 @@ export class IdleTime {
     await advance(skipped);
   }
 
-  /** Returns whether no server will send the service anything for `ms` milliseconds. */
-  async #isSilent(ms: number): Promise<boolean> {
+  #stopSkipping(): void {
+    this.#owed = this.#stage.trace.skipped;
+  }
+
+  /** Returns the milliseconds until a server may send the service anything. */
+  async #untilServersAct(): Promise<number> {
     const { running, sandbox } = this.#stage.deployment;
-    if (running.some(({ gateway }) => gateway.isConnecting)) return false;
+    if (running.some(({ gateway }) => gateway.isConnecting)) return 0;
     for (const command of running.flatMap(({ gateway }) => gateway.pending))
-      if (!(await this.#isHeldUp(command))) return false;
+      if (!(await this.#isHeldUp(command))) return 0;
     const delays = [...(await this.#stage.expiring()).values(), ...((await sandbox.broker?.delays())?.values() ?? [])];
-    return delays.every((left) => left > ms);
+    return delays.reduce((first, left) => Math.min(first, left), Number.POSITIVE_INFINITY);
   }
 
   /** Returns whether a command waits for the end of a pause. */
@@ -114,13 +137,5 @@ export class IdleTime {
     return isSql(step)
       ? sqlOf(step).statements.some(mayDependOnTime)
       : hasTrait(operation, 'script') || hasTrait(operation, 'delivers') || operation === 'redis.xpending';
-  }
-
-  /** Waits for the skipped time after all, and skips no more in this run. */
-  async #makeUp(): Promise<void> {
-    const stage = this.#stage;
-    const end = performance.now() + Math.min(stage.trace.skipped, stage.deployment.config.settle);
-    this.#isDoubtful = true;
-    while (performance.now() < end) await stage.wait(end - performance.now());
   }
 }

@@ -39,8 +39,7 @@ export async function reportStoppedJob(stage: AppStage, idle: IdleTime): Promise
   );
   if (pollsOf(one.gateway).length === 0 || !copies.some(({ gateway }) => goesOn(gateway))) return;
   const deadline = trace.now() + 1e6 * (behavior.isHopeless ? deployment.config.settle : recoveryLimit);
-  while (one.isRunning && !goesOn(one.gateway) && trace.now() < deadline)
-    await idle.pass((deadline - trace.now()) / 1e6);
+  await idle.passWhile(() => (one.isRunning && !goesOn(one.gateway) ? (deadline - trace.now()) / 1e6 : -Infinity));
   if (!one.isRunning || goesOn(one.gateway)) return;
   behavior.isHopeless = true;
   const message = text(

@@ -17,9 +17,8 @@ import { checkInvariants, type Violation, violationEvent } from './record/checke
 import type { RunResult } from './record/recorded-run.ts';
 import { type RunVariables, runSetup } from './setup.ts';
 import { AppStage } from './stage.ts';
-import type { Trace } from './trace.ts';
 import { mayBeUnsettled } from './unsettled.ts';
-import { Workload } from './workload.ts';
+import { type Lingering, Workload } from './workload.ts';
 
 export interface CaseRun extends RunResult {
   readonly stage: AppStage;
@@ -33,8 +32,7 @@ export interface RunMode {
   /** 'observe' waits for unknown background work, and 'measure' looks for leases. Neither injects faults. */
   readonly purpose?: 'observe' | 'measure';
   readonly mayUseSpare?: boolean;
-  /** Returns how many more milliseconds the invariants must wait. */
-  readonly lingers?: (trace: Trace) => number;
+  readonly lingers?: Lingering;
   readonly rewrite?: AppStage['rewrite'];
   /** Asks for a snapshot after the `before` steps. It is called if the snapshot holds their whole result. */
   readonly onSaved?: (variables: RunVariables) => void;

@@ -21,6 +21,12 @@ const secondChance = 1000;
 /** How long a publisher may take to reconnect and resend before its message counts as lost. In milliseconds. */
 const reconnection = 6000;
 
+/** A further wait before the invariants. `length` is its usual length, and `left` what remains, in milliseconds. */
+export interface Lingering {
+  readonly length: number;
+  left(trace: Trace): number;
+}
+
 export class Workload {
   readonly requests: Requests;
   violation: Violation | undefined;
@@ -43,11 +49,11 @@ export class Workload {
   /**
    * Starts each request when the earlier ones have ended, are paused or are blocked. Without faults, the run is serial.
    * @param observes whether to wait for background work even if none is known
-   * @param lingers returns how many more milliseconds the invariants must wait
    */
-  async run(planned: AppCase, observes: boolean, lingers?: (trace: Trace) => number): Promise<void> {
+  async run(planned: AppCase, observes: boolean, lingers?: Lingering): Promise<void> {
     const { scenario: name, order } = planned;
     const [stage, requests] = [this.#stage, this.requests];
+    requests.idle.reach = lingers?.length ?? 0;
     for (const request of order) {
       requests.start(request, planned.oneInstance);
       await requests.advance();
@@ -76,7 +82,8 @@ export class Workload {
     } while (stage.pauses.length > 0 || (await this.#hasMoreMessages()));
     stage.onPoint = undefined;
     if (order.length === 0) return;
-    if (lingers) await this.#passWhile(() => lingers(stage.trace));
+    requests.idle.reach = 0;
+    if (lingers) await this.#passWhile(() => lingers.left(stage.trace));
     const evaluate = async (): Promise<void> => {
       await this.#wait(0);
       await stage.deployment.untilIdle();
@@ -111,7 +118,7 @@ export class Workload {
     const { behavior, injected, trace } = this.#stage;
     if (!first || first.request !== undefined || !behavior.hasMessages) return;
     const deadline = trace.now() / 1e6 + this.#config.settle;
-    await this.#passWhile(() => (injected.length === 0 ? deadline - trace.now() / 1e6 : 0));
+    await this.#passWhile(() => (injected.length === 0 ? deadline - trace.now() / 1e6 : -Infinity));
   }
 
   /** Lets the messages that are still to come arrive. Returns whether the run must go on. */
@@ -131,16 +138,12 @@ export class Workload {
     const { trace } = this.#stage;
     const deadline = trace.now() / 1e6 + ms;
     if (!dispatcher?.awaitsResend) return false;
-    await this.#passWhile(() => (dispatcher.awaitsResend ? deadline - trace.now() / 1e6 : 0));
+    await this.#passWhile(() => (dispatcher.awaitsResend ? deadline - trace.now() / 1e6 : -Infinity));
     return !dispatcher.awaitsResend;
   }
 
-  /** Lets time pass for as long as `left` returns a positive number of milliseconds. */
-  async #passWhile(left: () => number): Promise<void> {
-    for (let ms = left(); ms > 0; ms = left()) {
-      await this.requests.idle.pass(ms);
-      await this.#wait(0);
-    }
+  #passWhile(left: () => number): Promise<void> {
+    return this.requests.idle.passWhile(left, () => this.#wait(0));
   }
 
   /** Waits for at most `ms` milliseconds, and then for the consumers of any messages that have arrived. */
@@ -188,12 +191,11 @@ export class Workload {
     let began = trace.now();
     const needed = (): number => Math.min(Math.max(0, trace.backgroundAt - began) / 1e6 + behavior.reaction, most);
     const left = (): number => Math.max(least, needed()) - (trace.now() - began) / 1e6;
-    while (left() > 0) {
-      await this.requests.idle.pass(left());
+    await this.requests.idle.passWhile(left, async () => {
       const waitedUntil = trace.now();
       await this.#wait(0);
       // The time that consumers take does not count.
       if (this.#dispatcher) began += trace.now() - waitedUntil;
-    }
+    });
   }
 }

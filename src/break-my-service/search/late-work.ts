@@ -111,7 +111,7 @@ export class LateWork {
       text(`${planned.scenario}: looking for late background writes`, `${planned.scenario}：正在查找迟到的后台写入`),
     );
     let [settledAt, needed, label] = [0, 0, ''];
-    const lingers = (trace: Trace): number => {
+    const left = (trace: Trace): number => {
       settledAt ||= trace.now();
       const writes = this.#writesIn(trace);
       const { time = 0, command } = writes.at(-1) ?? {};
@@ -121,9 +121,9 @@ export class LateWork {
       label = command?.statement.label ?? '';
       const isMeasured = interval / 1e6 > this.#settle + jitter;
       const from = Math.max(settledAt, Math.min(writes[0]?.time ?? 0, settledAt + length * 1e6));
-      return isMeasured ? 0 : (from - trace.now()) / 1e6 + length;
+      return isMeasured ? -Infinity : (from - trace.now()) / 1e6 + length;
     };
-    await run({ purpose: 'observe', lingers });
+    await run({ purpose: 'observe', lingers: { length, left } });
     this.wasFound = needed > this.#settle + jitter;
     if (!this.wasFound) return;
     this.#looked = 0;

@@ -64,6 +64,12 @@ describe('a service with a timer', function () {
     });
   });
 
+  itInFullSuite('waits for a timer that is due only in the second wait of a run', async () => {
+    const env = { PERIOD: 900, MISTAKE: 'a retry after the response', RETRY: 2700 };
+    const { search: result } = await search({ settle: '1600ms', faults: ['drop-reply'], env });
+    assert.equal(result.verdict?.finding.invariant, 'ordered once');
+  });
+
   const mistakes = ['no lock', 'a retry after the response', "the server's clock", 'a time parameter'];
   for (const MISTAKE of [...mistakes, 'a filter in the code', 'a list in memory'])
     itInFullSuite(`still finds the failure that comes from ${MISTAKE}`, async () => {

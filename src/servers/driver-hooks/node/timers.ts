@@ -23,6 +23,8 @@ const passive = /^(TCP|Pipe|TTY|UDP|Signal|FSEvent|StatWatcher|Timeout|Immediate
 const [startTimer, soon] = [setTimeout, setImmediate];
 /** Each timer that may be pending, with whether it is a job's. */
 const timers = new Map<Timer, boolean>();
+/** The shortened delay of each timer that has been moved, which applies until the timer starts again. */
+const moved = new WeakMap<Timer, Pick<Timer, '_idleStart' | '_idleTimeout'>>();
 let purgeAt = 1000;
 let asked = { at: 0, cpu: 0 };
 
@@ -55,11 +57,16 @@ function advance(ms: number): string {
   clock.close();
   let [job, other] = [never, isWorking() ? 0 : never];
   for (const [timer, isJob] of timers) {
-    const left = Math.max(1, timer._idleStart + timer._idleTimeout - now - (isJob ? ms : 0));
+    const { _idleStart: start, _idleTimeout: period } = timer;
+    const delay = moved.get(timer)?._idleStart === start ? (moved.get(timer)?._idleTimeout ?? 0) : period;
+    const left = Math.max(1, start + delay - now - (isJob ? ms : 0));
     if (isJob) job = Math.min(job, left);
     else other = Math.min(other, left);
-    // An interval returns to its period when it has fired.
-    if (isJob && ms > 0) Object.assign(timer, { _idleTimeout: left }).refresh();
+    if (!isJob || ms === 0) continue;
+    Object.assign(timer, { _idleTimeout: left }).refresh();
+    moved.set(timer, { _idleStart: timer._idleStart, _idleTimeout: left });
+    // The program's own call to `refresh` must still get the whole period.
+    timer._idleTimeout = period;
   }
   return `${Math.ceil(job)} ${Math.floor(other)}`;
 }

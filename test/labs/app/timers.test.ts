@@ -65,7 +65,7 @@ describe('a service with a timer', function () {
   });
 
   itInFullSuite('waits for a timer that is due only in the second wait of a run', async () => {
-    const env = { PERIOD: 900, MISTAKE: 'a retry after the response', RETRY: 2700 };
+    const env = { PERIOD: 900, MISTAKE: 'a retry after the response', RETRY: 2000 };
     const { search: result } = await search({ settle: '1600ms', faults: ['drop-reply'], env });
     assert.equal(result.verdict?.finding.invariant, 'ordered once');
   });

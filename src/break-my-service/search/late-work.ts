@@ -47,10 +47,11 @@ export class LateWork {
   #looked = 0;
   /** For each order, the origins of the background commands that every run without faults has had. */
   readonly #usual = new Map<string, Set<string>>();
+  /** The same for the requests' commands. A job's command that falls into a request by chance counts as one of those. */
+  readonly #requested = new Map<string, Set<string>>();
   /** The origins of all background commands, and whether only a fault has led to them. */
   readonly #seen = new Map<string, { readonly command: AppCommand; readonly isRecovery: boolean }>();
   readonly #sentAt: SentAt = new Map();
-  readonly #requested = new Set<string>();
   /** The tables and key families that requests have written. */
   readonly #written = new Set<string>();
 
@@ -67,10 +68,9 @@ export class LateWork {
 
   record({ stage, planned }: CaseRun): void {
     const { steps, events } = stage.trace;
-    for (const { command } of steps.filter(({ attempt }) => attempt)) {
-      this.#requested.add(originOf(command));
+    const requested = steps.flatMap(({ attempt, command }) => (attempt ? command : []));
+    for (const command of requested)
       if (command.statement.role === 'write') for (const name of dataOf(command)) this.#written.add(name);
-    }
     // A replacement's startup commands are not a job.
     const started = events.flatMap((event) => (event.type === 'life' ? event.of : []));
     const origins = new Set<string>();
@@ -89,8 +89,11 @@ export class LateWork {
       });
     }
     const order = `${planned.order}`;
-    if (planned.faults.length === 0 && planned.order.length === this.#scenario.together.length)
-      this.#usual.set(order, new Set([...(this.#usual.get(order) ?? origins)].filter((one) => origins.has(one))));
+    if (planned.faults.length > 0 || planned.order.length < this.#scenario.together.length) return;
+    const narrow = (common: Map<string, Set<string>>, own: Set<string>): unknown =>
+      common.set(order, new Set([...(common.get(order) ?? own)].filter((one) => own.has(one))));
+    narrow(this.#usual, origins);
+    narrow(this.#requested, new Set(requested.map(originOf)));
   }
 
   /** Returns whether a run may owe the scenario's first checked write to a slow job. It counts only if it repeats. */
@@ -145,9 +148,9 @@ export class LateWork {
   /** The time that the evidence justifies, in milliseconds. */
   #length(beforePass: boolean): number {
     const { processes, startup } = this.#runner.deployment;
-    const isUsual = (command: AppCommand): boolean =>
-      [...this.#usual.values()].some((all) => all.has(originOf(command)));
-    const isRare = (command: AppCommand): boolean => !isUsual(command) && !this.#requested.has(originOf(command));
+    const isUsual = (command: AppCommand, common = this.#usual): boolean =>
+      [...common.values()].some((all) => all.has(originOf(command)));
+    const isRare = (command: AppCommand): boolean => !isUsual(command) && !isUsual(command, this.#requested);
     const seen = [...this.#seen.values()];
     const usual = seen.flatMap(({ command }) => (isUsual(command) ? command.statement.shape : []));
     const rare = seen.filter(

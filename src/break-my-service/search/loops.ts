@@ -29,12 +29,20 @@ function kindOf(step: Execution, latestSites: Map<string, string>): string {
 export function repeatedSteps(run: CaseRun): Set<Execution> {
   const { trace, behavior } = run.stage;
   const all = trace.steps.filter(({ before, after }) => before ?? after);
+  const shapeOf = ({ command }: Execution): string => command.statement.shape;
+  const isPoll = (step: Execution): boolean => behavior.polls.has(shapeOf(step));
+  // Only the shape identifies the loops of a job queue's own commands, which have no line in the user's code.
+  const isPlain = (step: Execution): boolean =>
+    !requestOf(step) && (isPoll(step) || !(step.handling || step.command.origin?.line));
   // An idle service repeats its polls without end, so they have no last iteration.
-  const isPoll = (step: Execution): boolean => !requestOf(step) && behavior.polls.has(step.command.statement.shape);
-  const repeated = new Set(all.filter((step) => isPoll(step) && ((step.after ?? step.before)?.occurrence ?? 0) > 2));
+  const repeated = new Set(
+    [...Map.groupBy(all.filter(isPlain), shapeOf).values()]
+      .flatMap((same) => (same.some(isPoll) ? same : same.slice(0, -1)))
+      .filter(({ before, after }) => ((after ?? before)?.occurrence ?? 0) > 2),
+  );
   // Messages can arrive long before their turn.
   const sorted = all
-    .filter((step) => !isPoll(step))
+    .filter((step) => !isPlain(step))
     .sort((a, b) => (a.handling?.ordinal ?? 0) - (b.handling?.ordinal ?? 0));
   const steps = [...Map.groupBy(sorted, senderOf).values()].flat();
   const latestSites = new Map<string, string>();

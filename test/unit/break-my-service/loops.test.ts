@@ -94,6 +94,12 @@ describe('the iterations of a loop that get faults', () => {
     assert.ok(positions.length < 20, `${positions}`);
   });
 
+  it("are counted by shape in a library's background work", () => {
+    const change = (step: Execution): unknown => Object.assign(step, { attempt: undefined });
+    const commands = ids(5).flatMap((id) => [read(id), `SELECT 1 FROM t${'abcde'[id - 101]}`]);
+    assert.deepEqual(sampled(commands, { change }), [1, 2, 3, 4, 6, 8, 9, 10]);
+  });
+
   it('are only the first two of a poll, which has no last one', () => {
     const change = (step: Execution): unknown => Object.assign(step, { attempt: undefined });
     assert.deepEqual(sampled(ids(9).map(read), { change }), [1, 2, 9]);

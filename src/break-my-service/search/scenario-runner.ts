@@ -19,6 +19,7 @@ import { mayFailForGood, withDrainedPool, withLastingFailure } from './lasting-f
 import { LateWork } from './late-work.ts';
 import { Memory } from './memory.ts';
 import { isPassive, needsRealStartup } from './real-startup.ts';
+import { afterRepeat } from './repeats.ts';
 import { SavedSetup } from './saved-setup.ts';
 import { writers } from './serial-differences.ts';
 import { responsesIn } from './serial-responses.ts';
@@ -203,7 +204,7 @@ export class ScenarioRunner implements SerialRunner {
     if (this.#setup.doubts(run)) {
       await this.#setup.check();
       this.#setup.drop(true);
-      return this.run(planned);
+      return afterRepeat(run, await this.run(planned));
     }
     if (!isReached(run) && planned.faults[0]?.request && run.stage.injected.length === 0) condition.health = 'suspect';
     if (isReached(run)) this.#unchecked++;
@@ -307,7 +308,7 @@ export class ScenarioRunner implements SerialRunner {
     if (run.violation) this.behavior.skipsWaits = false;
     if (wasHurried || (mode.purpose !== 'observe' && this.#late.mayBeChance(run))) {
       if (run.stage.isDamaged) await this.deployment.restartAll();
-      run = await this.#runCase(planned, mode);
+      run = afterRepeat(run, await this.#runCase(planned, mode));
     }
     this.effects.record(run);
     this.#used = union([

@@ -6,6 +6,7 @@ import { withAppSession } from '../../../src/break-my-service/session/session.ts
 import { outcomeOf } from '../../../src/common/verdicts/service-searches.ts';
 import { releaseAll } from '../../../src/servers/runtimes/cleanup/sweep.ts';
 import { fixtureOptions, variable } from '../../support/app/fixture-service.ts';
+import { recordsFolder } from '../../support/app/records-folder.ts';
 import { itInFullSuite } from '../../support/full-suite.ts';
 import { python } from '../../support/inspector/lock-programs.ts';
 import { scratchFolder } from '../../support/scratch-folder.ts';
@@ -20,6 +21,7 @@ const noRows = {
 describe('a service with a timer', function () {
   this.timeout(240_000);
   const folder = scratchFolder();
+  const records = recordsFolder();
   after(releaseAll);
 
   function search({ env, ...file }) {
@@ -68,6 +70,11 @@ describe('a service with a timer', function () {
     const env = { PERIOD: 900, MISTAKE: 'a retry after the response', RETRY: 2000 };
     const { search: result } = await search({ settle: '1600ms', faults: ['drop-reply'], env });
     assert.equal(result.verdict?.finding.invariant, 'ordered once');
+  });
+
+  itInFullSuite('does not pass if a failure does not recur in real time', async () => {
+    const env = { PERIOD: 400, MISTAKE: 'one retry in all', MARK: records.path('mark') };
+    assert.equal(outcomeOf(await search({ settle: '600ms', faults: ['drop-reply'], env })), 'unknown');
   });
 
   const mistakes = ['no lock', 'a retry after the response', "the server's clock", 'a time parameter'];

@@ -109,7 +109,7 @@ describe('a search of a service with messages', () => {
           ['persistent', 'not durable', 'not durable'],
         );
         for (const { search, warnings } of results.slice(3))
-          assert.deepEqual([search.found, isComplete(search), warnings], [false, true, []]);
+          assert.deepEqual([search.found, isComplete(search), warnings], [false, true, []], JSON.stringify(search));
         const test = await readTest(folder.path('.'), results[1].test);
         assert.equal((await session.replayTest(test)).verdict.outcome, 'violated');
       },

@@ -15,6 +15,8 @@ export class Behavior {
   skipsWaits = true;
   /** The idle time that all runs have skipped, in milliseconds. */
   skipped = 0;
+  /** The views, routines and tables with triggers, in lowercase. Their code may read the server's clock. */
+  opaqueNames: ReadonlySet<string> = new Set();
   /** Called in each run when its setup is complete. */
   beforeRequests: (() => Promise<void>) | undefined;
   /** The {@link originOf} each command that an instance has sent while it had no request. */

@@ -3,13 +3,10 @@
  * a job's timer, the run moves its own clock and all such timers forward. The clocks of the service and the servers stay
  * behind, so a run waits in real time wherever they may matter.
  */
-import { hasTrait } from '../../common/commands/traits.ts';
-import { mayDependOnTime } from '../../common/sql/predicates.ts';
-import { type AppCommand, type Gateway, isToServer } from '../deploy/traffic/gateway.ts';
-import { isEmptyReply } from '../deploy/traffic/statements.ts';
+import { type AppCommand, isToServer } from '../deploy/traffic/gateway.ts';
 import { earliest, type Schedule } from '../deploy/traffic/timers.ts';
-import type { Execution } from './execution.ts';
-import { activityOf, isSql, sqlOf } from './record/steps.ts';
+import { asksForTime, hasPostponed } from './job-clocks.ts';
+import { activityOf } from './record/steps.ts';
 import type { AppStage } from './stage.ts';
 
 /** All times are in milliseconds. */
@@ -18,9 +15,6 @@ const timing = {
   confirmation: 4,
   poll: 50,
 } as const;
-
-/** The arguments of each process's latest empty poll of each shape. They change if one of them is the time. */
-const pollArguments = new WeakMap<Gateway, Map<string, string>>();
 
 export class IdleTime {
   /** How long the run may go on after the current wait, in milliseconds, if it must time what happens then. */
@@ -64,10 +58,12 @@ export class IdleTime {
     if (!behavior.skipsWaits || this.#owed !== undefined || !isHooked || sandbox.guard.mayCallOut)
       return stage.wait(Math.min(ms, timing.poll));
     const [length, wasIdle] = [trace.events.length, this.#idleAt === trace.events.length];
-    const { job, other: own } = await advance(0);
+    const { job, other: own, readsClock } = await advance(0);
+    behavior.skipsWaits = !readsClock;
+    if (readsClock) return this.stopSkipping();
     const other = own > ms ? Math.min(own, await this.#untilServersAct()) : own;
     // Whatever has not been moved forward is late by the skipped time, and must not miss the end of the wait.
-    if (other > ms && other <= ms + trace.skipped) return this.#stopSkipping();
+    if (other > ms && other <= ms + trace.skipped) return this.stopSkipping();
     const horizon = ms + this.reach;
     const isIdle = job > timing.confirmation && other > horizon;
     this.#idleAt = isIdle ? length : undefined;
@@ -76,7 +72,7 @@ export class IdleTime {
       return stage.wait(Math.min(ms, Math.max(pause, timing.confirmation)));
     }
     this.#idleAt = undefined;
-    if (this.#mayReadClock()) return this.#stopSkipping();
+    if (this.#mayDependOnTime()) return this.stopSkipping();
     const skipped = Math.ceil(Math.min(ms, job));
     this.#hasFired = job <= skipped;
     behavior.skipped += skipped;
@@ -84,8 +80,9 @@ export class IdleTime {
     await advance(skipped);
   }
 
-  #stopSkipping(): void {
-    this.#owed = this.#stage.trace.skipped;
+  /** Makes the next wait longer by the skipped time, and this and all later waits of the run real. */
+  stopSkipping(): void {
+    this.#owed ??= this.#stage.trace.skipped;
   }
 
   /** Returns the milliseconds until a server may send the service anything. */
@@ -110,32 +107,11 @@ export class IdleTime {
   }
 
   /** Returns whether a job might have done something else if its time had really come. */
-  #mayReadClock(): boolean {
+  #mayDependOnTime(): boolean {
     const { trace, behavior, pauses } = this.#stage;
     const steps = trace.steps.slice(this.#examined).filter((step) => !activityOf(step));
     this.#examined = trace.steps.length;
-    if (steps.filter((step) => this.#asksForTime(step)).length > 0) behavior.skipsWaits = false;
-    if (!behavior.skipsWaits) return true;
-    // A job that sends nothing, or leaves the rows that it has found, may have looked at its own clock.
-    const found = steps.filter(({ reply, command }) => (reply && !isEmptyReply(reply)) || command.amqp);
-    const hasActed = found.some(({ command }) => command.statement.role === 'write');
-    const hasFound = found.some(({ command }) => command.statement.subjects.length > 0);
-    const wasStopped = pauses.length > 0 || steps.some(({ isUnanswered, reply }) => isUnanswered || reply?.error);
-    return this.#hasFired && !wasStopped && (steps.length === 0 || (hasFound && !hasActed));
-  }
-
-  #asksForTime(step: Execution): boolean {
-    const { command, reply } = step;
-    const { statement, operation, args, connection } = command;
-    const { shape, role } = statement;
-    if (!reply || !isEmptyReply(reply) || role === 'setup') return false;
-    const known = pollArguments.get(connection.gateway) ?? new Map<string, string>();
-    const [previous, latest] = [known.get(shape), JSON.stringify(args)];
-    pollArguments.set(connection.gateway, known.set(shape, latest));
-    if (previous && previous !== latest && this.#stage.behavior.polls.has(shape)) return true;
-    // A script can read the time, and a stream's messages can be claimed by their age.
-    return isSql(step)
-      ? sqlOf(step).statements.some(mayDependOnTime)
-      : hasTrait(operation, 'script') || hasTrait(operation, 'delivers') || operation === 'redis.xpending';
+    if (steps.filter((step) => asksForTime(behavior, step)).length > 0) behavior.skipsWaits = false;
+    return !behavior.skipsWaits || (this.#hasFired && pauses.length === 0 && hasPostponed(steps));
   }
 }

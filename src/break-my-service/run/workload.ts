@@ -103,6 +103,8 @@ export class Workload {
     // Background work may still repair the data, perhaps only after a timeout.
     for (const ms of [0, ...(stage.isDamaged && stage.behavior.reaction > 0 ? this.#config.skipTime : [])]) {
       if (!this.violation || isFinal(this.violation)) return;
+      // So may real time, in which a cache expires or a server finishes its own work.
+      requests.idle.stopSkipping();
       if (ms > 0) await stage.skipTime(ms);
       else if (stage.isDamaged) await stage.expireLeases();
       await this.#awaitResend(reconnection);

@@ -111,6 +111,9 @@ export class ScenarioRunner implements SerialRunner {
     this.#rehearsal = undefined;
     this.#passed.clear();
     this.catalogs = await readCatalogs(sandbox);
+    this.behavior.opaqueNames = new Set(
+      [...this.catalogs.values()].flatMap((one) => [...one.indirect, ...one.triggered]),
+    );
     const { runs, violated } = this.baseline;
     this.#used = footprintOf(
       runs.flatMap(({ stage }) => stage.trace.steps),
@@ -303,9 +306,9 @@ export class ScenarioRunner implements SerialRunner {
     let run = await this.#runCase(planned, mode);
     if (run.violation) await onFailure?.(run);
     this.#late.record(run);
-    // Only a failure in real time counts.
-    const wasHurried = run.violation && run.stage.trace.skipped > 0 && !mode.lingers;
+    // A failure, or a job that reads the clock, counts only in real time.
     if (run.violation) this.behavior.skipsWaits = false;
+    const wasHurried = !this.behavior.skipsWaits && run.stage.trace.skipped > 0 && !mode.lingers;
     if (wasHurried || (mode.purpose !== 'observe' && this.#late.mayBeChance(run))) {
       if (run.stage.isDamaged) await this.deployment.restartAll();
       run = afterRepeat(run, await this.#runCase(planned, mode));

@@ -27,12 +27,16 @@ export const mayWait = ({ statements }: Analysis): boolean =>
 const clock =
   /^(NOW|AGE|SYSDATE|(CUR|CURRENT_|UTC_|LOCAL)(DATE|TIME|TIMESTAMP)|(UNIX|CLOCK|STATEMENT|TRANSACTION)_TIMESTAMP)$/;
 
-/** Returns whether a statement has a condition on the time, or leaves its work to a routine that may have one. */
-export function mayDependOnTime(statement: Statement): boolean {
-  const { words, table, calls, tableFunctions } = statement;
+/**
+ * Returns whether a statement reads the time other than to store it, or leaves its work to code that may.
+ * @param opaque the lowercase names of views and the like
+ */
+export function mayDependOnTime(statement: Statement, opaque: ReadonlySet<string>): boolean {
+  const { verb, words, table, calls, tableFunctions } = statement;
   if (tableFunctions.length > 0 || (!table && calls.length > 0 && !lockFunctionOf(statement))) return true;
-  const conditions = words.findIndex((word) => word === 'FROM' || word === 'WHERE');
-  return conditions >= 0 && words.slice(conditions).some((word) => clock.test(word));
+  if (words.some((word) => opaque.has(word.replace(/^["`]|["`]$/g, '').toLowerCase()))) return true;
+  const start = verb === 'SELECT' ? 0 : words.findIndex((word) => /^(FROM|WHERE|WHEN|IF)$/.test(word));
+  return start >= 0 && words.slice(start).some((word) => clock.test(word));
 }
 
 export const locksRows = ({ writes, lock }: Statement): boolean => writes.length > 0 || lock !== undefined;

@@ -4,8 +4,10 @@
  * 1. `$DISTRIBUTED_LAB_TIMERS` is a loopback port. Each process that may use a server keeps one connection to it.
  * 2. The sandbox sends a line with a number of milliseconds. The hook makes each *job's timer* due that much sooner. Such
  *    a timer belongs to the user's code or its scheduler, and to no request. No clock changes.
- * 3. The hook answers with a line such as `4200 9000`: the milliseconds until the first job's timer is due, and until
+ * 3. The hook answers with a line such as `4200 9000 0`: the milliseconds until the first job's timer is due, and until
  *    anything else may run. The second is 0 while the process is working, and small if the hook cannot tell.
+ * 4. The third number is 1 if the process may have read a clock outside a request since a timer was first moved. Reads
+ *    by drivers, pools and loggers do not count.
  */
 export const timersVariable = 'DISTRIBUTED_LAB_TIMERS';
 /** The answer if nothing is scheduled, in milliseconds. */

@@ -56,15 +56,37 @@ describe('a service with a timer', function () {
       passesWithSlowRelay({ start: [python, fixture('outbox.py')], env: { WAIT } }),
     );
 
-  itInFullSuite("does so for Java's scheduled executor", async () => {
+  async function inJava(env) {
     cpSync(fixture('Outbox.java'), folder.path('Outbox.java'));
     const driver = (await jarFiles(currentDrivers)).filter((jar) => jar.includes('postgresql'));
-    await passesWithSlowRelay({
+    return {
       prepare: [{ build: 'javac -g Outbox.java' }, { sql: fixture('schema.sql') }],
       start: ['java', '-cp', ['.', ...driver].join(delimiter), 'Outbox'],
-      env: { JDBC_URL: variable('postgres.jdbcUrl') },
-    });
-  });
+      env: { JDBC_URL: variable('postgres.jdbcUrl'), ...env },
+    };
+  }
+
+  itInFullSuite("does so for Java's scheduled executor", async () => passesWithSlowRelay(await inJava()));
+
+  const clocks = [
+    [
+      ['Date.now', 'new Date', 'performance', 'hrtime'],
+      (CLOCK) => ({ env: { CLOCK, MISTAKE: 'a deadline after a fault' } }),
+    ],
+    [
+      ['monotonic', 'datetime', 'loop'],
+      (CLOCK) => ({ start: [python, fixture('outbox.py')], env: { CLOCK, WAIT: 'sleep' } }),
+    ],
+    [['System', 'Instant', 'Date', 'reference'], (CLOCK) => inJava({ CLOCK })],
+    [['a view'], () => ({ env: { MISTAKE: 'a view after a fault' } })],
+  ];
+  for (const [names, fileFor] of clocks)
+    for (const name of names)
+      itInFullSuite(`reaches a deadline that only a fault sets, and that a job checks with ${name}`, async () => {
+        const { env, ...file } = await fileFor(name);
+        const found = await search({ settle: '1500ms', faults: ['drop-reply'], env: { PERIOD: 400, ...env }, ...file });
+        assert.equal(found.search.verdict?.finding.invariant, 'ordered once');
+      });
 
   itInFullSuite('waits for a timer that is due only in the second wait of a run', async () => {
     const env = { PERIOD: 900, MISTAKE: 'a retry after the response', RETRY: 2000 };
@@ -75,6 +97,12 @@ describe('a service with a timer', function () {
   itInFullSuite('does not pass if a failure does not recur in real time', async () => {
     const env = { PERIOD: 400, MISTAKE: 'one retry in all', MARK: records.path('mark') };
     assert.equal(outcomeOf(await search({ settle: '600ms', faults: ['drop-reply'], env })), 'unknown');
+  });
+
+  itInFullSuite('passes if a check fails only until the skipped time has really passed', async () => {
+    const scenarios = { order: { together: [{ send: 'POST /' }], after: [{ send: 'GET /settled' }], noRows } };
+    const result = await search({ settle: '1000ms', faults: ['pause'], env: { PERIOD: 400 }, scenarios });
+    assert.equal(outcomeOf(result), 'holds');
   });
 
   const mistakes = ['no lock', 'a retry after the response', "the server's clock", 'a time parameter'];

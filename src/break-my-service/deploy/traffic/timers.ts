@@ -7,15 +7,17 @@ import { setTimeout as delay } from 'node:timers/promises';
 export interface Schedule {
   readonly job: number;
   readonly other: number;
+  readonly readsClock: boolean;
 }
 
-const working: Schedule = { job: 0, other: 0 };
+const working: Schedule = { job: 0, other: 0, readsClock: false };
 /** A process that takes longer to answer is working. In milliseconds. */
 const answerLimit = 100;
 
 export const earliest = (all: readonly Schedule[]): Schedule => ({
   job: Math.min(...all.map(({ job }) => job)),
   other: Math.min(...all.map(({ other }) => other)),
+  readsClock: all.some(({ readsClock }) => readsClock),
 });
 
 export class Timers {
@@ -35,8 +37,8 @@ export class Timers {
     createInterface(socket)
       .on('error', () => {})
       .on('line', (line) => {
-        const [, job, other] = /^(\d+) (\d+)$/.exec(line) ?? [];
-        waiting.shift()?.(job ? { job: Number(job), other: Number(other) } : working);
+        const [, job, other, reads] = /^(\d+) (\d+) (\d)$/.exec(line) ?? [];
+        waiting.shift()?.(job ? { job: Number(job), other: Number(other), readsClock: reads === '1' } : working);
       });
   }
 

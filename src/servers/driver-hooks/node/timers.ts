@@ -1,6 +1,7 @@
 /** Reports the program's timers, and moves its jobs forward. See ../timer-channel.ts. */
 import { never } from '../timer-channel.ts';
 import { stackFrames } from './capture.ts';
+import { clock, hookClocks } from './clock-reads.ts';
 import { safely } from './patch.ts';
 import { currentActivity } from './request-context.ts';
 import { isLibrary } from './source-position.ts';
@@ -52,9 +53,9 @@ function isWorking(): boolean {
 
 function advance(ms: number): string {
   purge();
-  const clock = startTimer(() => {}) as Timer;
-  const now = clock._idleStart;
-  clock.close();
+  const probe = startTimer(() => {}) as Timer;
+  const now = probe._idleStart;
+  probe.close();
   let [job, other] = [never, isWorking() ? 0 : never];
   for (const [timer, isJob] of timers) {
     const { _idleStart: start, _idleTimeout: period } = timer;
@@ -63,12 +64,13 @@ function advance(ms: number): string {
     if (isJob) job = Math.min(job, left);
     else other = Math.min(other, left);
     if (!isJob || ms === 0) continue;
+    clock.isWatched = true;
     Object.assign(timer, { _idleTimeout: left }).refresh();
     moved.set(timer, { _idleStart: timer._idleStart, _idleTimeout: left });
     // The program's own call to `refresh` must still get the whole period.
     timer._idleTimeout = period;
   }
-  return `${Math.ceil(job)} ${Math.floor(other)}`;
+  return `${Math.ceil(job)} ${Math.floor(other)} ${Number(clock.wasRead)}`;
 }
 
 /** Returns a function that starts to answer. A launcher, such as npm, loads no driver and must not answer. */
@@ -76,6 +78,7 @@ export function hookTimers(port: number): () => void {
   (require('node:async_hooks') as typeof import('node:async_hooks'))
     .createHook({ init: (_id, type, _trigger, timer) => type === 'Timeout' && safely(() => track(timer as Timer)) })
     .enable();
+  hookClocks();
   return () => {
     const { connect } = require('node:net') as typeof import('node:net');
     const { createInterface } = require('node:readline') as typeof import('node:readline');

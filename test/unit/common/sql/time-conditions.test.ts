@@ -3,7 +3,7 @@ import { analyze } from '../../../../src/common/sql/analyze.ts';
 import { mayDependOnTime } from '../../../../src/common/sql/predicates.ts';
 
 describe('a poll', () => {
-  it('may depend on the time only through a condition or a routine', () => {
+  it('may depend on the time through a condition, a result, a view or a routine', () => {
     for (const [sql, expected] of Object.entries({
       'SELECT id FROM outbox WHERE sent_at IS NULL FOR UPDATE SKIP LOCKED': false,
       'UPDATE outbox SET sent_at = now() WHERE id = 1': false,
@@ -14,8 +14,11 @@ describe('a poll', () => {
       'DELETE FROM outbox WHERE due <= unix_timestamp()': true,
       "SELECT * FROM pgmq.read('jobs', 30, 1)": true,
       'SELECT claim_job()': true,
+      'SELECT id, now() - created AS age FROM outbox': true,
+      "UPDATE outbox SET state = CASE WHEN due < now() THEN 'late' END WHERE id = 1": true,
+      'SELECT id FROM public."Ripe"': true,
       'CALL relay()': true,
     }))
-      assert.equal(mayDependOnTime(analyze(sql, 'postgres')), expected, sql);
+      assert.equal(mayDependOnTime(analyze(sql, 'postgres'), new Set(['ripe'])), expected, sql);
   });
 });

@@ -20,17 +20,19 @@ final class Activity {
     final long number;
     /** The number of the handoff, or 0 on the activity's own thread. */
     final long handoff;
+    final boolean isJob;
     /** The line that announces the activity, until it is written. An activity that does nothing is never announced. */
     private StringBuilder announcement;
 
-    Activity(long number, long handoff) {
+    Activity(long number, long handoff, boolean isJob) {
         this.number = number;
         this.handoff = handoff;
+        this.isJob = isJob;
     }
 
     /** Begins an activity on this thread, until the innermost {@link Scope} ends. */
     static void begin(String kind, String name) {
-        Activity activity = new Activity(SEQUENCE.incrementAndGet(), 0);
+        Activity activity = new Activity(SEQUENCE.incrementAndGet(), 0, kind.equals("job"));
         activity.announcement = ActivityLog.named("began", kind, name).append(",\"sequence\":").append(activity.number);
         CURRENT.set(activity);
     }

@@ -77,6 +77,7 @@ public final class Agent implements ClassFileTransformer {
             }
             if (tracksClasses && loader != null && name != null && domain != null) {
                 SourceFiles.classLoaded(name, domain.getCodeSource());
+                return Timers.PORT == null ? null : ClockReads.patched(name, bytes);
             }
         } catch (Throwable ignored) {
             // The class is loaded unchanged.

@@ -40,10 +40,20 @@ public final class ClassPatcher implements UnaryOperator<byte[]>, Opcodes {
         bytes[MAJOR_VERSION_OFFSET] = (byte) Math.min(bytes[MAJOR_VERSION_OFFSET] & 0xff, V25);
         ClassReader reader = new ClassReader(bytes);
         ClassWriter writer = new ClassWriter(reader, 0);
-        reader.accept(new PatchedClass(writer, reader.getClassName()), 0);
+        String name = reader.getClassName();
+        reader.accept(hasHooks(name) ? new PatchedClass(writer, name) : new ClockCalls(writer), 0);
         byte[] patched = writer.toByteArray();
         patched[MAJOR_VERSION_OFFSET] = original[MAJOR_VERSION_OFFSET];
         return patched;
+    }
+
+    private static boolean hasHooks(String name) {
+        for (Hook hook : Hook.values()) {
+            if (hook.owners.contains(name)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** Returns the local variable that holds a value of a hook, or -1 if the method has no such value. */

@@ -135,6 +135,9 @@ public final class Dispatcher implements Function<Object[], Object> {
                     Timers.scheduled((RunnableScheduledFuture<?>) first, (ThreadPoolExecutor) second);
                 }
                 break;
+            case CLOCK_READ:
+                ClockReads.read();
+                break;
             case STAGE_SUBMITTED:
                 // Such a pool also schedules virtual threads, and a hook must not take a lock there.
                 if (first instanceof CompletableFuture.AsynchronousCompletionTask) {

@@ -61,7 +61,7 @@ final class Handoffs {
         }
         Origin origin = Origin.in(activity, Origin.of(Thread.currentThread(), frames, true));
         ActivityLog.step("handoff", name, origin);
-        return new Activity(activity.number, origin.sequence);
+        return new Activity(activity.number, origin.sequence, activity.isJob);
     }
 
     static void submitted(Object task) {

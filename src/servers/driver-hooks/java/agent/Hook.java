@@ -95,6 +95,7 @@ enum Hook {
     TASK_SUBMITTED(Hook.POOL, Hook.ENTRY, "execute", "/Runnable"),
     TASK_SCHEDULED("java/util/concurrent/ScheduledThreadPoolExecutor", Hook.ENTRY, "delayedExecute",
         "/RunnableScheduledFuture", Hook.THIS),
+    CLOCK_READ("java/time/Clock", Hook.ENTRY, "systemUTC"),
     TASK_REJECTED(Hook.POOL, Hook.ENTRY, "reject", "/Runnable"),
     FIRST_TASK(Hook.POOL + "$Worker", Hook.ENTRY, "run", ".firstTask"),
     NEXT_TASK(Hook.POOL, Hook.RESULT, "getTask"),

@@ -22,7 +22,7 @@ final class PatchCache {
         File file = new File(folder, key + ".patched");
         byte[] patched = read(file);
         if (patched == null) {
-            patched = patcher(folder).apply(original);
+            patched = patcher().apply(original);
             write(file, patched);
         }
         return patched;
@@ -30,9 +30,9 @@ final class PatchCache {
 
     /** Loads the patcher in a class loader without a parent, which isolates ASM from the program's own copy. */
     @SuppressWarnings("unchecked")
-    private static UnaryOperator<byte[]> patcher(File folder) throws Exception {
+    static UnaryOperator<byte[]> patcher() throws Exception {
         if (patcher == null) {
-            URL[] jars = {AGENT, new File(folder, Settings.ASM_JAR).toURI().toURL()};
+            URL[] jars = {AGENT, new URL(AGENT, Settings.ASM_JAR)};
             Class<?> type = new URLClassLoader(jars, null).loadClass("distributedlab.agent.ClassPatcher");
             patcher = (UnaryOperator<byte[]>) type.getConstructor().newInstance();
         }

@@ -18,9 +18,9 @@ import java.util.concurrent.TimeUnit;
 /** Reports what the program has scheduled, and moves its jobs forward. See timer-channel.ts. */
 final class Timers extends Thread {
     static final String PORT = System.getenv(Settings.TIMERS_VARIABLE);
-    private static final String[] PLATFORM = {"java.", "jdk.", "sun.", "distributedlab."};
+    static final String[] PLATFORM = {"java.", "jdk.", "sun.", "distributedlab."};
     /** The libraries that wait only for work to arrive, or to look after their connections. */
-    private static final String[] HOUSEKEEPING = {
+    static final String[] HOUSEKEEPING = {
         "org.apache.catalina.", "org.apache.tomcat.", "org.apache.coyote.", "org.eclipse.jetty.", "org.xnio.",
         "com.zaxxer.", "com.alibaba.druid.", "org.apache.commons.pool2.", "com.mysql.", "org.postgresql.",
         "org.mariadb.", "com.rabbitmq.", "org.springframework.amqp.", "org.apache.zookeeper.",
@@ -51,7 +51,7 @@ final class Timers extends Thread {
         }
     }
 
-    private static StackTraceElement callerIn(StackTraceElement[] frames) {
+    static StackTraceElement callerIn(StackTraceElement[] frames) {
         for (StackTraceElement frame : frames) {
             if (!Origin.isIn(PLATFORM, frame)) {
                 return frame;
@@ -82,6 +82,7 @@ final class Timers extends Thread {
                 TASKS.remove(task);
             } else if (task.queue.contains(task.future)) {
                 if (task.isJob && millis > 0 && task.queue.remove(task.future)) {
+                    ClockReads.isWatched = true;
                     Field time = dueTimeOf(task.future);
                     time.setLong(task.future, time.getLong(task.future) - TimeUnit.MILLISECONDS.toNanos(millis));
                     task.queue.add(task.future);
@@ -96,7 +97,7 @@ final class Timers extends Thread {
                 other = Math.min(other, untilRunning(entry.getKey(), entry.getValue()));
             }
         }
-        return job + " " + other + "\n";
+        return job + " " + other + (ClockReads.isWatched && ClockReads.wasRead ? " 1\n" : " 0\n");
     }
 
     /** A thread in a native method waits for input, and one that waits without a limit needs another to wake it. */

@@ -8,7 +8,7 @@ import sys
 import time
 from _thread import start_new_thread
 
-from . import timers_port
+from . import clock_reads, timers_port
 from .activities import current
 from .imports import ImportWatcher
 from .patch import safely, wrap_method
@@ -104,12 +104,14 @@ def _scheduling(call_at: Any) -> Any:
 def _advance(seconds: float, is_working: bool) -> bytes:
     left = {True: _NEVER, False: 0 if is_working else _NEVER}
     for wait in list(_waits):
-        wait.due -= seconds if wait.is_job else 0
+        if wait.is_job and seconds > 0:
+            wait.due -= seconds
+            clock_reads.is_watched = True
         if wait.is_canceled() or wait.pid != os.getpid():
             _waits.discard(wait)
         else:
             left[wait.is_job] = min(left[wait.is_job], max(0, wait.due - time.monotonic()))
-    return b"%d %d\n" % (left[True] * 1000 + 1, left[False] * 1000)
+    return b"%d %d %d\n" % (left[True] * 1000 + 1, left[False] * 1000, clock_reads.was_read)
 
 
 def _answer() -> None:
@@ -134,6 +136,8 @@ def _hook(name: str, module: Any) -> None:
     if name == "threading":
         wrap_method(module.Event, "wait", lambda wait: _blocking(wait, True))
         wrap_method(module.Condition, "wait", lambda wait: _blocking(wait, False))
+    elif name == "datetime":
+        clock_reads.hook_datetime(module)
     else:
         wrap_method(module.BaseEventLoop, "call_at", _scheduling)
         module.sleep = _sleeping(module.sleep)
@@ -142,7 +146,8 @@ def _hook(name: str, module: Any) -> None:
 def install() -> None:
     # Like the original, this does not become a method if a class stores it.
     time.sleep = _blocking(time.sleep, True).__call__
-    names = frozenset(("threading", "asyncio"))
+    clock_reads.hook_time()
+    names = frozenset(("threading", "asyncio", "datetime"))
     for name in names.intersection(sys.modules):
         _hook(name, sys.modules[name])
     sys.meta_path.insert(0, ImportWatcher(names, _hook))

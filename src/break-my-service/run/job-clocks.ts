@@ -1,0 +1,34 @@
+/** Finds signs in a run's commands that a job depends on the time. The hooks see only the clocks of its own process. */
+import { hasTrait } from '../../common/commands/traits.ts';
+import { mayDependOnTime } from '../../common/sql/predicates.ts';
+import type { Gateway } from '../deploy/traffic/gateway.ts';
+import { isEmptyReply } from '../deploy/traffic/statements.ts';
+import type { Behavior } from './behavior.ts';
+import type { Execution } from './execution.ts';
+import { isSql, sqlOf } from './record/steps.ts';
+
+/** The arguments of each process's latest empty poll of each shape. They change if one of them is the time. */
+const pollArguments = new WeakMap<Gateway, Map<string, string>>();
+
+export function asksForTime(behavior: Behavior, step: Execution): boolean {
+  const { command, reply } = step;
+  const { statement, operation, args, connection } = command;
+  const { shape, role } = statement;
+  if (!reply || role === 'setup') return false;
+  if (isSql(step) && sqlOf(step).statements.some((one) => mayDependOnTime(one, behavior.opaqueNames))) return true;
+  if (!isEmptyReply(reply)) return false;
+  const known = pollArguments.get(connection.gateway) ?? new Map<string, string>();
+  const [previous, latest] = [known.get(shape), JSON.stringify(args)];
+  pollArguments.set(connection.gateway, known.set(shape, latest));
+  if (previous && previous !== latest && behavior.polls.has(shape)) return true;
+  // A script can read the time, and a stream's messages can be claimed by their age.
+  return hasTrait(operation, 'script') || hasTrait(operation, 'delivers') || operation === 'redis.xpending';
+}
+
+/** Returns whether a job's tick sent nothing, or left the rows that it found. It may be waiting for them to age. */
+export function hasPostponed(tick: readonly Execution[]): boolean {
+  if (tick.some(({ isUnanswered, reply }) => isUnanswered || reply?.error)) return false;
+  const found = tick.filter(({ reply, command }) => (reply && !isEmptyReply(reply)) || command.amqp);
+  const hasActed = found.some(({ command }) => command.statement.role === 'write');
+  return tick.length === 0 || (!hasActed && found.some(({ command }) => command.statement.subjects.length > 0));
+}

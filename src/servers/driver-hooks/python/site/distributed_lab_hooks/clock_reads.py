@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import sys
 import time
+from functools import wraps
 
 from .activities import current
 from .patch import replace_attribute, safely
@@ -32,21 +33,22 @@ def _note_read() -> None:
         was_read = True
 
 
-def _watched(read: Any) -> Any:
+def _watched(read: Any, has_parameters: bool) -> Any:
+    @wraps(read)
     def hook(*args: Any, **options: Any) -> Any:
         if is_watched and not was_read and not current.get():
             safely(_note_read)
-        return read(*args, **options)
+        # Unlike the original, this function becomes a method if a class stores it.
+        return read(*args, **options) if has_parameters else read()
 
     return hook
 
 
 def hook_time() -> None:
     for name in ("time", "monotonic", "perf_counter", "time_ns", "monotonic_ns", "perf_counter_ns"):
-        # Like the original, this does not become a method if a class stores it.
-        setattr(time, name, _watched(getattr(time, name)).__call__)
+        setattr(time, name, _watched(getattr(time, name), False))
 
 
 def hook_datetime(module: Any) -> None:
     for name in ("now", "utcnow"):
-        replace_attribute(module.datetime, name, classmethod(_watched(vars(module.datetime)[name])))
+        replace_attribute(module.datetime, name, classmethod(_watched(vars(module.datetime)[name], True)))

@@ -149,7 +149,7 @@ export function isInconclusive({ outcome, reason = '' }: Verdict): boolean {
 /** Describes a failure in a progress message, before it has been replayed. */
 export function describeFailure(failure: Verdict): Text {
   const { en, 'zh-cn': zh } = failure.sentence;
-  if (isProven(failure)) return text(`Found a failure: ${en}`, `攻破了：${zh}`);
+  if (isProven(failure)) return text(`A run failed: ${en}`, `一次运行失败了：${zh}`);
   return text(`Possible failure: ${en}`, `可能攻破了：${zh}`);
 }
 

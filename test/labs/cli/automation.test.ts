@@ -231,7 +231,7 @@ export default () => ({ acquire: async () => {}, release: async () => true });`,
     );
     const { code, out } = await dlab(
       `break redis-lock --client no-lock.ts --seed 1 --seconds 300 --json --progress ${reported}`,
-      { interruptAt: /"Found a failure/ },
+      { interruptAt: /"A run failed/ },
     );
     const { found, interrupted, history } = JSON.parse(out);
     assert.deepEqual([code, found, interrupted, await statuses()], [130, true, true, ['failure', 'error']]);

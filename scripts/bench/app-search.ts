@@ -5,6 +5,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
+import type { Readable } from 'node:stream';
 import { root } from '../setup/project-paths.ts';
 import { copySampleService } from '../setup/sample-workspace.ts';
 import { digits, printTable } from './statistics.ts';
@@ -17,12 +18,15 @@ async function search(checkout: string, cwd: string): Promise<string[]> {
   const child = spawn(process.execPath, [join(checkout, 'bin/dlab.mjs'), 'break', ...flags], { cwd });
   const firstResults = new Map<string, string>();
   const [output, log]: [string[], string[]] = [[], []];
-  createInterface(child.stderr).on('line', (line) => log.push(line));
-  createInterface(child.stdout).on('line', (line) => {
-    output.push(line);
-    const scenario = /^[…✓] (.+)/.exec(line)?.[1];
-    if (scenario && !firstResults.has(scenario)) firstResults.set(scenario, seconds());
-  });
+  const collect = (stream: Readable, lines: string[]): unknown =>
+    createInterface(stream).on('line', (line) => {
+      lines.push(line);
+      // A partial result goes to standard error, with its summary after two spaces.
+      const scenario = /^[…✓] (.+?)(?: {2}|$)/.exec(line)?.[1];
+      if (scenario && !firstResults.has(scenario)) firstResults.set(scenario, seconds());
+    });
+  collect(child.stdout, output);
+  collect(child.stderr, log);
   const [code] = await once(child, 'close');
   if (code !== 0) throw new Error(`The search did not pass.\n${[...log.slice(-20), ...output].join('\n')}`);
   const starts = log.filter((line) => line.includes('Started ShopApplication')).length;

@@ -35,6 +35,18 @@ describe('the cause of a failure that involves messages', function () {
     });
   });
 
+  it('is sought in the first, second and last message of a loop', () => {
+    const scenarios = { loop: scenario('twelve/once', atMostOnce, 'drop-request') };
+    return withAppSession(messageOptions(folder.path('.'), { scenarios }), async (session) => {
+      const faults = new CaseMap(await session.runnerFor('loop'))
+        .singles('drop-request')
+        .map(({ faults }) => faults[0]);
+      const occurrences = faults.flatMap(({ statement, occurrence }) => (/^PUBLISH/.test(statement) ? occurrence : []));
+      assert.deepEqual(new Set(occurrences), new Set([1, 2, 12]));
+      assert.ok(faults.length < 12, `${faults.length} cases`);
+    });
+  });
+
   it('is absent from a consumer that is idempotent, even if the request waits for its answer', () => {
     const scenarios = { ask: scenario('ask/answers', oncePerSuccess, 'pause redeliver') };
     return withAppSession(messageOptions(folder.path('.'), { scenarios }), async (session) => {

@@ -6,7 +6,7 @@ import { withAppSession } from '../../../src/break-my-service/session/session.ts
 import { isComplete } from '../../../src/common/protocol/search-result.ts';
 import { searchSummary } from '../../../src/common/verdicts/search-summary.ts';
 import { releaseAll } from '../../../src/servers/runtimes/cleanup/sweep.ts';
-import { fixtureOptions } from '../../support/app/fixture-service.ts';
+import { fixtureOptions, variable } from '../../support/app/fixture-service.ts';
 import { recordsFolder } from '../../support/app/records-folder.ts';
 import { itInFullSuite } from '../../support/full-suite.ts';
 import { scratchFolder } from '../../support/scratch-folder.ts';
@@ -94,6 +94,20 @@ describe('the order of work in Break My Service', function () {
         occurrences.sort((a, b) => a - b),
         [1, 1, 2, 2, 40, 40],
       );
+    });
+  });
+
+  itInFullSuite('tests the ends of a loop of calls', () => {
+    const calls = Array.from({ length: 12 }, (_, i) => ({ call: `/charges/${101 + i}` }));
+    const config = {
+      env: { BANK_URL: variable('bank.url') },
+      services: { bank: { routes: { 'POST /charges/:id': { status: 201 } } } },
+      scenarios: { one: { together: [post([insert('sale'), ...calls])], noRows } },
+    };
+    return withSession(config, async (session) => {
+      const faults = new CaseMap(await session.runnerFor('one')).singles('drop-reply').map(({ faults }) => faults[0]);
+      const occurrences = faults.flatMap(({ server, occurrence }) => (server === 'bank' ? occurrence : []));
+      assert.deepEqual(new Set(occurrences), new Set([1, 2, 12]));
     });
   });
 

@@ -86,6 +86,15 @@ describe('the "before" steps of Break My Service', function () {
 
   itInFullSuite('repeats steps if one has no visible result', () => assertRepeated([logIn, { send: 'POST /forget' }]));
 
+  itInFullSuite('repeats the steps if the service has a job', () => assertRepeated([logIn], { JOB: 1 }));
+
+  itInFullSuite('does not pass if a failure on the snapshot does not recur after the steps', async () => {
+    const config = { env: { FIXED: 1, RARE: 1 }, faults: ['server-error'] };
+    const { search } = await withSession([logIn], config, searchIn);
+    assert.deepEqual([search.found, isComplete(search)], [false, false]);
+    assert.match(JSON.stringify(search.untriedSituations), /failed in one run, but not when that run was repeated/);
+  });
+
   itInFullSuite('repeats steps that call a test double', () =>
     assertRepeated(
       [logIn],

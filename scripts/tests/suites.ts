@@ -183,8 +183,8 @@ export const suites: readonly Suite[] = [
   {
     name: 'rabbitmq',
     files: ['test/rabbitmq/**/*.test.ts'],
-    exhaustive: 'test/rabbitmq/{causes,drivers,listeners,outlines,own-queue,spring-outlines}.test.ts',
-    needs: ['servers', 'rabbitmq', 'engine', 'pip', ...(isFullSuite ? (['mysql'] as const) : [])],
+    exhaustive: 'test/rabbitmq/{causes,drivers,listeners,outlines,own-queue,slow-disk,spring-outlines}.test.ts',
+    needs: ['servers', 'rabbitmq', 'engine', 'pip', ...(isFullSuite ? (['mysql', 'addon'] as const) : [])],
     path: join(condaFolder('rabbitmq'), 'bin'),
     timeout: 240_000,
     processes: 'per-file',

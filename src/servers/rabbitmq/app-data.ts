@@ -17,10 +17,12 @@ import { argumentsOf } from './routing.ts';
 const timing = {
   /** The broker notices a closed connection, and requeues its messages, within this time. */
   requeue: 2000,
-  /** A quorum queue or a stream delivers a message only after it has written it to disk. */
+  /** A quorum queue or a stream starts to write a message to disk within this time, and delivers it afterward. */
   quorum: 25,
   reset: 10_000,
 } as const;
+/** Our own quorum queue, which stays empty. */
+const barrier = 'distributed-lab.barrier';
 
 /** For each queue that has lost messages in a restart, whether the queue or only the message was not durable. */
 export type Losses = Map<string, 'queue' | 'message'>;
@@ -112,8 +114,8 @@ export class RabbitMqData implements AppData {
     if (changes === this.#known.changes) return this.#known.backlog;
     if ([...byName.values()].some(({ type }) => type !== 'classic')) await delay(timing.quorum);
     // The first round lets a message that one queue has dead-lettered reach the next.
-    await this.#count();
-    this.#known = { changes, backlog: await this.#count() };
+    await this.#countWritten();
+    this.#known = { changes, backlog: await this.#countWritten() };
     return this.#known.backlog;
   }
 
@@ -179,6 +181,16 @@ export class RabbitMqData implements AppData {
       }
     });
     return remaining;
+  }
+
+  /** All quorum queues share one log, so a command for ours is answered after their earlier writes. */
+  async #countWritten(): Promise<Map<string, number>> {
+    if ([...this.queues.byName.values()].some(({ type }) => type === 'quorum'))
+      await this.#send(async (channel) => {
+        await channel.assertQueue(barrier, { arguments: { 'x-queue-type': 'quorum' } });
+        await channel.purgeQueue(barrier);
+      });
+    return this.#count();
   }
 
   async #count(): Promise<Map<string, number>> {

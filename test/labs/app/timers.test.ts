@@ -106,7 +106,7 @@ describe('a service with a timer', function () {
   });
 
   const mistakes = ['no lock', 'a retry after the response', "the server's clock", 'a time parameter'];
-  for (const MISTAKE of [...mistakes, 'a filter in the code', 'a list in memory'])
+  for (const MISTAKE of [...mistakes, 'a filter in the code', 'a list in memory', 'a retry after a timeout signal'])
     itInFullSuite(`still finds the failure that comes from ${MISTAKE}`, async () => {
       const { search: result } = await search({ settle: '1500ms', env: { PERIOD: 400, MISTAKE } });
       assert.ok(result.found);

@@ -13,7 +13,7 @@ interface Timer extends NodeJS.Timeout {
   _idleTimeout: number;
 }
 
-const timerInternals = /^node:(internal\/)?(async_hooks|timers|util)/;
+const timerInternals = /^node:(internal\/)?(abort_controller|async_hooks|timers|util)/;
 /** Node itself and the pools use timers only to close connections, and amqplib to keep them open. */
 const housekeeping = /^node:|node_modules[\\/](pg-pool|mysql2|tarn|sequelize-pool|undici|amqplib)[\\/]/;
 const schedulers = /node_modules[\\/]@nestjs[\\/]schedule[\\/]/;

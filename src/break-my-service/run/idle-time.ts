@@ -3,7 +3,6 @@
  * a job's timer, the run moves its own clock and all such timers forward. The clocks of the service and the servers stay
  * behind, so a run waits in real time wherever they may matter.
  */
-import { type AppCommand, isToServer } from '../deploy/traffic/gateway.ts';
 import { earliest, type Schedule } from '../deploy/traffic/timers.ts';
 import { asksForTime, hasPostponed } from './job-clocks.ts';
 import { activityOf } from './record/steps.ts';
@@ -41,22 +40,23 @@ export class IdleTime {
   async passWhile(left: () => number, between?: () => Promise<void>): Promise<void> {
     const remaining = (): number => left() + (this.#owed ?? 0);
     for (let ms = remaining(); ms > 0; ms = remaining()) {
-      await this.pass(ms);
+      await this.#pass(ms);
       await between?.();
     }
     this.#owed &&= 0;
   }
 
   /** Lets a part of the next `ms` milliseconds pass on the run's clock. */
-  async pass(ms: number): Promise<void> {
+  async #pass(ms: number): Promise<void> {
     const stage = this.#stage;
     const { trace, behavior, deployment } = stage;
     const { running, sandbox } = deployment;
     const advance = async (by: number): Promise<Schedule> =>
       earliest(await Promise.all(running.map(({ gateway }) => gateway.timers.advance(by))));
     const isHooked = running.every(({ gateway }) => gateway.timers.isConnected && gateway.undecoded.length === 0);
-    if (!behavior.skipsWaits || this.#owed !== undefined || !isHooked || sandbox.guard.mayCallOut)
-      return stage.wait(Math.min(ms, timing.poll));
+    // A pause must really last, because a server or a driver may time out during it.
+    const maySkip = behavior.skipsWaits && this.#owed === undefined && stage.pauses.length === 0;
+    if (!maySkip || !isHooked || sandbox.guard.mayCallOut) return stage.wait(Math.min(ms, timing.poll));
     const [length, wasIdle] = [trace.events.length, this.#idleAt === trace.events.length];
     const { job, other: own, readsClock } = await advance(0);
     behavior.skipsWaits = !readsClock;
@@ -67,7 +67,7 @@ export class IdleTime {
     const horizon = ms + this.reach;
     const isIdle = job > timing.confirmation && other > horizon;
     this.#idleAt = isIdle ? length : undefined;
-    if (!isIdle || !wasIdle || trace.events.length > length) {
+    if (!isIdle || !wasIdle || trace.events.length > length || stage.pauses.length > 0) {
       const pause = other > horizon ? 0 : Math.min(other, timing.poll);
       return stage.wait(Math.min(ms, Math.max(pause, timing.confirmation)));
     }
@@ -88,30 +88,17 @@ export class IdleTime {
   /** Returns the milliseconds until a server may send the service anything. */
   async #untilServersAct(): Promise<number> {
     const { running, sandbox } = this.#stage.deployment;
-    if (running.some(({ gateway }) => gateway.isConnecting)) return 0;
-    for (const command of running.flatMap(({ gateway }) => gateway.pending))
-      if (!(await this.#isHeldUp(command))) return 0;
+    if (running.some(({ gateway }) => gateway.isConnecting || gateway.pending.length > 0)) return 0;
     const delays = [...(await this.#stage.expiring()).values(), ...((await sandbox.broker?.delays())?.values() ?? [])];
     return delays.reduce((first, left) => Math.min(first, left), Number.POSITIVE_INFINITY);
   }
 
-  /** Returns whether a command waits for the end of a pause. */
-  async #isHeldUp(command: AppCommand): Promise<boolean> {
-    const { pauses, injected, trace, deployment } = this.#stage;
-    const { connection } = command;
-    const step = trace.steps.findLast((one) => one.command === command);
-    if (!step || pauses.length === 0) return false;
-    if (activityOf(step)?.resumed || injected.some((one) => one.step === step)) return true;
-    const server = isToServer(connection) ? deployment.sandbox.data.get(connection.kind) : undefined;
-    return connection.session !== undefined && (await server?.isWaiting?.(connection.session)) === true;
-  }
-
   /** Returns whether a job might have done something else if its time had really come. */
   #mayDependOnTime(): boolean {
-    const { trace, behavior, pauses } = this.#stage;
+    const { trace, behavior } = this.#stage;
     const steps = trace.steps.slice(this.#examined).filter((step) => !activityOf(step));
     this.#examined = trace.steps.length;
     if (steps.filter((step) => asksForTime(behavior, step)).length > 0) behavior.skipsWaits = false;
-    return !behavior.skipsWaits || (this.#hasFired && pauses.length === 0 && hasPostponed(steps));
+    return !behavior.skipsWaits || (this.#hasFired && hasPostponed(steps));
   }
 }

@@ -23,8 +23,6 @@ const maxRescues = 3;
 /** All times are in milliseconds. */
 const timing = {
   poll: 5,
-  /** The hooks are asked why a request has been silent for this long. */
-  unexplained: 30,
   /** A request that is silent after a Redis or ZooKeeper command is probably waiting for a lock. */
   silentAfterKey: 250,
   /** Any other silence is more likely to be slow code. */
@@ -109,10 +107,7 @@ export class Requests {
       if (isIdle ? working().length === 0 : isPaused && isBlocked) return stage.supervise();
       if (isBlocked) await this.#rescue();
       this.#enforceTimeout(running);
-      if (running.some(({ response, resumed }) => response || resumed)) continue;
-      const isSilent = ({ progressAt }: Activity): boolean => stage.trace.now() - progressAt > timing.unexplained * 1e6;
-      const mayBeBlocked = isPaused && !isDelayed && working().every(isSilent);
-      await (mayBeBlocked ? this.idle.pass(timing.silentAfterKey) : stage.wait(timing.poll));
+      if (!running.some(({ response, resumed }) => response || resumed)) await stage.wait(timing.poll);
     }
   }
 

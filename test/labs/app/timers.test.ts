@@ -105,6 +105,14 @@ describe('a service with a timer', function () {
     assert.equal(outcomeOf(result), 'holds');
   });
 
+  itInFullSuite("lets a server's timeout expire during a pause", async () => {
+    const stray = { stray: 'SELECT id FROM shipment WHERE outbox_id = 0' };
+    const scenarios = { order: { together: [{ send: 'POST /', times: 2 }], noRows: stray } };
+    const env = { PERIOD: 800, MISTAKE: 'a lock timeout' };
+    const { search: result } = await search({ settle: '1000ms', faults: ['pause'], env, scenarios });
+    assert.equal(result.verdict?.finding.invariant, 'stray');
+  });
+
   const mistakes = ['no lock', 'a retry after the response', "the server's clock", 'a time parameter'];
   for (const MISTAKE of [...mistakes, 'a filter in the code', 'a list in memory', 'a retry after a timeout signal'])
     itInFullSuite(`still finds the failure that comes from ${MISTAKE}`, async () => {

@@ -121,6 +121,7 @@ const webview: BuildOptions = {
     shared: 'webview/shared-page/main.ts',
     inspector: 'webview/inspector/main.ts',
     'inspector-shared': 'webview/inspector/shared-main.ts',
+    'guide-position': 'webview/guide-position.ts',
   },
   outdir: 'dist/webview',
   format: 'iife',

@@ -4,8 +4,6 @@ import { allKinds, commonKinds } from '../common/servers/server-kinds.ts';
 export const section = 'distributedLab';
 /** The URI scheme for read-only documents, such as lab code and the Doctor report. */
 export const scheme = 'distributed-lab';
-/** The URI scheme for the manual, the guides and the files that they link to. */
-export const manualScheme = 'distributed-lab-manual';
 
 export const commands = {
   start: 'distributedLab.start',

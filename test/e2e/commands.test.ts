@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { begin } from '../support/editor/editor.ts';
+import { begin, open, theServer } from '../support/editor/editor.ts';
 import { guideAt } from '../support/editor/editor-position.ts';
 import { redisCli } from '../support/editor/inspector-editor.ts';
 import { PanelPage } from '../support/editor/panel-page.ts';
@@ -86,6 +86,18 @@ describe('commands, trees and messages', function () {
     await (await lab.button('Guide')).click();
     await guideAt(window, "Releasing another client's lock");
     await window.screenshot('guide');
+  });
+
+  itInFullSuite("opens the guide at the current scene without the preview's own scrolling", async () => {
+    const settings = { 'markdown.preview.scrollPreviewWithEditor': false };
+    const window = await open((await theServer()).folder('guide'), {
+      '.vscode/settings.json': JSON.stringify(settings),
+    });
+    await window.command('Distributed Lab: Start Redis Lock');
+    const lab = new PanelPage(window);
+    await lab.scene(4);
+    await (await lab.button('Guide')).click();
+    await guideAt(window, 'Lost response').finally(() => window.close());
   });
 
   it('runs Doctor from the walkthrough and marks that step as complete', async () => {

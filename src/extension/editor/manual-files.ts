@@ -3,8 +3,8 @@
  * load images or follow a link to a heading on another page.
  */
 import * as vscode from 'vscode';
+import { manualScheme } from '../../common/course/manual-scheme.ts';
 import { readManualFile } from '../../course/documents/read-manual.ts';
-import { manualScheme } from '../manifest-ids.ts';
 import { displayLanguage } from '../ui/display-language.ts';
 import { withAnchors } from './guide-anchors.ts';
 

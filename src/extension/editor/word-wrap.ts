@@ -1,7 +1,8 @@
 /** Wraps long lines in lab code and exercises without changing a setting. VS Code has no API for one editor's wrapping. */
 import * as vscode from 'vscode';
+import { manualScheme } from '../../common/course/manual-scheme.ts';
 import { isExerciseLanguage } from '../../common/protocol/exercise-languages.ts';
-import { manualScheme, scheme } from '../manifest-ids.ts';
+import { scheme } from '../manifest-ids.ts';
 import { implementationLine } from './implementation-line.ts';
 
 /** Gives read-only code a language of its own, for which package.json turns wrapping on and the minimap off. */

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { listings } from '../../../scripts/generate/lab-listings.ts';
 import { testsFolder } from '../../../src/break-my-service/setup/service-file/saved-tests.ts';
 import { defaultAppFile } from '../../../src/break-my-service/setup/service-file/schema.ts';
+import { manualScheme } from '../../../src/common/course/manual-scheme.ts';
 import { parseSettings } from '../../../src/common/protocol/settings.ts';
 import { folderName } from '../../../src/common/workspace/exercise-paths.ts';
 import { catalogueOf } from '../../../src/course/catalogue.ts';
@@ -14,7 +15,6 @@ import {
   contexts,
   inspectorCommands,
   inspectorPanelTypes,
-  manualScheme,
   panelType,
   scheme,
   settingKeys,

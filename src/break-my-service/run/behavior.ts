@@ -1,4 +1,5 @@
 /** What the fault-free runs have shown about a scenario. Later runs use it to attribute commands and to time their waits. */
+import type { TimeNames } from '../../common/sql/predicates.ts';
 import type { Text } from '../../common/text/text.ts';
 import type { AppCommand } from '../deploy/traffic/gateway.ts';
 import type { HttpResponse } from '../deploy/traffic/response.ts';
@@ -11,12 +12,11 @@ export class Behavior {
   startsOnB = false;
   /** Whether background work waits for the end of the `before` steps. */
   holdsPolls = false;
-  /** Whether runs may skip idle time. A failure, or a job that reads the clock, ends that. */
+  /** Whether runs may skip idle time. A failure, or anything that may depend on the time, ends that. */
   skipsWaits = true;
   /** The idle time that all runs have skipped, in milliseconds. */
   skipped = 0;
-  /** The views, routines and tables with triggers, in lowercase. Their code may read the server's clock. */
-  opaqueNames: ReadonlySet<string> = new Set();
+  timeNames: TimeNames = { opaque: new Set(), columns: new Set() };
   /** Called in each run when its setup is complete. */
   beforeRequests: (() => Promise<void>) | undefined;
   /** The {@link originOf} each command that an instance has sent while it had no request. */

@@ -4,6 +4,7 @@
  * behind, so a run waits in real time wherever they may matter.
  */
 import { earliest, type Schedule } from '../deploy/traffic/timers.ts';
+import type { Execution } from './execution.ts';
 import { asksForTime, hasPostponed } from './job-clocks.ts';
 import { activityOf } from './record/steps.ts';
 import type { AppStage } from './stage.ts';
@@ -85,20 +86,36 @@ export class IdleTime {
     this.#owed ??= this.#stage.trace.skipped;
   }
 
+  /** Ends all skipping if anything has depended on the time since the run's first skip. */
+  async finish(): Promise<void> {
+    const { trace, behavior, deployment } = this.#stage;
+    if (trace.skipped === 0) return;
+    const reads = await Promise.all(deployment.running.map(({ gateway }) => gateway.timers.endRun()));
+    this.#examineSteps();
+    if (reads.includes(true)) behavior.skipsWaits = false;
+  }
+
   /** Returns the milliseconds until a server may send the service anything. */
   async #untilServersAct(): Promise<number> {
     const { running, sandbox } = this.#stage.deployment;
-    if (running.some(({ gateway }) => gateway.isConnecting || gateway.pending.length > 0)) return 0;
+    if (running.some(({ gateway }) => gateway.isConnecting || gateway.hasTransaction || gateway.pending.length > 0))
+      return 0;
     const delays = [...(await this.#stage.expiring()).values(), ...((await sandbox.broker?.delays())?.values() ?? [])];
     return delays.reduce((first, left) => Math.min(first, left), Number.POSITIVE_INFINITY);
   }
 
   /** Returns whether a job might have done something else if its time had really come. */
   #mayDependOnTime(): boolean {
+    const tick = this.#examineSteps().filter((step) => !activityOf(step));
+    return !this.#stage.behavior.skipsWaits || (this.#hasFired && hasPostponed(tick));
+  }
+
+  /** Returns the new steps. Requests and consumers have the right time until the first skip. */
+  #examineSteps(): Execution[] {
     const { trace, behavior } = this.#stage;
-    const steps = trace.steps.slice(this.#examined).filter((step) => !activityOf(step));
+    const steps = trace.steps.slice(this.#examined).filter((step) => trace.skipped > 0 || !activityOf(step));
     this.#examined = trace.steps.length;
     if (steps.filter((step) => asksForTime(behavior, step)).length > 0) behavior.skipsWaits = false;
-    return !behavior.skipsWaits || (this.#hasFired && hasPostponed(steps));
+    return steps;
   }
 }

@@ -1,6 +1,9 @@
-/** Finds signs in a run's commands that a job depends on the time. The hooks see only the clocks of its own process. */
+/** Finds signs that a job or a check depends on the time. The hooks see only the clocks of the service's processes. */
 import { hasTrait } from '../../common/commands/traits.ts';
+import { analyze } from '../../common/sql/analyze.ts';
 import { mayDependOnTime } from '../../common/sql/predicates.ts';
+import { databaseOf } from '../deploy/data/databases.ts';
+import type { Deployment } from '../deploy/deployment.ts';
 import type { Gateway } from '../deploy/traffic/gateway.ts';
 import { isEmptyReply } from '../deploy/traffic/statements.ts';
 import type { Behavior } from './behavior.ts';
@@ -10,12 +13,21 @@ import { isSql, sqlOf } from './record/steps.ts';
 /** The arguments of each process's latest empty poll of each shape. They change if one of them is the time. */
 const pollArguments = new WeakMap<Gateway, Map<string, string>>();
 
+/** An `after` step or a command can check anything. */
+export function checksTime({ timeNames }: Behavior, deployment: Deployment, scenario: string): boolean {
+  const { after, commands, noRows, proposed } = deployment.scenario(scenario);
+  const queries = [...Object.values(noRows), ...Object.values(proposed?.noRows ?? {})].flatMap(
+    (entry) => analyze(entry.query, databaseOf(deployment.sandbox, entry)?.dialect ?? 'postgres').statements,
+  );
+  return after.length + Object.keys(commands).length > 0 || queries.some((one) => mayDependOnTime(one, timeNames));
+}
+
 export function asksForTime(behavior: Behavior, step: Execution): boolean {
   const { command, reply } = step;
   const { statement, operation, args, connection } = command;
   const { shape, role } = statement;
   if (!reply || role === 'setup') return false;
-  if (isSql(step) && sqlOf(step).statements.some((one) => mayDependOnTime(one, behavior.opaqueNames))) return true;
+  if (isSql(step) && sqlOf(step).statements.some((one) => mayDependOnTime(one, behavior.timeNames))) return true;
   if (!isEmptyReply(reply)) return false;
   const known = pollArguments.get(connection.gateway) ?? new Map<string, string>();
   const [previous, latest] = [known.get(shape), JSON.stringify(args)];

@@ -12,6 +12,7 @@ import type { Behavior } from './behavior.ts';
 import { Dispatcher } from './dispatcher.ts';
 import { holdPolls } from './held-polls.ts';
 import { injectFaults, measureLeases } from './injectors.ts';
+import { checksTime } from './job-clocks.ts';
 import { reportOpenTransaction, reportStoppedJob } from './leftovers.ts';
 import { checkInvariants, type Violation, violationEvent } from './record/checker.ts';
 import type { RunResult } from './record/recorded-run.ts';
@@ -57,6 +58,7 @@ export function runCase(
   const { app, signal } = deployment.sandbox;
   const scenario = deployment.scenario(planned.scenario);
   signal.throwIfAborted();
+  if (planned.order.length > 0) behavior.skipsWaits &&= !checksTime(behavior, deployment, planned.scenario);
   const run = deployment.withCleanState(async () => {
     const release = behavior.holdsPolls ? holdPolls(deployment, behavior) : undefined;
     const steps = saved || planned.order.length === 0 ? [] : scenario.before;
@@ -102,6 +104,7 @@ export function runCase(
       warnings = stage.warnings.finish(stage.injected.map(({ fault }) => fault));
     }
     for (const instance of workload.requests.stuck) await instance.stop();
+    await workload.requests.idle.finish();
     const { failOn, allow } = app.config;
     const forbidden = [...stage.warnings.failures, ...warnings.filter(({ name }) => failOn.includes(name))].find(
       ({ name }) => !allow.includes(name),

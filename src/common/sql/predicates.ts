@@ -27,16 +27,28 @@ export const mayWait = ({ statements }: Analysis): boolean =>
 const clock =
   /^(NOW|AGE|SYSDATE|(CUR|CURRENT_|UTC_|LOCAL)(DATE|TIME|TIMESTAMP)|(UNIX|CLOCK|STATEMENT|TRANSACTION)_TIMESTAMP)$/;
 
+const arithmetic = /^([+-]|INTERVAL|EXTRACT|DATE_PART|(TIME|TIMESTAMP|DATE)_?(DIFF|ADD|SUB))$/;
+
+/** The lowercase names in a schema through which a statement can depend on the time. */
+export interface TimeNames {
+  /** The views, routines and tables with triggers. Their code may read the server's clock. */
+  readonly opaque: ReadonlySet<string>;
+  readonly columns: ReadonlySet<string>;
+}
+
 /**
- * Returns whether a statement reads the time other than to store it, or leaves its work to code that may.
- * @param opaque the lowercase names of views and the like
+ * Returns whether a statement reads the time other than to store it, computes with a stored time, or leaves its work to
+ * code that may.
  */
-export function mayDependOnTime(statement: Statement, opaque: ReadonlySet<string>): boolean {
+export function mayDependOnTime(statement: Statement, { opaque, columns }: TimeNames): boolean {
   const { verb, words, table, calls, tableFunctions } = statement;
+  const names = words.map((word) => word.replace(/^["`]|["`]$/g, '').toLowerCase());
   if (tableFunctions.length > 0 || (!table && calls.length > 0 && !lockFunctionOf(statement))) return true;
-  if (words.some((word) => opaque.has(word.replace(/^["`]|["`]$/g, '').toLowerCase()))) return true;
+  if (names.some((name) => opaque.has(name))) return true;
   const start = verb === 'SELECT' ? 0 : words.findIndex((word) => /^(FROM|WHERE|WHEN|IF)$/.test(word));
-  return start >= 0 && words.slice(start).some((word) => clock.test(word));
+  if (start < 0) return false;
+  const hasTime = names.slice(start).some((name) => columns.has(name));
+  return words.slice(start).some((word) => clock.test(word) || (hasTime && arithmetic.test(word)));
 }
 
 export const locksRows = ({ writes, lock }: Statement): boolean => writes.length > 0 || lock !== undefined;

@@ -6,8 +6,8 @@
  *    a timer belongs to the user's code or its scheduler, and to no request. No clock changes.
  * 3. The hook answers with a line such as `4200 9000 0`: the milliseconds until the first job's timer is due, and until
  *    anything else may run. The second is 0 while the process is working, and small if the hook cannot tell.
- * 4. The third number is 1 if the process may have read a clock outside a request since a timer was first moved. Reads
- *    by drivers, pools and loggers do not count.
+ * 4. The third number is 1 if the process may ever have read a clock that was behind. The clocks are behind from a
+ *    positive number until -1, which ends a run. Reads by drivers, pools and loggers do not count.
  */
 export const timersVariable = 'DISTRIBUTED_LAB_TIMERS';
 /** The answer if nothing is scheduled, in milliseconds. */

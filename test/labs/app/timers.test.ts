@@ -78,6 +78,12 @@ describe('a service with a timer', function () {
       (CLOCK) => ({ start: [python, fixture('outbox.py')], env: { CLOCK, WAIT: 'sleep' } }),
     ],
     [['System', 'Instant', 'Date', 'reference'], (CLOCK) => inJava({ CLOCK })],
+    [['a request to Node.js'], () => ({ env: { CLOCK: 'Date.now', MISTAKE: 'a request after a fault' } })],
+    [
+      ['a request to Python'],
+      () => ({ start: [python, fixture('outbox.py')], env: { CLOCK: 'monotonic', WAIT: 'sleep', ASKED: 1 } }),
+    ],
+    [['a request to Java'], () => inJava({ CLOCK: 'System', ASKED: 1 })],
     [['a view'], () => ({ env: { MISTAKE: 'a view after a fault' } })],
   ];
   for (const [names, fileFor] of clocks)
@@ -87,6 +93,46 @@ describe('a service with a timer', function () {
         const found = await search({ settle: '1500ms', faults: ['drop-reply'], env: { PERIOD: 400, ...env }, ...file });
         assert.equal(found.search.verdict?.finding.invariant, 'ordered once');
       });
+
+  const overdue = { after: [{ name: 'not overdue', send: 'GET /overdue' }], noRows };
+  const stale = (query) => ({ noRows: { 'not overdue': query } });
+  const noted = { env: { NOTE: 1 } };
+  const checks = {
+    "the server's clock": [stale("SELECT 1 FROM retry WHERE created < now() - interval '700 ms'"), () => noted],
+    'a view': [stale('SELECT 1 FROM due_retry'), () => noted],
+    'two stored times': [
+      stale("SELECT 1 FROM retry WHERE tried - created > '700 ms'"),
+      () => ({ env: { NOTE: 1, MISTAKE: 'retries after a fault' } }),
+    ],
+    'a command': [{ commands: { 'not overdue': [process.execPath, fixture('check.mjs')] } }, () => noted],
+    'a request': [overdue, () => ({ env: { CLOCK: 'Date.now' } })],
+  };
+  for (const [name, [check, fileFor]] of Object.entries(checks))
+    itInFullSuite(`fails a check that measures the time with ${name}`, async () => {
+      const { env, ...file } = await fileFor();
+      const scenarios = { order: { together: [{ send: 'POST /' }], ...check } };
+      const options = { settle: '1500ms', faults: ['drop-reply'], env: { PERIOD: 400, ...env }, scenarios };
+      assert.equal((await search({ ...options, ...file })).search.verdict?.finding.invariant, 'not overdue');
+    });
+
+  itInFullSuite("lets a server's timeout expire while a job waits in a transaction", async () => {
+    const env = { PERIOD: 400, MISTAKE: 'a wait in a transaction' };
+    const scenarios = { order: { together: [{ send: 'POST /' }], noRows: { once: noRows['ordered once'] } } };
+    const { search: result } = await search({ settle: '1500ms', faults: ['drop-reply'], env, scenarios });
+    assert.equal(result.verdict?.finding.invariant, 'once');
+  });
+
+  itInFullSuite('waits for an event of the server', async () => {
+    const { search: result } = await search({
+      start: [process.execPath, fixture('event.mjs')],
+      prepare: [{ sql: fixture('event.sql') }],
+      env: { DATABASE_URL: variable('mariadb.url') },
+      settle: '1500ms',
+      faults: ['drop-reply'],
+      scenarios: { order: { together: [{ send: 'POST /' }], noRows: { once: noRows['ordered once'] } } },
+    });
+    assert.equal(result.verdict?.finding.invariant, 'once');
+  });
 
   itInFullSuite('waits for a timer that is due only in the second wait of a run', async () => {
     const env = { PERIOD: 900, MISTAKE: 'a retry after the response', RETRY: 2000 };

@@ -11,6 +11,7 @@ const catalog: Catalog = {
   tables: new Set(['item', 'sale']),
   indirect: new Set(['listing', 'total']),
   triggered: new Set(),
+  times: new Set(),
   foreignKeys: [],
 };
 const catalogs = new Map(['postgres', 'mariadb'].map((kind) => [kind, catalog]));

@@ -13,6 +13,8 @@ export interface Catalog {
   readonly indirect: ReadonlySet<string>;
   /** The tables whose writes run the user's code, such as a trigger. */
   readonly triggered: ReadonlySet<string>;
+  /** The columns that hold a date or a time. */
+  readonly times: ReadonlySet<string>;
   readonly foreignKeys: readonly ForeignKey[];
 }
 
@@ -37,6 +39,8 @@ UNION SELECT 'triggered', relname, '' FROM pg_class WHERE relhasrules OR oid IN 
 UNION SELECT CASE WHEN confupdtype NOT IN ('a', 'r') THEN 'any' WHEN confdeltype IN ('a', 'r') THEN 'never' ELSE 'delete' END,
   c.relname, p.relname
   FROM pg_constraint JOIN pg_class c ON c.oid = conrelid JOIN pg_class p ON p.oid = confrelid
+UNION SELECT 'time', attname, '' FROM pg_attribute JOIN pg_type t ON t.oid = atttypid
+  WHERE attrelid >= ${firstUserId} AND typcategory = 'D'
 UNION SELECT 'database', current_database(), ''`;
 
 const own = `NOT IN ('mysql', 'sys', 'information_schema', 'performance_schema')`;
@@ -50,6 +54,8 @@ const mysql = [
      WHERE trigger_schema ${own} AND trigger_name NOT LIKE '${logPrefix}%'`,
   `SELECT IF(update_rule IN ${inert}, IF(delete_rule IN ${inert}, 'never', 'delete'), 'any'), table_name, referenced_table_name
      FROM information_schema.referential_constraints`,
+  `SELECT 'time', column_name FROM information_schema.columns
+     WHERE table_schema ${own} AND data_type IN ('datetime', 'timestamp', 'time')`,
   `SELECT 'event' FROM information_schema.events`,
 ];
 
@@ -75,6 +81,7 @@ export async function readCatalogs(sandbox: AppSandbox): Promise<Map<string, Cat
       tables: new Set(names('table')),
       indirect: new Set(names('indirect')),
       triggered: new Set(names('triggered')),
+      times: new Set(names('time')),
       foreignKeys: rows.flatMap(([type, child = '', parent]) =>
         parent ? { child, parent, cascades: type === 'never' || type === 'delete' ? type : 'any' } : [],
       ),

@@ -176,6 +176,10 @@ export class Gateway {
     );
   }
 
+  get hasTransaction(): boolean {
+    return [...this.#connections].some(({ transaction }) => transaction !== undefined);
+  }
+
   /** The commands whose replies the process has not received. */
   get pending(): AppCommand[] {
     return [...this.#connections].flatMap(({ pending }) => pending ?? []);

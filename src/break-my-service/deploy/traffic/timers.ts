@@ -11,8 +11,8 @@ export interface Schedule {
 }
 
 const working: Schedule = { job: 0, other: 0, readsClock: false };
-/** A process that takes longer to answer is working. In milliseconds. */
-const answerLimit = 100;
+/** A process that takes longer to answer is working or, at the end of a run, stuck. In milliseconds. */
+const answerLimits = { working: 100, stuck: 5000 } as const;
 
 export const earliest = (all: readonly Schedule[]): Schedule => ({
   job: Math.min(...all.map(({ job }) => job)),
@@ -43,11 +43,21 @@ export class Timers {
   }
 
   /** Makes the jobs due `ms` milliseconds sooner, and returns what is then scheduled. */
-  async advance(ms: number): Promise<Schedule> {
+  advance(ms: number): Promise<Schedule> {
+    return Promise.race([this.#ask(ms), delay(answerLimits.working, working, { ref: false })]);
+  }
+
+  /** Ends a run that has skipped time. Returns whether the program may have read a clock since. */
+  endRun(): Promise<boolean> {
+    const answer = this.#ask(-1).then(({ readsClock }) => readsClock);
+    return Promise.race([answer, delay(answerLimits.stuck, true, { ref: false })]);
+  }
+
+  async #ask(ms: number): Promise<Schedule> {
     const answers = Array.from(this.#processes, ([socket, waiting]) => {
       socket.write(`${ms}\n`);
       return new Promise<Schedule>((resolve) => waiting.push(resolve));
     });
-    return Promise.race([Promise.all(answers).then(earliest), delay(answerLimit, working, { ref: false })]);
+    return earliest(await Promise.all(answers));
   }
 }

@@ -1,7 +1,6 @@
-/** Notices when the program reads a clock outside a request. See ../timer-channel.ts. */
+/** Notices when the program reads a clock that is behind. See ../timer-channel.ts. */
 import { stackFrames } from './capture.ts';
 import { type Method, safely } from './patch.ts';
-import { currentActivity } from './request-context.ts';
 
 /** These libraries only measure their own work, or add timestamps. */
 const measuring =
@@ -10,7 +9,7 @@ const measuring =
 export const clock = { isWatched: false, wasRead: false };
 
 function noteRead(reader: (...args: never[]) => unknown): void {
-  if (!clock.isWatched || clock.wasRead || currentActivity()) return;
+  if (!clock.isWatched || clock.wasRead) return;
   const caller = safely(() => stackFrames(reader).find((frame) => frame.getFileName()))?.getFileName();
   clock.wasRead = !caller || !(caller === __filename || measuring.test(caller));
 }

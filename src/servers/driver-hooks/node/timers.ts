@@ -52,6 +52,7 @@ function isWorking(): boolean {
 }
 
 function advance(ms: number): string {
+  if (ms !== 0) clock.isWatched = ms > 0;
   purge();
   const probe = startTimer(() => {}) as Timer;
   const now = probe._idleStart;
@@ -63,8 +64,7 @@ function advance(ms: number): string {
     const left = Math.max(1, start + delay - now - (isJob ? ms : 0));
     if (isJob) job = Math.min(job, left);
     else other = Math.min(other, left);
-    if (!isJob || ms === 0) continue;
-    clock.isWatched = true;
+    if (!isJob || ms <= 0) continue;
     Object.assign(timer, { _idleTimeout: left }).refresh();
     moved.set(timer, { _idleStart: timer._idleStart, _idleTimeout: left });
     // The program's own call to `refresh` must still get the whole period.

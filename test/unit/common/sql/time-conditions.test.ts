@@ -3,7 +3,7 @@ import { analyze } from '../../../../src/common/sql/analyze.ts';
 import { mayDependOnTime } from '../../../../src/common/sql/predicates.ts';
 
 describe('a poll', () => {
-  it('may depend on the time through a condition, a result, a view or a routine', () => {
+  it('may depend on the time through a condition, a result, a stored time, a view or a routine', () => {
     for (const [sql, expected] of Object.entries({
       'SELECT id FROM outbox WHERE sent_at IS NULL FOR UPDATE SKIP LOCKED': false,
       'UPDATE outbox SET sent_at = now() WHERE id = 1': false,
@@ -18,7 +18,15 @@ describe('a poll', () => {
       "UPDATE outbox SET state = CASE WHEN due < now() THEN 'late' END WHERE id = 1": true,
       'SELECT id FROM public."Ripe"': true,
       'CALL relay()': true,
+      'SELECT id FROM account WHERE balance - reserved < 0': false,
+      'UPDATE outbox SET tries = tries + 1 WHERE sent_at IS NULL': false,
+      "SELECT id FROM outbox WHERE sent_at - created > '3 s'": true,
+      'SELECT id FROM outbox WHERE timestampdiff(second, created, sent_at) > 3': true,
     }))
-      assert.equal(mayDependOnTime(analyze(sql, 'postgres'), new Set(['ripe'])), expected, sql);
+      assert.equal(
+        mayDependOnTime(analyze(sql, 'postgres'), { opaque: new Set(['ripe']), columns: new Set(['sent_at']) }),
+        expected,
+        sql,
+      );
   });
 });

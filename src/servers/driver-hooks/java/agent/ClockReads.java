@@ -2,7 +2,7 @@ package distributedlab.agent;
 
 import java.nio.charset.StandardCharsets;
 
-/** Notices when the program reads a clock outside a request. See timer-channel.ts and {@link ClockCalls}. */
+/** Notices when the program reads a clock that is behind. See timer-channel.ts and {@link ClockCalls}. */
 final class ClockReads {
     static volatile boolean isWatched;
     static volatile boolean wasRead;
@@ -38,8 +38,7 @@ final class ClockReads {
     }
 
     static void read() {
-        Activity activity = Activity.CURRENT.get();
-        if (isWatched && !wasRead && (activity == null || activity.isJob)) {
+        if (isWatched && !wasRead) {
             StackTraceElement caller = Timers.callerIn(new Throwable().getStackTrace());
             if (caller != null && counts(caller)) {
                 wasRead = true;

@@ -75,6 +75,9 @@ final class Timers extends Thread {
     }
 
     private String advance(long millis) throws ReflectiveOperationException {
+        if (millis != 0) {
+            ClockReads.isWatched = millis > 0;
+        }
         long job = Settings.NEVER;
         long other = Settings.NEVER;
         for (Task task : TASKS) {
@@ -82,7 +85,6 @@ final class Timers extends Thread {
                 TASKS.remove(task);
             } else if (task.queue.contains(task.future)) {
                 if (task.isJob && millis > 0 && task.queue.remove(task.future)) {
-                    ClockReads.isWatched = true;
                     Field time = dueTimeOf(task.future);
                     time.setLong(task.future, time.getLong(task.future) - TimeUnit.MILLISECONDS.toNanos(millis));
                     task.queue.add(task.future);
@@ -97,7 +99,7 @@ final class Timers extends Thread {
                 other = Math.min(other, untilRunning(entry.getKey(), entry.getValue()));
             }
         }
-        return job + " " + other + (ClockReads.isWatched && ClockReads.wasRead ? " 1\n" : " 0\n");
+        return job + " " + other + (ClockReads.wasRead ? " 1\n" : " 0\n");
     }
 
     /** A thread in a native method waits for input, and one that waits without a limit needs another to wake it. */

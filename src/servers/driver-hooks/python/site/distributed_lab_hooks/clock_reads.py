@@ -1,4 +1,4 @@
-"""Notices when the program reads a clock outside a request. See src/servers/driver-hooks/timer-channel.ts."""
+"""Notices when the program reads a clock that is behind. See src/servers/driver-hooks/timer-channel.ts."""
 
 from __future__ import annotations
 
@@ -6,7 +6,6 @@ import sys
 import time
 from functools import wraps
 
-from .activities import current
 from .patch import replace_attribute, safely
 
 TYPE_CHECKING = False
@@ -36,7 +35,7 @@ def _note_read() -> None:
 def _watched(read: Any, has_parameters: bool) -> Any:
     @wraps(read)
     def hook(*args: Any, **options: Any) -> Any:
-        if is_watched and not was_read and not current.get():
+        if is_watched and not was_read:
             safely(_note_read)
         # Unlike the original, this function becomes a method if a class stores it.
         return read(*args, **options) if has_parameters else read()

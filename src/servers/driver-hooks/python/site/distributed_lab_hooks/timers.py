@@ -102,11 +102,12 @@ def _scheduling(call_at: Any) -> Any:
 
 
 def _advance(seconds: float, is_working: bool) -> bytes:
+    if seconds != 0:
+        clock_reads.is_watched = seconds > 0
     left = {True: _NEVER, False: 0 if is_working else _NEVER}
     for wait in list(_waits):
         if wait.is_job and seconds > 0:
             wait.due -= seconds
-            clock_reads.is_watched = True
         if wait.is_canceled() or wait.pid != os.getpid():
             _waits.discard(wait)
         else:

@@ -26,6 +26,7 @@ export function asksForTime(behavior: Behavior, step: Execution): boolean {
   const { command, reply } = step;
   const { statement, operation, args, connection } = command;
   const { shape, role } = statement;
+  if (hasTrait(operation, 'readsClock')) return true;
   if (!reply || role === 'setup') return false;
   if (isSql(step) && sqlOf(step).statements.some((one) => mayDependOnTime(one, behavior.timeNames))) return true;
   if (!isEmptyReply(reply)) return false;
@@ -34,7 +35,7 @@ export function asksForTime(behavior: Behavior, step: Execution): boolean {
   pollArguments.set(connection.gateway, known.set(shape, latest));
   if (previous && previous !== latest && behavior.polls.has(shape)) return true;
   // A script can read the time, and a stream's messages can be claimed by their age.
-  return hasTrait(operation, 'script') || hasTrait(operation, 'delivers') || operation === 'redis.xpending';
+  return hasTrait(operation, 'script', 'delivers');
 }
 
 /** Returns whether a job's tick sent nothing, or left the rows that it found. It may be waiting for them to age. */

@@ -42,6 +42,8 @@ export const redisCommands = {
   deletes: 'del unlink getdel delex delifeq',
   /** Changes only a time to live. */
   expires: 'expire pexpire expireat pexpireat hexpire hpexpire hexpireat hpexpireat',
+  /** Its result changes with the time alone. */
+  readsClock: 'time ttl pttl httl hpttl xpending',
   /** Adds to its earlier effect if it is repeated. */
   accumulates: `incr incrby incrbyfloat decr decrby hincrby hincrbyfloat zincrby append lpush rpush lpushx rpushx
     rpoplpush brpoplpush xadd publish spublish json.numincrby json.arrappend json.strappend ts.incrby ts.decrby`,

@@ -84,6 +84,7 @@ describe('a service with a timer', function () {
       () => ({ start: [python, fixture('outbox.py')], env: { CLOCK: 'monotonic', WAIT: 'sleep', ASKED: 1 } }),
     ],
     [['a request to Java'], () => inJava({ CLOCK: 'System', ASKED: 1 })],
+    [["Redis's clock"], () => ({ env: { MISTAKE: "Redis's clock after a fault", REDIS_URL: variable('redis.url') } })],
     [['a view'], () => ({ env: { MISTAKE: 'a view after a fault' } })],
   ];
   for (const [names, fileFor] of clocks)
@@ -94,7 +95,7 @@ describe('a service with a timer', function () {
         assert.equal(found.search.verdict?.finding.invariant, 'ordered once');
       });
 
-  const overdue = { after: [{ name: 'not overdue', send: 'GET /overdue' }], noRows };
+  const overdue = { after: [{ name: 'not overdue', send: 'GET /overdue', expect: { status: 200 } }], noRows };
   const stale = (query) => ({ noRows: { 'not overdue': query } });
   const noted = { env: { NOTE: 1 } };
   const checks = {
@@ -119,6 +120,20 @@ describe('a service with a timer', function () {
     const env = { PERIOD: 400, MISTAKE: 'a wait in a transaction' };
     const scenarios = { order: { together: [{ send: 'POST /' }], noRows: { once: noRows['ordered once'] } } };
     const { search: result } = await search({ settle: '1500ms', faults: ['drop-reply'], env, scenarios });
+    assert.equal(result.verdict?.finding.invariant, 'once');
+  });
+
+  itInFullSuite("waits for the end of a crashed process's ZooKeeper session", async () => {
+    cpSync(fixture('Members.java'), folder.path('Members.java'));
+    const jars = ['.', ...(await jarFiles(currentDrivers))].join(delimiter);
+    const { search: result } = await search({
+      prepare: [{ build: ['javac', '-g', '-cp', jars, 'Members.java'] }, { sql: fixture('schema.sql') }],
+      start: ['java', '-cp', jars, 'Members'],
+      env: { JDBC_URL: variable('postgres.jdbcUrl'), ZOOKEEPER: variable('zookeeper.hosts') },
+      settle: '5s',
+      faults: ['crash'],
+      scenarios: { order: { together: [{ send: 'POST /' }], noRows: { once: noRows['ordered once'] } } },
+    });
     assert.equal(result.verdict?.finding.invariant, 'once');
   });
 

@@ -1,9 +1,17 @@
 /** A run skips the time in which it only waits for a timer, and never one in which something could happen. */
 import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { cpSync } from 'node:fs';
+import { createServer } from 'node:net';
 import { delimiter, join } from 'node:path';
+import { Timers } from '../../../src/break-my-service/deploy/traffic/timers.ts';
 import { withAppSession } from '../../../src/break-my-service/session/session.ts';
+import { until } from '../../../src/common/platform/timeouts.ts';
 import { outcomeOf } from '../../../src/common/verdicts/service-searches.ts';
+import { installNodePreload } from '../../../src/inspector/origins/node-preload.ts';
+import { channelVariable } from '../../../src/servers/driver-hooks/channel.ts';
+import { never, timersVariable } from '../../../src/servers/driver-hooks/timer-channel.ts';
 import { releaseAll } from '../../../src/servers/runtimes/cleanup/sweep.ts';
 import { fixtureOptions, variable } from '../../support/app/fixture-service.ts';
 import { recordsFolder } from '../../support/app/records-folder.ts';
@@ -50,6 +58,23 @@ describe('a service with a timer', function () {
   }
 
   it('tests a relay without waiting for its period', () => passesWithSlowRelay());
+
+  itInFullSuite("does not take a timer of the hooks for a job's", async () => {
+    const timers = new Timers();
+    const server = createServer((socket) => timers.accept(socket)).listen(0, '127.0.0.1');
+    await once(server, 'listening');
+    const env = { [timersVariable]: server.address().port, [channelVariable]: folder.path('.') };
+    const code =
+      "new (require('pg').Pool)({ host: process.argv[1] }).connect().catch(() => {}); process.stdin.resume()";
+    const preload = await installNodePreload(folder.path('.'));
+    const program = spawn(process.execPath, ['-r', preload, '-e', code, folder.path('.')], { env });
+    await once(server, 'connection');
+    const jobs = [];
+    await until(async () => jobs.unshift((await timers.advance(0)).job) && jobs[0] > 0, { limit: 10_000 });
+    program.kill();
+    server.close();
+    assert.equal(jobs[0], never);
+  });
 
   for (const WAIT of ['sleep', 'event', 'asyncio'])
     itInFullSuite(`does so for Python's ${WAIT}`, () =>

@@ -33,7 +33,10 @@ export class Timers {
   accept(socket: Socket): void {
     const waiting: ((schedule: Schedule) => void)[] = [];
     this.#processes.set(socket.setNoDelay().unref(), waiting);
-    socket.once('close', () => this.#processes.delete(socket));
+    socket.once('close', () => {
+      this.#processes.delete(socket);
+      for (const answer of waiting) answer(working);
+    });
     createInterface(socket)
       .on('error', () => {})
       .on('line', (line) => {

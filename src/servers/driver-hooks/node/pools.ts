@@ -5,6 +5,7 @@ import { maxPoolWaits, type Origin } from '../channel.ts';
 import { recordedFolders } from './activities.ts';
 import { captureOrigin } from './capture.ts';
 import { type Class, type Method, type ModuleHook, safely, wrapMethod } from './patch.ts';
+import { startOwnTimer } from './timers.ts';
 
 interface Wait extends Origin {
   readonly since: number;
@@ -13,9 +14,8 @@ interface Wait extends Origin {
 }
 
 const writeDelayMs = 200;
-// A test framework may replace these later.
+// A test framework may replace this later.
 const { now } = Date;
-const startTimer = setTimeout;
 
 const waits = new Set<Wait>();
 let lastFailure: Wait | undefined;
@@ -38,12 +38,12 @@ function write(): void {
 function writeSoon(): void {
   if (isScheduled) return;
   isScheduled = true;
-  startTimer(() => {
+  startOwnTimer(() => {
     isScheduled = false;
     safely(write);
     // The pool's first connection may still be opening.
     if (waits.size > 0) writeSoon();
-  }, writeDelayMs).unref();
+  }, writeDelayMs);
 }
 
 /** Returns a function that ends the wait. */

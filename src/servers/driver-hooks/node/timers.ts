@@ -42,6 +42,11 @@ function track(timer: Timer): void {
   if (timers.size > purgeAt) purge();
 }
 
+/** Starts a timer that belongs to the hooks, and not to the program that has called them. */
+export function startOwnTimer(action: () => void, ms: number): void {
+  timers.delete(startTimer(action, ms).unref() as Timer);
+}
+
 /** Other threads, such as those that hash a password, show only in the CPU time. */
 function isWorking(): boolean {
   const { user, system } = process.cpuUsage();

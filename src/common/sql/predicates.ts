@@ -27,7 +27,7 @@ export const mayWait = ({ statements }: Analysis): boolean =>
 const clock =
   /^(NOW|AGE|SYSDATE|(CUR|CURRENT_|UTC_|LOCAL)(DATE|TIME|TIMESTAMP)|(UNIX|CLOCK|STATEMENT|TRANSACTION)_TIMESTAMP)$/;
 
-const arithmetic = /^([+-]|INTERVAL|EXTRACT|DATE_PART|(TIME|TIMESTAMP|DATE)_?(DIFF|ADD|SUB))$/;
+const measure = /^([+-]|[<>]=?|BETWEEN|INTERVAL|EXTRACT|DATE_PART|(TIME|TIMESTAMP|DATE)_?(DIFF|ADD|SUB))$/;
 
 /** The lowercase names in a schema through which a statement can depend on the time. */
 export interface TimeNames {
@@ -37,18 +37,18 @@ export interface TimeNames {
 }
 
 /**
- * Returns whether a statement reads the time other than to store it, computes with a stored time, or leaves its work to
- * code that may.
+ * Returns whether a statement reads the time other than to store it as a time, compares or computes with a stored time,
+ * or leaves its work to code that may.
  */
 export function mayDependOnTime(statement: Statement, { opaque, columns }: TimeNames): boolean {
   const { verb, words, table, calls, tableFunctions } = statement;
   const names = words.map((word) => word.replace(/^["`]|["`]$/g, '').toLowerCase());
   if (tableFunctions.length > 0 || (!table && calls.length > 0 && !lockFunctionOf(statement))) return true;
-  if (names.some((name) => opaque.has(name))) return true;
+  if (names.some((name) => opaque.has(name) || name === 'unix_timestamp')) return true;
   const start = verb === 'SELECT' ? 0 : words.findIndex((word) => /^(FROM|WHERE|WHEN|IF)$/.test(word));
   if (start < 0) return false;
   const hasTime = names.slice(start).some((name) => columns.has(name));
-  return words.slice(start).some((word) => clock.test(word) || (hasTime && arithmetic.test(word)));
+  return words.slice(start).some((word) => clock.test(word) || (hasTime && measure.test(word)));
 }
 
 export const locksRows = ({ writes, lock }: Statement): boolean => writes.length > 0 || lock !== undefined;

@@ -130,6 +130,10 @@ describe('a service with a timer', function () {
       stale("SELECT 1 FROM retry WHERE tried - created > '700 ms'"),
       () => ({ env: { NOTE: 1, MISTAKE: 'retries after a fault' } }),
     ],
+    'a stored deadline': [
+      stale('SELECT 1 FROM retry WHERE tried > due'),
+      () => ({ env: { NOTE: 1, MISTAKE: 'retries after a fault' } }),
+    ],
     'a command': [{ commands: { 'not overdue': [process.execPath, fixture('check.mjs')] } }, () => noted],
     'a request': [overdue, () => ({ env: { CLOCK: 'Date.now' } })],
   };

@@ -5,7 +5,7 @@
  */
 import { earliest, type Schedule } from '../deploy/traffic/timers.ts';
 import type { Execution } from './execution.ts';
-import { asksForTime, hasPostponed } from './job-clocks.ts';
+import { asksForTime, hasPostponed, readsOwnTime } from './job-clocks.ts';
 import { activityOf } from './record/steps.ts';
 import type { AppStage } from './stage.ts';
 
@@ -24,6 +24,8 @@ export class IdleTime {
   #idleAt: number | undefined;
   /** The number of steps that have been examined. */
   #examined = 0;
+  /** The number of steps before the first skip. */
+  #onTime: number | undefined;
   /** Whether the latest skip made a timer fire. */
   #hasFired = false;
   /** The skipped milliseconds that must yet pass in real time. Once it is set, the run skips no more. */
@@ -76,6 +78,7 @@ export class IdleTime {
     if (this.#mayDependOnTime()) return this.stopSkipping();
     const skipped = Math.ceil(Math.min(ms, job));
     this.#hasFired = job <= skipped;
+    this.#onTime ??= trace.steps.length;
     behavior.skipped += skipped;
     trace.skipped += skipped;
     await advance(skipped);
@@ -92,7 +95,8 @@ export class IdleTime {
     if (trace.skipped === 0) return;
     const reads = await Promise.all(deployment.running.map(({ gateway }) => gateway.timers.endRun()));
     this.#examineSteps();
-    if (reads.includes(true)) behavior.skipsWaits = false;
+    if (reads.includes(true) || readsOwnTime(behavior, trace, trace.steps.slice(this.#onTime)))
+      behavior.skipsWaits = false;
   }
 
   /** Returns the milliseconds until a server may send the service anything. */

@@ -3,11 +3,10 @@ import { type AppCase, failsCommand } from '../../common/protocol/app/cases.ts';
 import type { AppWarning } from '../../common/protocol/app/results.ts';
 import type { Text } from '../../common/text/text.ts';
 import { readCatalogs } from '../deploy/data/catalog.ts';
-import { catalogDatabases } from '../deploy/data/databases.ts';
 import type { Deployment } from '../deploy/deployment.ts';
 import { requireTraffic } from '../deploy/processes/connection-check.ts';
 import type { Behavior } from '../run/behavior.ts';
-import { checksTime } from '../run/job-clocks.ts';
+import { learnSchema } from '../run/job-clocks.ts';
 import { isFinal } from '../run/record/checker.ts';
 import { type CaseRun, isReached, type RunMode } from '../run/run-case.ts';
 import { SetupError } from '../run/setup.ts';
@@ -113,7 +112,7 @@ export class ScenarioRunner implements SerialRunner {
     this.#rehearsal = undefined;
     this.#passed.clear();
     this.catalogs = await readCatalogs(sandbox);
-    if (this.#stopsSkipping()) return this.prepare();
+    if (learnSchema(this.behavior, this.deployment, this.scenario, [...this.catalogs.values()])) return this.prepare();
     const { runs, violated } = this.baseline;
     this.#used = footprintOf(
       runs.flatMap(({ stage }) => stage.trace.steps),
@@ -300,21 +299,6 @@ export class ScenarioRunner implements SerialRunner {
       await deployment.restartAll();
       return this.#setup.run(planned, mode);
     });
-  }
-
-  /** Returns whether the catalogs show that the serial runs should not have skipped time. */
-  #stopsSkipping(): boolean {
-    const { behavior, deployment, scenario } = this;
-    const all = [...this.catalogs.values()];
-    const hasSkipped = behavior.skipsWaits && behavior.skipped > 0;
-    behavior.timeNames = {
-      opaque: new Set(all.flatMap((one) => [...one.indirect, ...one.triggered])),
-      columns: new Set(all.flatMap((one) => [...one.times])),
-    };
-    // A server without a catalog may change data on its own.
-    if (all.length < catalogDatabases(deployment.sandbox).length || checksTime(behavior, deployment, scenario))
-      behavior.skipsWaits = false;
-    return hasSkipped && !behavior.skipsWaits;
   }
 
   async #execute(planned: AppCase, mode: RunMode, onFailure?: OnFailure): Promise<CaseRun> {

@@ -36,13 +36,21 @@ export interface TimeNames {
   readonly columns: ReadonlySet<string>;
 }
 
+const namesIn = (words: readonly string[]): string[] =>
+  words.map((word) => word.replace(/^["`]|["`]$/g, '').toLowerCase());
+
+export function mayReturnTime({ words, writes }: Statement, { columns }: TimeNames): boolean {
+  const start = writes.length > 0 ? words.indexOf('RETURNING') : 0;
+  return start >= 0 && namesIn(words.slice(start)).some((name) => name === '*' || columns.has(name));
+}
+
 /**
  * Returns whether a statement reads the time other than to store it as a time, compares or computes with a stored time,
  * or leaves its work to code that may.
  */
 export function mayDependOnTime(statement: Statement, { opaque, columns }: TimeNames): boolean {
   const { verb, words, table, calls, tableFunctions } = statement;
-  const names = words.map((word) => word.replace(/^["`]|["`]$/g, '').toLowerCase());
+  const names = namesIn(words);
   if (tableFunctions.length > 0 || (!table && calls.length > 0 && !lockFunctionOf(statement))) return true;
   if (names.some((name) => opaque.has(name) || name === 'unix_timestamp')) return true;
   const start = verb === 'SELECT' ? 0 : words.findIndex((word) => /^(FROM|WHERE|WHEN|IF)$/.test(word));

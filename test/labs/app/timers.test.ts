@@ -110,6 +110,7 @@ describe('a service with a timer', function () {
     ],
     [['a request to Java'], () => inJava({ CLOCK: 'System', ASKED: 1 })],
     [["Redis's clock"], () => ({ env: { MISTAKE: "Redis's clock after a fault", REDIS_URL: variable('redis.url') } })],
+    [['stored times'], () => ({ env: { NOTE: 1, MISTAKE: 'stored times after a fault' } })],
     [['a view'], () => ({ env: { MISTAKE: 'a view after a fault' } })],
   ];
   for (const [names, fileFor] of clocks)
@@ -133,6 +134,10 @@ describe('a service with a timer', function () {
     'a stored deadline': [
       stale('SELECT 1 FROM retry WHERE tried > due'),
       () => ({ env: { NOTE: 1, MISTAKE: 'retries after a fault' } }),
+    ],
+    'times stored as numbers': [
+      stale('SELECT 1 FROM attempt HAVING max(stamp) - min(stamp) > 0.6'),
+      () => ({ env: { NOTE: 1, MISTAKE: 'numbered times after a fault' } }),
     ],
     'a command': [{ commands: { 'not overdue': [process.execPath, fixture('check.mjs')] } }, () => noted],
     'a request': [overdue, () => ({ env: { CLOCK: 'Date.now' } })],

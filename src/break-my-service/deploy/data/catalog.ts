@@ -13,7 +13,7 @@ export interface Catalog {
   readonly indirect: ReadonlySet<string>;
   /** The tables whose writes run the user's code, such as a trigger. */
   readonly triggered: ReadonlySet<string>;
-  /** The columns that hold a date or a time. */
+  /** The columns that hold a date or a time, by their type or their default. */
   readonly times: ReadonlySet<string>;
   readonly foreignKeys: readonly ForeignKey[];
 }
@@ -28,6 +28,8 @@ interface ForeignKey {
 /** Postgres assigns lower object IDs to everything that is built in. */
 const firstUserId = 16384;
 
+const clockDefault = `'now|timestamp|sysdate'`;
+
 const postgres = `
 SELECT CASE WHEN relkind <> 'r' OR relhassubclass OR relrowsecurity THEN 'indirect' ELSE 'table' END, relname, ''::name
   FROM pg_class WHERE oid >= ${firstUserId} AND relkind IN ('r', 'p', 'v', 'm', 'f')
@@ -40,7 +42,8 @@ UNION SELECT CASE WHEN confupdtype NOT IN ('a', 'r') THEN 'any' WHEN confdeltype
   c.relname, p.relname
   FROM pg_constraint JOIN pg_class c ON c.oid = conrelid JOIN pg_class p ON p.oid = confrelid
 UNION SELECT 'time', attname, '' FROM pg_attribute JOIN pg_type t ON t.oid = atttypid
-  WHERE attrelid >= ${firstUserId} AND typcategory = 'D'
+  LEFT JOIN pg_attrdef ON adrelid = attrelid AND adnum = attnum
+  WHERE attrelid >= ${firstUserId} AND (typcategory = 'D' OR pg_get_expr(adbin, adrelid) ~* ${clockDefault})
 UNION SELECT 'database', current_database(), ''`;
 
 const own = `NOT IN ('mysql', 'sys', 'information_schema', 'performance_schema')`;
@@ -55,7 +58,8 @@ const mysql = [
   `SELECT IF(update_rule IN ${inert}, IF(delete_rule IN ${inert}, 'never', 'delete'), 'any'), table_name, referenced_table_name
      FROM information_schema.referential_constraints`,
   `SELECT 'time', column_name FROM information_schema.columns
-     WHERE table_schema ${own} AND data_type IN ('datetime', 'timestamp', 'time')`,
+     WHERE table_schema ${own}
+       AND (data_type IN ('datetime', 'timestamp', 'time') OR column_default REGEXP ${clockDefault})`,
   `SELECT 'event' FROM information_schema.events`,
 ];
 

@@ -25,6 +25,7 @@ import {
   unsupportedNotes,
 } from './project/survey.ts';
 import { connectionsOf } from './project/variables.ts';
+import { workersOf } from './project/workers.ts';
 
 export interface ScaffoldOptions extends Answers {
   /** Replaces the example. */
@@ -114,6 +115,7 @@ async function describe(
     callees.set(name, await setUp({ ...project, earlier: [main, ...callees.values()] }, callee, name));
 
   const { plan, scripts } = main;
+  const workers = await workersOf(main, project);
   const setups = [main, ...callees.values()];
   const used = setups.flatMap((one) => one.plan.servers);
   const servers = used.length > 0 ? [...new Set(used)] : ['postgres'];
@@ -131,6 +133,7 @@ async function describe(
     ...setups.flatMap((one) => one.notes),
     ...unsupportedNotes(setups.map((one) => one.service)),
     ...wiring.notes,
+    ...note('worker', ...workers.omitted),
     ...note('unloaded', ...skipped.filter((path) => !seeds.includes(path))),
     ...choice.notes,
   ];
@@ -138,11 +141,12 @@ async function describe(
     fields: {
       root: posix.join('..', main.folder),
       start: startCommand(main, wiring),
+      workers: unlessEmpty(workers.entries),
       servers,
       lazy: unlessEmpty(lazyServers(main, [...callees.values()])),
       env: unlessEmpty({ ...plan.env, ...wiring.env }),
       ready: plan.ready,
-      prepare: prepareSteps(main, server),
+      prepare: prepareSteps({ ...main, plan: { ...plan, build: [...plan.build, ...workers.build] } }, server),
       services: unlessEmpty(serviceEntries(main, callees, wiring, hasSeveralServers)),
       scenarios: Object.fromEntries(
         Object.entries(scenarios).map(([name, one]) => [name, { before, ...(one as object) }]),

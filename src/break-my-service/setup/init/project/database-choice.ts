@@ -5,7 +5,7 @@ import { databasesIn } from './redirect.ts';
 import { type Criterion, narrow, type Selection } from './selection.ts';
 import { captures, type Database, type Service } from './service.ts';
 
-const composeFile = /(?:^|\/)(?:docker-)?compose[\w.-]*\.ya?ml$/;
+export const composeFile = /(?:^|\/)(?:docker-)?compose[\w.-]*\.ya?ml$/;
 
 function namedIn(evidence: Evidence, words: readonly string[]): Criterion<Database> {
   const named = databasesIn(words.join(' '));

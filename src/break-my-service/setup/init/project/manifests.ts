@@ -1,8 +1,9 @@
-/** Parses XML and TOML files. A parser's message is never shown, because it could quote a secret. */
+/** Parses XML, TOML and YAML files. A parser's message is never shown, because it could quote a secret. */
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { XMLParser, XMLValidator } from 'fast-xml-parser';
 import { parse, TomlError } from 'smol-toml';
+import { parse as parseYaml, YAMLParseError } from 'yaml';
 import type { Manifest, ProjectFiles } from './project-files.ts';
 
 /** Values remain text, so that version 1.10 does not become 1.1. `htmlEntities` also enables character references. */
@@ -13,12 +14,14 @@ function parseManifest(files: ProjectFiles, path: string): Manifest {
   let line: number | undefined;
   try {
     if (!source && statSync(join(files.root, path)).size > 0) return {};
+    if (/\.ya?ml$/.test(path)) return { tree: parseYaml(source, { merge: true, logLevel: 'error' }) ?? {} };
     if (!path.endsWith('.xml')) return { tree: parse(source) };
     // The XML parser tolerates most errors, so the rest of the file is still used.
     const validity = XMLValidator.validate(source);
     line = validity === true ? undefined : validity.err.line;
     return { tree: xmlParser.parse(source), line };
   } catch (error) {
+    if (error instanceof YAMLParseError) line = error.linePos?.[0].line;
     return { line: error instanceof TomlError ? error.line : line };
   }
 }

@@ -37,6 +37,10 @@ const templates = {
     'The start command could not be determined. Set "start" to a command that listens on %.',
     '无法确定启动命令。请把 "start" 设为监听 % 的命令。',
   ),
+  worker: text(
+    'These processes could not be turned into workers: %. If a scenario needs one, add its command to "workers", without a shell or container paths, and its build step to "prepare". One that serves HTTP belongs in "services".',
+    '以下进程无法转换为 worker：%。如果场景需要，请把它的命令加入 "workers"（不要使用 shell 或容器内的路径），并把构建步骤加入 "prepare"。提供 HTTP 服务的进程应写在 "services" 中。',
+  ),
   port: text(
     'No variable for the HTTP port was found. Two instances run at once, so the service must listen on the port in %.',
     '没有找到 HTTP 端口对应的变量。两个实例会同时运行，因此服务必须监听 % 指定的端口。',

@@ -16,7 +16,7 @@ const toolFile = /\.sh$|Makefile$|(?:^|\/)(?:scripts|tools|examples|deploy|docke
 
 const withoutComments = (source: string): string => source.replace(/^[ \t]*(?:#|\/\/|\/?\*).*/gm, '');
 
-/** An XML or TOML file. It has no tree if it could not be read. */
+/** An XML, TOML or YAML file. It has no tree if it could not be read. */
 export interface Manifest {
   readonly tree?: unknown;
   /** The line of the first syntax error. */

@@ -4,7 +4,7 @@ import { serversIn } from '../../service-file/server-addresses.ts';
 import { entriesAt, readManifest, select, textsAt } from './manifests.ts';
 import { note } from './notes.ts';
 import type { ProjectFiles } from './project-files.ts';
-import { databasesIn } from './redirect.ts';
+import { databasesIn, hasCelery } from './redirect.ts';
 import { argument, type Database, isInstalled, isWindows, type Plan, type Service, variable } from './service.ts';
 import { configuredPort, connectionsOf } from './variables.ts';
 
@@ -166,8 +166,10 @@ function planOf(service: Service, entry: Entry, driver: string, pyproject: unkno
   const url = (database: Database | undefined): string => sqlAlchemyScheme(database, dependencies, code);
   const { env, notes, ...connections } = connectionsOf(service, { chosen, url, hasPort: entry.port !== undefined });
   const { migrate = entry.migrate, fixed } = entry.migrate ? {} : alembicMigration(service);
+  const brokers = (['rabbitmq', 'redis'] as const).filter((kind) => Object.values(env).join().includes(`{${kind}.`));
   return {
     ...connections,
+    lazy: hasCelery(dependencies) ? brokers : [],
     env: { ...entry.env, ...env },
     notes: [...notes, ...note('fixed', fixed), ...note('package', build.length === 0 && driver)],
     start: `${python} ${entry.start}`,

@@ -1,7 +1,7 @@
 /** Configures a service that reads environment variables, from its `.env` files and its source code. */
 import { isDatabase, protocolOf, serverName } from '../../../../common/servers/server-kinds.ts';
 import { kindNamed, serversIn } from '../../service-file/server-addresses.ts';
-import { selectDatabase } from './database-choice.ts';
+import { composeFile, selectDatabase } from './database-choice.ts';
 import { parseEnvFile } from './env-files.ts';
 import { note } from './notes.ts';
 import type { ProjectFiles } from './project-files.ts';
@@ -16,6 +16,7 @@ const httpPort = /^(?:(?:APP|HTTP|SERVER|API|WEB|LISTEN|BIND|BACKEND|NODE|SERVIC
 const dialect = /(?:^|_)(?:DB|DATABASE|SQL|TYPEORM)_(?:DIALECT|TYPE|CLIENT|ENGINE|DRIVER|CONNECTION)$|^(?:DB|DIALECT)$/;
 const migrationSwitch = /^(?:RUN_MIGRATIONS|AUTO_MIGRATE)$/;
 const defaultUrl = /\b([A-Z][A-Z\d_]+)\b[^A-Z\n]{1,40}?["']([\w+]+:\/\/[^"'\s]+|sqlite)/g;
+const brokerUrl = /\b(\w*BROKER\w*)\W{1,4}((?:amqp|redis):\/\/[^"'\s]+)/g;
 const otherMode = /(?:^|_)(?:TEST|TESTING|SHADOW|CI|STAGING)(?:_|$)/;
 const secret = /(?:SECRET|PASS(?:WORD|WD|PHRASE)?|PWD|TOKEN|KEY|SALT|PIN|CREDENTIALS?)(?:_|$)/;
 const quantity = /EXPIR|TTL|MINUTES|DAYS|ROUNDS|LENGTH|DURATION|TIME/;
@@ -41,8 +42,8 @@ function namesReadBy(code: string): string[] {
   ];
 }
 
-const defaultUrlsIn = (code: string): Omit<Setting, 'place'>[] =>
-  Array.from(code.matchAll(defaultUrl), ([, name = '', value = '']) => ({ name, value }));
+const urlsIn = (code: string, pattern: RegExp): Omit<Setting, 'place'>[] =>
+  Array.from(code.matchAll(pattern), ([, name = '', value = '']) => ({ name, value }));
 
 export function configuredPort(files: ProjectFiles, code: string): number | undefined {
   const settings = [...settingsIn(files, ownFile), ...settingsIn(files, templateFile)];
@@ -93,7 +94,8 @@ export function connectionsOf(
   const readers = sources.map((path) => files.code(path)).filter((one) => /env|config|Settings/i.test(one));
   const code = readers.join('\n');
   const read = new Set(readers.flatMap(namesReadBy));
-  const lookup = lookupIn([...defaultUrlsIn(code), ...template, ...own].filter(({ value }) => value));
+  const brokers = urlsIn(files.code(...files.paths.filter((path) => composeFile.test(path))), brokerUrl);
+  const lookup = lookupIn([...brokers, ...urlsIn(code, defaultUrl), ...template, ...own].filter(({ value }) => value));
   const declared = [...own, ...template].map(({ name }) => name);
   const names = [...new Set([...declared, ...read])].filter((name) => !otherMode.test(name));
   const databases = databasesOf(service, names, lookup, code);

@@ -3,7 +3,7 @@
 import { until } from '../../common/platform/timeouts.ts';
 import { errorMessage } from '../../common/text/errors.ts';
 import { type Text, text } from '../../common/text/text.ts';
-import { type AppConfig, type Command, entryOf, type Scenario } from '../setup/service-file/config.ts';
+import { type AppConfig, type Command, entryOf, type Scenario, selfName } from '../setup/service-file/config.ts';
 import { DataReset } from './data/data-reset.ts';
 import { requireConnections } from './processes/connection-check.ts';
 import { NamedServices } from './processes/named-services.ts';
@@ -128,7 +128,7 @@ export class Deployment {
     this.#gate.open();
     const second = await this.#second;
     this.sandbox.signal.throwIfAborted();
-    if (second) this.#active.set('B', second);
+    if (second) this.#use('B', second);
     else await this.#activate('B');
     await second?.gateway.subscribe();
   }
@@ -145,7 +145,12 @@ export class Deployment {
   }
 
   async #activate(name: string, worker?: Command): Promise<void> {
-    this.#active.set(name, await this.#launch(name, worker, this.#waiting(name)));
+    this.#use(name, await this.#launch(name, worker, this.#waiting(name)));
+  }
+
+  #use(name: string, ready: ServiceProcess): void {
+    this.#active.set(name, ready);
+    if (this.config.callsSelf && !ready.worker) this.sandbox.directory.publish(selfName, ready, name === 'B');
   }
 
   #waiting(name: string): (reason: Text) => void {
@@ -199,7 +204,7 @@ export class Deployment {
     const spare = mayUseSpare && !worker && isAvailable ? await this.#spares.shift() : undefined;
     const isUsable = spare !== undefined && !spare.program.ending;
     if (isUsable) spare.gateway.client.id = name;
-    this.#active.set(name, isUsable ? spare : await this.#launch(name, worker));
+    this.#use(name, isUsable ? spare : await this.#launch(name, worker));
     if (isUsable) await spare.gateway.subscribe();
     // A worker can connect long before it takes jobs, so its replacement is ready only when it polls too.
     if (worker) await this.named(name).untilPolling(this.#pollsOf(old), standby);
@@ -229,7 +234,7 @@ export class Deployment {
   swapInstances(): void {
     const [a, b] = [this.named('A'), this.named('B')];
     [a.gateway.client.id, b.gateway.client.id] = [b.name, a.name];
-    for (const one of [a, b]) this.#active.set(one.name, one);
+    for (const one of [a, b]) this.#use(one.name, one);
   }
 
   /** Waits until no command or transaction is in progress. Returns the processes that are still busy at the limit. */

@@ -31,7 +31,10 @@ import { Guard } from './isolation/guard.ts';
 import { ProjectCopy } from './isolation/project-copy.ts';
 import { jdkVariables } from './processes/environment.ts';
 import { ServerWatch } from './server-watch.ts';
+import { guessesAsCause } from './traffic/double-check.ts';
 import type { GatewayOptions } from './traffic/gateway.ts';
+import { Gate } from './traffic/providers/gate.ts';
+import { ProviderDoubles } from './traffic/providers/provider-doubles.ts';
 import { ServiceDirectory } from './traffic/service-directory.ts';
 
 const dataTypes: Readonly<Record<SandboxKind, new (endpoint: Endpoint) => AppData>> = {
@@ -66,6 +69,7 @@ export interface AppSandbox extends AppOptions, GatewayOptions, Pick<RunHeader, 
   readonly files: ProjectCopy;
   readonly serverUse: ServerUse;
   readonly directory: ServiceDirectory;
+  readonly providers: ProviderDoubles;
   readonly jdk: Variables;
 }
 
@@ -106,6 +110,7 @@ export async function withSandbox<T>(options: AppOptions, use: (sandbox: AppSand
     }
     const services = servers.map(({ kind, node }) => ({ id: kind, kind, version: node.version }));
     await probed;
+    const providers = new ProviderDoubles(options.app.config, directory, credentials);
     const sandbox = {
       ...options,
       signal: AbortSignal.any([options.signal, watch.signal]),
@@ -121,6 +126,8 @@ export async function withSandbox<T>(options: AppOptions, use: (sandbox: AppSand
       serverUse: { unconnected: [] },
       credentials,
       directory,
+      providers,
+      gate: new Gate(guard, providers, credentials),
       jdk,
       callees: directory.callees,
     };
@@ -137,7 +144,7 @@ export async function withSandbox<T>(options: AppOptions, use: (sandbox: AppSand
   }
 }
 
-/** The failures that a blocked connection can cause. */
+/** The failures that a blocked connection or a guessed reply can cause. */
 const blockedMayCause = [
   'app-start-failed',
   'app-prepare-failed',
@@ -145,22 +152,25 @@ const blockedMayCause = [
   'app-not-connected',
   'bad-app-file',
 ];
-const explainedErrors = new WeakSet<HumanError>();
+/** These already name their cause. */
+export const explainedErrors = new WeakSet<HumanError>();
 
-/** Redacts the errors of `work`, and adds what the sandbox has blocked. A server's exit replaces any outcome. */
-export async function explained<T>({ guard, credentials, watch }: AppSandbox, work: () => Promise<T>): Promise<T> {
+/** Redacts the errors of `work`, and adds what the sandbox has blocked or guessed. A server's exit replaces any outcome. */
+export async function explained<T>(sandbox: AppSandbox, work: () => Promise<T>): Promise<T> {
+  const { guard, credentials, watch } = sandbox;
   try {
     return await work().finally(() => watch.requireRunning());
   } catch (error) {
     const blocked = guard.blocked.all;
+    const causes = [blocked.length > 0 ? possibleCause(blocked) : [], guessesAsCause(sandbox) ?? []].flat();
     if (
       error instanceof HumanError &&
       blockedMayCause.includes(error.code) &&
-      blocked.length > 0 &&
+      causes.length > 0 &&
       !explainedErrors.has(error)
     ) {
       explainedErrors.add(error);
-      const next = joinSentences([possibleCause(blocked), error.next]);
+      const next = joinSentences([...causes, error.next]);
       Object.assign(error, { next, message: `${error.text.en} ${next.en}` });
     }
     throw credentials.error(error);

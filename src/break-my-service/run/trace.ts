@@ -145,10 +145,10 @@ export class Trace {
     const known = this.#byCommand.get(command);
     if (known) return known;
     if (command.arrival) return this.#arrived(command, command.arrival);
-    const { service } = command.connection.gateway;
+    const isCalled = this.#isCalled(command);
     const handled = isNew ? this.#handlingOf(command) : undefined;
-    const within = isNew && !handled && service ? this.#deliveryOf(command) : undefined;
-    const attempt = isNew && !handled && !service ? this.#senderOf(command) : within?.call.attempt;
+    const within = isNew && !handled && isCalled ? this.#deliveryOf(command) : undefined;
+    const attempt = isNew && !handled && !isCalled ? this.#senderOf(command) : within?.call.attempt;
     const step = this.#add(command, (within ?? attempt ?? handled?.arrival)?.invoke, { within, attempt });
     step.handling = handled ?? within?.call.handling;
     const activity = activityOf(step);
@@ -264,6 +264,17 @@ export class Trace {
     );
   }
 
+  /** Returns whether a command serves a call, unlike one of the scenario's requests. An instance can serve both at once. */
+  #isCalled({ connection: { gateway }, origin, transaction }: AppCommand): boolean {
+    const isOpen = (one: Attempt | Delivery): boolean => one.gateway === gateway && one.response === undefined;
+    const calls = this.deliveries.filter(isOpen);
+    if (gateway.service || calls.length === 0) return gateway.service !== undefined;
+    const opener = this.#openers.get(transaction);
+    if (opener) return opener.within !== undefined;
+    const isOwn = ({ task }: Attempt | Delivery): boolean => task !== undefined && task === origin?.task;
+    return calls.some(isOwn) || (calls.some(({ task }) => !task) && !this.attempts.filter(isOpen).some(isOwn));
+  }
+
   #senderOf(command: AppCommand): Attempt | undefined {
     const open = this.attempts.filter(({ gateway, response }) => gateway === command.connection.gateway && !response);
     const opener = this.#openers.get(command.transaction);
@@ -310,7 +321,7 @@ export class Trace {
   #point(step: Execution, side: AppPoint['side']): AppPoint | undefined {
     const {
       statement: { role, shape, subjects },
-      connection: { server, gateway },
+      connection: { server },
       key,
       call,
       arrival,
@@ -323,9 +334,10 @@ export class Trace {
       );
     if ((role === 'setup' && !arrival) || role === 'begin' || (subjects.length > 0 && subjects.every(isIgnored)))
       return undefined;
+    const service = serviceOf(step);
     const sender = {
       request: requestOf(step),
-      ...(gateway.service && { service: gateway.service }),
+      ...(service && { service }),
       ...(step.handling && { queue: step.handling.queue, message: step.handling.ordinal }),
     };
     return { ...sender, side, server, statement: shape, occurrence: this.#count(step, side, 1) };
@@ -333,7 +345,7 @@ export class Trace {
 
   #count(step: Execution, side: AppPoint['side'], change: number): number {
     const { connection, statement } = step.command;
-    const sender = [requestOf(step), connection.gateway.service, step.handling?.queue, step.handling?.ordinal];
+    const sender = [requestOf(step), serviceOf(step), step.handling?.queue, step.handling?.ordinal];
     const key = [...sender, side, connection.server, statement.shape].join(' ');
     const count = (this.#occurrences.get(key) ?? 0) + change;
     this.#occurrences.set(key, count);
@@ -366,6 +378,10 @@ export class Trace {
     });
   }
 }
+
+/** Returns the name by which a step's process was called, or its entry in `services`. */
+const serviceOf = ({ command, within }: Execution): string | undefined =>
+  command.connection.gateway.service ?? within?.call.command.connection.server;
 
 /** Returns a key that is equal for the same command boundary in different runs. */
 export function pointKey({ request, service, queue, message, side, server, statement, occurrence }: AppPoint): string {

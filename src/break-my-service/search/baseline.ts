@@ -13,6 +13,7 @@ import { AppFileError } from '../setup/service-file/app-file-error.ts';
 import { firstEqual } from '../setup/service-file/equal-requests.ts';
 import type { App } from '../setup/service-file/read.ts';
 import { learnBackground, learnLeases, learnPace } from './learn.ts';
+import { requireAcceptedReplies } from './rejected-replies.ts';
 import { adviceAfter, outcomeAdvice, requireSuccess, responsesIn, serialResponses } from './serial-responses.ts';
 
 export interface Baseline {
@@ -66,6 +67,7 @@ export async function rehearse(app: App, scenario: string, runner: SerialRunner)
     runs.push(await runner.serial(order, 'observe'));
     if (runs.some(hasPoints) && responsesIn(runs).some(({ status = 500 }) => status < 400)) break;
   }
+  await requireAcceptedReplies(runs);
   requireSuccess(app, scenario, runs);
   await requirePoints(app, scenario, runs, runner);
   return runs[0];
@@ -90,6 +92,7 @@ export async function runBaseline(
     for (const error of run.stage.errors) behavior.serialErrors.add(error);
     observed.push(run);
   }
+  await requireAcceptedReplies(observed);
   requireSuccess(app, scenario, observed);
   await requirePoints(app, scenario, observed, runner);
   behavior.skipsWaits = skipsWaits && !observed.some(({ violation }) => violation);

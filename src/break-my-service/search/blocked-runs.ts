@@ -36,7 +36,8 @@ function suspectsOf(log: BlockedLog, run: CaseRun): Blocked[] {
     const isNew = !log.survived.has(siteOf(blocked));
     // A fault can itself keep a request waiting.
     const waited = (isNew || run.stage.injected.length === 0) && isAwaited(run, blocked);
-    return waited || failedSerially(run) || (isNew && run.violation !== undefined);
+    // The gate can refuse without the usual delay, so only a second run shows whether anything waits.
+    return waited || blocked.link !== undefined || failedSerially(run) || (isNew && run.violation !== undefined);
   };
   const all = log.take();
   for (const one of all) if (!isSuspect(one)) log.survived.add(siteOf(one));

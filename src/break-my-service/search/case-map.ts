@@ -112,8 +112,10 @@ export class CaseMap {
 
   /** Whether requests may affect each other between their commands, so that no two faults are known to be equivalent. */
   get hasOutsideState(): boolean {
-    const { app, guard, files } = this.#runner.deployment.sandbox;
-    return this.#hasScripts || app.config.written.has('services') || guard.mayCallOut || files.hasChanged;
+    const { app, guard, files, callees } = this.#runner.deployment.sandbox;
+    return (
+      this.#hasScripts || callees.size > 0 || app.config.written.has('services') || guard.mayCallOut || files.hasChanged
+    );
   }
 
   /** Returns whether a case need not run, because it is equivalent to one that passed, or nobody would give up waiting. */

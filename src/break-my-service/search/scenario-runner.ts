@@ -5,6 +5,7 @@ import type { Text } from '../../common/text/text.ts';
 import { readCatalogs } from '../deploy/data/catalog.ts';
 import type { Deployment } from '../deploy/deployment.ts';
 import { requireTraffic } from '../deploy/processes/connection-check.ts';
+import { guessesToReview } from '../deploy/traffic/double-check.ts';
 import type { Behavior } from '../run/behavior.ts';
 import { learnSchema } from '../run/job-clocks.ts';
 import { isFinal } from '../run/record/checker.ts';
@@ -95,7 +96,7 @@ export class ScenarioRunner implements SerialRunner {
 
   /** Why runs without a violation are not a pass. */
   get gap(): Text | undefined {
-    return this.#memory.gap ?? this.behavior.doubt;
+    return this.#memory.gap ?? this.behavior.doubt ?? guessesToReview(this.deployment.sandbox);
   }
 
   /** Finds the mistakes in the scenario while only instance A is ready. */

@@ -11,14 +11,16 @@ import { startsJava } from '../../servers/driver-hooks/java-launchers.ts';
 import { prepare } from '../deploy/data/prepare.ts';
 import { Deployment } from '../deploy/deployment.ts';
 import { type AppOptions, explained, withSandbox } from '../deploy/sandbox.ts';
-import { requireAnswered } from '../deploy/traffic/double-check.ts';
+import { guessesToReview, requireAnswered } from '../deploy/traffic/double-check.ts';
 import { isEmptyReply } from '../deploy/traffic/statements.ts';
 import { explainReplay } from '../report/explain.ts';
 import { Behavior } from '../run/behavior.ts';
 import { type CaseRun, runCase } from '../run/run-case.ts';
 import type { Trace } from '../run/trace.ts';
 import { learnPolls } from '../search/learn.ts';
+import { limitOutsideCalls } from '../search/proposals/call-limits.ts';
 import { propose } from '../search/proposals/propose.ts';
+import { saveProposals } from '../search/proposals/save.ts';
 import { replayCase, replayTest } from '../search/replay.ts';
 import { type Condition, type OnFailure, ScenarioRunner } from '../search/scenario-runner.ts';
 import type { SearchLimits } from '../search/search-scenario.ts';
@@ -44,6 +46,7 @@ export function withAppSession<T>(options: AppOptions, use: (session: AppSession
       return await use(new AppSession(deployment));
     } finally {
       await deployment.close();
+      await saveProposals(sandbox);
     }
   });
 }
@@ -100,6 +103,7 @@ export class AppSession {
         const { outcome } = config;
         const { proposed } = config.scenarios[scenario] ?? {};
         if (proposed && proposalsOf({ proposed }).length === 0) notes.push(...(await propose(runner, language)));
+        notes.push(...(await limitOutsideCalls(runner, language)));
         // A new rule changes the statuses of the serial runs.
         if (config.outcome !== outcome) await runner.prepare();
         return searchWithProposals(runner, { ...limits, seed }, suspend).catch((error: unknown) =>
@@ -111,7 +115,9 @@ export class AppSession {
       const result = await runner.verified(work, ({ search }) => search.found || isSerial);
       const { search } = result;
       if (!search.found && runner.gap) search.untriedSituations = [...(search.untriedSituations ?? []), runner.gap];
-      notes.push(...this.#deployment.sandbox.guard.blocked.newNotes());
+      const { sandbox } = this.#deployment;
+      const guesses = search.found ? guessesToReview(sandbox) : undefined;
+      notes.push(...sandbox.guard.blocked.newNotes(), ...(guesses ? [guesses] : []), ...(await saveProposals(sandbox)));
       return { ...result, notes: [...result.notes, ...notes], ...(this.signal.aborted && { interrupted: true }) };
     });
   }

@@ -156,9 +156,11 @@ export async function breakApp(file: string, values: Values, report: Report): Pr
 async function accept(app: App, { scenario, test }: Values): Promise<void> {
   if (test !== undefined)
     throw usageError(text('Specify --test or --accept, not both.', '--test 和 --accept 不能同时使用。'));
-  const { names, edits } = acceptProposals(app, { scenario });
+  const { names, replies, edits } = acceptProposals(app, { scenario });
   if (edits.length > 0) await editJsonFile(app.path, edits);
-  printResult({ file: app.path, accepted: names }, [describeAcceptance(names.length)[language], ...indented(...names)]);
+  const accepted = [...replies, ...names];
+  const summary = describeAcceptance(names.length, replies.length)[language];
+  printResult({ file: app.path, accepted }, [summary, ...indented(...accepted)]);
 }
 
 function chooseScenarios({ config }: App, chosen: string | undefined): string[] {

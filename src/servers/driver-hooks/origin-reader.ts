@@ -40,4 +40,17 @@ export class OriginReader extends RecordReader<OriginRecord> {
     }
     return compare(this.#record, offset, statements) === 'same' ? this.originIn(this.#record) : undefined;
   }
+
+  /**
+   * Returns the origin of the request that has just arrived, from the records since the previous call. It serves a
+   * connection whose offsets are unknown because of TLS, and which carries one request at a time.
+   */
+  latestOrigin(): CommandOrigin | undefined {
+    let latest: CommandOrigin | undefined;
+    for (let record = this.next(); record; record = this.next()) {
+      const origin = this.originIn(record);
+      if (origin.line || !latest?.line) latest = origin;
+    }
+    return latest;
+  }
 }

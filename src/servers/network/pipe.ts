@@ -38,7 +38,7 @@ type Item = { readonly due: number } & ({ readonly bytes: Buffer } | { readonly 
  * handle and hang at exit.
  */
 export function reset(socket: Duplex): void {
-  if (socket.writableEnded || !(socket instanceof Socket)) socket.destroy();
+  if (socket.writableEnded || !(socket instanceof Socket) || 'encrypted' in socket) socket.destroy();
   else socket.resetAndDestroy();
 }
 

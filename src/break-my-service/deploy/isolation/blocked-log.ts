@@ -18,9 +18,28 @@ const record = v.pipe(
     at: v.number(),
     file: v.optional(printable),
     line: v.optional(v.number()),
+    link: v.optional(printable),
   }),
 );
-export type Blocked = v.InferOutput<typeof record>;
+/** Why the gate could not answer a connection. */
+export type Obstacle = 'certificate' | 'http2' | 'protocol';
+/** Only a refusal by the gate has a `link`. */
+export type Blocked = v.InferOutput<typeof record> & { readonly obstacle?: Obstacle | undefined };
+
+const obstacles: Readonly<Record<Obstacle, Text>> = {
+  certificate: text(
+    'The client rejected the certificate of the test double, as it does if it pins one. Turn the pinning off in "env".',
+    '客户端拒绝了测试替身的证书，通常是因为它固定了证书。请在 "env" 中关闭证书固定。',
+  ),
+  http2: text(
+    'The client speaks only HTTP/2, as gRPC does, and a built-in test double does not. Let it use HTTP/1.1 if it can.',
+    '客户端只使用 HTTP/2（例如 gRPC），而内置的测试替身不支持它。如果可以，请让它使用 HTTP/1.1。',
+  ),
+  protocol: text(
+    'The client speaks neither HTTP/1.1 nor SMTP, or asks for a stream, so no built-in test double can answer it.',
+    '客户端使用的不是 HTTP/1.1 或 SMTP，或者它请求的是数据流，因此内置的测试替身无法应答。',
+  ),
+};
 
 const maxListed = 8;
 
@@ -36,6 +55,9 @@ export class BlockedLog {
   /** The first refusal of each target, preferably with a line. */
   readonly #first = new Map<string, Blocked>();
   readonly #listed = new Set<string>();
+  /** The connections that the gate has not taken yet, by their link. */
+  readonly #diverted = new Map<string, Blocked>();
+  readonly #obstacles = new Map<string, Obstacle>();
   #fresh: Blocked[] = [];
   #offset = 0;
 
@@ -55,6 +77,23 @@ export class BlockedLog {
   take(): Blocked[] {
     this.#read();
     return this.#fresh.splice(0);
+  }
+
+  /** Returns the record of a connection to the gate, once it has been written. */
+  takeDiverted(link: string): Blocked | undefined {
+    this.#read();
+    const attempt = this.#diverted.get(link);
+    this.#diverted.delete(link);
+    return attempt;
+  }
+
+  /** Adds a refusal. Its obstacle also explains the later ones of the same target. */
+  add(refused: Blocked): void {
+    const { target, obstacle = this.#obstacles.get(target) } = refused;
+    if (obstacle) this.#obstacles.set(target, obstacle);
+    if ([target, target.replace(/:\d+$/, '')].some((one) => this.#unneeded.includes(one))) return;
+    this.#fresh.push({ ...refused, obstacle });
+    if (!this.#first.get(target)?.file) this.#first.set(target, { ...refused, obstacle });
   }
 
   forget(): void {
@@ -80,16 +119,15 @@ export class BlockedLog {
       const { success, output } = v.safeParse(record, line);
       if (!success) continue;
       const target = this.#toReal(output.target).replace(/^([\da-f]*:[\da-f:]*):(\d+)$/, '[$1]:$2');
-      if (this.#unneeded.includes(target)) continue;
       const blocked = { ...output, target, file: output.file && this.#toReal(output.file) };
-      this.#fresh.push(blocked);
-      if (!this.#first.get(target)?.file) this.#first.set(target, blocked);
+      if (blocked.link) this.#diverted.set(blocked.link, blocked);
+      else this.add(blocked);
     }
     this.#offset = end;
   }
 }
 
-function shown(path: string): string {
+export function shownPath(path: string): string {
   const short = isAbsolute(path) ? relative(process.cwd(), path) : path;
   return short.startsWith('..') ? path : short;
 }
@@ -100,9 +138,9 @@ function listOf(all: readonly Blocked[]): Text {
     const { en, 'zh-cn': zh } = {
       connection: text(`a connection to ${target}`, `与 ${target} 的连接`),
       program: text(`the use of ${target}`, `对 ${target} 的使用`),
-      file: text(`a change to ${shown(target)}`, `对 ${shown(target)} 的改动`),
+      file: text(`a change to ${shownPath(target)}`, `对 ${shownPath(target)} 的改动`),
     }[kind];
-    return file ? text(`${en} (${shown(file)}:${line})`, `${zh}（${shown(file)}:${line}）`) : text(en, zh);
+    return file ? text(`${en} (${shownPath(file)}:${line})`, `${zh}（${shownPath(file)}:${line}）`) : text(en, zh);
   });
   const more = all.length - phrases.length;
   if (more > 0) phrases.push(text(`${more} more`, `其他 ${more} 项操作`));
@@ -116,10 +154,13 @@ function remedies(all: readonly Blocked[]): Text[] {
     ([kind, some]) => {
       const targets = JSON.stringify(some.map(({ target }) => target));
       if (kind === 'connection')
-        return text(
-          `Give the service a sandbox address in "env", or a test double in "services". If the test may use the real one many times, add "outside": ${targets}.`,
-          `请在 "env" 中为服务传入沙箱地址，或在 "services" 中提供测试替身。如果允许测试反复使用真实的地址，请添加 "outside": ${targets}。`,
-        );
+        return joinSentences([
+          ...new Set(some.flatMap(({ obstacle }) => (obstacle ? obstacles[obstacle] : []))),
+          text(
+            `Give the service a sandbox address in "env", or your own test double in "services". If the test may use the real one many times, add "outside": ${targets}.`,
+            `请在 "env" 中为服务传入沙箱地址，或在 "services" 中提供你自己的测试替身。如果允许测试反复使用真实的地址，请添加 "outside": ${targets}。`,
+          ),
+        ]);
       if (kind === 'file')
         return text(
           'The service runs in a copy of the project, and its dependencies are read-only. Use a relative path, or make the change in a "build" step.',

@@ -1,13 +1,15 @@
 /** Keeps the user's programs in the sandbox for the length of a session, with the hooks and the system's fence. */
 import { lookup } from 'node:dns/promises';
 import { appendFileSync } from 'node:fs';
-import { realpath } from 'node:fs/promises';
+import { readFile, realpath, writeFile } from 'node:fs/promises';
 import { hostname, networkInterfaces } from 'node:os';
 import { isAbsolute, join } from 'node:path';
+import { rootCertificates } from 'node:tls';
 import { removeFolder, temporaryFolder } from '../../../common/platform/processes/owned-resources.ts';
 import { errorMessage } from '../../../common/text/errors.ts';
 import { joinSentences, text } from '../../../common/text/text.ts';
 import {
+  gateVariable,
   guardFiles,
   guardVariable,
   programName,
@@ -16,15 +18,29 @@ import {
 import { startsJava } from '../../../servers/driver-hooks/java-launchers.ts';
 import { AppFileError } from '../../setup/service-file/app-file-error.ts';
 import type { App } from '../../setup/service-file/read.ts';
-import { parseHost } from '../../setup/service-file/server-addresses.ts';
+import { defaultPorts, parseHost } from '../../setup/service-file/server-addresses.ts';
 import type { Launch } from '../processes/environment.ts';
-import { BlockedLog } from './blocked-log.ts';
+import { type Authority, createAuthority } from './authority.ts';
+import { type Blocked, BlockedLog, type Obstacle } from './blocked-log.ts';
 import { type Fence, holds, systemFence, whyNoFence } from './fence.ts';
 import { hookedPrograms } from './hooked-programs.ts';
 import type { ProjectCopy } from './project-copy.ts';
 
+/** A guessed reply would only mislead the client of a database or of a cloud's metadata service. */
+const neverAnswered = [
+  ...Object.values(defaultPorts).map((port) => `*:${port}`),
+  '169.254.169.254',
+  'metadata.google.internal',
+];
+/** The authorities that programs without hooks trust. */
+const bundleFile = 'authorities.pem';
+
+const withoutBrackets = (address: string): string => address.replace(/[[\]\n]/g, '');
+
 export class Guard {
   readonly blocked: BlockedLog;
+  /** Set by {@link start}. */
+  authority!: Authority;
   readonly #app: App;
   readonly #files: ProjectCopy;
   readonly #folder: string;
@@ -45,6 +61,7 @@ export class Guard {
     this.#folder = folder;
     this.blocked = new BlockedLog(join(folder, guardFiles.blocked), app.config.unneeded, (path) => files.toReal(path));
     this.#addRules('local', this.#localNames);
+    this.#addRules('refuse', [...neverAnswered, ...app.config.unneeded.map(withoutBrackets)]);
     this.#addRules('read-only', files.originals);
     this.#addRules('writable', files.exempt);
   }
@@ -60,9 +77,10 @@ export class Guard {
     return this.hasGaps || outside.length > 0 || Object.values(services).some(({ helper }) => helper);
   }
 
-  /** Allows what `outside` names, and probes the fence. Never rejects. */
+  /** Allows what `outside` names, creates the certificate authority, and probes the fence. */
   async start(pythonHooks: string, log: (line: string) => void): Promise<void> {
-    const outside = Promise.all(this.#app.config.outside.map((entry) => this.#allowOutside(entry)));
+    const allowed = this.#app.config.outside.map((entry) => this.#allowOutside(entry));
+    const others = Promise.all([...allowed, this.#createAuthority()]);
     try {
       const fence = await systemFence(pythonHooks);
       const commandFor = (port: number): { words: string[]; env: object } => {
@@ -78,7 +96,18 @@ export class Guard {
       log(`No fence is available: ${errorMessage(error)}`);
     }
     this.blocked.forget();
-    await outside;
+    await others;
+  }
+
+  /** Records a connection that the gate could not answer. Later ones to its address are refused at once. */
+  refuse(attempt: Blocked, obstacle: Obstacle): void {
+    this.blocked.add({ ...attempt, obstacle });
+    this.#addRules('refuse', [withoutBrackets(attempt.target)]);
+  }
+
+  /** Returns the variables that send a program's other connections to a gate, and let it trust the gate. */
+  gateVariables(port: number): Record<string, string> {
+    return { [gateVariable]: String(port), SSL_CERT_FILE: join(this.#folder, bundleFile) };
   }
 
   /** @param addresses a port of 0 stands for all ports, and a host can be the path of a socket */
@@ -131,6 +160,17 @@ export class Guard {
 
   close(): Promise<void> {
     return removeFolder(this.#folder);
+  }
+
+  async #createAuthority(): Promise<void> {
+    this.authority = await createAuthority();
+    const { certificate } = this.authority;
+    const { env, outside } = this.#app.config;
+    // The bundle replaces the usual one, which the hosts in `outside` still need.
+    const usual = String(env['SSL_CERT_FILE'] ?? process.env['SSL_CERT_FILE'] ?? '');
+    const others = outside.length > 0 ? await readFile(usual, 'utf8').catch(() => rootCertificates.join('\n')) : '';
+    await writeFile(join(this.#folder, guardFiles.authority), certificate);
+    await writeFile(join(this.#folder, bundleFile), certificate + others);
   }
 
   /** The fence sees only the address to which a name in the hosts file resolves, and a socket's real path. */

@@ -30,7 +30,7 @@ export class Program {
   stdout = '';
   readonly #child: ChildProcess;
   readonly #log: (line: string) => void;
-  readonly #lines: string[] = [];
+  readonly #lines: { readonly line: string; readonly at: number }[] = [];
   #lineCount = 0;
   #killed: Promise<void> | undefined;
 
@@ -92,8 +92,15 @@ export class Program {
   /** The last lines of output. Long stack traces are shortened, so that they do not displace the error message. */
   get output(): string {
     const isFrame = (line = ''): boolean => /^\s+at /.test(line);
-    const lines = this.#lines.filter((_, i, all) => ![0, 1, 2, 3].every((back) => isFrame(all[i - back])));
+    const lines = this.#lines
+      .map(({ line }) => line)
+      .filter((_, i, all) => ![0, 1, 2, 3].every((back) => isFrame(all[i - back])));
     return redactOutput(lines.slice(-40).join('\n'));
+  }
+
+  /** Returns the recent lines in full. They are not redacted. */
+  outputSince(start: Date): string {
+    return this.#lines.flatMap(({ line, at }) => (at >= start.getTime() ? line : [])).join('\n');
   }
 
   /** Appends the program's output to a message. */
@@ -131,7 +138,7 @@ export class Program {
   #add(raw: string): void {
     const line = stripVTControlCharacters(raw).trimEnd();
     if (line === '') return;
-    if (this.#lines.push(line) > limits.keptLines) this.#lines.shift();
+    if (this.#lines.push({ line, at: Date.now() }) > limits.keptLines) this.#lines.shift();
     if (++this.#lineCount <= limits.loggedLines) this.#log(redactOutput(line));
   }
 }

@@ -60,10 +60,11 @@ export class ServiceProcess implements HttpTarget {
     // A service's own address is the one that it must listen on.
     const own = { ...directory.variables(new Map(gateway.callPorts).set(gateway.service ?? this.name, port)), port };
     const launch = launchOf(sandbox, this.#command, gateway.endpoints, own, this.service?.name);
-    const ports = [...gateway.callPorts.values(), port, gateway.timers.port];
+    const ports = [...gateway.callPorts.values(), port, gateway.timers.port, gateway.gatePort];
     guard.allow(ports.map((one) => ({ host: this.host, port: one })));
     launch.env[timersVariable] = String(gateway.timers.port);
     const isObserved = !this.service?.helper;
+    if (isObserved) Object.assign(launch.env, guard.gateVariables(gateway.gatePort));
     this.program = startProgram(sandbox, launch, gateway.endpoints, (line) => log(`${this.name}: ${line}`), isObserved);
   }
 

@@ -2,18 +2,18 @@
 import { Agent, createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { setTimeout as delay, setImmediate as nextTurn } from 'node:timers/promises';
-import type { OriginReader } from '../../../servers/driver-hooks/origin-reader.ts';
 import type { CommandOrigin } from '../../../servers/driver-hooks/record-reader.ts';
 import type { Address, Link } from '../../../servers/network/link.ts';
 import { streamPair } from '../../../servers/network/pipe.ts';
 import type { Credentials } from '../isolation/credentials.ts';
-import type { Call, Callee, CallResponse, Deliver, Receiver } from './call.ts';
+import { type Call, type Callee, type CallResponse, type Deliver, newCall, type Receiver } from './call.ts';
 import { contentOf, forward, keyInHeaders, maxHeaderSize, readBody, textOf } from './http-messages.ts';
 import { callStatement } from './statements.ts';
 
 export interface CallHandler {
   readonly link: Link;
-  readonly origins: OriginReader | undefined;
+  /** Returns the origin of the call that starts at a byte of the connection. */
+  originAt(offset: number): CommandOrigin | undefined;
   /** The caller receives the response when the returned promise resolves. */
   pass(call: Call, origin: CommandOrigin | undefined, deliver: Deliver): Promise<CallResponse | undefined>;
 }
@@ -22,6 +22,12 @@ const http1 = /^(?!PRI |CONNECT )[A-Z]+(?: \/| http:| ?$)/;
 const stream = /^(?:upgrade: *websocket|accept: *text\/event-stream)/im;
 /** How long a call that waited for a restart may delay the next one, in milliseconds. */
 const turnLimit = 1000;
+
+/** Returns whether a connection's first bytes begin an HTTP/1 request that has one response. */
+export function isPlainCall(first: Buffer): boolean {
+  const head = first.toString('latin1').split('\r\n\r\n', 1)[0] ?? '';
+  return http1.test(head) && !stream.test(head);
+}
 
 export class CallRelay {
   /** Whether any traffic was not decoded, such as HTTPS or gRPC. */
@@ -42,8 +48,7 @@ export class CallRelay {
     socket.setNoDelay(true).on('error', () => {});
     socket.once('data', (first: Buffer) => {
       socket.pause().unshift(first);
-      const head = first.toString('latin1').split('\r\n\r\n', 1)[0] ?? '';
-      if (http1.test(head) && !stream.test(head)) this.#decode(socket, handler);
+      if (isPlainCall(first)) this.#decode(socket, handler);
       else this.#tunnel(socket, handler.link).catch(() => socket.destroy());
     });
   }
@@ -61,7 +66,7 @@ export class CallRelay {
     let offset = 0;
     const options = { keepAliveTimeout: 0, requireHostHeader: false, maxHeaderSize };
     const server = createServer(options, (request, response) => {
-      const origin = handler.origins?.originAt(offset);
+      const origin = handler.originAt(offset);
       request.once('end', () => {
         offset = socket.bytesRead;
       });
@@ -93,23 +98,8 @@ export class CallRelay {
     const body = textOf(request, bytes);
     const idempotencyKey = this.#callee.keyOf?.(request, body) ?? keyInHeaders(request);
     this.#credentials.called(path, headers, body, idempotencyKey);
-    const closed = Promise.withResolvers<void>();
-    const { promise: replacement, resolve: respond } = Promise.withResolvers<CallResponse>();
-    const call: Call = {
-      method,
-      path,
-      body: contentOf(request, body),
-      idempotencyKey,
-      closed: closed.promise,
-      isClosed: false,
-      respond,
-      replacement,
-      route: (deliver) => deliver(),
-    };
-    response.once('close', () => {
-      call.isClosed = !response.writableEnded;
-      if (call.isClosed) closed.resolve();
-    });
+    const [call, close] = newCall({ method, path, body: contentOf(request, body), idempotencyKey });
+    response.once('close', () => response.writableEnded || close());
     let deliveries = 0;
     const reply = await pass(call, (arrived) =>
       this.#inTurn(() =>

@@ -47,6 +47,18 @@ export interface Call {
   route(deliver: Deliver): Promise<CallResponse | undefined>;
 }
 
+/** Returns a call, and the function that reports that its connection has closed without a response. */
+export function newCall(sent: Pick<Call, 'method' | 'path' | 'body' | 'idempotencyKey'>): [Call, () => void] {
+  const { promise: closed, resolve } = Promise.withResolvers<void>();
+  const { promise: replacement, resolve: respond } = Promise.withResolvers<CallResponse>();
+  const call: Call = { ...sent, closed, isClosed: false, respond, replacement, route: (deliver) => deliver() };
+  const close = (): void => {
+    call.isClosed = true;
+    resolve();
+  };
+  return [call, close];
+}
+
 /** Returns the response of a gateway that did not get one from the callee. */
 export function gatewayError(status: number, error: string): CallResponse {
   const body = JSON.stringify({ error });

@@ -33,10 +33,11 @@ import type { Credentials } from '../isolation/credentials.ts';
 import type { ProjectCopy } from '../isolation/project-copy.ts';
 import { type BrokerParts, deliveryCommand, requestCommand } from './broker-commands.ts';
 import type { Call, Callee, CallResponse, Deliver } from './call.ts';
-import { CallRelay } from './call-relay.ts';
+import { type CallHandler, CallRelay } from './call-relay.ts';
+import type { Gate } from './providers/gate.ts';
 import { parsedBody } from './response.ts';
 import { diagnoseMissingTable, ServerErrors } from './server-errors.ts';
-import { callStatement, type Statement, statementOf } from './statements.ts';
+import { callCommand, type Statement, statementOf } from './statements.ts';
 import { Timers } from './timers.ts';
 
 const wires: Readonly<Record<InspectedProtocol, WireProtocol>> = { postgres, mariadb, redis, zookeeper };
@@ -97,6 +98,7 @@ export interface GatewayOptions extends Pick<RunHeader, 'services'> {
   readonly credentials: Credentials;
   readonly files?: Pick<ProjectCopy, 'toReal'>;
   readonly callees: ReadonlyMap<string, Callee>;
+  readonly gate?: Gate;
   readonly broker?: RabbitMqData | undefined;
 }
 
@@ -108,6 +110,8 @@ export class Gateway {
   readonly service: string | undefined;
   /** The loopback port of the link to each named service. */
   readonly callPorts = new Map<string, number>();
+  /** The port that takes the process's connections to outside hosts. */
+  gatePort = 0;
   readonly #relays = new Map<string, CallRelay>();
   /** The number of calls that a callee is handling. A call can outlive its connection. */
   #deliveries = 0;
@@ -156,8 +160,14 @@ export class Gateway {
     for (const [service, callee] of options.callees) {
       const relay = new CallRelay(callee, options.credentials);
       gateway.#relays.set(service, relay);
-      gateway.callPorts.set(service, await gateway.#listen((socket) => gateway.#acceptCalls(service, relay, socket)));
+      gateway.callPorts.set(
+        service,
+        await gateway.#listen((socket) => relay.accept(socket, gateway.#handleCalls(service, socket, relay))),
+      );
     }
+    gateway.gatePort = await gateway.#listen((socket) =>
+      options.gate?.admit(socket, (service, admitted) => gateway.#handleCalls(service, admitted)),
+    );
     gateway.timers.port = await gateway.#open((socket) => gateway.timers.accept(socket));
     return gateway;
   }
@@ -212,7 +222,11 @@ export class Gateway {
   async close(): Promise<void> {
     for (const listener of this.#listeners.splice(0)) listener.close();
     for (const { socket } of this.#connections) socket.destroy();
-    const ports = [...this.callPorts.values(), ...Array.from(this.endpoints.values(), ({ port }) => port)];
+    const ports = [
+      this.gatePort,
+      ...this.callPorts.values(),
+      ...Array.from(this.endpoints.values(), ({ port }) => port),
+    ];
     await Promise.all(ports.map((port) => this.#options.sourceLines.forget(String(port))));
   }
 
@@ -246,8 +260,9 @@ export class Gateway {
     return origins;
   }
 
-  #acceptCalls(server: string, relay: CallRelay, socket: Socket): void {
-    const link = new Link(server, () => relay.target);
+  /** @param relay the relay of a named service's port. The gate has its own, and its records have no usable offsets. */
+  #handleCalls(server: string, socket: Socket, relay?: CallRelay): CallHandler {
+    const link = new Link(server, () => (relay as CallRelay).target);
     const clientPort = socket.remotePort ?? 0;
     const connection: AppConnection = {
       server,
@@ -258,27 +273,27 @@ export class Gateway {
       socket,
       link,
     };
-    relay.accept(socket, {
+    const origins = this.#track(connection);
+    return {
       link,
-      origins: this.#track(connection),
+      originAt: (offset) => (relay ? origins?.originAt(offset) : origins?.latestOrigin()),
       pass: async (call, origin, deliver) => {
-        const { path, body, idempotencyKey } = call;
-        const statement = callStatement(call, this.#redact);
-        const args = [withoutCredentials(path), withoutCredentials(body), ...(idempotencyKey ? [idempotencyKey] : [])];
-        const operation = `call ${statement.label}`;
         const counted: Deliver = (arrived) => {
           this.#deliveries++;
           return deliver(arrived).finally(() => this.#deliveries--);
         };
         let response: CallResponse | undefined;
-        await this.#pass({ operation, args, connection, origin, transaction: undefined, statement, call }, async () => {
-          response = await Promise.race([call.route(counted), call.replacement]);
-          if (!response) throw new Error('Connection is closed.');
-          return replyOf(response);
-        });
+        await this.#pass(
+          { ...callCommand(call, this.#redact), connection, origin, transaction: undefined },
+          async () => {
+            response = await Promise.race([call.route(counted), call.replacement]);
+            if (!response) throw new Error('Connection is closed.');
+            return replyOf(response);
+          },
+        );
         return response;
       },
-    });
+    };
   }
 
   /** Returns a new connection to a server, and the relay's end of its link. */

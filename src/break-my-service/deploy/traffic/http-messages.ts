@@ -6,6 +6,8 @@ import type { Address } from '../../../servers/network/link.ts';
 import type { CallResponse } from './call.ts';
 import { parsedBody } from './response.ts';
 
+export type RequestHead = Pick<IncomingMessage, 'method' | 'url' | 'headers'>;
+
 export const maxCallBytes: number = 64 * mebibyte;
 export const maxHeaderSize: number = mebibyte;
 
@@ -46,14 +48,14 @@ export function textOf({ headers }: IncomingMessage, bytes: Buffer): string {
 }
 
 /** Returns a JSON or form body as a value, and any other body as text. */
-export function contentOf({ headers }: IncomingMessage, body: string): unknown {
+export function contentOf({ headers }: RequestHead, body: string): unknown {
   const parsed = parsedBody({ body });
   const isForm = parsed === body && headers['content-type']?.includes('x-www-form-urlencoded');
   return isForm ? Object.fromEntries(new URLSearchParams(body)) : parsed;
 }
 
 /** Returns the value of a header such as Idempotency-Key. */
-export function keyInHeaders({ headers }: IncomingMessage): string | undefined {
+export function keyInHeaders({ headers }: RequestHead): string | undefined {
   return Object.entries(headers)
     .find(([name]) => name.includes('idempoten'))?.[1]
     ?.toString();

@@ -7,7 +7,7 @@ import { text } from '../../../common/text/text.ts';
 import type { Address } from '../../../servers/network/link.ts';
 import { isListening } from '../../../servers/network/listen.ts';
 import { AppFileError } from '../../setup/service-file/app-file-error.ts';
-import type { NamedService } from '../../setup/service-file/config.ts';
+import { type NamedService, selfName } from '../../setup/service-file/config.ts';
 import type { App } from '../../setup/service-file/read.ts';
 import { parseServiceUrl, type ServiceUrl } from '../../setup/service-file/server-addresses.ts';
 import { expand, type Variables } from '../../setup/service-file/variables.ts';
@@ -62,8 +62,8 @@ export class StartedService implements Callee {
     return send({ host, port }, gateway).finally(() => this.#open.splice(this.#open.indexOf(chosen), 1));
   }
 
-  use(ready: Process): void {
-    this.#copies[Number(ready.isCopy)] = ready;
+  use(ready: Process, isCopy: boolean): void {
+    this.#copies[Number(isCopy)] = ready;
     this.#changed.resolve();
     this.#changed = Promise.withResolvers();
   }
@@ -91,19 +91,29 @@ export class ServiceDirectory {
   async open(app: App): Promise<void> {
     for (const [name, service] of Object.entries(app.config.services)) {
       if (service.url) await this.#addUrl(app, service);
-      else if (service.routes) {
-        const double = await TestDouble.start(service.routes);
-        this.doubles.push(double);
-        this.callees.set(name, double);
-        this.#addresses.set(name, await double.address());
-      } else if (service.start) {
+      else if (service.routes) await this.addDouble(name, service.routes);
+      else if (service.start) {
         this.#addresses.set(name, { host: loopback, port: await freePort() });
-        if (service.helper) continue;
-        const started = new StartedService();
-        this.started.set(name, started);
-        this.callees.set(name, started);
+        if (!service.helper) this.#addStarted(name);
       }
     }
+    if (!app.config.callsSelf) return;
+    this.#addresses.set(selfName, { host: loopback, port: await freePort() });
+    this.#addStarted(selfName);
+  }
+
+  async addDouble(name: string, routes: NonNullable<NamedService['routes']>): Promise<TestDouble> {
+    const double = await TestDouble.start(routes);
+    this.doubles.push(double);
+    this.callees.set(name, double);
+    this.#addresses.set(name, await double.address());
+    return double;
+  }
+
+  #addStarted(name: string): void {
+    const started = new StartedService();
+    this.started.set(name, started);
+    this.callees.set(name, started);
   }
 
   /** The direct addresses of all entries. */
@@ -112,9 +122,9 @@ export class ServiceDirectory {
   }
 
   /** Directs calls to a process that has become ready. Steps go to the first copy. */
-  publish(name: string, ready: Process): void {
-    if (!ready.isCopy) this.#addresses.set(name, { host: ready.host, port: ready.port });
-    this.started.get(name)?.use(ready);
+  publish(name: string, ready: Process, isCopy: boolean = ready.isCopy): void {
+    if (!isCopy) this.#addresses.set(name, { host: ready.host, port: ready.port });
+    this.started.get(name)?.use(ready, isCopy);
   }
 
   /** Returns the direct address of an entry. Requests to it get no faults. */

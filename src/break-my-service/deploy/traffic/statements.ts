@@ -2,6 +2,7 @@
 
 import { commandRole, hasTrait } from '../../../common/commands/traits.ts';
 import { mask } from '../../../common/redaction/credential-patterns.ts';
+import { withoutCredentials } from '../../../common/redaction/http-credentials.ts';
 import { routeOf } from '../../../common/redaction/routes.ts';
 import { type Analysis, analyze, dialectOf, isStatement } from '../../../common/sql/analyze.ts';
 import { lockFunctionOf } from '../../../common/sql/predicates.ts';
@@ -51,6 +52,16 @@ export function callStatement(
   const shape = `${method} ${route}`;
   const role = /^(GET|HEAD|OPTIONS)$/.test(method) ? 'read' : 'write';
   return { shape, label: abbreviateText(shape, 60), role, subjects: [route], blocks: false, isStructural: false };
+}
+
+export function callCommand(
+  call: Call,
+  redact: (path: string) => string,
+): Pick<DecodedCommand, 'operation' | 'args'> & { statement: Statement; call: Call } {
+  const { path, body, idempotencyKey } = call;
+  const statement = callStatement(call, redact);
+  const args = [withoutCredentials(path), withoutCredentials(body), ...(idempotencyKey ? [idempotencyKey] : [])];
+  return { operation: `call ${statement.label}`, args, statement, call };
 }
 
 /** Returns a key's first segment, because later segments often contain random IDs. */

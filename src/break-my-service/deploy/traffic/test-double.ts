@@ -8,7 +8,7 @@ import { bySpecificity, matchRoute } from '../../setup/service-file/route-patter
 import { valueAt } from '../../setup/service-file/syntax.ts';
 import { expand, expandJson, type Variables } from '../../setup/service-file/variables.ts';
 import { type Call, type Callee, replayHeader } from './call.ts';
-import { contentOf, keyInHeaders, maxHeaderSize, readBody, textOf } from './http-messages.ts';
+import { contentOf, keyInHeaders, maxHeaderSize, type RequestHead, readBody, textOf } from './http-messages.ts';
 import { type HttpResponse, parsedBody, select } from './response.ts';
 
 interface Reply extends HttpResponse {
@@ -40,7 +40,11 @@ function failure(status: number, message: string): Reply {
 export class TestDouble implements Callee {
   /** The calls that matched no route. They survive a reset, so that none goes unreported. */
   readonly unrouted: Pick<Call, 'method' | 'path'>[] = [];
-  readonly #routes: readonly [string, DoubleRoute][];
+  /** The routes that have answered with a guess. */
+  readonly guessed = new Set<string>();
+  /** Returns a new route for a call that has none. */
+  learn: ((call: Pick<Call, 'method' | 'path' | 'body'>) => [string, DoubleRoute] | undefined) | undefined;
+  #routes: readonly [string, DoubleRoute][];
   readonly #beforeReply: BeforeReply | undefined;
   readonly #server = createServer({ maxHeaderSize, requireHostHeader: false }, (request, response) => {
     this.#serve(request, response).catch(() => response.destroy());
@@ -70,6 +74,18 @@ export class TestDouble implements Callee {
     return this.#route(request, body)?.key;
   }
 
+  answer(request: RequestHead, body: string): Reply {
+    const { method = '', url: path = '' } = request;
+    const added = this.#route(request, body)
+      ? undefined
+      : this.learn?.({ method, path, body: contentOf(request, body) });
+    if (added) this.#routes = [...this.#routes, added].sort(([a], [b]) => bySpecificity(a, b));
+    const call = this.#route(request, body);
+    if (call?.route.proposed) this.guessed.add(call.name);
+    if (!call && this.unrouted.length < maxUnrouted) this.unrouted.push({ method, path });
+    return call ? this.#replyTo(call) : failure(501, 'The test double has no such route.');
+  }
+
   reset(): void {
     this.#records = [];
   }
@@ -79,15 +95,12 @@ export class TestDouble implements Callee {
   }
 
   async #serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    const call = this.#route(request, textOf(request, await readBody(request)));
-    if (!call && this.unrouted.length < maxUnrouted)
-      this.unrouted.push({ method: request.method ?? '', path: request.url ?? '' });
-    const reply = call ? this.#replyTo(call) : failure(501, 'The test double has no such route.');
+    const reply = this.answer(request, textOf(request, await readBody(request)));
     await this.#beforeReply?.(`${request.method} ${request.url}`, reply);
     response.writeHead(reply.status, reply.headers).end(Buffer.from(reply.body));
   }
 
-  #route(request: IncomingMessage, body: string): Routed | undefined {
+  #route(request: RequestHead, body: string): Routed | undefined {
     const { method, headers } = request;
     const { path, query } = targetOf(request);
     for (const [name, route] of this.#routes) {
@@ -156,7 +169,7 @@ function variablesFrom(read: (name: string) => unknown): Variables {
   return new Proxy({}, { get: (_, name) => read(String(name)) ?? null });
 }
 
-function targetOf({ url = '' }: IncomingMessage): { path: string; query: URLSearchParams } {
+function targetOf({ url = '' }: RequestHead): { path: string; query: URLSearchParams } {
   const [path = ''] = url.split('?', 1);
   return { path, query: new URLSearchParams(url.slice(path.length)) };
 }
@@ -165,6 +178,10 @@ function targetOf({ url = '' }: IncomingMessage): { path: string; query: URLSear
 function fieldOf(content: unknown, selector: string): unknown {
   const value = valueAt(content, selector);
   if (value !== undefined || !(content instanceof Object)) return value;
+  // Some APIs put a JSON document in one field.
+  const [, outer = '', rest = ''] = /^\$\.([^.[]+)([.[].+)/.exec(selector) ?? [];
+  const embedded = valueAt(content, `$.${outer}`);
+  if (typeof embedded === 'string') return valueAt(parsedBody({ body: embedded }), `$${rest}`);
   const name = selector.slice(2).replace(/\.([^.[]+)/g, '[$1]');
   const fields = new Map(Object.entries(content));
   const inner = [...fields].flatMap(([key, one]) =>

@@ -1,18 +1,15 @@
 /** Repeats a scenario's serial runs to propose its invariants, and writes them to the service file. */
 
 import { quoteName } from '../../../common/sql/qualified-tables.ts';
-import { HumanError } from '../../../common/text/errors.ts';
 import { type Language, type Text, text } from '../../../common/text/text.ts';
 import type { SqlDatabase } from '../../deploy/data/databases.ts';
 import { runQuery } from '../../deploy/data/queries.ts';
 import type { AppSandbox } from '../../deploy/sandbox.ts';
 import { inferOutcome, looksRefused, withOutcome } from '../../deploy/traffic/outcome.ts';
-import { countedCalls } from '../../run/call-counts.ts';
 import { isSql } from '../../run/record/steps.ts';
 import type { CaseRun } from '../../run/run-case.ts';
 import { AppFileError } from '../../setup/service-file/app-file-error.ts';
 import {
-  type AppConfig,
   type Invariants,
   type OutcomeRule,
   type Query,
@@ -20,19 +17,21 @@ import {
   type SqlTarget,
   serviceOf,
 } from '../../setup/service-file/config.ts';
-import { editJsonFile, type JsonEdit } from '../../setup/service-file/edit.ts';
+import type { JsonEdit } from '../../setup/service-file/edit.ts';
 import { proposalsOf } from '../../setup/service-file/invariant-lists.ts';
-import { type App, readApp } from '../../setup/service-file/read.ts';
+import type { App } from '../../setup/service-file/read.ts';
 import { asWritten } from '../../setup/service-file/resolve.ts';
 import { matchesStatus } from '../../setup/service-file/syntax.ts';
 import type { ScenarioRunner } from '../scenario-runner.ts';
 import { adviceAfter, responsesIn, serialResponses } from '../serial-responses.ts';
 import { requireSharedSession } from '../shared-session.ts';
 import { deriveAllOrNothing, type SampledTable } from './all-or-nothing.ts';
+import { callLimits, unsafeCalls } from './call-limits.ts';
 import { type Derived, deriveInvariants } from './derive.ts';
 import { hasStock, limitOnSuccesses } from './oversales.ts';
-import { belowZero, isCharge, repeatedCharges, withoutRepeats } from './questions.ts';
-import { sample, type Table, tablesOf } from './samples.ts';
+import { belowZero, repeatedCharges } from './questions.ts';
+import { growingOrders, sample, type Table, tablesOf } from './samples.ts';
+import { saveProposals } from './save.ts';
 
 /** Repeating a run reveals the values that are random or depend on the time. */
 const repeats = 3;
@@ -55,8 +54,7 @@ export async function propose(runner: ScenarioRunner, language: Language): Promi
   const written = await tablesOf(runner, writtenTables);
   const onlyRead = [...used].filter((table) => !writtenTables.includes(table));
   const tables = [...written, ...(await tablesOf(runner, onlyRead)).filter(hasStock)];
-  // The first request runs alone, then the first two, and so on.
-  const orders = baseline.runs.flatMap(({ planned: { order } }) => order.map((_, i) => order.slice(0, i + 1)));
+  const orders = growingOrders(runner);
   const samples = await sample(runner, tables, Array.from({ length: repeats }, () => orders).flat(), 'observe');
   const runs = samples.map(({ run }) => run);
   const alone = responsesIn(runs.filter(({ planned }) => planned.order.length === 1));
@@ -85,7 +83,7 @@ export async function propose(runner: ScenarioRunner, language: Language): Promi
   const forEach = (derive: (table: SampledTable) => Derived[]): (Derived & SqlTarget)[] =>
     changed.flatMap((table) => derive(table).map((one) => ({ ...one, ...targetOf(app, table.database) })));
   const charges = forEach((table) => repeatedCharges(table, scenario));
-  const calls = [...callLimits(config, scenario, runs, language)];
+  const calls = [...callLimits(unsafeCalls(config), scenario, runs, language)];
   // After a fix, a repeated request may succeed and change nothing.
   const mayBeFixed = charges.length > 0 || calls.some(({ isQuestion }) => isQuestion);
   const count = inferred === outcome && !mayBeFixed ? `\${count.${status}}` : undefined;
@@ -148,32 +146,6 @@ async function acrossTables(sandbox: AppSandbox, tables: (Table & SampledTable)[
   return usable;
 }
 
-/** Limits the calls that may not be safe to repeat. HTTP defines the other methods as idempotent. */
-function* callLimits(
-  config: AppConfig,
-  scenario: Scenario,
-  runs: readonly CaseRun[],
-  language: Language,
-): Generator<{ name: string; rule: string; isQuestion: boolean }> {
-  const plans = runs.map(({ planned }) => planned);
-  for (const { name: service, routes = {} } of Object.values(config.services)) {
-    for (const [route, { list, find }] of Object.entries(routes)) {
-      if (!/^(POST|PATCH) \//i.test(route) || list || find) continue;
-      const filter = { route, service, containing: '' };
-      const counts = runs.map((run) => BigInt(countedCalls(run.stage, filter, {}).length));
-      const most = Math.max(...counts.map(Number));
-      const once = isCharge(`${service} ${route}`) && withoutRepeats(counts, plans, scenario);
-      const question = text(
-        `a repeated request does not repeat ${route} to ${service}`,
-        `重复的请求不会再次向 ${service} 发送 ${route}`,
-      );
-      if (once) yield { name: question[language], rule: `at most ${once} ${route} to ${service}`, isQuestion: true };
-      const claim = text(`${service} accepts at most ${most} ${route}`, `${service} 最多接受 ${most} 次 ${route}`);
-      if (most > 0) yield { name: claim[language], rule: `at most ${most} ${route} to ${service}`, isQuestion: false };
-    }
-  }
-}
-
 function requireEffect({ scenario, deployment, baseline, effects }: ScenarioRunner): void {
   const { app } = deployment.sandbox;
   if (app.config.outcome || !responsesIn(baseline.runs).every(looksRefused))
@@ -193,29 +165,14 @@ function requireEffect({ scenario, deployment, baseline, effects }: ScenarioRunn
   );
 }
 
-/** The search can use the proposals even if they cannot be saved. */
 async function save({ scenario, deployment }: ScenarioRunner, proposed: Invariants, more: JsonEdit[]): Promise<Text[]> {
   const { app } = deployment.sandbox;
-  try {
-    const current = (await readApp(app.root, app.path)).config;
+  const failures = await saveProposals(deployment.sandbox, (current) => {
     const onDisk = current.scenarios[scenario];
-    if (!onDisk?.proposed || proposalsOf(onDisk).length > 0 || (more.length > 0 && current.outcome)) {
-      return [
-        text(
-          `The proposed invariants were not saved, because ${app.file} changed during the search.`,
-          `搜索期间 ${app.file} 发生了变化，因此没有保存建议的不变量。`,
-        ),
-      ];
-    }
-    await editJsonFile(app.path, [{ path: ['scenarios', scenario, 'proposed'], value: asWritten(proposed) }, ...more]);
-    // Later errors must point to the new lines.
-    Object.assign(app, { json: (await readApp(app.root, app.path)).json });
-  } catch (error) {
-    if (!(error instanceof HumanError)) throw error;
-    return [
-      text(`The proposed invariants were not saved. ${error.text.en}`, `未能保存建议的不变量。${error.text['zh-cn']}`),
-    ];
-  }
+    if (!onDisk?.proposed || proposalsOf(onDisk).length > 0 || (more.length > 0 && current.outcome)) return false;
+    return [{ path: ['scenarios', scenario, 'proposed'], value: asWritten(proposed) }, ...more];
+  });
+  if (failures.length > 0) return failures;
   return more.map(({ value }) =>
     text(
       `The service reports its outcome in the response body, so "outcome": ${JSON.stringify(value)} was added to ${app.file}.`,

@@ -49,6 +49,10 @@ async function readRows(tables: readonly Table[]): Promise<Row[][]> {
   return all;
 }
 
+/** The first request runs alone, then the first two, and so on. */
+export const growingOrders = ({ baseline }: ScenarioRunner): number[][] =>
+  baseline.runs.flatMap(({ planned: { order } }) => order.map((_, i) => order.slice(0, i + 1)));
+
 export async function sample(
   runner: ScenarioRunner,
   tables: readonly Table[],

@@ -1,24 +1,29 @@
-/** Turns proposed invariants into ordinary ones. */
+/** Turns proposed invariants and guessed replies into ordinary ones. */
 
-import { type Text, text } from '../../../common/text/text.ts';
+import { joinSentences, type Text, text } from '../../../common/text/text.ts';
 import type { JsonSource } from './app-file-error.ts';
 import { writtenFile } from './consistency.ts';
 import type { JsonEdit } from './edit.ts';
-import { proposalsOf } from './invariant-lists.ts';
+import { guessesOf, proposalsOf } from './invariant-lists.ts';
 
 export interface Acceptance {
   /** The names of the accepted invariants. */
   readonly names: string[];
+  /** The labels of the routes whose replies were accepted. */
+  readonly replies: string[];
   readonly edits: JsonEdit[];
 }
 
-/** Selects all proposals, those of one scenario, or one of them. An existing invariant is never replaced. */
+/** Selects all proposals, the invariants of one scenario, or one invariant or reply. An existing invariant is never replaced. */
 export function acceptProposals(
   source: JsonSource,
   only: { readonly scenario?: string | undefined; readonly name?: string | undefined } = {},
 ): Acceptance {
-  const { names, edits }: Acceptance = { names: [], edits: [] };
-  for (const [title, scenario] of Object.entries(writtenFile(source).scenarios)) {
+  const file = writtenFile(source);
+  const guesses = guessesOf(file).filter(({ label }) => only.scenario === undefined && label === (only.name ?? label));
+  const edits: JsonEdit[] = guesses.map(({ path }) => ({ path: [...path, 'proposed'], value: undefined }));
+  const names: string[] = [];
+  for (const [title, scenario] of Object.entries(file.scenarios)) {
     const all = proposalsOf(scenario);
     const chosen = all.filter(({ name }) => title === (only.scenario ?? title) && name === (only.name ?? name));
     const at = ['scenarios', title];
@@ -32,10 +37,15 @@ export function acceptProposals(
     // An empty field would ask for new proposals.
     if (chosen.length > 0 && chosen.length === all.length) edits.push({ path: [...at, 'proposed'], value: undefined });
   }
-  return { names, edits };
+  return { names, replies: guesses.map(({ label }) => label), edits };
 }
 
-export function describeAcceptance(count: number): Text {
+export function describeAcceptance(count: number, replies = 0): Text {
+  const ofReplies = text(
+    `Accepted ${replies} guessed ${replies === 1 ? 'reply' : 'replies'}.`,
+    `已接受 ${replies} 个猜测的响应。`,
+  );
+  if (replies > 0) return count > 0 ? joinSentences([ofReplies, describeAcceptance(count)]) : ofReplies;
   if (count === 0)
     return text(
       'There is no proposed invariant to accept. To get some, run a scenario that has "proposed": {}.',

@@ -40,6 +40,8 @@ export interface Scenario extends Invariants {
   readonly commands: Named<Command>;
   /** If it is empty, the next search fills it. */
   proposed: Invariants | undefined;
+  /** Whether the file has `proposed.calls`, even if the user has deleted all of them. */
+  readonly hasCallProposals: boolean;
   readonly faults: readonly AppFaultKind[];
   /** The faults that a named service may select with its own `faults`. */
   readonly allowedFaults: readonly AppFaultKind[];
@@ -78,6 +80,7 @@ export interface Worker {
 export interface NamedService extends Service, Pick<Worker, 'copy'> {
   readonly name: string;
   readonly url: string | undefined;
+  readonly host: string | undefined;
   readonly routes: Named<DoubleRoute> | undefined;
   readonly reset: { readonly send: string } | { readonly run: Command } | undefined;
   readonly helper: boolean;
@@ -98,6 +101,8 @@ export interface AppConfig extends Service {
   readonly start: Command;
   readonly workers: readonly Worker[];
   readonly services: Named<NamedService>;
+  /** Whether the file uses the address of {@link selfName}. */
+  readonly callsSelf: boolean;
   /** The entries of `services` that have `start`, each after its dependencies. */
   readonly startOrder: readonly string[];
   /** The names of the services' own databases. Each exists on every SQL server. */
@@ -127,6 +132,9 @@ export interface AppConfig extends Service {
   /** `requestTimeout` in the user's unit, for messages. */
   readonly requestTimeoutLabel: string;
 }
+
+/** The name under which programs call the main service, unless an entry of `services` has it. */
+export const selfName = 'self';
 
 /** Returns the entry of `services` that a process runs. */
 export const entryOf = ({ services }: AppConfig, process: string): NamedService | undefined =>

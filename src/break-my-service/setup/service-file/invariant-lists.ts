@@ -1,6 +1,8 @@
-/** Lists a scenario's invariants by their standing. */
+/** Lists invariants and replies by their standing. */
 
+import type { JsonPath } from '../../../common/history/json-position.ts';
 import type { Invariants, Scenario } from './config.ts';
+import type { Route, Routes } from './route-schema.ts';
 import { variablesIn } from './variables.ts';
 
 export interface Proposal {
@@ -15,6 +17,26 @@ export function proposalsOf({
 }): Proposal[] {
   return (['noRows', 'responses', 'calls'] as const).flatMap((kind) =>
     Object.keys(proposed?.[kind] ?? {}).map((name) => ({ kind, name })),
+  );
+}
+
+export interface Guess {
+  /** Such as 'POST /charges to payments'. */
+  readonly label: string;
+  readonly path: JsonPath;
+  readonly route: Route;
+}
+
+/** Returns the routes whose replies the user has not accepted. */
+export function guessesOf({
+  services = {},
+}: {
+  readonly services?: Readonly<Record<string, { readonly routes?: Routes | undefined }>> | undefined;
+}): Guess[] {
+  return Object.entries(services).flatMap(([service, { routes = {} }]) =>
+    Object.entries(routes).flatMap(([name, route]) =>
+      route.proposed ? { label: `${name} to ${service}`, path: ['services', service, 'routes', name], route } : [],
+    ),
   );
 }
 

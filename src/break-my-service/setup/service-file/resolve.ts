@@ -4,7 +4,19 @@ import { appFaultKinds, defaultAppFaults } from '../../../common/protocol/app/ca
 import { appWarningNames } from '../../../common/protocol/app/results.ts';
 import type { SandboxKind } from '../../../common/protocol/inspector/records.ts';
 import { isDatabase } from '../../../common/servers/server-kinds.ts';
-import type { AppConfig, Invariants, NamedService, RedisCommand, Scenario, Service, Step, Worker } from './config.ts';
+import {
+  type AppConfig,
+  type DoubleRoute,
+  type Invariants,
+  type NamedService,
+  type RedisCommand,
+  type Scenario,
+  type Service,
+  type Step,
+  selfName,
+  type Worker,
+} from './config.ts';
+import type { Route } from './route-schema.ts';
 import type { AppFile, AppScenario, Proposals, RedisStep, ScenarioStep } from './schema.ts';
 import type { ServiceConfig } from './service-schema.ts';
 import {
@@ -36,6 +48,7 @@ export function resolveFile(file: AppFile, root: string, servers: readonly Sandb
     start: splitCommand(file.start),
     workers: workers(file),
     services,
+    callsSelf: refersTo(file, selfName) && !(selfName in services),
     startOrder: startOrder(file),
     ownDatabases: [...new Set(Object.values(services).flatMap(({ database }) => database ?? []))],
     scenarios: mapValues(file.scenarios, (one) => scenario(file, one)),
@@ -99,7 +112,7 @@ function namedService(
   root: string,
   servers: readonly SandboxKind[],
 ): NamedService {
-  const { url, routes, reset, helper = false, faults, gatewayTimeout } = entry;
+  const { url, host, routes, reset, helper = false, faults, gatewayTimeout } = entry;
   const send = resetRequest(entry);
   let copy = `${name}-2`;
   while (file.services?.[copy]) copy += '+';
@@ -108,7 +121,8 @@ function namedService(
     name,
     copy: entry.start && !helper && entry.instances !== 1 ? copy : undefined,
     url,
-    routes: routes && mapValues(routes, (route) => ({ status: 200, headers: {}, where: {}, ...route })),
+    host,
+    routes: routes && mapValues(routes, resolveRoute),
     reset: send ? { send } : reset ? { run: splitCommand(reset) } : undefined,
     helper,
     faults,
@@ -117,6 +131,14 @@ function namedService(
     listens: listens(file, name),
     dependencies: dependenciesOf(file, name),
   };
+}
+
+export const resolveRoute = (route: Route): DoubleRoute => ({ status: 200, headers: {}, where: {}, ...route });
+
+/** Returns the entry of a test double that the file does not have yet. */
+export function resolveDouble({ root }: AppConfig, name: string, host: string): NamedService {
+  const entry = { host, routes: {} };
+  return namedService({ start: '', scenarios: {}, services: { [name]: entry } }, name, entry, root, []);
 }
 
 function scenario({ faults = defaultAppFaults, failOn = [] }: AppFile, written: AppScenario): Scenario {
@@ -135,6 +157,7 @@ function scenario({ faults = defaultAppFaults, failOn = [] }: AppFile, written: 
     after,
     commands,
     proposed: proposed && !isAnswered ? invariants(proposed) : undefined,
+    hasCallProposals: proposed?.calls !== undefined,
     faults: written.faults ?? faults,
     allowedFaults: written.faults ?? appFaultKinds,
     opaqueChecks,

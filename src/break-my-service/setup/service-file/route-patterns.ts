@@ -1,6 +1,9 @@
 /** Matches request lines against routes such as 'POST /charges/:id/capture'. */
 import { unescape as decode } from 'node:querystring';
 
+/** The route at which a test double receives the messages that are sent to its host over SMTP. */
+export const mailRoute = 'SEND /mail';
+
 const isWildcard = (segment: string): boolean => segment === '*' || segment.startsWith(':');
 
 /** Returns the method and the path's segments. */

@@ -4,6 +4,11 @@ import { matching, optional, requestLine, scalars } from './schema-parts.ts';
 import { patterns } from './syntax.ts';
 
 export const route = v.strictObject({
+  proposed: optional(
+    v.boolean(),
+    'Whether the reply is a guess that you have not accepted. A search that uses it cannot pass.',
+    '该响应是否为尚未接受的猜测。用到它的搜索不会通过。',
+  ),
   status: optional(
     v.pipe(v.number(), v.integer(), v.minValue(200), v.maxValue(599)),
     'The response status. Default: 200.',

@@ -2,6 +2,7 @@
 import type { JsonPath } from '../../../common/history/json-position.ts';
 import { inspectedKinds } from '../../../common/protocol/inspector/records.ts';
 import { text } from '../../../common/text/text.ts';
+import { selfName } from './config.ts';
 import type { Problem } from './problem.ts';
 import type { AppFile } from './schema.ts';
 import { isForbidden, isLoopback, kindAtPort, parseServiceUrl } from './server-addresses.ts';
@@ -14,6 +15,9 @@ import { variablesIn } from './variables.ts';
 const reserved = new RegExp(
   `^(?:A|B|worker(?:-\\d+)?|spare|prepare|count|calls|constructor|prototype|${inspectedKinds.join('|')})$`,
 );
+
+/** Returns whether a new entry must avoid a name. */
+export const isReservedName = (name: string): boolean => reserved.test(name) || ['rabbitmq', selfName].includes(name);
 
 export function* serviceProblems(config: AppFile): Generator<Problem> {
   for (const [name, service] of servicesOf(config)) {
@@ -99,9 +103,10 @@ function* fieldProblems(service: ServiceConfig, path: JsonPath): Generator<Probl
       ),
     ];
   const unused: Record<string, string[]> = {
-    helper: ['routes', 'faults', 'gatewayTimeout', 'instances'],
+    helper: ['routes', 'host', 'faults', 'gatewayTimeout', 'instances'],
     routes: ['root', 'env', 'ready', 'reset', 'instances'],
-    url: ['instances'],
+    url: ['instances', 'host'],
+    start: ['host'],
   };
   for (const field of present(...(unused[kind ?? ''] ?? [])))
     yield [

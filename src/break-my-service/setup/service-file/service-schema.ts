@@ -1,7 +1,18 @@
 /** The schema of an entry of `services`. */
 import * as v from 'valibot';
 import { route } from './route-schema.ts';
-import { command, duration, faults, filled, optional, prepareSteps, readyRequests, scalars } from './schema-parts.ts';
+import {
+  command,
+  duration,
+  faults,
+  filled,
+  matching,
+  optional,
+  prepareSteps,
+  readyRequests,
+  scalars,
+} from './schema-parts.ts';
+import { patterns } from './syntax.ts';
 
 export const instances = optional(
   v.picklist([1, 2]),
@@ -37,6 +48,11 @@ export const service = v.strictObject({
     filled,
     'The loopback address of a test double that is already running.',
     '已在运行的测试替身的回环地址。',
+  ),
+  host: optional(
+    matching(patterns.host),
+    'The outside host, or "host:port", whose HTTP, HTTPS and SMTP connections "routes" answers.',
+    '外部主机或 "host:port"。发往它的 HTTP、HTTPS 和 SMTP 连接由 "routes" 应答。',
   ),
   routes: optional(
     v.record(v.string(), route),

@@ -1,5 +1,6 @@
 /** What the entries of `services` refer to, and the order in which they start. */
 import type { SandboxKind } from '../../../common/protocol/inspector/records.ts';
+import { selfName } from './config.ts';
 import type { AppFile, CommandLine } from './schema.ts';
 import type { ServiceConfig } from './service-schema.ts';
 import { patterns } from './syntax.ts';
@@ -14,9 +15,8 @@ export const hasAddress = ({ helper, start, url }: ServiceConfig): boolean => !h
 
 /** Returns the names of the variables that hold the services' addresses. */
 export function addressVariables(config: AppFile): string[] {
-  return servicesOf(config).flatMap(([name, service]) =>
-    hasAddress(service) ? [`${name}.url`, `${name}.host`, `${name}.port`] : [],
-  );
+  const names = servicesOf(config).flatMap(([name, service]) => (hasAddress(service) ? name : []));
+  return [...names, selfName].flatMap((name) => [`${name}.url`, `${name}.host`, `${name}.port`]);
 }
 
 /** Returns `reset` if it is a request. A command such as `node /opt/purge.js` has the same form, but no HTTP method. */

@@ -8,6 +8,7 @@ const callFilter = '([A-Za-z]+ /[^\\s?]*)(?: to (\\S+))?(?: containing (.+))?';
 export const patterns = {
   duration: /^(\d{1,7}(?:\.\d+)?) ?(ms|s|m|min|h|d)$/,
   address: /^(?:(?:[\w.-]+|\[[\da-fA-F:.]+\])(?::\d{1,5})?|[/@\\][^\n]+)$/,
+  host: /^(?:[\w.-]+|\[[\da-fA-F:.]+\])(?::\d{1,5})?$/,
   request: /^([A-Za-z]+) +(\/.*)$/,
   condition: new RegExp(
     `^(?:no|(at most|at least|exactly) (\\d|${numberWords.join('|')})) ([1-5](?:\\d\\d|xx))(?: containing (.+))?$`,
@@ -29,6 +30,10 @@ export const patternDescriptions: ReadonlyMap<unknown, Text> = new Map([
       'an address such as "localhost:6380", or the absolute path of a socket',
       '"localhost:6380" 这样的地址，或套接字的绝对路径',
     ),
+  ],
+  [
+    patterns.host,
+    text('a host such as "api.pay.example", without a scheme', '"api.pay.example" 这样的主机名，不带协议'),
   ],
   [patterns.request, text('a method and a path, such as "POST /orders"', '请求方法和路径，例如 "POST /orders"')],
   [

@@ -10,7 +10,7 @@ import { driverHooksFolder } from '../../../common/platform/package-paths.ts';
 import { runCommand } from '../../../common/platform/processes/run-command.ts';
 import { maxStackFrames } from '../../../common/verdicts/call-stack.ts';
 import { channelVariable, channelVersion, maxPoolWaits, maxRecordBytes, segmentBytes } from '../channel.ts';
-import { guardVariable, programsVariable, refusalMs } from '../guard-channel.ts';
+import { gateVariable, guardFiles, guardVariable, programsVariable, refusalMs } from '../guard-channel.ts';
 import { never, timersVariable } from '../timer-channel.ts';
 
 const asm = {
@@ -28,6 +28,8 @@ final class Settings {
     static final String CHANNEL_VARIABLE = "${channelVariable}";
     static final int CHANNEL_VERSION = ${channelVersion};
     static final String GUARD_VARIABLE = "${guardVariable}";
+    static final String GATE_VARIABLE = "${gateVariable}";
+    static final String AUTHORITY_FILE = "${guardFiles.authority}";
     static final String PROGRAMS_VARIABLE = "${programsVariable}";
     static final String TIMERS_VARIABLE = "${timersVariable}";
     static final long NEVER = ${never};

@@ -1,4 +1,5 @@
-/** Refuses the connections and name lookups that leave the sandbox. */
+/** Sends the connections that would leave the sandbox to the gate, or refuses them, and answers their name lookups. */
+import dns from 'node:dns';
 import { isIP, type NetConnectOpts, Server, Socket } from 'node:net';
 import { resolve } from 'node:path';
 import { refusalMs } from '../guard-channel.ts';
@@ -7,6 +8,9 @@ import type { Guard } from './guard.ts';
 import { beforeMethod, type Class, type Method, type ModuleHook, wrapMethod } from './patch.ts';
 
 type Options = Partial<NetConnectOpts & { host: string; port: number | string; path: string }>;
+
+const loopback = '127.0.0.1';
+const diverted = new WeakSet<Socket>();
 
 const socketPath = (path: string): string => (/^(\0|\\\\)/.test(path) ? path : resolve(path));
 
@@ -24,22 +28,35 @@ export const connectingClients: readonly ModuleHook[] = [
     /\/ioredis\/built\/Redis\.js$/,
     (exports: { default: Class }) => hookEntry(exports.default.prototype, 'connect', 'connect'),
   ],
+  [
+    /\/nodemailer\/.*\/mailer\/index\.js$/,
+    (exports: Class & { default?: Class }) => hookEntry((exports.default ?? exports).prototype, 'sendMail', 'connect'),
+  ],
   [/\/undici\/index\.js$/, (exports) => hookEntry(exports, 'fetch', 'connect')],
 ];
 
 export function hookConnections(guard: Guard): void {
   hookEntry(globalThis, 'fetch', 'connect');
-  beforeMethod<Socket>(Socket.prototype, 'connect', (_socket, args) => {
-    const { host, port, path } = optionsOf(args);
-    const error = path
-      ? guard.checkConnection(socketPath(path))
-      : guard.checkConnection(host || 'localhost', Number(port));
-    if (!error) return;
+  beforeMethod<Socket>(Socket.prototype, 'connect', (socket, args) => {
+    const options = optionsOf(args);
+    const [host, port, { path }] = [options.host || 'localhost', Number(options.port), options];
+    const connectWith = (replacement: object): unknown =>
+      args.splice(0, args.length, replacement, ...args.flat().filter((one) => typeof one === 'function'));
+    if (!path && guard.goesToGate(host, port)) {
+      const record = guard.divert(host, port);
+      diverted.add(socket);
+      socket.prependOnceListener('connect', () => record(socket.localPort));
+      // TLS checks the certificate against the name that the socket remembers.
+      const lookup = (_name: string, ...rest: unknown[]): unknown => (dns.lookup as Method)(loopback, ...rest);
+      connectWith({ ...options, host: isIP(host) ? loopback : host, port: guard.gate, lookup });
+      return;
+    }
+    const error = path ? guard.checkConnection(socketPath(path)) : guard.checkConnection(host, port);
     // A failed lookup leaves the socket in the state that a refused connection would.
     const lookup = (_name: string, _options: unknown, fail: Method): unknown => setTimeout(fail, refusalMs, error);
-    const callback = args.flat().filter((one) => typeof one === 'function');
-    args.splice(0, args.length, { host: 'blocked.invalid', port: 1, lookup }, ...callback);
+    if (error) connectWith({ host: 'blocked.invalid', port: 1, lookup });
   });
+  if (guard.gate) hookTrust(guard);
 
   beforeMethod<Server>(Server.prototype, 'emit', (server, [event]) => {
     const address = event === 'listening' && server.address();
@@ -47,17 +64,37 @@ export function hookConnections(guard: Guard): void {
     else if (address) guard.allow(address.address, address.port);
   });
 
+  hookLookups(guard);
+}
+
+/** Only the connections to the gate trust its authority, in place of their own list. */
+function hookTrust(guard: Guard): void {
+  beforeMethod(require('node:tls'), 'connect', (_tls, args) => {
+    const own = args.find((one) => typeof one === 'object');
+    const options: Options & { socket?: Socket } = { ...optionsOf(args), ...own };
+    const { host, port, path, socket } = options;
+    if (socket ? !diverted.has(socket) : path || !guard.goesToGate(host || 'localhost', Number(port))) return;
+    const trusting = { ...options, ca: guard.authority, secureContext: undefined };
+    args.splice(0, args.length, trusting, ...args.filter((one) => typeof one === 'function'));
+  });
+}
+
+function hookLookups(guard: Guard): void {
   // The module's own `resolve` functions are bound to a resolver, so they need separate hooks.
-  const dns = require('node:dns') as typeof import('node:dns');
   for (const target of [dns, dns.Resolver.prototype, dns.promises, dns.promises.Resolver.prototype]) {
     for (const method of Object.getOwnPropertyNames(target).filter((name) => /^(lookup|resolve|reverse)/.test(name))) {
       const original = Reflect.get(target, method);
       wrapMethod(target, method, (query, self, args) => {
-        const [name, callback] = [String(args[0] || 'localhost'), args.at(-1)];
-        const error = method === 'lookup' && isIP(name) ? undefined : guard.checkLookup(name);
-        if (!error) return query.apply(self, args);
-        if (typeof callback === 'function') return void setTimeout(callback as Method, refusalMs, error);
-        return new Promise((_, reject) => setTimeout(reject, refusalMs, error));
+        const [name, option, callback] = [String(args[0] || 'localhost'), args[1], args.at(-1)];
+        const address = method === 'lookup' && isIP(name) ? undefined : guard.placeholderOf(name);
+        if (!address) return query.apply(self, args);
+        if (method === 'lookup') return query.apply(self, [address, ...args.slice(1)]);
+        const type = method === 'resolve' ? (typeof option === 'string' ? option : 'A') : method.slice(-1);
+        const found = /^(A|4)$/.test(type) ? [Object(option).ttl ? { address, ttl: 0 } : address] : [];
+        const error = /^(A|4|AAAA|6)$/.test(type) ? null : guard.refuse('connection', name, 'ENOTFOUND');
+        const delay = error ? refusalMs : 0;
+        if (typeof callback === 'function') return void setTimeout(callback as Method, delay, error, found);
+        return new Promise((answer, reject) => setTimeout(() => (error ? reject(error) : answer(found)), delay));
       });
       // `util.promisify` takes the names of the results from a symbol.
       for (const key of Object.getOwnPropertySymbols(original)) Reflect.get(target, method)[key] = original[key];

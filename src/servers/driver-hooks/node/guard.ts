@@ -1,11 +1,13 @@
 /** Applies the rules that ../guard-channel.ts describes. */
 import { appendFileSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type blockedKinds, guardFiles } from '../guard-channel.ts';
+import { type blockedKinds, gateVariable, guardFiles } from '../guard-channel.ts';
 import { captureOrigin } from './capture.ts';
 import { safely } from './patch.ts';
 
 export class Guard {
+  /** The gate's port, or 0. */
+  readonly gate: number = Number(process.env[gateVariable] ?? 0);
   readonly #folder: string;
 
   constructor(folder: string) {
@@ -17,25 +19,44 @@ export class Guard {
     this.#append(guardFiles.rules, `allow ${addressOf(this.#rules(), host, port)}`);
   }
 
+  get authority(): string {
+    return readFileSync(join(this.#folder, guardFiles.authority), 'utf8');
+  }
+
   /** Returns an error unless the program may connect to a host, or to the socket at a path. */
   checkConnection(host: string, port?: number): Error | undefined {
     const rules = this.#rules();
-    const address = addressOf(rules, host, port);
-    const isAllowed = [address, addressOf(rules, host)].some((one) => rules.includes(`allow ${one}`));
-    return isAllowed ? undefined : this.refuse('connection', address, 'ECONNREFUSED');
+    return applies(rules, 'allow', host, port)
+      ? undefined
+      : this.refuse('connection', addressOf(rules, host, port), 'ECONNREFUSED');
   }
 
-  /** Returns an error unless the program may look up a name. */
-  checkLookup(name: string): Error | undefined {
+  goesToGate(host: string, port: number): boolean {
+    const rules = this.#rules();
+    return this.gate > 0 && !['allow', 'refuse'].some((kind) => applies(rules, kind, host, port));
+  }
+
+  /** Returns a function that records the connection to the gate, once its own port is known. */
+  divert(host: string, port: number): (clientPort: number | undefined) => void {
+    const attempt = attemptOn('connection', addressOf(this.#rules(), host, port));
+    return (clientPort) =>
+      this.#append(guardFiles.blocked, JSON.stringify({ ...attempt, link: `${this.gate}:${clientPort}` }));
+  }
+
+  /** Returns the address of a name that the program may not look up. */
+  placeholderOf(name: string): string | undefined {
     const rules = this.#rules();
     const host = addressOf(rules, name);
-    const isAllowed = host === 'localhost' || rules.some((rule) => `${rule}:`.startsWith(`allow ${host}:`));
-    return isAllowed ? undefined : this.refuse('connection', host, 'ENOTFOUND');
+    if (host === 'localhost' || rules.some((rule) => `${rule}:`.startsWith(`allow ${host}:`))) return undefined;
+    const { createHash } = require('node:crypto') as typeof import('node:crypto');
+    const address = [240, ...createHash('sha256').update(host).digest().subarray(0, 3)].join('.');
+    const rule = `placeholder ${address} ${host}`;
+    if (!rules.includes(rule)) this.#append(guardFiles.rules, rule);
+    return address;
   }
 
   refuse(kind: (typeof blockedKinds)[number], target: string, code: string): Error {
-    const { file, line } = [captureOrigin('connect'), captureOrigin('call')].find((origin) => origin?.file) ?? {};
-    this.#append(guardFiles.blocked, JSON.stringify({ kind, target, at: Date.now(), file, line }));
+    this.#append(guardFiles.blocked, JSON.stringify(attemptOn(kind, target)));
     return Object.assign(new Error(`${code}: Distributed Lab blocked ${target}, which is outside the sandbox.`), {
       code,
     });
@@ -51,9 +72,18 @@ export class Guard {
   }
 }
 
+function attemptOn(kind: (typeof blockedKinds)[number], target: string): object {
+  const { file, line } = [captureOrigin('connect'), captureOrigin('call')].find((origin) => origin?.file) ?? {};
+  return { kind, target, at: Date.now(), file, line };
+}
+
+const applies = (rules: readonly string[], kind: string, host: string, port: number | undefined): boolean =>
+  [addressOf(rules, host, port), addressOf(rules, host), `*:${port}`].some((one) => rules.includes(`${kind} ${one}`));
+
 function addressOf(rules: readonly string[], written: string, port?: number): string {
   if (/[\\/\0]/.test(written)) return written.replace(/^\0/, '@');
   const name = written.toLowerCase().replace(/^::ffff:|\.$/g, '');
-  const host = rules.includes(`local ${name}`) ? 'localhost' : name;
+  const resolved = rules.find((rule) => rule.startsWith(`placeholder ${name} `))?.split(' ')[2];
+  const host = rules.includes(`local ${name}`) ? 'localhost' : (resolved ?? name);
   return port === undefined ? host : `${host}:${port}`;
 }

@@ -2,6 +2,7 @@
 import type { Socket } from 'node:net';
 import { join } from 'node:path';
 import type { Origin } from '../channel.ts';
+import { gateVariable } from '../guard-channel.ts';
 import { addFolder } from './activities.ts';
 import { OriginWriter } from './origin-writer.ts';
 import { beforeMethod, safely } from './patch.ts';
@@ -60,7 +61,8 @@ function startRecording(channel: string, socket: Socket): void {
   const { localPort, remotePort, remoteAddress = '' } = socket;
   if (!localPort || !remotePort) return;
   recordings.set(socket, null);
-  if ('encrypted' in socket || !/^(::1|(::ffff:)?127\.0\.0\.1)$/.test(remoteAddress)) return;
+  const isOpaque = 'encrypted' in socket && String(remotePort) !== process.env[gateVariable];
+  if (isOpaque || !/^(::1|(::ffff:)?127\.0\.0\.1)$/.test(remoteAddress)) return;
   const folder = join(channel, String(remotePort));
   const writer = new OriginWriter(folder, localPort);
   addFolder(folder);

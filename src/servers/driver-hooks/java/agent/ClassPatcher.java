@@ -198,6 +198,11 @@ public final class ClassPatcher implements UnaryOperator<byte[]>, Opcodes {
                     leaveIfInstance(result.getInternalName(), ARETURN);
                 }
                 mv.visitInsn(POP);
+            } else if (hook.point == Hook.DIVERT) {
+                callHook(0);
+                leaveIfInstance("java/lang/Throwable", ATHROW);
+                mv.visitTypeInsn(CHECKCAST, hook.values[0]);
+                mv.visitVarInsn(ASTORE, slots.get(0));
             }
         }
 

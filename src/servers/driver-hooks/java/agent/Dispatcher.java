@@ -99,6 +99,9 @@ public final class Dispatcher implements Function<Object[], Object> {
             case JDK_CONNECTED:
                 HttpCalls.jdkConnected(first, (SocketChannel) second);
                 break;
+            case JDK_SECURED:
+                HttpCalls.jdkSecured(first, second);
+                break;
             case JDK_QUEUED:
                 HttpCalls.jdkQueued(first, second, (List<?>) third);
                 break;

@@ -1,8 +1,10 @@
 package distributedlab.agent;
 
 import java.io.File;
+import java.io.FileInputStream;
 import java.io.FileOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.ConnectException;
 import java.net.DatagramPacket;
@@ -10,26 +12,32 @@ import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
+import java.net.Socket;
 import java.net.SocketAddress;
 import java.net.URI;
+import java.nio.ByteBuffer;
 import java.nio.channels.DatagramChannel;
 import java.nio.channels.NetworkChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.security.cert.CertificateException;
+import java.security.cert.CertificateFactory;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 
 /** Applies the rules that guard-channel.ts describes. */
 final class Guard {
     static final String FOLDER = System.getenv(Settings.GUARD_VARIABLE);
     /** Null if there is a fence. */
     static final String PROGRAMS = System.getenv(Settings.PROGRAMS_VARIABLE);
-    /** A reserved address. A name that is not allowed resolves to it, so that the connection reveals the port. */
-    private static final byte[] PLACEHOLDER = {(byte) 240, 0, 0, 0};
+    private static final String GATE = System.getenv(Settings.GATE_VARIABLE);
+    private static final byte[] LOOPBACK = {127, 0, 0, 1};
     /** The latest caller of each address that a client will connect to on another thread. */
     private static final Map<String, Origin> CALLERS = Collections.synchronizedMap(new HashMap<String, Origin>());
 
@@ -40,8 +48,7 @@ final class Guard {
     static Object dispatch(Hook hook, Object first, Object second) throws Exception {
         switch (hook) {
             case LOOKUP:
-                return mayLookUp((String) first) ? null
-                    : new InetAddress[] {InetAddress.getByAddress((String) first, PLACEHOLDER)};
+                return mayLookUp((String) first) ? null : new InetAddress[] {placeholderOf((String) first)};
             case NETTY_LOOKUP:
                 return InetAddress.getByName((String) first);
             case NETTY_LOOKUP_ALL:
@@ -62,16 +69,73 @@ final class Guard {
             case PACKET_SEND:
                 DatagramPacket packet = (DatagramPacket) second;
                 SocketAddress peer = ((DatagramSocket) first).getRemoteSocketAddress();
-                return check(peer == null ? packet.getSocketAddress() : peer, false);
+                return checkDatagram(peer == null ? packet.getSocketAddress() : peer);
             case DATAGRAM_SEND:
-                return check((SocketAddress) first, false);
+                return checkDatagram((SocketAddress) first);
             case DATAGRAM_WRITE:
-                return check(((DatagramChannel) first).getRemoteAddress(), false);
+                return checkDatagram(((DatagramChannel) first).getRemoteAddress());
             case PROCESS_START:
                 return checkProgram(((ProcessBuilder) first).command().get(0));
+            case TRUSTED:
+                return GATE == null ? first : withAuthority((Set<?>) first);
             default:
-                return check((SocketAddress) first, true);
+                return connect((SocketAddress) first, second);
         }
+    }
+
+    private static Set<Object> withAuthority(Set<?> trusted) throws IOException, CertificateException {
+        Set<Object> all = new HashSet<>(trusted);
+        try (InputStream file = new FileInputStream(new File(FOLDER, Settings.AUTHORITY_FILE))) {
+            all.add(CertificateFactory.getInstance("X.509").generateCertificate(file));
+        }
+        return all;
+    }
+
+    private static InetAddress placeholderOf(String name) throws IOException {
+        List<String> rules = rules();
+        String host = hostOf(rules, name);
+        InetAddress address =
+            InetAddress.getByAddress(name, ByteBuffer.allocate(4).putInt(host.hashCode()).put(0, (byte) 240).array());
+        String rule = "placeholder " + address.getHostAddress() + " " + host;
+        if (!rules.contains(rule)) {
+            append("rules", rule);
+        }
+        return address;
+    }
+
+    /** Returns the address to connect to, or an exception. */
+    private static Object connect(SocketAddress address, Object socket) {
+        List<String> rules = rules();
+        String[] names = namesOf(rules, address);
+        if (applies(rules, "allow ", names)) {
+            return address;
+        }
+        try {
+            if (GATE != null && address instanceof InetSocketAddress && !applies(rules, "refuse ", names)) {
+                // TLS checks the certificate against the name in the address.
+                InetAddress host = InetAddress.getByAddress(((InetSocketAddress) address).getHostString(), LOOPBACK);
+                record("connection", names[0], ",\"link\":\"" + GATE + ":" + bind(socket, host) + "\"");
+                return new InetSocketAddress(host, Integer.parseInt(GATE));
+            }
+        } catch (IOException | RuntimeException closed) {
+            // The connection is refused.
+        }
+        return new ConnectException(refuse("connection", names[0], true));
+    }
+
+    /** Returns the local port of a Socket or a channel, which is bound if necessary. */
+    private static int bind(Object socket, InetAddress host) throws IOException {
+        if (socket instanceof Socket) {
+            if (!((Socket) socket).isBound()) {
+                ((Socket) socket).bind(new InetSocketAddress(host, 0));
+            }
+            return ((Socket) socket).getLocalPort();
+        }
+        NetworkChannel channel = (NetworkChannel) socket;
+        if (channel.getLocalAddress() == null) {
+            channel.bind(new InetSocketAddress(host, 0));
+        }
+        return ((InetSocketAddress) channel.getLocalAddress()).getPort();
     }
 
     private static Object expect(URI uri) {
@@ -98,15 +162,19 @@ final class Guard {
         append("rules", "allow " + namesOf(rules(), address)[0]);
     }
 
-    private static IOException check(SocketAddress address, boolean waits) {
+    private static IOException checkDatagram(SocketAddress address) {
         List<String> rules = rules();
         String[] names = namesOf(rules, address);
+        return applies(rules, "allow ", names) ? null : new ConnectException(refuse("connection", names[0], false));
+    }
+
+    private static boolean applies(List<String> rules, String kind, String[] names) {
         for (String name : names) {
-            if (rules.contains("allow " + name)) {
-                return null;
+            if (rules.contains(kind + name)) {
+                return true;
             }
         }
-        return new ConnectException(refuse("connection", names[0], waits));
+        return false;
     }
 
     private static IOException checkProgram(String executable) {
@@ -123,16 +191,20 @@ final class Guard {
         InetSocketAddress remote = (InetSocketAddress) address;
         String name = hostOf(rules, remote.getHostString());
         String number = remote.isUnresolved() ? name : hostOf(rules, remote.getAddress().getHostAddress());
-        return new String[] {name + ":" + remote.getPort(), name, number + ":" + remote.getPort(), number};
+        String port = ":" + remote.getPort();
+        return new String[] {name + port, name, number + port, number, "*" + port};
     }
 
     private static String hostOf(List<String> rules, String written) {
         String name = written == null ? "" : written.toLowerCase(Locale.ROOT).replaceAll("%.*|\\.$", "");
+        for (String rule : rules) {
+            name = rule.startsWith("placeholder " + name + " ") ? rule.substring(rule.lastIndexOf(' ') + 1) : name;
+        }
         // Java does not shorten IPv6 addresses.
         return rules.contains("local " + name) || name.matches("(0:){7}[01]") ? "localhost" : name;
     }
 
-    private static String refuse(String kind, String target, boolean waits) {
+    private static void record(String kind, String target, String fields) {
         StringBuilder json = new StringBuilder("{\"kind\":\"" + kind + "\",\"target\":\"");
         OriginWriter.appendEscaped(json, target);
         Origin own = Origin.capture(Budget.REQUEST);
@@ -140,7 +212,11 @@ final class Guard {
         if (origin != null && !origin.file.equals(SourceFiles.UNKNOWN)) {
             OriginWriter.appendEscaped(json.append("\",\"line\":" + origin.line + ",\"file\":\""), origin.file);
         }
-        append("blocked", json + "\",\"at\":" + System.currentTimeMillis() + "}");
+        append("blocked", json + "\",\"at\":" + System.currentTimeMillis() + fields + "}");
+    }
+
+    private static String refuse(String kind, String target, boolean waits) {
+        record(kind, target, "");
         try {
             Thread.sleep(waits ? Settings.REFUSAL_MS : 0);
         } catch (InterruptedException interrupted) {

@@ -43,6 +43,8 @@ enum Hook {
     JDK_ASSIGNED("jdk/internal/net/http/Http1Exchange", Hook.EXIT, "<init>",
         Hook.THIS, "jdk/internal/net/http/Exchange"),
     JDK_CONNECTED("jdk/internal/net/http/PlainHttpConnection", Hook.ENTRY, "getConnectionFlow", Hook.THIS, ".chan"),
+    JDK_SECURED("jdk/internal/net/http/AsyncSSLConnection", Hook.ENTRY, "getConnectionFlow",
+        Hook.THIS, ".plainConnection"),
     JDK_QUEUED("jdk/internal/net/http/Http1Exchange", Hook.ENTRY, "appendToOutgoing",
         Hook.THIS, ".connection", "java/util/List"),
 
@@ -112,10 +114,12 @@ enum Hook {
     JDK_REQUESTED("jdk/internal/net/http/MultiExchange", Hook.EXIT, "<init>", "java/net/http/HttpRequest"),
     WEB_CLIENT_REQUESTED(Hook.WEB_CLIENT_BUILDER, Hook.EXIT, "<init>", "java/net/URI"),
     LETTUCE_REQUESTED("io/lettuce/core/RedisClient", Hook.ENTRY, "connectStandaloneAsync", "io/lettuce/core/RedisURI"),
-    SOCKET_CONNECT("java/net/Socket", Hook.GUARD, "connect", Hook.ADDRESS),
-    CHANNEL_CONNECT("sun/nio/ch/SocketChannelImpl", Hook.GUARD, "connect", Hook.ADDRESS),
-    ADAPTOR_CONNECT("sun/nio/ch/SocketChannelImpl", Hook.GUARD, "blockingConnect", Hook.ADDRESS),
-    ASYNC_CONNECT("sun/nio/ch/AsynchronousSocketChannelImpl", Hook.GUARD, "connect", Hook.ADDRESS),
+    SOCKET_CONNECT("java/net/Socket", Hook.DIVERT, "connect", Hook.ADDRESS, Hook.THIS),
+    CHANNEL_CONNECT("sun/nio/ch/SocketChannelImpl", Hook.DIVERT, "connect", Hook.ADDRESS, Hook.THIS),
+    ADAPTOR_CONNECT("sun/nio/ch/SocketChannelImpl", Hook.DIVERT, "blockingConnect", Hook.ADDRESS, Hook.THIS),
+    ASYNC_CONNECT("sun/nio/ch/AsynchronousSocketChannelImpl", Hook.DIVERT, "connect", Hook.ADDRESS, Hook.THIS),
+    // Every list of trusted certificates comes from a key store, including the default one.
+    TRUSTED("sun/security/validator/TrustStoreUtil|sun/security/validator/KeyStores", Hook.RESULT, "getTrustedCerts"),
     PACKET_SEND("java/net/DatagramSocket", Hook.GUARD, "send", Hook.THIS, "java/net/DatagramPacket"),
     DATAGRAM_SEND("sun/nio/ch/DatagramChannelImpl", Hook.GUARD, "send", Hook.ADDRESS),
     DATAGRAM_WRITE("sun/nio/ch/DatagramChannelImpl", Hook.GUARD, "write", Hook.THIS),
@@ -138,6 +142,8 @@ enum Hook {
     static final int GUARD = 5;
     /** At the start of the method, and again when it returns or throws. See {@link Scope}. */
     static final int AROUND = 6;
+    /** At the start of the method. The hook returns an exception to throw, or the address for its first value. */
+    static final int DIVERT = 7;
 
     static final String THIS = "this";
     private static final String STRING = "java/lang/String";

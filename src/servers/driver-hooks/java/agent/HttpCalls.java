@@ -24,6 +24,10 @@ final class HttpCalls {
         JDK_CONNECTIONS.put(connection, Recording.of(channel.socket()));
     }
 
+    static void jdkSecured(Object connection, Object plain) {
+        JDK_CONNECTIONS.put(connection, JDK_CONNECTIONS.get(plain));
+    }
+
     static void jdkQueued(Object exchange, Object connection, List<?> buffers) {
         Recording recording = JDK_CONNECTIONS.get(connection);
         if (recording == null) {

@@ -14,6 +14,7 @@ from .imports import ImportWatcher
 # For each module to hook, the module of this package and the function that installs the hook.
 _HOOKS = {
     "socket": ("sockets", "hook_sockets"),
+    **({"ssl": ("sockets", "hook_ssl")} if os.environ.get("DISTRIBUTED_LAB_GATE") else {}),
     "asyncio.selector_events": ("sockets", "hook_selector_transport"),
     "asyncio.proactor_events": ("sockets", "hook_proactor_transport"),
     "uvloop": ("http_calls", "hook_uvloop"),

@@ -1,4 +1,4 @@
-"""Refuses the connections and name lookups that leave the sandbox."""
+"""Sends the connections that would leave the sandbox to the gate, or refuses them, and answers their name lookups."""
 
 from __future__ import annotations
 
@@ -27,12 +27,15 @@ _NATIVE_DRIVERS = frozenset(
 _STARTS = {"subprocess.Popen": 1, "os.system": 0, "os.exec": 0, "os.posix_spawn": 0, "os.spawn": 1}
 
 
-def _refusal(kind: str, target: str, waits: bool = True) -> str:
+def _place() -> tuple[Any, Any]:
     from .origins import OTHER_BUDGET, capture_origin
 
     origin = capture_origin(OTHER_BUDGET)
-    file, line = origin[0][0][:2] if origin and not origin[1] else (None, None)
-    guard.record(kind, target, file, line)
+    return origin[0][0][:2] if origin and not origin[1] else (None, None)
+
+
+def _refusal(kind: str, target: str, waits: bool = True) -> str:
+    guard.record(kind, target, *_place())
     if waits:
         time.sleep(guard.REFUSAL_SECONDS)
     return f"Distributed Lab blocked {target}, which is outside the sandbox"
@@ -59,8 +62,7 @@ def _check_socket(connection: Any, address: Any) -> None:
 
 def _check_lookup(name: Any, port: Any = None) -> None:
     host = guard.address_of(os.fsdecode(name or ""))
-    is_numeric = ":" in host or host.replace(".", "").isdigit()
-    if not (is_numeric or host == "localhost" or guard.ports_of(host)):
+    if guard.placeholder_of(os.fsdecode(name or "")):
         target = guard.address_of(host, port if str(port).isdigit() else None)
         raise _socket.gaierror(_socket.EAI_NONAME, _refusal("connection", target))
 
@@ -92,26 +94,48 @@ def _noted(name: Any, found: Any) -> Any:
     return found
 
 
+def _looked_up(name: Any) -> Any:
+    return (name and guard.placeholder_of(os.fsdecode(name))) or name
+
+
 def _resolving(resolve: Method) -> Method:
-    return lambda name, *args, **options: _noted(name, resolve(name, *args, **options))
+    return lambda host, *args, **options: _noted(host, resolve(_looked_up(host), *args, **options))
 
 
 def _resolving_in_loop(resolve: Method) -> Method:
-    """uvloop has its own resolver, and the other loops use a thread that does not know the caller."""
+    """uvloop has its own resolver."""
 
     async def hook(self: Any, host: Any, port: Any, **options: Any) -> Any:
-        _check_lookup(host, port)
-        return _noted(host, await resolve(self, host, port, **options))
+        return _noted(host, await resolve(self, _looked_up(host), port, **options))
 
     return hook
 
 
-def _connecting(connect: Method) -> Method:
-    """A socket resolves a name before it raises the audit event."""
+def _destination(connection: Any, address: Any) -> Any:
+    """Returns the address to use instead. A socket would resolve a name before it raises the audit event."""
+    host, port = _host_and_port(address)
+    if connection.type == _socket.SOCK_STREAM and guard.goes_to_gate(host, port):
+        return guard.divert(connection, guard.address_of(host, port), *_place())
+    _check_socket(connection, address)
+    return address
 
-    def hook(self: Any, *args: Any) -> Any:
-        _check_socket(self, args[-1])
-        return connect(self, *args)
+
+def _connecting(connect: Method) -> Method:
+    return lambda self, *args: connect(self, *args[:-1], _destination(self, args[-1]))
+
+
+def _connecting_in_loop(connect: Method) -> Method:
+    return lambda self, sock, address: connect(self, sock, _destination(sock, address))
+
+
+def _trusting(wrap: Method) -> Method:
+    """Covers the clients that bring their own list of authorities."""
+
+    def hook(self: Any, *args: Any, **options: Any) -> Any:
+        if not vars(self).get("_distributed_lab"):
+            vars(self)["_distributed_lab"] = True
+            safely(self.load_verify_locations, guard.AUTHORITY)
+        return wrap(self, *args, **options)
 
     return hook
 
@@ -130,6 +154,15 @@ def _opening(create: Method) -> Method:
     def hook(self: Any, factory: Any, *args: Any, **options: Any) -> Any:
         host, port = (*args, None, None)[:2]
         host, port = options.get("host", options.get("path", host)), options.get("port", port)
+        if host and guard.goes_to_gate(os.fsdecode(host), port):
+            import socket
+
+            connection = socket.socket()
+            connection.connect((host, int(port)))
+            kept = {name: value for name, value in options.items() if name.startswith(("ssl", "server_hostname"))}
+            if options.get("ssl") and options.get("server_hostname") is None:
+                kept["server_hostname"] = host
+            return create(self, factory, sock=connection, **kept)
         if host:
             _check((host, port) if port else host)
         return create(self, factory, *args, **options)
@@ -137,22 +170,31 @@ def _opening(create: Method) -> Method:
     return hook
 
 
+_LOOP = {"create_connection": _opening, "create_unix_connection": _opening, "getaddrinfo": _resolving_in_loop}
+_SOCKET = {"connect": _connecting, "connect_ex": _connecting}
+# For each module, the class to hook and the wrappers of its methods.
+_HOOKS: dict[str, tuple[str, dict[str, Method]]] = {
+    "socket": ("socket", {**_SOCKET, "sendto": _connecting, "listen": _listening}),
+    "gevent._socketcommon": ("SocketMixin", _SOCKET),
+    "asyncio.base_events": ("BaseEventLoop", _LOOP),
+    "asyncio.proactor_events": ("BaseProactorEventLoop", {"sock_connect": _connecting_in_loop}),
+    "uvloop": ("Loop", _LOOP),
+    "ssl": ("SSLContext", {"_wrap_socket": _trusting, "_wrap_bio": _trusting} if guard.GATE else {}),
+}
+
+
 def _hook_module(name: str, module: Any) -> None:
-    if name == "socket":
-        for method in ("connect", "connect_ex", "sendto"):
-            wrap_method(module.socket, method, _connecting)
-        wrap_method(module.socket, "listen", _listening)
-        return
-    loop = module.Loop if name == "uvloop" else module.BaseEventLoop
-    for method in ("create_connection", "create_unix_connection"):
-        wrap_method(loop, method, _opening)
-    wrap_method(loop, "getaddrinfo", _resolving_in_loop)
+    owner, wrappers = _HOOKS[name]
+    for method, wrap in wrappers.items():
+        wrap_method(getattr(module, owner), method, wrap)
 
 
 def install() -> None:
     sys.addaudithook(_audit)
     _socket.getaddrinfo = transparent(_resolving(_socket.getaddrinfo), _socket.getaddrinfo)
-    names = frozenset(("socket", "asyncio.base_events", "uvloop"))
+    resolve = _socket.gethostbyname
+    _socket.gethostbyname = transparent(lambda name: resolve(_looked_up(name)), resolve)
+    names = frozenset(_HOOKS)
     for name in names.intersection(sys.modules):
         _hook_module(name, sys.modules[name])
     sys.meta_path.insert(0, ImportWatcher(names, _hook_module))

@@ -104,6 +104,11 @@ def hook_sockets(module: Any) -> None:
     wrap_method(module.socket, "close", _releasing_recording)
 
 
+def hook_ssl(module: Any) -> None:
+    """Only the gate of Break My Service reads these records. `sendall` calls `send`."""
+    wrap_method(module.SSLSocket, "send", _recording_writes(_socket_recording, may_send_part=True))
+
+
 def _hook_transport(transport: type) -> None:
     wrap_method(transport, "write", _recording_writes(_transport_recording))
     # The inherited `writelines` calls `write`.

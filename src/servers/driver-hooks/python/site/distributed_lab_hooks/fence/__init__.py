@@ -56,9 +56,12 @@ def _send(call: Call, sink: DatagramSink) -> None:
         return call.proceed()
     if host.startswith("/") and (not os.path.exists(host) or any(part in host for part in _LOOKUP_DAEMONS)):
         return call.fail(errno.ENOENT)
-    target = guard.address_of(sink.names.get(host.replace("::ffff:", ""), host), port)
+    name = sink.names.get(host.replace("::ffff:", ""), host)
+    target = guard.address_of(name, port)
     with call.socket() as connection:
         if connection.type == socket.SOCK_STREAM:
+            if call.name == "connect" and guard.goes_to_gate(name, port):
+                return call.fail(connection.connect_ex(guard.divert(connection, target)))
             return _refuse(call, "connection", target, errno.ECONNREFUSED)
         # A program also connects a datagram socket merely to learn its own address.
         if call.name == "connect" and port is not None:

@@ -10,16 +10,12 @@ from .. import guard
 
 _FAMILIES = {1: socket.AF_INET, 28: socket.AF_INET6}
 _HEADER_SIZE = 12
-# 240.0.0.0/4 is reserved, so no host has such an address.
-_FIRST_PLACEHOLDER = 0xF0000001
 
 
 class DatagramSink:
-    """A name that is not allowed resolves to a placeholder, so that the connection to it reveals the port."""
-
     def __init__(self) -> None:
+        # The name of each real address that has been looked up.
         self.names: dict[str, str] = {}
-        self._placeholders: dict[str, str] = {}
         # The intended destination of each sender's port.
         self._targets: dict[int, str] = {}
         self._socket = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
@@ -39,7 +35,7 @@ class DatagramSink:
             question = parse_question(data) if target.endswith(":53") else None
             if question:
                 # A resolver that checks the sender's address ignores the answer, and repeats its query.
-                if data in answered and question[0] in self._placeholders:
+                if data in answered and guard.placeholder_of(question[0]):
                     guard.record("connection", guard.address_of(question[0]))
                 answered.add(data)
                 self._socket.sendto(self._answer(data, *question), sender)
@@ -54,17 +50,14 @@ class DatagramSink:
         return query[:2] + struct.pack("!5H", 0x8180, 1, len(addresses), 0, 0) + query[12:end] + b"".join(records)
 
     def _resolve(self, name: str, family: socket.AddressFamily) -> list[str]:
-        if guard.address_of(name) == "localhost" or guard.ports_of(name):
-            try:
-                found = [str(entry[4][0]) for entry in socket.getaddrinfo(name, None, family, socket.SOCK_STREAM)]
-            except (OSError, UnicodeError):
-                return []
-            guard.allow_resolved(name, found)
-        elif family == socket.AF_INET:
-            unused = socket.inet_ntoa(struct.pack("!I", _FIRST_PLACEHOLDER + len(self._placeholders)))
-            found = [self._placeholders.setdefault(name, unused)]
-        else:
+        placeholder = guard.placeholder_of(name)
+        if placeholder:
+            return [placeholder] if family == socket.AF_INET else []
+        try:
+            found = [str(entry[4][0]) for entry in socket.getaddrinfo(name, None, family, socket.SOCK_STREAM)]
+        except (OSError, UnicodeError):
             return []
+        guard.allow_resolved(name, found)
         self.names.update(dict.fromkeys(found, name))
         return found
 

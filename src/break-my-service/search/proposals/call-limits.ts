@@ -1,0 +1,93 @@
+/** Proposes how often a scenario may call each route of a test double. */
+import { type Language, type Text, text } from '../../../common/text/text.ts';
+import { countedCalls } from '../../run/call-counts.ts';
+import type { CaseRun } from '../../run/run-case.ts';
+import { callVariablesIn, routesFor } from '../../setup/service-file/call-conditions.ts';
+import type { AppConfig, Scenario } from '../../setup/service-file/config.ts';
+import { mailRoute, routesOverlap } from '../../setup/service-file/route-patterns.ts';
+import { type CallFilter, parseCallCondition } from '../../setup/service-file/syntax.ts';
+import type { ScenarioRunner } from '../scenario-runner.ts';
+import { isCharge, withoutRepeats } from './questions.ts';
+import { growingOrders, sample } from './samples.ts';
+import { saveProposals } from './save.ts';
+
+interface Limit {
+  readonly name: string;
+  readonly rule: string;
+  readonly isQuestion: boolean;
+}
+
+/** Returns the calls that may not be safe to repeat. HTTP defines the other methods as idempotent. */
+export function unsafeCalls({ services }: AppConfig): CallFilter[] {
+  return Object.values(services).flatMap(({ name: service, routes = {} }) =>
+    Object.entries(routes).flatMap(([route, { list, find, json }]) => {
+      const isLookup = list || find || 'access_token' in Object(json);
+      return (/^(POST|PATCH) \//i.test(route) || route === mailRoute) && !isLookup
+        ? { route, service, containing: '' }
+        : [];
+    }),
+  );
+}
+
+/** @param runs the runs of {@link growingOrders} */
+export function* callLimits(
+  filters: readonly CallFilter[],
+  scenario: Scenario,
+  runs: readonly CaseRun[],
+  language: Language,
+): Generator<Limit> {
+  const plans = runs.map(({ planned }) => planned);
+  for (const filter of filters) {
+    const { route, service } = filter;
+    const counts = runs.map((run) => BigInt(countedCalls(run.stage, filter, {}).length));
+    const most = Math.max(...counts.map(Number));
+    const once = (route === mailRoute || isCharge(`${service} ${route}`)) && withoutRepeats(counts, plans, scenario);
+    const question = text(
+      `a repeated request does not repeat ${route} to ${service}`,
+      `重复的请求不会再次向 ${service} 发送 ${route}`,
+    );
+    if (once) yield { name: question[language], rule: `at most ${once} ${route} to ${service}`, isQuestion: true };
+    const claim = text(`${service} accepts at most ${most} ${route}`, `${service} 最多接受 ${most} 次 ${route}`);
+    if (most > 0) yield { name: claim[language], rule: `at most ${most} ${route} to ${service}`, isQuestion: false };
+  }
+}
+
+/**
+ * Proposes limits on the calls to outside hosts that no invariant counts. Once the user has seen such a proposal for the
+ * scenario, only a new or guessed route gets one. Returns notes for the user.
+ */
+export async function limitOutsideCalls(runner: ScenarioRunner, language: Language): Promise<Text[]> {
+  const { config, sandbox } = runner.deployment;
+  const scenario = runner.deployment.scenario(runner.scenario);
+  const conditions = Object.values({ ...scenario.calls, ...scenario.proposed?.calls }).map(parseCallCondition);
+  const counted = [...conditions, ...callVariablesIn(scenario).map(([, filter]) => filter)].flatMap((filter) => {
+    const service = routesFor(config, filter)[0]?.service ?? '';
+    return config.services[service]?.host ? { service, route: filter.route } : [];
+  });
+  const isReviewed = scenario.hasCallProposals || counted.length > 0;
+  const wanted = unsafeCalls(config).filter((filter) => {
+    const { route, service = '' } = filter;
+    const { host, routes } = config.services[service] ?? {};
+    const isNew =
+      routes?.[route]?.proposed || sandbox.providers.added.some((one) => one.service === service && one.name === route);
+    return (
+      host &&
+      (isNew || !isReviewed) &&
+      !counted.some((one) => one.service === service && routesOverlap(one.route, route)) &&
+      runner.baseline.runs.some(({ stage }) => countedCalls(stage, filter, {}).length > 0)
+    );
+  });
+  if (wanted.length === 0) return [];
+  const runs = (await sample(runner, [], growingOrders(runner), 'observe')).map(({ run }) => run);
+  const limits = [...callLimits(wanted, scenario, runs, language)];
+  const calls = Object.fromEntries(limits.map(({ name, rule }) => [name, rule]));
+  scenario.proposed = {
+    noRows: {},
+    responses: {},
+    ...scenario.proposed,
+    calls: { ...scenario.proposed?.calls, ...calls },
+  };
+  const at = ['scenarios', runner.scenario, 'proposed', 'calls'];
+  const edits = limits.map(({ name, rule }) => ({ path: [...at, name], value: rule }));
+  return saveProposals(sandbox, (current) => runner.scenario in current.scenarios && edits);
+}

@@ -1,5 +1,6 @@
 /** Compares two attempts at a call, to find the value by which the callee could have recognized the second. */
 
+import { parsedBody } from '../../deploy/traffic/response.ts';
 import type { RecordedStep } from '../../run/record/recorded-run.ts';
 import { LongInteger, stringifyExact } from '../../setup/service-file/exact-json.ts';
 
@@ -10,6 +11,10 @@ const volatileName = /nonce|(\b|_)sig|trace|span|attempt|retr[yi]|time|date$|_at
 
 /** Returns the scalar values in a JSON value by their paths, such as 'metadata.order'. */
 export function fieldsOf(value: unknown, path: readonly string[] = []): Map<string, string> {
+  // Some APIs put a JSON document in one field.
+  const embedded =
+    typeof value === 'string' && value.startsWith('{') && path.length < maxDepth && parsedBody({ body: value });
+  if (embedded instanceof Object) return fieldsOf(embedded, path);
   if (!(value instanceof Object) || value instanceof LongInteger || path.length >= maxDepth)
     return new Map([[path.join('.'), typeof value === 'string' ? value : stringifyExact(value ?? null)]]);
   return new Map(Object.entries(value).flatMap(([name, field]) => [...fieldsOf(field, [...path, name])]));

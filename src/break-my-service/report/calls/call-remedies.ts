@@ -20,6 +20,13 @@ export const callRemedies = {
       `调用被重复发送，又没有可识别的幂等键，两次都生效了。只在调用方的数据库中留记录无法避免这一点，因为调用方可能在调用和记录之间出故障。${sendKey['zh-cn']}`,
     ),
   },
+  repeatedMail: {
+    lesson: { lab: 'best-effort-notification', scene: 'lost-reply' },
+    advice: text(
+      'SMTP has no idempotency key, so a mail that is sent again arrives again. To send it at most once, commit a claim before you send it, and do not resend it when the outcome is unknown. If it must never be lost instead, allow a duplicate.',
+      'SMTP 没有幂等键，重发的邮件会再次送达。如果要求最多发送一次，请先提交“已认领”的记录再发送，并且在结果未知时不要重发。如果要求邮件绝不丢失，就只能允许重复。',
+    ),
+  },
   resentCall: {
     lesson: lostResponse,
     advice: text(

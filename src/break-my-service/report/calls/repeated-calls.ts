@@ -4,6 +4,7 @@ import { runModelOf } from '../../../common/run-model/run-model.ts';
 import { type Text, text } from '../../../common/text/text.ts';
 import type { RecordedDelivery, RecordedStep } from '../../run/record/recorded-run.ts';
 import { firstEqual } from '../../setup/service-file/equal-requests.ts';
+import { mailRoute } from '../../setup/service-file/route-patterns.ts';
 import { type Cause, type Citation, cite } from '../citations.ts';
 import type { RemedyName } from '../remedies.ts';
 import { accumulates, alike, hasSameArguments } from '../writes.ts';
@@ -133,6 +134,7 @@ export function repeatCause(calls: Calls, repeat: Repeat): Cause {
 }
 
 function repeatRemedy(calls: Calls, first: RecordedStep, second: RecordedStep): RemedyName | undefined {
+  if (second.command.statement.shape === mailRoute) return 'repeatedMail';
   const key = keyOf(second);
   if (key !== undefined && key === keyOf(first)) return calls.isBuiltIn(second) ? 'keylessDouble' : 'ignoredKey';
   if (first === second) return 'duplicateDelivery';

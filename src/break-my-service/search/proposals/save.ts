@@ -31,15 +31,17 @@ export async function saveProposals(
         ),
       ];
     }
-    const added = routes
-      .filter(({ service, name }) => !current.services[service]?.routes?.[name])
-      .flatMap(({ service, name, route }): JsonEdit[] => [
-        { path: ['services', service, 'host'], value: hostOf(app.config, service) },
-        { path: ['services', service, 'routes', name], value: route },
-      ]);
-    const needsList = added.length > 0 && !current.written.has('services');
+    const added = routes.filter(({ service, name }) => !current.services[service]?.routes?.[name]);
+    const entries = Array.from(Map.groupBy(added, ({ service }) => service)).flatMap(([service, own]): JsonEdit[] => {
+      const at = ['services', service];
+      if (service in current.services)
+        return own.map(({ name, route }) => ({ path: [...at, 'routes', name], value: route }));
+      const written = Object.fromEntries(own.map(({ name, route }) => [name, route]));
+      return [{ path: at, value: { host: hostOf(app.config, service), routes: written } }];
+    });
+    const needsList = entries.length > 0 && !current.written.has('services');
     const list = needsList ? [{ path: ['services'], value: {}, before: 'scenarios' }] : [];
-    await editJsonFile(app.path, [...list, ...added, ...edits]);
+    await editJsonFile(app.path, [...list, ...entries, ...edits]);
     providers.saved += routes.length;
     // Later errors must point to the new lines.
     Object.assign(app, { json: (await readApp(app.root, app.path)).json });

@@ -92,7 +92,7 @@ function applyEdit(json: string, { path, value, before, from: source }: JsonEdit
   const isIndex = typeof key === 'number';
   if (!parent?.children || /^.\s*.$/.test(json.slice(parent.offset, endOf(parent))))
     return applyEdit(json, { path: parentPath, value: isIndex ? [value] : { [key]: value } });
-  const next = before === undefined ? undefined : nodeAt(json, [...parentPath, before])?.parent;
+  const next = parent.children.find(({ children }) => before !== undefined && children?.[0]?.value === before);
   const previous = parent.children[(next ? parent.children.indexOf(next) : parent.children.length) - 1];
   const sibling = next ?? previous;
   const indent = sibling ? indentAt(json, sibling) : indentAt(json, parent) + unit;

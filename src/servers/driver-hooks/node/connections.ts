@@ -3,9 +3,10 @@ import dns from 'node:dns';
 import { isIP, type NetConnectOpts, Server, Socket } from 'node:net';
 import { resolve } from 'node:path';
 import { refusalMs } from '../guard-channel.ts';
-import { hookEntry } from './capture.ts';
+import { captureOrigin, hookEntry, stackFrames } from './capture.ts';
 import type { Guard } from './guard.ts';
-import { beforeMethod, type Class, type Method, type ModuleHook, wrapMethod } from './patch.ts';
+import { beforeMethod, type Class, type Method, type ModuleHook, safely, wrapMethod } from './patch.ts';
+import { recordNextByte } from './sockets.ts';
 
 type Options = Partial<NetConnectOpts & { host: string; port: number | string; path: string }>;
 
@@ -22,20 +23,31 @@ function optionsOf(args: readonly unknown[]): Options {
   return { port: Number(first), ...(typeof second === 'string' && { host: second }) };
 }
 
+function hookMailer(exports: Class & { default?: Class }): void {
+  hookEntry((exports.default ?? exports).prototype, 'sendMail', 'connect');
+}
+
+let hasMailer = false;
+
+/** An ES module cannot be hooked as it loads, so it is recognized by its first connection. */
+function findMailer(): void {
+  const files = hasMailer ? [] : stackFrames().map((frame) => frame.getFileName() ?? '');
+  const file = files.find((one) => /^file:.*\/nodemailer\/.*\/smtp-connection\/index\.js$/.test(one));
+  hasMailer ||= file !== undefined;
+  if (file) import(new URL('../mailer/index.js', file).href).then(hookMailer).catch(() => {});
+}
+
 /** These clients connect when their caller is no longer on the stack. */
 export const connectingClients: readonly ModuleHook[] = [
   [
     /\/ioredis\/built\/Redis\.js$/,
     (exports: { default: Class }) => hookEntry(exports.default.prototype, 'connect', 'connect'),
   ],
-  [
-    /\/nodemailer\/.*\/mailer\/index\.js$/,
-    (exports: Class & { default?: Class }) => hookEntry((exports.default ?? exports).prototype, 'sendMail', 'connect'),
-  ],
+  [/\/nodemailer\/.*\/mailer\/index\.js$/, hookMailer],
   [/\/undici\/index\.js$/, (exports) => hookEntry(exports, 'fetch', 'connect')],
 ];
 
-export function hookConnections(guard: Guard): void {
+export function hookConnections(guard: Guard, channel: string | undefined): void {
   hookEntry(globalThis, 'fetch', 'connect');
   beforeMethod<Socket>(Socket.prototype, 'connect', (socket, args) => {
     const options = optionsOf(args);
@@ -45,7 +57,13 @@ export function hookConnections(guard: Guard): void {
     if (!path && guard.goesToGate(host, port)) {
       const record = guard.divert(host, port);
       diverted.add(socket);
-      socket.prependOnceListener('connect', () => record(socket.localPort));
+      // A mail client has no other hook. Its origin is that of its connection.
+      const origin = captureOrigin('connect');
+      socket.prependOnceListener('connect', () => {
+        record(socket.localPort);
+        if (channel) safely(() => recordNextByte(channel, socket, origin));
+      });
+      findMailer();
       // TLS checks the certificate against the name that the socket remembers.
       const lookup = (_name: string, ...rest: unknown[]): unknown => (dns.lookup as Method)(loopback, ...rest);
       connectWith({ ...options, host: isIP(host) ? loopback : host, port: guard.gate, lookup });
@@ -89,9 +107,14 @@ function hookLookups(guard: Guard): void {
         const address = method === 'lookup' && isIP(name) ? undefined : guard.placeholderOf(name);
         if (!address) return query.apply(self, args);
         if (method === 'lookup') return query.apply(self, [address, ...args.slice(1)]);
-        const type = method === 'resolve' ? (typeof option === 'string' ? option : 'A') : method.slice(-1);
+        const type =
+          method === 'resolve'
+            ? typeof option === 'string'
+              ? option
+              : 'A'
+            : method.slice('resolve'.length).toUpperCase();
         const found = /^(A|4)$/.test(type) ? [Object(option).ttl ? { address, ttl: 0 } : address] : [];
-        const error = /^(A|4|AAAA|6)$/.test(type) ? null : guard.refuse('connection', name, 'ENOTFOUND');
+        const error = /^(A|AAAA|TXT|4|6)$/.test(type) ? null : guard.refuse('connection', name, 'ENOTFOUND');
         const delay = error ? refusalMs : 0;
         if (typeof callback === 'function') return void setTimeout(callback as Method, delay, error, found);
         return new Promise((answer, reject) => setTimeout(() => (error ? reject(error) : answer(found)), delay));

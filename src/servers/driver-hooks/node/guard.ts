@@ -1,6 +1,7 @@
 /** Applies the rules that ../guard-channel.ts describes. */
 import { appendFileSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { Origin } from '../channel.ts';
 import { type blockedKinds, gateVariable, guardFiles } from '../guard-channel.ts';
 import { captureOrigin } from './capture.ts';
 import { safely } from './patch.ts';
@@ -9,6 +10,8 @@ export class Guard {
   /** The gate's port, or 0. */
   readonly gate: number = Number(process.env[gateVariable] ?? 0);
   readonly #folder: string;
+  /** Where each name was looked up. A client that resolves names itself connects when its caller has returned. */
+  readonly #lookups = new Map<string, Origin | undefined>();
 
   constructor(folder: string) {
     this.#folder = folder;
@@ -38,7 +41,7 @@ export class Guard {
 
   /** Returns a function that records the connection to the gate, once its own port is known. */
   divert(host: string, port: number): (clientPort: number | undefined) => void {
-    const attempt = attemptOn('connection', addressOf(this.#rules(), host, port));
+    const attempt = this.#attemptOn('connection', addressOf(this.#rules(), host, port));
     return (clientPort) =>
       this.#append(guardFiles.blocked, JSON.stringify({ ...attempt, link: `${this.gate}:${clientPort}` }));
   }
@@ -48,6 +51,7 @@ export class Guard {
     const rules = this.#rules();
     const host = addressOf(rules, name);
     if (host === 'localhost' || rules.some((rule) => `${rule}:`.startsWith(`allow ${host}:`))) return undefined;
+    this.#lookups.set(host, callerOrigin() ?? this.#lookups.get(host));
     const { createHash } = require('node:crypto') as typeof import('node:crypto');
     const address = [240, ...createHash('sha256').update(host).digest().subarray(0, 3)].join('.');
     const rule = `placeholder ${address} ${host}`;
@@ -56,10 +60,15 @@ export class Guard {
   }
 
   refuse(kind: (typeof blockedKinds)[number], target: string, code: string): Error {
-    this.#append(guardFiles.blocked, JSON.stringify(attemptOn(kind, target)));
+    this.#append(guardFiles.blocked, JSON.stringify(this.#attemptOn(kind, target)));
     return Object.assign(new Error(`${code}: Distributed Lab blocked ${target}, which is outside the sandbox.`), {
       code,
     });
+  }
+
+  #attemptOn(kind: (typeof blockedKinds)[number], target: string): object {
+    const { file, line } = callerOrigin() ?? this.#lookups.get(target.replace(/:\d+$/, '')) ?? {};
+    return { kind, target, at: Date.now(), file, line };
   }
 
   /** Without the file, nothing is allowed. */
@@ -72,10 +81,8 @@ export class Guard {
   }
 }
 
-function attemptOn(kind: (typeof blockedKinds)[number], target: string): object {
-  const { file, line } = [captureOrigin('connect'), captureOrigin('call')].find((origin) => origin?.file) ?? {};
-  return { kind, target, at: Date.now(), file, line };
-}
+const callerOrigin = (): Origin | undefined =>
+  [captureOrigin('connect'), captureOrigin('call')].find((origin) => origin?.file);
 
 const applies = (rules: readonly string[], kind: string, host: string, port: number | undefined): boolean =>
   [addressOf(rules, host, port), addressOf(rules, host), `*:${port}`].some((one) => rules.includes(`${kind} ${one}`));

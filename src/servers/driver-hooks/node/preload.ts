@@ -79,6 +79,6 @@ if (channel && !(installed in Module)) {
 
 if (guardFolder) {
   const [guard, programs] = [new Guard(guardFolder), process.env[programsVariable]];
-  hookConnections(guard);
+  hookConnections(guard, channel);
   if (programs) hookUnfenced(guard, programs.split('/'));
 }

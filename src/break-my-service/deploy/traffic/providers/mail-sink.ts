@@ -70,7 +70,8 @@ export async function catchMail(
   const [linkEnd, sinkEnd] = streamPair();
   handler.link.carry(socket.resume(), linkEnd, { requests: { lingers: true }, replies: {} });
   sinkEnd.once('close', () => linkEnd.readableEnded || socket.destroySoon());
-  server.connect(Object.assign(sinkEnd, { setTimeout: () => {} }) as unknown as Socket);
+  // The library gets its own stream, because STARTTLS removes all listeners of a socket.
+  server.connect(Object.assign(sinkEnd, { readyState: 'open', setTimeout: () => {} }) as unknown as Socket);
 
   // A client that trusts the sink greets it again after STARTTLS.
   const [connection] = server.connections;

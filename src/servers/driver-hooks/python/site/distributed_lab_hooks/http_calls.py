@@ -15,16 +15,16 @@ if TYPE_CHECKING:
 
     from .patch import Method
 
-_REQUEST_LINE = re.compile(rb"[A-Z]+ /")
-# The value is None unless the connection began with an HTTP request. asyncpg moves its socket to a second transport,
-# whose byte count would be wrong.
+_REQUEST_START = re.compile(rb"[A-Z]+ /|\x16\x03")
+# The value is None unless the connection began with an HTTP request or a TLS handshake. asyncpg moves its socket to a
+# second transport, whose byte count would be wrong.
 _uvloop_recordings: WeakKeyDictionary[Any, ByteRecording | None] = WeakKeyDictionary()
 
 
 def _uvloop_recording(transport: Any, chunks: Any) -> ByteRecording | None:
     if transport not in _uvloop_recordings:
         _uvloop_recordings[transport] = None
-        if _REQUEST_LINE.match(head_of(chunks)):
+        if _REQUEST_START.match(head_of(chunks)):
             _uvloop_recordings[transport] = ByteRecording(transport.get_extra_info("socket"))
     return _uvloop_recordings[transport]
 
@@ -45,9 +45,14 @@ def hook_uvloop(module: Any) -> None:
 
 
 def _describe_request(writer: Any, first_line: str, *_: Any) -> None:
-    transport = writer.transport
+    transport = getattr(getattr(writer.transport, "_ssl_protocol", None), "_transport", writer.transport)
     if hasattr(transport, "_sock"):
         recording = _transport_recording(transport)
+    elif transport.get_extra_info("sslcontext"):
+        # uvloop's TLS transport hides its writes and cannot be a key. The gate needs only the order of the records.
+        recording = _uvloop_recordings.get(writer.protocol) or ByteRecording(transport.get_extra_info("socket"))
+        _uvloop_recordings[writer.protocol] = recording
+        recording.after_write(1)
     else:
         recording = _uvloop_recording(transport, [first_line.encode()])
     if recording:

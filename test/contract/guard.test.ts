@@ -162,9 +162,15 @@ describe('the guard', function () {
     return JSON.parse((await runCommand('unshare', ['-rnm', 'sh', '-c', setup, settings, ...script])).stdout);
   }
 
-  const onlyAllowed = { results: ['refused', 'ok'], blocked: ['provider.example:443'], asked: ['allowed.example'] };
+  const answered = { results: ['ok'], called: ['GET /charges pay.example'], leftBehind: false };
+  const onlyAllowed = {
+    answered,
+    results: ['refused', 'ok'],
+    blocked: ['provider.example:443'],
+    asked: ['allowed.example'],
+  };
   for (const language of ['Go', ...Object.keys(sources)])
-    itInFullSuite(`looks up only the names in "outside" for ${language}`, async () => {
+    itInFullSuite(`looks up only the names in "outside" for ${language}, and answers its HTTPS call`, async () => {
       assert.deepEqual(await lookupsOf(commands[language]), onlyAllowed);
       if (language !== 'Go') assert.deepEqual(await withoutFence(() => lookupsOf(commands[language])), onlyAllowed);
     });

@@ -263,13 +263,33 @@ describe('Break My Service in VS Code', function () {
 
   itInFullSuite('opens the line of a connection that the sandbox has blocked', async () => {
     using provider = await startMock(join(folder, 'provider.sock'));
-    const charge = `await fetch('http://127.0.0.1:${provider.port}/charges');`;
+    const charge = `await (await import('node:events')).once((await import('node:http2')).connect('http://127.0.0.1:${provider.port}/charges'), 'remoteSettings');`;
     await window.replaceText('sell.mjs', sell.replace('{\n', `{\n  ${charge}\n`));
     await breakService();
     await window.message(/blocked a connection to localhost:\d+ \(.*sell\.mjs:2\)/).waitFor({ timeout: 120_000 });
-    await window.line('/charges').waitFor();
+    await window.line('node:events').waitFor();
     await window.screenshot('service-blocked');
     assert.deepEqual(provider.reached, []);
+  });
+
+  itInFullSuite("answers in a provider's place, and accepts the guessed reply from the service file", async () => {
+    using provider = await startMock(join(folder, 'provider.sock'));
+    const file = join(folder, defaultAppFile);
+    const original = await readFile(file, 'utf8');
+    const charge = `await fetch('https://localhost:${provider.port}/charges', { method: 'POST', body: '{"amount":5}' });`;
+    await window.replaceText('sell.mjs', sell.replace('{\n', `{\n  ${charge}\n`));
+    await breakService();
+    await window.frameWith('guessed the reply to POST /charges');
+    await window.screenshot('service-provider');
+    await window.openFile(defaultAppFile);
+    const lens = window.page.getByRole('button', { name: 'Accept this guessed reply' });
+    await lens.waitFor();
+    await window.screenshot('service-guessed-reply');
+    await lens.click();
+    await window.message('Accepted 1 guessed reply').waitFor();
+    assert.doesNotMatch(await readFile(file, 'utf8'), /"proposed": true/);
+    assert.deepEqual(provider.reached, []);
+    await writeFile(file, original);
   });
 
   itInFullSuite('refuses to run if a file cannot be saved, and keeps the edit', async () => {

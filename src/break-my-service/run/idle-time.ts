@@ -104,6 +104,7 @@ export class IdleTime {
     const { running, sandbox } = this.#stage.deployment;
     if (running.some(({ gateway }) => gateway.isConnecting || gateway.hasTransaction || gateway.pending.length > 0))
       return 0;
+    if (sandbox.guard.blocked.isRefusing) return 0;
     // The session of a process that has lost its connection can end at any moment.
     if (this.#stage.isDamaged && sandbox.data.has('zookeeper')) return 0;
     const delays = [...(await this.#stage.expiring()).values(), ...((await sandbox.broker?.delays())?.values() ?? [])];

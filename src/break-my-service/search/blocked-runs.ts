@@ -1,6 +1,7 @@
 /** Decides whether a scenario needs something that the sandbox has blocked, or whether the service survives without it. */
 import { refusalMs } from '../../servers/driver-hooks/guard-channel.ts';
 import { type Blocked, type BlockedLog, neededError, siteOf } from '../deploy/isolation/blocked-log.ts';
+import type { AppSandbox } from '../deploy/sandbox.ts';
 import type { CaseRun } from '../run/run-case.ts';
 import { responsesIn } from './serial-responses.ts';
 
@@ -49,10 +50,15 @@ function suspectsOf(log: BlockedLog, run: CaseRun): Blocked[] {
  * the same must happen in a second run, except for a new refusal in a serial run that failed.
  * @throws HumanError 'app-blocked'
  */
-export async function unlessBlocked(log: BlockedLog, run: () => Promise<CaseRun>): Promise<CaseRun> {
-  const first = await run();
+export async function unlessBlocked(
+  { guard, gate }: Pick<AppSandbox, 'guard' | 'gate'>,
+  run: () => Promise<CaseRun>,
+): Promise<CaseRun> {
+  const [log, first] = [guard.blocked, await run()];
+  // A background call to a new host can outlast the run that should have learned about it.
+  const mayHaveMissed = (await gate?.finishFirstVisits()) && first.planned.faults.length === 0 && !first.violation;
   const blocked = suspectsOf(log, first);
-  if (blocked.length === 0) return first;
+  if (blocked.length === 0) return mayHaveMissed ? unlessBlocked({ guard }, run) : first;
   if (failedSerially(first) && blocked.some((one) => !log.survived.has(siteOf(one)))) throw neededError(blocked);
   const second = await run();
   const needed = suspectsOf(log, second).filter(({ target }) => blocked.some((one) => one.target === target));

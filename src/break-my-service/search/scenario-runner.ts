@@ -289,7 +289,7 @@ export class ScenarioRunner implements SerialRunner {
   }
 
   #runCase(planned: AppCase, mode: RunMode): Promise<CaseRun> {
-    return unlessBlocked(this.deployment.sandbox.guard.blocked, () => this.#runOnce(planned, mode));
+    return unlessBlocked(this.deployment.sandbox, () => this.#runOnce(planned, mode));
   }
 
   async #runOnce(planned: AppCase, mode: RunMode): Promise<CaseRun> {

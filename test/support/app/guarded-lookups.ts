@@ -1,9 +1,10 @@
 /**
- * Runs a program beside a mock name server, and prints the names that were asked for. Start it in a private network
- * whose resolv.conf names 127.0.0.1.
+ * Runs a program beside a mock name server, without and with a gate, and prints the names that were asked for. Start it
+ * in a private network whose resolv.conf names 127.0.0.1.
  */
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { runGuarded, startMock } from './guarded-program.ts';
 
@@ -22,5 +23,7 @@ using mock = await startMock(join(root, 'lookups.sock'));
 const attempts = ['tcp,provider.example,443', `tcp,allowed.example,${mock.port}`];
 const outside = [`allowed.example:${mock.port}`];
 const { results, blocked } = await runGuarded(root, [...command, ...attempts], { outside });
-console.log(JSON.stringify({ results, blocked: blocked.map(({ target }) => target), asked: [...asked] }));
+const gated = await runGuarded(root, [...command, 'https,pay.example,443'], {}, true);
+const answered = { results: gated.results, called: gated.called, leftBehind: existsSync(gated.authority) };
+console.log(JSON.stringify({ results, blocked: blocked.map(({ target }) => target), answered, asked: [...asked] }));
 server.close();

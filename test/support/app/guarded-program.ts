@@ -2,27 +2,52 @@
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { createServer } from 'node:net';
+import { Credentials } from '../../../src/break-my-service/deploy/isolation/credentials.ts';
 import { Guard } from '../../../src/break-my-service/deploy/isolation/guard.ts';
 import { ProjectCopy } from '../../../src/break-my-service/deploy/isolation/project-copy.ts';
 import { startProgram } from '../../../src/break-my-service/deploy/processes/start-program.ts';
+import { Gateway } from '../../../src/break-my-service/deploy/traffic/gateway.ts';
+import { Gate } from '../../../src/break-my-service/deploy/traffic/providers/gate.ts';
+import { ProviderDoubles } from '../../../src/break-my-service/deploy/traffic/providers/provider-doubles.ts';
+import { ServiceDirectory } from '../../../src/break-my-service/deploy/traffic/service-directory.ts';
 import { SourceLines } from '../../../src/inspector/origins/source-lines.ts';
 import { listenOnLoopback } from '../../../src/servers/network/listen.ts';
 import { fixtureOptions } from './fixture-service.ts';
 
-export async function runGuarded(root, argv, config = {}) {
+/** With `hasGate`, `called` lists the routes that test doubles have answered. */
+export async function runGuarded(root, argv, config = {}, hasGate = false) {
   const { app } = fixtureOptions(root, config);
   const [sourceLines, files] = await Promise.all([SourceLines.open(), ProjectCopy.open(app)]);
   const guard = await Guard.open(app, files);
+  const credentials = new Credentials(app.config);
+  const directory = new ServiceDirectory(credentials);
+  const providers = new ProviderDoubles(app.config, directory, credentials);
+  const gate = new Gate(guard, providers, credentials);
+  const gateway = await Gateway.open('A', { endpoints: new Map(), callees: new Map(), sourceLines, credentials, gate });
   try {
     const agent = argv[0].endsWith('java') && sourceLines.prepareJava();
     await Promise.all([guard.start(sourceLines.pythonHooks, () => {}), files.update(), agent]);
-    const sandbox = { sourceLines, guard, files, directory: { addresses: [] } };
-    const program = startProgram(sandbox, { argv, cwd: root, env: process.env }, new Map(), () => {});
+    guard.allow([{ host: 'localhost', port: gateway.gatePort }]);
+    const env = { ...process.env, ...(hasGate && guard.gateVariables(gateway.gatePort)) };
+    const program = startProgram(
+      { sourceLines, guard, files, directory },
+      { argv, cwd: root, env },
+      new Map(),
+      () => {},
+    );
     const ending = await program.finish(AbortSignal.timeout(60_000));
     const blocked = guard.blocked.take();
-    return { results: program.stdout.split('\n').filter(Boolean), output: program.output, ending: ending.en, blocked };
+    const called = providers.added.map(({ service, name }) => `${name} ${app.config.services[service].host}`);
+    return {
+      called,
+      authority: env.SSL_CERT_FILE,
+      results: program.stdout.split('\n').filter(Boolean),
+      output: program.output,
+      ending: ending.en,
+      blocked,
+    };
   } finally {
-    await Promise.all([guard.close(), files.close(), sourceLines.close()]);
+    await Promise.all([guard, files, gateway, directory, sourceLines].map((one) => one.close()));
   }
 }
 

@@ -4,7 +4,7 @@ import { isAbsolute, relative } from 'node:path';
 import * as v from 'valibot';
 import { HumanError } from '../../../common/text/errors.ts';
 import { joinSentences, type Text, text } from '../../../common/text/text.ts';
-import { blockedKinds } from '../../../servers/driver-hooks/guard-channel.ts';
+import { blockedKinds, refusalMs } from '../../../servers/driver-hooks/guard-channel.ts';
 import { whyNoFence } from './fence.ts';
 
 const printable = v.pipe(v.string(), v.regex(/^\P{Cc}{1,4096}$/u));
@@ -60,6 +60,7 @@ export class BlockedLog {
   readonly #obstacles = new Map<string, Obstacle>();
   #fresh: Blocked[] = [];
   #offset = 0;
+  #refusedAt = Number.NEGATIVE_INFINITY;
 
   constructor(path: string, unneeded: readonly string[], toReal: (path: string) => string) {
     this.#path = path;
@@ -71,6 +72,12 @@ export class BlockedLog {
   get all(): Blocked[] {
     this.#read();
     return [...this.#first.values()];
+  }
+
+  /** Whether a program may still be waiting for a refusal, or reacting to it. */
+  get isRefusing(): boolean {
+    this.#read();
+    return performance.now() - this.#refusedAt < 2 * refusalMs;
   }
 
   /** Returns the refusals since the previous call. */
@@ -90,6 +97,7 @@ export class BlockedLog {
   /** Adds a refusal. Its obstacle also explains the later ones of the same target. */
   add(refused: Blocked): void {
     const { target, obstacle = this.#obstacles.get(target) } = refused;
+    this.#refusedAt = performance.now();
     if (obstacle) this.#obstacles.set(target, obstacle);
     if ([target, target.replace(/:\d+$/, '')].some((one) => this.#unneeded.includes(one))) return;
     this.#fresh.push({ ...refused, obstacle });

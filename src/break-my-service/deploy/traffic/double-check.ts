@@ -2,6 +2,7 @@
 
 import { formatList } from '../../../common/text/formatting.ts';
 import { type Text, text } from '../../../common/text/text.ts';
+import { abbreviateText } from '../../../inspector/abbreviate.ts';
 import { AppFileError } from '../../setup/service-file/app-file-error.ts';
 import type { App } from '../../setup/service-file/read.ts';
 import type { Deployment } from '../deployment.ts';
@@ -15,9 +16,11 @@ interface Doubles {
 }
 
 /** A service can remember a reply, so the guesses of the whole session count. */
-function usedGuesses({ callees }: Doubles): Text | undefined {
+function usedGuesses({ callees }: Doubles, showsReplies = false): Text | undefined {
+  const label = (name: string, route: string, reply: string): string =>
+    `${route} (${showsReplies ? `${name}: ${abbreviateText(reply, 300)}` : name})`;
   const labels = [...callees].flatMap(([name, double]) =>
-    double instanceof TestDouble ? Array.from(double.guessed, (route) => `${route} (${name})`) : [],
+    double instanceof TestDouble ? Array.from(double.guessed, (guess) => label(name, ...guess)) : [],
   );
   return labels.length > 0 ? formatList(labels) : undefined;
 }
@@ -35,7 +38,7 @@ export function guessesToReview(doubles: Doubles): Text | undefined {
 }
 
 export function guessesAsCause(doubles: Doubles): Text | undefined {
-  const [list, { file }] = [usedGuesses(doubles), doubles.app];
+  const [list, { file }] = [usedGuesses(doubles, true), doubles.app];
   return (
     list &&
     text(

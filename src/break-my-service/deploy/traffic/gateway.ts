@@ -165,9 +165,7 @@ export class Gateway {
         await gateway.#listen((socket) => relay.accept(socket, gateway.#handleCalls(service, socket, relay))),
       );
     }
-    gateway.gatePort = await gateway.#listen((socket) =>
-      options.gate?.admit(socket, (service, admitted) => gateway.#handleCalls(service, admitted)),
-    );
+    gateway.gatePort = await gateway.#listen((socket) => gateway.#admit(socket));
     gateway.timers.port = await gateway.#open((socket) => gateway.timers.accept(socket));
     return gateway;
   }
@@ -260,6 +258,18 @@ export class Gateway {
     return origins;
   }
 
+  #admit(socket: Socket): void {
+    const connect = (service: string, admitted: Socket): CallHandler => {
+      this.#unused.delete(socket);
+      return this.#handleCalls(service, admitted);
+    };
+    this.#unused.set(
+      socket.once('close', () => this.#unused.delete(socket)),
+      performance.now(),
+    );
+    void this.#options.gate?.admit(socket, connect);
+  }
+
   /** @param relay the relay of a named service's port. The gate has its own, and its records have no usable offsets. */
   #handleCalls(server: string, socket: Socket, relay?: CallRelay): CallHandler {
     const link = new Link(server, () => (relay as CallRelay).target);
@@ -276,6 +286,7 @@ export class Gateway {
     const origins = this.#track(connection);
     return {
       link,
+      expect: () => this.#unused.set(socket, performance.now()),
       originAt: (offset) => (relay ? origins?.originAt(offset) : origins?.latestOrigin()),
       pass: async (call, origin, deliver) => {
         const counted: Deliver = (arrived) => {

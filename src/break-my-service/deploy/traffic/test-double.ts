@@ -40,8 +40,8 @@ function failure(status: number, message: string): Reply {
 export class TestDouble implements Callee {
   /** The calls that matched no route. They survive a reset, so that none goes unreported. */
   readonly unrouted: Pick<Call, 'method' | 'path'>[] = [];
-  /** The routes that have answered with a guess. */
-  readonly guessed = new Set<string>();
+  /** The routes that have answered with a guess, each with its latest reply. */
+  readonly guessed = new Map<string, string>();
   /** Returns a new route for a call that has none. */
   learn: ((call: Pick<Call, 'method' | 'path' | 'body'>) => [string, DoubleRoute] | undefined) | undefined;
   #routes: readonly [string, DoubleRoute][];
@@ -81,9 +81,10 @@ export class TestDouble implements Callee {
       : this.learn?.({ method, path, body: contentOf(request, body) });
     if (added) this.#routes = [...this.#routes, added].sort(([a], [b]) => bySpecificity(a, b));
     const call = this.#route(request, body);
-    if (call?.route.proposed) this.guessed.add(call.name);
     if (!call && this.unrouted.length < maxUnrouted) this.unrouted.push({ method, path });
-    return call ? this.#replyTo(call) : failure(501, 'The test double has no such route.');
+    const reply = call ? this.#replyTo(call) : failure(501, 'The test double has no such route.');
+    if (call?.route.proposed) this.guessed.set(call.name, reply.body);
+    return reply;
   }
 
   reset(): void {

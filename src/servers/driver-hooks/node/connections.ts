@@ -104,7 +104,9 @@ function hookLookups(guard: Guard): void {
       const original = Reflect.get(target, method);
       wrapMethod(target, method, (query, self, args) => {
         const [name, option, callback] = [String(args[0] || 'localhost'), args[1], args.at(-1)];
-        const address = method === 'lookup' && isIP(name) ? undefined : guard.placeholderOf(name);
+        // Unlike `lookup`, `resolve` would ask a name server about this machine.
+        const local = method.startsWith('resolve') && guard.isLocal(name) ? loopback : undefined;
+        const address = method === 'lookup' && isIP(name) ? undefined : (local ?? guard.placeholderOf(name));
         if (!address) return query.apply(self, args);
         if (method === 'lookup') return query.apply(self, [address, ...args.slice(1)]);
         const type =

@@ -46,6 +46,10 @@ export class Guard {
       this.#append(guardFiles.blocked, JSON.stringify({ ...attempt, link: `${this.gate}:${clientPort}` }));
   }
 
+  isLocal(name: string): boolean {
+    return addressOf(this.#rules(), name) === 'localhost';
+  }
+
   /** Returns the address of a name that the program may not look up. */
   placeholderOf(name: string): string | undefined {
     const rules = this.#rules();

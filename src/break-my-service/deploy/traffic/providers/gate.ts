@@ -28,6 +28,9 @@ const timing = {
   record: 30_000,
   /** A client on an unusual port that is silent for this long is waiting for a greeting. */
   silence: 2000,
+  /** The first connection to an address can take this long to carry a call, and that call this much longer. */
+  firstVisit: 5000,
+  firstCall: 100,
 } as const;
 const tlsHandshake = 0x16;
 
@@ -42,6 +45,8 @@ export class Gate {
   readonly #protocols = new Map<string, Protocol>();
   /** The sites that have accepted the certificate. A later connection from one may close for other reasons. */
   readonly #trusting = new Set<string>();
+  readonly #visited = new Set<string>();
+  readonly #firstVisits: Promise<unknown>[] = [];
 
   constructor(guard: Guard, doubles: ProviderDoubles, credentials: Credentials) {
     this.#guard = guard;
@@ -54,11 +59,22 @@ export class Gate {
     const link = `${socket.localPort}:${socket.remotePort}`;
     socket.setNoDelay(true).on('error', () => {});
     const attempt = await until(() => this.#guard.blocked.takeDiverted(link), { pause: 1, limit: timing.record });
-    const obstacle = attempt && (await this.#serve(attempt, socket, connect).catch((): Obstacle => 'protocol'));
-    if (attempt && !obstacle) return;
-    if (attempt && obstacle) this.#guard.refuse(attempt, obstacle);
+    if (!attempt) return reset(socket);
+    const served = this.#serve(attempt, socket, connect).catch((): Obstacle => 'protocol');
+    if (!this.#visited.has(attempt.target))
+      this.#firstVisits.push(Promise.race([served, delay(timing.firstVisit, undefined, { ref: false })]));
+    this.#visited.add(attempt.target);
+    const obstacle = await served;
+    if (!obstacle) return;
+    this.#guard.refuse(attempt, obstacle);
     await delay(refusalMs);
     reset(socket);
+  }
+
+  /** Waits for the first connections to new addresses, which are slow. Returns whether there were any. */
+  async finishFirstVisits(): Promise<boolean> {
+    const visits = await Promise.all(this.#firstVisits.splice(0));
+    return visits.length > 0 && delay(timing.firstCall, true);
   }
 
   async #serve(attempt: Blocked, raw: Socket, connect: Connect): Promise<Obstacle | undefined> {

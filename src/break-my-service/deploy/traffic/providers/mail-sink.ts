@@ -53,6 +53,7 @@ export async function catchMail(
     ...{ authOptional: true, allowInsecureAuth: true, authMethods: ['PLAIN', 'LOGIN', 'XOAUTH2'] },
     onAuth: (_login, _session, done) => done(null, { user: 'anyone' }),
     onMailFrom(_address, _session, done) {
+      handler.expect();
       resolve(undefined);
       done();
     },
@@ -80,7 +81,8 @@ export async function catchMail(
     if (commands.length < 1000) commands += bytes.toString('latin1');
   });
   const conclude = (): void => {
-    if (!/^(?:EHLO|HELO|QUIT|NOOP|RSET)/i.test(commands)) resolve('protocol');
+    const isProbe = commands === '' && limit === Infinity;
+    if (!isProbe && !/^(?:EHLO|HELO|QUIT|NOOP|RSET)/i.test(commands)) resolve('protocol');
     else if (socket.destroyed)
       resolve(/^STARTTLS/im.test(commands) && !connection?.session.hostNameAppearsAs ? 'certificate' : undefined);
   };

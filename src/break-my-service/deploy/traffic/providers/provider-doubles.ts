@@ -44,7 +44,7 @@ export class ProviderDoubles {
     const named = (wanted: number): string | undefined =>
       Object.values(services).find((one) => {
         const written = one.host ? parseHost(one.host.toLowerCase(), 0) : undefined;
-        return written?.host === host && written.port === wanted;
+        return written?.host.replace(/^(?:127\.0\.0\.1|::1)$/, 'localhost') === host && written.port === wanted;
       })?.name;
     const name = named(port) ?? named(0) ?? this.#add(host, port);
     const double = (await this.#starting.get(name)) ?? (this.#directory.callees.get(name) as TestDouble);
@@ -68,7 +68,7 @@ export class ProviderDoubles {
 
   #learn(service: string, call: Pick<Call, 'method' | 'path' | 'body'>): ReturnType<NonNullable<TestDouble['learn']>> {
     const { routes = {} } = this.#config.services[service] ?? {};
-    if (Object.keys(routes).length >= maxRoutes) return undefined;
+    if (Object.keys(routes).length >= maxRoutes || !/^\w+ \//.test(`${call.method} ${call.path}`)) return undefined;
     let count = 0;
     const { shape } = callStatement(call, (path) => this.#credentials.text(path));
     const name = shape.replace(/(?<=\/)(?::|[^/]*[*{}])[^/]*/g, () => (++count > 1 ? `:id${count}` : ':id'));
@@ -92,7 +92,8 @@ function guess({ method, body }: Pick<Call, 'method' | 'body'>, name: string): R
     .filter(([field, value]) => /^[a-z][a-z_]{0,39}\d?$/i.test(field) && !isCredential(field, String(value)))
     .slice(0, maxEchoed)
     .map(([field]) => [field, variable(`$.${field}`)]);
-  const json = { ...Object.fromEntries(echoed), id: name.endsWith('/:id') ? variable('path:id') : id };
+  const named = /\/:(\w+)$/.exec(name)?.[1];
+  const json = { ...Object.fromEntries(echoed), id: named ? variable(`path:${named}`) : id };
   return {
     proposed: true,
     ...(/^(POST|PATCH)$/.test(method) && { idempotencyKey: true }),

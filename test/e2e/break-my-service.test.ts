@@ -281,12 +281,12 @@ describe('Break My Service in VS Code', function () {
     await breakService();
     await window.frameWith('guessed the reply to POST /charges');
     await window.screenshot('service-provider');
-    await window.openFile(defaultAppFile);
-    const lens = window.page.getByRole('button', { name: 'Accept this guessed reply' });
-    await lens.waitFor();
+    await window.page.keyboard.press('Control+Shift+e');
+    await window.expand(window.treeRow('.distributed-lab'));
+    await window.treeRow(/^app\.json/).click();
+    await window.line('"proposed": true').waitFor();
     await window.screenshot('service-guessed-reply');
-    await lens.click();
-    await window.message('Accepted 1 guessed reply').waitFor();
+    await window.lens('Accept this guessed reply', window.message('Accepted 1 guessed reply'));
     assert.doesNotMatch(await readFile(file, 'utf8'), /"proposed": true/);
     assert.deepEqual(provider.reached, []);
     await writeFile(file, original);

@@ -37,8 +37,8 @@ export const appOptions = {
     requires,
     conflicts: 'replay',
     help: text(
-      'Accept the proposed invariants in the service file instead of searching. Their violation is then a failure.',
-      '不进行搜索，而是接受服务文件中建议的不变量。此后违反它们就算失败。',
+      'Accept the proposed invariants and guessed replies in the service file instead of searching. A violation is then a failure.',
+      '不进行搜索，而是接受服务文件中建议的不变量和猜测的响应。此后违反这些不变量就算失败。',
     ),
   },
   lazy: {

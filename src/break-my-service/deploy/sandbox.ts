@@ -31,9 +31,9 @@ import { Guard } from './isolation/guard.ts';
 import { ProjectCopy } from './isolation/project-copy.ts';
 import { jdkVariables } from './processes/environment.ts';
 import { ServerWatch } from './server-watch.ts';
-import { guessesAsCause } from './traffic/double-check.ts';
 import type { GatewayOptions } from './traffic/gateway.ts';
 import { Gate } from './traffic/providers/gate.ts';
+import { guessesAsCause } from './traffic/providers/guesses.ts';
 import { ProviderDoubles } from './traffic/providers/provider-doubles.ts';
 import { ServiceDirectory } from './traffic/service-directory.ts';
 
@@ -69,6 +69,7 @@ export interface AppSandbox extends AppOptions, GatewayOptions, Pick<RunHeader, 
   readonly files: ProjectCopy;
   readonly serverUse: ServerUse;
   readonly directory: ServiceDirectory;
+  readonly gate: Gate;
   readonly providers: ProviderDoubles;
   readonly jdk: Variables;
 }

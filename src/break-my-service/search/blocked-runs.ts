@@ -50,15 +50,17 @@ function suspectsOf(log: BlockedLog, run: CaseRun): Blocked[] {
  * the same must happen in a second run, except for a new refusal in a serial run that failed.
  * @throws HumanError 'app-blocked'
  */
-export async function unlessBlocked(
-  { guard, gate }: Pick<AppSandbox, 'guard' | 'gate'>,
-  run: () => Promise<CaseRun>,
-): Promise<CaseRun> {
-  const [log, first] = [guard.blocked, await run()];
+export async function unlessBlocked({ guard, gate }: AppSandbox, run: () => Promise<CaseRun>): Promise<CaseRun> {
+  const log = guard.blocked;
+  let first = await run();
   // A background call to a new host can outlast the run that should have learned about it.
-  const mayHaveMissed = (await gate?.finishFirstVisits()) && first.planned.faults.length === 0 && !first.violation;
-  const blocked = suspectsOf(log, first);
-  if (blocked.length === 0) return mayHaveMissed ? unlessBlocked({ guard }, run) : first;
+  const mayHaveMissed = (await gate.finishFirstVisits()) && first.planned.faults.length === 0 && !first.violation;
+  let blocked = suspectsOf(log, first);
+  if (mayHaveMissed && blocked.length === 0) {
+    first = await run();
+    blocked = suspectsOf(log, first);
+  }
+  if (blocked.length === 0) return first;
   if (failedSerially(first) && blocked.some((one) => !log.survived.has(siteOf(one)))) throw neededError(blocked);
   const second = await run();
   const needed = suspectsOf(log, second).filter(({ target }) => blocked.some((one) => one.target === target));

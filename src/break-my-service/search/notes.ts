@@ -6,6 +6,7 @@ import { type Text, text } from '../../common/text/text.ts';
 import type { AppSandbox } from '../deploy/sandbox.ts';
 import type { HttpRequest } from '../setup/service-file/config.ts';
 import { stringifyExact } from '../setup/service-file/exact-json.ts';
+import { uncountedCalls } from './proposals/call-limits.ts';
 import { unreachedLimit } from './proposals/unreached-limit.ts';
 import type { ScenarioRunner } from './scenario-runner.ts';
 
@@ -20,9 +21,12 @@ export async function notesOnPass(runner: ScenarioRunner): Promise<Text[]> {
   const queries = [noRows, proposed?.noRows].flatMap((one) => Object.values(one ?? {}));
   const unread = opaqueChecks > 0 ? [] : effects.unreadTables(queries);
   const names = formatList(unread);
+  const calls = uncountedCalls(runner).map(({ route, service }) => `${route} to ${service}`);
+  const list = formatList(calls);
   const hasTwoUsers = Object.values(deployment.config.scenarios).some((one) => new Set(usersOf(one.together)).size > 1);
   return [
     unread.length > 0 && text(`No query checks the changes to ${names.en}.`, `没有查询检查 ${names['zh-cn']} 的改动。`),
+    calls.length > 0 && text(`No invariant counts ${list.en}.`, `没有不变量统计 ${list['zh-cn']}。`),
     hasOneUser(together) && !hasTwoUsers && oneUser,
     await unreachedLimit(runner),
   ].flatMap((note) => note || []);

@@ -5,7 +5,7 @@ import type { Text } from '../../common/text/text.ts';
 import { readCatalogs } from '../deploy/data/catalog.ts';
 import type { Deployment } from '../deploy/deployment.ts';
 import { requireTraffic } from '../deploy/processes/connection-check.ts';
-import { guessesToReview } from '../deploy/traffic/double-check.ts';
+import { guessesToReview } from '../deploy/traffic/providers/guesses.ts';
 import type { Behavior } from '../run/behavior.ts';
 import { learnSchema } from '../run/job-clocks.ts';
 import { isFinal } from '../run/record/checker.ts';

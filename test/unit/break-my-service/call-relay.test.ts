@@ -26,7 +26,7 @@ describe('the relay of HTTP calls', () => {
     const relay = new CallRelay({ address: async () => address }, new Credentials(resolved({}, 'no-project')));
     const listener = createTcpServer((socket) => {
       cleanups.push(() => socket.destroy());
-      relay.accept(socket, { link: new Link('callee', () => relay.target), pass });
+      relay.accept(socket, { link: new Link('callee', () => relay.target), originAt: () => undefined, pass });
     });
     cleanups.push(...[listener, server].map((one) => () => one.close()));
     const port = await listenOnLoopback(listener);

@@ -34,7 +34,6 @@ import type { ProjectCopy } from '../isolation/project-copy.ts';
 import { type BrokerParts, deliveryCommand, requestCommand } from './broker-commands.ts';
 import type { Call, Callee, CallResponse, Deliver } from './call.ts';
 import { type CallHandler, CallRelay } from './call-relay.ts';
-import type { Gate } from './providers/gate.ts';
 import { parsedBody } from './response.ts';
 import { diagnoseMissingTable, ServerErrors } from './server-errors.ts';
 import { callCommand, type Statement, statementOf } from './statements.ts';
@@ -98,7 +97,8 @@ export interface GatewayOptions extends Pick<RunHeader, 'services'> {
   readonly credentials: Credentials;
   readonly files?: Pick<ProjectCopy, 'toReal'>;
   readonly callees: ReadonlyMap<string, Callee>;
-  readonly gate?: Gate;
+  /** Takes the connections to outside hosts. */
+  readonly gate?: { admit(socket: Socket, connect: (service: string, socket: Socket) => CallHandler): unknown };
   readonly broker?: RabbitMqData | undefined;
 }
 

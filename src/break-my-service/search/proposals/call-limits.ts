@@ -52,31 +52,39 @@ export function* callLimits(
   }
 }
 
+/** Returns what a scenario's invariants count at outside hosts. */
+function countedBy(config: AppConfig, scenario: Scenario): CallFilter[] {
+  const conditions = Object.values({ ...scenario.calls, ...scenario.proposed?.calls }).map(parseCallCondition);
+  return [...conditions, ...callVariablesIn(scenario).map(([, filter]) => filter)].flatMap((filter) => {
+    const service = routesFor(config, filter)[0]?.service ?? '';
+    return config.services[service]?.host ? { ...filter, service } : [];
+  });
+}
+
+/** Returns the calls of the serial runs to outside hosts that no invariant counts. */
+export function uncountedCalls({ deployment, scenario, baseline }: ScenarioRunner): CallFilter[] {
+  const { config } = deployment;
+  const counted = countedBy(config, deployment.scenario(scenario));
+  return unsafeCalls(config).filter(
+    (filter) =>
+      config.services[filter.service ?? '']?.host &&
+      !counted.some(({ service, route }) => service === filter.service && routesOverlap(route, filter.route)) &&
+      baseline.runs.some(({ stage }) => countedCalls(stage, filter, {}).length > 0),
+  );
+}
+
 /**
- * Proposes limits on the calls to outside hosts that no invariant counts. Once the user has seen such a proposal for the
- * scenario, only a new or guessed route gets one. Returns notes for the user.
+ * Proposes limits on {@link uncountedCalls}. Once the user has seen such a proposal for the scenario, only a new or guessed
+ * route gets one. Returns notes for the user.
  */
 export async function limitOutsideCalls(runner: ScenarioRunner, language: Language): Promise<Text[]> {
   const { config, sandbox } = runner.deployment;
   const scenario = runner.deployment.scenario(runner.scenario);
-  const conditions = Object.values({ ...scenario.calls, ...scenario.proposed?.calls }).map(parseCallCondition);
-  const counted = [...conditions, ...callVariablesIn(scenario).map(([, filter]) => filter)].flatMap((filter) => {
-    const service = routesFor(config, filter)[0]?.service ?? '';
-    return config.services[service]?.host ? { service, route: filter.route } : [];
-  });
-  const isReviewed = scenario.hasCallProposals || counted.length > 0;
-  const wanted = unsafeCalls(config).filter((filter) => {
-    const { route, service = '' } = filter;
-    const { host, routes } = config.services[service] ?? {};
-    const isNew =
-      routes?.[route]?.proposed || sandbox.providers.added.some((one) => one.service === service && one.name === route);
-    return (
-      host &&
-      (isNew || !isReviewed) &&
-      !counted.some((one) => one.service === service && routesOverlap(one.route, route)) &&
-      runner.baseline.runs.some(({ stage }) => countedCalls(stage, filter, {}).length > 0)
-    );
-  });
+  const isReviewed = scenario.hasCallProposals || countedBy(config, scenario).length > 0;
+  const isNew = ({ route, service = '' }: CallFilter): boolean =>
+    config.services[service]?.routes?.[route]?.proposed ||
+    sandbox.providers.added.some((one) => one.service === service && one.name === route);
+  const wanted = uncountedCalls(runner).filter((filter) => !isReviewed || isNew(filter));
   if (wanted.length === 0) return [];
   const runs = (await sample(runner, [], growingOrders(runner), 'observe')).map(({ run }) => run);
   const limits = [...callLimits(wanted, scenario, runs, language)];

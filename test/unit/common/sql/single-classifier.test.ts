@@ -67,6 +67,7 @@ const listsRedisCommands = (code: string): boolean =>
   (code.match(series) ?? []).some(namesSeveralCommands);
 
 const redisExceptions = {
+  'src/break-my-service/setup/init/project/workers.ts': 'lists the commands of a shell',
   'src/course/workloads/locks/summary/takeovers.ts': 'matches keyspace notifications',
   'src/engine/checkers/locks/model/server-grants.ts': 'matches keyspace notifications',
   'src/engine/diagnosis/expiry-reaction.ts': 'parses the arguments that set a time to live',

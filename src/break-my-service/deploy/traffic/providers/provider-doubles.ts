@@ -1,10 +1,8 @@
 /** The test doubles that answer for outside hosts. An unknown host gets a new one, and an unknown route gets a guess. */
 import { isIP } from 'node:net';
-import { isCredential } from '../../../../common/redaction/http-credentials.ts';
 import type { AppConfig } from '../../../setup/service-file/config.ts';
+import { guessRoute, type NewRoute } from '../../../setup/service-file/guess-route.ts';
 import { resolveDouble, resolveRoute } from '../../../setup/service-file/resolve.ts';
-import { mailRoute } from '../../../setup/service-file/route-patterns.ts';
-import type { Route } from '../../../setup/service-file/route-schema.ts';
 import { parseHost } from '../../../setup/service-file/server-addresses.ts';
 import { isReservedName } from '../../../setup/service-file/service-consistency.ts';
 import type { Credentials } from '../../isolation/credentials.ts';
@@ -13,15 +11,8 @@ import type { ServiceDirectory } from '../service-directory.ts';
 import { callStatement } from '../statements.ts';
 import type { TestDouble } from '../test-double.ts';
 
-export interface NewRoute {
-  readonly service: string;
-  readonly name: string;
-  readonly route: Route;
-}
-
 /** Past this many routes of a host, a call is reported as having no route. */
 const maxRoutes = 50;
-const maxEchoed = 20;
 
 export class ProviderDoubles {
   /** The routes that the session has added, oldest first. */
@@ -72,31 +63,10 @@ export class ProviderDoubles {
     let count = 0;
     const { shape } = callStatement(call, (path) => this.#credentials.text(path));
     const name = shape.replace(/(?<=\/)(?::|[^/]*[*{}])[^/]*/g, () => (++count > 1 ? `:id${count}` : ':id'));
-    const route = name === mailRoute ? { status: 250 } : guess(call, name);
+    const route = guessRoute(name, call.body);
     this.added.push({ service, name, route });
     const resolved = resolveRoute(route);
     Object.assign(routes, { [name]: resolved });
     return [name, resolved];
   }
-}
-
-/** Echoes the call's own fields through variables, so that none of its values reaches the service file. */
-function guess({ method, body }: Pick<Call, 'method' | 'body'>, name: string): Route {
-  const fields = body instanceof Object && !Array.isArray(body) ? Object.entries(body) : [];
-  const variable = (selector: string): string => `\${${selector}}`;
-  const id = `test_${variable('id')}`;
-  // Source: https://www.rfc-editor.org/rfc/rfc6749#section-5.1
-  if (fields.some(([field]) => field === 'grant_type'))
-    return { proposed: true, json: { access_token: id, token_type: 'Bearer', expires_in: 3600 } };
-  const echoed = fields
-    .filter(([field, value]) => /^[a-z][a-z_]{0,39}\d?$/i.test(field) && !isCredential(field, String(value)))
-    .slice(0, maxEchoed)
-    .map(([field]) => [field, variable(`$.${field}`)]);
-  const named = /\/:(\w+)$/.exec(name)?.[1];
-  const json = { ...Object.fromEntries(echoed), id: named ? variable(`path:${named}`) : id };
-  return {
-    proposed: true,
-    ...(/^(POST|PATCH)$/.test(method) && { idempotencyKey: true }),
-    json: { status: 'succeeded', ...json },
-  };
 }

@@ -36,6 +36,8 @@ export class Effects {
   /** The response conditions that have matched a response. */
   readonly #matched = new Set<string>();
   #schema: Omit<TableChanges, 'changed'> = { tables: [], derived: [] };
+  /** For each shape of call that has taken effect, its callee and one of its request lines. */
+  readonly calls = new Map<string, { readonly service: string; readonly line: string }>();
   /** The call conditions and variables that have counted a call. */
   readonly #matchedCalls = new Set<string>();
   /** The named services that have received a call. */
@@ -70,7 +72,11 @@ export class Effects {
     for (const one of stage.matchedCalls) this.#matchedCalls.add(one);
     const visible = new Set(steps.map(({ within }) => within));
     for (const delivery of deliveries) {
-      this.#called.add(delivery.call.command.connection.server);
+      const { connection, statement, call } = delivery.call.command;
+      const [service, line] = [connection.server, `${call?.method} ${call?.path}`];
+      this.#called.add(service);
+      if (delivery.tookEffect && !delivery.call.isStartup)
+        this.calls.set(`${service} ${statement.shape}`, { service, line });
       this.#wroteElsewhere ||= delivery.tookEffect && !visible.has(delivery);
     }
     const commitOf = commitsIn(stage.trace);
@@ -161,9 +167,10 @@ export class Effects {
     const service = routesFor(this.#app.config, parsed)[0]?.service ?? '';
     const [path, forbids] = [['calls', name] as const, parsed.max === 0];
     if (this.#called.has(service)) return forbids || this.#matchedCalls.has(condition) ? [] : [uncounted(path)];
+    const address = this.#app.config.services[service]?.host ?? `\${${service}.url}`;
     const why = text(
-      `the condition "${name}" concerns ${service}, but no run sent a call to \${${service}.url}`,
-      `条件“${name}”针对 ${service}，但所有运行都没有向 \${${service}.url} 发出调用`,
+      `the condition "${name}" concerns ${service}, but no run sent a call to ${address}`,
+      `条件“${name}”针对 ${service}，但所有运行都没有向 ${address} 发出调用`,
     );
     return [{ path, why, mayBeIntended: forbids }];
   }

@@ -19,7 +19,7 @@ import { Behavior } from '../run/behavior.ts';
 import { type CaseRun, runCase } from '../run/run-case.ts';
 import type { Trace } from '../run/trace.ts';
 import { learnPolls } from '../search/learn.ts';
-import { limitOutsideCalls } from '../search/proposals/call-limits.ts';
+import { limitOutsideCalls, untestedLimit } from '../search/proposals/call-limits.ts';
 import { propose } from '../search/proposals/propose.ts';
 import { saveProposals } from '../search/proposals/save.ts';
 import { replayCase, replayTest } from '../search/replay.ts';
@@ -104,7 +104,7 @@ export class AppSession {
         const { outcome } = config;
         const { proposed } = config.scenarios[scenario] ?? {};
         if (proposed && proposalsOf({ proposed }).length === 0) notes.push(...(await propose(runner, language)));
-        notes.push(...(await limitOutsideCalls(runner, language)));
+        notes.push(...((await limitOutsideCalls(runner, language)) ?? []));
         // A new rule changes the statuses of the serial runs.
         if (config.outcome !== outcome) await runner.prepare();
         return searchWithProposals(runner, { ...limits, seed }, suspend).catch((error: unknown) =>
@@ -115,7 +115,9 @@ export class AppSession {
       const isSerial = (limits.kinds ?? this.#deployment.scenario(scenario).allowedFaults).length === 0;
       const result = await runner.verified(work, ({ search }) => search.found || isSerial);
       const { search } = result;
-      if (!search.found && runner.gap) search.untriedSituations = [...(search.untriedSituations ?? []), runner.gap];
+      const late = this.signal.aborted ? undefined : await limitOutsideCalls(runner, language);
+      const gaps = [runner.gap ?? [], late ? [untestedLimit, ...late] : []].flat();
+      if (!search.found && gaps.length > 0) search.untriedSituations = [...(search.untriedSituations ?? []), ...gaps];
       const { sandbox } = this.#deployment;
       const guesses = search.found ? guessesToReview(sandbox) : undefined;
       notes.push(...sandbox.guard.blocked.newNotes(), ...(guesses ? [guesses] : []), ...(await saveProposals(sandbox)));

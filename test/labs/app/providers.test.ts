@@ -85,6 +85,16 @@ describe('Break My Service and outside providers', function () {
     assert.equal(outcomeOf(await search()), 'proposed');
   });
 
+  itInFullSuite('limits a call that only a fault causes, and keeps the key in its path out of the file', async () => {
+    await describeService('refund');
+    const first = await search();
+    assert.match(first.search.untriedSituations.at(-1).en, /a limit was added/);
+    await accept();
+    const second = await search();
+    assert.match(second.search.verdict.sentence.en, /at most 1 POST \/key\/:id\/refunds .* but 2 took effect/);
+    assert.doesNotMatch(JSON.stringify([first, second, (await app()).json]), /madeupsecretword/);
+  });
+
   itInFullSuite('says that it cannot sign a reply', async () => {
     await describeService('signed');
     const message = new RegExp(`server\\.mjs:${lineOf('signed')} .*seems to verify the reply.*cannot sign`, 's');

@@ -107,6 +107,11 @@ export class Credentials {
     this.#add(inRequest('', headers, undefined));
   }
 
+  /** Notes the credentials that only their place in a provider's path reveals, as in '/key/…' or '/bot7:…'. */
+  calledOutside(path: string): void {
+    this.#add(path.match(/(?<=\/(?:api[-_]?)?(?:key|token|secret)\/|\d:)[\w-]{12,}/gi) ?? []);
+  }
+
   /** Notes the credentials that a response issues. */
   received(cookies: readonly string[] | undefined, body: string): void {
     const named = [...credentialsIn(cookies?.map((cookie) => cookie.split(';')[0])), ...credentialsIn(body)];

@@ -100,6 +100,7 @@ export class CallRelay {
     const body = textOf(request, bytes);
     const idempotencyKey = this.#callee.keyOf?.(request, body) ?? keyInHeaders(request);
     this.#credentials.called(path, headers, body, idempotencyKey);
+    if (this.#callee.isOutside) this.#credentials.calledOutside(path);
     const [call, close] = newCall({ method, path, body: contentOf(request, body), idempotencyKey });
     response.once('close', () => response.writableEnded || close());
     let deliveries = 0;

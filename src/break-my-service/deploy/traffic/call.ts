@@ -8,6 +8,8 @@ export type Receiver = { readonly client: { readonly id: string } } | undefined;
 
 /** An entry of `services` whose traffic is decoded. */
 export interface Callee {
+  /** Whether it answers for an outside host. */
+  readonly isOutside?: boolean;
   /** Waits while the service restarts. */
   address(): Promise<Address>;
   /** Sends a call to one of the service's copies. Without it, every call goes to {@link address}. */

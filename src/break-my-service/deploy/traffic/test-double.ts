@@ -66,6 +66,10 @@ export class TestDouble implements Callee {
     return double;
   }
 
+  get isOutside(): boolean {
+    return this.learn !== undefined;
+  }
+
   async address(): Promise<Address> {
     return { host: '127.0.0.1', port: this.#port };
   }

@@ -4,7 +4,7 @@ import { countedCalls } from '../../run/call-counts.ts';
 import type { CaseRun } from '../../run/run-case.ts';
 import { callVariablesIn, routesFor } from '../../setup/service-file/call-conditions.ts';
 import type { AppConfig, Scenario } from '../../setup/service-file/config.ts';
-import { mailRoute, routesOverlap } from '../../setup/service-file/route-patterns.ts';
+import { mailRoute, matchRoute, routesOverlap } from '../../setup/service-file/route-patterns.ts';
 import { type CallFilter, parseCallCondition } from '../../setup/service-file/syntax.ts';
 import type { ScenarioRunner } from '../scenario-runner.ts';
 import { isCharge, withoutRepeats } from './questions.ts';
@@ -47,10 +47,19 @@ export function* callLimits(
       `重复的请求不会再次向 ${service} 发送 ${route}`,
     );
     if (once) yield { name: question[language], rule: `at most ${once} ${route} to ${service}`, isQuestion: true };
-    const claim = text(`${service} accepts at most ${most} ${route}`, `${service} 最多接受 ${most} 次 ${route}`);
-    if (most > 0) yield { name: claim[language], rule: `at most ${most} ${route} to ${service}`, isQuestion: false };
+    if (most > 0) yield atMost(most, filter, language);
   }
 }
+
+function atMost(most: number, { route, service }: CallFilter, language: Language): Limit {
+  const claim = text(`${service} accepts at most ${most} ${route}`, `${service} 最多接受 ${most} 次 ${route}`);
+  return { name: claim[language], rule: `at most ${most} ${route} to ${service}`, isQuestion: false };
+}
+
+export const untestedLimit: Text = text(
+  'A fault caused a call that no invariant counted, so a limit was added to "proposed". Search again to test it.',
+  '故障引发了一个没有任何不变量统计的调用，因此已在 "proposed" 中添加上限。请再次搜索以测试它。',
+);
 
 /** Returns what a scenario's invariants count at outside hosts. */
 function countedBy(config: AppConfig, scenario: Scenario): CallFilter[] {
@@ -61,23 +70,25 @@ function countedBy(config: AppConfig, scenario: Scenario): CallFilter[] {
   });
 }
 
-/** Returns the calls of the serial runs to outside hosts that no invariant counts. */
-export function uncountedCalls({ deployment, scenario, baseline }: ScenarioRunner): CallFilter[] {
+/** Returns the calls of the runs so far to outside hosts that no invariant counts. */
+export function uncountedCalls({ deployment, scenario, effects }: ScenarioRunner): CallFilter[] {
   const { config } = deployment;
   const counted = countedBy(config, deployment.scenario(scenario));
   return unsafeCalls(config).filter(
     (filter) =>
       config.services[filter.service ?? '']?.host &&
       !counted.some(({ service, route }) => service === filter.service && routesOverlap(route, filter.route)) &&
-      baseline.runs.some(({ stage }) => countedCalls(stage, filter, {}).length > 0),
+      [...effects.calls.values()].some(
+        ({ service, line }) => service === filter.service && matchRoute(filter.route, line),
+      ),
   );
 }
 
 /**
  * Proposes limits on {@link uncountedCalls}. Once the user has seen such a proposal for the scenario, only a new or guessed
- * route gets one. Returns notes for the user.
+ * route gets one. Returns notes for the user, or undefined if nothing was proposed.
  */
-export async function limitOutsideCalls(runner: ScenarioRunner, language: Language): Promise<Text[]> {
+export async function limitOutsideCalls(runner: ScenarioRunner, language: Language): Promise<Text[] | undefined> {
   const { config, sandbox } = runner.deployment;
   const scenario = runner.deployment.scenario(runner.scenario);
   const isReviewed = scenario.hasCallProposals || countedBy(config, scenario).length > 0;
@@ -85,9 +96,21 @@ export async function limitOutsideCalls(runner: ScenarioRunner, language: Langua
     config.services[service]?.routes?.[route]?.proposed ||
     sandbox.providers.added.some((one) => one.service === service && one.name === route);
   const wanted = uncountedCalls(runner).filter((filter) => !isReviewed || isNew(filter));
-  if (wanted.length === 0) return [];
-  const runs = (await sample(runner, [], growingOrders(runner), 'observe')).map(({ run }) => run);
-  const limits = [...callLimits(wanted, scenario, runs, language)];
+  if (wanted.length === 0) return undefined;
+  const usual = wanted.filter((one) =>
+    runner.baseline.runs.some(({ stage }) => countedCalls(stage, one, {}).length > 0),
+  );
+  const samples = usual.length > 0 ? await sample(runner, [], growingOrders(runner), 'observe') : [];
+  const limits = [
+    ...callLimits(
+      usual,
+      scenario,
+      samples.map(({ run }) => run),
+      language,
+    ),
+    // Only a fault causes the others, such as a refund.
+    ...wanted.filter((one) => !usual.includes(one)).map((one) => atMost(1, one, language)),
+  ];
   const calls = Object.fromEntries(limits.map(({ name, rule }) => [name, rule]));
   scenario.proposed = {
     noRows: {},

@@ -41,6 +41,8 @@ export class Behavior {
   doubt: Text | undefined;
   /** Whether a process has once failed to recover from a fault, so that replays need not wait as long. */
   isHopeless = false;
+  /** Whether a call can follow the response of the request that causes it. */
+  callsLater = false;
   /** Whether the requests lead to deliveries. */
   hasMessages = false;
   /** The longest that a request has taken to complete its next command, in milliseconds. */

@@ -14,6 +14,8 @@ const timing = {
   /** The service is idle if it says so twice, this far apart, because data may have been on its way to it. */
   confirmation: 4,
   poll: 50,
+  /** The longest that a process takes to load and connect its client of a provider. */
+  firstCall: 5000,
 } as const;
 
 export class IdleTime {
@@ -82,6 +84,21 @@ export class IdleTime {
     behavior.skipped += skipped;
     trace.skipped += skipped;
     await advance(skipped);
+  }
+
+  /** Waits while a process computes or connects, as one does on the way to its first call. Returns whether any did. */
+  async whileWorking(): Promise<boolean> {
+    const stage = this.#stage;
+    const deadline = performance.now() + timing.firstCall;
+    let [idle, hasWorked] = [0, false];
+    while (idle < 2 && stage.pauses.length === 0 && performance.now() < deadline) {
+      const gateways = stage.deployment.running.map(({ gateway }) => gateway);
+      const { other } = earliest(await Promise.all(gateways.map(({ timers }) => timers.advance(0))));
+      idle = other > 0 && !gateways.some(({ isConnecting }) => isConnecting) ? idle + 1 : 0;
+      hasWorked ||= idle === 0;
+      await stage.wait(timing.confirmation);
+    }
+    return hasWorked;
   }
 
   /** Makes the next wait longer by the skipped time, and this and all later waits of the run real. */

@@ -74,7 +74,11 @@ export async function runSetup(
     if ('send' in step && step.service && !app.config.services[step.service]?.start) isRestorable = false;
     if (!failure) continue;
     const [rejection] = 'send' in step ? errors.flatMap((one) => one.since(sentAt) ?? []) : [];
-    const next = rejection ? explainRejection(rejection) : failure.next;
+    const advice = rejection ? explainRejection(rejection) : failure.next;
+    // A stack trace shows the line that has failed on a provider's reply.
+    const { program } = deployment.named('A');
+    const hasTrace = deployment.calledOutAt > sentAt && program.output !== '';
+    const next = hasTrace ? program.withOutput(advice ?? text('A printed:', 'A 的输出：')) : advice;
     const { en, 'zh-cn': zh } = failure.why;
     const why = step.name ? text(`in the step "${step.name}", ${en}`, `在步骤“${step.name}”中，${zh}`) : failure.why;
     throw new SetupError(app, [...path, ...(failure.field ?? [])], why, next);

@@ -78,6 +78,8 @@ export class Workload {
       // A callee can still be handling a call that its caller has given up on.
       if (this.#hasFailedCall()) await stage.deployment.untilIdle();
       await this.#settle(observes ? longest : 0);
+      // A call that missed its run would be counted in the next one.
+      if (this.#mayCallLater(observes) && (await requests.idle.whileWorking())) await this.#settle(0);
       if (stage.pauses.length === 0 && this.#mayRecover()) await this.#settle(longest);
     } while (stage.pauses.length > 0 || (await this.#hasMoreMessages()));
     stage.onPoint = undefined;
@@ -153,6 +155,12 @@ export class Workload {
     const stage = this.#stage;
     if (ms > 0) await stage.wait(ms);
     await (this.#dispatcher ? this.requests.advance() : stage.supervise());
+  }
+
+  #mayCallLater(observes: boolean): boolean {
+    return (
+      (observes || this.#stage.behavior.callsLater) && Object.values(this.#config.services).some(({ host }) => host)
+    );
   }
 
   #hasFailedCall(): boolean {

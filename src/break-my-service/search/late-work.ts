@@ -186,7 +186,8 @@ export class LateWork {
   #isChecked(command: AppCommand): boolean {
     const { commands, after } = this.#scenario;
     const { role, subjects } = command.statement;
-    if (role !== 'write') return false;
+    // What is published, such as a worker's heartbeat, is stored only by another command.
+    if (role !== 'write' || command.operation === 'redis.publish') return false;
     if (isNamedIn(this.#scenario, command)) return true;
     // Scripts, views and triggers can depend on data that the scenario does not name.
     if (Object.keys(commands).length + after.length === 0 && !this.isSuspected) return false;

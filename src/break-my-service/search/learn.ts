@@ -49,6 +49,7 @@ export function learnBackground(behavior: Behavior, trace: Trace): void {
   const activity = trace.steps.flatMap((step) => {
     const { after, attempt, handling, invoke, time, command } = step;
     const isAwaited = (attempt ?? handling) && !mayOutlive(step);
+    behavior.callsLater ||= command.call !== undefined && !isAwaited && !step.isDuringCheck;
     return after || command.arrival ? { isAwaited, time: (attempt ? invoke?.time : time) ?? 0 } : [];
   });
   let previous = 0;

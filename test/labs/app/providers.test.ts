@@ -121,6 +121,16 @@ describe('Break My Service and outside providers', function () {
     assert.match((await search()).search.verdict.sentence.en, /at most 1 SEND \/mail .* but 2 took effect/);
   });
 
+  itInFullSuite('does not count a slow background mail in the next run', async () => {
+    await describeService('slow', ['pause', 'drop-request'], { times: 2 });
+    assert.equal(outcomeOf(await search()), 'holds');
+  });
+
+  itInFullSuite('asks about a charge that a repeated request simply makes again', async () => {
+    await describeService('naive', ['pause'], { times: 2 });
+    assert.match((await search()).search.verdict.sentence.en, /a repeated request does not repeat POST \/charges/);
+  });
+
   const obstacles = { pinned: 'rejected the certificate', http2: 'only HTTP/2', mysql: 'neither HTTP/1.1 nor SMTP' };
   for (const [route, reason] of Object.entries(obstacles))
     itInFullSuite(`says why it cannot answer, even if the service hides the failure: ${route}`, async () => {

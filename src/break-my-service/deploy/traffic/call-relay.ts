@@ -14,7 +14,7 @@ export interface CallHandler {
   readonly link: Link;
   /** Returns the origin of the call that starts at a byte of the connection. */
   originAt(offset: number): CommandOrigin | undefined;
-  /** Notes that the caller has begun a call that takes several exchanges. */
+  /** Notes that the caller is sending a call that takes several exchanges. */
   expect(): void;
   /** The caller receives the response when the returned promise resolves. */
   pass(call: Call, origin: CommandOrigin | undefined, deliver: Deliver): Promise<CallResponse | undefined>;

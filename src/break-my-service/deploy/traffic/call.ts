@@ -1,6 +1,7 @@
 /** An HTTP call from one of the user's processes to a named service. */
 import type { IncomingMessage } from 'node:http';
 import type { Address } from '../../../servers/network/link.ts';
+import { mailRoute } from '../../setup/service-file/route-patterns.ts';
 import type { HttpResponse } from './response.ts';
 
 /** The gateway of the process that takes a call, which serves only to identify it. A test double has none. */
@@ -61,8 +62,12 @@ export function newCall(sent: Pick<Call, 'method' | 'path' | 'body' | 'idempoten
   return [call, close];
 }
 
-/** Returns the response of a gateway that did not get one from the callee. */
-export function gatewayError(status: number, error: string): CallResponse {
-  const body = JSON.stringify({ error });
-  return { status, headers: {}, rawHeaders: ['Content-Type', 'application/json'], body, bytes: Buffer.from(body) };
+/** SMTP has one reply for all temporary failures. */
+export const failureStatus = (line: string, status: number): number => (line.startsWith(mailRoute) ? 451 : status);
+
+/** Returns the response of a gateway that did not get one from the callee. SDKs expect `error` to be an object. */
+export function gatewayError(line: string, status: number, message: string): CallResponse {
+  const body = JSON.stringify({ error: { message } });
+  const rawHeaders = ['Content-Type', 'application/json'];
+  return { status: failureStatus(line, status), headers: {}, rawHeaders, body, bytes: Buffer.from(body) };
 }

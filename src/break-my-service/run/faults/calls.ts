@@ -40,7 +40,7 @@ export function outlastCaller(stage: AppStage, step: Execution, end: () => void)
   const timer = setTimeout(() => {
     if (stage.awaitsTimeout) patientCalls.add(name);
     stopWaiting();
-    call?.respond(gatewayError(504, 'Gateway Timeout'));
+    call?.respond(gatewayError(statement.shape, 504, 'Gateway Timeout'));
   }, limit);
   stage.delayed = step;
   stage.pauses.push(() => {

@@ -4,6 +4,7 @@ import { countedCalls } from '../../run/call-counts.ts';
 import type { CaseRun } from '../../run/run-case.ts';
 import { callVariablesIn, routesFor } from '../../setup/service-file/call-conditions.ts';
 import type { AppConfig, Scenario } from '../../setup/service-file/config.ts';
+import { stringifyExact } from '../../setup/service-file/exact-json.ts';
 import { mailRoute, matchRoute, routesOverlap } from '../../setup/service-file/route-patterns.ts';
 import { type CallFilter, parseCallCondition } from '../../setup/service-file/syntax.ts';
 import type { ScenarioRunner } from '../scenario-runner.ts';
@@ -41,7 +42,9 @@ export function* callLimits(
     const { route, service } = filter;
     const counts = runs.map((run) => BigInt(countedCalls(run.stage, filter, {}).length));
     const most = Math.max(...counts.map(Number));
-    const once = (route === mailRoute || isCharge(`${service} ${route}`)) && withoutRepeats(counts, plans, scenario);
+    const distinct = Math.max(...runs.map((run) => distinctCalls(run, filter)));
+    const isCostly = route === mailRoute || isCharge(`${service} ${route}`);
+    const once = isCostly && (withoutRepeats(counts, plans, scenario) || (distinct < most && distinct));
     const question = text(
       `a repeated request does not repeat ${route} to ${service}`,
       `重复的请求不会再次向 ${service} 发送 ${route}`,
@@ -49,6 +52,13 @@ export function* callLimits(
     if (once) yield { name: question[language], rule: `at most ${once} ${route} to ${service}`, isQuestion: true };
     if (most > 0) yield atMost(most, filter, language);
   }
+}
+
+/** A provider cannot tell two equal calls apart, so the second is probably a repeat. */
+function distinctCalls({ stage }: CaseRun, filter: CallFilter): number {
+  const calls = countedCalls(stage, filter, {}).map(({ call }) => call.command.call);
+  const isOutside = stage.deployment.config.services[filter.service ?? '']?.host;
+  return isOutside ? new Set(calls.map((call) => stringifyExact([call?.path, call?.body]))).size : calls.length;
 }
 
 function atMost(most: number, { route, service }: CallFilter, language: Language): Limit {

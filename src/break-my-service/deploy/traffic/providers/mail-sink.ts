@@ -53,7 +53,6 @@ export async function catchMail(
     ...{ authOptional: true, allowInsecureAuth: true, authMethods: ['PLAIN', 'LOGIN', 'XOAUTH2'] },
     onAuth: (_login, _session, done) => done(null, { user: 'anyone' }),
     onMailFrom(_address, _session, done) {
-      handler.expect();
       resolve(undefined);
       done();
     },
@@ -78,6 +77,7 @@ export async function catchMail(
   const [connection] = server.connections;
   let commands = '';
   socket.on('data', (bytes: Buffer) => {
+    handler.expect();
     if (commands.length < 1000) commands += bytes.toString('latin1');
   });
   const conclude = (): void => {

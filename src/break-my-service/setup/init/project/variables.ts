@@ -151,6 +151,8 @@ function requiredValue(name: string, example: string | undefined, code: string):
 function standInFor(name: string, example: string): string | undefined {
   if (secret.test(name) && !(quantity.test(name) && /^\d+\w?$/.test(example))) return testSecret;
   if (plainValue.test(example)) return name.endsWith('HOST') ? '127.0.0.1' : example;
+  // A test double takes the mail for any host.
+  if (/(?:MAIL|SMTP)_(?:HOST|SERVER)$/.test(name)) return 'smtp.mail.example';
   return /^[\w.-]+@[\w.-]+$/.test(example) ? 'test@example.com' : undefined;
 }
 

@@ -5,7 +5,7 @@ final class Origin {
     /** The drivers that write each command to the socket during the call that issues it. */
     static final String[] BLOCKING_DRIVERS = {
         "org.postgresql.", "com.mysql.", "org.mariadb.jdbc.", "sun.net.www.", "org.apache.http.", "org.apache.hc.",
-        "okhttp3.", "com.rabbitmq.client.",
+        "okhttp3.", "com.rabbitmq.client.", "com.sun.mail.", "org.eclipse.angus.mail.",
     };
     /**
      * Classes that run work on behalf of other callers. The frames below them belong to the code that happened to

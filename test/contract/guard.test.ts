@@ -11,6 +11,7 @@ import { runGuarded, startMock } from '../support/app/guarded-program.ts';
 import { withoutFence as withBrokenFence } from '../support/app/without-fence.ts';
 import { itInFullSuite } from '../support/full-suite.ts';
 import { scratchFolder } from '../support/scratch-folder.ts';
+import { withEnvironment } from '../support/with-environment.ts';
 
 const sources = { Node: 'reach.mjs', Python: 'reach.py', Java: 'Reach.java' };
 
@@ -123,6 +124,13 @@ describe('the guard', function () {
     const { results, blocked } = await runGuarded(folder.path('project'), ['sh', 'run.sh']);
     assert.deepEqual([results, blocked.map(({ target }) => target)], [['gone'], [own, dependency]]);
     assert.deepEqual([existsSync(own), readFileSync(dependency, 'utf8')], [true, 'theirs']);
+  });
+
+  itInFullSuite("adds its authority to a program's own SSL_CERT_FILE", async () => {
+    const own = await folder.write('own.pem', 'mine\n');
+    const run = () => runGuarded(project, ['sh', '-c', 'cat "$SSL_CERT_FILE"'], {}, true);
+    const { results } = await withEnvironment({ SSL_CERT_FILE: own }, run);
+    assert.deepEqual([results[0], results.at(-1)], ['-----BEGIN CERTIFICATE-----', 'mine']);
   });
 
   it('reports how a program in the fence ended', async () => {

@@ -28,7 +28,10 @@ export async function runGuarded(root, argv, config = {}, hasGate = false) {
     const agent = argv[0].endsWith('java') && sourceLines.prepareJava();
     await Promise.all([guard.start(sourceLines.pythonHooks, () => {}), files.update(), agent]);
     guard.allow([{ host: 'localhost', port: gateway.gatePort }]);
-    const env = { ...process.env, ...(hasGate && guard.gateVariables(gateway.gatePort)) };
+    const env = {
+      ...process.env,
+      ...(hasGate && guard.gateVariables(gateway.gatePort, { cwd: root, env: process.env })),
+    };
     const program = startProgram(
       { sourceLines, guard, files, directory },
       { argv, cwd: root, env },

@@ -1,11 +1,14 @@
 /** Keeps the user's programs in the sandbox for the length of a session, with the hooks and the system's fence. */
+
+import { randomUUID } from 'node:crypto';
 import { lookup } from 'node:dns/promises';
-import { appendFileSync } from 'node:fs';
-import { readFile, realpath, writeFile } from 'node:fs/promises';
+import { appendFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { realpath, writeFile } from 'node:fs/promises';
 import { hostname, networkInterfaces } from 'node:os';
-import { isAbsolute, join } from 'node:path';
+import { isAbsolute, join, resolve } from 'node:path';
 import { rootCertificates } from 'node:tls';
 import { removeFolder, temporaryFolder } from '../../../common/platform/processes/owned-resources.ts';
+import { memoized } from '../../../common/run-model/interval-index.ts';
 import { errorMessage } from '../../../common/text/errors.ts';
 import { joinSentences, text } from '../../../common/text/text.ts';
 import {
@@ -32,8 +35,6 @@ const neverAnswered = [
   '169.254.169.254',
   'metadata.google.internal',
 ];
-/** The authorities that programs without hooks trust. */
-const bundleFile = 'authorities.pem';
 
 const withoutBrackets = (address: string): string => address.replace(/[[\]\n]/g, '');
 
@@ -50,6 +51,13 @@ export class Guard {
     ...Object.values(networkInterfaces()).flatMap((addresses = []) => addresses.map(({ address }) => address)),
   ];
   #fence: Fence | undefined;
+  /** Returns the authorities for a program without hooks. They replace its own file, or the usual ones that `outside` needs. */
+  readonly #bundleWith = memoized((own: string): string => {
+    const path = join(this.#folder, `${randomUUID()}.pem`);
+    const usual = this.#app.config.outside.length > 0 ? rootCertificates.join('\n') : '';
+    writeFileSync(path, this.authority.certificate + (own ? readFileSync(own, 'utf8') : usual));
+    return path;
+  });
 
   static async open(app: App, files: ProjectCopy): Promise<Guard> {
     return new Guard(app, files, await temporaryFolder('guard'));
@@ -106,8 +114,9 @@ export class Guard {
   }
 
   /** Returns the variables that send a program's other connections to a gate, and let it trust the gate. */
-  gateVariables(port: number): Record<string, string> {
-    return { [gateVariable]: String(port), SSL_CERT_FILE: join(this.#folder, bundleFile) };
+  gateVariables(port: number, { cwd, env }: Pick<Launch, 'cwd' | 'env'>): Record<string, string> {
+    const own = env['SSL_CERT_FILE'] && resolve(cwd, env['SSL_CERT_FILE']);
+    return { [gateVariable]: String(port), SSL_CERT_FILE: this.#bundleWith(own && existsSync(own) ? own : '') };
   }
 
   /** @param addresses a port of 0 stands for all ports, and a host can be the path of a socket */
@@ -164,13 +173,7 @@ export class Guard {
 
   async #createAuthority(): Promise<void> {
     this.authority = await createAuthority();
-    const { certificate } = this.authority;
-    const { env, outside } = this.#app.config;
-    // The bundle replaces the usual one, which the hosts in `outside` still need.
-    const usual = String(env['SSL_CERT_FILE'] ?? process.env['SSL_CERT_FILE'] ?? '');
-    const others = outside.length > 0 ? await readFile(usual, 'utf8').catch(() => rootCertificates.join('\n')) : '';
-    await writeFile(join(this.#folder, guardFiles.authority), certificate);
-    await writeFile(join(this.#folder, bundleFile), certificate + others);
+    await writeFile(join(this.#folder, guardFiles.authority), this.authority.certificate);
   }
 
   /** The fence sees only the address to which a name in the hosts file resolves, and a socket's real path. */

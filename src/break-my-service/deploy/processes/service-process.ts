@@ -64,7 +64,7 @@ export class ServiceProcess implements HttpTarget {
     guard.allow(ports.map((one) => ({ host: this.host, port: one })));
     launch.env[timersVariable] = String(gateway.timers.port);
     const isObserved = !this.service?.helper;
-    if (isObserved) Object.assign(launch.env, guard.gateVariables(gateway.gatePort));
+    if (isObserved) Object.assign(launch.env, guard.gateVariables(gateway.gatePort, launch));
     this.program = startProgram(sandbox, launch, gateway.endpoints, (line) => log(`${this.name}: ${line}`), isObserved);
   }
 

@@ -185,7 +185,7 @@ _HOOKS: dict[str, tuple[str, dict[str, Method]]] = {
 
 def _hook_module(name: str, module: Any) -> None:
     owner, wrappers = _HOOKS[name]
-    for method, wrap in wrappers.items():
+    for method, wrap in wrappers.items() if hasattr(module, owner) else ():
         wrap_method(getattr(module, owner), method, wrap)
 
 

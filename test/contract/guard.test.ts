@@ -147,6 +147,7 @@ describe('the guard', function () {
     const code = `
       const { runGuarded } = await import(${JSON.stringify(join(root, 'test/support/app/guarded-program.ts'))});
       const { SourceLines } = await import(${JSON.stringify(join(root, 'src/inspector/origins/source-lines.ts'))});
+      await (await import(${JSON.stringify(join(root, 'src/break-my-service/deploy/isolation/authority.ts'))})).createAuthority();
       const hooks = await SourceLines.open();
       SourceLines.open = async () => hooks;
       process.execPath = (await import('node:path')).resolve('node');

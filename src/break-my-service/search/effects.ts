@@ -7,6 +7,7 @@ import { formatList } from '../../common/text/formatting.ts';
 import { type Text, text } from '../../common/text/text.ts';
 import { namedIn, splitTableName, type TableChanges, tableName } from '../deploy/data/table-changes.ts';
 import { isEmptyReply } from '../deploy/traffic/statements.ts';
+import { isCounted } from '../run/call-counts.ts';
 import { countMatches, finalAttempts } from '../run/invariants.ts';
 import { commitsIn } from '../run/record/commits.ts';
 import type { CaseRun } from '../run/run-case.ts';
@@ -75,7 +76,7 @@ export class Effects {
       const { connection, statement, call } = delivery.call.command;
       const [service, line] = [connection.server, `${call?.method} ${call?.path}`];
       this.#called.add(service);
-      if (delivery.tookEffect && !delivery.call.isStartup)
+      if (isCounted(delivery) && !delivery.call.isStartup)
         this.calls.set(`${service} ${statement.shape}`, { service, line });
       this.#wroteElsewhere ||= delivery.tookEffect && !visible.has(delivery);
     }

@@ -131,6 +131,13 @@ describe('Break My Service and outside providers', function () {
     assert.match((await search()).search.verdict.sentence.en, /a repeated request does not repeat POST \/charges/);
   });
 
+  itInFullSuite('limits a charge that is made with GET, but not a lookup', async () => {
+    await describeService('byGet');
+    assert.equal(outcomeOf(await search()), 'proposed');
+    const { calls } = (await app()).config.scenarios.test.proposed;
+    assert.deepEqual(Object.values(calls), [`at most 1 GET /doPay to ${name}`]);
+  });
+
   const obstacles = { pinned: 'rejected the certificate', http2: 'only HTTP/2', mysql: 'neither HTTP/1.1 nor SMTP' };
   for (const [route, reason] of Object.entries(obstacles))
     itInFullSuite(`says why it cannot answer, even if the service hides the failure: ${route}`, async () => {

@@ -18,12 +18,16 @@ interface Limit {
   readonly isQuestion: boolean;
 }
 
+/** Some providers act on a GET. Its path then ends with a verb, as in '/doPay', '/sms/send' or '/refund.do'. */
+const actingGet =
+  /^GET \/(?:.*\/)?(?:do_?)?(?:charge|pay|refund|transfer|capture|debit|send\w*)(?:\.\w+)?(?:\/:\w+)?$/i;
+
 /** Returns the calls that may not be safe to repeat. HTTP defines the other methods as idempotent. */
 export function unsafeCalls({ services }: AppConfig): CallFilter[] {
-  return Object.values(services).flatMap(({ name: service, routes = {} }) =>
+  return Object.values(services).flatMap(({ name: service, host, routes = {} }) =>
     Object.entries(routes).flatMap(([route, { list, find, json }]) => {
       const isLookup = list || find || 'access_token' in Object(json);
-      return (/^(POST|PATCH) \//i.test(route) || route === mailRoute) && !isLookup
+      return (/^(POST|PATCH) \//i.test(route) || route === mailRoute || (host && actingGet.test(route))) && !isLookup
         ? { route, service, containing: '' }
         : [];
     }),

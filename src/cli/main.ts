@@ -17,6 +17,7 @@ const handlers: { [Name in CommandName]: () => Promise<(args: Arguments<Name>) =
   list: async () => (await import('./commands/list.ts')).list,
   run: async () => (await import('./commands/run.ts')).run,
   break: async () => (await import('./commands/break.ts')).breakCommand,
+  record: async () => (await import('./commands/record.ts')).record,
   step: async () => (await import('./commands/step.ts')).step,
   init: async () => (await import('./commands/init.ts')).init,
   verify: async () => (await import('./commands/verify.ts')).verify,

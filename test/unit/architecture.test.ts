@@ -72,6 +72,7 @@ const mayImport: Record<string, readonly string[]> = {
   'break-my-service/deploy': [...liveService, ...inService('setup')],
   'break-my-service/run': [...liveService, ...inService('setup', 'deploy')],
   'break-my-service/search': [...liveService, ...inService('setup', 'deploy', 'run')],
+  'break-my-service/record': [...liveService, ...inService('setup', 'deploy', 'run', 'search')],
   'break-my-service/report': [
     ...portable,
     'common/redaction',
@@ -80,7 +81,7 @@ const mayImport: Record<string, readonly string[]> = {
     'inspector/locks/warning-messages',
     ...recordedService,
   ],
-  'break-my-service/session': [...liveService, ...inService('setup', 'deploy', 'run', 'search', 'report')],
+  'break-my-service/session': [...liveService, ...inService('setup', 'deploy', 'run', 'search', 'record', 'report')],
   'break-my-service/process': [...base, 'servers/runtimes', ...inService('setup', 'deploy', 'session')],
   course: [
     ...base,

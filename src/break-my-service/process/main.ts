@@ -11,12 +11,13 @@ import {
   appRequest,
   type JobFinished,
   type JobResult,
+  type RecordingChanged,
 } from '../../common/protocol/app/process-messages.ts';
 import { parseSettings } from '../../common/protocol/settings.ts';
 import { redactedReport } from '../../common/redaction/error-reports.ts';
 import type { Text } from '../../common/text/text.ts';
 import { cleanUpWhenKilled, releaseAll } from '../../servers/runtimes/cleanup/sweep.ts';
-import { runJobs } from '../session/jobs.ts';
+import { isRace, runJobs, takingTurns } from '../session/jobs.ts';
 import type { AppSession, SearchOptions } from '../session/session.ts';
 import { readApp } from '../setup/service-file/read.ts';
 import { withWrittenName } from '../setup/service-file/scenario-names.ts';
@@ -33,6 +34,8 @@ const publish = (job: JobResult): void => sendToHost<JobFinished>({ type: 'job',
 
 let answer: ((confirmed: boolean) => void) | undefined;
 
+const recordingEnd = Promise.withResolvers<void>();
+
 function confirm(question: Text, detail: Text, signal: AbortSignal): Promise<boolean> {
   const { promise, resolve } = Promise.withResolvers<boolean>();
   answer = resolve;
@@ -45,7 +48,7 @@ async function runSession({ id, root, file, jobs, ...request }: AppRunRequest, s
   const settings = withResolvedPaths(parseSettings(request.settings), root);
   let current: number | undefined;
   /** The part of each job that is done. */
-  const parts = jobs.map(() => 0);
+  let parts: number[] = [];
   const options = {
     app: await readApp(root, file),
     settings,
@@ -54,29 +57,50 @@ async function runSession({ id, root, file, jobs, ...request }: AppRunRequest, s
     confirm,
     progress(text: Text, part?: number): void {
       if (current !== undefined && part !== undefined) parts[current] = part;
-      const fraction = parts.reduce((sum, one) => sum + one, 0) / jobs.length;
+      const fraction = parts.reduce((sum, one) => sum + one, 0) / parts.length;
       sendToHost({ type: 'progress', id, text, fraction: current === undefined ? undefined : fraction });
     },
     log: (text: string): void => sendToHost({ type: 'log', level: 'info', text }),
   };
-  await runJobs(options, [...jobs.entries()], {
+  const { config } = options.app;
+  const numbered = (all: readonly AppJob[]): [number, AppJob][] => {
+    parts = all.map(() => 0);
+    return [...all.entries()];
+  };
+  const record = async (session: AppSession): Promise<[number, AppJob][]> => {
+    const result = await session.record({
+      language: request.language ?? 'en',
+      use: () => recordingEnd.promise,
+      onChange: (state) => sendToHost<RecordingChanged>({ type: 'recording', state }),
+    });
+    publish({ kind: 'recording', result });
+    return numbered(
+      Object.keys(config.scenarios).map((scenario) => ({ kind: 'search', scenario, showsUnconfirmed: true })),
+    );
+  };
+  await runJobs(options, jobs === 'record' ? record : numbered(jobs), {
+    isUrgent: ([, job]) => job.kind === 'search' && isRace(config, job.scenario),
     async run(session, [index, job], giveWay) {
       current = index;
-      const named = job.kind === 'test' ? { ...job, test: withWrittenName(job.test, options.app.config) } : job;
+      const named = job.kind === 'test' ? { ...job, test: withWrittenName(job.test, config) } : job;
+      const resume: typeof giveWay = (isFirstBack) => giveWay(isFirstBack).finally(() => (current = index));
       const result = await runJob(session, named, {
         seconds: settings.search.seconds,
         extent: 'whole',
         language: request.language,
-        async onPartial(result) {
-          if (result.awaitsCrashes || (job.kind === 'search' && job.showsUnconfirmed))
-            publish({ kind: 'search', result });
-          if (result.awaitsCrashes) await giveWay();
-          current = index;
-        },
+        ...(job.kind === 'search' &&
+          takingTurns(config, job.scenario, resume, (result) => {
+            if (result.awaitsCrashes || job.showsUnconfirmed) publish({ kind: 'search', result });
+          })),
       }).finally(() => (parts[index] = 1));
       publish(result);
     },
-    failed: (_, error) => publish({ kind: 'error', error: redactedReport(error) }),
+    failed: ([, job], error) =>
+      publish({
+        kind: 'error',
+        error: redactedReport(error),
+        ...(job.kind === 'search' && { scenario: job.scenario }),
+      }),
   });
 }
 
@@ -89,6 +113,7 @@ await serveRequests(
   {
     run: (request, signal) => (running ??= runSession(request, signal)),
     answer: ({ confirmed }) => answer?.(confirmed),
+    'end-recording': () => recordingEnd.resolve(),
   },
   async () => {
     await running?.catch(() => {});

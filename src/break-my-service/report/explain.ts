@@ -19,10 +19,16 @@ import { adviceByFailure, adviceByWarning, type Remedy, remedies } from './remed
 
 const noFault = text('No fault was injected.', '没有注入故障。');
 
-export function explain({ run, model, race, replays }: RunEvidence, mask: Mask): Verdict {
+const twoInstances = text(
+  'The race needs two instances: with both requests on one instance, the same pause did no harm.',
+  '这个竞争需要两个实例：两个请求都发往同一个实例时，同样的暂停没有造成损害。',
+);
+
+export function explain({ run, model, race, replays, needsTwoInstances }: RunEvidence, mask: Mask): Verdict {
   const { verdict, violation, injected } = run;
   const calls = new Calls(run, model, mask);
-  const fault = injected.length > 0 ? joinSentences(injected.map(({ description }) => description)) : noFault;
+  const descriptions = [...injected.map(({ description }) => description), needsTwoInstances && twoInstances];
+  const fault = injected.length > 0 ? joinSentences(descriptions) : noFault;
   const reaction = describeReaction(calls);
   const isWarning = violation?.kind === 'failOn';
   const cause = violation && (addedCause(calls) ?? causeOf(calls, race));
@@ -37,7 +43,7 @@ export function explain({ run, model, race, replays }: RunEvidence, mask: Mask):
     values: [],
   };
   if (!violation || !cause) return redactEvent({ ...verdict, summary });
-  const { invariant, rows, output, proposed } = violation;
+  const { invariant, rows, damage, output, proposed } = violation;
   const { cited, remedy, warning } = cause;
   const { lesson, advice }: Remedy = remedy
     ? remedies[remedy]
@@ -70,7 +76,7 @@ export function explain({ run, model, race, replays }: RunEvidence, mask: Mask):
       advice: cause.advice ?? advice ?? (isWarning ? adviceByFailure[invariant] : undefined),
       replays,
     },
-    finding: { invariant, rows, output, lesson, proposed, statements, outlines },
+    finding: { invariant, rows, ...(damage && { damage }), output, lesson, proposed, statements, outlines },
   });
 }
 

@@ -19,6 +19,8 @@ export class Behavior {
   timeNames: TimeNames = { opaque: new Set(), columns: new Set() };
   /** Called in each run when its setup is complete. */
   beforeRequests: (() => Promise<void>) | undefined;
+  /** Whether a 5xx is no failure, so that a search can look for the damage behind one. */
+  allows5xx = false;
   /** The {@link originOf} each command that an instance has sent while it had no request. */
   readonly background = new Set<string>();
   /** The shapes of the commands that an idle service sends. Only their nonempty replies are injection points. */

@@ -61,6 +61,7 @@ export async function evaluateInvariants(
   const [attempts, first] = [finalAttempts(stage), trace.attempts[0]];
   const hasEffect = trace.steps.some((step) => step.attempt === first && (step.isDurable || step.command.call));
   if (first?.response && hasEffect && injected.length === 0) behavior.successes.set(first.request, first.response);
+  await stage.serialOrders?.end(stage);
   const violation = await evaluate(stage, name, scenario, saved, attempts);
   if (!violation || deployment.config.outcome || violation.query?.includes('{count.') === false) return violation;
   const rule = missingOutcome(
@@ -107,7 +108,7 @@ async function evaluate(
     for (const one of Object.values(both)) Object.defineProperty(one, variable, { get, enumerable: true });
   }
   const check = async (context: Context): Promise<Violation | undefined> =>
-    (await queries(context)) ?? conditions(context) ?? calls(context) ?? (await commands(context));
+    (await queries(context)) ?? conditions(context) ?? calls(context) ?? serial(context) ?? (await commands(context));
   const context = { stage, path: ['scenarios', name], scenario, variables, attempts };
   const violation = (await runAfter(stage, name, both)) ?? (await check(context));
   if (violation || !scenario.proposed || !stage.behavior.checksProposals) return violation;
@@ -118,6 +119,7 @@ async function evaluate(
       noRows: {},
       responses: {},
       calls: {},
+      serial: {},
       commands: {},
       [kind]: { [name]: scenario.proposed[kind][name] },
     };
@@ -274,6 +276,14 @@ function calls(context: Context): Violation | undefined {
       calls: { service, route: parsed.route, tooMany, deliveries: counted.map(({ invoke }) => invoke.op) },
       ...(count > 0 && { rows: tableOf({ columns: ['caller', 'path', 'key', 'body'], rows }) }),
     };
+  }
+  return undefined;
+}
+
+function serial({ stage, scenario }: Context): Violation | undefined {
+  for (const [invariant, except] of Object.entries(scenario.serial)) {
+    const difference = stage.serialOrders?.differenceOf(stage, except);
+    if (difference) return { ...difference, invariant };
   }
   return undefined;
 }

@@ -8,6 +8,7 @@ import { measureLoad } from '../../engine/scheduling/machine-load.ts';
 import { type TableChanges, watchTables } from '../deploy/data/table-changes.ts';
 import type { Deployment } from '../deploy/deployment.ts';
 import { requireAnswered } from '../deploy/traffic/double-check.ts';
+import { idleScenario } from '../setup/service-file/resolve.ts';
 import type { Behavior } from './behavior.ts';
 import { Dispatcher } from './dispatcher.ts';
 import { holdPolls } from './held-polls.ts';
@@ -17,7 +18,7 @@ import { reportOpenTransaction, reportStoppedJob } from './leftovers.ts';
 import { checkInvariants, type Violation, violationEvent } from './record/checker.ts';
 import type { RunResult } from './record/recorded-run.ts';
 import { type RunVariables, runSetup } from './setup.ts';
-import { AppStage } from './stage.ts';
+import { AppStage, type SerialCheck } from './stage.ts';
 import { mayBeUnsettled } from './unsettled.ts';
 import { type Lingering, Workload } from './workload.ts';
 
@@ -34,6 +35,7 @@ export interface RunMode {
   readonly purpose?: 'observe' | 'measure';
   readonly mayUseSpare?: boolean;
   readonly lingers?: Lingering;
+  readonly serialOrders?: SerialCheck | undefined;
   readonly rewrite?: AppStage['rewrite'];
   /** Asks for a snapshot after the `before` steps. It is called if the snapshot holds their whole result. */
   readonly onSaved?: (variables: RunVariables) => void;
@@ -53,15 +55,15 @@ export function runCase(
   deployment: Deployment,
   behavior: Behavior,
   planned: AppCase,
-  { purpose, mayUseSpare = false, lingers, rewrite, onSaved, saved }: RunMode,
+  { purpose, mayUseSpare = false, lingers, rewrite, onSaved, saved, serialOrders }: RunMode,
 ): Promise<CaseRun> {
   const { app, signal } = deployment.sandbox;
-  const scenario = deployment.scenario(planned.scenario);
+  const scenario = planned.order.length > 0 ? deployment.scenario(planned.scenario) : idleScenario;
   signal.throwIfAborted();
   if (planned.order.length > 0) behavior.skipsWaits &&= !checksTime(behavior, deployment, planned.scenario);
   const run = deployment.withCleanState(async () => {
     const release = behavior.holdsPolls ? holdPolls(deployment, behavior) : undefined;
-    const steps = saved || planned.order.length === 0 ? [] : scenario.before;
+    const steps = saved ? [] : scenario.before;
     const { variables, isRestorable } = await runSetup(deployment, planned.scenario, steps, saved);
     if (steps.length > 0 && deployment.sandbox.broker) await delay(10).then(() => deployment.untilDrained());
     // A setup request may still release a lock after it has responded.
@@ -70,6 +72,7 @@ export function runCase(
     if (onSaved && isRestorable && (await deployment.data.saveScenario()))
       onSaved({ A: { ...variables.A }, B: { ...variables.B } });
     await behavior.beforeRequests?.();
+    await serialOrders?.begin();
     const resting = planned.oneInstance ? deployment.processes.filter((one) => one.isCopy || one.name === 'B') : [];
     for (const { gateway } of resting) await gateway.subscribe(false);
     const changes =
@@ -77,6 +80,7 @@ export function runCase(
     const startedAt = new Date();
     const stage = new AppStage(deployment, behavior, mayUseSpare);
     stage.rewrite = rewrite;
+    stage.serialOrders = serialOrders;
     const { broker } = deployment.sandbox;
     const dispatcher = broker && new Dispatcher(stage, broker, purpose !== undefined);
     const workload = new Workload(stage, scenario, variables, dispatcher);
@@ -107,7 +111,7 @@ export function runCase(
     await workload.requests.idle.finish();
     const { failOn, allow } = app.config;
     const forbidden = [...stage.warnings.failures, ...warnings.filter(({ name }) => failOn.includes(name))].find(
-      ({ name }) => !allow.includes(name),
+      ({ name }) => !allow.includes(name) && !(name === '5xx' && behavior.allows5xx),
     );
     const violation: Violation | undefined =
       forbidden && (!workload.violation || workload.violation.proposed)

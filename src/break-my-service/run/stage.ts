@@ -14,6 +14,7 @@ import { type AppCommand, type AppConnection, type Interceptor, isToServer } fro
 import { keyFamily } from '../deploy/traffic/statements.ts';
 import type { Behavior } from './behavior.ts';
 import type { Attempt, Delivery, Execution, Handling } from './execution.ts';
+import type { Violation } from './record/checker.ts';
 import { activityOf } from './record/steps.ts';
 import { Trace } from './trace.ts';
 import { RunWarnings } from './warnings.ts';
@@ -25,6 +26,15 @@ export interface Injected {
 
 /** Called at each injection point. The command or its reply waits for the returned promise. */
 export type PointListener = (point: AppPoint, step: Execution) => Promise<void> | undefined;
+
+/** Compares the outcome of a run with those of the serial orders. */
+export interface SerialCheck {
+  /** Reads the data before the requests. */
+  begin(): Promise<void>;
+  /** Reads the data after them. */
+  end(stage: AppStage): Promise<void>;
+  differenceOf(stage: AppStage, except: readonly string[]): Omit<Violation, 'invariant'> | undefined;
+}
 
 /** A key that lives longer than this is data rather than a lease. In milliseconds. */
 export const longestLease = 3600e3;
@@ -51,6 +61,7 @@ export class AppStage implements Interceptor {
   /** The instances that are answering a readiness request. */
   readonly probed = new Set<ServiceProcess>();
   onPoint: PointListener | undefined;
+  serialOrders: SerialCheck | undefined;
   /** Returns the SQL that the server must run in place of a command. The trace has the program's own SQL. */
   rewrite: ((command: AppCommand) => string | undefined) | undefined;
   /** A message reaches its consumer when the returned promise resolves. */

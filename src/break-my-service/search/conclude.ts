@@ -34,7 +34,15 @@ export async function evidenceOf(
       locks: trial.locks.map(({ read, clause }) => ({ read: record.step(read), clause })),
     })),
   };
-  return { run, model, race, replays };
+  return { run, model, race, replays, needsTwoInstances: await needsTwoInstances(runner, failed) };
+}
+
+async function needsTwoInstances(runner: ScenarioRunner, { planned, violation }: CaseRun): Promise<boolean> {
+  const { faults, order, oneInstance } = planned;
+  const isRace = order.length > 1 && faults.length > 0 && faults.every(({ fault }) => fault === 'pause');
+  if (violation?.kind !== 'serial' || !isRace || oneInstance || runner.deployment.sandbox.signal.aborted) return false;
+  const run = await runner.experiment({ ...planned, oneInstance: true }, {});
+  return !run.violation && run.stage.injected.length > 0;
 }
 
 /** @throws AppFileError if the search found no failure because it tested nothing. */

@@ -103,14 +103,14 @@ export class Effects {
    */
   requireTested(serial: readonly CaseRun[], required?: string): Text[] {
     const { together, opaqueChecks: checks, proposed } = this.#scenario;
-    const { noRows, responses, calls } = this.#decisive;
+    const { noRows, responses, calls, serial: compared } = this.#decisive;
     const limits = Object.entries(responses).filter(([, condition]) => limitsSuccesses(condition));
     const untested = this.#untested(this.#decisive);
     const own = [this.#scenario, ...(proposed ? [proposed] : [])]
       .flatMap((invariants) => this.#untested(invariants))
       .find(({ path, mayBeIntended }) => path[1] === required && !mayBeIntended);
     if (own) throw this.#error(own.path, own.why, serial);
-    const count = Object.keys(noRows).length + Object.keys(calls).length + checks + limits.length;
+    const count = Object.keys(noRows).length + Object.keys({ ...calls, ...compared }).length + checks + limits.length;
     const first = untested.find(({ mayBeIntended }) => !mayBeIntended);
     if (first && untested.length === count) throw this.#error(first.path, first.why, serial);
     const nothing = text('no run changed any data', '所有运行都没有改动任何数据');

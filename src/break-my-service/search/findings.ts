@@ -14,6 +14,8 @@ export interface RunEvidence {
   readonly model: RecordedRun | undefined;
   readonly race: RaceWindow | undefined;
   readonly replays: Replays;
+  /** Set if the same pauses did no harm on one instance. */
+  readonly needsTwoInstances?: boolean | undefined;
 }
 
 /** The evidence that a race begins at a read. */

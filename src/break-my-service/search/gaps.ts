@@ -29,10 +29,10 @@ export function missingInvariant(scenario: Scenario): Text | undefined {
 /** Returns whether a scenario still checks the invariant of a regression test. */
 export function hasInvariant(deployment: Deployment, { scenario: name, invariant, expects }: TestedCase): boolean {
   const scenario = deployment.scenario(name);
-  const { noRows, responses, calls, commands, after } = scenario;
+  const { noRows, responses, calls, serial, commands, after } = scenario;
   const { failOn, allow } = deployment.config;
   const names = [
-    ...Object.keys({ ...noRows, ...responses, ...calls, ...commands }),
+    ...Object.keys({ ...noRows, ...responses, ...calls, ...serial, ...commands }),
     ...proposalsOf(scenario).map((one) => one.name),
     ...after.filter((step) => !expects || Object.keys(step.expect).length > 0).map((step) => nameOf(deployment, step)),
     ...[...observedFailures, ...failOn].filter((one) => !allow.includes(one)),

@@ -10,14 +10,14 @@ import type { CaseRun, RunMode } from '../run/run-case.ts';
 import type { Trace } from '../run/trace.ts';
 import { AppFileError } from '../setup/service-file/app-file-error.ts';
 import type { Scenario } from '../setup/service-file/config.ts';
-import { proposalsOf } from '../setup/service-file/invariant-lists.ts';
+import { hasSerial, proposalsOf } from '../setup/service-file/invariant-lists.ts';
 import type { Effects } from './effects.ts';
 import { backgroundSteps } from './learn.ts';
 import { isBookkeeping } from './proposals/measures.ts';
 import { isNamedIn } from './serial-differences.ts';
 
 /** How long to look, in milliseconds. The times cover the usual intervals of 5 seconds, 10 seconds and a minute. */
-const looks = { withoutJob: 5000, withJob: 10_000, withUnusedWrites: 60_000 } as const;
+export const looks = { withoutJob: 5000, withJob: 10_000, withUnusedWrites: 60_000 } as const;
 /** A job whose interval equals `settle` is slightly late. In milliseconds. */
 const jitter = 100;
 const transactionControl = ['begin', 'commit', 'rollback'];
@@ -190,7 +190,8 @@ export class LateWork {
     if (role !== 'write' || command.operation === 'redis.publish') return false;
     if (isNamedIn(this.#scenario, command)) return true;
     // Scripts, views and triggers can depend on data that the scenario does not name.
-    if (Object.keys(commands).length + after.length === 0 && !this.isSuspected) return false;
+    if (Object.keys(commands).length + after.length === 0 && !this.isSuspected && !hasSerial(this.#scenario))
+      return false;
     return command.key ? this.#usesWritten(command) : !subjects.some((table) => isBookkeeping(table.toLowerCase()));
   }
 

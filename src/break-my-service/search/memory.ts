@@ -40,6 +40,10 @@ export class Memory {
     return this.#evidence !== undefined;
   }
 
+  get isInherited(): boolean {
+    return this.#isInherited && !this.restarts;
+  }
+
   get notes(): Text[] {
     const note = text(
       `The service keeps state in memory that changes later runs (${this.#evidence}), so it was restarted before every run. To speed up the search, turn off in-memory caches and rate limits, or use \${run} in IDs.`,
@@ -127,6 +131,17 @@ export class Memory {
     }
     this.#confirmations.push(isAlike);
     this.#isInherited = !(asB && isAlike);
+  }
+
+  /**
+   * Repeats the serial runs on processes that have run only later scenarios. If they are alike, no earlier scenario has
+   * affected this one, unless a later one has the same effect.
+   */
+  async compareShared(): Promise<boolean> {
+    for (const run of this.#runner.baseline.runs)
+      if (this.differ(run, await this.#execute(run.planned, {}))) return false;
+    this.#isInherited = false;
+    return true;
   }
 
   #differences(expected: CaseRun, run: CaseRun): Map<string, string> {

@@ -6,6 +6,7 @@ import { type Text, text } from '../../common/text/text.ts';
 import type { AppSandbox } from '../deploy/sandbox.ts';
 import type { HttpRequest } from '../setup/service-file/config.ts';
 import { stringifyExact } from '../setup/service-file/exact-json.ts';
+import { hasSerial } from '../setup/service-file/invariant-lists.ts';
 import { uncountedCalls } from './proposals/call-limits.ts';
 import { unreachedLimit } from './proposals/unreached-limit.ts';
 import type { ScenarioRunner } from './scenario-runner.ts';
@@ -19,7 +20,7 @@ export async function notesOnPass(runner: ScenarioRunner): Promise<Text[]> {
   const { scenario: name, deployment, effects } = runner;
   const { together, noRows, proposed, opaqueChecks } = deployment.scenario(name);
   const queries = [noRows, proposed?.noRows].flatMap((one) => Object.values(one ?? {}));
-  const unread = opaqueChecks > 0 ? [] : effects.unreadTables(queries);
+  const unread = opaqueChecks > 0 || hasSerial(deployment.scenario(name)) ? [] : effects.unreadTables(queries);
   const names = formatList(unread);
   const calls = uncountedCalls(runner).map(({ route, service }) => `${route} to ${service}`);
   const list = formatList(calls);

@@ -19,6 +19,8 @@ export class SavedSetup {
   /** Whether the snapshot is new, has just passed a check, or has had faults that await one. */
   #state: 'new' | 'checked' | 'used' = 'new';
   #isOff = false;
+  /** Whether a difference from the serial orders has occurred with the steps too. */
+  #isConfirmed = false;
 
   constructor(runner: Runner, memory: Memory) {
     this.#runner = runner;
@@ -41,18 +43,25 @@ export class SavedSetup {
       return this.#variables ? run : runCase(deployment, behavior, planned, mode);
     }
     this.#isOff ||= this.#memory.restarts || behavior.holdsPolls || behavior.reaction > 0;
-    if (this.#isOff || needsSteps || !hasFaults) return runCase(deployment, behavior, planned, mode);
+    // The comparison with the serial orders needs many runs without faults.
+    if (this.#isOff || needsSteps || !(hasFaults || mode.serialOrders))
+      return runCase(deployment, behavior, planned, mode);
     const run = await runCase(deployment, behavior, planned, {
       ...mode,
       onSaved: (saved) => (this.#variables = saved),
     });
-    if (!this.#variables || run.violation || hasJob(run)) this.drop(true);
+    if (!this.#variables || (run.violation && !this.#isConfirmed) || hasJob(run)) this.drop(true);
     return run;
   }
 
   /** Returns whether the latest run must be repeated with the steps. */
   doubts(run: CaseRun): boolean {
-    return this.#state === 'used' && (run.violation !== undefined || hasJob(run));
+    return this.#state === 'used' && ((run.violation !== undefined && !this.#isConfirmed) || hasJob(run));
+  }
+
+  /** Lets the runs that explain a failure use a snapshot again. */
+  confirm(): void {
+    [this.#isConfirmed, this.#isOff] = [true, false];
   }
 
   /** @throws StaleRuns if the runs since the last check may have met a stale snapshot. */

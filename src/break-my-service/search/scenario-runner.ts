@@ -13,17 +13,20 @@ import { type CaseRun, isReached, type RunMode } from '../run/run-case.ts';
 import { SetupError } from '../run/setup.ts';
 import { warningKey } from '../run/warnings.ts';
 import { AppFileError } from '../setup/service-file/app-file-error.ts';
+import { hasSerial } from '../setup/service-file/invariant-lists.ts';
 import { type Baseline, baselineNotes, rehearse, runBaseline, type SerialRunner } from './baseline.ts';
 import { unlessBlocked } from './blocked-runs.ts';
 import { Effects } from './effects.ts';
 import { type Catalogs, type Footprint, footprintOf, union } from './footprint.ts';
 import { mayFailForGood, withDrainedPool, withLastingFailure } from './lasting-failure.ts';
-import { LateWork } from './late-work.ts';
+import { LateWork, looks } from './late-work.ts';
+import { backgroundSteps } from './learn.ts';
 import { Memory } from './memory.ts';
 import { isPassive, needsRealStartup } from './real-startup.ts';
 import { afterRepeat } from './repeats.ts';
 import { SavedSetup } from './saved-setup.ts';
 import { writers } from './serial-differences.ts';
+import { SerialOrders } from './serial-orders/serial-orders.ts';
 import { responsesIn } from './serial-responses.ts';
 
 const maxWarnings = 50;
@@ -38,6 +41,10 @@ export interface Condition {
   hasRun: boolean;
   /** The scenarios that have given way to others before their crashes. */
   waiting?: Set<ScenarioRunner>;
+  /** Whether the service's memory has affected a scenario. */
+  remembers?: boolean;
+  /** Whether any run has had a command that neither a request nor a message explains. */
+  hasBackground?: boolean;
 }
 
 /** Receives a failed run before anything has confirmed it. */
@@ -61,6 +68,7 @@ export class ScenarioRunner implements SerialRunner {
   readonly #memory: Memory;
   readonly #setup: SavedSetup;
   #late: LateWork;
+  #serialOrders: SerialOrders | undefined;
   /** The number of cases that have run since a serial run last matched the baseline. */
   #unchecked = 0;
   #phase: string | undefined;
@@ -96,7 +104,9 @@ export class ScenarioRunner implements SerialRunner {
 
   /** Why runs without a violation are not a pass. */
   get gap(): Text | undefined {
-    return this.#memory.gap ?? this.behavior.doubt ?? guessesToReview(this.deployment.sandbox);
+    return (
+      this.#memory.gap ?? this.behavior.doubt ?? this.#serialOrders?.gap ?? guessesToReview(this.deployment.sandbox)
+    );
   }
 
   /** Finds the mistakes in the scenario while only instance A is ready. */
@@ -107,6 +117,7 @@ export class ScenarioRunner implements SerialRunner {
   async prepare(): Promise<void> {
     const { sandbox } = this.deployment;
     this.#setup.drop();
+    this.#serialOrders = undefined;
     // A spare's background work would add a third instance to the serial runs.
     if (!isPassive(this.deployment)) await this.deployment.discardSpares();
     this.baseline = await this.#memory.retry(() => runBaseline(sandbox.app, this.scenario, this, this.#rehearsal));
@@ -119,21 +130,37 @@ export class ScenarioRunner implements SerialRunner {
       runs.flatMap(({ stage }) => stage.trace.steps),
       this.catalogs,
     );
+    const scenario = this.deployment.scenario(this.scenario);
+    if (hasSerial(scenario) || (scenario.proposesSerial && scenario.proposed))
+      this.#serialOrders = await SerialOrders.of(sandbox, scenario, this.effects.writtenTables, runs);
     if (violated || this.#late.isSuspected) await this.requireSettled((violated ?? (runs[0] as CaseRun)).planned);
   }
 
   /**
    * Calls `work`, and checks that its runs tested what the first run tested, unless it returns a finding. If they did
    * not, calls it again, with a restart before each run.
+   * @param shareRestart waits for new processes that other scenarios use too, and calls its argument on them
    * @throws AppFileError if background work writes after `settle`.
    */
-  verified<T>(work: () => Promise<T>, isFinding: (result: T) => boolean): Promise<T> {
+  verified<T>(
+    work: () => Promise<T>,
+    isFinding: (result: T) => boolean,
+    shareRestart?: (compare: () => Promise<boolean>) => Promise<void>,
+  ): Promise<T> {
     const { signal } = this.deployment.sandbox;
     const verify = async (beforePass = false): Promise<void> => {
       signal.throwIfAborted();
       await this.recover(true);
       this.#stockSpares();
-      await this.requireSettled((this.baseline.runs[0] as CaseRun).planned, beforePass);
+      const shares = beforePass && this.#memory.isInherited && !this.#condition.remembers ? shareRestart : undefined;
+      const endedAt = performance.now();
+      let mayHaveTimers = beforePass;
+      await shares?.(async () => {
+        // A timer that this scenario has started would have fired during the runs of the others.
+        mayHaveTimers = this.#condition.hasBackground || performance.now() - endedAt < looks.withoutJob;
+        return !this.#condition.remembers && this.#memory.compareShared();
+      });
+      await this.requireSettled((this.baseline.runs[0] as CaseRun).planned, mayHaveTimers);
       await this.#memory.requireLikeFresh(this.baseline.runs);
     };
     return this.#memory.retry(async (isRepeated) => {
@@ -180,6 +207,7 @@ export class ScenarioRunner implements SerialRunner {
     const isComparable = earlier && `${earlier.planned.order}` === `${order}`;
     if (isComparable && !(await this.#memory.compare(earlier, run))) run = await this.#execute(planned, { purpose });
     this.#unchecked = 0;
+    this.#serialOrders?.learn(run);
     return this.#withWarnings(run);
   }
 
@@ -192,6 +220,9 @@ export class ScenarioRunner implements SerialRunner {
     const key = JSON.stringify([planned, this.behavior.checksProposals]);
     const known = this.#passed.get(key);
     if (known) return known;
+    const missing = kinds.length > 0 ? (this.#serialOrders?.missing ?? []) : [];
+    if (missing.length > 0) await this.recover();
+    for (const order of missing) await this.serial(order, undefined);
     // The next kind of fault can replace a process, and with it the evidence that its memory affected earlier runs.
     const phase = kinds.includes('crash') ? 'crash' : kinds.some((kind) => kind !== 'pause') ? 'damage' : this.#phase;
     if (phase !== this.#phase || condition.health === 'suspect' || !mayBeCold)
@@ -204,10 +235,16 @@ export class ScenarioRunner implements SerialRunner {
     if (mayUseSpare) this.#stockSpares();
     if (mayUseSpare && kinds.includes('crash') && !crashesCallee) await deployment.untilSpareIsReady();
     const run = await this.#execute(planned, { mayUseSpare }, onFailure);
+    if (run.violation?.kind === 'serial' && this.#serialOrders?.doubt()) {
+      const again = await this.run(planned);
+      return this.#serialOrders?.differenceOf(run.stage, []) ? afterRepeat(run, again) : again;
+    }
     if (this.#setup.doubts(run)) {
       await this.#setup.check();
       this.#setup.drop(true);
-      return afterRepeat(run, await this.run(planned));
+      const again = await this.run(planned);
+      if (again.violation && this.#serialOrders) this.#setup.confirm();
+      return afterRepeat(run, again);
     }
     if (!isReached(run) && planned.faults[0]?.request && run.stage.injected.length === 0) condition.health = 'suspect';
     if (isReached(run)) this.#unchecked++;
@@ -284,11 +321,13 @@ export class ScenarioRunner implements SerialRunner {
     this.#setup.drop();
     if (this.crashesLeft > 0) this.#condition.waiting = new Set(this.#condition.waiting).add(this);
     this.#unchecked = 0;
+    this.#condition.remembers ||= this.#memory.restarts;
     await (this.#memory.restarts ? this.deployment.restartAll() : this.recover());
     this.#condition.health = 'good';
   }
 
-  #runCase(planned: AppCase, mode: RunMode): Promise<CaseRun> {
+  #runCase(planned: AppCase, given: RunMode): Promise<CaseRun> {
+    const mode = { ...given, serialOrders: this.#serialOrders };
     return unlessBlocked(this.deployment.sandbox, () => this.#runOnce(planned, mode));
   }
 
@@ -306,6 +345,9 @@ export class ScenarioRunner implements SerialRunner {
     let run = await this.#runCase(planned, mode);
     if (run.violation) await onFailure?.(run);
     this.#late.record(run);
+    this.#condition.hasBackground ||= backgroundSteps(run.stage.trace).some(
+      ({ after, handling }) => after && !handling,
+    );
     // A failure, or a job that reads the clock, counts only in real time.
     if (run.violation) this.behavior.skipsWaits = false;
     const wasHurried = !this.behavior.skipsWaits && run.stage.trace.skipped > 0 && !mode.lingers;

@@ -20,7 +20,7 @@ import type { CaseRun } from '../run/run-case.ts';
 import type { ConcludedSearch } from '../search/findings.ts';
 import { hasInvariant } from '../search/gaps.ts';
 import { entryOf } from '../setup/service-file/config.ts';
-import { portablePath, saveTest } from '../setup/service-file/saved-tests.ts';
+import { portablePath, readTest, saveTest } from '../setup/service-file/saved-tests.ts';
 import { storedName } from '../setup/service-file/scenario-names.ts';
 
 /** Returns a search's result, after it has saved the files that the result names. */
@@ -42,6 +42,7 @@ export async function savedResult(deployment: Deployment, search: ConcludedSearc
   };
   try {
     result.test = await saveTest(app.home, test, (saved) => hasInvariant(deployment, { ...saved, scenario }));
+    if ((await readTest(app.home, result.test)).knownFailure) result.isKnown = true;
   } catch (error) {
     const why = errorMessage(error);
     result.notes.push(text(`The regression test could not be saved: ${why}`, `无法保存回归测试：${why}`));

@@ -7,7 +7,7 @@ import { unaskedQuestions } from '../search/proposals/questions.ts';
 import type { ScenarioRunner } from '../search/scenario-runner.ts';
 import { type ScenarioSearch, type SearchLimits, searchScenario } from '../search/search-scenario.ts';
 import { requireSharedSession } from '../search/shared-session.ts';
-import { proposalsOf } from '../setup/service-file/invariant-lists.ts';
+import { hasSerial, proposalsOf } from '../setup/service-file/invariant-lists.ts';
 import { savedResult, unconfirmedResult } from './saving.ts';
 
 /** @param onPartial receives the result so far */
@@ -29,7 +29,14 @@ export async function searchWithProposals(
     return searchScenario(runner, limits, onPartial && ((partial) => partialResult(partial).then(onPartial)));
   };
   runner.behavior.checksProposals = true;
-  const first = await search();
+  let first = await search();
+  if (first.failure?.run.violation?.invariant === '5xx' && hasSerial(scenario) && !signal.aborted) {
+    // Damaged data is worse than the error, and nobody has yet reviewed the scenario.
+    runner.behavior.allows5xx = true;
+    const behind = await searchScenario(runner, limits);
+    runner.behavior.allows5xx = behind.failure !== undefined;
+    if (behind.failure) first = behind;
+  }
   if (!first.failure && !signal.aborted) {
     await runner.recover();
     await requireSharedSession(runner);

@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { unlessAborted } from '../../common/platform/timeouts.ts';
 import type { AppCase, AppTest, TestedCase } from '../../common/protocol/app/cases.ts';
+import type { RecordingResult } from '../../common/protocol/app/recording.ts';
 import { type AppReplayResult, type AppSearchResult, isUnconfirmed } from '../../common/protocol/app/results.ts';
 import { type Language, type Text, text } from '../../common/text/text.ts';
 import { notReproduced } from '../../common/verdicts/scene-evidence.ts';
@@ -14,6 +15,7 @@ import { type AppOptions, explained, withSandbox } from '../deploy/sandbox.ts';
 import { requireAnswered } from '../deploy/traffic/double-check.ts';
 import { guessesToReview } from '../deploy/traffic/providers/guesses.ts';
 import { isEmptyReply } from '../deploy/traffic/statements.ts';
+import { type RecordOptions, record } from '../record/record.ts';
 import { explainReplay } from '../report/explain.ts';
 import { Behavior } from '../run/behavior.ts';
 import { type CaseRun, runCase } from '../run/run-case.ts';
@@ -25,6 +27,7 @@ import { saveProposals } from '../search/proposals/save.ts';
 import { replayCase, replayTest } from '../search/replay.ts';
 import { type Condition, type OnFailure, ScenarioRunner } from '../search/scenario-runner.ts';
 import type { SearchLimits } from '../search/search-scenario.ts';
+import { requireSuccess, serialResponses } from '../search/serial-responses.ts';
 import { AppFileError } from '../setup/service-file/app-file-error.ts';
 import type { AppConfig } from '../setup/service-file/config.ts';
 import { proposalsOf } from '../setup/service-file/invariant-lists.ts';
@@ -69,7 +72,14 @@ export interface SearchOptions extends Omit<SearchLimits, 'seed'> {
   readonly language?: Language | undefined;
   /** Receives an unconfirmed finding, or a result that `awaitsCrashes`, which frees the session until it resolves. */
   readonly onPartial?: (partial: AppSearchResult) => Promise<void>;
+  /** Frees the session until the other races have run, so that their passes can be checked after one restart. */
+  readonly awaitRaces?: (() => Promise<void>) | undefined;
 }
+
+const nowPasses = text(
+  'This known failure now passes. Remove "knownFailure" from the test, so that it guards the fix.',
+  '这个已知失败现在已能通过。请删除测试中的 "knownFailure"，让它守护这次修复。',
+);
 
 /** Another scenario has inferred a rule for `outcome`, which changes the statuses of the runs so far. */
 class OutcomeChanged extends Error {}
@@ -80,6 +90,8 @@ export class AppSession {
   readonly #condition: Condition = { health: 'good', hasRun: false };
   #idle: Trace | undefined;
   #runner: ScenarioRunner | undefined;
+  /** Whether the processes have run only the checks of passes since they started. */
+  #isFresh = false;
 
   constructor(deployment: Deployment) {
     this.#deployment = deployment;
@@ -92,7 +104,7 @@ export class AppSession {
 
   /** Searches a scenario, and saves any failure as a regression test. A canceled search returns its partial result. */
   search(scenario: string, options: SearchOptions): Promise<AppSearchResult> {
-    const { seed = newSeed(), language = 'en', onPartial, ...limits } = options;
+    const { seed = newSeed(), language = 'en', onPartial, awaitRaces, ...limits } = options;
     return this.#report(async () => {
       const { config } = this.#deployment;
       const publish = async (run: CaseRun): Promise<void> =>
@@ -113,7 +125,11 @@ export class AppSession {
       };
       // A scenario without faults cannot pass, so there is no pass to verify.
       const isSerial = (limits.kinds ?? this.#deployment.scenario(scenario).allowedFaults).length === 0;
-      const result = await runner.verified(work, ({ search }) => search.found || isSerial);
+      const result = await runner.verified(
+        work,
+        ({ search }) => search.found || isSerial,
+        awaitRaces && ((compare) => this.#afterRaces(runner, awaitRaces, compare)),
+      );
       const { search } = result;
       const late = this.signal.aborted ? undefined : await limitOutsideCalls(runner, language);
       const gaps = [runner.gap ?? [], late ? [untestedLimit, ...late] : []].flat();
@@ -122,6 +138,30 @@ export class AppSession {
       const guesses = search.found ? guessesToReview(sandbox) : undefined;
       notes.push(...sandbox.guard.blocked.newNotes(), ...(guesses ? [guesses] : []), ...(await saveProposals(sandbox)));
       return { ...result, notes: [...result.notes, ...notes], ...(this.signal.aborted && { interrupted: true }) };
+    });
+  }
+
+  /** Afterward, the session has the scenarios of the changed service file. */
+  record(options: RecordOptions): Promise<RecordingResult> {
+    return this.#report(async () => {
+      const behavior = await this.#withBothInstances(new Behavior());
+      this.#condition.hasRun = true;
+      return record(this.#deployment, behavior, options);
+    });
+  }
+
+  /**
+   * Sends a scenario's requests once, one at a time. Returns their responses, and any violation.
+   * @throws AppFileError if a step fails, or no request succeeds.
+   */
+  dryRun(scenario: string): Promise<{ responses: string; violation: Text | undefined }> {
+    return this.#report(async () => {
+      const deployment = this.#deployment;
+      const order = deployment.scenario(scenario).together.map((_, i) => i + 1);
+      const behavior = await this.#withBothInstances(new Behavior());
+      const run = await runCase(deployment, behavior, { scenario, order, faults: [] }, { purpose: 'observe' });
+      requireSuccess(deployment.sandbox.app, scenario, [run]);
+      return { responses: serialResponses([run]), violation: run.violation && run.verdict.sentence };
     });
   }
 
@@ -146,15 +186,42 @@ export class AppSession {
     deployment.sandbox.progress(
       text(`${scenario}: running the requests one at a time`, `${scenario}：正在逐个发送请求`),
     );
-    await this.#handOver();
-    const isFirst = !this.#idle;
-    this.#idle ??= await this.#runIdle(scenario);
-    learnPolls(runner.behavior, this.#idle, deployment.config.settle);
-    if (isFirst) await deployment.save(runner.behavior.polls);
+    await this.#withBothInstances(runner.behavior);
     await runner.prepare();
     runner.onSerialFailure = undefined;
     this.#runner = runner;
     return runner;
+  }
+
+  /** Takes over the processes, and teaches `behavior` what they do when they are idle. */
+  async #withBothInstances(behavior: Behavior): Promise<Behavior> {
+    const deployment = this.#deployment;
+    await deployment.join();
+    await this.#handOver();
+    this.#isFresh = false;
+    const isFirst = !this.#idle;
+    this.#idle ??= await this.#runIdle();
+    learnPolls(behavior, this.#idle, deployment.config.settle);
+    if (isFirst) await deployment.save(behavior.polls);
+    return behavior;
+  }
+
+  /** The races resume in reverse order, so none meets the memory of those that ran before it. */
+  async #afterRaces(
+    runner: ScenarioRunner,
+    awaitRaces: () => Promise<void>,
+    compare: () => Promise<boolean>,
+  ): Promise<void> {
+    await awaitRaces();
+    this.signal.throwIfAborted();
+    const { scenario } = runner;
+    this.#deployment.sandbox.progress(
+      text(`${scenario}: checking the pass on new processes`, `${scenario}：正在用新进程核对通过的结果`),
+    );
+    await this.#handOver();
+    this.#runner = runner;
+    if (!this.#isFresh) await this.#deployment.restartAll();
+    this.#isFresh = await compare();
   }
 
   async #handOver(): Promise<void> {
@@ -188,7 +255,7 @@ export class AppSession {
   async #rehearse(runner: ScenarioRunner): Promise<void> {
     const { deployment, scenario, behavior } = runner;
     deployment.sandbox.progress(text(`${scenario}: checking the scenario on A`, `${scenario}：正在实例 A 上检查场景`));
-    const idle = await this.#runIdle(scenario);
+    const idle = await this.#runIdle();
     // A reset would undo startup work that is still in progress.
     if (idle.steps.some(({ command, reply }) => command.statement.role === 'write' && reply && !isEmptyReply(reply)))
       return;
@@ -200,8 +267,8 @@ export class AppSession {
   }
 
   /** The idle run also lets late startup work finish before a snapshot. */
-  async #runIdle(scenario: string): Promise<Trace> {
-    const planned = { scenario, order: [], faults: [] };
+  async #runIdle(): Promise<Trace> {
+    const planned = { scenario: '', order: [], faults: [] };
     return (await runCase(this.#deployment, new Behavior(), planned, { purpose: 'observe' })).stage.trace;
   }
 
@@ -229,6 +296,9 @@ export class AppSession {
     const began = performance.now();
     const runner = await this.runnerFor(scenario);
     progress(text(`${scenario}: replaying`, `${scenario}：正在重放`));
+    // The error that hid the damage during the search must not hide it here.
+    const { serial, proposed } = this.#deployment.scenario(scenario);
+    runner.behavior.allows5xx = (planned.invariant ?? '') in { ...serial, ...proposed?.serial };
     runner.behavior.checksProposals = checksProposals || !this.#deployment.scenario(scenario).canFailBuild;
     const concluded = await runner.verified(
       () => replay(runner, planned),
@@ -240,7 +310,17 @@ export class AppSession {
     if (verdict.outcome === 'holds' && runner.gap)
       Object.assign(verdict, { outcome: 'unknown', name: notReproduced, expected: false, sentence: runner.gap });
     if (verdict.outcome === 'holds') runner.effects.requireTested(runner.baseline.runs, planned.invariant);
+    if (verdict.outcome === 'holds' && planned.knownFailure)
+      Object.assign(verdict, {
+        outcome: 'unknown',
+        name: 'now-passes',
+        expected: false,
+        summary: undefined,
+        sentence: nowPasses,
+      });
+    const isKnown = planned.knownFailure && verdict.finding?.invariant === planned.invariant;
     return {
+      ...(isKnown && { isKnown }),
       scenario,
       verdict,
       notes: guard.blocked.newNotes(),

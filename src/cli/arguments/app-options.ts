@@ -41,6 +41,31 @@ export const appOptions = {
       '不进行搜索，而是接受服务文件中建议的不变量和猜测的响应。此后违反这些不变量就算失败。',
     ),
   },
+  shard: {
+    value: '<i/n>',
+    requires,
+    conflicts: 'accept',
+    help: text(
+      'Run only part i of n of the scenarios or regression tests, for one job of a CI matrix.',
+      '把场景或回归测试分成 n 份，只运行第 i 份，供 CI 矩阵中的一个任务使用。',
+    ),
+  },
+  'dry-run': {
+    requires,
+    conflicts: 'replay',
+    help: text(
+      'Send each scenario once, one request at a time, and print the responses. No fault is injected.',
+      '把每个场景的请求逐个发送一遍，并输出响应。不注入故障。',
+    ),
+  },
+  'mark-known': {
+    requires,
+    conflicts: 'replay',
+    help: text(
+      'Mark the regression tests as known failures instead of searching. They then fail the command only when they start to pass.',
+      '不进行搜索，而是把回归测试标记为已知失败。此后它们只有在开始通过时才会使命令失败。',
+    ),
+  },
   lazy: {
     requires,
     help: text(
@@ -52,11 +77,24 @@ export const appOptions = {
     value: '<file>',
     requires,
     help: text(
-      'Save the first failure, or a passing run if there is none, as a self-contained HTML page.',
-      '把第一个错误保存为可离线打开的 HTML 网页；没有错误时保存一次通过的运行。',
+      'Save the first failure, or else a passing run, as a self-contained HTML page. For recorded scenarios, the page has the whole report.',
+      '把第一个错误（没有错误时为一次通过的运行）保存为可离线打开的 HTML 网页。对于录制的场景，网页包含完整报告。',
     ),
   },
   verbose: { requires, help: text("Print the service's output to stderr.", '把服务的输出打印到 stderr。') },
+} as const satisfies Options;
+
+export const recordOptions = {
+  app: {
+    value: '<file>',
+    help: text('The service file to record into. It needs no scenarios.', '要录入场景的服务文件，其中可以没有场景。'),
+  },
+  'no-search': {
+    help: text('Write the scenarios, but do not test them.', '只写入场景，不进行测试。'),
+  },
+  lazy: appOptions.lazy,
+  html: appOptions.html,
+  verbose: appOptions.verbose,
 } as const satisfies Options;
 
 export const initOptions = {

@@ -2,7 +2,7 @@
 import { exerciseLanguageIds } from '../../common/protocol/exercise-languages.ts';
 import { searchSeconds } from '../../common/protocol/search-result.ts';
 import { type Text, text } from '../../common/text/text.ts';
-import { appOptions, initOptions } from './app-options.ts';
+import { appOptions, initOptions, recordOptions } from './app-options.ts';
 import {
   clientOptions,
   type globalOptions,
@@ -152,6 +152,23 @@ export const commands = {
       'redis-lock --client lock.py --seed 7',
       '--app .distributed-lab/app.json',
       '--app .distributed-lab/app.json --replay --junit report.xml',
+    ],
+  },
+  record: {
+    summary: text(
+      'Record how your service is used, and search it for races.',
+      '录制服务的一次使用过程，并搜索其中的竞争。',
+    ),
+    details: text(
+      'Starts the service in the sandbox and prints its address. Use it from a browser or any client, then press Enter. With a command after --, dlab runs it with the address in DLAB_URL, and the recording ends with it. The recorded requests become scenarios in the service file. dlab then searches all scenarios, races first, and prints one report. Exits with code 0 only if every endpoint has passed.',
+      '在沙箱中启动服务并输出其地址。请用浏览器或任意客户端使用它，然后按 Enter。在 -- 之后指定命令时，dlab 把地址放入 DLAB_URL 并运行该命令，命令结束时录制随之结束。录制到的请求会成为服务文件中的场景。随后 dlab 搜索全部场景（先测竞争），并输出一份报告。只有所有接口都通过时，退出码才为 0。',
+    ),
+    takesProgram: true,
+    options: { ...recordOptions, ...searchOptions, junit, ...serverOptions },
+    requires: ['app'],
+    examples: [
+      '--app .distributed-lab/app.json',
+      '--app .distributed-lab/app.json --html report.html -- npm run api-test',
     ],
   },
   step: {

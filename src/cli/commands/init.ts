@@ -63,8 +63,8 @@ export async function init({ values }: Arguments<'init'>): Promise<number> {
     ? text(`Created ${shown}.`, `已创建 ${shown}。`)
     : text(`${shown} already exists and was not changed.`, `${shown} 已存在，未做改动。`);
   const next = text(
-    `Add a request with dlab init --curl, or write a scenario. Then run: ${command}`,
-    `请用 dlab init --curl 添加请求，或自行编写场景，然后运行：${command}`,
+    `Review the file. Then use the service once, to get its scenarios: dlab record --app ${shown}`,
+    `请检查该文件，然后把服务使用一遍，以生成场景：dlab record --app ${shown}`,
   );
   return report({ file, created }, outcome, notes, next);
 }

@@ -1,4 +1,4 @@
-/** Runs the child command in `dlab up -- <command>`. */
+/** Runs the command after `--` in `dlab up` and `dlab record`. */
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { isatty } from 'node:tty';
@@ -23,10 +23,11 @@ export async function runCommand(
   [program = '', ...args]: readonly string[],
   env: NodeJS.ProcessEnv,
   requests: Invocation['requests'],
+  stdout: 'inherit' | NodeJS.WriteStream = 'inherit',
 ): Promise<number> {
   let child: ChildProcess;
   try {
-    child = spawn(program, args, { env, stdio: 'inherit' });
+    child = spawn(program, args, { env, stdio: ['inherit', stdout, 'inherit'] });
     await once(child, 'spawn');
   } catch (error) {
     throw notStarted(program, (error as NodeJS.ErrnoException).code);
@@ -93,12 +94,12 @@ function notStarted(program: string, code: string | undefined): HumanError {
       'command-not-executable',
       text(`Cannot run '${program}' (${code}).`, `无法运行 '${program}'（${code}）。`),
       text(
-        'Make the file executable, or specify its interpreter: dlab up -- node app.js',
-        '请为文件添加执行权限，或指定解释器：dlab up -- node app.js',
+        'Make the file executable, or specify its interpreter, as in: -- node app.js',
+        '请为文件添加执行权限，或指定解释器，例如：-- node app.js',
       ),
     );
   }
-  const example = process.platform === 'win32' ? 'dlab up -- cmd /c "…"' : "dlab up -- sh -c '…'";
+  const example = process.platform === 'win32' ? '-- cmd /c "…"' : "-- sh -c '…'";
   return new HumanError(
     'command-not-found',
     text(`Command not found: ${program}`, `找不到命令：${program}`),

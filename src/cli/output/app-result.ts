@@ -17,9 +17,9 @@ import type { Outline } from '../../common/protocol/outline.ts';
 import { isComplete } from '../../common/protocol/search-result.ts';
 import { dialectOf } from '../../common/sql/analyze.ts';
 import { shortSql } from '../../common/sql/short-lists.ts';
-import { joinSentences, text } from '../../common/text/text.ts';
+import { joinSentences, type Text, text } from '../../common/text/text.ts';
 import { type CallSite, hasCallers, stackText } from '../../common/verdicts/call-stack.ts';
-import { outlineTitle, reviewNotice, unconfirmedNotice } from '../../common/verdicts/finding-text.ts';
+import { knownLabel, outlineTitle, reviewNotice, unconfirmedNotice } from '../../common/verdicts/finding-text.ts';
 import { headlineOf } from '../../common/verdicts/headline.ts';
 import { crashesUntested, partialSummary, replaying } from '../../common/verdicts/partial-search.ts';
 import { loadCaveat } from '../../common/verdicts/scene-evidence.ts';
@@ -149,8 +149,10 @@ function strictFailure(warnings: readonly AppWarning[]): string {
   ];
 }
 
+const knownMark = (isKnown = false): string => (isKnown ? ` · ${knownLabel[language]}` : '');
+
 export function formatAppSearch(subject: AppSubject, result: AppSearchResult): Result {
-  const { scenario, search, warnings, history, test, interrupted } = result;
+  const { scenario, search, warnings, history, test, interrupted, isKnown } = result;
   const { app } = subject;
   const complete = !interrupted && isComplete(search);
   const verdict = search.found ? search.verdict : undefined;
@@ -164,6 +166,7 @@ export function formatAppSearch(subject: AppSubject, result: AppSearchResult): R
     suite: app,
     name: scenario,
     status,
+    isKnown,
     message: verdict && review ? `${review.note} ${headlineOf(verdict)[language]}` : message,
     reason: cause?.[language] ?? caveatOf(result),
     ms: search.ms,
@@ -180,7 +183,7 @@ export function formatAppSearch(subject: AppSubject, result: AppSearchResult): R
       test,
     },
     lines: [
-      `${resultSigns[status]} ${scenario}`,
+      `${resultSigns[status]} ${scenario}${knownMark(isKnown)}`,
       ...(verdict ? verdictLines(subject, verdict) : indented(message)),
       ...indented(labeled('Test', '测试', test), labeled('History', '历史', verdict && history)),
       ...indented(complete ? undefined : caveatOf(result), ...notes),
@@ -201,12 +204,30 @@ export function printPartial(subject: AppSubject, result: AppSearchResult): void
   else if (!isUnconfirmed(result)) printLines(lines);
 }
 
+/** A dry run is no test of the service, so it never shows the sign of a pass. */
+export function formatDryRun(
+  { app }: AppSubject,
+  scenario: string,
+  { responses, violation }: { responses: string; violation: Text | undefined },
+): Result {
+  const status = violation ? 'failed' : 'passed';
+  const sent = text(`Sent once, without faults: ${responses}`, `已发送一次，未注入故障：${responses}`)[language];
+  return {
+    suite: app,
+    name: scenario,
+    status,
+    message: violation?.[language] ?? sent,
+    json: { app, scenario, dryRun: true, responses, message: violation?.[language] },
+    lines: [`${violation ? resultSigns.failed : '·'} ${scenario}`, ...indented(sent, violation?.[language])],
+  };
+}
+
 export const testName = (scenario: string, test: string): string => `${scenario} · ${basename(test)}`;
 
 export function formatAppReplay(
   subject: AppSubject,
   test: string,
-  { scenario, verdict, warnings, history, ms, notes: limits = [] }: AppReplayResult,
+  { scenario, verdict, warnings, history, ms, notes: limits = [], isKnown }: AppReplayResult,
 ): Result {
   const notes = limits.map((note) => note[language]);
   const { app } = subject;
@@ -218,6 +239,7 @@ export function formatAppReplay(
     suite: app,
     name,
     status,
+    isKnown,
     message: status === kind ? headlineOf(verdict)[language] : strictFailure(warnings),
     ms,
     json: {
@@ -232,7 +254,7 @@ export function formatAppReplay(
       ms,
     },
     lines: [
-      `${resultSigns[status]} ${name}`,
+      `${resultSigns[status]} ${name}${knownMark(isKnown)}`,
       ...(status === kind ? verdictLines(subject, verdict) : indented(strictFailure(warnings))),
       ...indented(...notes),
       ...warningLines(subject, warnings),

@@ -25,7 +25,7 @@ export interface Result extends TestCase {
 export type Report = (result: Result) => void;
 
 /**
- * Runs `work` and resolves with the exit code, which is 0 only if every result is a pass. A placeholder error is written
+ * Runs `work` and resolves with the exit code, which is 0 only if every result is a pass or a known failure. A placeholder error is written
  * to the JUnit report before `work` starts. If the process is killed, the report therefore shows an error instead of a
  * stale or passing result. Errors from `work` are rethrown.
  * @throws HumanError 'wrong-use' if the report cannot be written.
@@ -47,7 +47,7 @@ export async function collectResults(
   await save(unfinished);
   try {
     await work(({ json, ...testCase }) => {
-      if (json) printResult({ result: testCase.status, ...json }, testCase.lines ?? []);
+      if (json) printResult({ result: testCase.status, known: testCase.isKnown, ...json }, testCase.lines ?? []);
       cases.push(testCase);
       // The last save reports a failure that persists.
       save(unfinished).catch(() => {});
@@ -58,7 +58,7 @@ export async function collectResults(
     throw error;
   }
   await save();
-  const others = cases.filter(({ status }) => status !== 'passed');
+  const others = cases.filter(({ status, isKnown }) => status !== 'passed' && !isKnown);
   return Math.max(0, ...others.map(({ exitCode = 1 }) => exitCode));
 }
 

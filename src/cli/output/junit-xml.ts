@@ -8,6 +8,8 @@ export interface TestCase {
   readonly name: string;
   readonly status: ResultKind;
   readonly message: string;
+  /** Set for a failure that the user has marked as known. */
+  readonly isKnown?: boolean | undefined;
   /** The terminal output for this test case. */
   readonly lines?: readonly Line[];
   readonly ms?: number;
@@ -25,17 +27,22 @@ export function junitXml(name: string, cases: readonly TestCase[]): string {
   });
 }
 
-function caseElement({ suite, name, status, message, lines = [message], ms = 0 }: TestCase): object {
+function caseElement({ suite, name, status, message, isKnown, lines = [message], ms = 0 }: TestCase): object {
   const body = lines.map(xmlText).join('\n');
   const problem = { $: { message: xmlText(message) }, '#text': body };
-  // CI systems show a skipped test as green.
+  // CI systems show a skipped test as green, which only a known failure may be.
   const results = { passed: { 'system-out': body }, failed: { failure: problem }, undecided: { error: problem } };
-  return { $: { classname: xmlText(suite), name: xmlText(name), time: seconds(ms) }, ...results[status] };
+  return {
+    $: { classname: xmlText(suite), name: xmlText(name), time: seconds(ms) },
+    ...(isKnown ? { skipped: problem } : results[status]),
+  };
 }
 
 function totals(name: string, cases: readonly TestCase[]): object {
-  const count = (wanted: ResultKind): number => cases.filter(({ status }) => status === wanted).length;
-  const counts = { tests: cases.length, failures: count('failed'), errors: count('undecided'), skipped: 0 };
+  const count = (wanted: ResultKind): number =>
+    cases.filter(({ status, isKnown }) => status === wanted && !isKnown).length;
+  const skipped = cases.filter(({ isKnown }) => isKnown).length;
+  const counts = { tests: cases.length, failures: count('failed'), errors: count('undecided'), skipped };
   return { name: xmlText(name), ...counts, time: seconds(cases.reduce((sum, { ms = 0 }) => sum + ms, 0)) };
 }
 

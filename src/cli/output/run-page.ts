@@ -11,7 +11,7 @@ import { language } from '../arguments/language-and-usage-error.ts';
 export async function writeRunPage(
   historyOrFile: History | string,
   page: string,
-  optionsFor: (history: History) => Pick<ShareOptions, 'lab' | 'mine' | 'maskable' | 'step'>,
+  optionsFor: (history: History) => Pick<ShareOptions, 'lab' | 'mine' | 'maskable' | 'step' | 'report'>,
 ): Promise<void> {
   const history = typeof historyOrFile === 'string' ? (await readHistory(historyOrFile)).history : historyOrFile;
   const options = optionsFor(history);

@@ -1,5 +1,6 @@
 /** The data bundled with a shared run's history, so that a standalone page can display the run. */
 import * as v from 'valibot';
+import { serviceReport } from './app/service-report.ts';
 import { labInfo, sceneInfo } from './catalogue.ts';
 import { stepState } from './step/step-state.ts';
 import { bilingual } from './text-schema.ts';
@@ -21,6 +22,7 @@ export const sharedRun = v.object({
   files: v.array(sharedFile),
   /** The position, if the run is from step mode. The history of an unfinished position has no verdict. */
   step: v.optional(stepState),
+  report: v.optional(serviceReport),
 });
 export type SharedRun = v.InferOutput<typeof sharedRun>;
 

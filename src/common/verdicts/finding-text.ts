@@ -6,6 +6,8 @@ import { type Text, text } from '../text/text.ts';
 
 export const reviewLabel: Text = text('Difference to review', '待确认的差异');
 
+export const knownLabel: Text = text('Known failure', '已知失败');
+
 export const reviewNotice: Text = text(
   `${reviewLabel.en}: the result is undecided until you accept the invariant, or delete it if this is intended.`,
   `${reviewLabel['zh-cn']}：结果未定。请接受该不变量；如果这是预期行为，请删除它。`,

@@ -117,6 +117,7 @@ export async function redactRun(
     (field === 'file' && names.get(text)) || withoutFolders(text, field);
   const redacted = await yieldingMap(history.events, (event) => mapStrings(redactEvent(event, redactor), shorten));
   const step = shared.step && mapStrings(redactPosition(shared.step, redactor), shorten);
+  const report = shared.report && mapStrings(redactor.json(shared.report, ['damage', 'result']), withoutFolders);
   const events = await withoutWords(redacted, redactor, maskable);
   const files = shared.files.map((one): SharedFile => {
     if (!win32.isAbsolute(one.file)) return one;
@@ -125,6 +126,6 @@ export async function redactRun(
   });
   return {
     history: { header: mapStrings(history.header, withoutFolders), events },
-    shared: { lab: redactor.json(shared.lab, ['id']), files, ...(step && { step }) },
+    shared: { lab: redactor.json(shared.lab, ['id']), files, ...(step && { step }), ...(report && { report }) },
   };
 }

@@ -4,6 +4,7 @@ import { isAbsolute, relative } from 'node:path';
 import { builtInClient, clientFile, languageOfRun } from '../../common/course/client-choices.ts';
 import { withSceneOf } from '../../common/course/generated-scenes.ts';
 import { historyElement, jsonInPage } from '../../common/history/html-embedding.ts';
+import type { ServiceReport } from '../../common/protocol/app/service-report.ts';
 import type { LabInfo } from '../../common/protocol/catalogue.ts';
 import { mine } from '../../common/protocol/client-ids.ts';
 import type { History } from '../../common/protocol/history.ts';
@@ -22,6 +23,8 @@ export interface ShareOptions extends SourceLocations {
   readonly lab: LabInfo;
   /** The position, if the run is from step mode. */
   readonly step?: StepState | undefined;
+  /** The report on the service that the run belongs to. */
+  readonly report?: ServiceReport | undefined;
   /** The learner's file, if the run used it. */
   readonly mine?: string | undefined;
   /** The folder that contains the page's script and style sheet. */
@@ -47,7 +50,7 @@ export async function sharePage(history: History, page: string, sharing: ShareOp
 /** Bundles a run with its lab description and source files, and removes local folder paths. */
 async function withFiles(history: History, sharing: ShareOptions): Promise<WholeRun> {
   const { scene, client } = history.header;
-  const { step } = sharing;
+  const { step, report } = sharing;
   const { folder, card, exercise, challenges, ...lab } = withSceneOf(sharing.lab, history.header);
   const main = client === mine ? sharing.mine : clientFile(sharing.lab, client, languageOfRun(sharing.lab, history));
   const lines = citedLines(history, step);
@@ -67,6 +70,7 @@ async function withFiles(history: History, sharing: ShareOptions): Promise<Whole
       lab: { ...lab, scenes, clients, exercise: { ...exercise, task: undefined, hints: [], languages: [] } },
       files,
       step,
+      report,
     },
   };
   const own = folder === undefined ? named : [...named, folder];

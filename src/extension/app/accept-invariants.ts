@@ -44,7 +44,7 @@ async function chooseProposals({ config }: App): Promise<Target[] | undefined> {
   const invariants = Object.entries(config.scenarios).flatMap(([scenario, fields]) =>
     proposalsOf(fields).map(({ kind, name }) => {
       const rule = fields.proposed?.[kind]?.[name];
-      const detail = typeof rule === 'string' ? rule : rule?.query;
+      const detail = typeof rule === 'object' ? ('query' in rule ? rule.query : undefined) : rule;
       return { label: name, description: scenario, detail, picked: true, scenario, name };
     }),
   );

@@ -14,6 +14,7 @@ import {
   type JobFinished,
   type JobResult,
   jobResult,
+  type RecordingChanged,
 } from '../../common/protocol/app/process-messages.ts';
 import { cancelledError, reportOf } from '../../common/text/errors.ts';
 import { text } from '../../common/text/text.ts';
@@ -29,7 +30,7 @@ import { localize } from '../ui/notifications.ts';
 import type { ServiceFile } from './service-files.ts';
 import type { TestedCode } from './tested-code.ts';
 
-type AppProcess = RequestProcess<WithoutId<AppProcessRequest>, JobFinished | AppQuestion>;
+type AppProcess = RequestProcess<WithoutId<AppProcessRequest>, JobFinished | AppQuestion | RecordingChanged>;
 
 interface SessionOptions extends RequestOptions {
   /** Called with each result. Replays finish in order, and a search can have a partial result before its last. */
@@ -61,7 +62,9 @@ export class AppRunner {
       const converted = editorPaths([root]);
       if (this.#isClosed) throw cancelledError();
       const process = this.#createProcess((message) =>
-        message.type === 'job' ? options.finished(converted(readJob(message.job))) : void this.#ask(message),
+        message.type === 'job'
+          ? options.finished(converted(readJob(message.job)))
+          : message.type === 'question' && void this.#ask(message),
       );
       this.#process = process;
       const progress: RequestOptions['progress'] = (message, fraction) => {
@@ -105,9 +108,9 @@ export class AppRunner {
     if (process?.running) await process.request({ method: 'answer', confirmed: chosen !== undefined }).catch(() => {});
   }
 
-  #createProcess(notify: (message: JobFinished | AppQuestion) => void): AppProcess {
+  #createProcess(notify: (message: JobFinished | AppQuestion | RecordingChanged) => void): AppProcess {
     const { dist, log } = this.#host;
-    return new RequestProcess<WithoutId<AppProcessRequest>, JobFinished | AppQuestion>({
+    return new RequestProcess<WithoutId<AppProcessRequest>, JobFinished | AppQuestion | RecordingChanged>({
       code: 'app-process',
       name: text('service test process', '服务测试进程'),
       recovery: text('Try again. The log has the details.', '请重试，详情见日志。'),

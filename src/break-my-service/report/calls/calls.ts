@@ -105,7 +105,7 @@ export class Calls {
   mayBeChecked(step: RecordedStep): boolean {
     const { kind, query, calls } = this.run.violation ?? {};
     const { call } = step.command;
-    if (kind === 'commands' || kind === 'after') return true;
+    if (kind === 'commands' || kind === 'after' || (kind === 'serial' && call)) return true;
     if (!call) return this.writes.isSuspect(step);
     if (query && usesLaterRead(this.run.scenario, query)) return true;
     const filters = calls ? [calls] : callVariablesIn(query).map(([, filter]) => filter);

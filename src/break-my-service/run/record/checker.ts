@@ -8,8 +8,8 @@ import { type CheckResult, passed } from '../../../engine/checkers/core/check-re
 
 export interface Violation extends Omit<AppFinding, 'lesson'> {
   /** The field of the service file that states the requirement. */
-  readonly kind: 'noRows' | 'responses' | 'calls' | 'commands' | 'after' | 'failOn';
-  /** The SQL of a 'noRows' invariant. */
+  readonly kind: 'noRows' | 'responses' | 'calls' | 'serial' | 'commands' | 'after' | 'failOn';
+  /** The SQL of a 'noRows' invariant, or a query of the data that differs from the serial orders. */
   readonly query?: string;
   /** What a 'calls' invariant counted. `deliveries` has the `op` of each delivery that took effect. */
   readonly calls?: {

@@ -20,7 +20,7 @@ interface Part extends Series {
 }
 
 /** Correct services write these tables on a best-effort basis, or before they know whether a request will succeed. */
-const incidental =
+export const incidental =
   /(^|[_.])((sessions?|histor(y|ies)|notifications?|rate_?limits?)($|_)|(trails?|visits?|stats|analytics|locks?)$)|(^|user_)activit(y|ies)$/i;
 const maxStates = 4;
 

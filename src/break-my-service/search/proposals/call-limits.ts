@@ -129,6 +129,7 @@ export async function limitOutsideCalls(runner: ScenarioRunner, language: Langua
   scenario.proposed = {
     noRows: {},
     responses: {},
+    serial: {},
     ...scenario.proposed,
     calls: { ...scenario.proposed?.calls, ...calls },
   };

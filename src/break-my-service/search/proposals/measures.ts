@@ -53,6 +53,9 @@ const label =
 export const isBookkeeping = (table: string): boolean =>
   /(^|_)(logs?|audits?|attempts?|metrics?)($|_)|(^|_)(spring|django)_session|^(qrtz_|shedlock$)/.test(table);
 
+/** Matches the Redis keys of sessions, locks, rate limits and ID counters, which even a refused request changes. */
+export const bookkeepingKey: RegExp = /session|token|captcha|(?<![a-z])(?:lock|rate|seq)|limit|id(?::?\d{6,})?$/i;
+
 /** Returns whether a column holds an amount, rather than an ID, a time or a code. */
 export const isAmount = ({ name, type, key, generated }: Column): boolean =>
   ['integer', 'decimal', 'float'].includes(type) && !key && !generated && !label.test(wordsOf(name));
@@ -66,7 +69,7 @@ export const isSigned = (name: string): boolean =>
 const state =
   /(^|_)(status|state|phase|stage|step|type|kind|direction|reason|result|response|outcome|error|flag|paid|sent|done|(?!created|updated|modified)[a-z]{2,}ed)(_|$)|^is_|(cancel|pay|finish)_time/;
 /** Any request can change these columns, whatever its result. */
-const housekeeping =
+export const housekeeping =
   /(^|_)(last|updated?|modif[a-z]+|version|seen|visited|accessed|login|logged|online|expir[a-z]+|ip)(_|$)/;
 
 /** Returns whether a column may tell finished work from pending, failed or undone work. */

@@ -25,16 +25,18 @@ import { matchesStatus } from '../../setup/service-file/syntax.ts';
 import type { ScenarioRunner } from '../scenario-runner.ts';
 import { adviceAfter, responsesIn, serialResponses } from '../serial-responses.ts';
 import { requireSharedSession } from '../shared-session.ts';
+import type { Table } from '../tables.ts';
 import { deriveAllOrNothing, type SampledTable } from './all-or-nothing.ts';
 import { callLimits, unsafeCalls } from './call-limits.ts';
 import { type Derived, deriveInvariants } from './derive.ts';
 import { hasStock, limitOnSuccesses } from './oversales.ts';
 import { belowZero, repeatedCharges } from './questions.ts';
-import { growingOrders, sample, type Table, tablesOf } from './samples.ts';
+import { growingOrders, sample, tablesOf } from './samples.ts';
 import { saveProposals } from './save.ts';
 
 /** Repeating a run reveals the values that are random or depend on the time. */
 const repeats = 3;
+const serialName = text('a serial order explains the outcome', '结果与某种串行顺序一致');
 
 /**
  * Fills a scenario's `proposed` field, and sets `outcome` if the responses need it. Returns notes for the user.
@@ -55,7 +57,11 @@ export async function propose(runner: ScenarioRunner, language: Language): Promi
   const onlyRead = [...used].filter((table) => !writtenTables.includes(table));
   const tables = [...written, ...(await tablesOf(runner, onlyRead)).filter(hasStock)];
   const orders = growingOrders(runner);
-  const samples = await sample(runner, tables, Array.from({ length: repeats }, () => orders).flat(), 'observe');
+  // The serial orders replace the bounds. What they do themselves can still raise a question.
+  const { proposesSerial } = scenario;
+  const samples = await (proposesSerial
+    ? sample(runner, tables, [...orders, ...orders])
+    : sample(runner, tables, Array.from({ length: repeats }, () => orders).flat(), 'observe'));
   const runs = samples.map(({ run }) => run);
   const alone = responsesIn(runs.filter(({ planned }) => planned.order.length === 1));
   const inferred = config.outcome ? undefined : inferOutcome(alone);
@@ -92,19 +98,24 @@ export async function propose(runner: ScenarioRunner, language: Language): Promi
   for (const { name, ...entry } of [
     ...forEach(belowZero),
     ...charges,
-    ...derived,
-    ...(await acrossTables(deployment.sandbox, changed)),
+    ...(proposesSerial ? [] : [...derived, ...(await acrossTables(deployment.sandbox, changed))]),
   ])
     if (deployment.sandbox.credentials.text(entry.query) === entry.query) noRows[name[language]] = entry;
   const most = Math.max(...[...runs, ...baseline.runs].map(successesIn));
   const claim = text(`at most ${most} of the requests can succeed`, `最多 ${most} 个请求成功`)[language];
-  const isLimited = most > 0 && most < scenario.together.length && !baseline.runs.some(onlyQueues);
+  const isLimited = !proposesSerial && most > 0 && most < scenario.together.length && !baseline.runs.some(onlyQueues);
   const limit = limitOnSuccesses(sampled, runs, scenario, successesUnder(inferred));
   const responses = {
     ...(limit && { [deployment.sandbox.credentials.text(limit.name[language])]: `at most ${limit.most} ${status}` }),
     ...(isLimited && { [claim]: `at most ${most} ${status}` }),
   };
-  const proposed = { noRows, responses, calls: Object.fromEntries(calls.map(({ name, rule }) => [name, rule])) };
+  const serial = proposesSerial ? { [serialName[language]]: [] } : {};
+  const proposed = {
+    noRows,
+    responses,
+    calls: Object.fromEntries(calls.map(({ name, rule }) => [name, rule])),
+    serial,
+  };
   if (proposalsOf({ proposed }).length === 0) {
     return [
       text(

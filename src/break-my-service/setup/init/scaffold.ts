@@ -7,7 +7,7 @@ import { isDatabase } from '../../../common/servers/server-kinds.ts';
 import { notWritable } from '../../../common/text/errors.ts';
 import { type Language, type Text, text } from '../../../common/text/text.ts';
 import { formatJson } from '../service-file/edit.ts';
-import { type AppScenario, defaultAppFile } from '../service-file/schema.ts';
+import { type AppScenario, defaultAppFile, type WrittenScenario } from '../service-file/schema.ts';
 import { type Answers, decide, partsOf, unknownAnswer } from './project/choices.ts';
 import { wiringOf } from './project/feign.ts';
 import { note } from './project/notes.ts';
@@ -47,8 +47,9 @@ function example(contextPath: string, language: Language, hasSql: boolean): Reco
 }
 
 /** Returns whether a scenario is the example, and the user has not changed it. */
-export function isExampleScenario(scenario: AppScenario): boolean {
-  const contextPath = /^POST (.*)\/orders$/.exec(scenario.together[0]?.send ?? '')?.[1] ?? '';
+export function isExampleScenario(scenario: WrittenScenario): boolean {
+  const [first = ''] = scenario.together;
+  const contextPath = /^POST (.*)\/orders$/.exec(typeof first === 'string' ? '' : first.send)?.[1] ?? '';
   return (['en', 'zh-cn'] as const).some((language) =>
     isDeepStrictEqual(Object.values(example(contextPath, language, 'noRows' in scenario)), [scenario]),
   );

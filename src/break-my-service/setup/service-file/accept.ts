@@ -1,5 +1,6 @@
 /** Turns proposed invariants and guessed replies into ordinary ones. */
 
+import { isDeepStrictEqual } from 'node:util';
 import { joinSentences, type Text, text } from '../../../common/text/text.ts';
 import type { JsonSource } from './app-file-error.ts';
 import { writtenFile } from './consistency.ts';
@@ -30,7 +31,7 @@ export function acceptProposals(
     for (const { kind, name } of chosen) {
       const value = scenario.proposed?.[kind]?.[name];
       let free = name;
-      for (let n = 2; (scenario[kind]?.[free] ?? value) !== value; n++) free = `${name} (${n})`;
+      for (let n = 2; !isDeepStrictEqual(scenario[kind]?.[free] ?? value, value); n++) free = `${name} (${n})`;
       names.push(free);
       edits.push({ path: [...at, kind, free], value, from: [...at, 'proposed', kind, name] });
     }

@@ -1,6 +1,7 @@
 import { type JsonPath, offsetOf, positionOf } from '../../../common/history/json-position.ts';
 import { HumanError } from '../../../common/text/errors.ts';
 import { type Text, text } from '../../../common/text/text.ts';
+import { writtenPath } from './users.ts';
 
 /** A JSON file's name for messages, and its content. */
 export interface JsonSource {
@@ -23,7 +24,7 @@ export class AppFileError extends HumanError {
 
   /** @param at an offset in the file, or the path of a value */
   constructor({ file, json }: JsonSource, at: number | JsonPath, why: Text, next: Text = seeManual) {
-    const { line, column } = positionOf(json, typeof at === 'number' ? at : offsetOf(json, at));
+    const { line, column } = positionOf(json, typeof at === 'number' ? at : offsetOf(json, writtenPath(json, at)));
     const where = `${file}:${line}:${column}`;
     super('bad-app-file', text(`${where}: ${why.en}.`, `${where}：${why['zh-cn']}。`), next);
     this.line = line;

@@ -30,6 +30,8 @@ export interface Invariants {
   readonly noRows: Named<Query>;
   readonly responses: Named<string>;
   readonly calls: Named<string>;
+  /** Each lists the tables, columns and keys that are not compared. */
+  readonly serial: Named<readonly string[]>;
 }
 
 export interface Scenario extends Invariants {
@@ -42,6 +44,8 @@ export interface Scenario extends Invariants {
   proposed: Invariants | undefined;
   /** Whether the file has `proposed.calls`, even if the user has deleted all of them. */
   readonly hasCallProposals: boolean;
+  /** Whether its requests are steps of `users`, and few enough to propose a comparison with every serial order. */
+  readonly proposesSerial: boolean;
   readonly faults: readonly AppFaultKind[];
   /** The faults that a named service may select with its own `faults`. */
   readonly allowedFaults: readonly AppFaultKind[];
@@ -108,6 +112,8 @@ export interface AppConfig extends Service {
   /** The names of the services' own databases. Each exists on every SQL server. */
   readonly ownDatabases: readonly string[];
   readonly scenarios: Named<Scenario>;
+  /** 0 stands for a free port. */
+  readonly recordPort: number;
   readonly redisPassword: boolean;
   readonly lowerCaseTableNames: boolean;
   lazy: readonly SandboxKind[];

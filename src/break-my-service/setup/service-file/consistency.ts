@@ -12,15 +12,18 @@ import {
   type AppRequest,
   type AppScenario,
   type CommandLine,
+  maxSerial,
   maxTogether,
   type OutcomeRule,
   type ScenarioStep,
+  type WrittenFile,
 } from './schema.ts';
 import { isForbidden, serversIn } from './server-addresses.ts';
 import { serviceProblems, urlProblems } from './service-consistency.ts';
 import type { ServiceConfig } from './service-schema.ts';
 import { addressVariables, resetRequest, servicesOf, workersOf } from './services.ts';
 import { isSelector, parseDuration, patterns, shellSyntaxIn, splitCommand } from './syntax.ts';
+import { withUsers } from './users.ts';
 import {
   countVariable,
   expand,
@@ -42,7 +45,7 @@ const sandboxAddress = /\.(?:url|jdbcUrl|port|hosts)$/;
 const reference = (name: string): string => `\${${name}}`;
 
 /** Parses a valid file. Only values that are sent or compared as text can be long integers. */
-export const writtenFile = ({ json }: JsonSource): AppFile => parseExact(json) as AppFile;
+export const writtenFile = ({ json }: JsonSource): AppFile => withUsers(parseExact(json) as WrittenFile);
 
 /** Returns the servers that the file lists or refers to. SQL without a database implies Postgres. */
 export function serversOf(config: AppFile): SandboxKind[] {
@@ -93,9 +96,8 @@ export function* problemsIn(config: AppFile): Generator<Problem, undefined> {
       yield [['skipTime', i], text('a time skip must be from 1ms to 3650d', '跳过的时长应在 1ms 到 3650d 之间')];
   }
   if (config.outcome) yield* outcomeProblems(config.outcome);
-  const scenarios = Object.entries(config.scenarios);
-  if (scenarios.length === 0) yield [['scenarios'], text('"scenarios" must not be empty', '"scenarios" 不能为空')];
-  for (const [name, scenario] of scenarios) yield* scenarioProblems(scenario, ['scenarios', name], addresses);
+  for (const [name, scenario] of Object.entries(config.scenarios))
+    yield* scenarioProblems(scenario, ['scenarios', name], addresses);
   if (serversOf(config).length > 0 || servicesOf(config).some(([, { helper }]) => !helper)) return;
   yield [
     ['env'],
@@ -160,7 +162,7 @@ function* outcomeProblems(rule: OutcomeRule): Generator<Problem> {
 }
 
 function* scenarioProblems(
-  { before = [], together, after = [], noRows, calls, proposed, commands = {} }: AppScenario,
+  { before = [], together, after = [], noRows, calls, serial, proposed, commands = {} }: AppScenario,
   path: JsonPath,
   addresses: readonly string[],
 ): Generator<Problem> {
@@ -183,6 +185,12 @@ function* scenarioProblems(
         text(`"${field}" is allowed only in "before" and "after"`, `"${field}" 只能用于 "before" 和 "after"`),
       ];
   }
+  if (total > maxSerial && Object.keys({ ...serial, ...proposed?.serial }).length > 0)
+    yield [
+      [...path, 'together'],
+      text(`"serial" allows at most ${maxSerial} requests`, `"serial" 最多支持 ${maxSerial} 个请求`),
+      text('Send fewer requests, or use another kind of invariant.', '请减少请求，或改用其他类型的不变量。'),
+    ];
   const used = [...stringsIn([after, noRows, proposed, commands], [])].flatMap(([value]) => variablesIn(value));
   known.push('count.2xx', ...used.filter((name) => countVariable.test(name) || name.startsWith('calls.')));
   for (const [i, step] of after.entries()) yield* stepProblems(step, [...path, 'after', i], known, addresses);

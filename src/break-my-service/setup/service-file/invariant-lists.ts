@@ -15,10 +15,14 @@ export function proposalsOf({
 }: {
   readonly proposed?: Partial<Record<Proposal['kind'], object>>;
 }): Proposal[] {
-  return (['noRows', 'responses', 'calls'] as const).flatMap((kind) =>
+  return (['noRows', 'responses', 'calls', 'serial'] as const).flatMap((kind) =>
     Object.keys(proposed?.[kind] ?? {}).map((name) => ({ kind, name })),
   );
 }
+
+/** Returns whether a scenario's runs are compared with its serial orders. */
+export const hasSerial = ({ serial, proposed }: Scenario): boolean =>
+  Object.keys({ ...serial, ...proposed?.serial }).length > 0;
 
 export interface Guess {
   /** Such as 'POST /charges to payments'. */

@@ -2,7 +2,7 @@
 
 import { stat } from 'node:fs/promises';
 import { basename, dirname, relative, resolve } from 'node:path';
-import { repeatedKeys } from '../../../common/history/json-position.ts';
+import { offsetOf, repeatedKeys } from '../../../common/history/json-position.ts';
 import type { SandboxKind } from '../../../common/protocol/inspector/records.ts';
 import type { ErrorReport } from '../../../common/text/errors.ts';
 import { type Text, text } from '../../../common/text/text.ts';
@@ -10,9 +10,11 @@ import { folderName } from '../../../common/workspace/exercise-paths.ts';
 import { AppFileError, type JsonSource } from './app-file-error.ts';
 import type { AppConfig } from './config.ts';
 import { problemsIn, serversOf, writtenFile } from './consistency.ts';
+import { parseExact } from './exact-json.ts';
 import { readJsonSource, toPlainJson, validate } from './json-file.ts';
 import { resolveFile } from './resolve.ts';
-import { appFile } from './schema.ts';
+import { appFile, type WrittenFile } from './schema.ts';
+import { userProblems } from './users.ts';
 
 export interface App extends JsonSource {
   /** The absolute path of the folder that commands and paths are relative to. */
@@ -36,6 +38,8 @@ export function parseApp(workspace: string, original: JsonSource): App {
   const source = toPlainJson(original);
   validate(appFile, source);
   requireUniqueNames(source);
+  const [at, why, next] = userProblems(parseExact(source.json) as WrittenFile).next().value ?? [];
+  if (at && why) throw new AppFileError(source, offsetOf(source.json, at), why, next);
   const file = writtenFile(source);
   const problem = problemsIn(file).next().value;
   if (problem) throw new AppFileError(source, ...problem);
@@ -48,7 +52,7 @@ export function parseApp(workspace: string, original: JsonSource): App {
 function requireUniqueNames(source: JsonSource): void {
   const repeated = repeatedKeys(source.json).find(
     ({ path }) =>
-      (path[0] === 'scenarios' || path[0] === 'services') && path.length <= (path[2] === 'proposed' ? 5 : 4),
+      ['scenarios', 'services', 'users'].includes(String(path[0])) && path.length <= (path[2] === 'proposed' ? 5 : 4),
   );
   if (!repeated) return;
   const name = repeated.path.at(-1);

@@ -17,7 +17,14 @@ import {
   type Worker,
 } from './config.ts';
 import type { Route } from './route-schema.ts';
-import type { AppFile, AppScenario, Proposals, RedisStep, ScenarioStep } from './schema.ts';
+import {
+  type AppFile,
+  type AppScenario,
+  maxSerial,
+  type Proposals,
+  type RedisStep,
+  type ScenarioStep,
+} from './schema.ts';
 import type { ServiceConfig } from './service-schema.ts';
 import {
   dependenciesOf,
@@ -51,7 +58,8 @@ export function resolveFile(file: AppFile, root: string, servers: readonly Sandb
     callsSelf: refersTo(file, selfName) && !(selfName in services),
     startOrder: startOrder(file),
     ownDatabases: [...new Set(Object.values(services).flatMap(({ database }) => database ?? []))],
-    scenarios: mapValues(file.scenarios, (one) => scenario(file, one)),
+    scenarios: mapValues(file.scenarios, (one) => resolveScenario(file, one)),
+    recordPort: file.recordPort ?? 0,
     redisPassword: file.redisPassword ?? true,
     lowerCaseTableNames: file.lowerCaseTableNames ?? false,
     lazy: file.lazy ?? [],
@@ -141,8 +149,12 @@ export function resolveDouble({ root }: AppConfig, name: string, host: string): 
   return namedService({ start: '', scenarios: {}, services: { [name]: entry } }, name, entry, root, []);
 }
 
-function scenario({ faults = defaultAppFaults, failOn = [] }: AppFile, written: AppScenario): Scenario {
-  const { before = [], together, noRows, responses, calls, proposed } = written;
+export function resolveScenario(
+  { faults = defaultAppFaults, failOn = [] }: Pick<AppFile, 'faults' | 'failOn'>,
+  written: AppScenario,
+): Scenario {
+  const { before = [], together, noRows, responses, calls, serial, proposed } = written;
+  const copies = together.flatMap(({ times = 1, ...request }) => Array(times).fill(request));
   const after = (written.after ?? []).map(step);
   const commands = mapValues(written.commands, splitCommand);
   const laterChecks = after.filter((one) => 'run' in one || Object.keys(one.expect).length > 0);
@@ -153,15 +165,17 @@ function scenario({ faults = defaultAppFaults, failOn = [] }: AppFile, written: 
   return {
     ...invariants(written),
     before: before.map((one) => ('sql' in one ? one : step(one))),
-    together: together.flatMap(({ times = 1, ...request }) => Array(times).fill(request)),
+    together: copies,
     after,
     commands,
     proposed: proposed && !isAnswered ? invariants(proposed) : undefined,
     hasCallProposals: proposed?.calls !== undefined,
+    proposesSerial: written.hasUsers === true && copies.length <= maxSerial,
     faults: written.faults ?? faults,
     allowedFaults: written.faults ?? appFaultKinds,
     opaqueChecks,
-    canFailBuild: Object.keys({ ...noRows, ...responses, ...calls }).length + opaqueChecks + failOn.length > 0,
+    canFailBuild:
+      Object.keys({ ...noRows, ...responses, ...calls, ...serial }).length + opaqueChecks + failOn.length > 0,
   };
 }
 
@@ -173,13 +187,21 @@ function step(written: ScenarioStep): Step {
   return 'run' in one ? { ...one, run: splitCommand(one.run) } : one;
 }
 
-function invariants({ noRows, responses = {}, calls = {} }: Proposals): Invariants {
-  return { noRows: mapValues(noRows, (one) => (typeof one === 'string' ? { query: one } : one)), responses, calls };
+function invariants({ noRows, responses = {}, calls = {}, serial = {} }: Proposals): Invariants {
+  return {
+    noRows: mapValues(noRows, (one) => (typeof one === 'string' ? { query: one } : one)),
+    responses,
+    calls,
+    serial,
+  };
 }
 
+/** The scenario of a run that only watches the service. */
+export const idleScenario: Scenario = resolveScenario({}, { together: [] });
+
 /** Returns the shortest way to write invariants in a service file. */
-export function asWritten({ noRows, responses, calls }: Invariants): object {
+export function asWritten({ noRows, responses, calls, serial }: Invariants): object {
   const queries = mapValues(noRows, (one) => (Object.keys(one).length > 1 ? one : one.query));
-  const kinds = Object.entries({ noRows: queries, responses, calls });
+  const kinds = Object.entries({ noRows: queries, responses, calls, serial });
   return Object.fromEntries(kinds.filter(([, named]) => Object.keys(named).length > 0));
 }

@@ -28,6 +28,9 @@ export const defaultAppFile = '.distributed-lab/app.json';
 /** The maximum number of requests in `together`. */
 export const maxTogether = 6;
 
+/** The maximum number of requests in a scenario that is compared with every serial order. */
+export const maxSerial = 3;
+
 const servers = v.array(v.picklist(sandboxKinds));
 const bodyValue = v.nullable(v.union([v.string(), v.number(), v.boolean()]));
 const bodyFields = v.record(v.string(), v.union([bodyValue, v.pipe(v.array(bodyValue), v.minLength(1))]));
@@ -107,6 +110,22 @@ const scenarioSteps = [
   }),
 ] as const;
 
+const userStep = matching(patterns.userStep);
+
+const user = v.strictObject({
+  login: optional(
+    v.array(v.union(scenarioSteps)),
+    'The steps that run once in a scenario, before the user’s first step.',
+    '在每个场景中，于该用户的第一个步骤之前执行一次的步骤。',
+  ),
+  headers: optional(scalars, 'The headers of all requests in "steps".', '"steps" 中所有请求共用的请求头。'),
+  steps: optional(
+    v.record(v.string(), v.union(scenarioSteps)),
+    'Steps by name. A scenario lists one as "<user>: <name>" in "before" or "together".',
+    '以名称为键的步骤。场景在 "before" 或 "together" 中用 "<用户>: <名称>" 引用它们。',
+  ),
+});
+
 const sqlService = optional(
   filled,
   'The entry of "services" in whose database the SQL runs. Default: the main service.',
@@ -129,16 +148,21 @@ const invariants = {
     'Named conditions on the calls that took effect at a built-in test double, such as "at most one POST /refunds".',
     '在内置测试替身上生效的调用必须满足的条件，以名称为键，例如 "at most one POST /refunds"。',
   ),
+  serial: optional(
+    v.record(v.string(), v.array(filled)),
+    'Requires an outcome that some serial order of the requests also has. The value lists what is not compared, such as "article.views".',
+    '要求结果与这些请求的某种串行顺序一致。其值列出不参与比较的内容，例如 "article.views"。',
+  ),
 };
 
 const scenario = v.strictObject({
   before: optional(
-    v.array(v.union([...scenarioSteps, v.strictObject({ ...sqlStep.entries, service: sqlService })])),
+    v.array(v.union([...scenarioSteps, v.strictObject({ ...sqlStep.entries, service: sqlService }), userStep])),
     'Requests, Redis commands, scripts and SQL files that set up each run. They run in order, without faults. Where possible, runs start from a snapshot of their result.',
     '每次运行前用于准备数据的请求、Redis 命令、脚本和 SQL 文件。它们按顺序执行，不注入故障。条件允许时，各次运行直接从其结果的快照开始。',
   ),
   together: v.pipe(
-    v.array(request),
+    v.array(v.union([request, userStep])),
     v.minLength(1),
     about(
       `The concurrent requests, at most ${maxTogether}. Each goes to the less busy of instances A and B.`,
@@ -239,10 +263,17 @@ export const appFile = v.strictObject({
     '服务不会改动的大文件和文件夹。它们只会被链接，不会被复制。',
   ),
   prepare: optional(prepareSteps, 'Steps that run once, before the service starts.', '服务启动之前执行一次的步骤。'),
-  scenarios: v.pipe(
-    v.record(v.string(), scenario),
-    about('The scenarios to test, by name.', '要测试的场景，以名称为键。'),
+  recordPort: optional(
+    v.pipe(v.number(), v.integer(), v.minValue(1), v.maxValue(65_535)),
+    'The loopback port on which a recording takes requests, such as the one that your front end calls. Default: a free port.',
+    '录制时接收请求的本机端口，例如前端所调用的端口。默认使用一个空闲端口。',
   ),
+  users: optional(
+    v.record(matching(patterns.userName), user),
+    'The logins and steps that scenarios share, by user.',
+    '各场景共用的登录和步骤，以用户名为键。',
+  ),
+  scenarios: optional(v.record(v.string(), scenario), 'The scenarios to test, by name.', '要测试的场景，以名称为键。'),
   outcome: optional(
     outcome,
     'How the body of a 2xx response reports success or failure. By default, only the HTTP status counts.',
@@ -306,8 +337,17 @@ export const appFile = v.strictObject({
 });
 
 /** The file as it was written. Code outside this folder uses the types in `config.ts`. */
-export type AppFile = v.InferOutput<typeof appFile>;
-export type AppScenario = v.InferOutput<typeof scenario>;
+export type WrittenFile = v.InferOutput<typeof appFile>;
+export type WrittenScenario = v.InferOutput<typeof scenario>;
+export type AppUser = v.InferOutput<typeof user>;
+/** The file with the steps of `users` in place of their names. */
+export type AppFile = Omit<WrittenFile, 'scenarios'> & { scenarios: Record<string, AppScenario> };
+export type AppScenario = Omit<WrittenScenario, 'before' | 'together'> & {
+  before?: Exclude<NonNullable<WrittenScenario['before']>[number], string>[] | undefined;
+  together: AppRequest[];
+  /** Whether every request of `together` is a step of a user. */
+  hasUsers?: true;
+};
 export type AppRequest = v.InferOutput<typeof request>;
 export type OutcomeRule = v.InferOutput<typeof outcome>;
 export type ScenarioStep = v.InferOutput<(typeof scenarioSteps)[number]>;

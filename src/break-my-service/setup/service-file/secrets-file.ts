@@ -4,7 +4,7 @@ import { readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { createFile, ignoring, replaceFile } from '../../../common/platform/files/write-atomically.ts';
 import { notWritable } from '../../../common/text/errors.ts';
-import { text } from '../../../common/text/text.ts';
+import { type Text, text } from '../../../common/text/text.ts';
 import { editJsonFile } from './edit.ts';
 import { parseExact } from './exact-json.ts';
 import { readJsonSource, toPlainJson, validate } from './json-file.ts';
@@ -33,6 +33,14 @@ export async function loadSecrets(serviceFile: string): Promise<void> {
   const secrets = await readSecrets(serviceFile);
   storedValues.clear();
   for (const [name, value] of secrets) storedValues.set(name, value);
+}
+
+export function describeSecrets(secrets: Secrets): Text {
+  const names = [...secrets.keys()];
+  return text(
+    `The credentials are in ${secretsFile}, which Git ignores. In CI, set ${names.join(', ')}.`,
+    `凭据已保存到 Git 会忽略的 ${secretsFile} 中。在 CI 中请设置 ${names.join('、')}。`,
+  );
 }
 
 /** @throws HumanError 'not-writable' */

@@ -13,6 +13,8 @@ export const patterns = {
   condition: new RegExp(
     `^(?:no|(at most|at least|exactly) (\\d|${numberWords.join('|')})) ([1-5](?:\\d\\d|xx))(?: containing (.+))?$`,
   ),
+  userName: /^[^\s:]+$/,
+  userStep: /^([^\s:]+): (.+)$/,
   callCondition: new RegExp(`^${bound} ${callFilter}$`),
   callSelector: /^(?:\$(?:\.[^.[\]]+|\[\d+\])*|(?:header|query|path|regex):.+)$/,
   selector: /^(?:\$(?:\.[^.[\]]+|\[\d+\])*|status|(?:header|cookie|regex):.+)$/,
@@ -34,6 +36,11 @@ export const patternDescriptions: ReadonlyMap<unknown, Text> = new Map([
   [
     patterns.host,
     text('a host such as "api.pay.example", without a scheme', '"api.pay.example" 这样的主机名，不带协议'),
+  ],
+  [patterns.userName, text('a name without spaces or colons', '不含空格和冒号的名称')],
+  [
+    patterns.userStep,
+    text('an object, or a step of a user, such as "ann: POST /cart"', '对象，或某个用户的步骤，例如 "ann: POST /cart"'),
   ],
   [patterns.request, text('a method and a path, such as "POST /orders"', '请求方法和路径，例如 "POST /orders"')],
   [

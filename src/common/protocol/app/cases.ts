@@ -98,10 +98,12 @@ export const appTest = v.object({
   invariant: v.string(),
   /** Set if the invariant is an `after` step with `expect`, so that the step alone does not satisfy the test. */
   expects: v.optional(v.literal(true)),
+  /** Set by the user if the bug is not fixed yet. The failure then does not fail a build, but a pass does. */
+  knownFailure: v.optional(v.boolean()),
   /** A description of the faults. */
   description: bilingual,
   ...appCase.entries,
 });
 export type AppTest = v.InferOutput<typeof appTest>;
 /** A case, with the invariant that it must check if it comes from a regression test. */
-export type TestedCase = AppCase & Partial<Pick<AppTest, 'invariant' | 'expects'>>;
+export type TestedCase = AppCase & Partial<Pick<AppTest, 'invariant' | 'expects' | 'knownFailure'>>;

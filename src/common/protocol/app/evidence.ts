@@ -20,7 +20,7 @@ export const offendingRows = v.object({
 });
 export type OffendingRows = v.InferOutput<typeof offendingRows>;
 
-const citedStatement = v.object({
+export const citedStatement = v.object({
   /** The statement's part in the failure, such as 'check' or 'missed'. */
   role: v.string(),
   /** Absent if the statement was never sent. */
@@ -39,11 +39,17 @@ const citedStatement = v.object({
 });
 export type CitedStatement = v.InferOutput<typeof citedStatement>;
 
+/** The kinds of damage, worst first. */
+export const damages = ['invariant', 'amounts', 'rows', 'values', 'errors'] as const;
+export type Damage = (typeof damages)[number];
+
 export const appFinding = v.object({
   /** The name of the violated invariant, or of the warning that `failOn` turned into a failure. */
   invariant: v.string(),
   /** The rows that a query returned, or the responses that violate a condition. */
   rows: v.optional(offendingRows),
+  /** What differs from the serial orders, if they were compared. */
+  damage: v.optional(v.picklist(damages)),
   /** The output of a failed command. */
   output: v.optional(v.string()),
   lesson: v.optional(lesson),

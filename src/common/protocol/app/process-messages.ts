@@ -4,6 +4,7 @@ import { errorReport, requestId as id, response } from '../ipc-responses.ts';
 import { editorProxy } from '../lab-process-messages.ts';
 import { bilingual } from '../text-schema.ts';
 import { appCase, appTest } from './cases.ts';
+import { recordingResult, recordingState } from './recording.ts';
 import { appReplayResult, appSearchResult } from './results.ts';
 
 const appJob = v.variant('kind', [
@@ -16,7 +17,10 @@ export type AppJob = v.InferOutput<typeof appJob>;
 export const jobResult = v.variant('kind', [
   v.object({ kind: v.literal('search'), result: appSearchResult }),
   v.object({ kind: v.literal('replay'), result: appReplayResult }),
-  v.object({ kind: v.literal('error'), error: errorReport }),
+  /** The service file now has the recorded scenarios. The searches of all its scenarios follow. */
+  v.object({ kind: v.literal('recording'), result: recordingResult }),
+  /** `scenario` is absent if the error has ended the session. */
+  v.object({ kind: v.literal('error'), error: errorReport, scenario: v.optional(v.string()) }),
 ]);
 export type JobResult = v.InferOutput<typeof jobResult>;
 
@@ -28,7 +32,8 @@ const runRequest = v.object({
   file: v.string(),
   settings: v.unknown(),
   proxy: editorProxy,
-  jobs: v.array(appJob),
+  /** With 'record', the session records until the host sends `end-recording`, and then searches every scenario. */
+  jobs: v.union([v.array(appJob), v.literal('record')]),
   language: v.optional(v.keyof(bilingual)),
 });
 export type AppRunRequest = v.InferOutput<typeof runRequest>;
@@ -40,6 +45,7 @@ export type AppQuestion = v.InferOutput<typeof appQuestion>;
 export const appRequest = v.variant('method', [
   runRequest,
   v.object({ id, method: v.literal('answer'), confirmed: v.boolean() }),
+  v.object({ id, method: v.literal('end-recording') }),
 ]);
 export type AppProcessRequest = v.InferOutput<typeof appRequest>;
 
@@ -47,4 +53,8 @@ export type AppProcessRequest = v.InferOutput<typeof appRequest>;
 const jobFinished = v.object({ type: v.literal('job'), job: v.unknown() });
 export type JobFinished = v.InferOutput<typeof jobFinished>;
 
-export const appProcessMessage = v.variant('type', [...response.options, jobFinished, appQuestion]);
+/** Sent when a recording takes requests, and after each of them. */
+const recordingChanged = v.object({ type: v.literal('recording'), state: recordingState });
+export type RecordingChanged = v.InferOutput<typeof recordingChanged>;
+
+export const appProcessMessage = v.variant('type', [...response.options, jobFinished, appQuestion, recordingChanged]);

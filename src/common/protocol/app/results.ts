@@ -34,6 +34,8 @@ const common = {
   warnings: v.array(appWarning),
   /** The absolute path of the history to show: the failing run if there is one, and otherwise a passing run. */
   history: v.string(),
+  /** Set if the failure is that of a regression test with `knownFailure`. */
+  isKnown: v.optional(v.literal(true)),
 };
 
 /** The result of searching one scenario. */

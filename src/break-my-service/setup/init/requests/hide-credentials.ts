@@ -6,11 +6,30 @@ import { isDistinctive } from '../../../../common/redaction/known-passwords.ts';
 import { isIdName, looksGenerated, secretsInPaths } from '../../../../common/redaction/unnamed-secrets.ts';
 import { stringifyExact } from '../../service-file/exact-json.ts';
 import type { AppRequest } from '../../service-file/schema.ts';
-import { expand, variablesIn } from '../../service-file/variables.ts';
+import type { Secrets } from '../../service-file/secrets-file.ts';
+import { expand, secretPrefix, variablesIn } from '../../service-file/variables.ts';
 import { mapScalars, mapStrings, type PrivateValue, savedVariable, toTemplate } from './request.ts';
 
 /** Returns the name of the environment variable for a value that was found under `name`. */
 export type VariableFor = (name: string, value: string) => string;
+
+/**
+ * Returns a function that names secrets, and adds them to `secrets`.
+ * @param reserved the variables that must not get a new value
+ */
+export function secretNamer(secrets: Map<string, string>, stored: Secrets, reserved: readonly string[]): VariableFor {
+  return (place, value) => {
+    const words = place.toUpperCase().match(/[A-Z\d]+/g);
+    const base = secretPrefix + (words?.join('_') ?? 'VALUE');
+    for (let n = 1; ; n++) {
+      const name = n === 1 ? base : `${base}_${n}`;
+      const current = secrets.get(name) ?? stored.get(name) ?? process.env[name];
+      if (current === undefined ? reserved.includes(`env:${name}`) : current !== value) continue;
+      secrets.set(name, value);
+      return name;
+    }
+  };
+}
 
 type Change = (value: string, name: string) => string;
 
@@ -32,7 +51,7 @@ const isSecret = (name: string, value: string): boolean =>
   isCredential(name, value) || (likelyName.test(name) && isDistinctive(value));
 const isSecretHeader = (name: string, value: string): boolean =>
   /^cookie$/i.test(name) || (looksGenerated(value) && !isIdName(name));
-const fromTemplate = (template: string): string =>
+export const fromTemplate = (template: string): string =>
   expand(template, Object.fromEntries(variablesIn(template).map((name) => [name, savedVariable(name)])));
 const outsideVariables = (value: string, change: (literal: string) => string): string =>
   value
@@ -53,7 +72,8 @@ export function hideCredentials(given: AppRequest, known: readonly PrivateValue[
   const hide = (name: string, value: string): string => {
     if (marked.test(value))
       return outsideVariables(value, (rest) =>
-        rest.replace(/[^\s;,=]+/g, (word) => (isDistinctive(word) ? hide(name, word) : word)),
+        // The name of a cookie whose value is a variable stays readable.
+        rest.replace(/[^\s;,=]+(=$)?/g, (word, isName) => (!isName && isDistinctive(word) ? hide(name, word) : word)),
       );
     if (isDistinctive(value) && !found.some((one) => one[1] === value)) found.push([name, value]);
     return savedVariable(`env:${nameOf(name, value)}`);
@@ -107,7 +127,7 @@ export function hideCredentials(given: AppRequest, known: readonly PrivateValue[
 }
 
 /** Changes the decoded segments and parameters of a request line, because a variable is encoded when it is sent. */
-function inUrl(line: string, change: Change): string {
+export function inUrl(line: string, change: Change): string {
   return line.replace(/([?&])([^=&]*=)?([^&]*)|([/;])([^=/;?]*=)?([^/;?]*)/g, (whole, ...groups: string[]) => {
     const [start = '', name = '', value = ''] = groups[0] ? groups : groups.slice(3);
     const decoded = percentDecoded(groups[0] ? value.replaceAll('+', ' ') : value);

@@ -70,7 +70,7 @@ const noiseHeaders = [
   /^(?:host|authority|content-length|transfer-encoding|(?:proxy-)?connection|keep-alive|expect|te|alt-used):/i,
   /^(?:sec-[\w-]+|accept-(?:encoding|language)|origin|referer|priority|dnt|upgrade-insecure-requests):/i,
   /^(?:cache-control|pragma|if-modified-since|postman-token|request-origion|proxy-authorization):/i,
-  /^(?:user-agent:(?:Mozilla|Apifox|Postman|Apipost|insomnia|curl)|accept:\*\/\*$|if-none-match:(?!\*)|cookie:$)/i,
+  /^(?:user-agent:(?:Mozilla|Apifox|Postman|Apipost|insomnia|curl|node$|axios|python-|Go-http)|accept:\*\/\*$|if-none-match:(?!\*)|cookie:$)/i,
 ];
 const noiseCookie = /^(?:_ga(?:_\w+)?|_gid|_fbp|Hm_\w+|HMACCOUNT|(?:Idea|Webstorm|Pycharm|Goland)-\w+)=/;
 

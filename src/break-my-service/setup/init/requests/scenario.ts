@@ -2,18 +2,24 @@
 
 import { resolve } from 'node:path';
 import * as v from 'valibot';
-import { type Language, type Text, text } from '../../../../common/text/text.ts';
+import { joinSentences, type Language, type Text, text } from '../../../../common/text/text.ts';
 import { editJsonFile } from '../../service-file/edit.ts';
 import { parseExact, stringifyExact } from '../../service-file/exact-json.ts';
 import { toPlainJson, validate } from '../../service-file/json-file.ts';
 import { readAppSource } from '../../service-file/read.ts';
-import { type AppFile, type AppRequest, type AppScenario, appFile, defaultAppFile } from '../../service-file/schema.ts';
-import { addSecrets, readSecrets, type Secrets } from '../../service-file/secrets-file.ts';
-import { secretPrefix, secretsFile, variablesUnder } from '../../service-file/variables.ts';
+import {
+  type AppRequest,
+  type AppScenario,
+  appFile,
+  defaultAppFile,
+  type WrittenFile,
+} from '../../service-file/schema.ts';
+import { addSecrets, describeSecrets, readSecrets, type Secrets } from '../../service-file/secrets-file.ts';
+import { variablesUnder } from '../../service-file/variables.ts';
 import type { Answers } from '../project/choices.ts';
 import { isExampleScenario, scaffoldApp } from '../scaffold.ts';
 import { directRequest } from './direct-request.ts';
-import { hideCredentials, type VariableFor } from './hide-credentials.ts';
+import { hideCredentials, secretNamer } from './hide-credentials.ts';
 import { type ImportedRequest, requestLabel } from './request.ts';
 
 export interface AddedScenario {
@@ -62,8 +68,8 @@ export async function addScenario(
   // The rest of the file may be unfinished.
   const source = toPlainJson(await readAppSource(root, target.file ?? file));
   validate(v.pick(v.object(appFile.entries), ['scenarios']), source);
-  const config = parseExact(source.json) as AppFile;
-  const existing = Object.entries(config.scenarios);
+  const config = parseExact(source.json) as WrittenFile;
+  const existing = Object.entries(config.scenarios ?? {});
   const same = existing.find(
     ([, { together }]) => stringifyExact(together) === stringifyExact(draft.scenario.together),
   );
@@ -90,21 +96,7 @@ interface Draft {
 /** @param reserved the variables that must not get a new value */
 function draftOf({ request, before, privateValues = [] }: ImportedRequest, stored: Secrets, reserved: string[]): Draft {
   const secrets = new Map<string, string>();
-  const variableFor: VariableFor = (place, value) => {
-    const base =
-      secretPrefix +
-      (place
-        .toUpperCase()
-        .match(/[A-Z\d]+/g)
-        ?.join('_') ?? 'VALUE');
-    for (let n = 1; ; n++) {
-      const name = n === 1 ? base : `${base}_${n}`;
-      const current = secrets.get(name) ?? stored.get(name) ?? process.env[name];
-      if (current === undefined ? reserved.includes(`env:${name}`) : current !== value) continue;
-      secrets.set(name, value);
-      return name;
-    }
-  };
+  const variableFor = secretNamer(secrets, stored, reserved);
   const hide = (one: AppRequest): AppRequest => hideCredentials(one, privateValues, variableFor);
   const [steps, main] = [before.map(hide), hide(request)];
   const scenario = { ...(steps.length > 0 && { before: steps }), together: [{ ...main, times: 2 }], proposed: {} };
@@ -125,17 +117,11 @@ export function describeAddition({ created, added, scenario }: AddedScenario, fi
 
 function notesOn({ scenario, secrets }: Draft): Text[] {
   if (secrets.size === 0) return [];
-  const names = [...secrets.keys()];
   const advice = scenario.before
     ? text('The account must exist in the seed data.', '该账号必须存在于初始数据中。')
     : text(
         'The sandbox has none of your sessions, so the request may need a login step in "before".',
         '沙箱中没有你的会话，因此可能需要在 "before" 中添加登录步骤。',
       );
-  return [
-    text(
-      `The credentials are in ${secretsFile}, which Git ignores. In CI, set ${names.join(', ')}. ${advice.en}`,
-      `凭据已保存到 Git 会忽略的 ${secretsFile} 中。在 CI 中请设置 ${names.join('、')}。${advice['zh-cn']}`,
-    ),
-  ];
+  return [joinSentences([describeSecrets(secrets), advice])];
 }

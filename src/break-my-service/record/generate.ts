@@ -1,0 +1,209 @@
+/** Chooses the requests that race, from the data that they use. */
+import type { AppFaultKind } from '../../common/protocol/app/cases.ts';
+import type { RecordingResult } from '../../common/protocol/app/recording.ts';
+import { type Language, type Text, text } from '../../common/text/text.ts';
+import type { Draft } from '../setup/recording/draft.ts';
+import { guest, type RecordedStep } from '../setup/recording/recorded-step.ts';
+import { alignedWith, sentBy } from '../setup/recording/variants.ts';
+import type { Capture } from './capture.ts';
+import { conflict, type DataUse, labelsOf } from './data-use.ts';
+import type { Setup, Trials } from './trials.ts';
+
+/** The most successes after which a request is still expected to reach a limit. */
+const maxRepeats = 10;
+const raceFaults: AppFaultKind[] = ['pause', 'skip-time'];
+
+/** The requests to one endpoint that make the same writes. */
+interface Operation {
+  readonly name: string;
+  /** The first request of each user, in order. */
+  readonly requests: readonly RecordedStep[];
+}
+
+interface Tried extends Operation {
+  readonly request: RecordedStep;
+  readonly before: RecordedStep[];
+  readonly use: DataUse;
+}
+
+export interface Generator {
+  readonly capture: Capture;
+  readonly trials: Trials;
+  readonly draft: Draft;
+  readonly language: Language;
+  progress(message: Text): void;
+}
+
+/** A refused request counts only if its endpoint never succeeded. After fewer steps, it may succeed. */
+function operationsOf(capture: Capture): Operation[] {
+  const byEndpoint = Map.groupBy(capture.recording.steps, ({ endpoint }) => endpoint);
+  return [...byEndpoint].flatMap(([endpoint, steps]) => {
+    const labels = (step: RecordedStep): string[] => labelsOf(capture.useOf(step));
+    const successes = steps.filter(({ exchange }) => exchange.isSuccess);
+    const writers = successes.filter((step) => labels(step).length > 0);
+    const refused =
+      successes.length > 0 || /^(GET|HEAD) /.test(endpoint)
+        ? []
+        : steps.filter((step) => capture.useOf(step).commands.length > 0);
+    // A request that makes some of another's writes is the same operation.
+    const widest = (step: RecordedStep): string[] =>
+      writers
+        .map(labels)
+        .filter((all) => labels(step).every((one) => all.includes(one)))
+        .sort((a, b) => b.length - a.length)[0] ?? [];
+    const groups = [...Map.groupBy([...writers, ...refused], (step) => String(widest(step).toSorted())).values()];
+    return groups.map((same, i) => {
+      const ranked = same.toSorted((a, b) => labels(b).length - labels(a).length);
+      const requests = ranked.filter((step) => step === ranked.find(({ user }) => user === step.user));
+      const special = labels(ranked[0] as RecordedStep).find(
+        (label) => !labels(groups[0]?.[0] as RecordedStep).includes(label),
+      );
+      return { name: i > 0 && special ? `${endpoint} (${special})` : endpoint, requests };
+    });
+  });
+}
+
+/** Adds the scenarios to the draft: first the races, and then each request alone under the other faults. */
+export async function generate(generator: Generator): Promise<Omit<RecordingResult, 'added'>> {
+  const { capture, trials, draft, language, progress } = generator;
+  const operations = operationsOf(capture);
+  const untested = Array.from(capture.omitted, ([endpoint, reason]) => ({ endpoint, reason }));
+  const tried: Tried[] = [];
+  for (const [i, operation] of operations.entries()) {
+    const { name, requests } = operation;
+    progress(
+      text(`Replaying ${name} (${i + 1} of ${operations.length})`, `正在重放 ${name}（${i + 1}/${operations.length}）`),
+    );
+    const { found: request, setup } = await firstThatWorks(requests.slice(0, 2), (one) => trials.setUp([one]));
+    if (setup.why) {
+      const { en, 'zh-cn': zh } = setup.why;
+      untested.push({
+        endpoint: request.endpoint,
+        reason: text(`When it was replayed alone, ${en}.`, `单独重放时，${zh}。`),
+      });
+      continue;
+    }
+    tried.push({ ...operation, request, before: setup.before, use: setup.uses[0] as DataUse });
+    await raceWithCopies(generator, tried.at(-1) as Tried);
+  }
+  const notes: Text[] = [];
+  const pairs = tried.flatMap((a, i) => tried.slice(i + 1).map((b) => [a, b] as const));
+  const candidates = pairs.filter(
+    ([a, b]) => !a.request.isLogin && !b.request.isLogin && conflict(a.use, b.use, false),
+  );
+  for (const [i, [a, b]] of candidates.entries()) {
+    const name = text(`${a.name} with ${b.name}`, `${a.name} 与 ${b.name} 并发`);
+    progress(
+      text(
+        `Trying ${name.en} (${i + 1} of ${candidates.length})`,
+        `正在尝试 ${name['zh-cn']}（${i + 1}/${candidates.length}）`,
+      ),
+    );
+    const why = await raceWithOther(generator, name[language], a, b);
+    if (why) notes.push(name);
+  }
+  for (const { name, before, request } of tried)
+    draft.add(text(`${name} under faults`, `${name} 遇到故障`)[language], { before, together: [request] });
+  return { untested, notes: notes.length > 0 ? [droppedPairs(notes)] : [] };
+}
+
+const droppedPairs = (names: readonly Text[]): Text =>
+  text(
+    `These pairs were dropped, because no recorded state lets each request succeed on its own: ${names.map(({ en }) => en).join('; ')}.`,
+    `以下组合已被舍弃，因为录制到的任何状态都无法让两个请求各自单独成功：${names.map((name) => name['zh-cn']).join('；')}。`,
+  );
+
+/** Returns the first option with a setup, or else the first option. */
+async function firstThatWorks<Option>(
+  options: readonly Option[],
+  setUp: (option: Option) => Promise<Setup>,
+): Promise<{ found: Option; setup: Setup }> {
+  const results: { found: Option; setup: Setup }[] = [];
+  for (const found of options) {
+    const setup = await setUp(found);
+    if (!setup.why) return { found, setup };
+    results.push({ found, setup });
+  }
+  return results[0] as (typeof results)[number];
+}
+
+const isConflict = (setup: Setup): boolean =>
+  !setup.why && conflict(setup.uses[0] as DataUse, setup.uses[1] as DataUse);
+
+/** Races a request's last success with itself, and with another user's request for the same data. */
+async function raceWithCopies(
+  { capture, trials, draft, language }: Generator,
+  { name, requests, request, before }: Tried,
+): Promise<void> {
+  const effects = await trials.run({ before, together: Array(maxRepeats + 1).fill(request) });
+  const repeats: RecordedStep[] = Array(Math.max(0, effects.findIndex(({ why }) => why) - 1)).fill(request);
+  draft.add(
+    text(`${name} twice`, `${name} 发送两次`)[language],
+    { before: [...before, ...repeats], together: [request, request] },
+    raceFaults,
+  );
+  if (request.isLogin || request.user === guest) return;
+  const theirs = requests.filter(({ user }) => user !== request.user && user !== guest).slice(0, 1);
+  const others = capture.recording.steps.filter(
+    (step) => ![request.user, guest].includes(step.user) && !step.isLogin && step.exchange.isSuccess,
+  );
+  const copy = [...theirs, ...others.slice(-1)].slice(0, 1).map((other) => sentBy(request, other));
+  const differs = (one: RecordedStep): boolean => JSON.stringify(one.step) !== JSON.stringify(request.step);
+  for (const rival of [...theirs, ...copy].filter(differs)) {
+    const together = [request, rival];
+    // Another user's own request is tried only if it may concern the same rows.
+    if (theirs.includes(rival) && !conflict(capture.useOf(request), capture.useOf(rival))) continue;
+    const setup = await (theirs.includes(rival)
+      ? trials.setUp(together)
+      : trials.each([...before, ...capture.recording.loginOf(rival.user)], together));
+    if (setup.why || !isConflict(setup)) continue;
+    const atLimit = [...setup.before, ...repeats];
+    const isShared = repeats.length > 0 && !(await trials.each(atLimit, together)).why;
+    return draft.add(
+      text(`${name} by two users`, `${name} 由两个用户发送`)[language],
+      { before: isShared ? atLimit : setup.before, together },
+      raceFaults,
+    );
+  }
+}
+
+/** Races two operations on the same rows. Returns the reason if they cannot both succeed. */
+async function raceWithOther(
+  { trials, draft }: Generator,
+  name: string,
+  a: Tried,
+  b: Tried,
+): Promise<Text | undefined> {
+  const matching = (first: RecordedStep, { requests, request }: Tried): RecordedStep =>
+    alignedWith(requests.find(({ user }) => user === first.user) ?? request, first);
+  // A user sends a request only for that user's own rows.
+  const asOwner = (first: RecordedStep, second: RecordedStep): RecordedStep[][] => {
+    const isTheirs =
+      second.user === first.user ||
+      second.uses.some(({ isSession, source }) => !isSession && source.user === second.user);
+    return [...(isTheirs ? [] : [[first, sentBy(second, first)]]), [first, second]];
+  };
+  const options = [
+    ...asOwner(b.request, matching(b.request, a)),
+    ...asOwner(a.request, matching(a.request, b)),
+    ...a.requests.slice(1, 2).map((other) => [other, b.request]),
+  ];
+  const distinct = new Map(
+    options.map((pair) => [
+      pair
+        .map(({ step }) => JSON.stringify(step))
+        .sort()
+        .join(),
+      pair,
+    ]),
+  );
+  let why: Text | undefined;
+  for (const together of distinct.values()) {
+    const setup = await trials.setUp(together);
+    if (!setup.why && isConflict(setup)) return void draft.add(name, { before: setup.before, together }, raceFaults);
+    // Requests that succeed together without a conflict need no scenario.
+    if (!setup.why) return undefined;
+    why = setup.why;
+  }
+  return why;
+}

@@ -1,0 +1,175 @@
+/** Finds out by experiment which recorded steps a request needs before it, and what it then does. */
+import { type Text, text } from '../../common/text/text.ts';
+import type { Deployment } from '../deploy/deployment.ts';
+import { looksRefused } from '../deploy/traffic/outcome.ts';
+import { describeResponse } from '../deploy/traffic/response.ts';
+import type { Behavior } from '../run/behavior.ts';
+import { requestOf } from '../run/record/steps.ts';
+import { runCase } from '../run/run-case.ts';
+import { type RunVariables, SetupError } from '../run/setup.ts';
+import type { Draft } from '../setup/recording/draft.ts';
+import { inOrder, type Plan, type RecordedStep, sourcesOf } from '../setup/recording/recorded-step.ts';
+import type { Scenario } from '../setup/service-file/config.ts';
+import type { Capture } from './capture.ts';
+import { affects, type DataUse, dataUseOf, isInsert, labelsOf, type Use } from './data-use.ts';
+
+/** What a request did in a trial, or why it had no effect. */
+export type Effect =
+  | { readonly use: DataUse; readonly why?: undefined }
+  | { readonly why: Text; readonly use?: undefined };
+/** The steps after which each of some requests has an effect if it comes first, or why none were found. */
+export type Setup =
+  | { readonly before: RecordedStep[]; readonly uses: DataUse[]; readonly why?: undefined }
+  | { readonly why: Text };
+
+/** The name under which a plan runs. No file has it, because a search never sees it. */
+const trialName = '\0trial';
+
+const endsSession = /log.?(out|off)|sign.?out/i;
+
+/** Says which earlier writes count, from the fewest to all that may concern the request. */
+const reaches: readonly ((write: Use, isOwn: boolean) => boolean)[] = [
+  (write, isOwn) => isOwn && (isInsert(write) || write.command.key !== undefined),
+  (write) => isInsert(write) || write.command.key !== undefined,
+  (write, isOwn) => isOwn || isInsert(write),
+  () => true,
+];
+
+async function withTrial<T>({ config }: Deployment, scenario: Scenario, run: () => Promise<T>): Promise<T> {
+  Object.defineProperty(config.scenarios, trialName, { value: scenario, configurable: true });
+  return run().finally(() => Reflect.deleteProperty(config.scenarios, trialName));
+}
+
+export class Trials {
+  readonly #deployment: Deployment;
+  readonly #behavior: Behavior;
+  readonly #capture: Capture;
+  readonly #draft: Draft;
+  /** Whether a user's request has shown if B accepts a login on A. */
+  #knowsSessions = false;
+  /** The steps whose result the servers have a snapshot of. */
+  #saved: { steps: string; variables: RunVariables } | undefined;
+
+  constructor(deployment: Deployment, behavior: Behavior, capture: Capture, draft: Draft) {
+    this.#deployment = deployment;
+    this.#behavior = Object.assign(behavior, { startsOnB: true });
+    this.#capture = capture;
+    this.#draft = draft;
+  }
+
+  /**
+   * Sends requests of a plan one at a time, on clean data. The first goes to B, and the steps before it to A.
+   * @param order positions in `together`, counted from 1
+   */
+  async run(plan: Plan, order = plan.together.map((_, i) => i + 1)): Promise<Effect[]> {
+    const deployment = this.#deployment;
+    const scenario = this.#draft.resolve(plan);
+    const steps = JSON.stringify(scenario.before);
+    // Logins are slow on purpose.
+    if (this.#saved?.steps !== steps) this.close();
+    const mode = this.#saved
+      ? { saved: this.#saved.variables }
+      : { onSaved: (variables: RunVariables) => (this.#saved = { steps, variables }) };
+    const planned = { scenario: trialName, order, faults: [] };
+    try {
+      const { stage } = await withTrial(deployment, scenario, () => runCase(deployment, this.#behavior, planned, mode));
+      return stage.trace.attempts.map(
+        ({ request, response = { status: undefined, headers: {}, body: '' } }): Effect => {
+          const own = stage.trace.steps.filter((step) => requestOf(step) === request);
+          const use = dataUseOf(own, plan.together[request - 1]?.endpoint ?? '');
+          const result = deployment.sandbox.credentials.text(
+            describeResponse({ ...response, body: deployment.sandbox.credentials.text(response.body) }),
+          );
+          if ((response.status ?? 500) >= 400 || (!deployment.config.outcome && looksRefused(response)))
+            return { why: text(`it failed (${result})`, `它失败了（${result}）`) };
+          return use.writes.length > 0 ? { use } : { why: text('it changed no data', '它没有改动数据') };
+        },
+      );
+    } catch (error) {
+      if (error instanceof SetupError) return [{ why: error.why }];
+      throw error;
+    }
+  }
+
+  /** Drops the snapshot. */
+  close(): void {
+    this.#deployment.data.dropScenario();
+    this.#saved = undefined;
+  }
+
+  /** Returns what each request does if it comes first after the given steps. */
+  async each(before: RecordedStep[], requests: readonly RecordedStep[]): Promise<Setup> {
+    const uses: DataUse[] = [];
+    for (const i of requests.keys()) {
+      const [effect] = await this.run({ before, together: requests }, [i + 1]);
+      if (!effect?.use) return { why: effect?.why ?? text('', '') };
+      uses.push(effect.use);
+    }
+    return { before, uses };
+  }
+
+  /** Returns the fewest steps after which the requests make the writes that they made in the recording. */
+  async setUp(requests: readonly RecordedStep[]): Promise<Setup> {
+    const found = await this.#search(requests);
+    const hasSession = requests.some(({ uses }) => uses.some(({ isSession }) => isSession));
+    if (this.#knowsSessions || !hasSession) return found;
+    this.#draft.isPerInstance = found.why !== undefined;
+    const again = found.why ? await this.#search(requests) : found;
+    this.#knowsSessions = !again.why;
+    this.#draft.isPerInstance &&= this.#knowsSessions;
+    return again.why ? found : again;
+  }
+
+  async #search(requests: readonly RecordedStep[]): Promise<Setup> {
+    const slices = [...reaches, undefined].map((reach) => this.#slice(requests, reach, requests));
+    // One request may work on what an earlier copy of the other has added.
+    slices.splice(2, 0, this.#slice(requests, reaches[1], []));
+    const distinct = new Map(slices.map((slice) => [String(slice.map(({ position }) => position)), slice]));
+    const results: Setup[] = [];
+    for (const slice of distinct.values()) {
+      const setup = await this.each(slice, requests);
+      const isAlike = (request: RecordedStep, use: DataUse | undefined): boolean =>
+        labelsOf(this.#capture.useOf(request)).every((label) => use && labelsOf(use).includes(label));
+      if (!setup.why && requests.every((request, i) => isAlike(request, setup.uses[i]))) return setup;
+      results.push(setup);
+    }
+    return results.find(({ why }) => !why) ?? (results.at(-1) as Setup);
+  }
+
+  /** @param reach undefined stands for every earlier write */
+  #slice(
+    requests: readonly RecordedStep[],
+    reach: (typeof reaches)[number] | undefined,
+    raced: readonly RecordedStep[],
+  ): RecordedStep[] {
+    const capture = this.#capture;
+    const { recording } = capture;
+    const isRaced = (step: RecordedStep): boolean => raced.some(({ position }) => position === step.position);
+    const writers = recording.steps.filter(
+      (step) =>
+        step.exchange.isSuccess &&
+        !endsSession.test(step.endpoint) &&
+        !isRaced(step) &&
+        (!step.isLogin || recording.loginOf(step.user).includes(step)),
+    );
+    const found = new Set(requests);
+    const needed = new Set<RecordedStep>();
+    for (const step of found) {
+      const { commands } = capture.useOf(step);
+      const matters = (earlier: RecordedStep): boolean =>
+        capture
+          .useOf(earlier)
+          .writes.some(
+            (write) =>
+              !reach || (reach(write, earlier.user === step.user) && commands.some((one) => affects(write, one))),
+          );
+      const logins = recording.loginOf(step.user).filter(({ position }) => position < step.position || !step.isLogin);
+      const earlier = writers.filter((one) => one.position < step.position && matters(one));
+      for (const one of [...sourcesOf([step]), ...logins, ...earlier]) {
+        needed.add(one);
+        found.add(one);
+      }
+    }
+    return inOrder(needed);
+  }
+}

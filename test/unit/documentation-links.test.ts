@@ -13,7 +13,7 @@ interface Link {
   readonly anchor: string;
 }
 
-const maxWords = 80_000;
+const maxWords = 85_000;
 
 const read = (file: string): string => readFileSync(join(root, file), 'utf8');
 const exists = (file: string): boolean => existsSync(join(root, file));

@@ -27,13 +27,17 @@ const trialName = '\0trial';
 
 const endsSession = /log.?(out|off)|sign.?out/i;
 
+type Reach = (write: Use, isOwn: boolean) => boolean;
+
+const isAddition = (write: Use): boolean => isInsert(write) || write.command.key !== undefined;
+
 /** Says which earlier writes count, from the fewest to all that may concern the request. */
-const reaches: readonly ((write: Use, isOwn: boolean) => boolean)[] = [
-  (write, isOwn) => isOwn && (isInsert(write) || write.command.key !== undefined),
-  (write) => isInsert(write) || write.command.key !== undefined,
-  (write, isOwn) => isOwn || isInsert(write),
-  () => true,
-];
+const reaches = {
+  ownAdded: (write, isOwn) => isOwn && isAddition(write),
+  added: isAddition,
+  own: (write, isOwn) => isOwn || isAddition(write),
+  all: () => true,
+} as const satisfies Record<string, Reach>;
 
 async function withTrial<T>({ config }: Deployment, scenario: Scenario, run: () => Promise<T>): Promise<T> {
   Object.defineProperty(config.scenarios, trialName, { value: scenario, configurable: true });
@@ -121,27 +125,29 @@ export class Trials {
   }
 
   async #search(requests: readonly RecordedStep[]): Promise<Setup> {
-    const slices = [...reaches, undefined].map((reach) => this.#slice(requests, reach, requests));
-    // One request may work on what an earlier copy of the other has added.
-    slices.splice(2, 0, this.#slice(requests, reaches[1], []));
+    // One request of a pair may work on what an earlier copy of the other has added.
+    const slices =
+      requests.length === 1
+        ? [...Object.values(reaches), undefined].map((reach) => this.#slice(requests, reach, requests))
+        : [
+            this.#slice(requests, reaches.added, requests),
+            this.#slice(requests, reaches.added, []),
+            this.#slice(requests, reaches.own, requests),
+          ];
     const distinct = new Map(slices.map((slice) => [String(slice.map(({ position }) => position)), slice]));
     const results: Setup[] = [];
     for (const slice of distinct.values()) {
       const setup = await this.each(slice, requests);
       const isAlike = (request: RecordedStep, use: DataUse | undefined): boolean =>
         labelsOf(this.#capture.useOf(request)).every((label) => use && labelsOf(use).includes(label));
-      if (!setup.why && requests.every((request, i) => isAlike(request, setup.uses[i]))) return setup;
+      if (!setup.why && (requests.length > 1 || isAlike(requests[0] as RecordedStep, setup.uses[0]))) return setup;
       results.push(setup);
     }
     return results.find(({ why }) => !why) ?? (results.at(-1) as Setup);
   }
 
   /** @param reach undefined stands for every earlier write */
-  #slice(
-    requests: readonly RecordedStep[],
-    reach: (typeof reaches)[number] | undefined,
-    raced: readonly RecordedStep[],
-  ): RecordedStep[] {
+  #slice(requests: readonly RecordedStep[], reach: Reach | undefined, raced: readonly RecordedStep[]): RecordedStep[] {
     const capture = this.#capture;
     const { recording } = capture;
     const isRaced = (step: RecordedStep): boolean => raced.some(({ position }) => position === step.position);

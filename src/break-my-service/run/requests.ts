@@ -135,6 +135,8 @@ export class Requests {
     const { operation } = attempt.invoke;
     const failed = trace.steps.find((step) => step.attempt === attempt && step.after && step.reply?.error);
     const error = failed?.reply?.error;
+    // A code in the body is the service's own answer, such as a failed version check. The serial orders judge its effect.
+    if (this.#stage.serialOrders && response.failure && !error) return;
     const isQuoted = !error || response.body.includes(error.message);
     const result = describeResponse(response) + (isQuoted ? '' : `; ${abbreviateText(error.message, 200)}`);
     const kind = `${response.status} ${error?.code}`;

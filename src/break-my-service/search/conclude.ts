@@ -14,6 +14,11 @@ import { notesOnPass, notesOnSandbox } from './notes.ts';
 import type { ScenarioRunner } from './scenario-runner.ts';
 import type { ScenarioSearch } from './search-scenario.ts';
 
+const somePairs = text(
+  'Some scenarios ran only a sample of their interleavings with two pauses. To run more, give each scenario a time limit with --seconds.',
+  '部分场景只运行了含两次暂停的交错顺序中的一部分。如需运行更多，请用 --seconds 为每个场景指定时间上限。',
+);
+
 /** If the run failed after a pause, more runs locate the race and try locking reads. */
 export async function evidenceOf(
   runner: ScenarioRunner,
@@ -67,10 +72,12 @@ export async function conclude(
   const all = map.pairs.length;
   if (!failure && pairsRun < all && !isPartial && gaps.length === 0) {
     notes.push(
-      text(
-        `The search ran ${pairsRun} of ${all} interleavings with two pauses. Increase the time limit to run the rest.`,
-        `含两次暂停的交错顺序共 ${all} 种，已运行 ${pairsRun} 种。如需运行其余部分，请增加时间上限。`,
-      ),
+      deployment.scenario(runner.scenario).proposesSerial
+        ? somePairs
+        : text(
+            `The search ran ${pairsRun} of ${all} interleavings with two pauses. Increase the time limit to run the rest.`,
+            `含两次暂停的交错顺序共 ${all} 种，已运行 ${pairsRun} 种。如需运行其余部分，请增加时间上限。`,
+          ),
     );
   }
   return {

@@ -66,6 +66,11 @@ export class LateWork {
     return this.#untested !== 'none' || this.#wantsProposals;
   }
 
+  /** Whether background work has written or polled in only some runs, as a timer that an earlier run has started does. */
+  get hasStrayWork(): boolean {
+    return [...this.#seen.values()].some(({ command }) => this.#isRare(command));
+  }
+
   record({ stage, planned }: CaseRun): void {
     const { steps, events } = stage.trace;
     const requested = steps.flatMap(({ attempt, command }) => (attempt ? command : []));
@@ -126,7 +131,10 @@ export class LateWork {
       const from = Math.max(settledAt, Math.min(writes[0]?.time ?? 0, settledAt + length * 1e6));
       return isMeasured ? -Infinity : (from - trace.now()) / 1e6 + length;
     };
-    await run({ purpose: 'observe', lingers: { length, left } });
+    const { stage } = await run({ purpose: 'observe', lingers: { length, left } });
+    const { startup } = this.#runner.deployment;
+    if (!backgroundSteps(stage.trace).some(({ command }) => startup.empty.has(command.statement.shape)))
+      startup.silentFor = Math.max(startup.silentFor, length);
     this.wasFound = needed > this.#settle + jitter;
     if (!this.wasFound) return;
     this.#looked = 0;
@@ -148,21 +156,28 @@ export class LateWork {
   /** The time that the evidence justifies, in milliseconds. */
   #length(beforePass: boolean): number {
     const { processes, startup } = this.#runner.deployment;
-    const isUsual = (command: AppCommand, common = this.#usual): boolean =>
-      [...common.values()].some((all) => all.has(originOf(command)));
-    const isRare = (command: AppCommand): boolean => !isUsual(command) && !isUsual(command, this.#requested);
     const seen = [...this.#seen.values()];
-    const usual = seen.flatMap(({ command }) => (isUsual(command) ? command.statement.shape : []));
+    const usual = seen.flatMap(({ command }) => (this.#isUsual(command) ? command.statement.shape : []));
     const rare = seen.filter(
-      ({ command }) => isRare(command) && (this.#usesWritten(command) || this.#isChecked(command)),
+      ({ command }) => this.#isRare(command) && (this.#usesWritten(command) || this.#isChecked(command)),
     );
+    const untested = this.#untested;
+    const forJob = untested === 'all' && this.#written.size > 0 ? looks.withUnusedWrites : looks.withJob;
+    const atStartup = startup.silentFor < forJob ? [...startup.empty.values()] : [];
     const hasJob =
       rare.some(({ isRecovery }) => !isRecovery) ||
       processes.some(({ worker, gateway }) => worker && !usual.some((one) => gateway.shapes.has(one))) ||
-      [...startup.empty.values()].some((command) => isRare(command) && this.#usesWritten(command));
-    const untested = this.#untested;
-    if (hasJob) return untested === 'all' && this.#written.size > 0 ? looks.withUnusedWrites : looks.withJob;
+      atStartup.some((command) => this.#isRare(command) && this.#usesWritten(command));
+    if (hasJob) return forJob;
     return beforePass || untested !== 'none' || rare.length > 0 ? Math.min(5 * this.#settle, looks.withoutJob) : 0;
+  }
+
+  #isUsual(command: AppCommand, common = this.#usual): boolean {
+    return [...common.values()].some((all) => all.has(originOf(command)));
+  }
+
+  #isRare(command: AppCommand): boolean {
+    return !this.#isUsual(command) && !this.#isUsual(command, this.#requested);
   }
 
   get #untested(): 'all' | 'some' | 'none' {

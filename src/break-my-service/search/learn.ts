@@ -23,6 +23,12 @@ function learnOrigins(behavior: Behavior, trace: Trace): void {
   }
 }
 
+/** Returns whether the commands of a run without requests all came from instance B, which has started last. */
+export function mayBeStartup(trace: Trace): boolean {
+  const senders = new Set(backgroundSteps(trace).map(({ command }) => command.connection.client.id));
+  return senders.size === 1 && senders.has('B');
+}
+
 /** Learns from a run without requests that lasted `duration` milliseconds. */
 export function learnPolls(behavior: Behavior, trace: Trace, duration: number): void {
   learnOrigins(behavior, trace);

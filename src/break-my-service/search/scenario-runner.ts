@@ -20,7 +20,6 @@ import { Effects } from './effects.ts';
 import { type Catalogs, type Footprint, footprintOf, union } from './footprint.ts';
 import { mayFailForGood, withDrainedPool, withLastingFailure } from './lasting-failure.ts';
 import { LateWork, looks } from './late-work.ts';
-import { backgroundSteps } from './learn.ts';
 import { Memory } from './memory.ts';
 import { isPassive, needsRealStartup } from './real-startup.ts';
 import { afterRepeat } from './repeats.ts';
@@ -43,8 +42,8 @@ export interface Condition {
   waiting?: Set<ScenarioRunner>;
   /** Whether the service's memory has affected a scenario. */
   remembers?: boolean;
-  /** Whether any run has had a command that neither a request nor a message explains. */
-  hasBackground?: boolean;
+  /** Whether any scenario has seen background work that only some of its runs have. */
+  hasStrayWork?: boolean;
 }
 
 /** Receives a failed run before anything has confirmed it. */
@@ -157,7 +156,7 @@ export class ScenarioRunner implements SerialRunner {
       let mayHaveTimers = beforePass;
       await shares?.(async () => {
         // A timer that this scenario has started would have fired during the runs of the others.
-        mayHaveTimers = this.#condition.hasBackground || performance.now() - endedAt < looks.withoutJob;
+        mayHaveTimers = this.#condition.hasStrayWork || performance.now() - endedAt < looks.withoutJob;
         return !this.#condition.remembers && this.#memory.compareShared();
       });
       await this.requireSettled((this.baseline.runs[0] as CaseRun).planned, mayHaveTimers);
@@ -322,6 +321,7 @@ export class ScenarioRunner implements SerialRunner {
     if (this.crashesLeft > 0) this.#condition.waiting = new Set(this.#condition.waiting).add(this);
     this.#unchecked = 0;
     this.#condition.remembers ||= this.#memory.restarts;
+    this.#condition.hasStrayWork ||= this.#late.hasStrayWork;
     await (this.#memory.restarts ? this.deployment.restartAll() : this.recover());
     this.#condition.health = 'good';
   }
@@ -345,9 +345,6 @@ export class ScenarioRunner implements SerialRunner {
     let run = await this.#runCase(planned, mode);
     if (run.violation) await onFailure?.(run);
     this.#late.record(run);
-    this.#condition.hasBackground ||= backgroundSteps(run.stage.trace).some(
-      ({ after, handling }) => after && !handling,
-    );
     // A failure, or a job that reads the clock, counts only in real time.
     if (run.violation) this.behavior.skipsWaits = false;
     const wasHurried = !this.behavior.skipsWaits && run.stage.trace.skipped > 0 && !mode.lingers;

@@ -87,7 +87,9 @@ export async function searchScenario(
   const isSlow =
     behavior.reaction > slowReaction ||
     baseline.runs.some(({ stage }) => stage.trace.steps.filter(({ after }) => after).length > slowCommands);
-  const count = systematicPairs[isSlow ? 'slow' : 'fast'];
+  // A recording has dozens of scenarios. Only a time limit that the user has set asks for all of their pairs.
+  const isOneOfMany = deployment.scenario(scenario).proposesSerial && extent === 'whole';
+  const count = systematicPairs[isSlow || isOneOfMany ? 'slow' : 'fast'];
   let pairs: AppCase[] = [];
   const firstPairs = (): AppCase[] => {
     // If all pairs will run, a fixed order makes every search save the same test.
@@ -101,7 +103,10 @@ export async function searchScenario(
     const more = map.pairs.slice(pairsRun);
     const required = [...map.withOutcome('untried'), ...further(), ...more.splice(0, Math.max(0, count - pairsRun))];
     const [needed, allowed] = [meter.estimate(required), seconds * 1000 - elapsed()];
-    const extras = more.slice(0, Math.max(0, (allowed - needed) / (meter.estimate(more.slice(0, 1)) || 1)));
+    const extras = more.slice(
+      0,
+      isOneOfMany ? 0 : Math.max(0, (allowed - needed) / (meter.estimate(more.slice(0, 1)) || 1)),
+    );
     const ms = needed + meter.estimate(extras);
     const runs = required.length + extras.length + (tries === 0 ? 1 : 0);
     const { en, 'zh-cn': zh } = meter.update(runs, extent ? ms : Math.min(ms, allowed));
@@ -165,7 +170,7 @@ export async function searchScenario(
       isMinimal: (planned) => !map.isPair(planned),
       requestsOf: (planned) => requestsOf(runner, runOf(planned), runOf),
       status,
-      extras: () => pairs,
+      extras: () => (isOneOfMany ? [] : pairs),
       // The remaining pauses show how wide a race window is. They run only while they are cheap.
       isRelated: ({ faults }) =>
         map.isSmall &&

@@ -20,7 +20,7 @@ import { explainReplay } from '../report/explain.ts';
 import { Behavior } from '../run/behavior.ts';
 import { type CaseRun, runCase } from '../run/run-case.ts';
 import type { Trace } from '../run/trace.ts';
-import { learnPolls } from '../search/learn.ts';
+import { learnPolls, mayBeStartup } from '../search/learn.ts';
 import { limitOutsideCalls, untestedLimit } from '../search/proposals/call-limits.ts';
 import { propose } from '../search/proposals/propose.ts';
 import { saveProposals } from '../search/proposals/save.ts';
@@ -201,6 +201,9 @@ export class AppSession {
     this.#isFresh = false;
     const isFirst = !this.#idle;
     this.#idle ??= await this.#runIdle();
+    // An hourly job can run once at startup, and must not make every run wait for it.
+    if (isFirst && !deployment.config.written.has('settle') && mayBeStartup(this.#idle))
+      this.#idle = await this.#runIdle();
     learnPolls(behavior, this.#idle, deployment.config.settle);
     if (isFirst) await deployment.save(behavior.polls);
     return behavior;

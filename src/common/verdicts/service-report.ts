@@ -117,6 +117,15 @@ function endpointResult(
   return { result: 'untested', reason };
 }
 
+/** Each note appears once. One that concerns a single scenario begins with its name. */
+function notesOf(scenarios: readonly ReportedScenario[]): Text[] {
+  const all = scenarios.flatMap(({ name, result }) => result?.notes.map((note) => ({ name, note })) ?? []);
+  return [...Map.groupBy(all, ({ note }) => JSON.stringify(note)).values()].flatMap(([first, ...others]) => {
+    if (!first || others.length > 0) return first?.note ?? [];
+    return text(`"${first.name}": ${first.note.en}`, `“${first.name}”：${first.note['zh-cn']}`);
+  });
+}
+
 export function serviceReportOf(scenarios: readonly ReportedScenario[], recording?: RecordingResult): ServiceReport {
   const failed = scenarios
     .flatMap((one): Failed | [] =>
@@ -139,10 +148,9 @@ export function serviceReportOf(scenarios: readonly ReportedScenario[], recordin
   const rankOf = ({ result }: Endpoint): number => Object.keys(endpointLabels).indexOf(result);
   const worstFirst = (endpoints: readonly Endpoint[]): Endpoint[] =>
     endpoints.toSorted((a, b) => rankOf(a) - rankOf(b));
-  const notes = [...(recording?.notes ?? []), ...scenarios.flatMap(({ result }) => result?.notes ?? [])];
   return {
     findings,
     endpoints: worstFirst([...all.values()].flatMap((same) => worstFirst(same).slice(0, 1))),
-    notes: [...new Map(notes.map((note) => [JSON.stringify(note), note])).values()],
+    notes: [...(recording?.notes ?? []), ...notesOf(scenarios)],
   };
 }

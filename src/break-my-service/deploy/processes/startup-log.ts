@@ -9,6 +9,8 @@ export class StartupLog {
   readonly commands = new Map<string, AppCommand>();
   /** The commands that found no data, by shape. A scheduled job often runs at startup. */
   readonly empty = new Map<string, AppCommand>();
+  /** The longest wait in which none of those commands came again, in milliseconds. */
+  silentFor = 0;
   /** For each process, how often it has sent each shape since it was ready. */
   readonly #late = new Map<string, Map<string, number>>();
 

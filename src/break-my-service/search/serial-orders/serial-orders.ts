@@ -145,7 +145,9 @@ function answersIn(stage: AppStage, { together }: Scenario): Answer[] {
       const { status = 500, body = '' } = response ?? {};
       const isSuccess = response && status < 400 && (stage.deployment.config.outcome || !looksRefused(response));
       // Some services report every error with a status below 500.
-      const isRefusal = !stage.isDisrupted && (status < 500 || together[request - 1]?.mayRefuse?.includes(status));
+      const isRefusal =
+        !stage.isDisrupted &&
+        ((response?.failure?.httpStatus ?? status) < 500 || together[request - 1]?.mayRefuse?.includes(status));
       return {
         request: firstEqual(together, request),
         result: isSuccess ? 'success' : isRefusal ? 'refusal' : 'error',

@@ -49,9 +49,10 @@ function* valuesIn({ headers, body }: Exchange['response']): Generator<[string, 
   }
 }
 
+/** Returns stems, so that 'addressId' matches '/addresses'. */
 const wordsIn = (text: string): string[] =>
   (text.match(/[A-Z]?[a-z]+|[A-Z]+(?![a-z])/g) ?? [])
-    .map((word) => word.toLowerCase().replace(/s$/, ''))
+    .map((word) => word.toLowerCase().replace(/(?<=...)(?:ies|y|s*es|s+|e)$|(?<=^id)s$/, ''))
     .filter((word) => !/^(id|no|sn)$/.test(word));
 
 /** Returns a selector for a value in a page, from the text that precedes it. */
@@ -124,7 +125,7 @@ export class IssuedValues {
       const affinity = words.filter((word) => related.includes(word)).length;
       if (tables.length === 0 || isOther || (affinity === 0 && own.length > 0)) return [];
       const hasAdded = tables.some((table) => exchange.inserted.includes(table));
-      const label = own.length > 0 && place !== 'path' ? name : `${wordsIn(tables[0] ?? '').at(-1)}Id`;
+      const label = own.length > 0 && place !== 'path' ? name : `${/([^_.]+?)(?:(?<!s)s)?$/.exec(tables[0] ?? '')?.[1]}Id`;
       return {
         source: { ...source, name: label },
         score: 4 * affinity + (source.step.user === user ? 2 : 0) + (hasAdded ? 5 : 0),

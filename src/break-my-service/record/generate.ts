@@ -41,10 +41,7 @@ function operationsOf(capture: Capture): Operation[] {
     const labels = (step: RecordedStep): string[] => labelsOf(capture.useOf(step));
     const successes = steps.filter(({ exchange }) => exchange.isSuccess);
     const writers = successes.filter((step) => labels(step).length > 0);
-    const refused =
-      successes.length > 0 || /^(GET|HEAD) /.test(endpoint)
-        ? []
-        : steps.filter((step) => capture.useOf(step).commands.length > 0);
+    const refused = successes.length > 0 || /^(GET|HEAD) /.test(endpoint) ? [] : steps;
     // A request that makes some of another's writes is the same operation.
     const widest = (step: RecordedStep): string[] =>
       writers
@@ -104,8 +101,23 @@ export async function generate(generator: Generator): Promise<Omit<RecordingResu
   }
   for (const { name, before, request } of tried)
     draft.add(text(`${name} under faults`, `${name} 遇到故障`)[language], { before, together: [request] });
-  return { untested, notes: notes.length > 0 ? [droppedPairs(notes)] : [] };
+  const known = [...operations.flatMap(({ requests }) => requests), ...untested].map(({ endpoint }) => endpoint);
+  const idle = capture.recording.steps.flatMap(({ endpoint, isLogin }) =>
+    isLogin || known.includes(endpoint) || /^(GET|HEAD) /.test(endpoint) ? [] : endpoint,
+  );
+  return {
+    untested,
+    notes: [notes.length > 0 && droppedPairs(notes), idle.length > 0 && withoutWrites([...new Set(idle)])].flatMap(
+      (note) => note || [],
+    ),
+  };
 }
+
+const withoutWrites = (endpoints: readonly string[]): Text =>
+  text(
+    `These endpoints got no scenario, because they changed no data apart from logs and sessions: ${endpoints.join('; ')}.`,
+    `以下接口除日志和会话之外没有改动数据，因此没有生成场景：${endpoints.join('；')}。`,
+  );
 
 const droppedPairs = (names: readonly Text[]): Text =>
   text(

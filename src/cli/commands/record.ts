@@ -26,7 +26,14 @@ export function record({ values, program }: Arguments<'record'>): Promise<number
           printResult({ type: 'recording', url }, [
             { verbatim: text(`Recording at ${url}`, `正在录制：${url}`)[language] },
           ]);
-          await (program ? runClient(program, url, session) : untilEnter(session));
+          const code = await (program ? runClient(program, url, session) : untilEnter(session));
+          if (!code || session.signal.aborted) return;
+          const incomplete = text(
+            `The command exited with code ${code}, so the recording may be incomplete.`,
+            `命令的退出码为 ${code}，录制可能不完整。`,
+          );
+          warn(incomplete);
+          report({ suite: app.file, name: 'dlab record', status: 'undecided', message: incomplete[language] });
         },
         onChange(state) {
           if (!program && !values.json) show(state, latest);
@@ -60,7 +67,7 @@ function show(state: RecordingState, previous: RecordingState | undefined): void
 }
 
 /** Without any input, a recording could never end. */
-async function untilEnter({ signal }: AppSession): Promise<void> {
+async function untilEnter({ signal }: AppSession): Promise<undefined> {
   const { stdin } = process;
   warn(
     text(
@@ -69,9 +76,9 @@ async function untilEnter({ signal }: AppSession): Promise<void> {
     ),
   );
   const began = performance.now();
-  const { promise, resolve, reject } = Promise.withResolvers<void>();
+  const { promise, resolve, reject } = Promise.withResolvers<undefined>();
   // A line that was typed during the start is not an answer.
-  const pressed = (): void => (stdin.isTTY && performance.now() - began < 200 ? undefined : resolve());
+  const pressed = (): void => (stdin.isTTY && performance.now() - began < 200 ? undefined : resolve(undefined));
   const closed = (): void =>
     reject(
       usageError(
@@ -83,12 +90,12 @@ async function untilEnter({ signal }: AppSession): Promise<void> {
       ),
     );
   stdin.on('data', pressed).once('end', closed);
-  signal.addEventListener('abort', () => resolve(), { once: true });
-  await promise.finally(() => stdin.destroy());
+  signal.addEventListener('abort', () => resolve(undefined), { once: true });
+  return promise.finally(() => stdin.destroy());
 }
 
-/** The client's output goes to stderr, so that stdout has only results. A client that fails has still used the service. */
-async function runClient(program: readonly string[], url: string, { signal }: AppSession): Promise<void> {
+/** The client's output goes to stderr, so that stdout has only results. */
+async function runClient(program: readonly string[], url: string, { signal }: AppSession): Promise<number> {
   const requests: Invocation['requests'] = new EventEmitter();
   signal.addEventListener(
     'abort',
@@ -97,12 +104,5 @@ async function runClient(program: readonly string[], url: string, { signal }: Ap
   );
   // The editor's launcher sets this variable for `dlab` itself.
   const { ELECTRON_RUN_AS_NODE: _, ...inherited } = process.env;
-  const code = await runCommand(program, { ...inherited, DLAB_URL: url }, requests, process.stderr);
-  if (code !== 0 && !signal.aborted)
-    warn(
-      text(
-        `The command exited with code ${code}, so the recording may be incomplete.`,
-        `命令的退出码为 ${code}，录制可能不完整。`,
-      ),
-    );
+  return runCommand(program, { ...inherited, DLAB_URL: url }, requests, process.stderr);
 }

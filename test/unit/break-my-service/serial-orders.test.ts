@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { isBookkeepingKey } from '../../../src/break-my-service/search/proposals/measures.ts';
 import { changesIn, labelOf } from '../../../src/break-my-service/search/serial-orders/changes.ts';
 import { differenceOf } from '../../../src/break-my-service/search/serial-orders/compare.ts';
 import { keyChanges } from '../../../src/break-my-service/search/serial-orders/keys.ts';
@@ -63,6 +64,15 @@ describe('the serial orders as an oracle', () => {
     const usual = added(['1', 'A1', 'at 2027-01-10 10:00:00'], ['2', 'A2', 'x']);
     assert.deepEqual(added(['8', 'A7', 'x'], ['9', 'A6', 'at 2027-01-11 09:59:59']), usual);
     assert.notDeepEqual(added(['1', 'A1', 'at 2027-01-10 10:00:00'], ['2', 'A1', 'x']), usual);
+  });
+
+  it('compares what can be spent, whatever else its name says', () => {
+    const table = [column('id', 'integer', 'primary'), column('visits_left'), column('deadline')];
+    const now = Math.round(Date.now() / 1000);
+    const changes = changesIn('pass', table, { before: [['1', '2', `${now}`]], after: [['1', '1', `${now + 5}`]] });
+    assert.deepEqual(changes.map(labelOf), ['UPDATE pass.visits_left']);
+    const keys = ['auction:bid', 'tokens:balance:1', 'lock:stock:1', 'oms:orderId:20270110', 'rateLimit:1'];
+    assert.deepEqual(keys.map(isBookkeepingKey), [false, false, true, true, true]);
   });
 
   it('compares a key that expires only if both runs leave it', () => {

@@ -53,8 +53,13 @@ const label =
 export const isBookkeeping = (table: string): boolean =>
   /(^|_)(logs?|audits?|attempts?|metrics?)($|_)|(^|_)(spring|django)_session|^(qrtz_|shedlock$)/.test(table);
 
-/** Matches the Redis keys of sessions, locks, rate limits and ID counters, which even a refused request changes. */
-export const bookkeepingKey: RegExp = /session|token|captcha|(?<![a-z])(?:lock|rate|seq)|limit|id(?::?\d{6,})?$/i;
+/** Matches the names of what a user can spend, whatever else the name says. */
+export const spendable: RegExp = /stock|balance|quota|credit|points|amount|remain|left/i;
+
+/** Returns whether a Redis key is a session, a lock, a rate limit or an ID counter, which even a refused request changes. */
+export const isBookkeepingKey = (key: string): boolean =>
+  /session|(?<![a-z])lock/.test(wordsOf(key)) ||
+  (/token|captcha|(?<![a-z])(?:rate|seq|id(?::?\d{6,})?$)|limit/.test(wordsOf(key)) && !spendable.test(key));
 
 /** Returns whether a column holds an amount, rather than an ID, a time or a code. */
 export const isAmount = ({ name, type, key, generated }: Column): boolean =>

@@ -8,6 +8,7 @@ import {
   keysOf,
   pairsOf,
   type Row,
+  spendable,
   type TableSample,
   wordsOf,
 } from '../proposals/measures.ts';
@@ -31,8 +32,16 @@ const harmlessCounter =
   /(^|_)(views?|clicks?|hits?|visits?|browses?|pv|uv|(read|request|login|access)_(count|num|times))(_|$)/;
 const idName = /(^|_)(u?id|uuid|no|sn|by)$/;
 const hidden = '…';
-/** Matches a date with a time, a compact date as in an order number, and seconds or milliseconds since 1970. */
-const times = /\d{4}-\d\d-\d\d[T ][\d:.]+|(?<!\d)(?:\d*20[2-9]\d[01]\d[0-3]\d\d*|[12]\d{9}(?:\d{3})?(?:\.\d+)?)(?!\d)/g;
+/** Matches a date with a time, and a compact date as in an order number. */
+const dates = /\d{4}-\d\d-\d\d[T ][\d:.]+|\d*20[2-9]\d[01]\d[0-3]\d\d*/g;
+/** A number of seconds or milliseconds since 1970 is a time if it is this close to the present. In seconds. */
+const year = 400 * 86_400;
+
+const withoutClock = (value: string): string =>
+  value.replace(/(?<![\d.])(\d{10})(?:\d{3})?(?:\.\d+)?(?!\d)/g, (whole, seconds: string) =>
+    Math.abs(Number(seconds) - Date.now() / 1000) < year ? hidden : whole,
+  );
+const withoutTimes = (value: string): string => withoutClock(value).replace(dates, hidden);
 
 const isId = ({ name, key, generated }: Column): boolean =>
   key !== undefined || generated || idName.test(wordsOf(name)) || isCredential(name, 'any');
@@ -41,7 +50,7 @@ const isId = ({ name, key, generated }: Column): boolean =>
 function comparable(column: Column, value: Row[number] | undefined): string {
   if (value == null) return 'NULL';
   if (column.type === 'time' || (isId(column) && value !== '0' && value !== '')) return hidden;
-  return isAmount(column) ? value : value.replace(times, hidden);
+  return isAmount(column) ? withoutClock(value) : withoutTimes(value);
 }
 
 const kindOf = (column: Column): Change['kind'] =>
@@ -59,7 +68,8 @@ export function changesIn(table: string, columns: readonly Column[], sample: Tab
   );
   for (const [i, column] of columns.entries()) {
     const words = wordsOf(column.name);
-    if (housekeeping.test(words) || harmlessCounter.test(words)) continue;
+    if ((housekeeping.test(words) || harmlessCounter.test(words)) && !(isAmount(column) && spendable.test(words)))
+      continue;
     const updates = pairs.flatMap(({ row, old }) => {
       if (!old || old[i] === row[i]) return [];
       const [from, to] = [old[i], row[i]].map((value) => comparable(column, value));
@@ -68,7 +78,7 @@ export function changesIn(table: string, columns: readonly Column[], sample: Tab
     const copies = Map.groupBy(added, (row) => row[i]);
     // Two requests may have taken the same next number.
     const isRepeated = (value: Row[number] = null): boolean =>
-      isId(column) && value?.search(times) === -1 && (copies.get(value)?.length ?? 0) > 1;
+      isId(column) && value !== null && withoutTimes(value) === value && (copies.get(value)?.length ?? 0) > 1;
     const inserts = added.map((row) => comparable(column, row[i]) + (isRepeated(row[i]) ? ' (=)' : ''));
     for (const [action, values] of [['UPDATE', updates] as const, ['INSERT', inserts] as const])
       if (values.length > 0)

@@ -2,7 +2,7 @@
 import type { Column } from '../../../servers/core/app-data.ts';
 import { runRedis } from '../../deploy/data/steps.ts';
 import type { AppSandbox } from '../../deploy/sandbox.ts';
-import { bookkeepingKey } from '../proposals/measures.ts';
+import { isBookkeepingKey } from '../proposals/measures.ts';
 import { maxRows } from '../tables.ts';
 import { type Change, changesIn } from './changes.ts';
 
@@ -30,7 +30,7 @@ export async function readKeys(sandbox: AppSandbox, databases: readonly number[]
     all.push(rows);
   }
   const { ignore } = sandbox.app.config;
-  return all.flat().filter(([key]) => !bookkeepingKey.test(key) && !ignore.some((prefix) => key.startsWith(prefix)));
+  return all.flat().filter(([key]) => !isBookkeepingKey(key) && !ignore.some((prefix) => key.startsWith(prefix)));
 }
 
 const column = (name: string, type: Column['type'], key?: 'primary'): Column => ({

@@ -7,7 +7,7 @@ import { guest, type RecordedStep } from '../setup/recording/recorded-step.ts';
 import { alignedWith, sentBy } from '../setup/recording/variants.ts';
 import type { Capture } from './capture.ts';
 import { conflict, type DataUse, labelsOf } from './data-use.ts';
-import type { Setup, Trials } from './trials.ts';
+import type { Effect, Setup, Trials } from './trials.ts';
 
 /** The most successes after which a request is still expected to reach a limit. */
 const maxRepeats = 10;
@@ -147,7 +147,9 @@ async function raceWithCopies(
   { capture, trials, draft, language }: Generator,
   { name, requests, request, before }: Tried,
 ): Promise<void> {
-  const effects = await trials.run({ before, together: Array(maxRepeats + 1).fill(request) });
+  const repeated = (times: number): Promise<Effect[]> => trials.run({ before, together: Array(times).fill(request) });
+  const twice = await repeated(2);
+  const effects = twice.some(({ why }) => why) ? twice : await repeated(maxRepeats + 1);
   const repeats: RecordedStep[] = Array(Math.max(0, effects.findIndex(({ why }) => why) - 1)).fill(request);
   draft.add(
     text(`${name} twice`, `${name} 发送两次`)[language],

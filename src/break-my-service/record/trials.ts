@@ -33,6 +33,7 @@ const isAddition = (write: Use): boolean => isInsert(write) || write.command.key
 
 /** Says which earlier writes count, from the fewest to all that may concern the request. */
 const reaches = {
+  none: () => false,
   ownAdded: (write, isOwn) => isOwn && isAddition(write),
   added: isAddition,
   own: (write, isOwn) => isOwn || isAddition(write),
@@ -51,6 +52,8 @@ export class Trials {
   readonly #draft: Draft;
   /** Whether a user's request has shown if B accepts a login on A. */
   #knowsSessions = false;
+  /** The positions of the requests that need more than the sources of their values. */
+  readonly #needsData = new Set<number>();
   /** The steps whose result the servers have a snapshot of. */
   #saved: { steps: string; variables: RunVariables } | undefined;
 
@@ -125,22 +128,22 @@ export class Trials {
   }
 
   async #search(requests: readonly RecordedStep[]): Promise<Setup> {
+    const [only] = requests.length === 1 ? requests : [];
+    const slice = (reach: Reach | undefined, raced = requests): RecordedStep[] => this.#slice(requests, reach, raced);
+    const { none, added, own } = reaches;
+    const first = requests.some(({ position }) => this.#needsData.has(position)) ? [] : [slice(none)];
     // One request of a pair may work on what an earlier copy of the other has added.
-    const slices =
-      requests.length === 1
-        ? [...Object.values(reaches), undefined].map((reach) => this.#slice(requests, reach, requests))
-        : [
-            this.#slice(requests, reaches.added, requests),
-            this.#slice(requests, reaches.added, []),
-            this.#slice(requests, reaches.own, requests),
-          ];
-    const distinct = new Map(slices.map((slice) => [String(slice.map(({ position }) => position)), slice]));
+    const slices = only
+      ? [...Object.values(reaches), undefined].map((reach) => slice(reach))
+      : [...first, slice(added), slice(added, []), slice(own)];
+    const distinct = new Map(slices.map((steps) => [String(steps.map(({ position }) => position)), steps]));
     const results: Setup[] = [];
-    for (const slice of distinct.values()) {
-      const setup = await this.each(slice, requests);
-      const isAlike = (request: RecordedStep, use: DataUse | undefined): boolean =>
-        labelsOf(this.#capture.useOf(request)).every((label) => use && labelsOf(use).includes(label));
-      if (!setup.why && (requests.length > 1 || isAlike(requests[0] as RecordedStep, setup.uses[0]))) return setup;
+    for (const steps of distinct.values()) {
+      const setup = await this.each(steps, requests);
+      const made = setup.why ? [] : setup.uses.flatMap(labelsOf);
+      if (!setup.why && (!only || labelsOf(this.#capture.useOf(only)).every((label) => made.includes(label))))
+        return setup;
+      if (only) this.#needsData.add(only.position);
       results.push(setup);
     }
     return results.find(({ why }) => !why) ?? (results.at(-1) as Setup);

@@ -166,10 +166,7 @@ export const commands = {
     takesProgram: true,
     options: { ...recordOptions, ...searchOptions, junit, ...serverOptions },
     requires: ['app'],
-    examples: [
-      '--app .distributed-lab/app.json',
-      '--app .distributed-lab/app.json --html report.html -- npm run api-test',
-    ],
+    examples: ['--app .distributed-lab/app.json', '--app .distributed-lab/app.json -- npm run api-test'],
   },
   step: {
     summary: text('List challenges, or play a schedule move by move.', '列出挑战，或逐步执行一个调度。'),

@@ -37,6 +37,7 @@ const exemptions: Record<string, readonly string[]> = {
   'Links to the setting or the manual page that a message names': ['src/extension/ui/notifications.ts#buttonsFor'],
   "Numbers a new scenario's name if the service file already has it": [
     'src/break-my-service/setup/init/requests/scenario.ts#addScenario',
+    'src/break-my-service/record/generate.ts',
   ],
 };
 

@@ -46,7 +46,7 @@ export function withUserSteps(users: Users, name: string, scenario: WrittenScena
     ...scenario,
     before: before.map(({ step }) => step),
     together: together.map(({ step }) => step as AppRequest),
-    ...(scenario.together.every((entry) => typeof entry === 'string') && { hasUsers: true }),
+    ...(scenario.together?.every((entry) => typeof entry === 'string') && { hasUsers: true }),
   };
 }
 

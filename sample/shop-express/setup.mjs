@@ -60,5 +60,5 @@ function sendError(error, _request, response, _next) {
 }
 
 export function listen() {
-  express().use(express.json(), routes, sendError).listen(PORT, '127.0.0.1');
+  express().use(express.json(), routes, express.static('public'), sendError).listen(PORT, '127.0.0.1');
 }
